@@ -30,12 +30,16 @@ func (recommender) Remembered(h *snapshot.Header, state []byte) (cpu, memory []i
 }
 
 func usageOf(h *snapshot.Header, u *learned.Usage, unit float64) []int32 {
+	const slot = int64(learned.Slot / time.Second)
 	day, week := u.Recent(learned.Day, nil), u.Weekly(learned.Week, nil)
 	fine, coarse := int64(u.Newest()), u.End()/int64(learned.Long/time.Second)
 	all := make([]int32, h.Steps())
 	for i := range all {
 		at := h.From.Add(time.Duration(i) * h.Step()).Unix()
-		used := peakAt(day, fine-at/int64(learned.Slot/time.Second))
+		used := -1.0
+		for s := at / slot; s*slot < at+int64(h.StepSeconds); s++ {
+			used = max(used, peakAt(day, fine-s))
+		}
 		if used < 0 {
 			used = peakAt(week, coarse-at/int64(learned.Long/time.Second))
 		}

@@ -67,8 +67,8 @@ func (so *simulateOptions) check(cmd *cobra.Command) error {
 		return fmt.Errorf("--top %d: give a number from 1 to 1000", so.top)
 	case report.DifferenceRenderers[so.output] == nil:
 		return fmt.Errorf("--output %q: give one of %s", so.output, differenceOutputs())
-	case !so.live() && cmd.Flags().Changed("since"):
-		return errors.New("--since is for a Prometheus: a snapshot has its own time")
+	case !so.live() && slices.ContainsFunc([]string{"since", "until", "step"}, cmd.Flags().Changed):
+		return errors.New("--since, --until and --step are for a Prometheus: a snapshot has its own time")
 	}
 	return nil
 }

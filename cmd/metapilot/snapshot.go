@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -20,6 +21,7 @@ import (
 // snapshotOptions are the flags of snapshot.
 type snapshotOptions struct {
 	since, step time.Duration
+	until       time.Time // zero for now
 	file        string
 	prometheus  fleetreport.PrometheusOptions
 }
@@ -49,10 +51,18 @@ func snapshots(o *options) *cobra.Command {
 // flags that simulate has, too.
 func (so *snapshotOptions) flags(f *pflag.FlagSet) {
 	f.DurationVar(&so.since, "since", 7*24*time.Hour, "how far back, such as 24h")
+	f.Func("until", "`time` that --since counts back from, such as 2026-12-07T10:30:00Z; now if left out. Rounded down to a half hour", so.setUntil)
 	f.DurationVar(&so.step, "step", 5*time.Minute, "between two readings of usage, from 1m to 30m")
 	f.StringVar(&so.prometheus.TokenFile, "prometheus-token-file", "", "file with a bearer token for the Prometheus")
 	f.StringVar(&so.prometheus.CAFile, "prometheus-ca-file", "", "file with the certificates that its own is checked by; the system's if empty")
 	f.DurationVar(&so.prometheus.Timeout, "prometheus-timeout", 30*time.Second, "for one query")
+}
+
+func (so *snapshotOptions) setUntil(text string) (err error) {
+	if so.until, err = time.Parse(time.RFC3339, text); err != nil || so.until.After(time.Now()) {
+		return errors.New("give a time in the past with its zone, such as 2026-12-07T10:30:00Z")
+	}
+	return nil
 }
 
 // advised is how often a recommendation is written down.
@@ -72,7 +82,7 @@ func (so *snapshotOptions) check() error {
 
 // header of a snapshot that is taken now. Its steps are whole ones of the clock, as readings are kept by them.
 func (so *snapshotOptions) header(now time.Time) snapshot.Header {
-	to := now.UTC().Truncate(advised)
+	to := cmp.Or(so.until, now).UTC().Truncate(advised)
 	return snapshot.Header{From: to.Add(-so.since.Truncate(advised)), To: to, StepSeconds: int(so.step.Seconds()), AdviceSeconds: int(advised.Seconds())}
 }
 

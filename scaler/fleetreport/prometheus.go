@@ -8,6 +8,7 @@ import (
 	"math"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strings"
 	"time"
 
@@ -225,12 +226,17 @@ func (q *question) take(s *prommodel.SampleStream, highest map[time.Time]int64) 
 	}
 }
 
-// owner is the component whose name the pod's begins with, the longest of them; -1 for none.
+// podSuffix is what follows a workload's name in those of its pods: an ordinal, or a hash, which a long name cuts short, and five more characters without vowels
+// (k8s.io/apimachinery, util/rand).
+var podSuffix = regexp.MustCompile(`^(\d+|[^aeiou-]{0,10}-?[^aeiou-]{5})$`)
+
+// owner is the component that the pod is named after, the longest of them; -1 for none.
 func owner(all []report.History, pod, container string) int {
 	best := -1
 	for i := range all {
 		h := &all[i]
-		fits := strings.HasPrefix(pod, h.Component+"-") && (h.Container == "" || h.Container == container)
+		suffix, named := strings.CutPrefix(pod, h.Component+"-")
+		fits := named && podSuffix.MatchString(suffix) && (h.Container == "" || h.Container == container)
 		if fits && (best < 0 || len(h.Component) > len(all[best].Component)) {
 			best = i
 		}

@@ -75,7 +75,7 @@ func TestMeasures(t *testing.T) {
 	var asked []string
 	s := answers(t, map[string]string{
 		"container_cpu":    tells(series("etcd-0", "etcd", "0.1", "NaN", "0.3"), series("etcd-1", "etcd", "0.2", "-1"), series("etcd-events-0", "etcd", "9"), series("other-0", "etcd", "8")),
-		"container_memory": tells(series("etcd-0", "etcd", "1000", "+Inf"), series("etcd-0", "sidecar", "7000"), series("api-1", "sidecar", "50"), series("api-1", "api", "60")),
+		"container_memory": tells(series("etcd-0", "etcd", "1000", "+Inf"), series("etcd-0", "sidecar", "7000"), series("api-1", "sidecar", "50"), series("api-7c9d5b8f64-x2kqz", "api", "60"), series("api-gateway-7c9d5b8f64-x2kqz", "api", "999")),
 		"limits{namespace=\"shop-web\",container!=\"\",container!=\"POD\",resource=\"memory\"": tells(series("etcd-0", "etcd", "4096")),
 	}, &asked)
 	token := filepath.Join(t.TempDir(), "token")

@@ -82,7 +82,7 @@ func needsOf(h *snapshot.Header, c *snapshot.Component) []replay.Need {
 }
 
 func (s *Simulation) run(h *snapshot.Header, c *snapshot.Component, needs []replay.Need, by rules) course {
-	when := calendar.New()
+	when, way := calendar.New(), course{from: plan.SizeOf(c.Began)}
 	run := replay.New(replay.Component{
 		Name: c.Name, Quorum: c.Quorum, Replaced: c.Replaced, GoMemLimit: c.GoMemLimit, Replicas: int(c.Replicas), Size: plan.SizeOf(c.Began),
 	}, replay.Config{
@@ -92,15 +92,16 @@ func (s *Simulation) run(h *snapshot.Header, c *snapshot.Component, needs []repl
 			m, _ := when.Maintenance(by.layers, now)
 			return m
 		},
+		Tell: func(now time.Time, p *model.Plan) {
+			if p.Decision == model.Down && p.Acts() { // requests that follow take no turn of the fleet
+				way.downs = append(way.downs, now)
+			}
+		},
 	})
-	way := course{from: plan.SizeOf(c.Began)}
 	for _, need := range needs {
 		step := run.Go(h.Step(), need)
 		if step.Kills > 0 && way.killed.IsZero() {
 			way.killed = step.At
-		}
-		for range step.Down {
-			way.downs = append(way.downs, step.At)
 		}
 		way.lowest.CPU = lower(way.lowest.CPU, step.Size.Steered(model.CPU))
 		way.lowest.Memory = lower(way.lowest.Memory, step.Size.Steered(model.Memory))

@@ -42,7 +42,8 @@ func componentOf(h *Header, cs *v1alpha1.ClusterScaler, c *v1alpha1.ScaledCompon
 		one.Changes = slices.SortedStableFunc(slices.Values(before.changes), func(a, b Change) int { return a.At.Compare(b.At) })
 	}
 	if len(one.Changes) > 0 {
-		one.Began = one.Changes[0].From
+		one.Began = one.Changes[0].From // also of one after the end: the size of now is not the one of that time
+		one.Changes = slices.DeleteFunc(one.Changes, func(c Change) bool { return c.At.After(h.To) })
 	}
 	seen := map[string]bool{}
 	for _, k := range kills {

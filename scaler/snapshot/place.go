@@ -64,7 +64,7 @@ func (g *Gatherer) fill(ctx context.Context, h *Header, p *place, namespace stri
 func (p *place) records(all []v1alpha1.ScalingRecord, h *Header) {
 	for i := range all {
 		r := &all[i]
-		if r.Spec.DecidedAt.Before(asMicro(h.From)) || r.Spec.DecidedAt.After(h.To) {
+		if r.Spec.DecidedAt.Before(asMicro(h.From)) {
 			continue
 		}
 		key := pastKey{r.Spec.Scaler, r.Spec.Component, r.Spec.TargetUID}
