@@ -21,7 +21,7 @@ type risk struct {
 
 // risksOfComponent are what a component's status tells. The points order tenants and mean nothing else: what takes help away weighs most, then what hurt
 // already, then what would not be seen. To add one, write a function, and a line here.
-var risksOfComponent = []func(*Builder, *v1alpha1.ScaledComponent) risk{growthHeld, doesNotFit, killed, usageUnknown, restartDue}
+var risksOfComponent = []func(*Builder, *v1alpha1.ScaledComponent) risk{growthHeld, doesNotFit, needsPeople, killed, usageUnknown, restartDue}
 
 func growthHeld(b *Builder, c *v1alpha1.ScaledComponent) risk {
 	if h := c.Held; h != nil && grows(plan.SizeOf(c.Size), plan.SizeOf(h.Wants)) {
@@ -35,6 +35,13 @@ func doesNotFit(_ *Builder, c *v1alpha1.ScaledComponent) risk {
 		return risk{}
 	}
 	return risk{30, c.Waits}
+}
+
+func needsPeople(_ *Builder, c *v1alpha1.ScaledComponent) risk {
+	if i := slices.IndexFunc(c.Causes, func(one v1alpha1.Cause) bool { return !one.Mends }); i >= 0 {
+		return risk{25, c.Causes[i].Type + ": " + c.Causes[i].Says}
+	}
+	return risk{}
 }
 
 func killed(b *Builder, c *v1alpha1.ScaledComponent) risk {
@@ -69,6 +76,9 @@ func (b *Builder) risksOf(cs *v1alpha1.ClusterScaler) (all []risk) {
 		all = append(all, risk{30, "no cluster-scaler has looked at it yet"})
 	case cs.Status.Mode.Up == v1alpha1.ModeOff || cs.Status.Mode.Up == v1alpha1.ModeDryRun:
 		all = append(all, risk{10, "mode.up is " + string(cs.Status.Mode.Up) + ": nothing grows by itself"})
+	}
+	if p := cs.Status.Probe; p != nil && p.State == v1alpha1.ProbeFailing {
+		all = append(all, risk{60, "it fails its probe: " + p.Says})
 	}
 	for i := range cs.Status.Components {
 		c := &cs.Status.Components[i]
