@@ -176,21 +176,18 @@ func statusPatch(status v1alpha1.ScalingRecordStatus) ([]byte, error) {
 // maxAge of records where none is written.
 const maxAge = 30 * 24 * time.Hour
 
-// share of the fleet's records that each component has of each sort.
+// share of the fleet's records that each component has.
 func (r *Reconciler) share() int {
-	return max(leastRecords, r.Records/(len(Components)*max(int(r.crowd.Load()), 1)))
+	return r.Records / (len(Components) * max(int(r.crowd.Load()), 1))
 }
-
-// leastRecords are kept in a fleet of any size: what is, and what was before.
-const leastRecords = 2
 
 // prune drops old records, also of components that the target has no longer.
 func (r *Reconciler) prune(ctx context.Context, cs *v1alpha1.ClusterScaler, all []*v1alpha1.ScalingRecord) (problem error) {
-	age := maxAge
+	kept := record.Retention{Keep: int(cs.Spec.Records.Keep), Share: r.share(), MaxAge: maxAge}
 	if given := cs.Spec.Records.MaxAge; given != nil {
-		age = given.Duration
+		kept.MaxAge = given.Duration
 	}
-	for _, rec := range record.Expired(all, min(int(cs.Spec.Records.Keep), r.share()), age, r.Clock.Now()) {
+	for _, rec := range kept.Expired(all, r.Clock.Now()) {
 		problem = errors.Join(problem, client.IgnoreNotFound(r.Client.Delete(ctx, rec.DeepCopy())))
 	}
 	return problem

@@ -10,28 +10,76 @@ import (
 // lookback of decisions: to what was refused, and to the fleet's disruptive moves.
 const lookback = time.Hour
 
-// tomorrow is for how long a step down is looked back to, and what a kubelet refused.
+// tomorrow is for how long a step down is looked back to, and a rescue, and what a kubelet refused.
 const tomorrow = 24 * time.Hour
 
-// Expired are the records that need not be kept: beyond the number of a sort, or too old. The newest of each sort always stays, and what decisions look back to.
-func Expired(newestFirst []*v1alpha1.ScalingRecord, keep int, maxAge time.Duration, now time.Time) (expired []*v1alpha1.ScalingRecord) {
-	type kind struct {
-		component string
-		sort      Sort
+// Retention says which records of a component are kept.
+type Retention struct {
+	Keep   int // of each sort
+	Share  int // of all sorts together: the component's part of what the whole fleet may have
+	MaxAge time.Duration
+}
+
+// Room is for how many records of one sort there is room among those up to an age, where the component has so many sorts. For a day the fleet has room for
+// two: a hold and a dry run are of one sort, and each would be written again as soon as the other had pushed it out.
+func (k Retention) Room(sorts int, age time.Duration) int {
+	least := 1
+	if age <= tomorrow {
+		least = 2
 	}
-	seen, added := map[kind]int{}, map[string]*servers{}
+	return min(k.Keep, max(least, k.Share/sorts))
+}
+
+// kind of records that are counted together.
+type kind struct {
+	component string
+	sort      Sort
+}
+
+// Expired are the records that need not be kept: without room, or too old. The newest of each sort always stays, and what decisions look back to.
+func (k Retention) Expired(newestFirst []*v1alpha1.ScalingRecord, now time.Time) (expired []*v1alpha1.ScalingRecord) {
+	seen, sorts, added := map[kind]int{}, sortsOf(newestFirst), map[string]*servers{}
 	for _, r := range newestFirst {
-		k, age := kind{r.Spec.Component, SortOf(r)}, now.Sub(r.Spec.DecidedAt.Time)
-		if seen[k]++; added[k.component] == nil {
-			added[k.component] = &servers{}
+		of, age := kind{r.Spec.Component, SortOf(r)}, now.Sub(r.Spec.DecidedAt.Time)
+		if seen[of]++; added[of.component] == nil {
+			added[of.component] = &servers{}
 		}
-		needed := age < lookback && r.Spec.Disruptive || age < tomorrow && k.sort != Nothing && downward(r.Spec.Decision)
-		needed = added[k.component].need(r) || needed
-		if n := seen[k]; n > 1 && !needed && (n > keep || age > maxAge) {
+		needed := added[of.component].need(r) || lookedBackTo(r, age)
+		room := k.Room(sorts[of.component], age)
+		if rescue(r, age) {
+			room = k.Keep
+		}
+		if n := seen[of]; n > 1 && !needed && (n > room || age > k.MaxAge) {
 			expired = append(expired, r)
 		}
 	}
 	return expired
+}
+
+// sortsOf is how many sorts of records each component has.
+func sortsOf(all []*v1alpha1.ScalingRecord) map[string]int {
+	seen, sorts := map[kind]bool{}, map[string]int{}
+	for _, r := range all {
+		if of := (kind{r.Spec.Component, SortOf(r)}); !seen[of] {
+			seen[of] = true
+			sorts[of.component]++
+		}
+	}
+	return sorts
+}
+
+// Lingers tells whether a record of that age may stay while newer ones of its sort go.
+func Lingers(r *v1alpha1.ScalingRecord, age time.Duration) bool {
+	return lookedBackTo(r, age) || rescue(r, age)
+}
+
+func lookedBackTo(r *v1alpha1.ScalingRecord, age time.Duration) bool {
+	return age < lookback && r.Spec.Disruptive || age < tomorrow && SortOf(r) != Nothing && downward(r.Spec.Decision)
+}
+
+// rescue of the last day: people ask for it the next morning, so that a fleet of any size has room for it.
+func rescue(r *v1alpha1.ScalingRecord, age time.Duration) bool {
+	return age < tomorrow && SortOf(r) == Resize && r.Spec.Source == "oom"
 }
 
 func downward(d v1alpha1.Decision) bool {

@@ -343,7 +343,7 @@ func TestExpiredRecords(t *testing.T) {
 			for _, one := range fields(tc.want) {
 				want = append(want, byName[one])
 			}
-			if got := Expired(all, tc.keep, 24*time.Hour, noon); !slices.Equal(got, want) {
+			if got := (Retention{Keep: tc.keep, Share: 1000, MaxAge: 24 * time.Hour}).Expired(all, noon); !slices.Equal(got, want) {
 				t.Errorf("%d records are dropped, want %s", len(got), tc.want)
 			}
 		})

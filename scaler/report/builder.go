@@ -189,7 +189,7 @@ func (b *Builder) within(at time.Time) bool {
 func (b *Builder) Record(r *v1alpha1.ScalingRecord) {
 	t := b.tenants[name{r.Namespace, r.Spec.Scaler}]
 	if t != nil {
-		t.part(r.Spec.Component).past[record.SortOf(r)].take(r, b.options.From)
+		t.part(r.Spec.Component).past[record.SortOf(r)].take(r, &b.options)
 	}
 	switch {
 	case !b.within(r.Spec.DecidedAt.Time):

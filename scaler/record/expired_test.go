@@ -1,0 +1,41 @@
+package record
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+func TestRecordsOfALargeFleet(t *testing.T) {
+	for name, tc := range map[string]struct {
+		newestFirst string // as aged reads them; oom at the end says that a kill called for it
+		share       int
+		want        string
+	}{
+		"one sort has the whole share":  {"etcd 30, etcd 31, etcd 32, etcd 33, etcd 34", 4, "etcd 34"},
+		"two sorts have a half each":    {"etcd 30, etcd 31, etcd 32, etcd 33 Hold, etcd 34 Hold, etcd 35 Hold", 4, "etcd 32, etcd 35 Hold"},
+		"the newest of each sort stays": {"etcd 30, etcd 31, etcd 32 Down, etcd 33 Down, etcd 34 Restart, etcd 35 Restart", 2, "etcd 31, etcd 33 Down, etcd 35 Restart"},
+		"and for a day the one before":  {"etcd 1 Hold, etcd 2 Hold, etcd 3 Hold", 0, "etcd 3 Hold"},
+		"a rescue stays for a day":      {"etcd 1, etcd 2, etcd 3, etcd 4 oom, etcd 25 oom", 2, "etcd 3, etcd 25 oom"},
+	} {
+		var all []*v1alpha1.ScalingRecord
+		for _, one := range fields(tc.newestFirst) {
+			words, killed := strings.CutSuffix(one, " oom")
+			r := aged(t, words)
+			if r.Name = one; killed {
+				r.Spec.Source = "oom"
+			}
+			all = append(all, r)
+		}
+		var got []string
+		for _, r := range (Retention{Keep: 50, Share: tc.share, MaxAge: 720 * time.Hour}).Expired(all, noon) {
+			got = append(got, r.Name)
+		}
+		if !slices.Equal(got, fields(tc.want)) {
+			t.Errorf("%s: dropped are %q, want %s", name, got, tc.want)
+		}
+	}
+}
