@@ -60,7 +60,7 @@ func (r *Reconciler) carryOut(ctx context.Context, cs *v1alpha1.ClusterScaler, t
 	err := r.Client.Create(ctx, rec, client.FieldOwner(actuator.Owner))
 	fresh := err == nil
 	if err != nil && !apierrors.IsAlreadyExists(err) {
-		r.ledger.release(keyOf(cs, v), v.observed.Now)
+		r.ledger.release(keyOf(cs, v), v)
 		return fmt.Errorf("writing ScalingRecord %s: %w", rec.Name, err)
 	}
 	v.before.LastRecord = rec.Name
@@ -71,7 +71,7 @@ func (r *Reconciler) carryOut(ctx context.Context, cs *v1alpha1.ClusterScaler, t
 		return r.leave(ctx, rec, v, fresh)
 	}
 	if err := r.write(ctx, t, v, read); err != nil {
-		r.ledger.release(keyOf(cs, v), v.observed.Now) // or each retry would use up a move of the fleet
+		r.ledger.release(keyOf(cs, v), v) // or each retry would use up a move of the fleet
 		if fresh {
 			r.warn(cs, t, rec, "ScaleFailed", err.Error())
 		}

@@ -28,7 +28,7 @@ func beside(views []view) {
 func toldSince(causes []v1alpha1.Cause) map[string]time.Time {
 	all := make(map[string]time.Time, len(causes))
 	for i := range causes {
-		all[causes[i].Type] = causes[i].Since.Time
+		all[causes[i].Type] = timeOf(causes[i].Since)
 	}
 	return all
 }
@@ -45,7 +45,7 @@ func (v *view) saysCauses() []v1alpha1.Cause {
 	for i := range now {
 		now[i].Evidence = nil // which is another one at every look
 		now[i].Since = told(v.observed.Now)
-		if was := slices.IndexFunc(v.before.Causes, func(b v1alpha1.Cause) bool { return b.Type == now[i].Type }); was >= 0 {
+		if was := slices.IndexFunc(v.before.Causes, func(b v1alpha1.Cause) bool { return b.Type == now[i].Type && b.Since != nil }); was >= 0 {
 			now[i].Since = v.before.Causes[was].Since
 		}
 	}
@@ -63,7 +63,7 @@ func sameCauses(before, now []v1alpha1.Cause) bool {
 	for i := range now {
 		n := &now[i]
 		if !slices.ContainsFunc(before, func(b v1alpha1.Cause) bool {
-			return b.Type == n.Type && b.Says == n.Says && b.Helps == n.Helps && b.Mends == n.Mends && max(b.ConfidencePercent-n.ConfidencePercent, n.ConfidencePercent-b.ConfidencePercent) < noise
+			return b.Type == n.Type && b.Since.Equal(n.Since) && b.Says == n.Says && b.Helps == n.Helps && b.Mends == n.Mends && max(b.ConfidencePercent-n.ConfidencePercent, n.ConfidencePercent-b.ConfidencePercent) < noise
 		}) {
 			return false
 		}

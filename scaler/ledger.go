@@ -183,16 +183,14 @@ func (l *ledger) take(k fleet.Key, v *view) {
 
 // release gives back what a decision would have used up that was not written down. It has had its turn all the same: one that cannot be written may never be, and
 // would keep the others waiting. If it is the API server that takes none, they wait, too: a failed step down counts for a while.
-func (l *ledger) release(k fleet.Key, at time.Time) {
+func (l *ledger) release(k fleet.Key, v *view) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.taken = slices.DeleteFunc(l.taken, func(d deed) bool {
-		this := d.key == k && d.at.Equal(at)
-		if this && d.down && !d.dry {
-			l.failed = append(l.failed, d)
-		}
-		return this
-	})
+	at := v.observed.Now
+	l.taken = slices.DeleteFunc(l.taken, func(d deed) bool { return d.key == k && d.at.Equal(at) })
+	if v.plan.Decision == model.Down && !v.plan.DryRun { // by the plan: the watch may have brought its record, which ends what was taken
+		l.failed = append(l.failed, deed{key: k, at: at, down: true})
+	}
 	l.missed[k], l.dirty = at, true
 }
 

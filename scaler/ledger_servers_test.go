@@ -117,8 +117,10 @@ func TestStepsDownThatCannotBeWritten(t *testing.T) {
 		l.waits(name, idle(name, noon))
 	}
 	l.reckon(noon)
-	l.decides("a", noon)
-	l.release(key("a"), noon)
+	v := l.decides("a", noon)
+	l.seesRecord(recorded("a", v, v1alpha1.PhaseDecided), noon) // sooner than the size is refused
+	l.release(key("a"), v)
+	l.seesRecord(recorded("a", v, v1alpha1.PhaseFailed), noon)
 	if l.reckon(noon); l.turns[key("a")].Open || l.turns[key("b")].Open {
 		t.Errorf("a moment later the turns are %+v", l.turns)
 	}

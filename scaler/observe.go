@@ -95,7 +95,9 @@ func (v *view) look(sources []source.Source, tenant types.NamespacedName) {
 		}
 	}
 	for _, s := range sources {
-		s.Look(source.Component{Name: c.name, Tenant: tenant, Home: c.home, Container: c.container, Pods: c.pods, Bears: estimator.Bears(o, &v.policy)}, o)
+		s.Look(source.Component{
+			Name: c.name, Tenant: tenant, Home: c.home, Container: c.container, Pods: c.pods, Bears: estimator.Bears(o, &v.policy), Follows: estimator.Follows(o, &v.policy),
+		}, o)
 	}
 	slices.SortStableFunc(o.Kills, func(a, b model.Kill) int { return a.At.Compare(b.At) })
 	o.Kills = o.Kills[max(0, len(o.Kills)-keptKills):]

@@ -5,6 +5,7 @@ import (
 
 	"golang.org/x/time/rate"
 	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/clock"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -51,6 +52,7 @@ func TestOnlyWordsAreLate(t *testing.T) {
 		return &v1alpha1.HeldChange{Guard: "freeze", Reason: "a freeze", Wants: v1alpha1.Size{Limits: quantitiesOf(limit)}}
 	}
 	was.Components[0].Size.Limits = quantitiesOf("1Gi")
+	was.Conditions = []metav1.Condition{{Type: v1alpha1.NodesFitCondition, Status: metav1.ConditionFalse, Message: "900m are wanted"}}
 	for name, one := range map[string]struct {
 		change func(*v1alpha1.ClusterScalerStatus)
 		words  bool
@@ -58,6 +60,8 @@ func TestOnlyWordsAreLate(t *testing.T) {
 		"it says something else":       {func(s *v1alpha1.ClusterScalerStatus) { s.Components[0].Says = "it waits longer" }, true},
 		"less is held":                 {func(s *v1alpha1.ClusterScalerStatus) { s.Components[0].Held = held("512Mi") }, true},
 		"usage is not known":           {func(s *v1alpha1.ClusterScalerStatus) { s.Components[0].UsageUnknown = "no answer" }, true},
+		"other CPU finds no node":      {func(s *v1alpha1.ClusterScalerStatus) { s.Conditions[0].Message = "950m are wanted" }, true},
+		"a node has room":              {func(s *v1alpha1.ClusterScalerStatus) { s.Conditions[0].Status = metav1.ConditionTrue }, false},
 		"more is held":                 {func(s *v1alpha1.ClusterScalerStatus) { s.Components[0].Held = held("2Gi") }, false},
 		"it was killed":                {func(s *v1alpha1.ClusterScalerStatus) { s.Components[0].Kills = []v1alpha1.OOMKill{{Pod: "etcd-0"}} }, false},
 		"its tenant does not answer":   {func(s *v1alpha1.ClusterScalerStatus) { s.Probe = &v1alpha1.ProbeStatus{State: v1alpha1.ProbeFailing} }, false},
@@ -107,5 +111,15 @@ func TestGrowthAloneIsDenied(t *testing.T) {
 	}
 	if denied(&v1alpha1.ScaledComponent{Size: plan.InAPI(have)}) {
 		t.Error("nothing is held, and growth is denied")
+	}
+}
+
+// The API lets since be left out, so that an edited status may have none.
+func TestCauseWithoutATimeGetsOne(t *testing.T) {
+	var v view
+	v.observed.Now, v.plan.Causes, v.before.Causes = noon, []model.Cause{{Type: "Leak"}}, []v1alpha1.Cause{{Type: "Leak"}}
+	v.observed.Causes = toldSince(v.before.Causes)
+	if got := v.saysCauses(); len(got) != 1 || got[0].Since == nil {
+		t.Errorf("the status says %+v", got)
 	}
 }

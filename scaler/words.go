@@ -68,8 +68,11 @@ func sameButWords(was, now *v1alpha1.ClusterScalerStatus) bool {
 
 func wordless(s *v1alpha1.ClusterScalerStatus) *v1alpha1.ClusterScalerStatus {
 	w := *s // what follows replaces parts, and changes none that both have
-	w.Components = slices.Clone(s.Components)
+	w.Components, w.Conditions = slices.Clone(s.Components), slices.Clone(s.Conditions)
 	apimeta.RemoveStatusCondition(&w.Conditions, v1alpha1.UsageKnownCondition)
+	if fit := apimeta.FindStatusCondition(w.Conditions, v1alpha1.NodesFitCondition); fit != nil {
+		fit.Message = "" // the CPU that it asks for is another amount with each reading
+	}
 	for i := range w.Components {
 		c := &w.Components[i]
 		if denied(c) {

@@ -20,7 +20,8 @@ func seatsFull(s *sight) model.Cause {
 	var full []string
 	s.servers(func(pod *model.Pod, r *model.Reading) {
 		if s.waitsForCPU(pod) {
-			return // requests may take so long for want of CPU
+			c.CPU = "" // its requests may take so long for want of CPU, whatever the others have to spare
+			return
 		}
 		levels, rejects := s.fullLevels(pod, r.APIServer, &c)
 		if full = append(full, levels...); len(levels) == 0 {

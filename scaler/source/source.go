@@ -45,4 +45,5 @@ type Component struct {
 	Container string               // its name in the pods
 	Pods      []*corev1.Pod
 	Bears     model.Amounts // what a pod may use until it has to be looked at again at once
+	Follows   bool          // its CPU request follows what is used
 }

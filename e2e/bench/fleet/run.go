@@ -150,7 +150,7 @@ func (r *run) probed(ctx context.Context) error {
 // longest that all tenants may take to be decided about, or to be asked from outside.
 const longest = 30 * time.Minute
 
-// calm is how many looks in a second are no sweep: while one lasts there are 500 (scaler/mapping.go), and at rest not half as many.
+// calm is how many looks in a second are no sweep: while one lasts there are 400 (scaler/mapping.go), and at rest far fewer.
 const calm = 250
 
 // decided waits until as many decisions as there are tenants have ended after so many, no tenant waits for one, and a second has had few: some are decided about

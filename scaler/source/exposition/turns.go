@@ -170,8 +170,11 @@ func (t *Turns[T]) Serve(ctx context.Context, ask func(context.Context, T) (size
 			t.rest(ctx, wait)
 			continue
 		}
+		t.mu.Lock()
+		whom := one.whom // Want writes it at any time
+		t.mu.Unlock()
 		work.Go(func() {
-			size, err := ask(ctx, one.whom)
+			size, err := ask(ctx, whom)
 			t.done(one, size, err == nil)
 		})
 	}

@@ -84,7 +84,7 @@ func (s *Source) forget(ctx context.Context) {
 
 // Look adds how much the containers were throttled. A container without a limit is not.
 func (s *Source) Look(c source.Component, o *model.Observed) {
-	trouble := exposition.Troubled(o)
+	trouble := exposition.Troubled(&c, o)
 	for i, pod := range c.Pods {
 		switch seen := &o.Pods[i]; {
 		case seen.Actual.Limits.CPU == 0:

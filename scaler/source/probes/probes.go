@@ -205,7 +205,11 @@ func (s *Source) Look(c source.Component, o *model.Observed) {
 		o.Probe = unasked
 		return
 	}
-	if down := o.Lowered.At; o.Now.Sub(down) < lately && down.Add(lately).After(t.watched) {
+	down := o.Lowered.At
+	if o.Lowered.Had.After(down) { // one that failed at first is carried out an hour after it was decided
+		down = o.Lowered.Had
+	}
+	if o.Now.Sub(down) < lately && down.Add(lately).After(t.watched) {
 		t.watched = down.Add(lately)
 		t.due = earlier(t.due, o.Now.Add(s.config.Period/2))
 	}

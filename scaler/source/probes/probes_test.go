@@ -92,7 +92,11 @@ func TestWhoWasMadeSmallerComesFirst(t *testing.T) {
 	}
 	look(7, clock.Now().Add(-time.Second))
 	look(8, clock.Now().Add(-lately))
+	s.Look(source.Component{Tenant: key(9)}, &model.Observed{Now: clock.Now(), Lowered: model.Decided{At: clock.Now().Add(-time.Hour), Had: clock.Now()}})
 	asked := goRound(s, clock, 100*time.Second)
+	if n := asked[s.known[key(9)]]; n < 5 {
+		t.Errorf("one whose step down was carried out late was asked %d times", n)
+	}
 	if n := asked[s.known[key(7)]]; n < 5 || n > 8 {
 		t.Errorf("in 100s it was asked %d times", n)
 	}

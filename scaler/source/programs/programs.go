@@ -199,12 +199,12 @@ func (s *Source) Look(c source.Component, o *model.Observed) {
 		case !o.Pods[i].Running || pod.Status.PodIP == "":
 			o.Pods[i].Reading.Unknown = "it does not run"
 		default:
-			o.Pods[i].Reading = s.look(target{pod.UID, c.Name, c.Home, pod.Status.PodIP}, o)
+			o.Pods[i].Reading = s.look(target{pod.UID, c.Name, c.Home, pod.Status.PodIP}, &c, o)
 		}
 	}
 }
 
-func (s *Source) look(t target, o *model.Observed) model.Reading {
+func (s *Source) look(t target, c *source.Component, o *model.Observed) model.Reading {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r := s.known[t.pod]
@@ -215,7 +215,7 @@ func (s *Source) look(t target, o *model.Observed) model.Reading {
 	r.looked = o.Now
 	said := r.now(o.Now)
 	// Which seats are taken has to be known without a break for an API server to go.
-	s.turns.Want(string(t.pod), t, exposition.Troubled(o) || o.Extra || crowded(said.APIServer))
+	s.turns.Want(string(t.pod), t, exposition.Troubled(c, o) || o.Extra || crowded(said.APIServer))
 	return said
 }
 

@@ -308,7 +308,7 @@ func TestWhoIsInTroubleIsAskedOften(t *testing.T) {
 		"its tenant answers it slowly": {model.Observed{Probe: model.Probe{Slow: true}, Pods: []model.Pod{well}}, true},
 	} {
 		tc.o.Now = now
-		if got := exposition.Troubled(&tc.o); got != tc.want {
+		if got := exposition.Troubled(&source.Component{}, &tc.o); got != tc.want {
 			t.Errorf("%s: got %t", says, got)
 		}
 	}
@@ -363,4 +363,13 @@ func withUsage(cpu ...int64) model.Observed {
 		o.Pods[0].Usage = append(o.Pods[0].Usage, model.Sample{CPU: c})
 	}
 	return o
+}
+
+func TestUsingUpARequestThatFollowsIsNoTrouble(t *testing.T) {
+	for used, want := range map[int64]bool{90: false, 101: true} {
+		o := withUsage(used)
+		if o.Now = time.Now(); exposition.Troubled(&source.Component{Follows: true}, &o) != want {
+			t.Errorf("with %d%% of its request in use: want %t", used, want)
+		}
+	}
 }

@@ -80,13 +80,13 @@ func (s *Source) ask(ctx context.Context) {
 	s.note(some)
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.forget(s.clock.Now().Add(-time.Duration(kept) * s.period)) // answers that are cut off bring new containers, too
 	if err != nil {
 		s.fault = fmt.Sprintf("the metrics API does not answer: %v", err)
 		ctrl.LoggerFrom(ctx).Info("Metrics API does not answer", "error", err.Error())
 		return
 	}
 	s.fault, s.whole = "", s.clock.Now()
-	s.forget(s.clock.Now().Add(-time.Duration(kept) * s.period))
 }
 
 func (s *Source) note(some []Reading) {

@@ -99,3 +99,24 @@ func (hanging) Read(ctx context.Context, _ func(*Reading)) error {
 	<-ctx.Done()
 	return ctx.Err()
 }
+
+// cutOff is an API whose answers end too early.
+type cutOff struct{ first Reading }
+
+func (c cutOff) Read(_ context.Context, each func(*Reading)) error {
+	each(&c.first)
+	return context.DeadlineExceeded
+}
+
+func TestContainersAreForgottenWhileAnswersAreCutOff(t *testing.T) {
+	clock := clocktesting.NewFakeClock(noon)
+	s := New(nil, clock, period)
+	for i := range 70 {
+		s.api = cutOff{reading(fmt.Sprint("etcd-", i), clock.Now(), "10m", "100Mi")}
+		s.ask(t.Context())
+		clock.Step(period)
+	}
+	if s.known[key{"tc-one", "etcd-0", "etcd"}] != nil || s.known[key{"tc-one", "etcd-69", "etcd"}] == nil {
+		t.Errorf("samples of %d containers are kept, want those of the last quarter of an hour", len(s.known))
+	}
+}
