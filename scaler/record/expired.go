@@ -39,6 +39,7 @@ type kind struct {
 // Expired are the records that need not be kept: without room, or too old. The newest of each sort always stays, and what decisions look back to.
 func (k Retention) Expired(newestFirst []*v1alpha1.ScalingRecord, now time.Time) (expired []*v1alpha1.ScalingRecord) {
 	seen, sorts, added := map[kind]int{}, sortsOf(newestFirst), map[string]*servers{}
+	unsure := map[kind]bool{} // a newer one may still fail, and is of another sort then
 	for _, r := range newestFirst {
 		of, age := kind{r.Spec.Component, SortOf(r)}, now.Sub(r.Spec.DecidedAt.Time)
 		if seen[of]++; added[of.component] == nil {
@@ -46,9 +47,13 @@ func (k Retention) Expired(newestFirst []*v1alpha1.ScalingRecord, now time.Time)
 		}
 		needed := added[of.component].need(r) || lookedBackTo(r, age)
 		room := k.Room(sorts[of.component], age)
-		if rescue(r, age) {
+		switch {
+		case rescue(r, age):
 			room = k.Keep
+		case unsure[of] || matters(r, age):
+			room = k.Room(sorts[of.component], 0)
 		}
+		unsure[of] = r.Status.Phase == "" || r.Status.Phase == v1alpha1.PhaseDecided
 		if n := seen[of]; n > 1 && !needed && (n > room || age > k.MaxAge) {
 			expired = append(expired, r)
 		}
@@ -82,6 +87,23 @@ func rescue(r *v1alpha1.ScalingRecord, age time.Duration) bool {
 	return age < tomorrow && SortOf(r) == Resize && r.Spec.Source == "oom"
 }
 
+// week is for how long a regret makes the next step down riskier (package fleet), and the day in which it may come.
+const week = 8 * tomorrow
+
+// matters still, so that it counts as one of today: its late check is to come, it was regretted lately, or it added an API server, which may be taken back at any time.
+func matters(r *v1alpha1.ScalingRecord, age time.Duration) bool {
+	switch r.Status.Phase {
+	case v1alpha1.PhaseApplied, v1alpha1.PhaseEffective, v1alpha1.PhaseVerified, v1alpha1.PhaseDegraded:
+		return !checkedLate(r) || more(r) > 0
+	default:
+		return r.Status.Phase == v1alpha1.PhaseRegretted && age < week
+	}
+}
+
+func checkedLate(r *v1alpha1.ScalingRecord) bool {
+	return slices.ContainsFunc(r.Status.Outcomes, func(o v1alpha1.Outcome) bool { return o.Check == late })
+}
+
 func downward(d v1alpha1.Decision) bool {
 	return d == v1alpha1.DecisionDown || d == v1alpha1.DecisionRevert
 }
@@ -112,8 +134,7 @@ func more(r *v1alpha1.ScalingRecord) int32 {
 
 // awaited: it added an API server that has not had its late check. Without the record nobody would take it back, or wait with the next one.
 func awaited(r *v1alpha1.ScalingRecord) bool {
-	return more(r) > 0 && r.Status.Phase != v1alpha1.PhaseSuperseded &&
-		!slices.ContainsFunc(r.Status.Outcomes, func(o v1alpha1.Outcome) bool { return o.Check == late })
+	return more(r) > 0 && r.Status.Phase != v1alpha1.PhaseSuperseded && !checkedLate(r)
 }
 
 // Sort is what was carried out. Records of each are counted by themselves, so that holds by the hour do not push out why a component has its size.

@@ -25,7 +25,7 @@ func TestRecordsOfALargeFleet(t *testing.T) {
 		for _, one := range fields(tc.newestFirst) {
 			words, killed := strings.CutSuffix(one, " oom")
 			r := aged(t, words)
-			if r.Name = one; killed {
+			if r.Name, r.Status.Phase = one, v1alpha1.PhaseSuperseded; killed {
 				r.Spec.Source = "oom"
 			}
 			all = append(all, r)
@@ -36,6 +36,27 @@ func TestRecordsOfALargeFleet(t *testing.T) {
 		}
 		if !slices.Equal(got, fields(tc.want)) {
 			t.Errorf("%s: dropped are %q, want %s", name, got, tc.want)
+		}
+	}
+}
+
+func TestTheRecordBeforeTheNewestStaysWhileItMatters(t *testing.T) {
+	for name, tc := range map[string]struct {
+		newest, before string
+		is, was        v1alpha1.RecordPhase
+		stays          bool
+	}{
+		"it is over":             {"etcd 0", "etcd 72", v1alpha1.PhaseApplied, v1alpha1.PhaseSuperseded, false},
+		"the newest may fail":    {"etcd 0", "etcd 72", "", v1alpha1.PhaseSuperseded, true},
+		"its late check is due":  {"etcd 0", "etcd 25", v1alpha1.PhaseApplied, v1alpha1.PhaseVerified, true},
+		"it added an API server": {"etcd 0", "etcd 72 Checked", v1alpha1.PhaseApplied, v1alpha1.PhaseDegraded, true},
+		"it was regretted":       {"etcd 0 Down", "etcd 72 Down", v1alpha1.PhaseApplied, v1alpha1.PhaseRegretted, true},
+		"that was two weeks ago": {"etcd 0 Down", "etcd 336 Down", v1alpha1.PhaseApplied, v1alpha1.PhaseRegretted, false},
+	} {
+		all := []*v1alpha1.ScalingRecord{aged(t, tc.newest), aged(t, tc.before)}
+		all[0].Status.Phase, all[1].Status.Phase = tc.is, tc.was
+		if stays := len(Retention{Keep: 50, MaxAge: 720 * time.Hour}.Expired(all, noon)) == 0; stays != tc.stays {
+			t.Errorf("%s: it stays: %t", name, stays)
 		}
 	}
 }
