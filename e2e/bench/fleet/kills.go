@@ -49,6 +49,9 @@ func (r *run) kills(ctx context.Context, count int, sweep time.Duration) ([]floa
 	}
 	whom := rand.New(rand.NewPCG(1, 2)).Perm(r.tenants) //nolint:gosec // a seed, so that it is the same again
 	whom = whom[:min(count, len(whom))]
+	if err := r.change(ctx, 0); err != nil { // or the first kills would meet no sweep
+		return nil, err
+	}
 	problems := make(chan error, len(whom))
 	for _, i := range whom {
 		go func() {
