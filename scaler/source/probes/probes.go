@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -24,6 +25,8 @@ const (
 	// relist is how often the fleet is looked through for tenants that came or went: after so long, and so much for each tenant.
 	relist     = 5 * time.Second
 	relistEach = 5 * time.Millisecond
+	// ahead is for how long tenants are lined up at once: going through 10,000 for each probe was 6 % of all CPU.
+	ahead = time.Second
 	// lately a tenant was made smaller: it is asked before the others, and twice as often.
 	lately = 10 * time.Minute
 	// A large fleet takes longer to ask than an outage may go unseen: if so many were asked in so short a time, the others are taken to fail as often as they do.
@@ -75,6 +78,7 @@ type Source struct {
 	mu    sync.Mutex
 	known map[types.NamespacedName]*tenant
 	order []*tenant
+	line  []*tenant // that are asked next
 	fleet model.Fleet
 	heard model.Fleet // as people know it: until it is known to be well they may have heard of an outage from the scaler before
 }
@@ -139,17 +143,32 @@ func (s *Source) Start(ctx context.Context, _ func()) error {
 func (s *Source) next() *tenant {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	now := s.clock.Now()
-	var first *tenant
+	if len(s.line) == 0 {
+		s.line = s.first(int(ahead/s.config.gap())+1, s.clock.Now())
+	}
+	if len(s.line) == 0 {
+		return nil
+	}
+	t := s.line[0]
+	t.asking, s.line = true, s.line[1:]
+	return t
+}
+
+// first are up to n of those whose time has come, in their order.
+func (s *Source) first(n int, now time.Time) (line []*tenant) {
 	for _, t := range s.order {
-		if !t.asking && !t.due.After(now) && (first == nil || t.before(first, now)) {
-			first = t
+		if t.asking || t.due.After(now) {
+			continue
+		}
+		at := len(line)
+		for at > 0 && t.before(line[at-1], now) {
+			at--
+		}
+		if at < n {
+			line = slices.Insert(line[:min(len(line), n-1)], at, t)
 		}
 	}
-	if first != nil {
-		first.asking = true
-	}
-	return first
+	return line
 }
 
 // ask a tenant everything, and note what comes of it.

@@ -192,3 +192,18 @@ func TestFlags(t *testing.T) {
 		t.Errorf("%d are asked at the same time", n)
 	}
 }
+
+func TestTenantThatWentWhileInLineIsNotAsked(t *testing.T) {
+	s, _ := fleet(2, Config{Period: time.Second, Rate: 40})
+	s.next()
+	if s.replace(nil); s.next() != nil {
+		t.Error("it is asked")
+	}
+}
+
+func BenchmarkNextOfTenThousand(b *testing.B) {
+	s, clock := fleet(10_000, Config{Period: 30 * time.Second, Rate: 40})
+	for b.Loop() {
+		goRound(s, clock, s.config.gap())
+	}
+}

@@ -60,7 +60,7 @@ func (s *Source) list(ctx context.Context) (map[types.NamespacedName]tenant, err
 
 // replace the known tenants, and keep what is known of those that are the same.
 func (s *Source) replace(all map[types.NamespacedName]tenant) {
-	s.order = s.order[:0]
+	s.order, s.line = s.order[:0], nil
 	for key, now := range all {
 		was := s.known[key]
 		if was == nil || was.uid != now.uid || was.address != now.address || was.namespace != now.namespace {

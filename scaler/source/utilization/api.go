@@ -2,12 +2,13 @@ package utilization
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"time"
 
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
@@ -22,15 +23,21 @@ type API interface {
 
 // Reading is what the metrics API tells of a pod.
 type Reading struct {
-	Metadata   struct{ Namespace, Name string }
-	Timestamp  time.Time
-	Containers []Container
+	Metadata struct {
+		Namespace string `json:"namespace"`
+		Name      string `json:"name"`
+	} `json:"metadata"`
+	Timestamp  time.Time   `json:"timestamp"`
+	Containers []Container `json:"containers"`
 }
 
 // Container is what one of its containers used.
 type Container struct {
-	Name  string
-	Usage struct{ CPU, Memory resource.Quantity }
+	Name  string `json:"name"`
+	Usage struct {
+		CPU    resource.Quantity `json:"cpu"`
+		Memory resource.Quantity `json:"memory"`
+	} `json:"usage"`
 }
 
 // Stream reads the metrics API. That knows no pages: of 40,000 pods it tells 30 MB at once. So they are read as they come, and what is held of them at a
@@ -56,56 +63,54 @@ func (s Stream) Read(ctx context.Context, take func(*Reading)) error {
 		return err
 	}
 	defer func() { _ = body.Close() }()
-	return items(json.NewDecoder(body), take)
+	return items(body, take)
 }
 
-// items gives out those of a list, one by one.
-func items(list *json.Decoder, take func(*Reading)) error {
-	if token, err := list.Token(); err != nil {
+// items gives out those of a list, one by one (ADR 38).
+func items(from io.Reader, take func(*Reading)) error {
+	list := jsontext.NewDecoder(from, jsontext.AllowDuplicateNames(true)) // or it would note the name of each label
+	if token, err := list.ReadToken(); err != nil {
 		return cut(err)
-	} else if token != json.Delim('{') {
+	} else if token.Kind() != '{' {
 		return stray(token, '{')
 	}
-	for list.More() {
-		field, err := list.Token()
+	for {
+		field, err := list.ReadToken()
+		switch {
+		case err != nil, field.Kind() == '}':
+			return cut(err)
+		case field.String() == "items":
+			err = each(list, take)
+		default:
+			err = list.SkipValue()
+		}
 		if err != nil {
 			return cut(err)
 		}
-		if field != "items" {
-			if err := list.Decode(new(json.RawMessage)); err != nil {
-				return cut(err)
-			}
-			continue
-		}
-		if err := each(list, take); err != nil {
-			return err
-		}
 	}
-	_, err := list.Token()
-	return cut(err)
 }
 
-func each(list *json.Decoder, take func(*Reading)) error {
-	switch token, err := list.Token(); {
+func each(list *jsontext.Decoder, take func(*Reading)) error {
+	switch token, err := list.ReadToken(); {
 	case err != nil:
-		return cut(err)
-	case token == nil: // Go's word for a list of nothing
+		return err
+	case token.Kind() == 'n': // null, Go's word for a list of nothing
 		return nil
-	case token != json.Delim('['):
+	case token.Kind() != '[':
 		return stray(token, '[')
 	}
-	for list.More() {
+	for list.PeekKind() != ']' {
 		var r Reading
-		if err := list.Decode(&r); err != nil {
-			return cut(err)
+		if err := json.UnmarshalDecode(list, &r); err != nil {
+			return err
 		}
 		take(&r)
 	}
-	_, err := list.Token()
-	return cut(err)
+	_, err := list.ReadToken()
+	return err
 }
 
-func stray(token json.Token, want json.Delim) error {
+func stray(token jsontext.Token, want jsontext.Kind) error {
 	return fmt.Errorf("its answer is no list: it has %v where %v belongs", token, want)
 }
 

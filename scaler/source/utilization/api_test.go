@@ -100,7 +100,7 @@ func TestBadAnswersAreExplained(t *testing.T) {
 	for answer, want := range map[string]string{
 		`[]`:            "its answer is no list: it has [ where { belongs",
 		`{"items":{}}`:  "its answer is no list: it has { where [ belongs",
-		`{"items":[1]}`: "cannot unmarshal number",
+		`{"items":[1]}`: "unmarshal JSON number",
 		`{"items":[{"containers":[{"usage":{"cpu":"much"}}]}]}`: "quantities must match",
 	} {
 		if _, err := read(t.Context(), server(t, func(w http.ResponseWriter) { _, _ = io.WriteString(w, answer) })); err == nil || !strings.Contains(err.Error(), want) {
@@ -113,5 +113,18 @@ func TestBadAnswersAreExplained(t *testing.T) {
 	})
 	if _, err := read(t.Context(), refused); err == nil || err.Error() != "you may not" {
 		t.Errorf("a refusal is told as %v", err)
+	}
+}
+
+func BenchmarkThousandPods(b *testing.B) {
+	const pod = `{"metadata":{"name":"etcd-0","namespace":"tc-one","creationTimestamp":"2026-11-23T12:00:03Z","labels":{"app.kubernetes.io/component":"control-plane",
+"app.kubernetes.io/instance":"one","app.kubernetes.io/managed-by":"master-operator","app.kubernetes.io/name":"etcd","app.kubernetes.io/part-of":"metapilot",
+"metapilot.io/component":"etcd","metapilot.io/fleet":"fleet","metapilot.io/tenant":"one"}},"timestamp":"2026-11-23T12:00:00Z","window":"15.021s",
+"containers":[{"name":"etcd","usage":{"cpu":"12345678n","memory":"102400Ki"}}]}`
+	answer := `{"items":[` + strings.Repeat(pod+",", 999) + pod + `]}`
+	for b.Loop() {
+		if err := items(strings.NewReader(answer), func(*Reading) {}); err != nil {
+			b.Fatal(err)
+		}
 	}
 }
