@@ -88,11 +88,11 @@ bench-scaler: bin/metacluster ## How fast is a killed tenant mended, beside VPA 
 	cd e2e && go run ./bench/scaler $(ARGS)
 
 .PHONY: bench-fleet
-bench-fleet: assets ## What does the cluster-scaler cost with 100, 1,000 and 10,000 tenants (half an hour); SIZES=100,1000 picks some
+bench-fleet: assets ## What does the cluster-scaler cost with 100, 1,000 and 10,000 tenants (an hour); SIZES=100,1000 picks some
 	cd e2e && go run ./bench/fleet -out ../bench $(if $(SIZES),-sizes $(SIZES)) $(ARGS)
 
 .PHONY: bench-year
-bench-year: ## What does a year of 1,000 tenants cost, and what is lacking, beside VPA, a size table and an oracle (half an hour); ARGS="-tenants 100 -days 60" is short
+bench-year: ## What does a year of 1,000 tenants cost, and what is lacking, beside VPA, a size table and an oracle (45 minutes); ARGS="-tenants 100 -days 60" is short
 	cd e2e && nice -n 19 go run ./bench/year -out ../bench $(ARGS)
 
 .PHONY: bench-kvass

@@ -141,6 +141,9 @@ func number(v *float64) string {
 	if v == nil {
 		return "-"
 	}
+	if *v > 0 && *v < 1 { // or 0.34 would look as if it held an aim of 0.3
+		return fmt.Sprintf("%.2f", *v)
+	}
 	return fmt.Sprintf("%.1f", *v)
 }
 
