@@ -21,7 +21,7 @@ import (
 // snapshotOptions are the flags of snapshot.
 type snapshotOptions struct {
 	since, step time.Duration
-	until       time.Time // zero for now
+	until       time.Time // zero means the present
 	file        string
 	prometheus  fleetreport.PrometheusOptions
 }

@@ -87,8 +87,8 @@ func rescue(r *v1alpha1.ScalingRecord, age time.Duration) bool {
 	return age < tomorrow && SortOf(r) == Resize && r.Spec.Source == "oom"
 }
 
-// week is for how long a regret makes the next step down riskier (package fleet), and the day in which it may come.
-const week = 8 * tomorrow
+// regretCounts is the day in which a regret may come, and the week in which it makes the next step down riskier (package fleet).
+const regretCounts = 8 * tomorrow
 
 // matters still, so that it counts as one of today: its late check is to come, it was regretted lately, or it added an API server, which may be taken back at any time.
 func matters(r *v1alpha1.ScalingRecord, age time.Duration) bool {
@@ -96,7 +96,7 @@ func matters(r *v1alpha1.ScalingRecord, age time.Duration) bool {
 	case v1alpha1.PhaseApplied, v1alpha1.PhaseEffective, v1alpha1.PhaseVerified, v1alpha1.PhaseDegraded:
 		return !checkedLate(r) || more(r) > 0
 	default:
-		return r.Status.Phase == v1alpha1.PhaseRegretted && age < week
+		return r.Status.Phase == v1alpha1.PhaseRegretted && age < regretCounts
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 
 func TestRecordsOfALargeFleet(t *testing.T) {
 	for name, tc := range map[string]struct {
-		newestFirst string // as aged reads them; oom at the end says that a kill called for it
+		newestFirst string
 		share       int
 		want        string
 	}{
@@ -21,20 +21,7 @@ func TestRecordsOfALargeFleet(t *testing.T) {
 		"and for a day the one before":  {"etcd 1 Hold, etcd 2 Hold, etcd 3 Hold", 0, "etcd 3 Hold"},
 		"a rescue stays for a day":      {"etcd 1, etcd 2, etcd 3, etcd 4 oom, etcd 25 oom", 2, "etcd 3, etcd 25 oom"},
 	} {
-		var all []*v1alpha1.ScalingRecord
-		for _, one := range fields(tc.newestFirst) {
-			words, killed := strings.CutSuffix(one, " oom")
-			r := aged(t, words)
-			if r.Name, r.Status.Phase = one, v1alpha1.PhaseSuperseded; killed {
-				r.Spec.Source = "oom"
-			}
-			all = append(all, r)
-		}
-		var got []string
-		for _, r := range (Retention{Keep: 50, Share: tc.share, MaxAge: 720 * time.Hour}).Expired(all, noon) {
-			got = append(got, r.Name)
-		}
-		if !slices.Equal(got, fields(tc.want)) {
+		if got := dropped(t, Retention{Keep: 50, Share: tc.share, MaxAge: 720 * time.Hour}, tc.newestFirst); !slices.Equal(got, fields(tc.want)) {
 			t.Errorf("%s: dropped are %q, want %s", name, got, tc.want)
 		}
 	}
@@ -59,4 +46,22 @@ func TestTheRecordBeforeTheNewestStaysWhileItMatters(t *testing.T) {
 			t.Errorf("%s: it stays: %t", name, stays)
 		}
 	}
+}
+
+// dropped of records as aged reads them, of which no check is due; oom at the end says that a kill called for one.
+func dropped(t *testing.T, k Retention, newestFirst string) (got []string) {
+	t.Helper()
+	var all []*v1alpha1.ScalingRecord
+	for _, one := range fields(newestFirst) {
+		words, killed := strings.CutSuffix(one, " oom")
+		r := aged(t, words)
+		if r.Name, r.Status.Phase = one, v1alpha1.PhaseEscalated; killed {
+			r.Spec.Source = "oom"
+		}
+		all = append(all, r)
+	}
+	for _, r := range k.Expired(all, noon) {
+		got = append(got, r.Name)
+	}
+	return got
 }

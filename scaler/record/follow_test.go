@@ -334,17 +334,8 @@ func TestExpiredRecords(t *testing.T) {
 		"one that did not help is remembered":           {"etcd 1, etcd 30, etcd 31 Away, etcd 32, etcd 33 Checked, etcd 34 Checked", 1, "etcd 30, etcd 32, etcd 34 Checked"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var all, want []*v1alpha1.ScalingRecord
-			byName := map[string]*v1alpha1.ScalingRecord{}
-			for _, one := range fields(tc.newestFirst) {
-				r := aged(t, one)
-				all, byName[one] = append(all, r), r
-			}
-			for _, one := range fields(tc.want) {
-				want = append(want, byName[one])
-			}
-			if got := (Retention{Keep: tc.keep, Share: 1000, MaxAge: 24 * time.Hour}).Expired(all, noon); !slices.Equal(got, want) {
-				t.Errorf("%d records are dropped, want %s", len(got), tc.want)
+			if got := dropped(t, Retention{Keep: tc.keep, Share: 1000, MaxAge: 24 * time.Hour}, tc.newestFirst); !slices.Equal(got, fields(tc.want)) {
+				t.Errorf("dropped are %q, want %s", got, tc.want)
 			}
 		})
 	}
