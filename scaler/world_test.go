@@ -33,6 +33,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/jsonwatch"
 	"github.com/metapilot/metapilot/internal/podresize"
 	"github.com/metapilot/metapilot/scaler"
 	"github.com/metapilot/metapilot/scaler/actuator"
@@ -126,7 +127,7 @@ func (w *world) start() {
 	t.Helper()
 	again := true
 	m, err := ctrl.NewManager(w.config, ctrl.Options{
-		Scheme: w.scheme, Cache: scaler.Cached(), Metrics: metricsserver.Options{BindAddress: "0"},
+		Scheme: w.scheme, Cache: scaler.Cached(), NewCache: jsonwatch.NewCache, Metrics: metricsserver.Options{BindAddress: "0"},
 		Controller: ctrlconfig.Controller{SkipNameValidation: &again}, // a program starts it once
 	})
 	if err != nil {

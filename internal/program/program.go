@@ -26,6 +26,7 @@ import (
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/jsonwatch"
 )
 
 // Options are the flags that every program has.
@@ -96,7 +97,7 @@ func (o *Options) Manager(name string, narrowed cache.Options, add ...func(*runt
 		}
 	}
 	m, err := ctrl.NewManager(config, ctrl.Options{
-		Scheme: scheme, Cache: narrowed,
+		Scheme: scheme, Cache: narrowed, NewCache: jsonwatch.NewCache,
 		Metrics: metricsserver.Options{BindAddress: o.metricsAddress}, HealthProbeBindAddress: o.probeAddress, PprofBindAddress: o.pprofAddress,
 		LeaderElection: o.leaderElection, LeaderElectionID: name, LeaderElectionNamespace: o.namespace,
 		LeaderElectionReleaseOnCancel: true, GracefulShutdownTimeout: ptr.To(ending), Controller: managerconfig.Controller{CacheSyncTimeout: reading},
