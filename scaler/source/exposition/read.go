@@ -9,10 +9,6 @@ import (
 	"io"
 	"math"
 	"sync"
-
-	"github.com/prometheus/common/model"
-	"github.com/prometheus/prometheus/model/labels"
-	"github.com/prometheus/prometheus/model/textparse"
 )
 
 // Limits of one answer. An API server with 500 kinds of custom resources tells about 20 MiB.
@@ -22,27 +18,27 @@ const (
 	mostSamples = 200_000  // of wanted families
 	mostSums    = 4096     // that are kept
 	mostKept    = 256 << 10
-	batchBytes  = 64 << 10 // that the parser gets at a time
 )
 
-// reading is one answer on its way in. What it holds is bounded, whatever comes: one batch of lines, a number for each sample, and the sums.
+// reading is one answer on its way in. What it holds is bounded, whatever comes: one line, a number for each sample, and the sums.
 type reading struct {
 	*desk
-	wanted Wanted
-	seed   maphash.Seed
-	sums   map[key]float64
-	kept   int    // bytes of their labels
-	seen   uint64 // bits of the families that it tells of
+	wanted  Wanted
+	sums    map[key]float64
+	kept    int    // bytes of their labels
+	learned int    // series that it has added to the cache
+	seen    uint64 // bits of the families that it tells of
 }
 
 // desk is what an answer is read with. Answers come one after the other, all day long.
 type desk struct {
 	lines   *bufio.Reader
-	batch   bytes.Buffer
-	samples map[uint64]struct{}
+	samples map[uint64]struct{} // of this answer, by the hash of their series
 }
 
-var desks = sync.Pool{New: func() any { return &desk{lines: bufio.NewReaderSize(nil, longestLine), samples: map[uint64]struct{}{}} }}
+var desks = sync.Pool{New: func() any {
+	return &desk{lines: bufio.NewReaderSize(nil, longestLine), samples: map[uint64]struct{}{}}
+}}
 
 // leave the desk to the next one, but for what a very large answer has made of it.
 func (d *desk) leave() {
@@ -50,7 +46,6 @@ func (d *desk) leave() {
 		return
 	}
 	d.lines.Reset(nil)
-	d.batch.Reset()
 	clear(d.samples)
 	desks.Put(d)
 }
@@ -72,7 +67,7 @@ func (c *counted) Read(p []byte) (int, error) {
 
 // sum adds up the wanted samples of an answer, line by line.
 func (w Wanted) sum(from io.Reader) (*reading, error) {
-	r := &reading{desk: desks.Get().(*desk), wanted: w, seed: maphash.MakeSeed(), sums: map[key]float64{}}
+	r := &reading{desk: desks.Get().(*desk), wanted: w, sums: map[key]float64{}}
 	defer r.leave()
 	r.lines.Reset(from)
 	for {
@@ -83,7 +78,7 @@ func (w Wanted) sum(from io.Reader) (*reading, error) {
 		case errors.Is(err, bufio.ErrBufferFull):
 			err = r.long(line)
 		case errors.Is(err, io.EOF) && len(line) == 0:
-			return r, r.parse()
+			return r, nil
 		case errors.Is(err, io.EOF):
 			err = faultf(Unreadable, "its metrics end in the middle of a line")
 		}
@@ -111,7 +106,7 @@ func (r *reading) line(line []byte) error {
 	if family == nil {
 		return nil
 	}
-	sum := maphash.Bytes(r.seed, seriesOf(line))
+	sum := maphash.Bytes(seed, seriesOf(line))
 	if _, twice := r.samples[sum]; twice {
 		return faultf(Unreadable, "its metrics tell a sample of %s twice", family.Name)
 	}
@@ -119,17 +114,19 @@ func (r *reading) line(line []byte) error {
 		return faultf(TooLarge, "its metrics have more than %d samples of what is looked at", mostSamples)
 	}
 	r.seen |= family.bit
-	r.batch.Write(line)
-	if r.batch.Len() < batchBytes {
-		return nil
+	s, value, err := r.sample(family, sum, line)
+	if err != nil {
+		return err
 	}
-	return r.parse()
+	return r.add(family, s, value)
 }
 
 // nameOf is the name at the start of a line. A name in quotes is none of ours.
 func nameOf(line []byte) []byte {
-	if end := bytes.IndexAny(line, "{ \t\n"); end >= 0 {
-		return line[:end]
+	for i, c := range line {
+		if c == '{' || c <= ' ' {
+			return line[:i]
+		}
 	}
 	return line
 }
@@ -137,44 +134,16 @@ func nameOf(line []byte) []byte {
 // seriesOf is what tells a sample from all others: name and labels.
 func seriesOf(line []byte) []byte {
 	if end := bytes.LastIndexByte(line, '}'); end >= 0 {
-		return line[:end]
+		return line[:end+1]
 	}
 	return nameOf(line)
 }
 
-// parse adds the samples of the batch to the sums.
-func (r *reading) parse() error {
-	defer r.batch.Reset()
-	parser := textparse.NewPromParser(r.batch.Bytes(), nil, false)
-	for of := (labels.Labels{}); ; {
-		if _, err := parser.Next(); errors.Is(err, io.EOF) {
-			return nil
-		} else if err != nil {
-			return faultf(Unreadable, "its metrics cannot be read: %s", short(err.Error()))
-		}
-		series, _, value := parser.Series()
-		if family := r.wanted[string(nameOf(series))]; value == 0 && family != nil && !family.bucket() {
-			continue // as if it were not there: most counters never count anything
-		}
-		parser.Labels(&of)
-		family := r.wanted[of.Get(model.MetricNameLabel)]
-		if family == nil { // it says __name__ itself
-			return faultf(Unreadable, "its metrics cannot be read: %s", short(of.Get(model.MetricNameLabel)))
-		}
-		if err := r.add(family, of.Get, value); err != nil {
-			return err
-		}
-	}
-}
-
 // add adds one sample.
-func (r *reading) add(f *Family, label func(string) string, value float64) error {
-	if f.Skip != nil && f.Skip(label) {
+func (r *reading) add(f *Family, s *series, value float64) error {
+	k := s.key
+	if s.skipped || value == 0 && !f.bucket() { // as if it were not there: most counters never count anything
 		return nil
-	}
-	k := key{family: f.Name}
-	for i, name := range f.By {
-		k.labels[i] = label(name)
 	}
 	have, known := r.sums[k]
 	switch total := have + value; {

@@ -27,9 +27,10 @@ type Family struct {
 	Name string // of its samples: of a histogram, with _bucket, _sum or _count
 	Kind Kind
 	By   []string                             // labels by which its samples are kept apart, at most three; those that differ in others are added up
-	Skip func(label func(string) string) bool // samples that are left out; nil for none
+	Skip func(label func(string) string) bool // samples that are left out; nil for none. What it says of a series is remembered as long as the Wanted is
 
-	bit uint64 // of those that an answer tells of
+	bit   uint64       // of those that an answer tells of
+	cache *seriesCache // of all that are wanted with it
 }
 
 // Wanted are the families that are wanted. All else is passed over unread.
@@ -37,13 +38,13 @@ type Wanted map[string]*Family
 
 // Want lists families; each name once, and at most 64.
 func Want(families ...Family) Wanted {
-	w := Wanted{}
+	w, cache := Wanted{}, &seriesCache{}
 	for i := range families {
 		f := &families[i]
 		if w[f.Name] != nil || len(f.By) > mostLabels || i > 63 {
 			panic(fmt.Sprintf("family %s is wanted twice, or by more than %d labels, or is one too many", f.Name, mostLabels))
 		}
-		f.bit = 1 << i
+		f.bit, f.cache = 1<<i, cache
 		w[f.Name] = f
 	}
 	return w
