@@ -55,14 +55,9 @@ func namesIn(m ctrl.Manager) (names, error) {
 	return names{shared.GetIndexer()}, shared.AddIndexers(toolscache.Indexers{byName: called})
 }
 
-// all ClusterScalers without their statuses, read one after the other: those of ten thousand take more memory at once than the program has to spare.
-func (n names) all() (all []v1alpha1.ClusterScaler, err error) {
-	err = packed.EachIn(n, func(cs *v1alpha1.ClusterScaler) {
-		without := *cs
-		without.Status = v1alpha1.ClusterScalerStatus{}
-		all = append(all, without)
-	})
-	return all, err
+// all ClusterScalers without their statuses: those of ten thousand take more memory than the program has to spare.
+func (n names) all() ([]v1alpha1.ClusterScaler, error) {
+	return packed.WithoutStatus[v1alpha1.ClusterScaler](n.Indexer)
 }
 
 func nameOf(key string) types.NamespacedName {

@@ -156,3 +156,18 @@ func TestEachIsReadOnce(t *testing.T) {
 		t.Errorf("read are %q, %v", names, err)
 	}
 }
+
+func TestStatusIsLeftOutOfPackedObjectsAndOthers(t *testing.T) {
+	c := newCodec(kinds...)
+	pod := func(name, ip string) *corev1.Pod {
+		return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: corev1.PodSpec{NodeName: "node"}, Status: corev1.PodStatus{PodIP: ip}}
+	}
+	all, whole := cache.NewIndexer(cache.MetaNamespaceKeyFunc, cache.Indexers{}), pod("b", "10.0.0.2")
+	if err := errors.Join(all.Add(c.pack(pod("c", ""))), all.Add(whole), all.Add(c.pack(pod("a", "10.0.0.1")))); err != nil {
+		t.Fatal(err)
+	}
+	got, err := WithoutStatus[corev1.Pod](store{all, c})
+	if want := []corev1.Pod{*pod("a", ""), *pod("b", ""), *pod("c", "")}; err != nil || !reflect.DeepEqual(got, want) || whole.Status.PodIP == "" {
+		t.Errorf("got %v, %v; the store has %v", got, err, whole)
+	}
+}

@@ -13,7 +13,8 @@ import (
 // plan is how values of a type are written, and read into a value that is zero.
 type plan struct {
 	of    reflect.Type
-	place uint16 // of a kind of objects
+	place uint16  // of a kind of objects
+	parts []*plan // of a struct, by field; nil for one that is not exported
 	write func(*writer, reflect.Value)
 	read  func(*reader, reflect.Value)
 }
@@ -222,9 +223,12 @@ func (all planner) fields(p *plan) {
 		}
 		w.number(0)
 	}
-	p.read = func(r *reader, v reflect.Value) {
-		for n := r.number(); n > 0; n = r.number() {
-			parts[n-1].read(r, v.Field(int(n-1))) //nolint:gosec // it was an index
-		}
+	p.parts, p.read = parts, func(r *reader, v reflect.Value) { p.readFields(r, v, len(parts)) }
+}
+
+// readFields reads the first so many fields of a struct.
+func (p *plan) readFields(r *reader, v reflect.Value, first int) {
+	for n := int(r.number()); n > 0 && n <= first; n = int(r.number()) { //nolint:gosec // it was an index
+		p.parts[n-1].read(r, v.Field(n-1))
 	}
 }
