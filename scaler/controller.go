@@ -53,7 +53,7 @@ type Reconciler struct {
 	crowd     atomic.Int32 // ClusterScalers, about
 	turn      int          // whose it is to be looked at, of all that nothing calls for
 	leisure   time.Time    // until when it is nobody else's
-	thinking  chan struct{}
+	lanes     *lanes
 	names     names
 	words     *rate.Limiter
 	ledger    *ledger
@@ -102,7 +102,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	if r.names, err = namesIn(m); err != nil {
 		return err
 	}
-	r.announced, r.words, r.thinking = announced(), rate.NewLimiter(wordsEach, wordsBurst), make(chan struct{}, runtime.GOMAXPROCS(0))
+	r.announced, r.words, r.lanes = announced(), rate.NewLimiter(wordsEach, wordsBurst), newLanes(runtime.GOMAXPROCS(0))
 	if err := m.Add(manager.RunnableFunc(r.learnSizes)); err != nil {
 		return err
 	}
@@ -121,7 +121,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 		Watches(&appsv1.StatefulSet{}, handler.EnqueueRequestsFromMapFunc(r.scalersOfWorkload)).
 		WatchesRawSource(runtimesource.Channel(all, handler.Funcs{GenericFunc: r.sweep})).
 		WithEventFilter(predicate.ResourceVersionChangedPredicate{}). // or each list that is read again has every tenant looked at
-		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers})
+		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers, NewQueue: r.lanes.queue})
 	if err := r.watchProfiles(m, b); err != nil {
 		return err
 	}
@@ -131,7 +131,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	if err := r.watchFleet(m, b); err != nil {
 		return err
 	}
-	return b.Complete(r)
+	return errors.Join(r.warm(m), b.Complete(r))
 }
 
 // waker asks for a look at every ClusterScaler; one question that waits already is enough.
@@ -147,7 +147,7 @@ func waker(all chan<- event.GenericEvent) func() {
 // Reconcile looks at one ClusterScaler's target, thinks about each component, acts and tells.
 func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 	cs := &v1alpha1.ClusterScaler{}
-	if err := r.Client.Get(ctx, request.NamespacedName, cs); err != nil {
+	if err := r.Client.Get(ctx, request.NamespacedName, cs, client.UnsafeDisableDeepCopy); err != nil {
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
 	if !cs.DeletionTimestamp.IsZero() {
@@ -165,14 +165,17 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	if err := errors.Join(actErr, tellErr); err != nil {
 		return reconcile.Result{}, err
 	}
+	if again > soon { // or it would keep the priority of its last event, also in sweeps
+		return reconcile.Result{RequeueAfter: again, Priority: new(handler.LowPriority)}, nil
+	}
 	return reconcile.Result{RequeueAfter: again}, nil
 }
 
-// consider looks at the target and thinks about it. So many do at once as there are processors: all that is needed is in memory, and among thirty that compute
-// a kill would wait for all others at each step of its way through the program.
+// consider looks at the target and thinks about it. All that it needs is in memory.
 func (r *Reconciler) consider(ctx context.Context, cs *v1alpha1.ClusterScaler) (t target, views []view, err error) {
-	r.thinking <- struct{}{}
-	defer func() { <-r.thinking }()
+	lane := r.lanes.of(reconcile.Request{NamespacedName: client.ObjectKeyFromObject(cs)})
+	lane <- struct{}{}
+	defer func() { <-lane }()
 	if t, err = r.find(ctx, cs); err != nil {
 		return t, nil, fmt.Errorf("finding the target: %w", err)
 	}

@@ -8,7 +8,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/workqueue"
-	"k8s.io/utils/ptr"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
@@ -144,9 +143,9 @@ func (r *Reconciler) sweep(ctx context.Context, _ event.GenericEvent, queue work
 	for _, s := range r.Sources {
 		if alarm, rings := s.(source.Alarm); rings {
 			pods, tenants := alarm.Pressing()
-			later(queue, r.scalersOf(ctx, pods))
+			enqueue(queue, alarmed, 0, r.scalersOf(ctx, pods))
 			for _, name := range tenants {
-				later(queue, r.names.of(tenantNamed(name.Namespace, name.Name)))
+				enqueue(queue, alarmed, 0, r.names.of(tenantNamed(name.Namespace, name.Name)))
 			}
 		}
 	}
@@ -157,7 +156,7 @@ func (r *Reconciler) sweep(ctx context.Context, _ event.GenericEvent, queue work
 	r.turn = (r.turn + 1) % turns
 	all := r.names.of(turnNamed(r.turn))
 	r.crowd.Store(int32(len(all) * turns)) //nolint:gosec // they are in memory
-	later(queue, all)
+	enqueue(queue, handler.LowPriority, 0, all)
 	r.leisure = now.Add(time.Duration(len(all)) * time.Second / leisure)
 }
 
@@ -171,10 +170,8 @@ func (r *Reconciler) scalersOf(ctx context.Context, pods []types.NamespacedName)
 	return all
 }
 
-// later asks for looks that may wait for others.
-func later(queue workqueue.TypedRateLimitingInterface[reconcile.Request], all []reconcile.Request) {
-	after(queue, 0, all)
-}
+// alarmed is the priority of those that a source calls for: after kills, before those that nothing calls for.
+const alarmed = handler.LowPriority + 1
 
 // A change that reaches all tenants has so many looked at at a time: ten thousand at once take all CPU, of the API server that a kill waits for, too.
 // 400 in a second are through such a fleet within half a minute.
@@ -187,14 +184,14 @@ const (
 func spread(queue workqueue.TypedRateLimitingInterface[reconcile.Request], all []reconcile.Request) {
 	wait := time.Duration(0)
 	for some := range slices.Chunk(all, wave) {
-		after(queue, wait, some)
+		enqueue(queue, handler.LowPriority, wait, some)
 		wait += waves
 	}
 }
 
-func after(queue workqueue.TypedRateLimitingInterface[reconcile.Request], wait time.Duration, all []reconcile.Request) {
+func enqueue(queue workqueue.TypedRateLimitingInterface[reconcile.Request], priority int, wait time.Duration, all []reconcile.Request) {
 	if byPriority, ok := queue.(priorityqueue.PriorityQueue[reconcile.Request]); ok {
-		byPriority.AddWithOpts(priorityqueue.AddOpts{Priority: ptr.To(handler.LowPriority), After: wait}, all...)
+		byPriority.AddWithOpts(priorityqueue.AddOpts{Priority: &priority, After: wait}, all...)
 		return
 	}
 	for _, request := range all {

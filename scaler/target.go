@@ -85,7 +85,7 @@ func (r *Reconciler) find(ctx context.Context, cs *v1alpha1.ClusterScaler) (targ
 		return r.findWorkloads(ctx, cs)
 	}
 	t := target{key: client.ObjectKey{Namespace: cs.Namespace, Name: TenantOf(cs)}, tenant: &v1alpha1.TenantCluster{}}
-	err := r.Client.Get(ctx, t.key, t.tenant)
+	err := r.Client.Get(ctx, t.key, t.tenant, client.UnsafeDisableDeepCopy)
 	switch {
 	case apierrors.IsNotFound(err):
 		t.fault = fault{"TargetNotFound", fmt.Sprintf("there is no TenantCluster %s in namespace %s: create it, or name another one in spec.tenantCluster", t.key.Name, t.key.Namespace)}

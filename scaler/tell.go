@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -15,6 +16,7 @@ import (
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -29,8 +31,9 @@ import (
 func (r *Reconciler) tell(ctx context.Context, cs *v1alpha1.ClusterScaler, t target, views []view, actErr error) (time.Duration, error) {
 	var again time.Duration
 	var problem error
-	after := cs.DeepCopy()
-	after.Status.ObservedGeneration, after.Status.Components, after.Status.Probe = cs.Generation, nil, outage(cs.Status.Probe, probed(t, views))
+	after := new(*cs) // what follows replaces parts, and changes none but conditions
+	after.Status.Conditions = slices.Clone(cs.Status.Conditions)
+	after.Status.ObservedGeneration, after.Status.Components, after.Status.Probe = cs.Generation, make([]v1alpha1.ScaledComponent, 0, len(views)), outage(cs.Status.Probe, probed(t, views))
 	after.Status.Mode, after.Status.Policy = t.rules()
 	for i := range views {
 		v := &views[i]
@@ -58,8 +61,7 @@ func (r *Reconciler) tell(ctx context.Context, cs *v1alpha1.ClusterScaler, t tar
 	if !r.news(&cs.Status, &after.Status) {
 		return again, problem
 	}
-	err := r.Client.Status().Patch(ctx, after, client.MergeFromWithOptions(cs, client.MergeFromWithOptimisticLock{}), client.FieldOwner(actuator.Owner))
-	switch {
+	switch err := r.patchStatus(ctx, cs, after); {
 	case apierrors.IsConflict(err): // the cache is behind: what it has not seen must not be written over
 		return settle, problem
 	case err != nil:
@@ -69,6 +71,17 @@ func (r *Reconciler) tell(ctx context.Context, cs *v1alpha1.ClusterScaler, t tar
 	r.tellNodes(cs, after, t)
 	r.announceCauses(cs, t, views)
 	return again, problem
+}
+
+// patchStatus asks for no more than metadata in return: the watch brings the rest.
+func (r *Reconciler) patchStatus(ctx context.Context, was, now *v1alpha1.ClusterScaler) error {
+	patch, err := client.MergeFromWithOptions(was, client.MergeFromWithOptimisticLock{}).Data(now)
+	if err != nil {
+		return err
+	}
+	o := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: was.Namespace, Name: was.Name}}
+	o.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("ClusterScaler"))
+	return r.Client.Status().Patch(ctx, o, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(actuator.Owner))
 }
 
 const (
@@ -152,7 +165,7 @@ func (r *Reconciler) follow(ctx context.Context, cs *v1alpha1.ClusterScaler, t t
 	for _, rec := range v.records {
 		status, next := record.Follow(rec, &v.observed, &v.policy)
 		again = sooner(again, next)
-		if equality.Semantic.DeepEqual(status, rec.Status) {
+		if reflect.DeepEqual(&status, &rec.Status) || equality.Semantic.DeepEqual(status, rec.Status) { // nearly always the first, which is far cheaper
 			continue
 		}
 		if status.Phase == v1alpha1.PhaseEffective && status.SignalToEffectMilliseconds != nil {

@@ -56,7 +56,7 @@ func startPlane(checkout string) (p *plane, err error) {
 	p.env.ControlPlane.Etcd.Configure().Set("quota-backend-bytes", "8589934592").Set("unsafe-no-fsync", "true") // the disk is not what is measured
 	// A cache of 10,000 tenants takes more than 16 GiB, and there is one client alone that watches.
 	p.env.ControlPlane.GetAPIServer().Configure().Set("audit-policy-file", policy).Set("audit-log-path", p.audit).Set("watch-cache", "false").
-		// Both keep all pods in memory, one of them all Secrets, too: collecting garbage would take both cores for seconds. Nobody comes with a ServiceAccount's token here.
+		// Nobody comes with a ServiceAccount's token here, and no pod runs.
 		Set("service-account-lookup", "false").Append("disable-admission-plugins", "PodSecurity")
 	config, err := p.start()
 	if err != nil {

@@ -52,6 +52,7 @@ func NewStream(config *rest.Config) (Stream, error) {
 	c.APIPath, c.GroupVersion = "/apis", &metricsv1beta1.SchemeGroupVersion
 	c.ContentConfig.AcceptContentTypes, c.ContentConfig.ContentType = "application/json", "application/json"
 	c.NegotiatedSerializer = scheme.Codecs.WithoutConversion() // of errors: pods are decoded here
+	c.NextProtos = []string{"http/1.1"}                        // a connection of its own: on that of the watches a kill would wait behind these megabytes
 	client, err := rest.RESTClientFor(c)
 	return Stream{client}, err
 }

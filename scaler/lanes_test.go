@@ -1,0 +1,67 @@
+package scaler
+
+import (
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	toolscache "k8s.io/client-go/tools/cache"
+	"k8s.io/client-go/util/workqueue"
+	"k8s.io/utils/clock"
+	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/source"
+)
+
+func TestAKillDoesNotWaitInTheLaneOfASweep(t *testing.T) {
+	l := newLanes(2)
+	queue := l.queue("", workqueue.DefaultTypedControllerRateLimiter[reconcile.Request]()).(priorityqueue.PriorityQueue[reconcile.Request])
+	defer queue.ShutDown()
+	enters := func() bool {
+		request, _, _ := queue.GetWithPriority()
+		defer queue.Done(request)
+		select {
+		case l.of(request) <- struct{}{}:
+			return true
+		default:
+			return false
+		}
+	}
+	all := []reconcile.Request{{NamespacedName: nameOf("fleet/a")}, {NamespacedName: nameOf("fleet/b")}}
+	spread(queue, all)
+	if first, second := enters(), enters(); !first || second {
+		t.Errorf("looks of a sweep enter: %t, %t; want one at a time on two processors", first, second)
+	}
+	if queue.Add(all[1]); !enters() {
+		t.Error("a tenant whose pod has changed waits for the sweep")
+	}
+}
+
+// ringing is a source that calls for a look at one tenant.
+type ringing struct {
+	source.Source
+	tenant types.NamespacedName
+}
+
+func (r ringing) Pressing() (pods, tenants []types.NamespacedName) {
+	return nil, []types.NamespacedName{r.tenant}
+}
+
+func TestAlarmsComeBeforeASweep(t *testing.T) {
+	all := toolscache.NewIndexer(toolscache.MetaNamespaceKeyFunc, toolscache.Indexers{byName: called})
+	if err := all.Add(&v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Namespace: "fleet", Name: "pressed"}}); err != nil {
+		t.Fatal(err)
+	}
+	r := &Reconciler{Clock: clock.RealClock{}, names: names{all}, Sources: []source.Source{ringing{tenant: nameOf("fleet/pressed")}}}
+	queue := priorityqueue.New[reconcile.Request]("")
+	defer queue.ShutDown()
+	spread(queue, []reconcile.Request{{NamespacedName: nameOf("fleet/calm")}})
+	r.sweep(t.Context(), event.GenericEvent{}, queue)
+	waiting := queue.Len()
+	if first, _ := queue.Get(); first.Name != "pressed" {
+		t.Errorf("the first of %d is %s", waiting, first)
+	}
+}
