@@ -50,7 +50,7 @@ func TestSeriesCacheIsBounded(t *testing.T) {
 		t.Error("a long line is kept")
 	}
 	var many strings.Builder
-	for i := range mostCached + 1 {
+	for i := range 2 * mostCached { // all of them would leave it full, also after it has begun anew
 		many.WriteString(one(i))
 	}
 	for answers := 1; answers <= mostCached/mostLearned+1; answers++ {
