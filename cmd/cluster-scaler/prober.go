@@ -6,21 +6,24 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/clock"
-	ctrl "sigs.k8s.io/controller-runtime"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/packed"
 	"github.com/metapilot/metapilot/scaler/actuator"
 	"github.com/metapilot/metapilot/scaler/model"
+	"github.com/metapilot/metapilot/scaler/source"
 	"github.com/metapilot/metapilot/scaler/source/probes"
 )
 
 // prober asks tenants from outside.
-func (o *options) prober(m ctrl.Manager, recorder events.EventRecorder) *probes.Source {
-	tenants := func(ctx context.Context, take func(*v1alpha1.TenantCluster)) error {
-		return packed.Each(ctx, m.GetCache(), take)
+func (w *wiring) prober() (source.Source, error) {
+	if w.probes.Period == 0 {
+		return nil, nil
 	}
-	return probes.New(tenants, m.GetAPIReader(), clock.RealClock{}, o.probes, o.outage(recorder))
+	tenants := func(ctx context.Context, take func(*v1alpha1.TenantCluster)) error {
+		return packed.Each(ctx, w.cluster.GetCache(), take)
+	}
+	return probes.New(tenants, w.cluster.GetAPIReader(), clock.RealClock{}, w.probes, w.outage(w.recorder)), nil
 }
 
 // outage tells once that nothing is made smaller in the whole fleet, and once that it goes on.

@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/pflag"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/clock"
-	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/cluster"
 
 	"github.com/metapilot/metapilot/scaler/source"
 	"github.com/metapilot/metapilot/scaler/source/exposition"
@@ -45,40 +45,66 @@ func (a *asking) check() error {
 	return nil
 }
 
-// sources in their order: first those that say who is in trouble, then those that ask whoever is.
-func (o *options) sources(m ctrl.Manager, recorder events.EventRecorder) ([]source.Source, error) {
-	clock := clock.RealClock{}
-	usage, err := utilization.NewStream(m.GetConfig())
-	if err != nil {
-		return nil, err
-	}
-	all := []source.Source{oom.Source{}, utilization.New(usage, clock, o.period)}
-	if o.probes.Period > 0 {
-		all = append(all, o.prober(m, recorder))
-	}
-	if o.asking.bytes == 0 {
-		return all, nil
-	}
-	purse := exposition.NewPurse(o.asking.bytes)
-	if o.asking.account != "" {
-		throttling, err := o.kubelets(m, purse)
+// registry has every source: first those that say who is in trouble, then those that ask whoever is. One that flags turn off is nil.
+var registry = []func(*wiring) (source.Source, error){
+	func(*wiring) (source.Source, error) { return oom.Source{}, nil },
+	(*wiring).utilization,
+	(*wiring).prober,
+	(*wiring).kubelets,
+	(*wiring).programs,
+}
+
+// wiring is what sources are made of.
+type wiring struct {
+	*options
+	cluster  cluster.Cluster
+	recorder events.EventRecorder
+	purse    *exposition.Purse // of all that read metrics of programs
+}
+
+// sources that are on, in their order.
+func (o *options) sources(c cluster.Cluster, recorder events.EventRecorder) (all []source.Source, _ error) {
+	w := &wiring{o, c, recorder, exposition.NewPurse(o.asking.bytes)}
+	for _, build := range registry {
+		s, err := build(w)
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, throttling)
+		if s != nil {
+			all = append(all, s)
+		}
 	}
-	return append(all, programs.New(m.GetAPIReader(), clock, purse)), nil
+	return all, nil
 }
 
-// kubelets are asked about throttling.
-func (o *options) kubelets(m ctrl.Manager, purse *exposition.Purse) (*kubelets.Source, error) {
-	account, err := kubelets.Account(o.asking.account)
+func (w *wiring) utilization() (source.Source, error) {
+	usage, err := utilization.NewStream(w.cluster.GetConfig())
 	if err != nil {
 		return nil, err
 	}
-	trust, err := kubelets.Trust(o.asking.authority, m.GetConfig())
-	if err != nil {
-		return nil, fmt.Errorf("--kubelet-authority %q: %w", o.asking.authority, err)
+	return utilization.New(usage, clock.RealClock{}, w.period), nil
+}
+
+// kubelets are asked about throttling.
+func (w *wiring) kubelets() (source.Source, error) {
+	if w.asking.bytes == 0 || w.asking.account == "" {
+		return nil, nil
 	}
-	return kubelets.New(m.GetClient(), kubelets.TokenOf(m.GetClient(), account), trust, clock.RealClock{}, purse), nil
+	account, err := kubelets.Account(w.asking.account)
+	if err != nil {
+		return nil, err
+	}
+	trust, err := kubelets.Trust(w.asking.authority, w.cluster.GetConfig())
+	if err != nil {
+		return nil, fmt.Errorf("--kubelet-authority %q: %w", w.asking.authority, err)
+	}
+	c := w.cluster.GetClient()
+	return kubelets.New(c, kubelets.TokenOf(c, account), trust, clock.RealClock{}, w.purse), nil
+}
+
+func (w *wiring) programs() (source.Source, error) {
+	if w.asking.bytes == 0 {
+		return nil, nil
+	}
+	return programs.New(w.cluster.GetAPIReader(), clock.RealClock{}, w.purse), nil
 }

@@ -4,13 +4,19 @@
 //
 // How to add a source:
 //
-//  1. a folder here, with a type that has the two methods of Source, and a field of model.Observed or model.Pod that it fills. Its zero value, or a
-//     negative number, says that nothing is known, and an old reading is not given. Files in its testdata/scenarios show that;
-//  2. a line in cmd/cluster-scaler/sources.go; one that asks those in trouble more often comes after those that say who is. And a line in source_test.go,
-//     which holds it to the contract;
-//  3. if it calls for another size: a switch in api/v1alpha1 SourcesPolicy, model.Policy and plan.Defaults, and a file and a line in scaler/estimator;
-//  4. if it asks strangers: package exposition, or bounds like its own on bytes, time and how many at a time; what came of questions is counted there;
-//  5. the rights that it needs, and none more, in charts/metapilot/templates/cluster-scaler.yaml; a row in docs/spec/clusterscaler.md and in docs/spec/sources.md.
+//  1. a file, <name>/<name>.go, with a type that has the two methods of Source; oom/oom.go is a whole one. It gives no old reading, and nothing unknown as
+//     zero. Files in <name>/testdata/scenarios show that;
+//  2. a line in the registry of cmd/cluster-scaler/sources.go, by which it runs and is held to the contract. One that asks those in trouble more often comes
+//     after those that say who is.
+//
+// Some bring more with them:
+//
+//   - a kind of fact that no source has told so far: a field of model.Observed or model.Pod, whose zero value, or a negative number, says that nothing is known;
+//   - a new reason for another size: a switch in api/v1alpha1 SourcesPolicy, model.Policy and plan.Defaults, and a file and a line in scaler/estimator;
+//   - questions to strangers: package exposition, or bounds like its own on bytes, time and how many at a time; what came of questions is counted there;
+//   - rights, and none more than it needs, in charts/metapilot/templates/cluster-scaler.yaml.
+//
+// Users read of it in docs/spec/clusterscaler.md and docs/spec/sources.md.
 package source
 
 import (

@@ -1,49 +1,76 @@
-package source_test
+package main
 
 import (
 	"context"
+	"net/http"
 	"os"
+	"path"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"testing"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/utils/clock"
+	"k8s.io/client-go/rest"
+	toolscache "k8s.io/client-go/tools/cache"
+	"k8s.io/client-go/tools/events"
+	"k8s.io/client-go/util/cert"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/cluster"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/source"
-	"github.com/metapilot/metapilot/scaler/source/exposition"
-	"github.com/metapilot/metapilot/scaler/source/kubelets"
-	"github.com/metapilot/metapilot/scaler/source/oom"
-	"github.com/metapilot/metapilot/scaler/source/probes"
-	"github.com/metapilot/metapilot/scaler/source/programs"
-	"github.com/metapilot/metapilot/scaler/source/utilization"
 )
 
-// sources has every source, by its folder. A new one is a line here, and passes.
-var sources = map[string]func() source.Source{
-	"oom":         func() source.Source { return oom.Source{} },
-	"utilization": func() source.Source { return utilization.New(hanging{}, clock.RealClock{}, time.Hour) },
-	"probes": func() source.Source {
-		return probes.New(tenants, hanging{}, clock.RealClock{}, probes.Config{Period: time.Second, Rate: 1000}, func(model.Fleet) {})
-	},
-	"kubelets": func() source.Source {
-		return kubelets.New(hanging{}, nil, nil, clock.RealClock{}, exposition.NewPurse(1<<30))
-	},
-	"programs": func() source.Source { return programs.New(hanging{}, clock.RealClock{}, exposition.NewPurse(1<<30)) },
+// sourcesOf a program with the flags, by their folders.
+func sourcesOf(t *testing.T, flags ...string) map[string]source.Source {
+	t.Helper()
+	o, err := parse(flags)
+	if err != nil {
+		t.Fatal(err)
+	}
+	authority, _, err := cert.GenerateSelfSignedCertKey("meta", nil, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	all, err := o.sources(silent{authority: authority}, &events.FakeRecorder{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	named := map[string]source.Source{}
+	for _, s := range all {
+		named[path.Base(reflect.Indirect(reflect.ValueOf(s)).Type().PkgPath())] = s
+	}
+	return named
+}
+
+// silent is a meta cluster of one tenant, whose API hangs.
+type silent struct {
+	cluster.Cluster
+	authority []byte
+}
+
+func (silent) GetClient() client.Client    { return hanging{} }
+func (silent) GetAPIReader() client.Reader { return hanging{} }
+func (silent) GetCache() cache.Cache       { return oneTenant{} }
+func (s silent) GetConfig() *rest.Config {
+	return &rest.Config{
+		Host: "127.0.0.1:1", TLSClientConfig: rest.TLSClientConfig{CAData: s.authority},
+		WrapTransport: func(http.RoundTripper) http.RoundTripper { return hanging{} },
+	}
 }
 
 // hanging is an API that answers when nobody waits for it any more.
-type hanging struct{ client.Reader }
+type hanging struct{ client.Client }
 
-func (hanging) Read(ctx context.Context, _ func(*utilization.Reading)) error {
-	<-ctx.Done()
-	return ctx.Err()
+func (hanging) RoundTrip(r *http.Request) (*http.Response, error) {
+	<-r.Context().Done()
+	return nil, r.Context().Err()
 }
 
 func (hanging) Get(ctx context.Context, _ client.ObjectKey, _ client.Object, _ ...client.GetOption) error {
@@ -51,17 +78,35 @@ func (hanging) Get(ctx context.Context, _ client.ObjectKey, _ client.Object, _ .
 	return ctx.Err()
 }
 
-// tenants has the one that the component belongs to.
-func tenants(_ context.Context, take func(*v1alpha1.TenantCluster)) error {
+// oneTenant has the one that the component belongs to.
+type oneTenant struct{ cache.Cache }
+
+func (oneTenant) GetInformer(context.Context, client.Object, ...cache.InformerGetOption) (cache.Informer, error) {
 	tc := &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "one"}}
 	tc.Spec.ControlPlaneEndpoint, tc.Status.Initialization.ControlPlaneInitialized = &v1alpha1.Endpoint{Host: "127.0.0.1", Port: 1}, true
-	take(tc)
-	return nil
+	informer := toolscache.NewSharedIndexInformer(&toolscache.ListWatch{}, tc, 0, nil)
+	return informer, informer.GetStore().Add(tc)
+}
+
+func TestFlagsTurnSourcesOff(t *testing.T) {
+	all := sourcesOf(t)
+	for flag, off := range map[string][]string{
+		"--probe-period=0": {"probes"}, "--kubelet-metrics-account=": {"kubelets"}, "--metrics-bytes-per-second=0": {"kubelets", "programs"},
+	} {
+		on := sourcesOf(t, flag)
+		for name := range all {
+			if (on[name] == nil) != slices.Contains(off, name) {
+				t.Errorf("with %s, %s is on: %t; want %v off and no other", flag, name, on[name] != nil, off)
+			}
+		}
+	}
 }
 
 // A source without scenario files is shown to nobody who changes it.
 func TestEverySourceHasScenariosAndALine(t *testing.T) {
-	folders, err := os.ReadDir(".")
+	const home = "../../scaler/source"
+	sources := sourcesOf(t)
+	folders, err := os.ReadDir(home)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,23 +115,24 @@ func TestEverySourceHasScenariosAndALine(t *testing.T) {
 		if !f.IsDir() || name == "exposition" { // with which sources ask, and none itself
 			continue
 		}
-		if files, _ := filepath.Glob(filepath.Join(name, "testdata/scenarios/*.txt")); len(files) == 0 {
+		if files, _ := filepath.Glob(filepath.Join(home, name, "testdata/scenarios/*.txt")); len(files) == 0 {
 			t.Errorf("there is no file in %s/testdata/scenarios", name)
 		}
 		if sources[name] == nil {
-			t.Errorf("%s has no line in sources above", name)
+			t.Errorf("%s has no line in the registry of sources.go", name)
 		}
 	}
 }
 
 func TestEverySourceKeepsTheContract(t *testing.T) {
-	for name, fresh := range sources {
+	for name := range sourcesOf(t) {
+		fresh := func(t *testing.T) source.Source { return sourcesOf(t, "--probe-period=1s", "--probe-rate=1000")[name] }
 		t.Run(name, func(t *testing.T) {
-			t.Run("looking never waits", func(t *testing.T) { neverWaits(t, fresh()) })
-			t.Run("looking changes nothing that is not its own", func(t *testing.T) { changesNothing(t, fresh()) })
-			t.Run("looking twice says the same", func(t *testing.T) { saysTheSame(t, fresh()) })
-			t.Run("what is not known is not zero", func(t *testing.T) { unknownIsNotZero(t, fresh()) })
-			t.Run("it ends with its context", func(t *testing.T) { endsWithItsContext(t, fresh()) })
+			t.Run("looking never waits", func(t *testing.T) { neverWaits(t, fresh(t)) })
+			t.Run("looking changes nothing that is not its own", func(t *testing.T) { changesNothing(t, fresh(t)) })
+			t.Run("looking twice says the same", func(t *testing.T) { saysTheSame(t, fresh(t)) })
+			t.Run("what is not known is not zero", func(t *testing.T) { unknownIsNotZero(t, fresh(t)) })
+			t.Run("it ends with its context", func(t *testing.T) { endsWithItsContext(t, fresh(t)) })
 		})
 	}
 }
@@ -123,8 +169,8 @@ func observed(c source.Component) *model.Observed {
 	return o
 }
 
-// run starts the source, and ends it with the test.
-func run(t *testing.T, s source.Source) (stop func() error) {
+// start the source, and end it with the test.
+func start(t *testing.T, s source.Source) (stop func() error) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
@@ -137,7 +183,7 @@ func run(t *testing.T, s source.Source) (stop func() error) {
 }
 
 func neverWaits(t *testing.T, s source.Source) {
-	run(t, s)
+	start(t, s)
 	looked := make(chan struct{})
 	go func() {
 		defer close(looked)
@@ -217,7 +263,7 @@ func unknownIsNotZero(t *testing.T, s source.Source) {
 }
 
 func endsWithItsContext(t *testing.T, s source.Source) {
-	stop := run(t, s)
+	stop := start(t, s)
 	s.Look(component(), observed(component())) // so that somebody is asked, who does not answer
 	if err := stop(); err != nil {
 		t.Errorf("it ended with %v", err)
