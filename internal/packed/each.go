@@ -48,7 +48,11 @@ func WithoutStatus[T any](from toolscache.Store) ([]T, error) {
 	if packed {
 		from = s.Indexer
 	}
-	status := reflect.TypeFor[T]().NumField() - 1
+	kind := reflect.TypeFor[T]()
+	status := kind.NumField() - 1
+	if last := kind.Field(status).Name; last != "Status" {
+		return nil, fmt.Errorf("reading each %s without its status: its last field is %s", kind, last)
+	}
 	keys := from.ListKeys()
 	slices.Sort(keys)
 	all, n := make([]T, len(keys)), 0

@@ -170,4 +170,7 @@ func TestStatusIsLeftOutOfPackedObjectsAndOthers(t *testing.T) {
 	if want := []corev1.Pod{*pod("a", ""), *pod("b", ""), *pod("c", "")}; err != nil || !reflect.DeepEqual(got, want) || whole.Status.PodIP == "" {
 		t.Errorf("got %v, %v; the store has %v", got, err, whole)
 	}
+	if _, err := WithoutStatus[corev1.ConfigMap](store{all, c}); err == nil {
+		t.Error("a kind that has no status loses its last field")
+	}
 }
