@@ -116,7 +116,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 		For(&v1alpha1.ClusterScaler{}, builder.WithPredicates(predicate.Or(predicate.GenerationChangedPredicate{}, predicate.LabelChangedPredicate{}))). // by which policies select
 		Watches(&v1alpha1.ClusterScaler{}, handler.EnqueueRequestsFromMapFunc(r.rivals), builder.WithPredicates(predicate.GenerationChangedPredicate{})).
 		Watches(&v1alpha1.TenantCluster{}, handler.EnqueueRequestsFromMapFunc(r.scalersOfTenant)).
-		Watches(&corev1.Pod{}, handler.EnqueueRequestsFromMapFunc(r.scalersOfPart)).
+		Watches(&corev1.Pod{}, killsFirst{handler.EnqueueRequestsFromMapFunc(r.scalersOfPart), r.Clock}).
 		Watches(&appsv1.Deployment{}, handler.EnqueueRequestsFromMapFunc(r.scalersOfWorkload)).
 		Watches(&appsv1.StatefulSet{}, handler.EnqueueRequestsFromMapFunc(r.scalersOfWorkload)).
 		WatchesRawSource(runtimesource.Channel(all, handler.Funcs{GenericFunc: r.sweep})).

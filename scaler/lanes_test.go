@@ -2,7 +2,9 @@ package scaler
 
 import (
 	"testing"
+	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	toolscache "k8s.io/client-go/tools/cache"
@@ -10,6 +12,7 @@ import (
 	"k8s.io/utils/clock"
 	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
 	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -62,6 +65,25 @@ func TestAlarmsComeBeforeASweep(t *testing.T) {
 	r.sweep(t.Context(), event.GenericEvent{}, queue)
 	waiting := queue.Len()
 	if first, _ := queue.Get(); first.Name != "pressed" {
+		t.Errorf("the first of %d is %s", waiting, first)
+	}
+}
+
+func TestANewLeaderBeginsWithWhoWasKilledLately(t *testing.T) {
+	queue := priorityqueue.New[reconcile.Request]("")
+	defer queue.ShutDown()
+	for _, end := range []struct {
+		pod, reason string
+		ago         time.Duration
+	}{{"crashed", "Error", time.Second}, {"yesterday", "OOMKilled", 24 * time.Hour}, {"lately", "OOMKilled", time.Minute}} {
+		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: end.pod}, Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: etcd}}}}
+		pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: etcd, LastTerminationState: corev1.ContainerState{
+			Terminated: &corev1.ContainerStateTerminated{Reason: end.reason, FinishedAt: metav1.NewTime(time.Now().Add(-end.ago))},
+		}}}
+		killsFirst{&handler.EnqueueRequestForObject{}, clock.RealClock{}}.Create(t.Context(), event.CreateEvent{Object: pod, IsInInitialList: true}, queue)
+	}
+	waiting := queue.Len()
+	if first, _ := queue.Get(); first.Name != "lately" || waiting != 3 {
 		t.Errorf("the first of %d is %s", waiting, first)
 	}
 }

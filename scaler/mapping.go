@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/workqueue"
+	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
@@ -16,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/podresize"
 	"github.com/metapilot/metapilot/scaler/source"
 )
 
@@ -84,6 +86,23 @@ func (r *Reconciler) scalersOfPart(ctx context.Context, o client.Object) []recon
 		return r.names.of(tenantNamed(o.GetLabels()[v1alpha1.FleetLabel], tenant))
 	}
 	return r.scalersOfWorkload(ctx, o)
+}
+
+// killsFirst handles pods. All that a new leader finds has low priority and takes minutes in a large fleet, but for a kill that nobody may have answered.
+type killsFirst struct {
+	handler.EventHandler
+	clock clock.PassiveClock
+}
+
+func (h killsFirst) Create(ctx context.Context, e event.CreateEvent, queue workqueue.TypedRateLimitingInterface[reconcile.Request]) {
+	pod := e.Object.(*corev1.Pod)
+	lately := func(k podresize.Kill) bool { return h.clock.Since(k.At) < fresh }
+	for i := range pod.Status.ContainerStatuses {
+		if slices.ContainsFunc(podresize.Kills(pod, pod.Status.ContainerStatuses[i].Name), lately) {
+			e.IsInInitialList = false
+		}
+	}
+	h.EventHandler.Create(ctx, e, queue)
 }
 
 // scalersOfWorkload are those of the namespace that look after workloads: few, so it is not worth finding out which one.
