@@ -57,6 +57,26 @@ func TestStreamReadsWhatMetricsServerTells(t *testing.T) {
 	}
 }
 
+// HTTP/2 would put it on the connection that the watches have.
+func TestUsageHasAConnectionOfItsOwn(t *testing.T) {
+	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.ProtoMajor != 1 {
+			t.Errorf("it asks by %s", r.Proto)
+		}
+		_, _ = io.WriteString(w, told)
+	}))
+	s.EnableHTTP2 = true
+	s.StartTLS()
+	defer s.Close()
+	stream, err := NewStream(&rest.Config{Host: s.URL, TLSClientConfig: rest.TLSClientConfig{Insecure: true}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := read(t.Context(), stream); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestNoPodsAreNoFault(t *testing.T) {
 	for _, answer := range []string{`{"items":null}`, `{"items":[]}`, `{}`} {
 		if got, err := read(t.Context(), server(t, func(w http.ResponseWriter) { _, _ = io.WriteString(w, answer) })); err != nil || got != "" {
