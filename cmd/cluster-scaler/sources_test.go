@@ -44,7 +44,11 @@ func sourcesOf(t *testing.T, flags ...string) map[string]source.Source {
 	}
 	named := map[string]source.Source{}
 	for _, s := range all {
-		named[path.Base(reflect.Indirect(reflect.ValueOf(s)).Type().PkgPath())] = s
+		folder := path.Base(reflect.Indirect(reflect.ValueOf(s)).Type().PkgPath())
+		if named[folder] != nil {
+			t.Fatalf("%s has two sources: give each a folder", folder)
+		}
+		named[folder] = s
 	}
 	return named
 }
@@ -202,8 +206,9 @@ func changesNothing(t *testing.T, s source.Source) {
 	c := component()
 	o, before := observed(c), observed(c)
 	before.Now, before.Grown, before.Moves, before.Kills[0].At = o.Now, o.Grown, o.Moves, o.Kills[0].At
+	pods := []*corev1.Pod{c.Pods[0].DeepCopy(), c.Pods[1].DeepCopy()}
 	s.Look(c, o)
-	if want := component(); !sameButTimes(c, want) {
+	if !reflect.DeepEqual(c.Pods, pods) {
 		t.Errorf("the pods were changed")
 	}
 	if len(o.Kills) == 0 || o.Kills[0] != before.Kills[0] {
@@ -217,15 +222,6 @@ func changesNothing(t *testing.T, s source.Source) {
 	if !reflect.DeepEqual(o, before) {
 		t.Errorf("what was observed is\n%+v, and was\n%+v", o, before)
 	}
-}
-
-func sameButTimes(a, b source.Component) bool {
-	for i := range a.Pods {
-		if a.Pods[i].Name != b.Pods[i].Name || len(a.Pods[i].Status.ContainerStatuses) != len(b.Pods[i].Status.ContainerStatuses) {
-			return false
-		}
-	}
-	return a.Container == b.Container && len(a.Pods) == len(b.Pods)
 }
 
 func saysTheSame(t *testing.T, s source.Source) {
