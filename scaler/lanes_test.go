@@ -5,6 +5,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	toolscache "k8s.io/client-go/tools/cache"
@@ -69,21 +70,29 @@ func TestAlarmsComeBeforeASweep(t *testing.T) {
 	}
 }
 
-func TestANewLeaderBeginsWithWhoWasKilledLately(t *testing.T) {
+func TestANewLeaderBeginsWithKillsThatWaitForAnAnswer(t *testing.T) {
 	queue := priorityqueue.New[reconcile.Request]("")
 	defer queue.ShutDown()
+	limited := func(to string) *corev1.ResourceRequirements {
+		return &corev1.ResourceRequirements{Limits: corev1.ResourceList{corev1.ResourceMemory: resource.MustParse(to)}}
+	}
 	for _, end := range []struct {
-		pod, reason string
-		ago         time.Duration
-	}{{"crashed", "Error", time.Second}, {"yesterday", "OOMKilled", 24 * time.Hour}, {"lately", "OOMKilled", time.Minute}} {
-		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: end.pod}, Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: etcd}}}}
-		pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: etcd, LastTerminationState: corev1.ContainerState{
+		pod, reason, limit string
+		ago                time.Duration
+	}{
+		{"crashed", "Error", "1Gi", time.Second},
+		{"yesterday", "OOMKilled", "1Gi", 24 * time.Hour},
+		{"answered", "OOMKilled", "2Gi", time.Minute},
+		{"waits", "OOMKilled", "1Gi", time.Minute},
+	} {
+		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: end.pod}, Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: etcd, Resources: *limited(end.limit)}}}}
+		pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: etcd, Resources: limited("1Gi"), LastTerminationState: corev1.ContainerState{
 			Terminated: &corev1.ContainerStateTerminated{Reason: end.reason, FinishedAt: metav1.NewTime(time.Now().Add(-end.ago))},
 		}}}
 		killsFirst{&handler.EnqueueRequestForObject{}, clock.RealClock{}}.Create(t.Context(), event.CreateEvent{Object: pod, IsInInitialList: true}, queue)
 	}
 	waiting := queue.Len()
-	if first, _ := queue.Get(); first.Name != "lately" || waiting != 3 {
+	if first, _ := queue.Get(); first.Name != "waits" || waiting != 4 {
 		t.Errorf("the first of %d is %s", waiting, first)
 	}
 }

@@ -88,7 +88,8 @@ func (r *Reconciler) scalersOfPart(ctx context.Context, o client.Object) []recon
 	return r.scalersOfWorkload(ctx, o)
 }
 
-// killsFirst handles pods. All that a new leader finds has low priority and takes minutes in a large fleet, but for a kill that nobody may have answered.
+// killsFirst handles pods. All that a new leader finds has low priority and takes minutes in a large fleet, but for a container that was killed lately
+// and has no higher limit yet.
 type killsFirst struct {
 	handler.EventHandler
 	clock clock.PassiveClock
@@ -96,10 +97,12 @@ type killsFirst struct {
 
 func (h killsFirst) Create(ctx context.Context, e event.CreateEvent, queue workqueue.TypedRateLimitingInterface[reconcile.Request]) {
 	pod := e.Object.(*corev1.Pod)
-	lately := func(k podresize.Kill) bool { return h.clock.Since(k.At) < fresh }
-	for i := range pod.Status.ContainerStatuses {
-		if slices.ContainsFunc(podresize.Kills(pod, pod.Status.ContainerStatuses[i].Name), lately) {
-			e.IsInInitialList = false
+	for i := range pod.Spec.Containers {
+		c := &pod.Spec.Containers[i]
+		for _, k := range podresize.Kills(pod, c.Name) {
+			if h.clock.Since(k.At) < fresh && k.Limit >= c.Resources.Limits.Memory().Value() {
+				e.IsInInitialList = false
+			}
 		}
 	}
 	h.EventHandler.Create(ctx, e, queue)
