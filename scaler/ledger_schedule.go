@@ -3,6 +3,7 @@ package scaler
 import (
 	"context"
 	"maps"
+	"runtime"
 	"slices"
 	"time"
 
@@ -54,8 +55,8 @@ func (l *ledger) run(ctx context.Context, now func() time.Time, synced func() bo
 	}
 }
 
-// reckon makes the schedule anew if it has to be, and tells whose turn has come with it and what it stops. All of it but the copying is done while others
-// may go on to read and decide; what they use up meanwhile makes it void.
+// reckon makes the schedule anew if it has to be, and tells whose turn has come with it and what it stops. Others go on to read and decide meanwhile, for a
+// kill must not wait for it; what they use up makes it void.
 func (l *ledger) reckon(now time.Time) (open []fleet.Key, began []fleet.Stop) {
 	l.mu.Lock()
 	l.expire(now)
@@ -63,22 +64,25 @@ func (l *ledger) reckon(now time.Time) (open []fleet.Key, began []fleet.Stop) {
 		l.mu.Unlock()
 		return nil, nil
 	}
-	past, candidates, policy, uses := l.past(), l.waiting(now), l.policy, l.uses
+	past, taken, about, policy, uses := l.past(now), slices.Clone(l.taken), len(l.candidates), l.policy, l.uses
 	l.dirty = false
 	l.mu.Unlock()
 
-	s := fleet.Plan(now, &policy, &past, candidates)
+	s := fleet.Plan(now, &policy, &past, l.waiting(now, taken, about))
+	turns, admitted := turnsOf(&s)
 
 	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.uses != uses {
+	if l.uses != uses || l.policy.GroupBy != policy.GroupBy { // or candidates may be of other groups than the past
 		l.dirty = true
+		l.mu.Unlock()
 		return nil, nil
 	}
-	began = l.begins(s.Stops, now)
-	l.schedule, l.began = s, true
+	open, began = l.grant(now, admitted), l.begins(s.Stops, now)
+	l.schedule, l.turns, l.began = s, turns, true
+	l.mu.Unlock()
+
 	countFleet(&s)
-	return l.grant(now), began
+	return open, began
 }
 
 // forgetPlaces that have become turns: of tens of thousands they take as much memory as those.
@@ -112,7 +116,7 @@ func (l *ledger) expire(now time.Time) {
 }
 
 // past is what budgets count.
-func (l *ledger) past() (p fleet.Past) {
+func (l *ledger) past(now time.Time) (p fleet.Past) {
 	for _, d := range l.downs {
 		group := l.group(d.key)
 		p.Downs = append(p.Downs, fleet.Event{At: d.at, Group: group})
@@ -121,7 +125,9 @@ func (l *ledger) past() (p fleet.Past) {
 		}
 	}
 	for k, t := range l.dry {
-		p.Dry = append(p.Dry, fleet.Event{At: t.first, Group: l.group(k)})
+		if now.Sub(t.first) <= counted { // a fleet that rehearses for months has one of each component
+			p.Dry = append(p.Dry, fleet.Event{At: t.first, Group: l.group(k)})
+		}
 	}
 	for _, d := range l.failed {
 		p.Downs = append(p.Downs, fleet.Event{At: d.at, Group: l.group(d.key)})
@@ -137,12 +143,18 @@ func (l *ledger) past() (p fleet.Past) {
 	return p
 }
 
-// waiting are the candidates but for those that have taken their turn.
-func (l *ledger) waiting(now time.Time) (all []fleet.Candidate) {
+// batch is how many candidates are copied before others may have the lock.
+const batch = 256
+
+// waiting are the candidates, of which there are about so many, but for those that have taken their turn. One that changes meanwhile is in the next schedule.
+func (l *ledger) waiting(now time.Time, deeds []deed, about int) []fleet.Candidate {
 	taken := map[fleet.Key]deed{}
-	for _, d := range l.taken {
+	for _, d := range deeds {
 		taken[d.key] = d
 	}
+	all := make([]fleet.Candidate, 0, about+batch) // without the lock: who allocates may have to collect garbage first
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	for k, c := range l.candidates {
 		d, took := taken[k]
 		if took && !d.dry {
@@ -150,30 +162,39 @@ func (l *ledger) waiting(now time.Time) (all []fleet.Candidate) {
 		}
 		c.Group, c.Missed = l.group(k), l.missed[k]
 		c.Told = c.DryRun && (took || l.toldOf(k, c.size, now))
-		all = append(all, c.Candidate)
+		if all = append(all, c.Candidate); len(all)%batch == 0 {
+			l.mu.Unlock()
+			runtime.Gosched()
+			l.mu.Lock()
+		}
 	}
 	return all
 }
 
-// grant makes the schedule's turns those that are told, and returns the new ones.
-func (l *ledger) grant(now time.Time) (open []fleet.Key) {
-	before := l.turns
-	l.turns = make(map[fleet.Key]model.Turn, len(l.schedule.Places))
-	opened := map[fleet.Key]time.Time{}
-	for i := range l.schedule.Places {
-		p := &l.schedule.Places[i]
+// turnsOf a schedule, and the places whose turn it is.
+func turnsOf(s *fleet.Schedule) (turns map[fleet.Key]model.Turn, admitted []*fleet.Place) {
+	turns = make(map[fleet.Key]model.Turn, len(s.Places))
+	for i := range s.Places {
+		p := &s.Places[i]
 		p.Turn.Says = text(p.Turn.Says)
-		l.turns[p.Key] = p.Turn
-		if !p.Turn.Open {
-			continue
+		if turns[p.Key] = p.Turn; p.Turn.Open {
+			admitted = append(admitted, p)
 		}
+	}
+	return turns, admitted
+}
+
+// grant notes since when turns are open, and returns the new ones.
+func (l *ledger) grant(now time.Time, admitted []*fleet.Place) (open []fleet.Key) {
+	opened := map[fleet.Key]time.Time{}
+	for _, p := range admitted {
 		if !p.Told {
 			opened[p.Key] = now
 			if at, was := l.opened[p.Key]; was {
 				opened[p.Key] = at
 			}
 		}
-		if !before[p.Key].Open {
+		if !l.turns[p.Key].Open {
 			open = append(open, p.Key)
 		}
 	}

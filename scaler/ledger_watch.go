@@ -116,16 +116,17 @@ func candidateOf(k fleet.Key, c *v1alpha1.ScaledComponent) (candidate, bool) {
 func (l *ledger) forgetScaler(o client.Object, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if m, known := l.scalers[keptName(o)]; known {
-		m.gone = now
-		l.scalers[keptName(o)] = m
+	key := keptName(o)
+	m, known := l.scalers[key]
+	if !known {
+		return
 	}
-	for k := range l.candidates {
-		if k.Namespace == o.GetNamespace() && k.Name == o.GetName() {
-			delete(l.candidates, k)
-			l.dirty = true
-		}
+	for _, component := range m.waiting {
+		delete(l.candidates, fleet.Key{Namespace: key.Namespace, Name: key.Name, Component: component})
+		l.dirty = true
 	}
+	m.gone, m.waiting = now, nil
+	l.scalers[key] = m
 }
 
 func (l *ledger) seesPolicy(o client.Object) {
