@@ -151,8 +151,8 @@ func (b *Builder) component(t *tenant, c *v1alpha1.ScaledComponent) {
 func (b *Builder) stands(p *part, c *v1alpha1.ScaledComponent) {
 	w := c.Would
 	switch {
-	case w == nil && c.Held != nil: // of a scaler that told not yet what would be done
-		b.earlier++
+	case w == nil && c.Held != nil: // a restart, which keeps the size; or of a scaler that told not yet what would be done
+		b.earlier += boolean(plan.SizeOf(c.Held.Wants) != plan.SizeOf(c.Size))
 		w = &v1alpha1.Rehearsal{Decision: v1alpha1.DecisionHold, To: c.Held.Wants, Guard: c.Held.Guard}
 	case w == nil:
 		return

@@ -79,3 +79,19 @@ func take(t *testing.T, d *datadriven.TestData, b *report.Builder, document stri
 		d.Fatalf(t, "there are TenantCluster, ClusterScaler and ScalingRecord, not %q", kind.Kind)
 	}
 }
+
+func TestAHeldRestartLeavesNothingUnknown(t *testing.T) {
+	b, err := report.New(report.Options{To: now, Top: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	cs := &v1alpha1.ClusterScaler{}
+	const held = `components: [{name: etcd, replicas: 1, size: {limits: {memory: 1Gi}}, held: {guard: cooldown, wants: {limits: {memory: 1Gi}}}}]`
+	if err := yaml.UnmarshalStrict([]byte(held), &cs.Status); err != nil {
+		t.Fatal(err)
+	}
+	b.Scaler(cs, "one")
+	if s := b.Report().Status; len(s.Holds) != 1 || len(s.Unknown) > 0 {
+		t.Errorf("held are %+v, and not known is %q", s.Holds, s.Unknown)
+	}
+}
