@@ -36,9 +36,7 @@ func BenchmarkReckon(b *testing.B) {
 
 // Each look asks the ledger, also that at a kill. A busy machine only makes waits longer, so one good round of many shows it.
 func TestALookDoesNotWaitForTheScheduleOfALargeFleet(t *testing.T) {
-	if runtime.GOMAXPROCS(0) < 2 {
-		t.Skip("a look and the schedule need a processor each")
-	}
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2))  // one for the look, one for the schedule
 	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // its pauses are not the ledger's
 	l, v := largeLedger(), idle("killed", noon)
 	for range 50 {
