@@ -2,8 +2,15 @@
 SHELL := /bin/bash -o pipefail
 .DEFAULT_GOAL := help
 
+# One set of compiler flags for binaries, tests, linters and the meta cluster's components (e2e/metacluster/component), so that they
+# share the build cache, also across checkouts. The linter runs go vet.
+export CGO_ENABLED := 0
+export GOFLAGS := $(filter-out -trimpath -gcflags=% -vet=%,$(GOFLAGS)) -trimpath -gcflags=all=-dwarf=false -vet=off
+
 RUN ?= .
 MODULES := $(dir $(shell git ls-files '*go.mod'))
+# What make demo builds; these modules use the same version of every library that they share.
+ALIGNED := . e2e $(addprefix e2e/components/,kubernetes etcd coredns metrics-server volume-provisioner helm)
 # Linting a module type-checks all that it imports: for a main.go of a few lines on top of Kubernetes or CoreDNS that takes minutes.
 LINTED := . e2e $(addprefix e2e/components/,etcd pause volume-provisioner workload)
 # Unit tests of e2e; its suites need a meta cluster, and kvass minutes of real scrapes.
@@ -60,6 +67,7 @@ generate: bin/controller-gen ## Regenerate everything that is generated: kinds, 
 	bin/controller-gen object crd paths=./api/... output:crd:dir=charts/metapilot-crds/templates
 	cp $(KINDS:%=charts/metapilot-crds/templates/metapilot.io_%.yaml) internal/manifest/kinds
 	@set -e; for module in $(MODULES); do echo "tidy $$module"; (cd $$module && go mod tidy); done
+	hack/align-modules $(ALIGNED)
 	git ls-files -z '*.go' | xargs -0 gofmt -w
 	cd e2e/components/kubernetes && go mod tidy -modfile=v1.35.mod
 
@@ -122,8 +130,8 @@ bin/gotestsum bin/golangci-lint: hack/tools/go.mod
 	@echo "compiling $(@F) (up to 5 min the first time)"
 	cd hack/tools && go build -o ../../$@ $(PACKAGE)
 
-bin/helm: e2e/go.mod
-	cd e2e && GOBIN="$(CURDIR)/bin" go install "helm.sh/helm/v4/cmd/helm@$$(go list -m -f '{{.Version}}' helm.sh/helm/v4)"
+bin/helm: e2e/components/helm/go.mod
+	cd e2e/components/helm && go build -o ../../../$@ helm.sh/helm/v4/cmd/helm
 
 bin/controller-gen: hack/codegen/go.mod
 	cd hack/codegen && go build -o ../../$@ sigs.k8s.io/controller-tools/cmd/controller-gen

@@ -8,7 +8,6 @@ replace github.com/fluxcd/pkg/chartutil => github.com/fluxcd/pkg/chartutil v1.27
 tool (
 	github.com/fluxcd/helm-controller
 	github.com/fluxcd/kustomize-controller
-	helm.sh/helm/v4/cmd/helm
 )
 
 require (

@@ -1,6 +1,7 @@
 // Package component builds the programs that a meta cluster consists of from Go modules, or takes them from Debian, and makes images of them.
 //
-// Each component has a small module of its own below e2e/components, so that no version of one forces another. What has been built
+// Each component has a small module of its own below e2e/components. Those that the demo needs share their library versions with the
+// main module (hack/align-modules) and use the Makefile's compiler flags, so that common packages compile once. What has been built
 // is kept in a store outside the checkout under a hash of everything that went into it; nothing is built twice, by any checkout.
 package component
 
@@ -52,7 +53,7 @@ const (
 // VPA is the folder of the Vertical Pod Autoscaler's three programs, below e2e/components.
 const VPA = "vpa"
 
-// Flux is the folder of Flux's controllers, below e2e/components. Helm's program is built there, too: one of them consists of the same packages.
+// Flux is the folder of Flux's controllers, below e2e/components.
 const Flux = "flux"
 
 const fluxcd = "github.com/fluxcd/"
@@ -65,7 +66,7 @@ func All() []Component {
 	return []Component{
 		kubernetes("v1.36.3", "", []string{"node"}, "kubelet", "kube-proxy"),
 		kubernetes("v1.35.4", "v1.35.mod", nil),
-		{Name: CoreDNS, Version: "v1.15.0", Folder: CoreDNS, Package: ".", Usually: "2 min"},
+		{Name: CoreDNS, Version: "v1.14.6", Folder: CoreDNS, Package: ".", Usually: "2 min"},
 		{
 			Name: MetricsServer, Version: "v0.9.0", Folder: MetricsServer,
 			Package: "sigs.k8s.io/metrics-server/cmd/metrics-server", Usually: "2 min",
@@ -74,7 +75,7 @@ func All() []Component {
 		{Name: VolumeProvisioner, Version: "v1", Folder: VolumeProvisioner, Package: ".", Usually: "1 min"},
 		{Name: Workload, Version: "v1", Folder: Workload, Package: ".", Usually: "10 s"},
 		{Name: Pause, Version: "v1", Folder: Pause, Package: ".", Usually: "5 s"},
-		{Name: Helm, Version: "v4.2.4", Folder: Flux, Package: "helm.sh/helm/v4/cmd/helm", Usually: "2 min"},
+		{Name: Helm, Version: "v4.2.4", Folder: Helm, Package: "helm.sh/helm/v4/cmd/helm", Usually: "2 min"},
 		own(MasterOperator, "operators"),
 		own(ClusterScaler, "scaler"),
 		own(WorkloadRecommender, "recommender"),

@@ -137,8 +137,10 @@ func addSource(sum io.Writer, folder, source string) error {
 	})
 }
 
+// flags must compile packages exactly as GOFLAGS in the Makefile does, or the two stop sharing the build cache.
 func (c Component) flags() []string {
-	flags := []string{"build", "-trimpath", "-ldflags", strings.Join(append([]string{"-s", "-w"}, c.links()...), " ")}
+	linker := strings.Join(append([]string{"-s", "-w"}, c.links()...), " ")
+	flags := []string{"build", "-trimpath", "-gcflags=all=-dwarf=false", "-ldflags", linker}
 	if len(c.Tags) > 0 {
 		flags = append(flags, "-tags", strings.Join(c.Tags, ","))
 	}
@@ -235,6 +237,7 @@ func (s Store) compile(ctx context.Context, c Component, output, log string) err
 	cmd := exec.CommandContext(ctx, "go", args...)
 	cmd.Dir = filepath.Join(s.Source, c.Folder)
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOFLAGS=-mod=readonly -buildvcs=false", "GOWORK=off", "GOTMPDIR="+filepath.Dir(output))
+	cmd.Env = append(cmd.Env, "GOGC=300") // the compiler trades memory for time
 	cmd.Stdout, cmd.Stderr = out, out
 	// A killed up takes the go command along; compilers that it had started end by themselves, and what they leave lies in the folder that
 	// removeUnfinished clears away.
