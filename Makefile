@@ -43,6 +43,10 @@ e2e: bin/metacluster bin/metapilot bin/gotestsum ## Scenarios on the real meta c
 e2e-kvass: bin/gotestsum ## kvass with real Prometheus servers, judged by what they scrape (half an hour); RUN=<regexp> picks some
 	cd e2e && ../bin/gotestsum --format standard-verbose --rerun-fails=2 --packages=./kvass -- -count=1 -timeout 2h -run '$(RUN)'
 
+.PHONY: e2e-cgroupv2
+e2e-cgroupv2: bin/metacluster bin/metapilot ## The meta cluster on cgroup v2 and systemd, in an emulated guest (slow; not part of CI)
+	hack/e2e-cgroupv2
+
 .PHONY: up
 up: bin/metacluster ## Bring the meta cluster up, or go on with one that is half up; NODES=<n>
 	bin/metacluster up $(if $(NODES),--nodes $(NODES))
@@ -55,6 +59,14 @@ down: bin/metacluster ## Take the meta cluster down and leave nothing of it
 build: bin/metacluster ## Compile everything of our own
 	go build ./...
 	cd e2e && go build ./...
+
+.PHONY: images
+images: ## Build and push amd64 and arm64 images; REGISTRY=<host/path> [VERSION=<version>] [PLATFORMS=linux/amd64]
+	cd e2e && go run ./release images --registry "$(REGISTRY)" --version "$(VERSION)" --platforms "$(PLATFORMS)" $(ARGS)
+
+.PHONY: release
+release: ## Package the CLI and the charts with checksums into dist/; [REGISTRY=<host/path>] [VERSION=<version>] [PLATFORMS=linux/amd64]
+	cd e2e && go run ./release package --out ../dist --registry "$(REGISTRY)" --version "$(VERSION)" --platforms "$(PLATFORMS)" $(ARGS)
 
 .PHONY: assets
 assets: bin/metacluster ## Build etcd and the Kubernetes control plane for integration tests
@@ -94,6 +106,11 @@ bench-tenant: assets ## How fast is a tenant usable, what does it cost idle, wha
 bench-scaler: bin/metacluster ## How fast is a killed tenant mended, beside VPA under the same storm; what does a decision cost
 	bin/metacluster up --tenant-version v1.36.3 && bin/metacluster install
 	cd e2e && go run ./bench/scaler $(ARGS)
+
+.PHONY: bench-rescue
+bench-rescue: bin/metacluster ## Are ten seeded storms rescued, and how fast, beside the same storm with the pressure source off
+	bin/metacluster up --tenant-version v1.36.3 && bin/metacluster install
+	cd e2e && go run ./bench/rescue -out ../bench $(ARGS)
 
 .PHONY: bench-fleet
 bench-fleet: assets ## What does the cluster-scaler cost with 100, 1,000 and 10,000 tenants (an hour); SIZES=100,1000 picks some
