@@ -44,6 +44,8 @@ masterOperator:
   # More volumes of the pod, such as files that flags name.
   volumes: []
   volumeMounts: []
+  # Whether to install the admission policy that lets tenants be resized in place: `enabled`, `disabled`, or `auto` for Kubernetes 1.36 and later.
+  sizingPolicy: auto
   # Of tenants' own programs.
   tenantImages:
     # Where they come from; empty for none but `exact`.
