@@ -1,17 +1,17 @@
 // Package scenario is what the suites are written with: each scenario gets a namespace of its own in the meta cluster, verbs that fail
 // with words, and, when it fails, a folder with the logs of all parts, the objects and the events.
 //
-// A scenario that fails is run once more by make e2e, which lists what passed only then. The package never starts a meta cluster.
+// The package never starts a meta cluster.
 package scenario
 
 import (
 	"bytes"
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
 	"regexp"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -23,6 +23,7 @@ import (
 
 	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
 	_ "github.com/metapilot/metapilot/e2e/metacluster/reentry" // images are loaded into nodes
+	"github.com/metapilot/metapilot/e2e/metacluster/timeout"
 )
 
 // Scenario is one test's place in the meta cluster.
@@ -81,7 +82,7 @@ func namespaceName(test string) string {
 
 // finish runs when the test's own context has ended already.
 func (s *Scenario) finish() {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.Context()), 2*time.Minute)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.Context()), timeout.Scale(2*time.Minute))
 	defer cancel()
 	s.mustHaveHadEveryRight(ctx)
 	if s.Failed() {
@@ -132,19 +133,10 @@ func (s *Scenario) TryKubectl(ctx context.Context, args ...string) (string, erro
 	return out.String(), nil
 }
 
-// patience is how many times as long as usual scenarios wait before they give up: a machine may be busy with other things. PATIENCE sets it.
-var patience = func() time.Duration {
-	n, err := strconv.Atoi(os.Getenv("PATIENCE"))
-	if err != nil || n < 1 {
-		return 1
-	}
-	return time.Duration(n)
-}()
-
 // Eventually waits until ready says so. It fails the test with ready's last word when the limit is over; the limit is no measurement.
 func (s *Scenario) Eventually(what string, limit time.Duration, ready func(context.Context) (ok bool, why string)) {
 	s.Helper()
-	limit *= patience
+	limit = timeout.Scale(limit)
 	ctx, cancel := context.WithTimeout(s.Context(), limit)
 	defer cancel()
 	last := "nothing"
@@ -159,7 +151,7 @@ func (s *Scenario) Eventually(what string, limit time.Duration, ready func(conte
 		select {
 		case <-ctx.Done():
 			s.Fatalf("%s: not within %s; last seen: %s", what, limit, last)
-		case <-time.After(200 * time.Millisecond):
+		case <-time.After(timeout.Scale(200 * time.Millisecond)):
 		}
 	}
 }
@@ -197,7 +189,8 @@ func Ready(pod *corev1.Pod) bool {
 func Main(m *testing.M) {
 	flag.Parse()
 	listing := flag.Lookup("test.list").Value.String() != ""
-	if _, err := cluster.Open(); err != nil && !listing {
+	_, err := cluster.Open()
+	if err = errors.Join(err, timeout.Check()); err != nil && !listing {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}

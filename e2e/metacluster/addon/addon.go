@@ -11,6 +11,7 @@ import (
 
 	"github.com/metapilot/metapilot/e2e/metacluster/network"
 	"github.com/metapilot/metapilot/e2e/metacluster/part"
+	"github.com/metapilot/metapilot/e2e/metacluster/timeout"
 	"github.com/metapilot/metapilot/internal/pki"
 )
 
@@ -29,15 +30,23 @@ type Values struct {
 	MetricsCert pki.Pair
 	DNS         string
 	VolumeRoot  string
+
+	TimeoutFactor int // multiplies the periods and timeouts of probes
 }
 
 // NewValues fills in what is the same for every meta cluster.
 func NewValues(nodes []network.Node, images map[string]string, clusterCA []byte, metricsCert pki.Pair) Values {
 	return Values{
 		Nodes: nodes, Images: images, ClusterCA: clusterCA, MetricsCert: metricsCert,
-		DNS: network.DNSServiceIP.String(), VolumeRoot: part.VolumeRoot,
+		DNS: network.DNSServiceIP.String(), VolumeRoot: part.VolumeRoot, TimeoutFactor: timeout.Factor(),
 	}
 }
+
+// Seconds scales a number of seconds by TimeoutFactor.
+func (v Values) Seconds(n int) int { return n * v.TimeoutFactor }
+
+// ScrapeSeconds is metrics-server's timeout for a kubelet. It must stay below nine tenths of the 10 s resolution.
+func (v Values) ScrapeSeconds() int { return min(v.Seconds(3), 8) }
 
 // Render returns one stream of YAML documents, in the order in which they are to be applied.
 func Render(v Values) (string, error) {

@@ -61,8 +61,13 @@ spec:
         - {name: dns-tcp, containerPort: 1053, protocol: TCP}
         - {name: metrics, containerPort: 9153, protocol: TCP}
         resources: {requests: {cpu: 20m, memory: 40Mi}, limits: {memory: 170Mi}}
-        readinessProbe: {httpGet: {path: /ready, port: 8181}, periodSeconds: 1}
-        livenessProbe: {httpGet: {path: /health, port: 8080}, initialDelaySeconds: 30, periodSeconds: 10, failureThreshold: 6}
+        readinessProbe: {httpGet: {path: /ready, port: 8181}, periodSeconds: {{ .Seconds 1 }}, timeoutSeconds: {{ .Seconds 1 }}}
+        livenessProbe:
+          httpGet: {path: /health, port: 8080}
+          initialDelaySeconds: {{ .Seconds 30 }}
+          periodSeconds: {{ .Seconds 10 }}
+          timeoutSeconds: {{ .Seconds 1 }}
+          failureThreshold: 6
         securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, runAsNonRoot: true, runAsUser: 65534, capabilities: {drop: [ALL]}}
         volumeMounts: [{name: config, mountPath: /etc/coredns, readOnly: true}]
       volumes:

@@ -66,13 +66,20 @@ spec:
         - --tls-private-key-file=/tls/tls.key
         - --kubelet-preferred-address-types=InternalIP
         - --kubelet-certificate-authority=/cluster-ca/ca.crt
-        # Three seconds at most for a kubelet's answer, or metrics-server does not accept a resolution of 10 s.
-        - --kubelet-request-timeout=3s
+        - --kubelet-request-timeout={{ .ScrapeSeconds }}s
         - --metric-resolution=10s
         ports: [{name: https, containerPort: 10250, protocol: TCP}]
         resources: {requests: {cpu: 50m, memory: 60Mi}}
-        readinessProbe: {httpGet: {path: /readyz, port: https, scheme: HTTPS}, periodSeconds: 1, failureThreshold: 30}
-        livenessProbe: {httpGet: {path: /livez, port: https, scheme: HTTPS}, initialDelaySeconds: 30, periodSeconds: 10}
+        readinessProbe:
+          httpGet: {path: /readyz, port: https, scheme: HTTPS}
+          periodSeconds: {{ .Seconds 1 }}
+          timeoutSeconds: {{ .Seconds 1 }}
+          failureThreshold: 30
+        livenessProbe:
+          httpGet: {path: /livez, port: https, scheme: HTTPS}
+          initialDelaySeconds: {{ .Seconds 30 }}
+          periodSeconds: {{ .Seconds 10 }}
+          timeoutSeconds: {{ .Seconds 1 }}
         securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, runAsNonRoot: true, runAsUser: 65534, capabilities: {drop: [ALL]}}
         volumeMounts:
         - {name: tls, mountPath: /tls, readOnly: true}

@@ -45,8 +45,11 @@ func Hierarchies() ([]string, error) {
 	return found, nil
 }
 
-// Make creates the cgroup below Root in every hierarchy.
+// Make creates the cgroup below Root in every hierarchy. It must be a leaf: cgroup v2 allows no processes in inner cgroups.
 func Make(path string) error {
+	if V2Only() {
+		return makeV2(path)
+	}
 	hierarchies, err := Hierarchies()
 	if err != nil {
 		return err
@@ -142,6 +145,9 @@ const retryEvery = 20 * time.Millisecond
 
 // Kill ends every process in the cgroup and below it, and returns when there is none, or with an error when the time is over.
 func Kill(path string, within time.Duration) error {
+	if err := killV2(path); err != nil {
+		return err
+	}
 	var left []int
 	err := wait.PollUntilContextTimeout(context.Background(), retryEvery, within, true, func(context.Context) (done bool, err error) {
 		if left, err = Processes(path); err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/network"
 	"github.com/metapilot/metapilot/e2e/metacluster/part"
 	"github.com/metapilot/metapilot/e2e/metacluster/supervisor"
+	"github.com/metapilot/metapilot/e2e/metacluster/timeout"
 )
 
 // Cluster is a meta cluster on this machine, or a cluster that the user has (then only Images and Tools are set).
@@ -27,6 +28,8 @@ type Cluster struct {
 	Tools      string            // folder of kubectl
 	files      supervisor.Files
 	kubeconfig string // of a cluster that the user has
+
+	timeoutFactor int // of the parts; see Run
 }
 
 // Open returns the meta cluster of this machine that was brought up before, or the cluster that METAPILOT_KUBECONFIG names.
@@ -61,6 +64,7 @@ func OpenOwn() (*Cluster, error) {
 func newCluster(state string, run Run) *Cluster {
 	return &Cluster{
 		State: state, Nodes: network.Nodes(run.Nodes), Images: run.Images, Tools: run.Tools, files: supervisor.FilesIn(state),
+		timeoutFactor: max(1, run.TimeoutFactor),
 	}
 }
 
@@ -173,7 +177,7 @@ func Poll(ctx context.Context, ready func(context.Context) (bool, string)) error
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("%w; missing: %s", context.Cause(ctx), missing)
-		case <-time.After(100 * time.Millisecond):
+		case <-time.After(timeout.Scale(100 * time.Millisecond)):
 		}
 	}
 }

@@ -14,12 +14,13 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/network"
 	"github.com/metapilot/metapilot/e2e/metacluster/progress"
 	"github.com/metapilot/metapilot/e2e/metacluster/supervisor"
+	"github.com/metapilot/metapilot/e2e/metacluster/timeout"
 )
 
 // How long the kernel may take to end processes and to let go of their cgroups.
-const (
-	killLimit   = 20 * time.Second
-	removeLimit = 20 * time.Second
+var (
+	killLimit   = timeout.Scale(20 * time.Second)
+	removeLimit = timeout.Scale(20 * time.Second)
 )
 
 // Down takes away all that a meta cluster left on the machine, whatever happened to it before. One that runs for another checkout is

@@ -64,7 +64,7 @@ func (c *Cluster) leadersFresh(ctx context.Context, client *kubernetes.Clientset
 			return false, name + " has no leader"
 		}
 		renewed := lease.Spec.RenewTime.Time
-		if age := time.Since(renewed); age > leaseFresh || renewed.Before(started[name]) {
+		if age := time.Since(renewed); age > leaseFresh*time.Duration(c.timeoutFactor) || renewed.Before(started[name]) {
 			return false, fmt.Sprintf("the leader of %s last said that it lives %s ago", name, age.Round(time.Second))
 		}
 	}

@@ -22,6 +22,7 @@ import (
 
 	"github.com/metapilot/metapilot/e2e/metacluster/cgroup"
 	"github.com/metapilot/metapilot/e2e/metacluster/supervisor"
+	"github.com/metapilot/metapilot/e2e/metacluster/timeout"
 	"github.com/metapilot/metapilot/e2e/metacluster/wholefile"
 )
 
@@ -35,6 +36,9 @@ type Run struct {
 	StartedAt time.Time         `json:"startedAt"`
 	Tools     string            `json:"tools,omitempty"`  // folder of kubectl
 	Images    map[string]string `json:"images,omitempty"` // component -> image
+
+	// TimeoutFactor is PATIENCE when the meta cluster was created. The parts keep it, so that a later up restarts none.
+	TimeoutFactor int `json:"timeoutFactor,omitempty"`
 }
 
 // StateFolder is where the state is or will be: METAPILOT_STATE, or the machine's default.
@@ -170,7 +174,7 @@ var ErrBusy = errors.New("another metacluster up or down is at work on this mach
 
 // lock keeps a second up or down away, of any checkout. It locks a folder that every machine has, so that no file is left behind.
 func lock() (*os.File, error) {
-	f, err := os.Open("/sys/fs/cgroup")
+	f, err := os.Open(cgroup.Mount)
 	if err != nil {
 		return nil, fmt.Errorf("locking: %w", err)
 	}
@@ -196,4 +200,4 @@ func flock(f *os.File) error {
 }
 
 // lockPatience is a multiple of what a supervisor needs to start.
-const lockPatience = 3 * time.Second
+var lockPatience = timeout.Scale(3 * time.Second)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/metapilot/metapilot/e2e/metacluster/cgroup"
 	"github.com/metapilot/metapilot/e2e/metacluster/supervisor"
+	"github.com/metapilot/metapilot/e2e/metacluster/timeout"
 )
 
 // podsPID stands for the process id of what is many processes: all pods of a node.
@@ -125,7 +126,7 @@ func (c *Cluster) unready(ctx context.Context) (reasons []string) {
 	if err != nil {
 		return []string{err.Error()}
 	}
-	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, timeout.Scale(3*time.Second))
 	defer cancel()
 	for _, check := range c.checks() {
 		if ok, why := check.ready(ctx, client); !ok {

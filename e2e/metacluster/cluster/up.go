@@ -23,6 +23,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/part"
 	"github.com/metapilot/metapilot/e2e/metacluster/progress"
 	"github.com/metapilot/metapilot/e2e/metacluster/supervisor"
+	"github.com/metapilot/metapilot/e2e/metacluster/timeout"
 	"github.com/metapilot/metapilot/e2e/metacluster/wholefile"
 )
 
@@ -35,7 +36,7 @@ type Options struct {
 const defaultNodes = 2
 
 // startLimit bounds the time from starting the parts to a ready cluster.
-const startLimit = 3 * time.Minute
+var startLimit = timeout.Scale(3 * time.Minute)
 
 // Refusal is why nothing was begun.
 type Refusal struct{ Reasons []string }
@@ -46,6 +47,9 @@ func (r *Refusal) Error() string { return strings.Join(r.Reasons, "\n") }
 func Up(ctx context.Context, o Options, r *progress.Reporter) (*Cluster, error) {
 	if o.Nodes < 0 || o.Nodes > network.MaxNodes {
 		return nil, fmt.Errorf("--nodes is %d; give a number from 1 to %d", o.Nodes, network.MaxNodes)
+	}
+	if err := timeout.Check(); err != nil {
+		return nil, err
 	}
 	if c, err := existing(ctx, r); c != nil || err != nil {
 		return c, err
@@ -194,7 +198,7 @@ func (u *upping) claim(context.Context) error {
 	if err := makeState(u.state); err != nil {
 		return err
 	}
-	return writeRun(u.state, Run{Checkout: u.checkout, Nodes: u.Nodes, StartedAt: time.Now()})
+	return writeRun(u.state, Run{Checkout: u.checkout, Nodes: u.Nodes, StartedAt: time.Now(), TimeoutFactor: timeout.Factor()})
 }
 
 // prepare writes every file that the parts read.
@@ -206,7 +210,7 @@ func (u *upping) prepare(context.Context) error {
 	kubernetes := u.built[component.Kubernetes]
 	u.config = part.Config{
 		State: u.state, Nodes: network.Nodes(u.Nodes), Kubernetes: map[string]string{}, Memory: memory,
-		Etcd: u.built[component.Etcd].Path(component.Etcd), PauseImage: u.built[component.Pause].ImageRef(),
+		Etcd: u.built[component.Etcd].Path(component.Etcd), PauseImage: u.built[component.Pause].ImageRef(), AppArmor: machine.AppArmor(),
 	}
 	for _, program := range kubernetes.Programs {
 		u.config.Kubernetes[program] = kubernetes.Path(program)
@@ -214,6 +218,7 @@ func (u *upping) prepare(context.Context) error {
 	if err := u.describe(); err != nil {
 		return err
 	}
+	u.config.TimeoutFactor = u.cluster.timeoutFactor
 	return u.r.Step("certificates and configuration", "", func() (string, error) {
 		return "", errors.Join(os.MkdirAll(u.cluster.files.Logs, 0o755), writeIdentities(u.config, time.Now()), u.writeFiles())
 	})
@@ -279,20 +284,28 @@ func (u *upping) start(ctx context.Context) error {
 		if running != nil {
 			return "running already", u.cluster.files.WriteParts(u.parts)
 		}
-		if err := u.cluster.files.WriteParts(withoutKubelets(u.parts)); err != nil {
+		if err := u.cluster.files.WriteParts(u.firstParts()); err != nil {
 			return "", err
 		}
 		return "", u.startSupervisor(ctx)
 	})
 }
 
-func withoutKubelets(parts []supervisor.Part) []supervisor.Part {
-	held := slices.Clone(parts)
-	for i := range held {
-		held[i].Held = strings.HasSuffix(held[i].Name, "/kubelet")
+// firstParts returns the parts with those held that furnish releases. On a slow machine these include all clients of the
+// API server: they would crash-loop until it is ready and take the CPU that its own startup deadlines need.
+func (u *upping) firstParts() []supervisor.Part {
+	later := []string{"kubelet"}
+	if u.slow() {
+		later = append(later, "kube-controller-manager", "kube-scheduler", "kube-proxy")
 	}
-	return held
+	parts := slices.Clone(u.parts)
+	for i := range parts {
+		parts[i].Held = slices.Contains(later, filepath.Base(parts[i].Name))
+	}
+	return parts
 }
+
+func (u *upping) slow() bool { return u.cluster.timeoutFactor > 1 }
 
 // program is this program, also after its file was replaced.
 func program() string { return "/proc/self/exe" }
@@ -337,12 +350,15 @@ func (u *upping) furnish(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, startLimit, fmt.Errorf("not there after %s; see metacluster status and the logs in %s", startLimit, u.cluster.Logs()))
 	defer cancel()
 	work, ctx := errgroup.WithContext(ctx)
+	if u.slow() {
+		work.SetLimit(1) // the API server first, then the images
+	}
+	work.Go(func() error { return u.applyAddons(ctx) })
 	work.Go(func() error {
 		if err := u.loadImages(ctx); err != nil {
 			return err
 		}
 		return u.cluster.files.WriteParts(u.parts)
 	})
-	work.Go(func() error { return u.applyAddons(ctx) })
 	return work.Wait()
 }

@@ -39,9 +39,20 @@ func (f *Facts) lookAtCgroups() error {
 		f.Controllers = append(f.Controllers, strings.Split(filepath.Base(h), ",")...)
 		f.CgroupReadOnly = f.CgroupReadOnly || unix.Access(h, unix.W_OK) == unix.EROFS
 	}
-	_, err = os.Stat("/sys/fs/cgroup/cgroup.controllers") // only the v2 hierarchy has it
-	f.CgroupV2Only = err == nil
-	return nil
+	if f.CgroupV2Only = cgroup.V2Only(); !f.CgroupV2Only {
+		return nil
+	}
+	if f.Controllers, err = cgroup.V2Controllers(); err != nil {
+		return err
+	}
+	f.CgroupTopBusy, err = cgroup.V2TopHasProcesses()
+	return err
+}
+
+// AppArmor reports whether the kernel enforces AppArmor profiles.
+func AppArmor() bool {
+	raw, err := os.ReadFile("/sys/module/apparmor/parameters/enabled")
+	return err == nil && strings.HasPrefix(string(raw), "Y")
 }
 
 func (f *Facts) lookAtSpace() error {

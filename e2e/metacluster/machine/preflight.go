@@ -19,12 +19,16 @@ const (
 // needed are the cgroup v1 controllers without which a kubelet does not start.
 var needed = []string{"cpu", "cpuacct", "cpuset", "memory", "pids", "devices", "freezer"}
 
+// neededV2 are their counterparts in cgroup v2, where devices and the freezer need no controller.
+var neededV2 = []string{"cpu", "cpuset", "memory", "pids"}
+
 // Facts is what Check judges.
 type Facts struct {
 	UserID         int
-	Controllers    []string // cgroup v1 controllers that are mounted
+	Controllers    []string // cgroup v1 controllers that are mounted, or the available ones if CgroupV2Only
 	CgroupReadOnly bool
 	CgroupV2Only   bool
+	CgroupTopBusy  bool // the top v2 cgroup is not the kernel's root and holds processes
 	Overlay        bool // the kernel has overlayfs
 	DiskPath       string
 	DiskFree       int64
@@ -50,8 +54,14 @@ func Check(f Facts) []string {
 		}
 	}
 	no(f.UserID != 0, "This needs root (namespaces, mounts and cgroups are made) and runs as user %d: start it with sudo.", f.UserID)
-	no(f.CgroupV2Only, "The machine mounts only cgroup v2, which is not supported yet: boot with systemd.unified_cgroup_hierarchy=0.")
-	if missing := without(needed, f.Controllers); !f.CgroupV2Only {
+	if f.CgroupV2Only {
+		missing := without(neededV2, f.Controllers)
+		no(len(missing) > 0, "These cgroup v2 controllers are not in /sys/fs/cgroup/cgroup.controllers: %s; "+
+			"enable them on the kernel command line, or run on the machine itself instead of in a container.", strings.Join(missing, ", "))
+		no(f.CgroupTopBusy, "/sys/fs/cgroup is a container's cgroup and holds processes, so cgroup v2 allows no controllers below it: "+
+			"move them into a child cgroup, or run on the machine itself.")
+	} else {
+		missing := without(needed, f.Controllers)
 		no(len(missing) > 0, "These cgroup v1 controllers are not mounted below /sys/fs/cgroup: %s; mount them, or run on the machine itself instead of in a container.",
 			strings.Join(missing, ", "))
 	}
@@ -61,7 +71,7 @@ func Check(f Facts) []string {
 		f.DiskPath, gib(f.DiskFree), gib(minDiskBytes))
 	no(f.Memory < minMemoryBytes, "The machine has %s of memory and %s are needed.", gib(f.Memory), gib(minMemoryBytes))
 	no(f.Containerd != "" && !knownContainerd(f.Containerd),
-		"/usr/bin/containerd is version %s and only Debian's 1.6 and 1.7 are known to work: install Debian's containerd package instead.", f.Containerd)
+		"/usr/bin/containerd is version %s and only 1.6, 1.7 and 2.x accept our configuration: install Debian's containerd package instead.", f.Containerd)
 	no(f.SubnetTakenBy != "", "The subnet of the nodes, %s, is taken: the machine reaches part of it through %s; take that link down.",
 		f.Subnet, f.SubnetTakenBy)
 	no(len(f.MountsInState) > 0, "Something not ours is mounted inside the state folder %s: %s; unmount it, so that nothing of it is deleted.",
@@ -72,7 +82,7 @@ func Check(f Facts) []string {
 }
 
 func knownContainerd(version string) bool {
-	return strings.HasPrefix(version, "1.6.") || strings.HasPrefix(version, "1.7.")
+	return strings.HasPrefix(version, "1.6.") || strings.HasPrefix(version, "1.7.") || strings.HasPrefix(version, "2.")
 }
 
 // without returns the elements of all that are not in some, in order.

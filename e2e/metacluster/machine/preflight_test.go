@@ -26,6 +26,17 @@ func TestGoodMachineHasNoProblem(t *testing.T) {
 	}
 }
 
+func TestCgroupV2MachineHasNoProblem(t *testing.T) {
+	for _, containerd := range []string{"1.6.20~ds1", "1.7.24~ds1", "2.2.1"} {
+		facts := good()
+		facts.CgroupV2Only, facts.Controllers = true, []string{"cpuset", "cpu", "io", "memory", "pids"}
+		facts.Containerd = containerd
+		if problems := machine.Check(facts); len(problems) != 0 {
+			t.Errorf("problems with containerd %s: %q", containerd, problems)
+		}
+	}
+}
+
 // Each fault has one sentence that says what is wrong and what to do.
 func TestEachFaultHasOneSentence(t *testing.T) {
 	for name, tc := range map[string]struct {
@@ -33,8 +44,11 @@ func TestEachFaultHasOneSentence(t *testing.T) {
 		wrong string
 		help  string
 	}{
-		"not root":       {func(f *machine.Facts) { f.UserID = 1000 }, "needs root", "sudo"},
-		"cgroup v2 only": {func(f *machine.Facts) { f.CgroupV2Only, f.Controllers = true, nil }, "only cgroup v2", "boot with"},
+		"not root": {func(f *machine.Facts) { f.UserID = 1000 }, "needs root", "sudo"},
+		"cgroup v2 without memory": {func(f *machine.Facts) {
+			f.CgroupV2Only, f.Controllers = true, []string{"cpuset", "cpu", "io", "pids"}
+		}, "cgroup.controllers: memory;", "kernel command line"},
+		"cgroup v2 in a container": {func(f *machine.Facts) { f.CgroupV2Only, f.CgroupTopBusy = true, true }, "holds processes", "child cgroup"},
 		"no memory cgroup": {func(f *machine.Facts) {
 			f.Controllers = []string{"cpu", "cpuacct", "cpuset", "pids", "devices", "freezer"}
 		}, "not mounted below /sys/fs/cgroup: memory", "mount them"},
@@ -43,7 +57,7 @@ func TestEachFaultHasOneSentence(t *testing.T) {
 		"no overlayfs":      {func(f *machine.Facts) { f.Overlay = false }, "no overlayfs", "modprobe overlay"},
 		"disk nearly full":  {func(f *machine.Facts) { f.DiskFree = 287 << 20 }, "only 0.3 GiB free and 6.0 GiB", "METAPILOT_STATE"},
 		"little memory":     {func(f *machine.Facts) { f.Memory = 1 << 30 }, "1.0 GiB of memory", "4.0 GiB are needed"},
-		"other containerd":  {func(f *machine.Facts) { f.Containerd = "2.1.0" }, "version 2.1.0", "Debian's containerd package"},
+		"other containerd":  {func(f *machine.Facts) { f.Containerd = "1.4.13" }, "version 1.4.13", "Debian's containerd package"},
 		"subnet taken":      {func(f *machine.Facts) { f.SubnetTakenBy = "tun0" }, "through tun0", "take that link down"},
 		"mount in state":    {func(f *machine.Facts) { f.MountsInState = []string{"/var/lib/metapilot/x"} }, "/var/lib/metapilot/x", "unmount it"},
 		"no package source": {func(f *machine.Facts) { f.PackageManager, f.Missing = false, []string{"nft"} }, "no apt-get to install them: nft", "by hand"},

@@ -3,6 +3,7 @@ package part
 import (
 	"fmt"
 	"path/filepath"
+	"time"
 
 	"github.com/metapilot/metapilot/e2e/metacluster/network"
 	"github.com/metapilot/metapilot/e2e/metacluster/supervisor"
@@ -10,17 +11,20 @@ import (
 
 // nodeGrace is how long a node may be silent before it is NotReady. It is shorter than Kubernetes' default of 50 s and still two
 // missed lease renewals, so that people who try node faults need not wait for a minute.
-const nodeGrace = "20s"
+const nodeGrace = 20 * time.Second
 
 func (s *Set) control(c Config) {
 	s.Parts = append(s.Parts, supervisor.Part{
 		Name: Control, Cgroup: filepath.Join(Control, "system", "holder"),
 		Holder: &supervisor.Holder{Hostname: "metapilot-control", Nodes: c.Nodes, Cgroup: Control},
 	})
-	s.add(Control, "etcd", c.Etcd, etcdArgs(c), nil)
-	s.add(Control, "kube-apiserver", c.Kubernetes["kube-apiserver"], apiserverArgs(c), nil)
-	s.add(Control, "kube-controller-manager", c.Kubernetes["kube-controller-manager"], managerArgs(c), nil)
-	s.add(Control, "kube-scheduler", c.Kubernetes["kube-scheduler"], schedulerArgs(c), nil)
+	add := func(name, path string, args []string) {
+		s.add(Control, name, path, append(args, c.timeoutArgs(name)...), nil)
+	}
+	add("etcd", c.Etcd, etcdArgs(c))
+	add("kube-apiserver", c.Kubernetes["kube-apiserver"], apiserverArgs(c))
+	add("kube-controller-manager", c.Kubernetes["kube-controller-manager"], managerArgs(c))
+	add("kube-scheduler", c.Kubernetes["kube-scheduler"], schedulerArgs(c))
 }
 
 func etcdArgs(c Config) []string {
@@ -90,7 +94,7 @@ func managerArgs(c Config) []string {
 		flag("cluster-signing-key-file", c.key(ClusterCA)),
 		flag("service-account-private-key-file", c.key(ServiceAccount)),
 		flag("use-service-account-credentials", true),
-		flag("node-monitor-grace-period", nodeGrace),
+		flag("node-monitor-grace-period", c.scale(nodeGrace)),
 		flag("flex-volume-plugin-dir", filepath.Join(c.State, "volume-plugins")), // or it makes one in /usr/libexec
 	)
 }

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 	"text/template"
+	"time"
 
 	_ "embed"
 
@@ -51,6 +52,8 @@ type nodeValues struct {
 	Config         string // folder of certificates
 	DNS            string
 	ReservedMemory string
+	AppArmor       bool
+	StatusPeriod   time.Duration // also the kubelet's timeout for status and lease updates
 }
 
 func (s *Set) node(c Config, n network.Node) {
@@ -82,6 +85,7 @@ func (c Config) nodeValues(n network.Node) nodeValues {
 		Node: n, PauseImage: c.PauseImage, Socket: ContainerdSocket, CNIBinaries: cniBinaries,
 		CNIConfig: filepath.Join(nodeConfig, "cni"), CgroupRoot: filepath.Join(cgroup.Root, n.Name), Config: nodeConfig,
 		DNS: network.DNSServiceIP.String(), ReservedMemory: c.reservedMemory(),
+		AppArmor: c.AppArmor, StatusPeriod: c.scale(5 * time.Second),
 	}
 }
 

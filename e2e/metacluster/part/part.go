@@ -37,6 +37,9 @@ type Config struct {
 	Etcd       string            // path
 	PauseImage string
 	Memory     int64 // bytes of the machine
+	AppArmor   bool  // the kernel enforces AppArmor profiles
+
+	TimeoutFactor int // multiplies the parts' timeouts on a slow machine; 0 means 1
 }
 
 // Set is everything to be kept running, and the files it reads.

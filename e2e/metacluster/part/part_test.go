@@ -110,3 +110,18 @@ func TestDigestFollowsFiles(t *testing.T) {
 		t.Errorf("a new pause image restarts %v, want %v", restarted, want)
 	}
 }
+
+func TestTimeoutFactor(t *testing.T) {
+	slow := config(1)
+	slow.TimeoutFactor = 4
+	set := part.Render(slow)
+	rendered := showParts(set, "") + showFiles(set, "kubelet.yaml")
+	for want, count := range map[string]int{
+		"--election-timeout=4000": 1, "--etcd-readycheck-timeout=8s": 1, "--leader-elect-renew-deadline=40s": 2,
+		"--node-monitor-grace-period=1m20s": 1, "nodeStatusUpdateFrequency: 20s": 1,
+	} {
+		if got := strings.Count(rendered, want); got != count {
+			t.Errorf("%q appears %d times, want %d", want, got, count)
+		}
+	}
+}

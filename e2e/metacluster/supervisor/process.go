@@ -16,13 +16,15 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/cgroup"
 	"github.com/metapilot/metapilot/e2e/metacluster/network"
 	"github.com/metapilot/metapilot/e2e/metacluster/supervisor/plan"
+	"github.com/metapilot/metapilot/e2e/metacluster/timeout"
 )
 
-const (
-	logMiB       = 64              // then a part's log is rotated, once
-	killAfter    = 5 * time.Second // of asking politely
-	furnishLimit = 5 * time.Second
-	cgroupLimit  = 10 * time.Second
+const logMiB = 64 // then a part's log is rotated, once
+
+var (
+	killAfter    = timeout.Scale(5 * time.Second) // of asking politely
+	furnishLimit = timeout.Scale(5 * time.Second)
+	cgroupLimit  = timeout.Scale(10 * time.Second)
 )
 
 // process is one running part.

@@ -3,10 +3,6 @@ package basic
 import (
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
-	"strconv"
-	"strings"
 	"testing"
 	"time"
 
@@ -18,19 +14,14 @@ import (
 
 // podLimit reads the memory limit of the pod's own cgroup, in MiB, from the kernel: status says what was meant, the cgroup what is.
 func podLimit(pod *corev1.Pod) (int64, error) {
-	pattern := filepath.Join("/sys/fs/cgroup/memory", cgroup.Root, pod.Spec.NodeName, "kubepods", "*", "pod"+string(pod.UID), "memory.limit_in_bytes")
-	found, err := filepath.Glob(pattern)
+	found, err := cgroup.PodDirs(string(pod.UID))
 	if err != nil {
 		return 0, err
 	}
 	if len(found) != 1 {
-		return 0, fmt.Errorf("the pod has %d cgroups like %s", len(found), pattern)
+		return 0, fmt.Errorf("the pod has %d cgroups: %v", len(found), found)
 	}
-	raw, err := os.ReadFile(found[0])
-	if err != nil {
-		return 0, err
-	}
-	bytes, err := strconv.ParseInt(strings.TrimSpace(string(raw)), 10, 64)
+	bytes, err := cgroup.MemoryLimit(found[0])
 	return bytes >> 20, err
 }
 

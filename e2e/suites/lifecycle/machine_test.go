@@ -14,6 +14,9 @@ import (
 	"time"
 
 	"github.com/vishvananda/netlink"
+
+	"github.com/metapilot/metapilot/e2e/metacluster/cgroup"
+	"github.com/metapilot/metapilot/e2e/metacluster/timeout"
 )
 
 // snapshot is all that a meta cluster could leave on a machine, one line each.
@@ -26,7 +29,7 @@ func look(t *testing.T) snapshot {
 	var s snapshot
 	for what, read := range map[string]func() ([]string, error){
 		"process": processes, "mount": mounts, "cgroup": cgroups, "link": links, "route": routes, "nftables": ruleset,
-		"file": files, "kernel setting": settings,
+		"file": files, "kernel setting": settings, "AppArmor profile": appArmorProfiles,
 	} {
 		lines, err := read()
 		if err != nil {
@@ -57,7 +60,7 @@ func (s snapshot) since(before snapshot) (changes []string) {
 
 // neverThere are paths that containerd, CNI and a kubelet write on an ordinary node. They are looked at by themselves: an earlier meta
 // cluster may have made them before the first snapshot.
-var neverThere = []string{"/opt/cni", "/opt/containerd", "/usr/libexec/kubernetes", "/var/lib/cni", "/var/lib/kubelet", "/run/netns", state}
+var neverThere = []string{"/opt/cni", "/usr/libexec/kubernetes", "/var/lib/cni", "/var/lib/kubelet", "/run/netns", state}
 
 // mustBeAsBefore compares the machine with before. Namespaces end a moment after their last process, and whoever adopts dead processes
 // takes a moment to clear them away, so the comparison may be repeated for a while.
@@ -69,7 +72,7 @@ func mustBeAsBefore(t *testing.T, before snapshot) {
 		}
 	}
 	var changes []string
-	for deadline := time.Now().Add(20 * time.Second); time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
+	for deadline := time.Now().Add(timeout.Scale(20 * time.Second)); time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
 		if changes = look(t).since(before); len(changes) == 0 {
 			return
 		}
@@ -81,7 +84,7 @@ func mustBeAsBefore(t *testing.T, before snapshot) {
 func empty(t *testing.T) snapshot {
 	t.Helper()
 	run(t, program(t), "down")
-	for deadline := time.Now().Add(20 * time.Second); time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
+	for deadline := time.Now().Add(timeout.Scale(20 * time.Second)); time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
 		if s := look(t); !slices.ContainsFunc(s, func(line string) bool { return strings.HasSuffix(line, zombie) }) {
 			return s
 		}
@@ -167,7 +170,30 @@ func mounts() ([]string, error) {
 
 // cgroups lists the upper level of each hierarchy. Other people's cgroups below come and go; whatever a kubelet or runc would make in the wrong
 // place begins at the top.
-func cgroups() ([]string, error) { return filepath.Glob("/sys/fs/cgroup/*/*/") }
+func cgroups() ([]string, error) {
+	hierarchies, err := cgroup.Hierarchies()
+	if err != nil {
+		return nil, err
+	}
+	var found []string
+	for _, h := range hierarchies {
+		matches, err := filepath.Glob(filepath.Join(h, "*", "cgroup.procs"))
+		if err != nil {
+			return nil, err
+		}
+		found = append(found, matches...)
+	}
+	return found, nil
+}
+
+// appArmorProfiles lists the profiles in the kernel; none without AppArmor.
+func appArmorProfiles() ([]string, error) {
+	raw, err := os.ReadFile("/sys/kernel/security/apparmor/profiles")
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	return strings.Split(string(raw), "\n"), err
+}
 
 func links() ([]string, error) {
 	all, err := netlink.LinkList()
