@@ -24,13 +24,28 @@ const (
 // A running container is resized where it is, and so is one that was killed and is being started again as it was. One that was killed and waits in
 // back-off is recreated: in place, it would start with its new limit in a pod whose cgroup keeps the old one (kubernetes/kubernetes#138760), and
 // the back-off would go on. If it was killed once more while it was resized, nobody knows what its cgroup says, and it is recreated.
+//
+// Only the amounts that want sets are compared. A recorded refusal holds the pod whatever its age; Assess knows when to retry.
 func Next(pod *corev1.Pod, container string, want corev1.ResourceRequirements) (Step, string) {
+	step, why := next(pod, container, want)
+	if r := refusalOf(pod, container, want); r != nil && r.blocks(step) {
+		return Held, r.reason()
+	}
+	return step, why
+}
+
+// next is the step that a pod needs if admission allows it.
+func next(pod *corev1.Pod, container string, want corev1.ResourceRequirements) (Step, string) {
 	c, status := Container(pod, container), Status(pod, container)
-	if c == nil || !pod.DeletionTimestamp.IsZero() || pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed {
+	if c == nil || !pod.DeletionTimestamp.IsZero() || Finished(pod) {
 		return Done, ""
 	}
+	want = Complete(want, pod, container)
 	differs := !same(c.Resources, want)
 	if why := hopeless(pod, status, belowLimit(pod, container, want), differs); why != "" {
+		return Recreate, why
+	}
+	if why := killedInBackOff(pod, container, want); why != "" {
 		return Recreate, why
 	}
 	if differs {
@@ -54,6 +69,24 @@ func hopeless(pod *corev1.Pod, status *corev1.ContainerStatus, kill *Kill, diffe
 		return "it was OOM-killed again before it had got its new limit, which its cgroup may never get"
 	case missed(pod, status):
 		return "it is started with its new limit, which its cgroup may never get"
+	}
+	return ""
+}
+
+// killedInBackOff covers SIGKILL without the reason OOMKilled: after a failed liveness probe, or an OOM kill that the
+// runtime did not recognize.
+func killedInBackOff(pod *corev1.Pod, container string, want corev1.ResourceRequirements) string {
+	const sigkill = 137
+	status := Status(pod, container)
+	if status == nil || status.State.Waiting == nil || status.State.Waiting.Reason != backOff {
+		return ""
+	}
+	end := status.LastTerminationState.Terminated
+	if end == nil || end.ExitCode != sigkill {
+		return ""
+	}
+	if at := LimitAt(pod, container, end); at > 0 && at < want.Limits.Memory().Value() {
+		return fmt.Sprintf("it was killed (exit code 137) at %d MiB and waits in back-off", at>>20)
 	}
 	return ""
 }
@@ -92,9 +125,7 @@ func missed(pod *corev1.Pod, status *corev1.ContainerStatus) bool {
 
 // resizable is how a pod gets a size that differs from its own.
 func resizable(pod *corev1.Pod, c *corev1.Container, status *corev1.ContainerStatus, want corev1.ResourceRequirements) (Step, string) {
-	switch why, refused := notInPlace(c.Resources, want), Refused(pod, want); {
-	case refused != "":
-		return Held, "Infeasible: " + refused
+	switch why := notInPlace(c.Resources, want); {
 	case pod.Spec.NodeName == "":
 		return Recreate, "it was never placed with its old size"
 	case why != "":
@@ -124,13 +155,10 @@ func startsAsItWas(pod *corev1.Pod, status *corev1.ContainerStatus) bool {
 	return end.FinishedAt.Sub(before.FinishedAt.Time) > forgiven || last != nil && last.Ended == before.ContainerID
 }
 
-// notInPlace is why a container cannot get a size where it is; empty if it can. Kubernetes keeps a pod's QoS class, and never takes a limit away.
+// notInPlace is why a container cannot get a size where it is; empty if it can. Kubernetes keeps a pod's QoS class.
 func notInPlace(have, want corev1.ResourceRequirements) string {
-	switch {
-	case guaranteed(have) != guaranteed(want), bestEffort(have) != bestEffort(want):
+	if guaranteed(have) != guaranteed(want) || bestEffort(have) != bestEffort(want) {
 		return "it would change the pod's QoS class"
-	case !have.Limits.Cpu().IsZero() && want.Limits.Cpu().IsZero(), !have.Limits.Memory().IsZero() && want.Limits.Memory().IsZero():
-		return "a limit cannot be taken from a running pod"
 	}
 	return ""
 }

@@ -145,11 +145,19 @@ func TestNextStepOfAPod(t *testing.T) {
 		"nothing of it asks for anything so far": {
 			running(has(size("", "", "", "")), func(p *corev1.Pod) { Container(p, "neighbour").Resources = size("", "", "", "") }), large, Held, "it would change the pod's QoS class; it comes with the next pod",
 		},
-		"its limit of memory would go": {
-			running(), size("50m", "96Mi", "", ""), Held, "a limit cannot be taken from a running pod; it comes with the next pod",
+		"it has a memory limit that the size does not set": {
+			running(), size("50m", "96Mi", "", ""), Done, "",
 		},
-		"its limit of CPU would go": {
-			running(has(size("50m", "96Mi", "100m", "512Mi"))), small, Held, "a limit cannot be taken from a running pod; it comes with the next pod",
+		"a LimitRange gave it a CPU limit": {running(has(size("50m", "96Mi", "100m", "512Mi"))), small, Done, ""},
+		"a LimitRange gave it a CPU limit, and it needs more memory": {
+			running(has(size("50m", "96Mi", "100m", "512Mi"))), large, InPlace, "",
+		},
+		"a LimitRange gave it a CPU limit, and it is not scheduled yet": {
+			running(has(size("50m", "96Mi", "100m", "512Mi")), func(p *corev1.Pod) { p.Spec.NodeName = "" }), small, Done, "",
+		},
+		"it was resized after exit code 137 without an OOM kill, and waits in back-off": {
+			running(state(none, ended("Error", "a", noon)), resized(noon.Add(time.Second), large), state(backsOff, ended("Error", "a", noon))),
+			large, Recreate, "it was killed (exit code 137) at 512 MiB and waits in back-off",
 		},
 		"the kubelet has no room for it now": {
 			running(waitsFor("Deferred", "node is full")), small, Held, "Deferred: node is full",

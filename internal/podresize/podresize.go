@@ -90,21 +90,41 @@ func limit(pod *corev1.Pod, container string) int64 {
 	return 0
 }
 
-// Container is the pod's container of the name; nil if it has none.
+// Container is the pod's container or native sidecar of the name; nil if it has none.
 func Container(pod *corev1.Pod, name string) *corev1.Container {
 	for i := range pod.Spec.Containers {
 		if pod.Spec.Containers[i].Name == name {
 			return &pod.Spec.Containers[i]
 		}
 	}
+	return sidecar(pod, name)
+}
+
+// sidecar returns the init container of that name if it runs for the pod's whole life.
+func sidecar(pod *corev1.Pod, name string) *corev1.Container {
+	for i := range pod.Spec.InitContainers {
+		c := &pod.Spec.InitContainers[i]
+		if c.Name == name && c.RestartPolicy != nil && *c.RestartPolicy == corev1.ContainerRestartPolicyAlways {
+			return c
+		}
+	}
 	return nil
+}
+
+// Finished reports whether the pod has ended for good, for example by eviction. It serves nothing and holds no quota.
+func Finished(pod *corev1.Pod) bool {
+	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
 }
 
 // Status of the pod's container; nil before the kubelet has told.
 func Status(pod *corev1.Pod, container string) *corev1.ContainerStatus {
-	for i := range pod.Status.ContainerStatuses {
-		if pod.Status.ContainerStatuses[i].Name == container {
-			return &pod.Status.ContainerStatuses[i]
+	statuses := pod.Status.ContainerStatuses
+	if sidecar(pod, container) != nil {
+		statuses = pod.Status.InitContainerStatuses
+	}
+	for i := range statuses {
+		if statuses[i].Name == container {
+			return &statuses[i]
 		}
 	}
 	return nil

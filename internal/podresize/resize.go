@@ -4,12 +4,11 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -18,23 +17,63 @@ import (
 )
 
 // Resize gives a container another size in place, notes it, and returns the pod's generation from which on it has it. What is not named in the size stays.
-// A size that the pod's node can never have is noted as refused, and no error.
+// A size that admission refuses or overrides is recorded on the pod (see Refused) and is no error.
 func Resize(ctx context.Context, c client.Client, pod *corev1.Pod, container string, size corev1.ResourceRequirements, now time.Time) (int64, error) {
+	generation, _, err := resize(ctx, c, pod, container, size, now)
+	return generation, err
+}
+
+// resize also returns the refusal that it recorded, if any.
+func resize(
+	ctx context.Context, c client.Client, pod *corev1.Pod, container string, size corev1.ResourceRequirements, now time.Time,
+) (int64, *refusal, error) {
+	size = Complete(size, pod, container)
 	target := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name}}
-	n := remember(pod, container, memoryLimit(pod, container, size), now)
-	resized := map[string]any{"metadata": map[string]any{"uid": pod.UID}, "spec": map[string]any{"containers": []any{map[string]any{"name": container, "resources": size}}}}
-	if err := patch(resized, func(raw []byte) error {
+	err := patch(resizePatch(pod, container, size), func(raw []byte) error {
 		return c.SubResource("resize").Patch(ctx, target, client.RawPatch(types.StrategicMergePatchType, raw))
-	}); tooLarge(err) {
-		return 0, annotate(ctx, c, pod, target, refusedAnnotation, refusal(size, err))
+	})
+	if message := refusalMessage(err); message != "" {
+		r := newRefusal(resizeKind(message), size, message, now)
+		return 0, r, record(ctx, c, pod, container, r)
 	} else if err != nil {
-		return 0, fmt.Errorf("resizing pod %s/%s: %w", pod.Namespace, pod.Name, err)
+		return 0, nil, fmt.Errorf("resizing pod %s/%s: %w", pod.Namespace, pod.Name, err)
 	}
-	n.Asked = target.Generation
-	if n.Asked > 0 && n.Asked == pod.Generation {
-		return n.Asked, nil // the API server has made of it what there was: to note it would be a change to try again for
+	generation, granted := target.Generation, size
+	if admitted := Container(target, container); admitted != nil {
+		granted = *admitted.Resources.DeepCopy()
 	}
-	return n.Asked, keep(ctx, c, pod, target, n)
+	// If the API server has made of it what there was, to note it would be a change to try again for.
+	if generation == 0 || generation != pod.Generation {
+		n := remember(pod, container, granted.Limits.Memory().Value(), now)
+		n.Asked = generation
+		err = keep(ctx, c, pod, target, n)
+	}
+	r := overridden(limit(pod, container), size, granted, now)
+	return generation, r, errors.Join(err, record(ctx, c, pod, container, r))
+}
+
+func resizePatch(pod *corev1.Pod, container string, size corev1.ResourceRequirements) map[string]any {
+	list := "containers"
+	if sidecar(pod, container) != nil {
+		list = "initContainers"
+	}
+	return map[string]any{
+		"metadata": map[string]any{"uid": pod.UID},
+		"spec":     map[string]any{list: []any{map[string]any{"name": container, "resources": size}}},
+	}
+}
+
+// overridden returns a refusal if mutating admission changed a resize; nil if it did not. A resize that still changed
+// the memory limit as requested is not reported, so that a working rescue is not rolled back.
+func overridden(limitBefore int64, size, granted corev1.ResourceRequirements, now time.Time) *refusal {
+	if Matches(granted, size) {
+		return nil
+	}
+	kind := resizeRefused
+	if to := granted.Limits.Memory().Value(); to == size.Limits.Memory().Value() && to != limitBefore {
+		kind = notResizable
+	}
+	return newRefusal(kind, size, "a mutating admission webhook or policy changes the size to "+Describe(granted), now)
 }
 
 // keep writes the note of a resize that was made, also when the caller is being ended: nobody could make up for it.
@@ -49,14 +88,6 @@ func keep(ctx context.Context, c client.Client, pod, target *corev1.Pod, n note)
 	return cmp.Or(err, end) // retry.OnError takes the end of a context for success
 }
 
-// memoryLimit that a container has with a size, in bytes.
-func memoryLimit(pod *corev1.Pod, container string, size corev1.ResourceRequirements) int64 {
-	if to, said := size.Limits[corev1.ResourceMemory]; said {
-		return to.Value()
-	}
-	return limit(pod, container)
-}
-
 // Remembered notes that a running container has the size: whatever is killed from now on is killed at the new limit.
 func Remembered(ctx context.Context, c client.Client, pod *corev1.Pod) error {
 	last := remembered(pod)
@@ -69,7 +100,7 @@ func Remembered(ctx context.Context, c client.Client, pod *corev1.Pod) error {
 }
 
 // annotate writes an annotation of the pod that was seen, not of one that has come in its place.
-func annotate(ctx context.Context, c client.Client, pod, target *corev1.Pod, key, value string) error {
+func annotate(ctx context.Context, c client.Client, pod, target *corev1.Pod, key string, value any) error {
 	note := map[string]any{"metadata": map[string]any{"uid": pod.UID, "annotations": map[string]any{key: value}}}
 	if err := patch(note, func(raw []byte) error {
 		return c.Patch(ctx, target, client.RawPatch(types.MergePatchType, raw))
@@ -77,32 +108,6 @@ func annotate(ctx context.Context, c client.Client, pod, target *corev1.Pod, key
 		return fmt.Errorf("annotating pod %s/%s: %w", pod.Namespace, pod.Name, err)
 	}
 	return nil
-}
-
-// tooLarge: kube-apiserver 1.36 refuses a resize that the pod's node can never have; before, the kubelet called it Infeasible in the pod's status.
-func tooLarge(err error) bool {
-	return apierrors.IsForbidden(err) && strings.Contains(err.Error(), "enough allocatable resources")
-}
-
-// refusedAnnotation on a pod holds the size that was refused, and why: it is not asked for again.
-const refusedAnnotation = "metapilot.io/resize-refused"
-
-func refusal(size corev1.ResourceRequirements, err error) string {
-	_, why, _ := strings.Cut(err.Error(), "is forbidden: ")
-	return sizeKey(size) + ";" + why
-}
-
-// Refused is why the pod can never have the size on its node; empty if that is not known.
-func Refused(pod *corev1.Pod, size corev1.ResourceRequirements) string {
-	key, why, _ := strings.Cut(pod.Annotations[refusedAnnotation], ";")
-	if key != sizeKey(size) {
-		return ""
-	}
-	return why
-}
-
-func sizeKey(r corev1.ResourceRequirements) string {
-	return fmt.Sprintf("%d/%d/%d/%d", r.Requests.Cpu().MilliValue(), r.Requests.Memory().Value(), r.Limits.Cpu().MilliValue(), r.Limits.Memory().Value())
 }
 
 func patch(content map[string]any, send func([]byte) error) error {

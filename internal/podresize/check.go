@@ -1,0 +1,194 @@
+package podresize
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// verdict is what admission would do to new pods.
+type verdict struct {
+	refusal    string
+	overridden bool        // the refusal is that they would be admitted with a size that does not help
+	admitted   *corev1.Pod // as the API server would store it; nil if the dry run did not get that far
+}
+
+// CheckReplacement returns why the pod's replacement would be refused, or would be no better than the pod; "" if it
+// would be admitted. After an error the answer is unknown, and the pod must not be deleted.
+//
+// It needs RBAC to get and create pods and to list ResourceQuotas. It changes nothing.
+func CheckReplacement(ctx context.Context, c client.Client, pod *corev1.Pod, r Replacement) (refusal string, err error) {
+	v, err := checkReplacement(ctx, c, pod, r)
+	return v.refusal, err
+}
+
+// CheckSize returns why the given number of new pods would not all be admitted in place of pods; "" if they would.
+func CheckSize(ctx context.Context, c client.Client, pods []*corev1.Pod, replicas int, r Replacement) (refusal string, err error) {
+	v, err := check(ctx, c, pods, replicas, r)
+	return v.refusal, err
+}
+
+// AdmittedSize returns the size that admission would give the container of one more pod; nil if it would be refused.
+func AdmittedSize(ctx context.Context, c client.Client, r Replacement) (*corev1.ResourceRequirements, error) {
+	pod, err := r.newPod()
+	if err != nil {
+		return nil, err
+	}
+	v, err := dryRun(ctx, c, pod)
+	return v.sizeOf(r.Container), err
+}
+
+func (v verdict) sizeOf(container string) *corev1.ResourceRequirements {
+	if v.admitted == nil || Container(v.admitted, container) == nil {
+		return nil
+	}
+	return &Container(v.admitted, container).Resources
+}
+
+func checkReplacement(ctx context.Context, c client.Client, pod *corev1.Pod, r Replacement) (verdict, error) {
+	v, err := check(ctx, c, []*corev1.Pod{pod}, 1, r)
+	if size := v.sizeOf(r.Container); size != nil && !helps(*size, pod, r) {
+		v.refusal, v.overridden = "admission would give a new pod "+Describe(*size), true
+	}
+	return v, err
+}
+
+// helps reports whether a new pod with the admitted size is worth deleting the old one for.
+func helps(admitted corev1.ResourceRequirements, pod *corev1.Pod, r Replacement) bool {
+	memory := admitted.Limits.Memory().Value()
+	if Matches(admitted, r.Size) || memory > actual(pod, r.Container) {
+		return true
+	}
+	old := Container(pod, r.Container)
+	return memory >= r.Size.Limits.Memory().Value() && (old == nil || !same(admitted, old.Resources))
+}
+
+// check creates one pod as a dry run. Quota admission counts it on top of the old pods, but it runs last: if only
+// quota refuses, everything else has passed, and the quotas are evaluated here without the old pods.
+func check(ctx context.Context, c client.Client, old []*corev1.Pod, replicas int, r Replacement) (verdict, error) {
+	pod, err := r.newPod()
+	if err != nil {
+		return verdict{}, err
+	}
+	v, err := dryRun(ctx, c, pod)
+	if conclusive := !exceedsQuota(v.refusal) && (v.refusal != "" || replicas <= 1); err != nil || conclusive {
+		return v, err
+	}
+	if old, err = livePods(ctx, c, old); err != nil {
+		return verdict{}, err
+	}
+	d := demand{pod: v.admitted, replicas: replicas, old: old, reported: v.refusal}
+	if d.pod == nil {
+		d.pod = r.estimate(pod, old)
+	}
+	v.refusal, err = checkQuotas(ctx, c, d)
+	return v, err
+}
+
+func dryRun(ctx context.Context, c client.Client, pod *corev1.Pod) (verdict, error) {
+	admitted := pod.DeepCopy()
+	err := c.Create(ctx, admitted, client.DryRunAll)
+	if message := refusalMessage(err); message != "" {
+		return verdict{refusal: message}, nil
+	} else if err != nil {
+		return verdict{}, fmt.Errorf("checking by a dry run whether a new pod would be admitted in namespace %s: %w", pod.Namespace, err)
+	}
+	return verdict{admitted: admitted}, nil
+}
+
+// newPod builds a pod the way the owner's controller would.
+func (r Replacement) newPod() (*corev1.Pod, error) {
+	var pod *corev1.Pod
+	switch w := r.Owner.(type) {
+	case *appsv1.Deployment:
+		pod = fromTemplate(w, "ReplicaSet", &w.Spec.Template)
+	case *appsv1.StatefulSet:
+		pod = fromTemplate(w, "StatefulSet", &w.Spec.Template)
+		addClaims(pod, w.Spec.VolumeClaimTemplates)
+	default:
+		return nil, fmt.Errorf("cannot tell what pods a %T creates", r.Owner)
+	}
+	if Container(pod, r.Container) == nil {
+		return nil, fmt.Errorf("the pod template of %s has no container %q", client.ObjectKeyFromObject(r.Owner), r.Container)
+	}
+	if !r.SizedByAdmission {
+		r.setSize(pod)
+	}
+	return pod, nil
+}
+
+// fromTemplate gives the pod a fixed name, so that refusals read the same each time, and a controller, which some
+// policies require.
+func fromTemplate(owner client.Object, controller string, template *corev1.PodTemplateSpec) *corev1.Pod {
+	t := template.DeepCopy()
+	return &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: owner.GetNamespace(), Name: owner.GetName() + "-dry-run", Labels: t.Labels, Annotations: t.Annotations,
+			OwnerReferences: []metav1.OwnerReference{{
+				APIVersion: "apps/v1", Kind: controller, Name: owner.GetName(), UID: owner.GetUID(), Controller: new(true),
+			}},
+		},
+		Spec: t.Spec,
+	}
+}
+
+func addClaims(pod *corev1.Pod, claims []corev1.PersistentVolumeClaim) {
+	for i := range claims {
+		name := claims[i].Name
+		pod.Spec.Volumes = slices.DeleteFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.Name == name })
+		pod.Spec.Volumes = append(pod.Spec.Volumes, corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{
+			PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: name + "-" + pod.Name},
+		}})
+	}
+}
+
+func (r Replacement) setSize(pod *corev1.Pod) {
+	have := &Container(pod, r.Container).Resources
+	size := overlay(*have, r.Size)
+	have.Requests, have.Limits = union(have.Requests, size.Requests), union(have.Limits, size.Limits)
+}
+
+// estimate predicts the admitted pod when the dry run did not return it: admission will add to it the defaults,
+// sidecars and overhead that it added to the old pod.
+func (r Replacement) estimate(pod *corev1.Pod, old []*corev1.Pod) *corev1.Pod {
+	pod = pod.DeepCopy()
+	r.setSize(pod)
+	if len(old) == 0 {
+		return pod
+	}
+	was := &old[0].Spec
+	pod.Spec.Containers = inherit(pod.Spec.Containers, was.Containers)
+	pod.Spec.InitContainers = inherit(pod.Spec.InitContainers, was.InitContainers)
+	pod.Spec.Overhead = union(was.Overhead, pod.Spec.Overhead)
+	if pod.Spec.PriorityClassName == "" {
+		pod.Spec.PriorityClassName = was.PriorityClassName
+	}
+	return pod
+}
+
+func inherit(containers, old []corev1.Container) []corev1.Container {
+	for _, was := range old {
+		i := slices.IndexFunc(containers, func(c corev1.Container) bool { return c.Name == was.Name })
+		if i < 0 {
+			containers = append(containers, was)
+			continue
+		}
+		have := &containers[i].Resources
+		have.Requests, have.Limits = union(was.Resources.Requests, have.Requests), union(was.Resources.Limits, have.Limits)
+	}
+	return containers
+}
+
+// union returns a new list with the entries of both; those of over win.
+func union(base, over corev1.ResourceList) corev1.ResourceList {
+	all := corev1.ResourceList{}
+	maps.Copy(all, base)
+	maps.Copy(all, over)
+	return all
+}

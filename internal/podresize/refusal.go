@@ -1,0 +1,143 @@
+package podresize
+
+import (
+	"context"
+	"encoding/json"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// RetryRefusedAfter is how long a refused size is not requested again. Quotas and policies can change.
+const RetryRefusedAfter = 30 * time.Second
+
+const (
+	// refusalPrefix plus a container's name is the annotation that holds the container's last refusal, as JSON.
+	refusalPrefix = "metapilot.io/resize-refused."
+	// refusedAnnotation ("<size key>;<message>") is the form of earlier releases, for a size that exceeds the node.
+	refusedAnnotation = "metapilot.io/resize-refused"
+)
+
+type refusalKind string
+
+const (
+	resizeRefused      refusalKind = "Resize"
+	replacementRefused refusalKind = "Replacement"
+	// notResizable stops further attempts in place, but is no reason to give up the size.
+	notResizable refusalKind = "NotResizable"
+)
+
+// refusal records that admission did not let a container have a size.
+type refusal struct {
+	Kind    refusalKind `json:"kind"`
+	Size    string      `json:"size"` // sizeKey of the completed size
+	Message string      `json:"message"`
+	At      time.Time   `json:"at"`
+}
+
+func newRefusal(kind refusalKind, size corev1.ResourceRequirements, message string, now time.Time) *refusal {
+	return &refusal{Kind: kind, Size: sizeKey(size), Message: message, At: now.UTC()}
+}
+
+// blocks reports whether the refusal rules out a step. A pod that may not be resized may still be replaced.
+func (r *refusal) blocks(step Step) bool {
+	if r.Kind == replacementRefused {
+		return step == Recreate
+	}
+	return step == InPlace || step == Recreate && ExceedsNode(r.Message)
+}
+
+func (r *refusal) reason() string {
+	if r.Kind == notResizable {
+		return r.Message + "; it comes with the next pod"
+	}
+	return "Infeasible: " + r.Message
+}
+
+// reported is the message that callers act on; empty for no refusal.
+func (r *refusal) reported() string {
+	if r == nil || r.Kind == notResizable {
+		return ""
+	}
+	return r.Message
+}
+
+// retryIn is the time until the next attempt; zero or less when it is due.
+func (r *refusal) retryIn(now time.Time) time.Duration {
+	return r.At.Add(RetryRefusedAfter).Sub(now)
+}
+
+// Refused is why admission does not let the pod, or its replacement, have the size; empty if that is not known.
+func Refused(pod *corev1.Pod, size corev1.ResourceRequirements) string {
+	if len(pod.Annotations) == 0 {
+		return ""
+	}
+	for _, containers := range [][]corev1.Container{pod.Spec.Containers, pod.Spec.InitContainers} {
+		for i := range containers {
+			if message := refusalOf(pod, containers[i].Name, size).reported(); message != "" {
+				return message
+			}
+		}
+	}
+	return ""
+}
+
+// RefuseReplacement records on the pod that admission would refuse a replacement of the size. It writes nothing while
+// a recent refusal of that size is there.
+func RefuseReplacement(
+	ctx context.Context, c client.Client, pod *corev1.Pod, r Replacement, message string, now time.Time,
+) error {
+	last := refusalOf(pod, r.Container, r.Size)
+	if last != nil && last.blocks(Recreate) && last.retryIn(now) > 0 {
+		return nil
+	}
+	size := Complete(r.Size, pod, r.Container)
+	return client.IgnoreNotFound(record(ctx, c, pod, r.Container, newRefusal(replacementRefused, size, message, now)))
+}
+
+// refusalOf returns the recorded refusal of this size; nil if there is none.
+func refusalOf(pod *corev1.Pod, container string, size corev1.ResourceRequirements) *refusal {
+	r := recorded(pod, container)
+	if key, message, found := strings.Cut(pod.Annotations[refusedAnnotation], ";"); r == nil && found {
+		r = &refusal{Kind: resizeRefused, Size: key, Message: message}
+	}
+	if r == nil || r.Size != sizeKey(Complete(size, pod, container)) {
+		return nil
+	}
+	return r
+}
+
+// recorded returns the container's last refusal, of whatever size.
+func recorded(pod *corev1.Pod, container string) *refusal {
+	raw, found := pod.Annotations[refusalKey(container)]
+	var r refusal
+	if !found || json.Unmarshal([]byte(raw), &r) != nil {
+		return nil
+	}
+	return &r
+}
+
+// record writes the container's refusal, or removes it if r is nil.
+func record(ctx context.Context, c client.Client, pod *corev1.Pod, container string, r *refusal) error {
+	target := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name}}
+	if r == nil {
+		if recorded(pod, container) == nil {
+			return nil
+		}
+		return annotate(ctx, c, pod, target, refusalKey(container), nil)
+	}
+	raw, err := json.Marshal(r)
+	if err != nil {
+		return err
+	}
+	return annotate(ctx, c, pod, target, refusalKey(container), string(raw))
+}
+
+// refusalKey keeps the annotation's name within 63 characters, which a container's name alone may have.
+func refusalKey(container string) string {
+	const room = 63 - len("resize-refused.")
+	return refusalPrefix + container[max(0, len(container)-room):]
+}

@@ -1,0 +1,102 @@
+package podresize
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// Propagation is how long after a size was stored a new pod may still be created with the previous one: controllers
+// and admission read from caches, and creation times are whole seconds.
+const Propagation = 3 * time.Second
+
+// shortGrace is never 0: a forced deletion would let a second pod start on the volume while the first still runs.
+const shortGrace = client.GracePeriodSeconds(1)
+
+// Replacement describes the pods that a workload is going to create.
+type Replacement struct {
+	Owner     client.Object // a Deployment or StatefulSet
+	Container string
+	Size      corev1.ResourceRequirements
+	// Since is when new pods began to get Size; zero if that is not known.
+	Since time.Time
+	// SizedByAdmission is set if an admission policy gives pods the size, and the template has another one.
+	SizedByAdmission bool
+}
+
+// Covers reports whether the pod was created when Size was already in effect, so that its replacement would be no
+// different.
+func (r Replacement) Covers(pod *corev1.Pod) bool {
+	return !r.Since.IsZero() && pod.CreationTimestamp.After(r.Since.Add(Propagation))
+}
+
+// Replace deletes a pod so that its owner creates one with the size. It deletes nothing unless the replacement is
+// known to be admitted, and records a refusal on the pod. The caller is responsible for quorum.
+func Replace(
+	ctx context.Context, c client.Client, pod *corev1.Pod, r Replacement, now time.Time, opts ...client.DeleteOption,
+) (deleted bool, err error) {
+	if r.Covers(pod) {
+		return false, nil
+	}
+	v, err := checkReplacement(ctx, c, pod, r)
+	switch {
+	case err != nil:
+		return false, err
+	case v.overridden && now.Before(r.Since.Add(Propagation)):
+		return false, fmt.Errorf("not replacing pod %s yet: %s", client.ObjectKeyFromObject(pod), v.refusal)
+	case v.refusal != "":
+		return false, RefuseReplacement(ctx, c, pod, r, v.refusal, now)
+	}
+	if Assess(pod, r.Container, r.Size, now).Stuck {
+		opts = append(slices.Clip(opts), shortGrace)
+	}
+	return remove(ctx, c, pod, opts...)
+}
+
+// Expedite shortens the grace period of a terminating pod that has been unready for a while, runs below the wanted
+// memory limit and keeps its replacement from being created. It does nothing to other pods.
+func Expedite(ctx context.Context, c client.Client, pod *corev1.Pod, r Replacement, now time.Time) error {
+	wait, starved := starvedFor(pod, r.Container, r.Size, now)
+	if !canShorten(pod) || !starved || wait > 0 || !waitsForOldPod(r.Owner) {
+		return nil
+	}
+	_, err := remove(ctx, c, pod, shortGrace)
+	return err
+}
+
+func canShorten(pod *corev1.Pod) bool {
+	grace := pod.DeletionGracePeriodSeconds
+	return !pod.DeletionTimestamp.IsZero() && grace != nil && *grace > int64(shortGrace)
+}
+
+// waitsForOldPod: a StatefulSet needs the old pod's name, and a Deployment may need its quota.
+func waitsForOldPod(owner client.Object) bool {
+	switch w := owner.(type) {
+	case *appsv1.StatefulSet:
+		return true
+	case *appsv1.Deployment:
+		return slices.ContainsFunc(w.Status.Conditions, func(c appsv1.DeploymentCondition) bool {
+			return c.Type == appsv1.DeploymentReplicaFailure && c.Status == corev1.ConditionTrue &&
+				strings.Contains(c.Message, "exceeded quota")
+		})
+	}
+	return false
+}
+
+func remove(ctx context.Context, c client.Client, pod *corev1.Pod, opts ...client.DeleteOption) (bool, error) {
+	err := c.Delete(ctx, pod.DeepCopy(), append(slices.Clip(opts), client.Preconditions{UID: &pod.UID})...)
+	switch {
+	case apierrors.IsNotFound(err), apierrors.IsConflict(err): // it is gone, or another pod has its name
+		return false, nil
+	case err != nil:
+		return false, fmt.Errorf("deleting pod %s: %w", client.ObjectKeyFromObject(pod), err)
+	}
+	return true, nil
+}
