@@ -24,6 +24,8 @@ const digestAnnotation = "metapilot.io/applied"
 type Applier struct {
 	Client client.Client // its reads come from a cache
 	Owner  string        // field manager
+	// History, if set, makes the Applier accept what admission made of its last write, and back off from repeating one.
+	History *History
 }
 
 // Apply makes the object so, and tells whether it had to. The object's kind has to be registered; the object is not changed.
@@ -36,13 +38,12 @@ func (a Applier) Apply(ctx context.Context, wanted client.Object) (changed bool,
 	if err != nil {
 		return false, err
 	}
-	if live != nil && includes(live, want.Object) {
+	last := a.History.last(want)
+	if live != nil && (includes(live, want.Object) || last.accepted != nil && includes(live, last.accepted)) {
 		return false, nil
 	}
-	sent := want.DeepCopy() // the answer comes back in what was sent
-	err = a.Client.Apply(ctx, client.ApplyConfigurationFromUnstructured(sent), client.FieldOwner(a.Owner), client.ForceOwnership)
-	if live != nil && (apierrors.IsInvalid(err) || err == nil && !includes(sent.Object, want.Object)) {
-		err = a.overwrite(ctx, live, want)
+	if err = a.History.backOff(last); err == nil {
+		err = a.write(ctx, live, want)
 	}
 	if err != nil {
 		return false, fmt.Errorf("applying %s %s: %w", want.GetKind(), client.ObjectKeyFromObject(wanted), err)
@@ -50,12 +51,46 @@ func (a Applier) Apply(ctx context.Context, wanted client.Object) (changed bool,
 	return true, nil
 }
 
+// write applies the object and records the result. Only what survives an overwrite is accepted as the work of admission:
+// anything else that differs after an apply may be another client's.
+func (a Applier) write(ctx context.Context, live map[string]any, want *unstructured.Unstructured) error {
+	sent := want.DeepCopy() // the answer comes back in what was sent
+	err := a.Client.Apply(ctx, client.ApplyConfigurationFromUnstructured(sent), client.FieldOwner(a.Owner), client.ForceOwnership)
+	var accepted map[string]any
+	switch {
+	case live == nil:
+	case apierrors.IsInvalid(err):
+		accepted, err = a.overwrite(ctx, live, want)
+	case err == nil && !includes(sent.Object, want.Object):
+		accepted, err = a.overwrite(ctx, sent.Object, want)
+	}
+	if err == nil {
+		a.History.record(want, accepted)
+	}
+	return err
+}
+
 // overwrite puts what is wanted in the place of what somebody wrote. Server-side apply leaves list elements of others beside ours: a port of the
-// same name, which it then refuses, or another container, which it takes.
-func (a Applier) overwrite(ctx context.Context, live map[string]any, want *unstructured.Unstructured) error {
+// same name, which it then refuses, or another container, which it takes. It returns the wanted fields as the API server stored them.
+func (a Applier) overwrite(ctx context.Context, live map[string]any, want *unstructured.Unstructured) (map[string]any, error) {
 	whole := &unstructured.Unstructured{Object: overlay(live, want.Object).(map[string]any)}
 	whole.SetResourceVersion("") // ours, whatever was written meanwhile
-	return a.Client.Update(ctx, whole, client.FieldOwner(a.Owner))
+	if err := a.Client.Update(ctx, whole, client.FieldOwner(a.Owner)); err != nil {
+		return nil, err
+	}
+	// The cache holds typed objects, which lack the fields that only a newer API server knows.
+	typed, err := a.Client.Scheme().New(want.GroupVersionKind())
+	if err != nil {
+		return nil, err
+	}
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(whole.Object, typed); err != nil {
+		return nil, err
+	}
+	stored, err := runtime.DefaultUnstructuredConverter.ToUnstructured(typed)
+	if err != nil {
+		return nil, err
+	}
+	return project(stored, want.Object).(map[string]any), nil
 }
 
 // live is the object as the cache has it; nil if it is not there.

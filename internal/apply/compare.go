@@ -70,6 +70,20 @@ func overlay(have, want any) any {
 	return want
 }
 
+// project returns what is there of the fields that are wanted: of maps the wanted keys, lists as a whole.
+func project(have, want any) any {
+	haveMap, isMap := have.(map[string]any)
+	wantMap, wantsMap := want.(map[string]any)
+	if !isMap || !wantsMap {
+		return have
+	}
+	part := make(map[string]any, len(wantMap))
+	for key, value := range wantMap {
+		part[key] = project(haveMap[key], value)
+	}
+	return part
+}
+
 // prune removes what typed objects say without meaning it: null, and empty objects that come of unset structs.
 func prune(m map[string]any) {
 	for key, value := range m {
