@@ -14,7 +14,7 @@ const (
 	ReconcilingCondition = "Reconciling"
 	// StalledCondition: it will not get there until somebody changes something; the message says what.
 	StalledCondition = "Stalled"
-	// AvailableCondition: a canary was written, read and watched through the tenant's own endpoint.
+	// AvailableCondition: a canary was written, read and watched through the tenant's Service.
 	AvailableCondition = "Available"
 	// EtcdClusterHealthyCondition: all members answer. The tenant may be Ready without: a quorum serves.
 	EtcdClusterHealthyCondition = "EtcdClusterHealthy"
@@ -24,10 +24,30 @@ const (
 	ControlPlaneComponentsHealthyCondition = "ControlPlaneComponentsHealthy"
 	// KubeconfigReadyCondition: the Secret with the administrator's kubeconfig is written.
 	KubeconfigReadyCondition = "KubeconfigReady"
-	// SizeAppliedCondition: every running pod has the size that was decided for it.
+	// SizeAppliedCondition: no pod is missing, and each has the size that was decided for it.
 	SizeAppliedCondition = "SizeApplied"
 	// ProberAdmittedCondition: the cluster-scaler's probe may ask the tenant. It is told once that has failed.
 	ProberAdmittedCondition = "ProberAdmitted"
 	// RollingOutCondition: some pods are of an older template.
 	RollingOutCondition = "RollingOut"
+)
+
+// Reasons for which a TenantCluster is Stalled because pods cannot start.
+const (
+	// ImagePullFailedReason means that a node cannot pull an image.
+	ImagePullFailedReason = "ImagePullFailed"
+	// PullSecretInvalidReason means that an image pull secret is missing or holds no registry credentials.
+	PullSecretInvalidReason = "PullSecretInvalid"
+	// FailedCreateReason means that admission refuses a pod or a volume claim.
+	FailedCreateReason = "FailedCreate"
+	// ContainerCreateFailedReason means that the kubelet cannot create a container.
+	ContainerCreateFailedReason = "ContainerCreateFailed"
+	// UnschedulableReason means that a pod finds no node.
+	UnschedulableReason = "Unschedulable"
+	// CrashLoopReason means that a container keeps exiting.
+	CrashLoopReason = "CrashLoop"
+	// PreflightFailedReason means that etcd's new image rejects its flags, so the members keep the old template.
+	PreflightFailedReason = "PreflightFailed"
+	// ReplacementRefusedReason means that etcd is not restarted because admission would refuse a new pod.
+	ReplacementRefusedReason = "ReplacementRefused"
 )

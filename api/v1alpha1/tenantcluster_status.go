@@ -62,6 +62,10 @@ type TenantClusterStatus struct {
 
 // EtcdStatus is how etcd is.
 type EtcdStatus struct {
+	// Version of etcd that the members run, or are being updated to.
+	//
+	// +optional
+	Version string `json:"version,omitempty"`
 	// Members that are wanted.
 	//
 	// +optional

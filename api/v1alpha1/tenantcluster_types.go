@@ -95,6 +95,21 @@ type TenantClusterSpec struct {
 	// +optional
 	Scheduler Component `json:"scheduler,omitempty"`
 
+	// ImageRepository replaces registry.k8s.io, or the images that the operator is configured with, for this tenant.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=255
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([a-zA-Z0-9][a-zA-Z0-9.-]*(:[0-9]+)?(/[a-z0-9][a-z0-9._-]*)*)?$')",message="write a registry with an optional path, without scheme, tag or trailing slash, such as registry.example.org/k8s"
+	ImageRepository string `json:"imageRepository,omitempty"`
+
+	// ImagePullSecrets name Secrets with registry credentials in the namespace of the TenantCluster. The operator copies them to the tenant's namespace.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=8
+	// +listType=map
+	// +listMapKey=name
+	ImagePullSecrets []PullSecretRef `json:"imagePullSecrets,omitempty"`
+
 	// Certificates says how long certificates are valid.
 	//
 	// +kubebuilder:default={}
@@ -105,6 +120,15 @@ type TenantClusterSpec struct {
 	//
 	// +optional
 	Sizing Sizing `json:"sizing,omitempty"`
+}
+
+// PullSecretRef names an image pull secret.
+type PullSecretRef struct {
+	// Name of a Secret of type kubernetes.io/dockerconfigjson.
+	//
+	// +kubebuilder:validation:MaxLength=200
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')",message="write the name of a Secret in the namespace of the TenantCluster"
+	Name string `json:"name"`
 }
 
 // Endpoint is an address of the API.
@@ -182,12 +206,19 @@ type Network struct {
 
 // Etcd is the store of a tenant.
 type Etcd struct {
-	// Version of etcd, such as v3.6.14. It may change within 3.6.
+	// Version of etcd, such as v3.6.14. It may change within 3.6. If it is left out, a tenant keeps the version that it runs, and a new one gets
+	// the newest that the operator was given an image for, or else v3.6.8.
 	//
-	// +kubebuilder:default=v3.6.14
+	// +optional
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:XValidation:rule="self.matches('^v3[.]6[.][0-9]+$')",message="write a version of etcd 3.6 with a leading v, such as v3.6.14"
 	Version string `json:"version,omitempty"`
+	// Image replaces the image of etcd. It must hold the given version, with etcd on its PATH.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=512
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-zA-Z0-9._:/@-]*$') && !self.contains('//')",message="write an image reference without scheme or spaces, such as registry.example.org/name:tag"
+	Image string `json:"image,omitempty"`
 	// Members is the number of members: 1, or 3 to survive the loss of one. It cannot be changed.
 	//
 	// +kubebuilder:default=1
@@ -224,6 +255,12 @@ type EtcdStorage struct {
 
 // Component is what is special about one component.
 type Component struct {
+	// Image replaces the component's image. It must hold the tenant's version, with the component on its PATH.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=512
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-zA-Z0-9._:/@-]*$') && !self.contains('//')",message="write an image reference without scheme or spaces, such as registry.example.org/name:tag"
+	Image string `json:"image,omitempty"`
 	// ExtraArgs are flags beside those that Metapilot sets. They are checked against the flags that the component's version knows.
 	//
 	// +optional

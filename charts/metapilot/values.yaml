@@ -12,6 +12,8 @@ pods:
   priorityClassName: ""
   nodeSelector: {}
   tolerations: []
+  # Run these pods and those of tenants as user 65532. Set it to `false` on OpenShift, which assigns user and group IDs itself.
+  fixedUserIDs: true
 
 networkPolicy:
   enabled: true
@@ -50,8 +52,10 @@ masterOperator:
   tenantImages:
     # Where they come from; empty for none but `exact`.
     repository: registry.k8s.io
-    # Images of single versions, such as `kubernetes@v1.36.3: example.org/kubernetes:v1.36.3`.
+    # Images of single versions, such as `kubernetes@v1.36.3: example.org/kubernetes:v1.36.3`. Keys start with `kubernetes`, `etcd` or one component, such as `kube-apiserver`.
     exact: {}
+    # Names of Secrets in the release's namespace. They are copied to the namespace of every tenant.
+    pullSecrets: []
 
 # Learns what workloads use.
 workloadRecommender:

@@ -85,6 +85,8 @@ kvass:
   prometheus: quay.io/prometheus/prometheus:v3.14.0
   # Names of Secrets in the release's namespace, for registries that need a login.
   pullSecrets: []
+  # Run the shards as user 65532. Set it to `false` on OpenShift, which assigns user and group IDs itself.
+  fixedUserIDs: true
   # 0 leaves their number to the coordinator: write that if the chart `metapilot` has `kvass.maxShards`, or each upgrade takes away what that has added.
   shards: 2
   # Secret whose key `token` the coordinator knows, too.

@@ -18,7 +18,8 @@ func run(ctx context.Context, o options) error {
 	}
 	r := &tenantcluster.Reconciler{
 		Client: m.GetClient(), Direct: m.GetAPIReader(), Recorder: m.GetEventRecorder(tenantcluster.Owner), Clock: clock.RealClock{},
-		Config: plan.Config{Images: o.images, SizeInTemplate: !o.policy}, Workers: o.Workers,
+		Config:  plan.Config{Images: o.images, SizeInTemplate: !o.policy, PullSecrets: o.pullSecrets, OmitUserIDs: !o.fixedUserIDs},
+		Workers: o.Workers,
 	}
 	if err := r.SetupWithManager(m); err != nil {
 		return err

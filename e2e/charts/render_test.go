@@ -97,6 +97,25 @@ func TestShardsKeepWhatTheyWrite(t *testing.T) {
 	}
 }
 
+func TestUserIDsCanBeLeftToOpenShift(t *testing.T) {
+	for chart, given := range map[string]string{
+		Metapilot: "{images: {repository: a}, pods: {fixedUserIDs: false}, kvass: {enabled: true, configMap: a, tokenSecret: a, statefulSets: [a]}}",
+		Region:    "{stage: kvass, kvass: {image: a, fixedUserIDs: false}}",
+	} {
+		made, err := Render(chart, "metapilot-system", component.DefaultVersion, values(t, given))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for text, want := range map[string]bool{
+			"runAsUser": false, "runAsGroup": false, "fsGroup": false, "runAsNonRoot: true": true, "--fixed-user-ids=false": chart == Metapilot,
+		} {
+			if strings.Contains(made, text) != want {
+				t.Errorf("chart %s contains %q: %t", chart, text, !want)
+			}
+		}
+	}
+}
+
 func TestWrongValuesAreSaid(t *testing.T) {
 	for given, want := range map[string]string{
 		`{}`: `set images.repository to the registry and folder that you have pushed the images to`,

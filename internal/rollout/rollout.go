@@ -46,7 +46,7 @@ func Next(members []Member) Step {
 	return Step{Restart: next.Name, MoveLeader: next.Leader && !next.Broken && len(members) > 1}
 }
 
-// inOrder are the outdated members: broken ones first, then followers, then the leader; by name among equals.
+// inOrder are the outdated members: broken ones first, then those not known to be healthy, then followers, then the leader; by name among equals.
 func inOrder(members []Member) []Member {
 	outdated := slices.DeleteFunc(slices.Clone(members), func(m Member) bool { return !m.Outdated })
 	slices.SortFunc(outdated, func(a, b Member) int {
@@ -59,8 +59,10 @@ func rank(m Member) int {
 	switch {
 	case m.Broken:
 		return 0
-	case !m.Leader:
+	case !m.Healthy: // no other may be restarted before it
 		return 1
+	case !m.Leader:
+		return 2
 	}
-	return 2
+	return 3
 }

@@ -48,7 +48,7 @@ func (r *Reconciler) act(ctx context.Context, tc *v1alpha1.TenantCluster, v *vau
 	problem := errors.Join(r.issue(ctx, tc, v, p), r.publish(ctx, tc, p.Endpoint))
 	applied, applyErr := r.apply(ctx, p.Objects)
 	removed, removeErr := r.prune(ctx, p.Unwanted)
-	problem = errors.Join(problem, applyErr, removeErr, r.restart(ctx, tc, v, p))
+	problem = errors.Join(problem, applyErr, removeErr, r.startPreflight(ctx, p.Preflight), r.restart(ctx, tc, v, p))
 	return changed || applied || removed || len(p.Issue) > 0, problem
 }
 

@@ -11,6 +11,7 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/labels"
+	utilcache "k8s.io/apimachinery/pkg/util/cache"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/clock"
@@ -44,6 +45,10 @@ type Reconciler struct {
 	Workers  int // TenantClusters that are reconciled at the same time
 
 	admitted sync.Map // key of a TenantCluster -> letIn
+	writes   apply.History
+
+	pullSecretsOnce sync.Once
+	pullSecretCache *utilcache.Expiring
 }
 
 // SetupWithManager registers the controller.
@@ -102,8 +107,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	if err != nil {
 		return reconcile.Result{}, fmt.Errorf("observing: %w", err)
 	}
-	p := plan.Decide(obs, r.Config)
+	p, checkErr := r.decide(ctx, obs)
 	changed, actErr := r.act(ctx, tc, vault, p)
+	actErr = errors.Join(checkErr, actErr)
 	tellErr := r.tell(ctx, tc, p, actErr)
 	measure(tc, obs.Function)
 	if err := errors.Join(actErr, ignoreConflict(tellErr)); err != nil {
@@ -123,4 +129,6 @@ func ignoreConflict(err error) error {
 	return err
 }
 
-func (r *Reconciler) applier() apply.Applier { return apply.Applier{Client: r.Client, Owner: Owner} }
+func (r *Reconciler) applier() apply.Applier {
+	return apply.Applier{Client: r.Client, Owner: Owner, History: &r.writes}
+}

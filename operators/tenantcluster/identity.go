@@ -50,14 +50,14 @@ type tenant struct {
 
 func (t *tenant) Close() { t.transport.CloseIdleConnections() }
 
-// dial returns the tenant's API at its own endpoint.
+// dial returns the tenant's API at its Service. The name that outside clients use may not be reachable from a pod.
 func (r *Reconciler) dial(tc *v1alpha1.TenantCluster, v *vault, who pki.Request) (*tenant, error) {
 	trust, err := r.identify(v, plan.CA, who)
 	if err != nil {
 		return nil, err
 	}
 	t := &tenant{transport: &http.Transport{TLSClientConfig: trust, ForceAttemptHTTP2: true}}
-	config := &rest.Config{Host: server(tc.Spec.ControlPlaneEndpoint), QPS: -1, UserAgent: Owner}
+	config := &rest.Config{Host: server(plan.ServiceEndpoint(tc)), QPS: -1, UserAgent: Owner}
 	t.Clientset, err = kubernetes.NewForConfigAndClient(config, &http.Client{Transport: t.transport})
 	return t, err
 }

@@ -2,7 +2,6 @@ package tenantcluster
 
 import (
 	"context"
-	"fmt"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -22,7 +21,8 @@ func (r *Reconciler) observe(ctx context.Context, tc *v1alpha1.TenantCluster) (p
 	}
 	obs.Credentials = v.credentials(tc, obs.Now)
 	for _, look := range []func(context.Context, *plan.Observed) error{
-		r.observeNamespace, r.observeSizing, r.observeService, r.observeDeployments, r.observeEtcd, r.observePods,
+		r.observeNamespace, r.observeSizing, r.observeService, r.observeDeployments, r.observePods, r.observeEtcd,
+		r.observePullSecrets,
 	} {
 		if err := look(ctx, &obs); err != nil {
 			return obs, nil, err
@@ -79,14 +79,21 @@ func deploymentOf(d appsv1.Deployment) plan.Deployment {
 		Version: d.Spec.Template.Annotations[plan.VersionAnnotation], Replicas: *d.Spec.Replicas,
 		Updated: d.Status.UpdatedReplicas, Ready: d.Status.ReadyReplicas, Total: d.Status.Replicas,
 		Current: d.Status.ObservedGeneration >= d.Generation,
+		Hash:    d.Spec.Template.Annotations[plan.HashAnnotation], CreateFailure: deploymentCreateFailure(d),
 	}
 }
 
 func (r *Reconciler) observeEtcd(ctx context.Context, obs *plan.Observed) error {
 	var s appsv1.StatefulSet
-	err := r.get(ctx, obs, plan.Etcd, &s)
+	if err := r.get(ctx, obs, plan.Etcd, &s); err != nil || s.Name == "" {
+		return err
+	}
 	obs.EtcdHash = s.Spec.Template.Annotations[plan.HashAnnotation]
-	return err
+	obs.Etcd = plan.StatefulSet{
+		Version: s.Spec.Template.Annotations[plan.VersionAnnotation], StartDigest: plan.StartDigest(s.Spec.Template.Spec),
+		CreateFailure: r.etcdCreateFailure(ctx, obs, &s),
+	}
+	return nil
 }
 
 func (r *Reconciler) observePods(ctx context.Context, obs *plan.Observed) error {
@@ -95,6 +102,9 @@ func (r *Reconciler) observePods(ctx context.Context, obs *plan.Observed) error 
 		return err
 	}
 	for i := range list.Items {
+		if component := list.Items[i].Labels[plan.PreflightLabel]; component != "" {
+			obs.Preflights = append(obs.Preflights, podOf(&list.Items[i], component))
+		}
 		if component := list.Items[i].Labels[v1alpha1.ComponentLabel]; component != "" {
 			pod := podOf(&list.Items[i], component)
 			if !r.Config.SizeInTemplate {
@@ -104,20 +114,6 @@ func (r *Reconciler) observePods(ctx context.Context, obs *plan.Observed) error 
 		}
 	}
 	return nil
-}
-
-func podOf(p *corev1.Pod, component string) plan.Pod {
-	pod := plan.Pod{
-		Name: p.Name, Component: component, UID: string(p.UID), Hash: p.Annotations[plan.HashAnnotation], Terminating: !p.DeletionTimestamp.IsZero(),
-		Why: whyNotReady(p),
-	}
-	for _, c := range p.Status.Conditions {
-		pod.Ready = pod.Ready || c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
-	}
-	for _, c := range p.Status.ContainerStatuses {
-		pod.Running = pod.Running || c.Name == component && c.State.Running != nil
-	}
-	return pod
 }
 
 // unsized is why a pod has not got its size; empty if it has.
@@ -132,22 +128,4 @@ func unsized(p *corev1.Pod, tc *v1alpha1.TenantCluster, component string) string
 	default:
 		return why
 	}
-}
-
-// whyNotReady says in words what a pod waits for.
-func whyNotReady(p *corev1.Pod) string {
-	for _, c := range p.Status.ContainerStatuses {
-		switch waiting, last := c.State.Waiting, c.LastTerminationState.Terminated; {
-		case waiting != nil && last != nil:
-			return fmt.Sprintf("%s after %s (exit code %d)", waiting.Reason, last.Reason, last.ExitCode)
-		case waiting != nil:
-			return fmt.Sprintf("%s %s", waiting.Reason, waiting.Message)
-		}
-	}
-	for _, c := range p.Status.Conditions {
-		if c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse {
-			return c.Reason + ": " + c.Message
-		}
-	}
-	return "starting"
 }

@@ -29,7 +29,7 @@ const (
 	canaryKey  = "nonce"
 )
 
-// try uses the tenant as a user does, through its own endpoint, once an API server is ready; and asks etcd's members once one runs, beside it:
+// try uses the tenant as a user does, through its Service, once an API server is ready; and asks etcd's members once one runs, beside it:
 // a member that does not answer takes no time from the canary. What fails is a finding, not an error.
 func (r *Reconciler) try(ctx context.Context, obs plan.Observed, v *vault) plan.Function {
 	var members []plan.Member

@@ -35,6 +35,7 @@ func (r *Reconciler) remove(ctx context.Context, tc *v1alpha1.TenantCluster) (re
 		return reconcile.Result{RequeueAfter: removePeriod}, r.tellRemoving(ctx, tc, left)
 	}
 	forget(tc)
+	r.writes.Forget(plan.Namespace(tc))
 	before := tc.DeepCopy()
 	controllerutil.RemoveFinalizer(tc, Finalizer)
 	return reconcile.Result{}, client.IgnoreNotFound(r.Client.Patch(ctx, tc, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})))

@@ -70,7 +70,9 @@ spec:
 serviceAccountName: {{ .name }}
 securityContext:
   runAsNonRoot: true
+  {{- if dig "fixedUserIDs" true .root.Values.pods }}
   runAsUser: 65532
+  {{- end }}
   seccompProfile:
     type: RuntimeDefault
 {{- with .init }}

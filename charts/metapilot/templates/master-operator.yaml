@@ -4,6 +4,12 @@
 {{- range $of, $image := .tenantImages.exact }}
 {{- $args = append $args (printf "--image=%s=%s" $of $image) }}
 {{- end }}
+{{- range .tenantImages.pullSecrets }}
+{{- $args = append $args (printf "--image-pull-secret=%s/%s" $.Release.Namespace .) }}
+{{- end }}
+{{- if not (dig "fixedUserIDs" true $.Values.pods) }}
+{{- $args = append $args "--fixed-user-ids=false" }}
+{{- end }}
 {{- $program := dict "root" $ "name" "master-operator" "image" "master-operator" "values" . "args" $args
   "port" (dict "name" "metrics" "number" 8080) "healthPort" "health" }}
 {{- include "metapilot.program" $program }}
@@ -20,9 +26,11 @@ rules:
 - {apiGroups: [metapilot.io], resources: [tenantclusters/status, tenantclusters/finalizers], verbs: [get, update, patch]}
 - {apiGroups: [""], resources: [namespaces, services, configmaps, secrets], verbs: [get, list, watch, create, update, patch, delete]}
 - {apiGroups: [""], resources: [pods], verbs: [get, list, watch, patch, delete, deletecollection]}
-# For server-side dry runs only: no pod is deleted unless its replacement would be admitted.
+# For dry runs of replacement pods, and for the preflight pod that tries a new image of etcd.
 - {apiGroups: [""], resources: [pods], verbs: [create]}
 - {apiGroups: [""], resources: [resourcequotas, limitranges], verbs: [get, list, watch]}
+# A StatefulSet reports refused pods only in events.
+- {apiGroups: [""], resources: [events], verbs: [list]}
 - {apiGroups: [""], resources: [pods/resize], verbs: [patch]}
 - {apiGroups: [""], resources: [persistentvolumes], verbs: [get, list]}
 - {apiGroups: [apps], resources: [deployments, statefulsets], verbs: [get, list, watch, create, update, patch, delete]}

@@ -85,7 +85,7 @@ spec:
         - name: {{ . }}
         {{- end }}
       {{- end }}
-      securityContext: {runAsNonRoot: true, runAsUser: 65532, fsGroup: 65532, seccompProfile: {type: RuntimeDefault}}
+      securityContext: {runAsNonRoot: true, {{ if dig "fixedUserIDs" true . }}runAsUser: 65532, fsGroup: 65532, {{ end }}seccompProfile: {type: RuntimeDefault}}
       # Linux counts the inotify instances of a user on a whole node, and all shards are the same one.
       topologySpreadConstraints:
       - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {{ $select }}}}

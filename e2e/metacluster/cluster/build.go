@@ -22,7 +22,7 @@ func (u *upping) build(ctx context.Context) (err error) {
 		if err != nil {
 			return err
 		}
-		u.tenants = append(u.tenants, b)
+		u.tenants = append(u.tenants, b, b.APIServerImage())
 	}
 	return nil
 }

@@ -28,13 +28,16 @@ const imageLayout = "programs are links"
 
 // ImageRef is the name of the component's image. The hash in its tag makes a new build a new image.
 func (b Built) ImageRef() string {
-	return fmt.Sprintf("metapilot.local/%s:%s-%s", b.Name, b.Version, b.Hash)
+	return fmt.Sprintf("metapilot.local/%s:%s-%s%s", b.Name, b.Version, b.Hash, b.layout().suffix)
 }
 
-// Image makes the component's image if the store has none, and returns its file: one layer with the binary as /<name>, a link to it
+// Image makes the component's image if the store has none, and returns its file: one layer with the binary (see layout), a link to it
 // for each of its programs, and /tmp.
 func (b Built) Image() (string, error) {
 	path := filepath.Join(b.Dir, "image.tar")
+	if suffix := b.layout().suffix; suffix != "" { // one build may have several images
+		path = filepath.Join(b.Dir, "image-"+b.Name+suffix+".tar")
+	}
 	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
 		return path, err
 	}
@@ -74,7 +77,7 @@ func (b Built) image() (v1.Image, error) {
 		return nil, err
 	}
 	config.Architecture, config.OS = runtime.GOARCH, "linux"
-	config.Config = v1.Config{Entrypoint: []string{"/" + b.Name}, User: nobody, Env: []string{"PATH=/"}}
+	config.Config = b.layout().config
 	return mutate.ConfigFile(image, config)
 }
 
@@ -86,12 +89,8 @@ func (b Built) layer() ([]byte, error) {
 	}
 	var out bytes.Buffer
 	w := tar.NewWriter(&out)
-	headers := []*tar.Header{{Name: "tmp/", Typeflag: tar.TypeDir, Mode: 0o1777, ModTime: time.Unix(0, 0)}}
-	for _, program := range b.Programs {
-		headers = append(headers, &tar.Header{Name: program, Typeflag: tar.TypeSymlink, Linkname: b.Name, ModTime: time.Unix(0, 0)})
-	}
-	headers = append(headers, &tar.Header{Name: b.Name, Typeflag: tar.TypeReg, Mode: 0o755, Size: int64(len(binary)), ModTime: time.Unix(0, 0)})
-	for _, h := range headers {
+	for _, h := range b.layout().headers(b, len(binary)) {
+		h.ModTime = time.Unix(0, 0)
 		if err := w.WriteHeader(h); err != nil {
 			return nil, err
 		}

@@ -101,6 +101,15 @@ spec:
                     x-kubernetes-list-map-keys:
                     - name
                     x-kubernetes-list-type: map
+                  image:
+                    description: Image replaces the component's image. It must hold
+                      the tenant's version, with the component on its PATH.
+                    maxLength: 512
+                    type: string
+                    x-kubernetes-validations:
+                    - message: write an image reference without scheme or spaces,
+                        such as registry.example.org/name:tag
+                      rule: self.matches('^[a-zA-Z0-9._:/@-]*$') && !self.contains('//')
                 type: object
               certificates:
                 default: {}
@@ -177,6 +186,15 @@ spec:
                     x-kubernetes-list-map-keys:
                     - name
                     x-kubernetes-list-type: map
+                  image:
+                    description: Image replaces the component's image. It must hold
+                      the tenant's version, with the component on its PATH.
+                    maxLength: 512
+                    type: string
+                    x-kubernetes-validations:
+                    - message: write an image reference without scheme or spaces,
+                        such as registry.example.org/name:tag
+                      rule: self.matches('^[a-zA-Z0-9._:/@-]*$') && !self.contains('//')
                 type: object
               etcd:
                 default: {}
@@ -209,6 +227,15 @@ spec:
                     x-kubernetes-list-map-keys:
                     - name
                     x-kubernetes-list-type: map
+                  image:
+                    description: Image replaces the image of etcd. It must hold the
+                      given version, with etcd on its PATH.
+                    maxLength: 512
+                    type: string
+                    x-kubernetes-validations:
+                    - message: write an image reference without scheme or spaces,
+                        such as registry.example.org/name:tag
+                      rule: self.matches('^[a-zA-Z0-9._:/@-]*$') && !self.contains('//')
                   members:
                     default: 1
                     description: 'Members is the number of members: 1, or 3 to survive
@@ -249,9 +276,9 @@ spec:
                         volume claims cannot: create another TenantCluster'
                       rule: self == oldSelf
                   version:
-                    default: v3.6.14
-                    description: Version of etcd, such as v3.6.14. It may change within
-                      3.6.
+                    description: |-
+                      Version of etcd, such as v3.6.14. It may change within 3.6. If it is left out, a tenant keeps the version that it runs, and a new one gets
+                      the newest that the operator was given an image for, or else v3.6.8.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -292,6 +319,38 @@ spec:
                 - message: 'expose cannot be changed, because kubeconfigs name the
                     endpoint: create another TenantCluster'
                   rule: self == oldSelf
+              imagePullSecrets:
+                description: ImagePullSecrets name Secrets with registry credentials
+                  in the namespace of the TenantCluster. The operator copies them
+                  to the tenant's namespace.
+                items:
+                  description: PullSecretRef names an image pull secret.
+                  properties:
+                    name:
+                      description: Name of a Secret of type kubernetes.io/dockerconfigjson.
+                      maxLength: 200
+                      type: string
+                      x-kubernetes-validations:
+                      - message: write the name of a Secret in the namespace of the
+                          TenantCluster
+                        rule: self.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')
+                  required:
+                  - name
+                  type: object
+                maxItems: 8
+                type: array
+                x-kubernetes-list-map-keys:
+                - name
+                x-kubernetes-list-type: map
+              imageRepository:
+                description: ImageRepository replaces registry.k8s.io, or the images
+                  that the operator is configured with, for this tenant.
+                maxLength: 255
+                type: string
+                x-kubernetes-validations:
+                - message: write a registry with an optional path, without scheme,
+                    tag or trailing slash, such as registry.example.org/k8s
+                  rule: self.matches('^([a-zA-Z0-9][a-zA-Z0-9.-]*(:[0-9]+)?(/[a-z0-9][a-z0-9._-]*)*)?$')
               network:
                 default: {}
                 description: Network of the tenant's own nodes, pods and Services.
@@ -382,6 +441,15 @@ spec:
                     x-kubernetes-list-map-keys:
                     - name
                     x-kubernetes-list-type: map
+                  image:
+                    description: Image replaces the component's image. It must hold
+                      the tenant's version, with the component on its PATH.
+                    maxLength: 512
+                    type: string
+                    x-kubernetes-validations:
+                    - message: write an image reference without scheme or spaces,
+                        such as registry.example.org/name:tag
+                      rule: self.matches('^[a-zA-Z0-9._:/@-]*$') && !self.contains('//')
                 type: object
               sizing:
                 description: 'Sizing belongs to the ClusterScaler: replicas and resources
@@ -827,6 +895,10 @@ spec:
                   readyMembers:
                     description: ReadyMembers is the number of members that answer,
                       such as "3/3".
+                    type: string
+                  version:
+                    description: Version of etcd that the members run, or are being
+                      updated to.
                     type: string
                 type: object
               externalManagedControlPlane:

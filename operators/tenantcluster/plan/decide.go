@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -19,8 +20,16 @@ const (
 	repairPeriod = 5 * time.Second  // a tenant that was usable and is not
 )
 
+const (
+	// diagnosePeriod is how often a tenant is reconciled that has no running component to probe.
+	diagnosePeriod = 10 * time.Second
+	// slowMemberGrace is how long a running etcd member may be unready before a rollout treats it as broken.
+	slowMemberGrace = 5 * time.Minute
+)
+
 // Decide says what to do for a tenant.
 func Decide(o Observed, c Config) Plan {
+	o = withEtcdVersion(o, c)
 	p := Plan{Namespace: Namespace(o.Tenant), Issue: toIssue(o), Endpoint: endpoint(o)}
 	if o.Terminating {
 		p.Issue, p.Release = nil, true
@@ -29,19 +38,27 @@ func Decide(o Observed, c Config) Plan {
 		return p
 	}
 	var wrong fault
-	p.Objects, wrong = render(o, c)
-	p.Unwanted = unwantedBudgets(o.Tenant)
-	p.Restart = restart(o)
-	p.Status = status(o, p, wrong)
+	check := requiredPreflight(o, c)
+	p.Preflight = pendingPreflight(o, check)
+	p.Objects, wrong = render(o, c, p.Preflight)
+	p.Unwanted = slices.Concat(unwantedBudgets(o.Tenant), unwantedPreflights(o, check), unwantedPullSecrets(o, c))
+	if p.Preflight == nil && o.Refusal == "" { // no restart into a template that is about to change
+		p.Restart = restart(o)
+	}
+	p.Status = status(o, p, cmp.Or(wrong, preflightFault(o, p.Preflight), refusalFault(o), startFault(o)))
 	p.Recheck = recheck(o, p)
 	return p
 }
 
-// recheck: while nothing of the tenant can be asked, only what happens in the meta cluster can change anything, and wakes the operator.
+// recheck: while nothing of the tenant can be asked, changes in the meta cluster wake the operator. Events, pull secrets
+// and the end of a grace period do not, so a tenant that is not Ready is polled as well.
 func recheck(o Observed, p Plan) time.Duration {
 	wait := nextRenewal(o)
 	if o.Function.Asked || len(o.Function.Members) > 0 {
 		wait = min(wait, askAgain(p.Status))
+	}
+	if !isTrue(p.Status.Conditions, v1alpha1.ReadyCondition) {
+		wait = min(wait, diagnosePeriod)
 	}
 	return wait
 }
@@ -70,7 +87,7 @@ func endpoint(o Observed) *v1alpha1.Endpoint {
 		}
 		return &v1alpha1.Endpoint{Host: t.Spec.Expose.Hostname, Port: o.NodePort}
 	}
-	return &v1alpha1.Endpoint{Host: serviceHost(t, APIServer), Port: apiPort}
+	return ServiceEndpoint(t)
 }
 
 // restart replaces outdated etcd pods, one at a time.
@@ -103,9 +120,10 @@ func member(o Observed, name string) rollout.Member {
 	for _, pod := range o.Pods {
 		if pod.Name == name {
 			m.Ending, m.Outdated, ready = pod.Terminating, pod.Hash != o.EtcdHash, pod.Ready
+			// A running member that is unready may only be slow, and still counts towards the quorum.
+			m.Broken = !m.Ending && !ready && (!pod.Running || o.Now.Sub(pod.Since) >= slowMemberGrace)
 		}
 	}
-	m.Broken = !m.Ending && !ready // its readiness is a read that needs the quorum
 	for _, said := range o.Function.Members {
 		if said.Pod == name {
 			m.Healthy, m.Leader = said.Healthy && ready, said.Leader
@@ -130,6 +148,9 @@ func notReady(o Observed, component string) string {
 		if pods++; !pod.Ready && !pod.Terminating {
 			why = append(why, strings.TrimSuffix(pod.Name+": "+pod.Why, ": "))
 		}
+	}
+	if f := createFailure(o, component); f.Message != "" {
+		why = append(why, component+" cannot create a pod: "+f.Message)
 	}
 	slices.Sort(why)
 	switch {

@@ -1,14 +1,43 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
+	"strconv"
 	"strings"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
 )
+
+// DefaultEtcdVersion is what kubeadm 1.36.3 installs for Kubernetes 1.35 and 1.36 (SupportedEtcdVersion in
+// cmd/kubeadm/app/constants), so registry.k8s.io has its image. That registry does not get every etcd release.
+const DefaultEtcdVersion = "v3.6.8"
 
 // Images finds the image of a component. A name with its version that is listed in Exact wins; anything else comes from the repository.
 type Images struct {
-	Repository string            // such as registry.k8s.io; empty if only exact images may be used
-	Exact      map[string]string // "kubernetes@v1.36.3" (all of its components) or "etcd@v3.6.14" -> image
+	Repository string // such as registry.k8s.io; empty if only exact images may be used
+	// Exact maps "<component>@<version>" or "kubernetes@<version>" (all components but etcd) to an image.
+	Exact map[string]string
+
+	sharedOnly bool // ignore the entries of single Kubernetes components
+}
+
+// imageOf returns the image of a component. The tenant's spec takes precedence over the operator's configuration.
+func imageOf(t *v1alpha1.TenantCluster, images Images, p program) (string, error) {
+	if image := imageOverride(t, p.component); image != "" {
+		return image, nil
+	}
+	if t.Spec.ImageRepository != "" {
+		images = Images{Repository: t.Spec.ImageRepository}
+	}
+	return images.find(p.component, p.version)
+}
+
+func imageOverride(t *v1alpha1.TenantCluster, component string) string {
+	return map[string]string{
+		Etcd: t.Spec.Etcd.Image, APIServer: t.Spec.APIServer.Image,
+		ControllerManager: t.Spec.ControllerManager.Image, Scheduler: t.Spec.Scheduler.Image,
+	}[component]
 }
 
 // find returns the image of a program in a version.
@@ -16,6 +45,9 @@ func (i Images) find(program, version string) (string, error) {
 	source := "kubernetes"
 	if program == Etcd {
 		source = Etcd
+	}
+	if image, ok := i.Exact[program+"@"+version]; ok && !i.sharedOnly {
+		return image, nil
 	}
 	if image, ok := i.Exact[source+"@"+version]; ok {
 		return image, nil
@@ -27,4 +59,39 @@ func (i Images) find(program, version string) (string, error) {
 		version = strings.TrimPrefix(version, "v") + "-0" // as registry.k8s.io tags it
 	}
 	return i.Repository + "/" + program + ":" + version, nil
+}
+
+// withEtcdVersion fills in spec.etcd.version on a copy of the tenant. A tenant that has an etcd keeps its version, so
+// no default ever upgrades or downgrades one.
+func withEtcdVersion(o Observed, c Config) Observed {
+	if o.Tenant.Spec.Etcd.Version == "" {
+		t := *o.Tenant
+		t.Spec.Etcd.Version = cmp.Or(o.Etcd.Version, t.Status.Etcd.Version, defaultEtcdVersion(&t, c.Images))
+		o.Tenant = &t
+	}
+	return o
+}
+
+// defaultEtcdVersion prefers the newest etcd for which the operator was given an image.
+func defaultEtcdVersion(t *v1alpha1.TenantCluster, images Images) string {
+	const series = "v3.6."
+	newest := -1
+	for key := range images.Exact {
+		patch, ok := strings.CutPrefix(key, Etcd+"@"+series)
+		if n, err := strconv.Atoi(patch); ok && err == nil {
+			newest = max(newest, n)
+		}
+	}
+	if newest < 0 || t.Spec.ImageRepository != "" {
+		return DefaultEtcdVersion
+	}
+	return series + strconv.Itoa(newest)
+}
+
+// awaitsAPIServers reports whether a component with a fixed image must not be updated yet: its image may already be
+// of the new version, and it must never be newer than an API server.
+func awaitsAPIServers(o Observed, component string) bool {
+	_, deployed := o.Deployments[component]
+	follower := component == ControllerManager || component == Scheduler
+	return deployed && follower && imageOverride(o.Tenant, component) != "" && followers(o) != o.Tenant.Spec.Version
 }

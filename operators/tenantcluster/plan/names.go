@@ -70,6 +70,11 @@ func apiURL(t *v1alpha1.TenantCluster) string {
 	return fmt.Sprintf("https://%s:%d", serviceHost(t, APIServer), apiPort)
 }
 
+// ServiceEndpoint is where pods of the meta cluster reach the tenant's API, however it is exposed to other clients.
+func ServiceEndpoint(t *v1alpha1.TenantCluster) *v1alpha1.Endpoint {
+	return &v1alpha1.Endpoint{Host: serviceHost(t, APIServer), Port: apiPort}
+}
+
 func memberPod(i int32) string { return fmt.Sprintf("%s-%d", Etcd, i) }
 
 // memberHost is the name of an etcd member, which follows its pod from node to node.

@@ -21,26 +21,46 @@ const dataVolume = "data"
 
 // render lists the objects that have to be there now, in the order of applying: first what others need to be rendered at all. A component
 // whose spec is wrong is left as it is; the first fault is returned.
-func render(o Observed, c Config) ([]metav1.Object, fault) {
+func render(o Observed, c Config, pending *Preflight) ([]metav1.Object, fault) {
 	t := o.Tenant
 	all := []metav1.Object{namespace(t), apiService(t), etcdService(t)}
 	if o.Address == "" || !o.Sized && !c.SizeInTemplate { // certificates and flags need the one, pods the other
 		return all, fault{}
 	}
 	all = append(all, kubeconfig(t, ControllerManager, controllerIdentity), kubeconfig(t, Scheduler, schedulerIdentity))
-	var first fault
+	secrets, first := pullSecretCopies(o, c)
+	all = append(all, secrets...)
 	for _, component := range Components {
-		if !due(o, component) || !trusted(o, programOf(o, component)) {
+		if !due(o, component) || !trusted(o, programOf(o, component)) || heldBack(o, component, pending) {
 			continue
 		}
 		object, wrong := workload(o, c, component)
 		if wrong.reason == "" {
-			all = append(all, object)
+			all = append(all, withRetry(o, component, object))
 		} else if first.reason == "" {
 			first = wrong
 		}
 	}
 	return append(all, budgets(t)...), cmp.Or(brokenAuthority(o), first)
+}
+
+// heldBack reports whether a component's workload has to stay as it is for now.
+func heldBack(o Observed, component string, pending *Preflight) bool {
+	return component == Etcd && pending != nil || awaitsAPIServers(o, component)
+}
+
+const (
+	retryAnnotation = "metapilot.io/retry"
+	retryPeriod     = 30 * time.Second
+)
+
+// withRetry touches a workload periodically while its pods are refused. Its controller then tries again at once;
+// otherwise its back-off, which grows to over 16 minutes, would prolong the outage after the cause is gone.
+func withRetry(o Observed, component string, workload metav1.Object) metav1.Object {
+	if createFailure(o, component).Message != "" {
+		workload.SetAnnotations(map[string]string{retryAnnotation: o.Now.UTC().Truncate(retryPeriod).Format(time.RFC3339)})
+	}
+	return workload
 }
 
 // due tells whether it is time for a component: at the birth of a tenant each waits for what it would otherwise look for in vain, with a

@@ -3,7 +3,9 @@ package plan
 import (
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
@@ -13,6 +15,10 @@ type Config struct {
 	Images Images
 	// SizeInTemplate is set where the meta cluster serves no MutatingAdmissionPolicy v1: then a size reaches pods through their template.
 	SizeInTemplate bool
+	// PullSecrets are image pull secrets for every tenant.
+	PullSecrets []types.NamespacedName
+	// OmitUserIDs leaves runAsUser, runAsGroup and fsGroup to the platform, as OpenShift requires.
+	OmitUserIDs bool
 }
 
 // Observed is all that a decision rests on.
@@ -28,6 +34,23 @@ type Observed struct {
 	Function    Function
 	Sized       bool // the sizes are where pods get them at their creation
 	Terminating bool // the tenant's namespace is being removed by somebody
+
+	Etcd       StatefulSet
+	Preflights []Pod
+	// PullSecrets are the source Secrets that exist, by the name of their copy.
+	PullSecrets map[string]*corev1.Secret
+	// UnusedPullSecrets are the copies that no pod refers to.
+	UnusedPullSecrets []string
+	// Refusal is why admission would refuse the pod that the next step of etcd's rollout needs. The caller finds it by
+	// a dry run of a plan's Restart or Preflight, and then decides again.
+	Refusal string
+}
+
+// StatefulSet is the state of etcd's StatefulSet; the zero value if there is none.
+type StatefulSet struct {
+	Version       string // of the template
+	StartDigest   string // of the template
+	CreateFailure CreateFailure
 }
 
 // Credential is what a Secret of the tenant holds, as far as it was checked.
@@ -47,6 +70,9 @@ type Deployment struct {
 	Ready    int32
 	Total    int32
 	Current  bool // its controller has seen the newest spec
+
+	Hash          string // of the template
+	CreateFailure CreateFailure
 }
 
 // rolled is whether all pods are of the newest template.
@@ -64,9 +90,16 @@ type Pod struct {
 	Terminating     bool
 	Why             string // why it is not ready, if it says so
 	Unsized         string // why it has not got its size; empty if it has
+
+	Since     time.Time // when it last became ready or unready, or else was created
+	Waiting   string    // the kubelet's or the scheduler's reason why its container does not run
+	Restarts  int32
+	LastExit  Exit
+	Completed bool // its container has exited with code 0
+	Finished  bool // it is in phase Failed or Succeeded, and will not run again
 }
 
-// Function is what was seen when the tenant was used through its own endpoint.
+// Function is what was seen when the tenant was used through its Service.
 type Function struct {
 	Asked      bool          // whether it was worth asking
 	Fault      string        // why a canary could not be written, read and watched; empty if it could
@@ -95,6 +128,7 @@ type Plan struct {
 	Unwanted  []metav1.Object // what must not be there any more
 	Endpoint  *v1alpha1.Endpoint
 	Restart   *Restart
+	Preflight *Preflight
 	Status    v1alpha1.TenantClusterStatus
 	Recheck   time.Duration // when to look again; what happens in between wakes the operator earlier
 }

@@ -158,6 +158,42 @@ var commands = map[string]func(*testing.T, *world, *datadriven.TestData) string{
 		delete(w.o.Credentials, d.CmdArgs[0].Key)
 		return ""
 	},
+	// config, observed: JSON that is merged into the operator's configuration, or into all that is observed.
+	"config":   func(t *testing.T, w *world, d *datadriven.TestData) string { return merge(t, d, &w.c) },
+	"observed": func(t *testing.T, w *world, d *datadriven.TestData) string { return merge(t, d, &w.o) },
+	// apply: the StatefulSet gets the template of the plan, if the plan has one.
+	"apply": func(_ *testing.T, w *world, _ *datadriven.TestData) string {
+		if pods, ok := templatesOf(Decide(w.o, w.c))[Etcd]; ok {
+			w.o.EtcdHash = pods.Annotations[HashAnnotation]
+			w.o.Etcd = StatefulSet{Version: pods.Annotations[VersionAnnotation], StartDigest: StartDigest(pods.Spec)}
+		}
+		return ""
+	},
+	// preflight: JSON of the preflight pod that the plan asks for.
+	"preflight": func(t *testing.T, w *world, d *datadriven.TestData) string {
+		w.o.Preflights = []Pod{{Name: Decide(w.o, w.c).Preflight.Pod.Name, Since: w.o.Now}}
+		return merge(t, d, &w.o.Preflights[0])
+	},
+	// images: of the workloads in the plan, with their pull secrets.
+	"images": func(_ *testing.T, w *world, _ *datadriven.TestData) string {
+		images := map[string]string{}
+		for component, pods := range templatesOf(Decide(w.o, w.c)) {
+			images[component] = fmt.Sprint(pods.Spec.Containers[0].Image, " ", pods.Spec.ImagePullSecrets)
+		}
+		return encodeData(images)
+	},
+	// brief CONDITION...: decides, and prints the steps of etcd's rollout and these conditions.
+	"brief": func(_ *testing.T, w *world, d *datadriven.TestData) string {
+		p := Decide(w.o, w.c)
+		w.o.Tenant.Status = p.Status
+		out := describeSteps(p)
+		for _, c := range p.Status.Conditions {
+			if d.HasArg(c.Type) {
+				out += fmt.Sprintf("%s=%s %s: %s\n", c.Type, c.Status, c.Reason, c.Message)
+			}
+		}
+		return out
+	},
 	"template": func(_ *testing.T, w *world, _ *datadriven.TestData) string { // the StatefulSet has the newest template, its pods not yet
 		pods, _ := template(w.o, w.c, Etcd)
 		w.o.EtcdHash = pods.Annotations[HashAnnotation]
@@ -203,6 +239,23 @@ func encodeData(data map[string]string) string {
 		fmt.Fprintf(&out, "%s: %s\n", key, data[key])
 	}
 	return out.String()
+}
+
+func describeSteps(p Plan) (out string) {
+	if p.Preflight != nil {
+		_, updated := templatesOf(p)[Etcd]
+		c := p.Preflight.Pod.Spec.Containers[0]
+		out += fmt.Sprintf("preflight %s %s create=%t updateStatefulSet=%t\n", c.Image, c.Args[len(c.Args)-1], p.Preflight.Create, updated)
+	}
+	if p.Restart != nil {
+		out += "restart " + p.Restart.Pod + "\n"
+	}
+	for _, o := range p.Unwanted {
+		if o.GetLabels()[v1alpha1.ComponentLabel] == "" {
+			out += "delete " + o.GetName() + "\n"
+		}
+	}
+	return out
 }
 
 // describe prints a plan for people.

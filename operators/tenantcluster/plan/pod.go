@@ -94,10 +94,10 @@ func followers(o Observed) string {
 	return o.Tenant.Spec.Version
 }
 
-// template is the pod template of a component, with its hash.
-func template(o Observed, c Config, component string) (corev1.PodTemplateSpec, error) {
+// templateAt is the pod template of a component in a revision, with its hash.
+func templateAt(o Observed, c Config, component string, r revision) (corev1.PodTemplateSpec, error) {
 	p := programOf(o, component)
-	image, err := c.Images.find(component, p.version)
+	image, err := imageOf(o.Tenant, c.Images, p)
 	if err != nil {
 		return corev1.PodTemplateSpec{}, err
 	}
@@ -106,6 +106,13 @@ func template(o Observed, c Config, component string) (corev1.PodTemplateSpec, e
 		Spec:       podSpec(p),
 	}
 	t.Spec.Containers = []corev1.Container{container(o, c, p, image)}
+	t.Spec.ImagePullSecrets = pullSecretRefs(o.Tenant, c)
+	if s := t.Spec.SecurityContext; c.OmitUserIDs {
+		s.RunAsUser, s.RunAsGroup, s.FSGroup = nil, nil, nil
+	}
+	if r >= revisionPlatforms {
+		adaptToPlatforms(&t.Spec.Containers[0])
+	}
 	raw, err := json.Marshal(t)
 	if err != nil {
 		return t, fmt.Errorf("encoding the pod template of %s: %w", component, err)
@@ -187,6 +194,28 @@ func container(o Observed, c Config, p program, image string) corev1.Container {
 		LivenessProbe:  p.probe.get(p.probe.live, 10, p.probe.failing),
 		ReadinessProbe: p.probe.get(p.probe.ready, 1, 3),
 	}
+}
+
+const (
+	// probeTimeout, in seconds, keeps a slow disk or a busy node from taking every pod out of its Service at once.
+	probeTimeout = 10
+	// probeKillGrace, in seconds, is for a container that failed a probe. It is hung and will not drain, and the kubelet
+	// applies no resize while it waits.
+	probeKillGrace = 5
+)
+
+// adaptToPlatforms makes the container's changes of revisionPlatforms.
+func adaptToPlatforms(c *corev1.Container) {
+	if c.Name == APIServer {
+		// The official binary has this file capability, and Linux refuses to execute it outside the bounding set.
+		c.SecurityContext.Capabilities.Add = []corev1.Capability{"NET_BIND_SERVICE"}
+	}
+	c.TerminationMessagePolicy = corev1.TerminationMessageFallbackToLogsOnError
+	for _, probe := range []*corev1.Probe{c.StartupProbe, c.LivenessProbe, c.ReadinessProbe} {
+		probe.TimeoutSeconds = probeTimeout
+	}
+	grace := int64(probeKillGrace)
+	c.StartupProbe.TerminationGracePeriodSeconds, c.LivenessProbe.TerminationGracePeriodSeconds = &grace, &grace
 }
 
 // inPlace: a container that gets another size is not restarted for it.

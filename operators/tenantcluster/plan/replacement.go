@@ -19,7 +19,8 @@ type Replacement struct {
 // Replacements are what another spec comes to in a tenant that runs. The error says what of it would not be carried out.
 func Replacements(before, after *v1alpha1.TenantCluster) (all []Replacement, err error) {
 	c := Config{Images: Images{Repository: "any"}}
-	old, next := Observed{Tenant: before, Address: "any"}, Observed{Tenant: after, Address: "any"}
+	old := withEtcdVersion(Observed{Tenant: before, Address: "any"}, c)
+	next := withEtcdVersion(Observed{Tenant: after, Address: "any", Etcd: StatefulSet{Version: old.Tenant.Spec.Etcd.Version}}, c)
 	for _, component := range Components {
 		if wrong := checkArgs(next, component); wrong != "" {
 			err = errors.Join(err, errors.New(wrong))
@@ -44,6 +45,7 @@ func because(old, next Observed, component string) string {
 	if was, is := programOf(old, component).version, programOf(next, component).version; was != is {
 		parts = append(parts, fmt.Sprintf("%s -> %s", was, is))
 	}
+	parts = append(parts, imageChanges(old.Tenant, next.Tenant, component)...)
 	had, has := componentArgs(old, component), componentArgs(next, component)
 	for _, arg := range has {
 		if !slices.Contains(had, arg) {
@@ -57,4 +59,14 @@ func because(old, next Observed, component string) string {
 		}
 	}
 	return strings.Join(parts, ", ")
+}
+
+func imageChanges(before, after *v1alpha1.TenantCluster, component string) (parts []string) {
+	if imageOverride(before, component) != imageOverride(after, component) || before.Spec.ImageRepository != after.Spec.ImageRepository {
+		parts = append(parts, "another image")
+	}
+	if !slices.Equal(before.Spec.ImagePullSecrets, after.Spec.ImagePullSecrets) {
+		parts = append(parts, "other image pull secrets")
+	}
+	return parts
 }

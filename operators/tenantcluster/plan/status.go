@@ -50,20 +50,23 @@ func etcdStatus(o Observed) v1alpha1.EtcdStatus {
 		}
 	}
 	members := o.Tenant.Spec.Etcd.Members
-	return v1alpha1.EtcdStatus{Members: members, ReadyMembers: fmt.Sprintf("%d/%d", healthy, members), Leader: leader}
+	return v1alpha1.EtcdStatus{
+		Version: cmp.Or(o.Etcd.Version, o.Tenant.Status.Etcd.Version),
+		Members: members, ReadyMembers: fmt.Sprintf("%d/%d", healthy, members), Leader: leader,
+	}
 }
 
 // conditionsOf a tenant, in the order in which they stand in Ready's way.
 func conditionsOf(o Observed, p Plan, wrong fault) []metav1.Condition {
 	parts := []metav1.Condition{certificates(p), etcdHealthy(o), available(o), componentsHealthy(o), kubeconfigReady(o, p)}
-	ready := conditions.Is(v1alpha1.ReadyCondition, "Usable", fmt.Sprintf("a write, a read and a watch through %s went well", where(p)))
+	ready := conditions.Is(v1alpha1.ReadyCondition, "Usable", fmt.Sprintf("a write, a read and a watch through %s went well", where(o)))
 	for _, c := range parts {
 		if c.Status != metav1.ConditionTrue && c.Type != v1alpha1.EtcdClusterHealthyCondition { // a member may be missing while the others serve
 			ready = conditions.IsNot(v1alpha1.ReadyCondition, c.Reason, c.Message)
 			break
 		}
 	}
-	rolling := rollingOut(o)
+	rolling := rollingOut(o, p)
 	parts = append(parts, sizeApplied(o), rolling, stalled(wrong))
 	if wrong.reason != "" && ready.Status != metav1.ConditionTrue {
 		ready = conditions.IsNot(v1alpha1.ReadyCondition, wrong.reason, wrong.message)
@@ -111,7 +114,10 @@ func etcdHealthy(o Observed) metav1.Condition {
 }
 
 func available(o Observed) metav1.Condition {
+	failing := !o.Function.Asked || o.Function.Fault != ""
 	switch {
+	case failing && readyPods(o, Etcd) <= o.Tenant.Spec.Etcd.Members/2: // API servers cannot work without it
+		return conditions.IsNot(v1alpha1.AvailableCondition, "EtcdNotReady", notReady(o, Etcd))
 	case !o.Function.Asked:
 		return conditions.IsNot(v1alpha1.AvailableCondition, "APIServerNotReady", notReady(o, APIServer))
 	case o.Function.Fault != "":
@@ -130,6 +136,9 @@ func componentsHealthy(o Observed) metav1.Condition {
 		var all []string
 		for _, component := range sortedKeys(faults) {
 			all = append(all, component+": "+faults[component])
+			if readyPods(o, component) == 0 {
+				all = append(all, notReady(o, component))
+			}
 		}
 		return conditions.IsNot(v1alpha1.ControlPlaneComponentsHealthyCondition, "LeaseNotFresh", strings.Join(all, "; "))
 	}
@@ -167,6 +176,10 @@ func sizeApplied(o Observed) metav1.Condition {
 			missing = append(missing, pod.Name+": "+pod.Unsized)
 		}
 	}
+	if absent := absentPods(o); len(absent) > 0 {
+		slices.Sort(missing)
+		return conditions.IsNot(v1alpha1.SizeAppliedCondition, "PodMissing", strings.Join(append(absent, missing...), "; "))
+	}
 	if len(missing) == 0 {
 		return conditions.Is(v1alpha1.SizeAppliedCondition, "Applied", "every pod has the size that was decided")
 	}
@@ -174,11 +187,22 @@ func sizeApplied(o Observed) metav1.Condition {
 	return conditions.IsNot(v1alpha1.SizeAppliedCondition, "Resizing", strings.Join(missing, "; "))
 }
 
+// absentPods describes the components that have fewer pods than they should.
+func absentPods(o Observed) (all []string) {
+	for _, component := range Components {
+		if have, want := len(activePods(o, component)), int(PodCount(o.Tenant, component)); have < want {
+			text := fmt.Sprintf("%s has %d of %d pods: %s", component, have, want, createFailure(o, component).Message)
+			all = append(all, strings.TrimSuffix(text, ": "))
+		}
+	}
+	return all
+}
+
 // rollingOut lists the components that have pods of an older template.
-func rollingOut(o Observed) metav1.Condition {
+func rollingOut(o Observed, p Plan) metav1.Condition {
 	var rolling []string
 	for _, m := range members(o) {
-		if m.Outdated || m.Ending {
+		if m.Outdated || m.Ending || p.Preflight != nil {
 			rolling = append(rolling, Etcd)
 			break
 		}
@@ -213,9 +237,7 @@ func reconciling(ready, rolling metav1.Condition, wrong fault) metav1.Condition 
 	return conditions.IsNot(v1alpha1.ReconcilingCondition, "Done", "the tenant is as its spec says")
 }
 
-func where(p Plan) string {
-	if p.Endpoint == nil {
-		return "the API"
-	}
-	return fmt.Sprintf("%s:%d", p.Endpoint.Host, p.Endpoint.Port)
+func where(o Observed) string {
+	e := ServiceEndpoint(o.Tenant)
+	return fmt.Sprintf("%s:%d", e.Host, e.Port)
 }

@@ -400,9 +400,11 @@ rules:
 - {apiGroups: [metapilot.io], resources: [tenantclusters/status, tenantclusters/finalizers], verbs: [get, update, patch]}
 - {apiGroups: [""], resources: [namespaces, services, configmaps, secrets], verbs: [get, list, watch, create, update, patch, delete]}
 - {apiGroups: [""], resources: [pods], verbs: [get, list, watch, patch, delete, deletecollection]}
-# For server-side dry runs only: no pod is deleted unless its replacement would be admitted.
+# For dry runs of replacement pods, and for the preflight pod that tries a new image of etcd.
 - {apiGroups: [""], resources: [pods], verbs: [create]}
 - {apiGroups: [""], resources: [resourcequotas, limitranges], verbs: [get, list, watch]}
+# A StatefulSet reports refused pods only in events.
+- {apiGroups: [""], resources: [events], verbs: [list]}
 - {apiGroups: [""], resources: [pods/resize], verbs: [patch]}
 - {apiGroups: [""], resources: [persistentvolumes], verbs: [get, list]}
 - {apiGroups: [apps], resources: [deployments, statefulsets], verbs: [get, list, watch, create, update, patch, delete]}
@@ -1079,6 +1081,7 @@ spec:
           - --sizing-policy=true
           - --image=etcd@v3.6.14=registry.example.org/etcd:v3.6.14
           - --image=kubernetes@v1.36.3=registry.example.org/kubernetes:v1.36.3
+          - --image-pull-secret=metapilot-system/mirror
         ports:
         - name: metrics
           containerPort: 8080

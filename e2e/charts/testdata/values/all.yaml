@@ -9,6 +9,7 @@ monitoring: {serviceMonitors: true, alerts: true, dashboards: true, labels: {rel
 masterOperator:
   tenantImages:
     repository: ""
+    pullSecrets: [mirror]
     exact: {kubernetes@v1.36.3: "registry.example.org/kubernetes:v1.36.3", etcd@v3.6.14: "registry.example.org/etcd:v3.6.14"}
 workloadRecommender:
   image: registry.example.org/own:1

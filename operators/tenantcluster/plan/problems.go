@@ -1,0 +1,166 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// How long a problem may last before the tenant is Stalled. Its cause is reported at once.
+const (
+	// startGrace covers a registry or a webhook that fails once.
+	startGrace = 30 * time.Second
+	// capacityGrace leaves the cluster-scaler or a node autoscaler time to act.
+	capacityGrace = 5 * time.Minute
+)
+
+// exitKilled is the exit code after SIGKILL: an OOM kill, or a hung container that failed its liveness probe.
+const exitKilled = 137
+
+// Exit is how a container last terminated. The zero value means that it never has.
+type Exit struct {
+	Reason    string
+	Code      int32
+	Message   string // the line of the termination message that names the error
+	StartedAt time.Time
+}
+
+// String describes the exit for a status message.
+func (e Exit) String() string {
+	return strings.TrimSuffix(fmt.Sprintf("%s (exit code %d): %s", e.Reason, e.Code, e.Message), ": ")
+}
+
+// CreateFailure is why a workload's controller cannot create a pod. The zero value means that it can.
+type CreateFailure struct {
+	Message string
+	Since   time.Time
+}
+
+// problem keeps a pod from starting.
+type problem struct {
+	reason, cause, remedy string
+	since                 time.Time
+	capacity              bool // more memory or another node may end it without a user
+}
+
+func (p problem) needsUser(now time.Time) bool {
+	if p.capacity {
+		return now.Sub(p.since) >= capacityGrace
+	}
+	return now.Sub(p.since) >= startGrace
+}
+
+// startFault is the first problem that needs a user. Components are in starting order, so it is the root cause.
+func startFault(o Observed) fault {
+	for _, component := range Components {
+		for _, p := range problems(o, component) {
+			if p.needsUser(o.Now) {
+				return fault{p.reason, p.cause + "; " + p.remedy}
+			}
+		}
+	}
+	return fault{}
+}
+
+// problems lists what keeps pods of a component from starting. A crash is left out if a missing dependency explains it.
+func problems(o Observed, component string) (all []problem) {
+	if f := createFailure(o, component); f.Message != "" {
+		all = append(all, problem{
+			reason: v1alpha1.FailedCreateReason, cause: component + " cannot create a pod: " + f.Message,
+			remedy: admissionRemedy(f.Message), since: f.Since,
+		})
+	}
+	for _, pod := range activePods(o, component) {
+		p, failing := podProblem(pod, component)
+		if failing && (p.reason != v1alpha1.CrashLoopReason || dependencyReady(o, component, pod.LastExit.StartedAt)) {
+			all = append(all, p)
+		}
+	}
+	return all
+}
+
+func createFailure(o Observed, component string) CreateFailure {
+	if component == Etcd {
+		return o.Etcd.CreateFailure
+	}
+	return o.Deployments[component].CreateFailure
+}
+
+// activePods are the pods of a component that run or are meant to, by name.
+func activePods(o Observed, component string) []Pod {
+	pods := slices.DeleteFunc(slices.Clone(o.Pods), func(p Pod) bool {
+		return p.Component != component || p.Terminating || p.Finished
+	})
+	slices.SortFunc(pods, func(a, b Pod) int { return strings.Compare(a.Name, b.Name) })
+	return pods
+}
+
+// dependencyReady reports whether what a component needs in order to start has been ready since the given time.
+func dependencyReady(o Observed, component string, since time.Time) bool {
+	if component == Etcd {
+		return true
+	}
+	dependency, needed := APIServer, int32(1)
+	if component == APIServer {
+		dependency, needed = Etcd, o.Tenant.Spec.Etcd.Members/2+1
+	}
+	for _, pod := range activePods(o, dependency) {
+		if pod.Ready && !pod.Since.After(since) {
+			needed--
+		}
+	}
+	return needed <= 0
+}
+
+func podProblem(pod Pod, component string) (p problem, failing bool) {
+	p = problem{cause: pod.Name + ": " + pod.Why, since: pod.Since}
+	switch pod.Waiting {
+	case "ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull", "RegistryUnavailable",
+		"SignatureValidationFailed", "ImageInspectError":
+		p.reason = v1alpha1.ImagePullFailedReason
+		p.remedy = fmt.Sprintf("check the version, spec.%s.image, spec.imageRepository and spec.imagePullSecrets", field[component])
+	case "CreateContainerConfigError", "CreateContainerError":
+		p.reason = v1alpha1.ContainerCreateFailedReason
+		p.remedy = "check the pod's events; outside OpenShift the operator needs --fixed-user-ids=true"
+	case "Unschedulable":
+		p.reason, p.capacity = v1alpha1.UnschedulableReason, true
+		p.remedy = "add node capacity, or provide the volume that the pod waits for"
+	default:
+		return crashProblem(pod, component, p)
+	}
+	return p, true
+}
+
+// crashProblem recognizes a crash loop, also in the moments in which the container runs again.
+func crashProblem(pod Pod, component string, p problem) (problem, bool) {
+	neverReady := pod.LastExit.Reason != "" && !pod.LastExit.StartedAt.Before(pod.Since)
+	if pod.Ready || pod.Restarts < 2 || pod.Waiting != "CrashLoopBackOff" && !neverReady {
+		return p, false
+	}
+	p.reason = v1alpha1.CrashLoopReason
+	p.remedy = fmt.Sprintf("check spec.%s.extraArgs, the image, and kubectl logs --previous of the pod", field[component])
+	if pod.LastExit.Reason == "OOMKilled" || pod.LastExit.Code == exitKilled {
+		p.capacity = true
+		p.remedy = "it probably needs more memory: see metapilot explain, or add a ClusterScaler if the tenant has none"
+	}
+	return p, true
+}
+
+// admissionRemedy recognizes the refusals of ResourceQuota, LimitRange, OpenShift's SCCs and Pod Security.
+func admissionRemedy(refusal string) string {
+	for _, known := range []struct{ text, remedy string }{
+		{"quota", "raise the ResourceQuota of the tenant's namespace, or lower the size"},
+		{" per Container ", "widen the LimitRange of the tenant's namespace, or change the size"},
+		{" per Pod ", "widen the LimitRange of the tenant's namespace, or change the size"},
+		{"security context constraint", "on OpenShift, install the chart with pods.fixedUserIDs=false"},
+		{"PodSecurity", "check what a mutating webhook adds to pods: the namespace enforces the restricted profile"},
+	} {
+		if strings.Contains(refusal, known.text) {
+			return known.remedy
+		}
+	}
+	return "change the admission webhook or policy that refuses it, or exempt the tenant's namespace"
+}

@@ -1,0 +1,73 @@
+package plan
+
+import (
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+// revision identifies how a release of Metapilot renders pod templates. Upgrading Metapilot must restart no healthy
+// tenant, so a change of the rendered template needs a new revision, and older revisions must render the same bytes
+// for good (testdata/released).
+type revision int
+
+const (
+	// revisionInitial is that of the first release.
+	revisionInitial revision = iota + 1
+	// revisionPlatforms adds NET_BIND_SERVICE for kube-apiserver, longer probe timeouts, termination messages from
+	// logs, and the operator's per-component images, pull secrets and user ID switch.
+	revisionPlatforms
+
+	latestRevision = revisionPlatforms
+)
+
+// outageBeforeUpgrade is how long a component that used to work must fail to start before it gets the latest revision.
+const outageBeforeUpgrade = 5 * time.Minute
+
+// template returns the pod template that a component should have. As long as an older revision still renders the
+// deployed template, which its hash tells, that one is kept. Any change that replaces the pods anyway brings the latest.
+func template(o Observed, c Config, component string) (corev1.PodTemplateSpec, error) {
+	if deployed := deployedHash(o, component); deployed != "" && !cannotStart(o, component) {
+		for r := revisionInitial; r < latestRevision; r++ {
+			t, err := templateAt(o, c.at(r), component, r)
+			if err == nil && t.Annotations[HashAnnotation] == deployed {
+				return t, nil
+			}
+		}
+	}
+	return templateAt(o, c, component, latestRevision)
+}
+
+// at drops the operator settings that a revision did not know, so that they can be set during an upgrade.
+func (c Config) at(r revision) Config {
+	if r < revisionPlatforms {
+		c.PullSecrets, c.OmitUserIDs, c.Images.sharedOnly = nil, false, true
+	}
+	return c
+}
+
+// deployedHash is the hash of the workload's template or, if the workload was deleted, that of a pod it left behind.
+func deployedHash(o Observed, component string) string {
+	hash := o.Deployments[component].Hash
+	if component == Etcd {
+		hash = o.EtcdHash
+	}
+	if pods := activePods(o, component); hash == "" && len(pods) > 0 {
+		return pods[0].Hash
+	}
+	return hash
+}
+
+// cannotStart reports whether a component serves nothing and will not recover with its deployed template.
+func cannotStart(o Observed, component string) bool {
+	if readyPods(o, component) > 0 {
+		return false
+	}
+	if !o.Tenant.Status.Initialization.ControlPlaneInitialized {
+		return true
+	}
+	return slices.ContainsFunc(problems(o, component), func(p problem) bool {
+		return !p.capacity && o.Now.Sub(p.since) >= outageBeforeUpgrade
+	})
+}

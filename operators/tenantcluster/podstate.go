@@ -1,0 +1,107 @@
+package tenantcluster
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
+)
+
+// maxDetail bounds, in bytes, one message of a kubelet or a container that is quoted in the status.
+const maxDetail = 700
+
+func podOf(p *corev1.Pod, component string) plan.Pod {
+	pod := plan.Pod{
+		Name: p.Name, Component: component, UID: string(p.UID), Hash: p.Annotations[plan.HashAnnotation],
+		Terminating: !p.DeletionTimestamp.IsZero(), Since: p.CreationTimestamp.Time,
+		Finished: p.Status.Phase == corev1.PodFailed || p.Status.Phase == corev1.PodSucceeded,
+	}
+	detail := p.Status.Message
+	for _, c := range p.Status.Conditions {
+		switch {
+		case c.Type == corev1.PodReady:
+			pod.Ready, pod.Since = c.Status == corev1.ConditionTrue, c.LastTransitionTime.Time
+		case c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse:
+			pod.Waiting, detail = c.Reason, c.Message
+		}
+	}
+	if status := relevantContainer(p, component); status != nil {
+		detail = cmp.Or(readContainer(&pod, status), detail)
+	}
+	if own := podresize.Status(p, component); own != nil {
+		pod.Running = own.State.Running != nil
+		pod.Completed = own.State.Terminated != nil && own.State.Terminated.ExitCode == 0
+	}
+	pod.Why = whyNotReady(pod, truncate(detail))
+	return pod
+}
+
+// relevantContainer is the component's container, unless an injected one keeps the pod from starting.
+func relevantContainer(p *corev1.Pod, component string) *corev1.ContainerStatus {
+	for _, c := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
+		if w := c.State.Waiting; w != nil && w.Reason != "PodInitializing" && w.Reason != "ContainerCreating" {
+			return &c
+		}
+	}
+	return podresize.Status(p, component)
+}
+
+// readContainer copies a container's state into the pod, and returns the kubelet's message about it.
+func readContainer(pod *plan.Pod, status *corev1.ContainerStatus) string {
+	pod.Restarts = status.RestartCount
+	if end := cmp.Or(status.State.Terminated, status.LastTerminationState.Terminated); end != nil {
+		pod.LastExit = plan.Exit{Reason: end.Reason, Code: end.ExitCode, StartedAt: end.StartedAt.Time}
+		if end.StartedAt.Unix() <= 0 { // the runtime could not start it
+			pod.LastExit.StartedAt = end.FinishedAt.Time
+		}
+		if end.Reason != "OOMKilled" { // the log says nothing about an OOM kill
+			pod.LastExit.Message = errorLine(end.Message)
+		}
+	}
+	if waiting := status.State.Waiting; waiting != nil {
+		pod.Waiting = waiting.Reason
+		return waiting.Message
+	}
+	return ""
+}
+
+// whyNotReady says in words what a pod waits for.
+func whyNotReady(pod plan.Pod, detail string) string {
+	exited := pod.LastExit.Reason != ""
+	switch {
+	case exited && pod.Waiting == "CrashLoopBackOff":
+		return pod.Waiting + " after " + pod.LastExit.String()
+	case pod.Waiting != "" || detail != "":
+		return strings.Trim(pod.Waiting+": "+detail, ": ")
+	case exited && (!pod.Running || !pod.LastExit.StartedAt.Before(pod.Since)):
+		return "restarting after " + pod.LastExit.String()
+	case pod.Running:
+		return "running, but its probes do not pass yet"
+	}
+	return "starting"
+}
+
+var looksLikeError = regexp.MustCompile(`(?i)\b(error|fatal|panic|invalid|failed)\b`)
+
+// errorLine picks the cause from a termination message, which is the tail of the log and may end with a usage text.
+func errorLine(message string) string {
+	lines := strings.Split(strings.TrimSpace(message), "\n")
+	for _, line := range slices.Backward(lines) {
+		if looksLikeError.MatchString(line) {
+			return truncate(line)
+		}
+	}
+	return truncate(lines[len(lines)-1])
+}
+
+func truncate(text string) string {
+	if text = strings.TrimSpace(text); len(text) > maxDetail {
+		return strings.ToValidUTF8(text[:maxDetail], "") + "..."
+	}
+	return text
+}

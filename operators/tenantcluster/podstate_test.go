@@ -1,0 +1,72 @@
+package tenantcluster
+
+import (
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/yaml"
+)
+
+func TestWhyAPodIsNotReady(t *testing.T) {
+	for want, status := range map[string]string{
+		"starting": `{}`,
+		"Unschedulable: 0/2 nodes are available": `
+conditions: [{type: PodScheduled, status: "False", reason: Unschedulable, message: 0/2 nodes are available}]`,
+		"ErrImagePull: not found": `
+containerStatuses:
+- {name: etcd, state: {waiting: {reason: ErrImagePull, message: not found}}, lastState: {terminated: {reason: Error, exitCode: 1}}}`,
+		"ImagePullBackOff: proxy image": `
+initContainerStatuses: [{name: injected, state: {waiting: {reason: ImagePullBackOff, message: proxy image}}}]
+containerStatuses: [{name: etcd, state: {waiting: {reason: PodInitializing}}}]`,
+		"CrashLoopBackOff after Error (exit code 2): invalid value 4Gi": `
+containerStatuses:
+- name: etcd
+  state: {waiting: {reason: CrashLoopBackOff, message: back-off 10s}}
+  lastState: {terminated: {reason: Error, exitCode: 2, message: "invalid value 4Gi\nUsage:\n  etcd [flags]\n"}}`,
+		"restarting after Error (exit code 255): exec kube-apiserver: operation not permitted": `
+containerStatuses:
+- {name: etcd, state: {terminated: {reason: Error, exitCode: 255, message: "exec kube-apiserver: operation not permitted"}}}`,
+		"restarting after OOMKilled (exit code 137)": `
+containerStatuses: [{name: etcd, state: {terminated: {reason: OOMKilled, exitCode: 137, message: an unrelated error}}}]`,
+		"running, but its probes do not pass yet": `
+conditions: [{type: Ready, status: "False", lastTransitionTime: "2026-11-23T03:00:00Z"}]
+containerStatuses:
+- {name: etcd, state: {running: {}}, lastState: {terminated: {reason: Error, exitCode: 1, startedAt: "2026-11-01T00:00:00Z"}}}`,
+	} {
+		var pod corev1.Pod
+		if err := yaml.UnmarshalStrict([]byte(status), &pod.Status); err != nil {
+			t.Fatal(err)
+		}
+		if got := podOf(&pod, "etcd").Why; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestLastCreateEvent(t *testing.T) {
+	var events []corev1.Event
+	err := yaml.UnmarshalStrict([]byte(`
+- {reason: SuccessfulCreate, message: Create Pod etcd-0 in StatefulSet etcd successful, lastTimestamp: "2026-11-23T03:00:09Z"}
+- {reason: FailedCreate, message: Create Pod etcd-0 in StatefulSet etcd failed, lastTimestamp: "2026-11-23T03:00:00Z"}
+- {reason: FailedCreate, message: Create Claim data-etcd-1 for Pod etcd-1 in StatefulSet etcd failed, lastTimestamp: "2026-11-23T03:00:00Z"}
+`), &events)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for pod, want := range map[string]string{"etcd-0": "SuccessfulCreate", "etcd-1": "FailedCreate", "etcd-2": ""} {
+		if got := lastCreateEvent(events, pod).Reason; got != want {
+			t.Errorf("%s: got %q, want %q", pod, got, want)
+		}
+	}
+}
+
+func TestDeploymentCreateFailure(t *testing.T) {
+	d := appsv1.Deployment{Status: appsv1.DeploymentStatus{Conditions: []appsv1.DeploymentCondition{
+		{Type: appsv1.DeploymentProgressing, Status: corev1.ConditionTrue, Message: "progressing"},
+		{Type: appsv1.DeploymentReplicaFailure, Status: corev1.ConditionTrue, Reason: "FailedCreate", Message: "exceeded quota"},
+	}}}
+	if got := deploymentCreateFailure(d).Message; got != "exceeded quota" {
+		t.Errorf("got %q", got)
+	}
+}
