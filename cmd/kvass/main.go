@@ -10,6 +10,8 @@ import (
 	"syscall"
 
 	"github.com/spf13/cobra"
+
+	"github.com/metapilot/metapilot/internal/version"
 )
 
 func main() {
@@ -17,6 +19,7 @@ func main() {
 	defer stop()
 	root := &cobra.Command{
 		Use: "kvass", Short: "Prometheus sharded by real load", SilenceUsage: true, SilenceErrors: true,
+		Version: version.String(),
 	}
 	root.AddCommand(coordinatorCommand(), sidecarCommand(), tenantsCommand(), explainCommand())
 	if err := root.ExecuteContext(ctx); err != nil {

@@ -2,10 +2,11 @@
 package main
 
 import (
-	"fmt"
 	"os"
 
 	ctrl "sigs.k8s.io/controller-runtime"
+
+	"github.com/metapilot/metapilot/internal/program"
 )
 
 func main() {
@@ -13,8 +14,5 @@ func main() {
 	if err == nil {
 		err = run(ctrl.SetupSignalHandler(), o)
 	}
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "master-operator:", err)
-		os.Exit(1)
-	}
+	os.Exit(program.ExitCode("master-operator", err, os.Stdout, os.Stderr))
 }

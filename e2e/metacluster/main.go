@@ -3,17 +3,22 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"os/signal"
 	"syscall"
 
 	"github.com/metapilot/metapilot/e2e/metacluster/command"
+	"github.com/metapilot/metapilot/internal/version"
 )
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
-	if !command.Execute(ctx, os.Args[1:]) {
+	root := command.New()
+	root.Version = version.String()
+	if err := root.ExecuteContext(ctx); err != nil {
+		fmt.Fprintln(os.Stderr, "metacluster:", err)
 		os.Exit(1)
 	}
 }

@@ -38,6 +38,7 @@ type Options struct {
 	leaderElection bool
 	namespace      string // of the leader's lease; the pod's own if empty
 	development    bool
+	version        bool
 }
 
 // Register adds the flags. What workers work on is told to the user.
@@ -49,10 +50,14 @@ func (o *Options) Register(f *pflag.FlagSet, what string) {
 	f.BoolVar(&o.leaderElection, "leader-elect", true, "let only one of several of this program work")
 	f.StringVar(&o.namespace, "leader-namespace", "", "namespace of the leader's lease; that of the program's pod if empty")
 	f.BoolVar(&o.development, "development", false, "log for people instead of machines")
+	f.BoolVar(&o.version, "version", false, "print the version and exit")
 }
 
-// Check tells what is wrong with the flags.
+// Check tells what is wrong with the flags. For --version it returns an error that ExitCode recognizes.
 func (o *Options) Check() error {
+	if o.version {
+		return errVersionRequested
+	}
 	if o.Workers < 1 {
 		return fmt.Errorf("--workers %d: give a number from 1", o.Workers)
 	}
