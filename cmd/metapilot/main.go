@@ -10,12 +10,17 @@ import (
 	"os/signal"
 	"syscall"
 	_ "time/tzdata" // schedules have time zones, and images no files of them
+
+	"github.com/metapilot/metapilot/internal/version"
 )
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	if err := command().ExecuteContext(ctx); err != nil {
+	root := command()
+	root.Version = version.String()
+	root.AddCommand(doctorCommand())
+	if err := root.ExecuteContext(ctx); err != nil {
 		fmt.Fprintln(os.Stderr, "metapilot:", err)
 		stop()
 		code := coded{code: 1}

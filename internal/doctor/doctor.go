@@ -1,0 +1,138 @@
+// Package doctor checks whether a cluster meets Metapilot's prerequisites and whether an installation is healthy.
+//
+// It changes nothing: it sends only reads and access reviews, which the API server does not store.
+package doctor
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"sync"
+
+	appsv1 "k8s.io/api/apps/v1"
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/discovery"
+	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
+	"k8s.io/client-go/rest"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+const connectionCheck = "api-server"
+
+// cluster is what the checks share.
+type cluster struct {
+	client    client.Client
+	discovery *discovery.DiscoveryClient
+	namespace string // Metapilot's own.
+	version   string // Of the API server.
+
+	// Several checks need these lists, which are read once.
+	deployments func() ([]appsv1.Deployment, error)
+	scalers     func() ([]v1alpha1.ClusterScaler, error)
+}
+
+type check struct {
+	name string
+	run  func(context.Context) (Result, error)
+	// unverified is the status if run returns an error. A requirement that cannot be verified fails; advice warns.
+	unverified Status
+}
+
+func (c *cluster) checks() []check {
+	return []check{
+		{"kubernetes-version", c.checkVersion, Fail},
+		{"pod-resize", c.checkResize, Fail},
+		{"admission-policy", c.checkAdmissionPolicy, Fail},
+		{"metrics-api", c.checkMetrics, Fail},
+		{"storage-class", c.checkStorageClass, Fail},
+		{"nodes", c.checkNodes, Fail},
+		{"openshift", c.checkOpenShift, Warn},
+		{"install-permissions", c.checkInstallPermissions, Warn},
+		{"crds", c.checkCRDs, Fail},
+		{"controllers", c.checkControllers, Fail},
+		{"leases", c.checkLeases, Fail},
+		{"workload-permissions", c.checkWorkloadPermissions, Warn},
+		{"resource-quotas", c.checkQuotas, Warn},
+		{"limit-ranges", c.checkLimitRanges, Warn},
+	}
+}
+
+// Run checks the cluster, in which Metapilot is or will be installed in the namespace. If the API server cannot be
+// reached, that is the only result. The caller bounds each request with config.Timeout.
+func Run(ctx context.Context, config *rest.Config, namespace string) Report {
+	c, err := connect(ctx, config, namespace)
+	if err != nil {
+		return Unreachable(fmt.Errorf("cannot connect to %s: %w", config.Host, err))
+	}
+	results := []Result{{Name: connectionCheck, Status: Pass, Message: "connected to " + config.Host}}
+	for _, check := range c.checks() {
+		result, err := check.run(ctx)
+		if err != nil {
+			result = Result{Status: check.unverified, Message: "could not check: " + err.Error(), Remedy: remedyFor(err)}
+		}
+		result.Name = check.name
+		results = append(results, result)
+	}
+	return newReport(results...)
+}
+
+// Unreachable returns the report for a cluster that no request could be sent to.
+func Unreachable(err error) Report {
+	return newReport(Result{Name: connectionCheck, Status: Fail, Message: err.Error(), Remedy: remedyFor(err)})
+}
+
+func remedyFor(err error) string {
+	var certificate *tls.CertificateVerificationError
+	var status apierrors.APIStatus
+	switch {
+	case apierrors.IsForbidden(err):
+		return "grant this user the missing RBAC permission, or run metapilot doctor as a cluster administrator"
+	case apierrors.IsUnauthorized(err):
+		return "log in again: the API server rejected the credentials in the kubeconfig"
+	case errors.As(err, &certificate):
+		return "get a current kubeconfig: its CA or server name does not match the API server's certificate"
+	case errors.As(err, &status):
+		return "check the API server's health with kubectl get --raw '/readyz?verbose'"
+	default:
+		return "select the cluster with --kubeconfig or KUBECONFIG, and check that kubectl version reaches it"
+	}
+}
+
+func connect(ctx context.Context, config *rest.Config, namespace string) (*cluster, error) {
+	config = rest.CopyConfig(config)
+	config.QPS, config.WarningHandler = -1, rest.NoWarnings{}
+	scheme := runtime.NewScheme()
+	err := errors.Join(clientgoscheme.AddToScheme(scheme), apiextensionsv1.AddToScheme(scheme), v1alpha1.AddToScheme(scheme))
+	if err != nil {
+		return nil, err
+	}
+	c := &cluster{namespace: namespace}
+	if c.discovery, err = discovery.NewDiscoveryClientForConfig(config); err != nil {
+		return nil, err
+	}
+	var version struct {
+		GitVersion string `json:"gitVersion"`
+	}
+	if err := c.getJSON(ctx, "/version", &version); err != nil {
+		return nil, err
+	}
+	c.version = version.GitVersion
+	c.client, err = client.New(config, client.Options{Scheme: scheme})
+	c.deployments = sync.OnceValues(func() ([]appsv1.Deployment, error) {
+		return list[appsv1.Deployment](ctx, c, &appsv1.DeploymentList{}, client.InNamespace(namespace), partOfMetapilot)
+	})
+	c.scalers = sync.OnceValues(func() ([]v1alpha1.ClusterScaler, error) {
+		scalers, err := list[v1alpha1.ClusterScaler](ctx, c, &v1alpha1.ClusterScalerList{})
+		if apimeta.IsNoMatchError(err) || apierrors.IsNotFound(err) {
+			return nil, nil
+		}
+		return scalers, err
+	})
+	return c, err
+}

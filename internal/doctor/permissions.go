@@ -1,0 +1,77 @@
+package doctor
+
+import (
+	"context"
+	"slices"
+
+	authorizationv1 "k8s.io/api/authorization/v1"
+)
+
+// checkInstallPermissions samples the cluster-scoped objects that the charts create.
+func (c *cluster) checkInstallPermissions(ctx context.Context) (Result, error) {
+	if deployments, _ := c.deployments(); len(deployments) > 0 {
+		return pass("already installed"), nil
+	}
+	var denied []string
+	for _, attributes := range []authorizationv1.ResourceAttributes{
+		{Verb: "create", Group: "apiextensions.k8s.io", Resource: "customresourcedefinitions"},
+		{Verb: "create", Group: "rbac.authorization.k8s.io", Resource: "clusterroles"},
+		{Verb: "create", Group: "rbac.authorization.k8s.io", Resource: "clusterrolebindings"},
+		{Verb: "create", Group: "admissionregistration.k8s.io", Resource: "mutatingadmissionpolicies"},
+	} {
+		review := &authorizationv1.SelfSubjectAccessReview{}
+		review.Spec.ResourceAttributes = &attributes
+		if err := c.client.Create(ctx, review); err != nil {
+			return Result{}, err
+		}
+		if !review.Status.Allowed {
+			denied = append(denied, attributes.Resource)
+		}
+	}
+	if len(denied) > 0 {
+		return warn("this user cannot create "+summarize(denied, ", "), "install the charts as a cluster administrator"), nil
+	}
+	return pass("this user can create CRDs, cluster roles and admission policies"), nil
+}
+
+// workloadNamespaces returns the sorted namespaces in which a ClusterScaler names plain workloads.
+func (c *cluster) workloadNamespaces() ([]string, error) {
+	scalers, err := c.scalers()
+	var namespaces []string
+	for i := range scalers {
+		if len(scalers[i].Spec.Workloads) > 0 {
+			namespaces = append(namespaces, scalers[i].Namespace)
+		}
+	}
+	slices.Sort(namespaces)
+	return slices.Compact(namespaces), err
+}
+
+func (c *cluster) checkWorkloadPermissions(ctx context.Context) (Result, error) {
+	namespaces, err := c.workloadNamespaces()
+	if len(namespaces) == 0 {
+		return pass("no ClusterScaler names plain workloads"), err
+	}
+	var denied []string
+	for _, namespace := range namespaces {
+		review := &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{
+			User:   "system:serviceaccount:" + c.namespace + ":" + clusterScaler,
+			Groups: []string{"system:authenticated", "system:serviceaccounts", "system:serviceaccounts:" + c.namespace},
+			ResourceAttributes: &authorizationv1.ResourceAttributes{
+				Namespace: namespace, Verb: "patch", Resource: "pods", Subresource: "resize",
+			},
+		}}
+		if err := c.client.Create(ctx, review); err != nil {
+			return Result{}, err
+		}
+		if !review.Status.Allowed {
+			denied = append(denied, namespace)
+		}
+	}
+	if len(denied) > 0 {
+		return warn("the cluster-scaler is not allowed to resize workloads in "+summarize(denied, ", "),
+			"in each, run kubectl --namespace "+denied[0]+" create rolebinding cluster-scaler "+
+				"--clusterrole=metapilot:cluster-scaler-workloads --serviceaccount="+c.namespace+":"+clusterScaler), nil
+	}
+	return pass("the cluster-scaler can resize workloads in %d namespace(s)", len(namespaces)), nil
+}

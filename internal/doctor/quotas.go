@@ -1,0 +1,105 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// quotaWarningShare is the used share of a quota above which a scale-up is likely to be capped.
+const quotaWarningShare = 0.75
+
+// quotaResources are those that a scale-up or a surge pod uses more of.
+var quotaResources = []corev1.ResourceName{
+	corev1.ResourceMemory, corev1.ResourceRequestsMemory, corev1.ResourceLimitsMemory,
+	corev1.ResourceCPU, corev1.ResourceRequestsCPU, corev1.ResourceLimitsCPU, corev1.ResourcePods, "count/pods",
+}
+
+// managedNamespaces returns the namespaces of tenants and of scaled workloads.
+func (c *cluster) managedNamespaces(ctx context.Context) (map[string]bool, error) {
+	workloads, err := c.workloadNamespaces()
+	if err != nil {
+		return nil, err
+	}
+	tenants, err := list[corev1.Namespace](ctx, c, &corev1.NamespaceList{}, client.HasLabels{v1alpha1.TenantLabel})
+	managed := map[string]bool{}
+	for _, namespace := range workloads {
+		managed[namespace] = true
+	}
+	for i := range tenants {
+		managed[tenants[i].Name] = true
+	}
+	return managed, err
+}
+
+func (c *cluster) checkQuotas(ctx context.Context) (Result, error) {
+	managed, err := c.managedNamespaces(ctx)
+	if err != nil || len(managed) == 0 {
+		return pass("no tenant or workload namespaces yet"), err
+	}
+	quotas, err := list[corev1.ResourceQuota](ctx, c, &corev1.ResourceQuotaList{})
+	var problems []string
+	for i := range quotas {
+		if managed[quotas[i].Namespace] {
+			problems = append(problems, quotaProblems(&quotas[i])...)
+		}
+	}
+	if len(problems) > 0 {
+		return warn("little headroom for a rescue: "+summarize(problems, "; "),
+			"raise these quotas: a scale-up cannot exceed them"), nil
+	}
+	return pass("no quota is nearly used up in %d tenant or workload namespace(s)", len(managed)), err
+}
+
+func quotaProblems(quota *corev1.ResourceQuota) []string {
+	var problems []string
+	for _, name := range quotaResources {
+		hard, limited := quota.Spec.Hard[name]
+		used := quota.Status.Used[name]
+		if limited && used.AsApproximateFloat64() >= quotaWarningShare*hard.AsApproximateFloat64() {
+			problems = append(problems, fmt.Sprintf("%s/%s uses %s of %s %s", quota.Namespace, quota.Name, &used, &hard, name))
+		}
+	}
+	return problems
+}
+
+func (c *cluster) checkLimitRanges(ctx context.Context) (Result, error) {
+	managed, err := c.managedNamespaces(ctx)
+	if err != nil || len(managed) == 0 {
+		return pass("no tenant or workload namespaces yet"), err
+	}
+	ranges, err := list[corev1.LimitRange](ctx, c, &corev1.LimitRangeList{})
+	var problems []string
+	for i := range ranges {
+		if managed[ranges[i].Namespace] {
+			problems = append(problems, limitRangeProblems(&ranges[i])...)
+		}
+	}
+	if len(problems) > 0 {
+		return warn("LimitRanges constrain sizes: "+summarize(problems, "; "),
+			"make sure that they allow the largest size that you expect, or exempt these namespaces"), nil
+	}
+	return pass("no LimitRange caps sizes in %d tenant or workload namespace(s)", len(managed)), err
+}
+
+func limitRangeProblems(limits *corev1.LimitRange) []string {
+	var problems []string
+	for _, item := range limits.Spec.Limits {
+		report := func(field string, values corev1.ResourceList, names ...corev1.ResourceName) {
+			for _, name := range names {
+				if value, set := values[name]; set {
+					problems = append(problems,
+						fmt.Sprintf("%s/%s sets %s %s.%s to %s", limits.Namespace, limits.Name, item.Type, field, name, &value))
+				}
+			}
+		}
+		report("max", item.Max, corev1.ResourceMemory, corev1.ResourceCPU)
+		report("maxLimitRequestRatio", item.MaxLimitRequestRatio, corev1.ResourceMemory, corev1.ResourceCPU)
+		report("default", item.Default, corev1.ResourceCPU) // Tenant pods set their own memory limit, but no CPU limit.
+	}
+	return problems
+}

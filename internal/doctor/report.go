@@ -1,0 +1,97 @@
+package doctor
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"strings"
+)
+
+// Status is the outcome of a check.
+type Status string
+
+// Outcomes of a check.
+const (
+	Pass Status = "pass"
+	Warn Status = "warn" // Metapilot works, with the limitation that the message names.
+	Fail Status = "fail"
+)
+
+// Result is the outcome of one check. Every result but a pass has a remedy.
+type Result struct {
+	Name    string `json:"name"`
+	Status  Status `json:"status"`
+	Message string `json:"message"`
+	Remedy  string `json:"remedy,omitempty"`
+}
+
+func pass(format string, args ...any) Result {
+	return Result{Status: Pass, Message: fmt.Sprintf(format, args...)}
+}
+
+func warn(message, remedy string) Result {
+	return Result{Status: Warn, Message: message, Remedy: remedy}
+}
+
+func fail(message, remedy string) Result {
+	return Result{Status: Fail, Message: message, Remedy: remedy}
+}
+
+// Report holds the results in the order of the checks.
+type Report struct {
+	Status Status   `json:"status"` // The worst status of any check.
+	Checks []Result `json:"checks"`
+}
+
+func newReport(results ...Result) Report {
+	r := Report{Status: Pass, Checks: results}
+	switch {
+	case r.Count(Fail) > 0:
+		r.Status = Fail
+	case r.Count(Warn) > 0:
+		r.Status = Warn
+	}
+	return r
+}
+
+// Count returns the number of checks with the status.
+func (r Report) Count(status Status) int {
+	n := 0
+	for _, c := range r.Checks {
+		if c.Status == status {
+			n++
+		}
+	}
+	return n
+}
+
+// WriteText writes one line for each check, one for each remedy, and a summary.
+func (r Report) WriteText(w io.Writer) error {
+	var b strings.Builder
+	for _, c := range r.Checks {
+		fmt.Fprintf(&b, "%s  %-20s  %s\n", strings.ToUpper(string(c.Status)), c.Name, c.Message)
+		if c.Remedy != "" {
+			fmt.Fprintf(&b, "%28sremedy: %s\n", "", c.Remedy)
+		}
+	}
+	fmt.Fprintf(&b, "\n%d passed, %d with warnings, %d failed\n", r.Count(Pass), r.Count(Warn), r.Count(Fail))
+	_, err := io.WriteString(w, b.String())
+	return err
+}
+
+// WriteJSON writes the report as one JSON object.
+func (r Report) WriteJSON(w io.Writer) error {
+	encoder := json.NewEncoder(w)
+	encoder.SetIndent("", "  ")
+	encoder.SetEscapeHTML(false)
+	return encoder.Encode(r)
+}
+
+// summarize joins the first few items, so that a message stays readable for a large fleet.
+func summarize(items []string, separator string) string {
+	const shown = 5
+	if len(items) <= shown {
+		return strings.Join(items, separator)
+	}
+	return fmt.Sprintf("%s%sand %d more", strings.Join(items[:shown], separator), separator, len(items)-shown)
+}
