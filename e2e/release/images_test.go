@@ -24,6 +24,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/name"
 	"github.com/google/go-containerregistry/pkg/registry"
 	v1 "github.com/google/go-containerregistry/pkg/v1"
+	"github.com/google/go-containerregistry/pkg/v1/empty"
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"github.com/google/go-containerregistry/pkg/v1/validate"
@@ -149,20 +150,34 @@ func checkBinary(t *testing.T, program string, binary []byte) {
 	}
 }
 
-func TestImageIsValidAndReproducible(t *testing.T) {
-	build := func() v1.Image {
+// The binaries are placeholders, because cross-compiling takes minutes.
+func TestDefaultIndexHasBothPlatformsAndIsReproducible(t *testing.T) {
+	build := func() (index v1.ImageIndex) {
 		r := must(newRelease(t.Context(), flags{}, imagePlatforms, io.Discard))
-		return must(r.image(platform{"linux", "arm64"}, "kvass", []byte("binary")))
+		index = empty.Index
+		for _, p := range r.platforms {
+			index = must(r.appendImage(index, p, "kvass", []byte(p.String())))
+		}
+		return index
 	}
-	first, second := build(), build()
-	if err := validate.Image(first); err != nil {
+	host := privateRegistry(t)
+	configureCredentialHelper(t, host)
+	tag, auth := must(name.NewTag(host+"/kvass:1.0.0")), remote.WithAuthFromKeychain(authn.DefaultKeychain)
+	if err := remote.WriteIndex(tag, build(), auth); err != nil {
+		t.Fatal(err)
+	}
+	pulled := must(remote.Index(tag, auth))
+	if err := validate.Index(pulled); err != nil {
 		t.Error(err)
 	}
-	if a, b := must(first.Digest()), must(second.Digest()); a != b {
+	if a, b := must(pulled.Digest()), must(build().Digest()); a != b {
 		t.Errorf("digests differ: %s, %s", a, b)
 	}
-	if got := must(first.ConfigFile()).Platform().String(); got != "linux/arm64" {
-		t.Errorf("platform is %s", got)
+	for _, p := range []string{"linux/amd64", "linux/arm64"} {
+		image := must(remote.Image(tag, auth, remote.WithPlatform(*must(v1.ParsePlatform(p)))))
+		if config, binary := must(image.ConfigFile()).Platform().String(), string(imageFiles(image)["/kvass"]); config != p || binary != p {
+			t.Errorf("the image for %s has the configuration of %s and the binary of %s", p, config, binary)
+		}
 	}
 }
 

@@ -80,14 +80,19 @@ func (r *release) buildIndexes(ctx context.Context) (map[string]v1.ImageIndex, e
 			return nil, err
 		}
 		for _, program := range servers {
-			image, err := r.image(p, program, binaries[program])
-			if err != nil {
+			if indexes[program], err = r.appendImage(indexes[program], p, program, binaries[program]); err != nil {
 				return nil, fmt.Errorf("assembling the image of %s for %s: %w", program, p, err)
 			}
-			indexes[program] = mutate.AppendManifests(indexes[program], mutate.IndexAddendum{
-				Add: image, Descriptor: v1.Descriptor{Platform: &v1.Platform{OS: p.os, Architecture: p.arch}},
-			})
 		}
 	}
 	return indexes, nil
+}
+
+func (r *release) appendImage(index v1.ImageIndex, p platform, program string, binary []byte) (v1.ImageIndex, error) {
+	image, err := r.image(p, program, binary)
+	if err != nil {
+		return nil, err
+	}
+	descriptor := v1.Descriptor{Platform: &v1.Platform{OS: p.os, Architecture: p.arch}}
+	return mutate.AppendManifests(index, mutate.IndexAddendum{Add: image, Descriptor: descriptor}), nil
 }
