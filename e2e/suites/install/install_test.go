@@ -19,11 +19,12 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/progress"
 	"github.com/metapilot/metapilot/e2e/scenario"
 	"github.com/metapilot/metapilot/e2e/scenario/hosted"
+	"github.com/metapilot/metapilot/e2e/scenario/installpage"
 )
 
 func TestMain(m *testing.M) { scenario.Main(m) }
 
-const upgrading = "Upgrade, go back, uninstall"
+const upgrading = "Upgrade, roll back, uninstall"
 
 // A tenant serves all the time while Metapilot is uninstalled, installed, upgraded to another program, taken back, uninstalled and installed again: none of its
 // pods is made anew, and none of its containers restarts.
@@ -53,13 +54,13 @@ func TestInstallPageLeavesTenantsAlone(t *testing.T) {
 	}
 	images := s.Cluster.Images
 	p := readPage(t, s.Cluster.Kubeconfig(), map[string]string{"helm": helm.Program, "kubectl": filepath.Join(s.Cluster.Tools, "kubectl")})
-	p.setValues(t, "0.1.0", install.Values(images))
-	p.run(t, upgrading, "helm uninstall")
+	setValues(t, p, "0.1.0", install.Values(images))
+	p.Run(t, upgrading, "helm uninstall")
 	s.Kubectl("delete", "namespace", install.Namespace)
 	untouched("uninstalled")
 
-	p.run(t, "Charts")
-	p.run(t, "The first tenant")
+	p.Run(t, "Install from a checkout")
+	p.Run(t, "The first tenant")
 	s.Eventually("the page's first tenant is Ready", hosted.Usable, func(ctx context.Context) (bool, string) {
 		out, err := s.TryKubectl(ctx, "--namespace", "default", "get", "tenantcluster", "first", "-o", `jsonpath={.status.conditions[?(@.type=="Ready")].status}`)
 		return err == nil && out == "True", fmt.Sprint(out, err)
@@ -70,17 +71,17 @@ func TestInstallPageLeavesTenantsAlone(t *testing.T) {
 	other := otherOperator(t, s)
 	values := install.Values(images)
 	values["masterOperator"].(map[string]any)["image"] = other
-	p.setValues(t, "0.1.1+other", values)                                                              // a version as Flux makes them
+	setValues(t, p, "0.1.1+other", values)                                                             // a version as Flux makes them
 	s.Kubectl("--namespace", install.Namespace, "scale", "deployment/master-operator", "--replicas=2") // as people do at night
-	p.run(t, upgrading, "helm upgrade")
+	p.Run(t, upgrading, "helm upgrade")
 	awaitOperator(s, other)
 	untouched("upgraded")
 
-	p.run(t, upgrading, "helm rollback")
+	p.Run(t, upgrading, "helm rollback")
 	awaitOperator(s, images[component.MasterOperator])
 	untouched("taken back")
 
-	p.run(t, upgrading, "helm uninstall")
+	p.Run(t, upgrading, "helm uninstall")
 	s.Eventually("no program of Metapilot runs", time.Minute, func(ctx context.Context) (bool, string) {
 		out, err := s.TryKubectl(ctx, "--namespace", install.Namespace, "get", "pods", "-o", "name")
 		return err == nil && out == "", fmt.Sprint(out, err)
@@ -99,8 +100,23 @@ func pods(tc *hosted.Tenant) string {
 		`jsonpath={range .items[*]}{.metadata.name} {.metadata.uid} restarted {.status.containerStatuses[*].restartCount}{"\n"}{end}`)
 }
 
+// readPage returns the page with a copy of the checkout's charts in its directory.
+func readPage(t *testing.T, kubeconfig string, programs map[string]string) installpage.Page {
+	t.Helper()
+	checkout, err := component.Checkout()
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := installpage.Read(t, kubeconfig, programs)
+	if err := os.CopyFS(filepath.Join(p.Dir, "charts"), os.DirFS(filepath.Join(checkout, "charts"))); err != nil {
+		t.Fatal(err)
+	}
+	p.Env = append(p.Env, "registry=registry.example.org/metapilot", "version=0.1.0")
+	return p
+}
+
 // setValues makes values the defaults of the page's chart, which becomes another version. The images of this cluster are in no registry.
-func (p page) setValues(t *testing.T, version string, values map[string]any) {
+func setValues(t *testing.T, p installpage.Page, version string, values map[string]any) {
 	t.Helper()
 	c, err := charts.Load(charts.Metapilot)
 	if err != nil {
@@ -116,7 +132,7 @@ func (p page) setValues(t *testing.T, version string, values map[string]any) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(filepath.Join(p.folder, "charts", charts.Metapilot, name), raw, 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(p.Dir, "charts", charts.Metapilot, name), raw, 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -1,4 +1,5 @@
-package install
+// Package installpage runs the commands of docs/install.md, so that suites test what readers type.
+package installpage
 
 import (
 	"os"
@@ -10,15 +11,15 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
 )
 
-// page is docs/install.md: what its readers type is what runs here.
-type page struct {
-	text   string
-	folder string // where its commands run
-	env    []string
+// Page is docs/install.md with the environment that its commands run in.
+type Page struct {
+	Dir  string
+	Env  []string
+	text string
 }
 
-// run runs the first block of commands below a heading, or those of its lines that begin with one of the given words.
-func (p page) run(t *testing.T, heading string, only ...string) {
+// Run runs the first block of commands below a heading, or those of its lines that begin with one of the given words.
+func (p Page) Run(t *testing.T, heading string, only ...string) {
 	t.Helper()
 	var lines []string
 	for line := range strings.Lines(p.block(t, heading)) {
@@ -31,7 +32,7 @@ func (p page) run(t *testing.T, heading string, only ...string) {
 	}
 	commands := strings.Join(lines, "")
 	cmd := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail", "-c", commands)
-	cmd.Dir, cmd.Env = p.folder, p.env
+	cmd.Dir, cmd.Env = p.Dir, p.Env
 	out, err := cmd.CombinedOutput()
 	t.Logf("%s%s", commands, out)
 	if err != nil {
@@ -48,7 +49,7 @@ func begins(line string, words []string) bool {
 	return false
 }
 
-func (p page) block(t *testing.T, heading string) string {
+func (p Page) block(t *testing.T, heading string) string {
 	t.Helper()
 	_, section, found := strings.Cut(p.text, "\n## "+heading+"\n")
 	section, _, _ = strings.Cut(section, "\n## ")
@@ -60,8 +61,8 @@ func (p page) block(t *testing.T, heading string) string {
 	return block
 }
 
-// readPage prepares a folder with the page's charts, and programs under the names that the page calls them by.
-func readPage(t *testing.T, kubeconfig string, programs map[string]string) page {
+// Read returns the page with an empty working directory, which is also HOME, and with programs on PATH by the given names.
+func Read(t *testing.T, kubeconfig string, programs map[string]string) Page {
 	t.Helper()
 	checkout, err := component.Checkout()
 	if err != nil {
@@ -71,19 +72,13 @@ func readPage(t *testing.T, kubeconfig string, programs map[string]string) page 
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := page{text: string(text), folder: t.TempDir()}
-	if err := os.CopyFS(filepath.Join(p.folder, "charts"), os.DirFS(filepath.Join(checkout, "charts"))); err != nil {
-		t.Fatal(err)
-	}
-	bin := filepath.Join(p.folder, "bin")
-	if err := os.Mkdir(bin, 0o755); err != nil {
-		t.Fatal(err)
-	}
+	p := Page{text: string(text), Dir: t.TempDir()}
+	bin := t.TempDir()
 	for name, file := range programs {
 		if err := os.Symlink(file, filepath.Join(bin, name)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	p.env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "KUBECONFIG="+kubeconfig, "HOME="+p.folder, "registry=registry.example.org/metapilot")
+	p.Env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "KUBECONFIG="+kubeconfig, "HOME="+p.Dir)
 	return p
 }
