@@ -167,7 +167,7 @@ func (v *view) spends() bool {
 func (v *view) moves() bool { return byChoice(record.Disruptive(&v.observed, &v.plan), v.plan.Source) }
 
 // byChoice: pods are replaced, and not because one was killed. Such a rescue never waits, so it takes no move from those that do: one group's kills would hold everybody.
-func byChoice(disruptive bool, source string) bool { return disruptive && source != "oom" }
+func byChoice(disruptive bool, source string) bool { return disruptive && !model.IsRescue(source) }
 
 func (l *ledger) take(k fleet.Key, v *view) {
 	d := deed{key: k, at: v.observed.Now, down: v.plan.Decision == model.Down, dry: v.plan.DryRun, move: v.moves(), server: v.plan.Decided(v.observed.Now).AddsPod()}

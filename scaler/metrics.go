@@ -85,7 +85,7 @@ func countKills(before, after *v1alpha1.ClusterScaler) {
 		c := &after.Status.Components[i]
 		known := said(before, c.Name).Kills
 		for _, k := range c.Kills {
-			if !slices.ContainsFunc(known, func(o v1alpha1.OOMKill) bool { return o.Container == k.Container }) {
+			if k.OOMKilled() && !slices.ContainsFunc(known, func(o v1alpha1.OOMKill) bool { return o.Container == k.Container }) {
 				oomKills.WithLabelValues(c.Name).Inc()
 			}
 		}

@@ -97,6 +97,7 @@ func (v *view) look(sources []source.Source, tenant types.NamespacedName) {
 	for _, s := range sources {
 		s.Look(source.Component{
 			Name: c.name, Tenant: tenant, Home: c.home, Container: c.container, Pods: c.pods, Bears: estimator.Bears(o, &v.policy), Follows: estimator.Follows(o, &v.policy),
+			Selector: c.selector, NearLimitPercent: v.policy.Pressure.Threshold(),
 		}, o)
 	}
 	slices.SortStableFunc(o.Kills, func(a, b model.Kill) int { return a.At.Compare(b.At) })

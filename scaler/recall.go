@@ -59,7 +59,7 @@ func (v *view) recall() {
 func merged(known []model.Kill, more []v1alpha1.OOMKill) []model.Kill {
 	for _, k := range more {
 		if !slices.ContainsFunc(known, func(o model.Kill) bool { return o.Container == k.Container }) {
-			known = append(known, model.Kill{Pod: k.Pod, Container: k.Container, At: k.Time.Time, Limit: k.Limit})
+			known = append(known, model.Kill{Pod: k.Pod, Container: k.Container, At: k.Time.Time, Limit: k.Limit, Cause: model.KillCause(k.Cause), Used: k.Used})
 		}
 	}
 	return known

@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -47,6 +48,7 @@ type component struct {
 	replicas        int    // how many pods it should have
 	foreign         string
 	pods            []*corev1.Pod
+	selector        labels.Selector
 	workload        client.Object // nil for a component of a tenant
 	behind          bool          // the cache has not seen yet what was written of it
 	restarted       time.Time     // when its pods were to be replaced last
@@ -150,7 +152,7 @@ func (r *Reconciler) fill(ctx context.Context, t *target) error {
 		if !known {
 			continue // the master-operator has not looked at it yet
 		}
-		c.size, c.replicas = size, replicas
+		c.size, c.replicas, c.selector = size, replicas, labels.SelectorFromValidatedSet(labels.Set{v1alpha1.ComponentLabel: name})
 		for i := range pods.Items {
 			if pods.Items[i].Labels[v1alpha1.ComponentLabel] == name && !ended(&pods.Items[i]) {
 				c.pods = append(c.pods, &pods.Items[i])
@@ -251,6 +253,7 @@ func (r *Reconciler) findWorkload(ctx context.Context, namespace string, ref v1a
 	if err != nil {
 		return c, err
 	}
+	c.selector = chosen
 	var pods corev1.PodList
 	if err := r.Client.List(ctx, &pods, client.InNamespace(namespace), client.MatchingLabelsSelector{Selector: chosen}, client.UnsafeDisableDeepCopy); err != nil {
 		return c, err

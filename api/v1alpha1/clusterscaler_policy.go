@@ -67,6 +67,27 @@ type SourcesPolicy struct {
 	Throttling ThrottlingSource `json:"throttling,omitempty"`
 	// +optional
 	Probe ProbeSource `json:"probe,omitempty"`
+	// +optional
+	Pressure PressureSource `json:"pressure,omitempty,omitzero"`
+}
+
+// PressureSource rescues containers that run out of memory without an OOM kill: near the limit and thrashing, unready
+// or terminated, or evicted for memory.
+type PressureSource struct {
+	// Enabled is true if left out.
+	//
+	// +optional
+	Enabled *bool `json:"enabled,omitempty"`
+	// AbovePercent of the memory limit is the working set from which a container is near its limit (default 90).
+	//
+	// +optional
+	// +kubebuilder:validation:XValidation:rule="self >= 50 && self < 100",message="must be from 50 to 99"
+	AbovePercent *Percent `json:"abovePercent,omitempty"`
+	// FactorPercent of its limit is what a container under pressure gets (default 200).
+	//
+	// +optional
+	// +kubebuilder:validation:XValidation:rule="self > 100",message="must be more than 100"
+	FactorPercent *Percent `json:"factorPercent,omitempty"`
 }
 
 // ProbeSource asks the tenant from outside, as its users do. While it fails, or nobody knows, the component does not shrink.

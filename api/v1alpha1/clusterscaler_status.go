@@ -264,7 +264,27 @@ type OOMKill struct {
 	Time metav1.Time `json:"time"`
 	// Limit of memory in bytes at which it was killed.
 	Limit int64 `json:"limit"`
+	// Cause is empty for an OOM kill at the container's own limit. ExitAtLimit is any other exit near the limit, such as
+	// after a failed liveness probe; Evicted is an eviction for node memory pressure; NodeOOM is an OOM kill far below the
+	// limit on a node that ran out of memory.
+	//
+	// +optional
+	Cause string `json:"cause,omitempty"`
+	// Used is the working set in bytes that the container was last seen with, where the cause rests on it.
+	//
+	// +optional
+	Used int64 `json:"used,omitempty"`
 }
+
+// Values of OOMKill.Cause.
+const (
+	KillCauseExitAtLimit = "ExitAtLimit"
+	KillCauseEvicted     = "Evicted"
+	KillCauseNodeOOM     = "NodeOOM"
+)
+
+// OOMKilled reports whether the container runtime reported the termination as an OOM kill.
+func (k *OOMKill) OOMKilled() bool { return k.Cause == "" || k.Cause == KillCauseNodeOOM }
 
 // ClusterScale is how large a tenant's cluster is. It is written when that has changed by more than a fifth, and twice a day.
 type ClusterScale struct {

@@ -12,6 +12,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/source/exposition"
 	"github.com/metapilot/metapilot/scaler/source/kubelets"
 	"github.com/metapilot/metapilot/scaler/source/oom"
+	"github.com/metapilot/metapilot/scaler/source/pressure"
 	"github.com/metapilot/metapilot/scaler/source/programs"
 	"github.com/metapilot/metapilot/scaler/source/utilization"
 )
@@ -49,6 +50,7 @@ func (a *asking) check() error {
 var registry = []func(*wiring) (source.Source, error){
 	func(*wiring) (source.Source, error) { return oom.Source{}, nil },
 	(*wiring).utilization,
+	(*wiring).pressure,
 	(*wiring).prober,
 	(*wiring).kubelets,
 	(*wiring).programs,
@@ -85,7 +87,15 @@ func (w *wiring) utilization() (source.Source, error) {
 	return utilization.New(usage, clock.RealClock{}, w.period), nil
 }
 
-// kubelets are asked about throttling.
+func (w *wiring) pressure() (source.Source, error) {
+	systemOOMs, err := pressure.SystemOOMs(w.cluster.GetConfig())
+	if err != nil {
+		return nil, err
+	}
+	return pressure.New(w.cluster.GetCache(), systemOOMs, clock.RealClock{}), nil
+}
+
+// kubelets are asked about throttling and memory reclaim.
 func (w *wiring) kubelets() (source.Source, error) {
 	if w.asking.bytes == 0 || w.asking.account == "" {
 		return nil, nil

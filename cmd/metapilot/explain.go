@@ -204,9 +204,19 @@ func explainComponent(out io.Writer, cs *v1alpha1.ClusterScaler, c *v1alpha1.Sca
 	say("would be done", rehearsed(c, newestFirst, now))
 	say("restart debt", c.RestartDebt)
 	for _, k := range c.Kills {
-		say("OOM kill", fmt.Sprintf("%s ago, %s at %s", duration.HumanDuration(now.Sub(k.Time.Time)), k.Pod, model.Short(model.Memory, k.Limit)))
+		say(killLine(&k, now))
 	}
 	w.Flush()
+}
+
+// killLine is the label and the text of one termination.
+func killLine(k *v1alpha1.OOMKill, now time.Time) (label, text string) {
+	ago := duration.HumanDuration(now.Sub(k.Time.Time))
+	if k.Cause == "" {
+		return "OOM kill", fmt.Sprintf("%s ago, %s at %s", ago, k.Pod, model.Short(model.Memory, k.Limit))
+	}
+	kill := model.Kill{Limit: k.Limit, Cause: model.KillCause(k.Cause), Used: k.Used}
+	return "out of memory", fmt.Sprintf("%s ago, %s %s", ago, k.Pod, kill.Describe())
 }
 
 func causeWords(c *v1alpha1.Cause) string {

@@ -39,7 +39,7 @@ func tooSmallFromBirth(s *sight) model.Cause {
 
 // killedYoung: the first of its recent kills was in its first hour and before it ever grew, and the last one matters still.
 func killedYoung(o *model.Observed, p *model.Policy) bool {
-	if len(o.Kills) == 0 {
+	if len(o.Kills) == 0 || !o.Kills[0].AtLimit() {
 		return false
 	}
 	first, last := o.Kills[0].At, o.Kills[len(o.Kills)-1].At

@@ -20,6 +20,8 @@ type Estimator struct {
 // the floor of the cluster's scale.
 var All = []Estimator{
 	{"oom", OOM},
+	{"memory-pressure", MemoryPressure},
+	{"eviction", Eviction},
 	{"cpu-utilization", CPU},
 	{"memory-utilization", Memory},
 	{"cpu-throttling", Throttling},

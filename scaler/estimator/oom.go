@@ -13,31 +13,34 @@ import (
 //
 // A kill at a lower limit than the one that is decided is no evidence against the decided one, so deciding twice about a kill changes nothing.
 func OOM(o *model.Observed, p *model.Policy) model.Proposal {
+	kills := limitKills(o, p)
 	switch {
-	case !p.OOM:
+	case len(kills) == 0 && !p.OOM:
 		return abstain(model.Memory, "its source is switched off")
-	case len(o.Kills) == 0:
+	case killedByNode(o) && newest(kills, o.Size.Limits.Memory) < 0:
+		return abstain(model.Memory, "the node ran out of memory, so a larger limit would not help")
+	case len(kills) == 0:
 		return abstain(model.Memory, "no OOM kill is known")
 	}
 	limit := o.Size.Limits.Memory
 	if limit == 0 {
 		return abstain(model.Memory, "the container has no memory limit, so another one would not help")
 	}
-	at := newest(o.Kills, limit)
+	at := newest(kills, limit)
 	if at < 0 {
 		return abstain(model.Memory, "no container was killed at the decided limit")
 	}
-	last := o.Kills[at]
+	last := kills[at]
 	if o.Now.Sub(last.At) > p.RepeatWithin {
 		return abstain(model.Memory, "the last OOM kill is too long ago")
 	}
 	base := max(last.Limit, peak(o.Pods, model.Memory))
-	level := escalations(o.Kills[:at+1], p.RepeatWithin)
+	level := escalations(kills[:at+1], p.RepeatWithin)
 	factor := p.Factors[min(level, len(p.Factors))-1]
 	return model.Proposal{
-		Resource: model.Memory, Value: base / 100 * factor, Proven: base, Urgent: true, Source: "oom", Signal: last.At, Pod: last.Pod,
-		Says: fmt.Sprintf("%s was OOM-killed at %s (kill %d of the row): %d%% of %s",
-			last.Pod, model.Short(model.Memory, last.Limit), level, factor, model.Short(model.Memory, base)),
+		Resource: model.Memory, Value: base / 100 * factor, Proven: base, Urgent: true, Source: sourceOf(&last), Signal: last.At, Pod: last.Pod,
+		Says: fmt.Sprintf("%s %s (kill %d of the row): %d%% of %s",
+			last.Pod, last.Describe(), level, factor, model.Short(model.Memory, base)),
 	}
 }
 

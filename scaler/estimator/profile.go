@@ -29,8 +29,8 @@ func byProfile(o *model.Observed, p *model.Policy, r model.Resource) model.Propo
 		return abstain(r, o.Profile.Unknown)
 	case known.Target == 0:
 		return abstain(r, nothing(o, r))
-	case target > have && o.Now.Sub(known.Since) < starting:
-		return abstain(r, fmt.Sprintf("WorkloadProfile %s knows it for less than %s, and programs that start use more than they need", o.Profile.Name, starting))
+	case target > have && premature(o, r) != "":
+		return abstain(r, premature(o, r))
 	case target > have && o.Profile.Doubt(o.Now) == "":
 		return model.Proposal{
 			Resource: r, Value: target, Proven: peak(o.Pods, r), Source: "profile", Signal: o.Profile.LastSample,
@@ -38,6 +38,17 @@ func byProfile(o *model.Observed, p *model.Policy, r model.Resource) model.Propo
 		}
 	}
 	return less(o, p, r)
+}
+
+// premature says why a recommendation above the present size is not followed; empty if it is.
+func premature(o *model.Observed, r model.Resource) string {
+	switch known := o.Profile.Of(r); {
+	case o.Now.Sub(known.Since) < starting:
+		return fmt.Sprintf("WorkloadProfile %s knows it for less than %s, and programs that start use more than they need", o.Profile.Name, starting)
+	case r == model.Memory && killedByNode(o) && known.Peak*model.Spare/100 <= o.Size.Steered(r):
+		return fmt.Sprintf("WorkloadProfile %s counts an OOM kill that the node caused, and usage needs no more", o.Profile.Name)
+	}
+	return ""
 }
 
 // calls is what a profile does when it calls for more.
@@ -93,7 +104,7 @@ func roomy(o *model.Observed, p *model.Policy, r model.Resource, source model.Ut
 	used := peak(o.Pods, r)
 	least := ample(used, source, target)
 	for _, k := range o.Kills {
-		if r == model.Memory && o.Now.Sub(k.At) <= p.RepeatWithin {
+		if r == model.Memory && k.AtLimit() && o.Now.Sub(k.At) <= p.RepeatWithin {
 			least = max(least, k.Limit+1)
 		}
 	}

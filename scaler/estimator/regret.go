@@ -82,8 +82,8 @@ func shared(o *model.Observed, r model.Resource) bool {
 
 func killed(o *model.Observed) sign {
 	for _, k := range slices.Backward(o.Kills) {
-		if !k.At.Before(o.Lowered.At.Truncate(time.Second)) { // kubelets tell whole seconds
-			return sign{fmt.Sprintf("%s was OOM-killed at %s", k.Pod, model.Short(model.Memory, k.Limit)), "oom", k.Pod, k.At}
+		if k.Cause != model.NodeOOM && !k.At.Before(o.Lowered.At.Truncate(time.Second)) { // kubelets tell whole seconds
+			return sign{k.Pod + " " + k.Describe(), sourceOf(&k), k.Pod, k.At}
 		}
 	}
 	return sign{}

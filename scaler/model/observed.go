@@ -172,6 +172,9 @@ type Pod struct {
 	Reading     Reading
 	Throttled   int64 // percent of the scheduler's periods in which it had used up its CPU limit; negative if that is not known
 	Throttling  []Throttle
+
+	EarlierUsage []Sample // of the pod's containers before the running one
+	Reclaim      Reclaim
 }
 
 // Throttle is how much a container was throttled for a while. They are ordered by time.
@@ -194,6 +197,8 @@ type Kill struct {
 	Container string // its id, by which kills are told apart
 	At        time.Time
 	Limit     int64 // bytes at which it was killed
+	Cause     KillCause
+	Used      int64 // bytes that it was last seen to use, where Cause rests on that
 }
 
 // Node is where pods may run.

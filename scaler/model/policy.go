@@ -25,6 +25,8 @@ type Policy struct {
 
 	Throttling Utilization // of periods in which the CPU limit was used up
 
+	Pressure PressurePolicy
+
 	Factors      []int64 // in percent, for the first kill, the second, and so on
 	RepeatWithin time.Duration
 

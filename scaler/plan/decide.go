@@ -22,7 +22,7 @@ func Decide(o *model.Observed, p *model.Policy) model.Plan {
 	c := conclusion{plan: model.Plan{From: o.Size, To: o.Size, Wants: o.Size, Debt: Debt(o, p), Idle: spells, Proposals: all, Causes: causes}, o: o, p: p}
 	for _, drafts := range [...][]*draft{
 		{wayBack(o, p, causes, all)},
-		{grow(o, p, model.Memory, all), grow(o, p, model.CPU, all), grow(o, p, model.Replicas, all)},
+		{grow(o, p, model.Memory, all), growRequest(o, p, all), grow(o, p, model.CPU, all), grow(o, p, model.Replicas, all)},
 		{restart(c.plan.Debt)},
 		{shrink(o, p, model.Memory, all), shrink(o, p, model.CPU, all)},
 	} {
@@ -224,7 +224,7 @@ func stepOf(o *model.Observed, p *model.Policy, one *model.Proposal) int64 {
 	case one.Back:
 		return one.Value/max(have, 1)*100 + 200 // whatever it is: that much it had a while ago
 	case one.Urgent:
-		return slices.Max(p.Factors)
+		return max(slices.Max(p.Factors), p.Pressure.Factor)
 	}
 	return p.MaxStep
 }
@@ -243,7 +243,7 @@ func follow(o *model.Observed, p *model.Policy, proposals []model.Proposal) (all
 		all[0] = reduce(&draft{decision: model.Follow, resource: model.CPU}, o, p, proposals)
 	}
 	for i := range proposals {
-		if one := &proposals[i]; one.Resource == model.MemoryRequest && one.Value > 0 {
+		if one := &proposals[i]; one.Resource == model.MemoryRequest && one.Value > 0 && !one.Urgent {
 			all[1] = &draft{decision: model.Follow, resource: one.Resource, value: round(one.Resource, one.Value), reason: one.Says, source: one.Source, signal: one.Signal}
 		}
 	}
@@ -370,7 +370,7 @@ func Explain(p *model.Plan) string {
 	}
 	var b strings.Builder
 	for _, r := range [...]model.Resource{model.Memory, model.CPU, model.Replicas, model.MemoryRequest} {
-		if from, to := p.From.Steered(r), next.Steered(r); from != to && (r != model.MemoryRequest || p.Decision == model.Follow) {
+		if from, to := p.From.Steered(r), next.Steered(r); from != to && (r != model.MemoryRequest || p.Decision == model.Follow || p.Source == model.PressureSource && requestAlone(p.From, next)) {
 			b.WriteString(string(r) + " " + model.Short(r, from) + " -> " + model.Short(r, to) + ": ")
 		}
 	}

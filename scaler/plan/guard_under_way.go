@@ -21,7 +21,7 @@ func guardUnderWay(d *draft) (v model.Verdict) {
 	for i := range d.o.Pods {
 		pod := &d.o.Pods[i]
 		switch why := awaits(pod, d.o.Size.Pod()); {
-		case why == "":
+		case why == "", d.independentOf(pod):
 		case pod.Placed || pod.Pending == "" || !d.spares():
 			return hold(why)
 		case !d.tight():
@@ -30,6 +30,13 @@ func guardUnderWay(d *draft) (v model.Verdict) {
 		}
 	}
 	return v
+}
+
+// independentOf reports whether the draft grows memory in place while the pod only waits for its CPU. If the kubelet
+// has deferred that resize, it would defer this one too: see crowdedOut.
+func (d *draft) independentOf(pod *model.Pod) bool {
+	return d.decision == model.Up && d.resource == model.Memory && !d.o.Replaced && pod.Placed && pod.Pending == "" &&
+		pod.Actual.Limits.Memory == d.o.Size.Limits.Memory && pod.Actual.Requests.Memory == d.o.Size.Requests.Memory
 }
 
 // awaits says what a pod waits for until it has its size; empty if it has.

@@ -14,6 +14,7 @@ func Defaults() model.Policy {
 		CPU:         model.Utilization{Enabled: true, Above: 80, For: time.Minute},
 		Memory:      model.Utilization{Enabled: true, Above: 85, For: time.Minute, Projection: 15 * time.Minute},
 		Throttling:  model.Utilization{Enabled: true, Above: 10, For: time.Minute},
+		Pressure:    model.PressurePolicy{Enabled: true, Above: 90, Factor: 200},
 		FollowBelow: 85, FollowWindow: 5 * time.Minute, ListRoom: 400,
 		BySize: true, Profile: true, Below: 40, DownWindow: 12 * time.Hour, History: 24 * time.Hour, DownStep: 25, Watch: time.Hour,
 		Factors: []int64{150, 300, 400}, RepeatWithin: 30 * time.Minute,

@@ -114,7 +114,7 @@ func memoryWaits(o *model.Observed, p *model.Policy, causes []model.Cause, propo
 	switch {
 	case last.To.Pod() != o.Size.Pod():
 		return unfinished(o)
-	case lastKill(o).After(last.At):
+	case lastKill(o).After(last.At), estimator.UnderPressure(o, p) != "":
 		return true
 	case o.Now.Sub(last.At) < roomSoon:
 		return false

@@ -72,6 +72,28 @@ var commands = map[string]func(*testing.T, *world, *datadriven.TestData) string{
 	},
 	// pod NAME [not-ready] [unplaced] [evicted] [well] [terminating] [node=N] [gomemlimit=460Mi] [refuses=Deferred|Infeasible] [cpu= memory=]
 	"pod": changePod,
+	// ended POD cause=ExitAtLimit|Evicted|NodeOOM used=500Mi: a termination that is no OOM kill at the container's limit.
+	"ended": func(t *testing.T, w *world, d *datadriven.TestData) string {
+		pod := podOf(t, w, d)
+		w.kill(pod, pod.Actual.Limits.Memory)
+		last := &w.o.Kills[len(w.o.Kills)-1]
+		last.Cause, last.Used = model.KillCause(value(d, "cause")), amount(t, d, model.Memory, value(d, "used"))
+		return ""
+	},
+	// reclaim POD memory=500Mi [faults=N] [hits=N] [stalled=PERCENT]: the kubelet's sample of now.
+	"reclaim": func(t *testing.T, w *world, d *datadriven.TestData) string {
+		r := model.Reclaim{At: w.o.Now, WorkingSet: amount(t, d, model.Memory, value(d, "memory"))}
+		d.MaybeScanArgs(t, "faults", &r.MajorFaults)
+		d.MaybeScanArgs(t, "hits", &r.LimitHits)
+		d.MaybeScanArgs(t, "stalled", &r.StalledPercent)
+		podOf(t, w, d).Reclaim = r
+		return ""
+	},
+	// lagging POD cpu= memory=: the size that its container still has, because the kubelet applies no resize.
+	"lagging": func(t *testing.T, w *world, d *datadriven.TestData) string {
+		podOf(t, w, d).Actual = size(t, d)
+		return ""
+	},
 	// throttled POD percent=40 over=30s: a kubelet tells so now.
 	"throttled": throttled,
 	// metrics [FAULT]: the metrics API fails, or answers again.

@@ -42,6 +42,9 @@ var fields = []field{
 	percent("sources.throttling.abovePercent", func(s *said) *v1alpha1.Percent { return s.Sources.Throttling.AbovePercent }, func(p *model.Policy) *int64 { return &p.Throttling.Above }),
 	span("sources.throttling.for", func(s *said) *metav1.Duration { return s.Sources.Throttling.For }, func(p *model.Policy) *time.Duration { return &p.Throttling.For }),
 	flag("sources.probe.enabled", func(s *said) *bool { return s.Sources.Probe.Enabled }, func(p *model.Policy) *bool { return &p.Probe }),
+	flag("sources.pressure.enabled", func(s *said) *bool { return s.Sources.Pressure.Enabled }, func(p *model.Policy) *bool { return &p.Pressure.Enabled }),
+	percent("sources.pressure.abovePercent", func(s *said) *v1alpha1.Percent { return s.Sources.Pressure.AbovePercent }, func(p *model.Policy) *int64 { return &p.Pressure.Above }),
+	percent("sources.pressure.factorPercent", func(s *said) *v1alpha1.Percent { return s.Sources.Pressure.FactorPercent }, func(p *model.Policy) *int64 { return &p.Pressure.Factor }),
 
 	{"estimators.oom.factorsPercent", takeFactors, func(p *model.Policy) string {
 		return strings.Trim(strings.ReplaceAll(fmt.Sprint(p.Factors), " ", ", "), "[]")

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/model"
 )
 
 // lookback of decisions: to what was refused, and to the fleet's disruptive moves.
@@ -84,7 +85,7 @@ func lookedBackTo(r *v1alpha1.ScalingRecord, age time.Duration) bool {
 
 // rescue of the last day: people ask for it the next morning, so that a fleet of any size has room for it.
 func rescue(r *v1alpha1.ScalingRecord, age time.Duration) bool {
-	return age < tomorrow && SortOf(r) == Resize && r.Spec.Source == "oom"
+	return age < tomorrow && SortOf(r) == Resize && model.IsRescue(r.Spec.Source)
 }
 
 // regretCounts is the day in which a regret may come, and the week in which it makes the next step down riskier (package fleet).

@@ -228,6 +228,13 @@ func (f *follower) outcome() {
 		f.status.Phase, f.status.Message = v1alpha1.PhaseEscalated, "it was not enough: killed again at this size"
 		return
 	}
+	if !f.raisedAgain() {
+		f.check(kills)
+	}
+}
+
+// check makes the early and the late check when they are due.
+func (f *follower) check(kills int32) {
 	effect := f.status.EffectiveAt.Time
 	for _, check := range []struct {
 		name string
@@ -238,8 +245,8 @@ func (f *follower) outcome() {
 		case f.o.Now.Before(check.at):
 			f.again = check.at.Sub(f.o.Now)
 			return
-		case check.name == early && f.unread() && f.o.Now.Before(effect.Add(f.p.LateCheck)):
-			return // until API servers tell
+		case check.name == early && (f.unread() || f.unmeasured()) && f.o.Now.Before(effect.Add(f.p.LateCheck)):
+			return // until the symptom can be measured
 		default:
 			f.status.Phase = v1alpha1.PhaseVerified
 			if !f.say(check.name, kills) {
@@ -261,7 +268,7 @@ func (f *follower) kills() (n int32) {
 	}
 	limit := plan.SizeOf(f.spec.To).Limits.Memory
 	for _, k := range f.o.Kills {
-		if !k.At.Before(f.status.EffectiveAt.Truncate(time.Second)) && k.Limit == limit {
+		if !k.At.Before(f.status.EffectiveAt.Truncate(time.Second)) && k.Limit == limit && k.AtLimit() {
 			n++
 		}
 	}
@@ -286,10 +293,8 @@ func (f *follower) say(check string, kills int32) (good bool) {
 	if why := f.vain(); why != "" && check == early {
 		good, says = false, append(says, why)
 	}
-	for i := range f.o.Pods {
-		if pod := &f.o.Pods[i]; !pod.Ready && !pod.Terminating {
-			good, says = false, append(says, pod.Name+" is not ready")
-		}
+	if symptoms := append(f.unready(), f.symptoms(check)...); len(symptoms) > 0 {
+		good, says = false, append(says, symptoms...)
 	}
 	if len(says) == 0 {
 		says = append(says, "every pod is ready")

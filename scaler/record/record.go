@@ -124,7 +124,7 @@ func containers(s model.Size) any {
 // Kills in the API's words.
 func Kills(o *model.Observed) (all []v1alpha1.OOMKill) {
 	for _, k := range o.Kills {
-		all = append(all, v1alpha1.OOMKill{Pod: k.Pod, Container: k.Container, Time: metav1.NewTime(k.At), Limit: k.Limit})
+		all = append(all, v1alpha1.OOMKill{Pod: k.Pod, Container: k.Container, Time: metav1.NewTime(k.At), Limit: k.Limit, Cause: string(k.Cause), Used: k.Used})
 	}
 	return all
 }
@@ -132,9 +132,11 @@ func Kills(o *model.Observed) (all []v1alpha1.OOMKill) {
 func evidence(o *model.Observed, p *model.Plan) (all []v1alpha1.Evidence) {
 	for _, k := range o.Kills {
 		at := metav1.NewTime(k.At)
-		all = append(all, v1alpha1.Evidence{
-			Source: "oom", Pod: k.Pod, At: &at, Says: "killed at a memory limit of " + model.Short(model.Memory, k.Limit),
-		})
+		e := v1alpha1.Evidence{Source: model.OOMSource, Pod: k.Pod, At: &at, Says: "killed at a memory limit of " + model.Short(model.Memory, k.Limit)}
+		if k.Cause != "" {
+			e.Source, e.Says = model.PressureSource, k.Describe()
+		}
+		all = append(all, e)
 	}
 	for i := range o.Pods {
 		pod := &o.Pods[i]

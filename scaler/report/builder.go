@@ -174,7 +174,7 @@ func (b *Builder) stands(p *part, c *v1alpha1.ScaledComponent) {
 
 func (b *Builder) kills(all []v1alpha1.OOMKill) (n int) {
 	for _, k := range all {
-		if b.within(k.Time.Time) {
+		if k.OOMKilled() && b.within(k.Time.Time) {
 			n++
 		}
 	}

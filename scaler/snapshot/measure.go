@@ -47,7 +47,8 @@ func componentOf(h *Header, cs *v1alpha1.ClusterScaler, c *v1alpha1.ScaledCompon
 	}
 	seen := map[string]bool{}
 	for _, k := range kills {
-		if !seen[k.Container] && !k.Time.Time.Before(h.From) && !k.Time.After(h.To) {
+		atLimit := k.Cause == "" || k.Cause == v1alpha1.KillCauseExitAtLimit // a replay takes the limit as a lower bound of what was needed
+		if atLimit && !seen[k.Container] && !k.Time.Time.Before(h.From) && !k.Time.After(h.To) {
 			one.Kills = append(one.Kills, Kill{At: k.Time.UTC(), Limit: k.Limit})
 		}
 		seen[k.Container] = true

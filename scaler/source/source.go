@@ -21,10 +21,13 @@ package source
 
 import (
 	"context"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/metapilot/metapilot/internal/podresize"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -52,4 +55,15 @@ type Component struct {
 	Pods      []*corev1.Pod
 	Bears     model.Amounts // what a pod may use until it has to be looked at again at once
 	Follows   bool          // its CPU request follows what is used
+
+	Selector         labels.Selector // of its pods, including those that have ended; nil selects none
+	NearLimitPercent int64           // of the memory limit, from which memory pressure counts; zero if that is disabled
+}
+
+// Started is when the running container was started, or else when its pod was created. Earlier samples are not about it.
+func Started(pod *corev1.Pod, container string) time.Time {
+	if status := podresize.Status(pod, container); status != nil && status.State.Running != nil {
+		return status.State.Running.StartedAt.Time
+	}
+	return pod.CreationTimestamp.Time
 }

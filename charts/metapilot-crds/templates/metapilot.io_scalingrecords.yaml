@@ -236,6 +236,12 @@ spec:
                 items:
                   description: OOMKill is one container killed for want of memory.
                   properties:
+                    cause:
+                      description: |-
+                        Cause is empty for an OOM kill at the container's own limit. ExitAtLimit is any other exit near the limit, such as
+                        after a failed liveness probe; Evicted is an eviction for node memory pressure; NodeOOM is an OOM kill far below the
+                        limit on a node that ran out of memory.
+                      type: string
                     container:
                       description: Container is the id of the container, by which
                         kills are told apart.
@@ -251,6 +257,11 @@ spec:
                         tells it.
                       format: date-time
                       type: string
+                    used:
+                      description: Used is the working set in bytes that the container
+                        was last seen with, where the cause rests on it.
+                      format: int64
+                      type: integer
                   required:
                   - container
                   - limit
@@ -354,8 +365,8 @@ spec:
                 type: string
               source:
                 description: 'Source that has seen what called for the change: oom,
-                  cpu, memory, seats, profile, probe, or ready for a pod that is not;
-                  empty for what no source calls for.'
+                  pressure, cpu, memory, seats, profile, probe, or ready for a pod
+                  that is not; empty for what no source calls for.'
                 type: string
               targetUID:
                 description: |-

@@ -26,6 +26,8 @@ rules:
 - {apiGroups: [metrics.k8s.io], resources: [pods], verbs: [get, list]}
 # The certificates by which tenants are probed and metrics of their API servers are read, and nothing else of them.
 - {apiGroups: [""], resources: [secrets], resourceNames: [cluster-scaler-probes, cluster-scaler], verbs: [get]}
+# SystemOOM events of nodes tell a node-wide OOM from one at a container's limit.
+- {apiGroups: [""], resources: [events], verbs: [list, watch]}
 - {apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch, update]}
 ---
 {{- include "metapilot.binding" $program }}

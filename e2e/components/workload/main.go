@@ -11,6 +11,7 @@ import (
 const usage = `workload serve [ADDRESS]    answer every request with this pod's name (default :8080)
 workload get URL            print what the URL answers
 workload hog MIB            fill MIB mebibytes of memory, then wait
+workload cache FILE MIB     serve a mapped file of MIB mebibytes on :8080; /hold?mib=N fills memory until it thrashes
 workload spin               use one CPU, as far as it may
 workload write FILE TEXT    write TEXT and wait until it is on disk
 workload read FILE          print FILE
@@ -31,6 +32,7 @@ var commands = map[string]struct {
 	"serve": {0, func(args []string) error { return serve(append(args, ":8080")[0]) }},
 	"get":   {1, func(args []string) error { return get(args[0]) }},
 	"hog":   {1, func(args []string) error { return hog(args[0]) }},
+	"cache": {2, func(args []string) error { return serveCache(args[0], args[1]) }},
 	"spin":  {0, func([]string) error { return spin() }},
 	"write": {2, func(args []string) error { return write(args[0], args[1]) }},
 	"read":  {1, func(args []string) error { return read(args[0]) }},

@@ -511,6 +511,36 @@ spec:
                               description: Enabled is true if left out.
                               type: boolean
                           type: object
+                        pressure:
+                          description: |-
+                            PressureSource rescues containers that run out of memory without an OOM kill: near the limit and thrashing, unready
+                            or terminated, or evicted for memory.
+                          properties:
+                            abovePercent:
+                              description: AbovePercent of the memory limit is the
+                                working set from which a container is near its limit
+                                (default 90).
+                              format: int32
+                              type: integer
+                              x-kubernetes-validations:
+                              - message: must be from 50 to 99
+                                rule: self >= 50 && self < 100
+                              - message: write percent, a number from 1 to 1000
+                                rule: self >= 1 && self <= 1000
+                            enabled:
+                              description: Enabled is true if left out.
+                              type: boolean
+                            factorPercent:
+                              description: FactorPercent of its limit is what a container
+                                under pressure gets (default 200).
+                              format: int32
+                              type: integer
+                              x-kubernetes-validations:
+                              - message: must be more than 100
+                                rule: self > 100
+                              - message: write percent, a number from 1 to 1000
+                                rule: self >= 1 && self <= 1000
+                          type: object
                         probe:
                           description: ProbeSource asks the tenant from outside, as
                             its users do. While it fails, or nobody knows, the component
@@ -986,6 +1016,36 @@ spec:
                             description: Enabled is true if left out.
                             type: boolean
                         type: object
+                      pressure:
+                        description: |-
+                          PressureSource rescues containers that run out of memory without an OOM kill: near the limit and thrashing, unready
+                          or terminated, or evicted for memory.
+                        properties:
+                          abovePercent:
+                            description: AbovePercent of the memory limit is the working
+                              set from which a container is near its limit (default
+                              90).
+                            format: int32
+                            type: integer
+                            x-kubernetes-validations:
+                            - message: must be from 50 to 99
+                              rule: self >= 50 && self < 100
+                            - message: write percent, a number from 1 to 1000
+                              rule: self >= 1 && self <= 1000
+                          enabled:
+                            description: Enabled is true if left out.
+                            type: boolean
+                          factorPercent:
+                            description: FactorPercent of its limit is what a container
+                              under pressure gets (default 200).
+                            format: int32
+                            type: integer
+                            x-kubernetes-validations:
+                            - message: must be more than 100
+                              rule: self > 100
+                            - message: write percent, a number from 1 to 1000
+                              rule: self >= 1 && self <= 1000
+                        type: object
                       probe:
                         description: ProbeSource asks the tenant from outside, as
                           its users do. While it fails, or nobody knows, the component
@@ -1419,6 +1479,12 @@ spec:
                       items:
                         description: OOMKill is one container killed for want of memory.
                         properties:
+                          cause:
+                            description: |-
+                              Cause is empty for an OOM kill at the container's own limit. ExitAtLimit is any other exit near the limit, such as
+                              after a failed liveness probe; Evicted is an eviction for node memory pressure; NodeOOM is an OOM kill far below the
+                              limit on a node that ran out of memory.
+                            type: string
                           container:
                             description: Container is the id of the container, by
                               which kills are told apart.
@@ -1435,6 +1501,12 @@ spec:
                               kubelet tells it.
                             format: date-time
                             type: string
+                          used:
+                            description: Used is the working set in bytes that the
+                              container was last seen with, where the cause rests
+                              on it.
+                            format: int64
+                            type: integer
                         required:
                         - container
                         - limit

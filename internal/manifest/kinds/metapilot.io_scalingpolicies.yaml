@@ -515,6 +515,36 @@ spec:
                               description: Enabled is true if left out.
                               type: boolean
                           type: object
+                        pressure:
+                          description: |-
+                            PressureSource rescues containers that run out of memory without an OOM kill: near the limit and thrashing, unready
+                            or terminated, or evicted for memory.
+                          properties:
+                            abovePercent:
+                              description: AbovePercent of the memory limit is the
+                                working set from which a container is near its limit
+                                (default 90).
+                              format: int32
+                              type: integer
+                              x-kubernetes-validations:
+                              - message: must be from 50 to 99
+                                rule: self >= 50 && self < 100
+                              - message: write percent, a number from 1 to 1000
+                                rule: self >= 1 && self <= 1000
+                            enabled:
+                              description: Enabled is true if left out.
+                              type: boolean
+                            factorPercent:
+                              description: FactorPercent of its limit is what a container
+                                under pressure gets (default 200).
+                              format: int32
+                              type: integer
+                              x-kubernetes-validations:
+                              - message: must be more than 100
+                                rule: self > 100
+                              - message: write percent, a number from 1 to 1000
+                                rule: self >= 1 && self <= 1000
+                          type: object
                         probe:
                           description: ProbeSource asks the tenant from outside, as
                             its users do. While it fails, or nobody knows, the component
@@ -988,6 +1018,36 @@ spec:
                           enabled:
                             description: Enabled is true if left out.
                             type: boolean
+                        type: object
+                      pressure:
+                        description: |-
+                          PressureSource rescues containers that run out of memory without an OOM kill: near the limit and thrashing, unready
+                          or terminated, or evicted for memory.
+                        properties:
+                          abovePercent:
+                            description: AbovePercent of the memory limit is the working
+                              set from which a container is near its limit (default
+                              90).
+                            format: int32
+                            type: integer
+                            x-kubernetes-validations:
+                            - message: must be from 50 to 99
+                              rule: self >= 50 && self < 100
+                            - message: write percent, a number from 1 to 1000
+                              rule: self >= 1 && self <= 1000
+                          enabled:
+                            description: Enabled is true if left out.
+                            type: boolean
+                          factorPercent:
+                            description: FactorPercent of its limit is what a container
+                              under pressure gets (default 200).
+                            format: int32
+                            type: integer
+                            x-kubernetes-validations:
+                            - message: must be more than 100
+                              rule: self > 100
+                            - message: write percent, a number from 1 to 1000
+                              rule: self >= 1 && self <= 1000
                         type: object
                       probe:
                         description: ProbeSource asks the tenant from outside, as

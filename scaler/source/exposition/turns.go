@@ -71,6 +71,8 @@ type Turns[T any] struct {
 	purse *Purse
 	dice  func() float64 // from 0 to 1
 
+	minTroubled, minCalm time.Duration // the shortest intervals
+
 	mu     sync.Mutex
 	known  map[string]*turn[T]
 	lines  [3]line[T]
@@ -103,7 +105,17 @@ type turn[T any] struct {
 
 // NewTurns makes turns that pay from the purse, which may have others that pay from it.
 func NewTurns[T any](clock clock.Clock, purse *Purse) *Turns[T] {
-	return &Turns[T]{clock: clock, purse: purse, dice: rand.Float64, known: map[string]*turn[T]{}, news: make(chan struct{}, 1)}
+	return &Turns[T]{
+		clock: clock, purse: purse, dice: rand.Float64, known: map[string]*turn[T]{}, news: make(chan struct{}, 1),
+		minTroubled: soonest, minCalm: calm,
+	}
+}
+
+// AtMostEvery replaces the shortest intervals between two scrapes of a target; the purse can still lengthen them. Call
+// it before any other method.
+func (t *Turns[T]) AtMostEvery(interval time.Duration) *Turns[T] {
+	t.minTroubled, t.minCalm = interval, interval
+	return t
 }
 
 // Want says that somebody is to be asked, and whether they are in trouble. It has to be said again and again, or they are forgotten. It never waits.
@@ -274,9 +286,9 @@ func (t *Turns[T]) pause(one *turn[T]) time.Duration {
 		return t.jitter(min(backOff<<min(one.failures-1, 10), backMost))
 	}
 	if one.trouble {
-		return t.jitter(max(t.purse.round(one.bytes)/often, soonest))
+		return t.jitter(max(t.purse.round(one.bytes)/often, t.minTroubled))
 	}
-	return t.jitter(max(t.purse.round(one.bytes), calm))
+	return t.jitter(max(t.purse.round(one.bytes), t.minCalm))
 }
 
 // jitter is about so long, a tenth more at most, so that a fleet does not go on in step. Less would be more than the purse can pay for.

@@ -11,6 +11,7 @@ type container struct {
 	last   count
 	shares []model.Throttle
 	looked time.Time
+	memory memory
 }
 
 // count is how many of the scheduler's periods a container has had, and in how many of them it had used up its limit.

@@ -1,7 +1,7 @@
-// Package kubelets sees how much containers are throttled by their CPU limit, as the kubelets of their nodes tell it.
+// Package kubelets reads from kubelets how much containers are throttled by their CPU limit and slowed down by memory reclaim.
 //
 // It owns the counters of the containers that somebody looks at, and the token with which kubelets are asked, which is worth nothing else. Nodes on which
-// no such container has a CPU limit are not asked: without one, nothing is throttled.
+// no such container has a limit are not scraped.
 package kubelets
 
 import (
@@ -30,10 +30,13 @@ const Name = "kubelets"
 
 const (
 	fresh     = 5 * time.Minute // older ones say nothing about now
-	kept      = 16              // of each container
+	kept      = 24              // of each container
 	unhurried = time.Minute     // a node is asked often for so long after the last of its containers was in trouble
 	forgotten = 10 * time.Minute
 )
+
+// minInterval is the shortest time between two scrapes of a kubelet: cAdvisor's own housekeeping interval.
+const minInterval = 10 * time.Second
 
 // Source asks the kubelets of nodes, each in its turn.
 type Source struct {
@@ -42,24 +45,29 @@ type Source struct {
 	trust *tls.Config
 	clock clock.WithTicker
 	turns *exposition.Turns[string]
+	wake  func() // set by Start
 
 	mu         sync.RWMutex
 	containers map[key]*container
 	troubled   map[string]time.Time // when one of a node's containers was in trouble last
 }
 
-var _ source.Source = (*Source)(nil)
+var (
+	_ source.Source = (*Source)(nil)
+	_ source.Alarm  = (*Source)(nil)
+)
 
 // New makes the source. Nodes may come from a cache; trust is of the kubelets' serving certificates.
 func New(nodes client.Reader, token *Token, trust *tls.Config, clock clock.WithTicker, purse *exposition.Purse) *Source {
 	return &Source{
-		nodes: nodes, token: token, trust: trust, clock: clock, turns: exposition.NewTurns[string](clock, purse),
-		containers: map[key]*container{}, troubled: map[string]time.Time{},
+		nodes: nodes, token: token, trust: trust, clock: clock, turns: exposition.NewTurns[string](clock, purse).AtMostEvery(minInterval),
+		containers: map[key]*container{}, troubled: map[string]time.Time{}, wake: func() {},
 	}
 }
 
-// Start asks until the context ends. What is told is seen when a component is looked at next.
-func (s *Source) Start(ctx context.Context, _ func()) error {
+// Start asks until the context ends. It wakes the controller when a container is thrashing.
+func (s *Source) Start(ctx context.Context, wake func()) error {
+	s.wake = wake
 	go s.forget(ctx)
 	s.turns.Serve(ctx, s.ask)
 	return nil
@@ -82,26 +90,31 @@ func (s *Source) forget(ctx context.Context) {
 	}
 }
 
-// Look adds how much the containers were throttled. A container without a limit is not.
+// Look adds how much the containers were throttled, and their memory reclaim. A container without a CPU limit is not throttled.
 func (s *Source) Look(c source.Component, o *model.Observed) {
 	trouble := exposition.Troubled(&c, o)
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	for i, pod := range c.Pods {
-		switch seen := &o.Pods[i]; {
-		case seen.Actual.Limits.CPU == 0:
+		seen := &o.Pods[i]
+		limited, alarmAt := seen.Actual.Limits.CPU > 0, seen.Actual.Limits.Memory*c.NearLimitPercent/100
+		if !limited {
 			seen.Throttled = 0
-		case seen.Running && seen.Node != "":
-			seen.Throttling = s.look(key{pod.Namespace, pod.Name, c.Container}, seen.Node, trouble, o.Now)
-			if n := len(seen.Throttling); n > 0 {
-				seen.Throttled = seen.Throttling[n-1].Percent
-			}
+		}
+		if !seen.Running || seen.Node == "" || !limited && alarmAt == 0 {
+			continue
+		}
+		tracked := s.track(key{pod.Namespace, pod.Name, c.Container}, seen.Node, trouble, o.Now)
+		tracked.memory.alarmAt = alarmAt
+		seen.Reclaim = tracked.memory.since(source.Started(pod, c.Container), o.Now)
+		if n := len(tracked.shares); limited && n > 0 && o.Now.Sub(tracked.shares[n-1].At) <= fresh {
+			seen.Throttling, seen.Throttled = tracked.shares[:n:n], tracked.shares[n-1].Percent // never changed afterwards
 		}
 	}
 }
 
-// look gives out what is known of a container, and has its node asked. What was given out is never changed.
-func (s *Source) look(k key, node string, trouble bool, now time.Time) []model.Throttle {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+// track returns what is known of a container, and has its node scraped. The caller holds the lock.
+func (s *Source) track(k key, node string, trouble bool, now time.Time) *container {
 	c := s.containers[k]
 	if c == nil {
 		c = &container{}
@@ -112,10 +125,7 @@ func (s *Source) look(k key, node string, trouble bool, now time.Time) []model.T
 		s.troubled[node] = now
 	}
 	s.turns.Want(node, node, now.Sub(s.troubled[node]) < unhurried)
-	if n := len(c.shares); n == 0 || now.Sub(c.shares[n-1].At) > fresh {
-		return nil
-	}
-	return c.shares[:len(c.shares):len(c.shares)]
+	return c
 }
 
 // ask asks the kubelet of a node.
@@ -180,10 +190,10 @@ func (s *Source) wanted() exposition.Wanted {
 		defer s.mu.RUnlock()
 		return s.containers[key{label("namespace"), label("pod"), label("container")}] == nil
 	}
-	return exposition.Want(
+	return exposition.Want(append(memoryFamilies(by, foreign),
 		exposition.Family{Name: periods, Kind: exposition.Counter, By: by, Skip: foreign},
 		exposition.Family{Name: throttled, Kind: exposition.Counter, By: by, Skip: foreign},
-	)
+	)...)
 }
 
 // keep takes what a kubelet told of containers.
@@ -202,6 +212,13 @@ func (s *Source) keep(a *exposition.Answer) {
 	for labels, n := range told {
 		if c := s.containers[key(labels)]; c != nil && n.periods > 0 {
 			c.add(n)
+		}
+	}
+	for k, sample := range memorySamples(a) {
+		if c := s.containers[k]; c != nil {
+			if c.memory.add(*sample, a.At); c.memory.pressing(a.At) {
+				s.wake()
+			}
 		}
 	}
 }

@@ -12,9 +12,12 @@ import (
 	"time"
 
 	"github.com/cockroachdb/datadriven"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	clocktesting "k8s.io/utils/clock/testing"
 
 	"github.com/metapilot/metapilot/scaler/model"
+	"github.com/metapilot/metapilot/scaler/source"
 	"github.com/metapilot/metapilot/scaler/source/exposition"
 )
 
@@ -58,6 +61,19 @@ var commands = map[string]func(*testing.T, *stage, *datadriven.TestData) string{
 		}
 		st.clock.Step(step)
 		return ""
+	},
+	// reclaim: the memory of kube-apiserver-1, which has a limit of 512Mi, and whether that needs a reconcile.
+	"reclaim": func(_ *testing.T, st *stage, _ *datadriven.TestData) string {
+		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "tc-demo", Name: "kube-apiserver-1"}}
+		o := model.Observed{Now: st.clock.Now(), Pods: []model.Pod{{Running: true, Node: "node-1"}}}
+		o.Pods[0].Actual.Limits.Memory = 512 << 20
+		st.Look(source.Component{Container: "kube-apiserver", Pods: []*corev1.Pod{pod}, NearLimitPercent: 90}, &o)
+		r := o.Pods[0].Reclaim
+		if r.At.IsZero() {
+			return "not known"
+		}
+		alarms, _ := st.Pressing()
+		return fmt.Sprintf("%dMi, %d faults/s, %d hits/s, stalled %d%%, alarms %v", r.WorkingSet>>20, r.MajorFaults, r.LimitHits, r.StalledPercent, alarms)
 	},
 	// look [unlimited]: how much kube-apiserver-1 is throttled now, and how much it was, oldest first. It has a CPU limit unless told otherwise.
 	"look": func(_ *testing.T, st *stage, d *datadriven.TestData) string {

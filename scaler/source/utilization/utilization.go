@@ -11,11 +11,11 @@ import (
 	"time"
 	"unique"
 
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
 
+	"github.com/metapilot/metapilot/internal/podresize"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/source"
 )
@@ -132,7 +132,11 @@ func (s *Source) Look(c source.Component, o *model.Observed) {
 		if h != nil {
 			h.bears(c.Bears)
 		}
-		usage := h.since(started(pod, c.Container))
+		usage := h.since(source.Started(pod, c.Container))
+		if status := podresize.Status(pod, c.Container); status != nil && status.LastTerminationState.Terminated != nil {
+			all := h.since(pod.CreationTimestamp.Time)
+			o.Pods[i].EarlierUsage = all[:max(len(all)-len(usage), 0)]
+		}
 		if n := len(usage); n > 0 && o.Now.Sub(usage[n-1].At) <= stale {
 			o.Pods[i].Usage, fresh = usage, true
 		}
@@ -155,14 +159,4 @@ func (s *Source) Pressing() (pods, tenants []types.NamespacedName) {
 		}
 	}
 	return pods, nil
-}
-
-// started is when the container that runs now was started: what one before it used says nothing about this one.
-func started(pod *corev1.Pod, container string) time.Time {
-	for _, status := range pod.Status.ContainerStatuses {
-		if status.Name == container && status.State.Running != nil {
-			return status.State.Running.StartedAt.Time
-		}
-	}
-	return pod.CreationTimestamp.Time
 }

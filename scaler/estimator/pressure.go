@@ -1,0 +1,136 @@
+package estimator
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/metapilot/metapilot/scaler/model"
+)
+
+// MemoryPressure proposes a larger limit for a container that is at its memory limit and suffers from it without being
+// OOM-killed. The kernel kills only when reclaim makes no progress at all, so thrashing can last for minutes.
+func MemoryPressure(o *model.Observed, p *model.Policy) model.Proposal {
+	limit := o.Size.Limits.Memory
+	switch {
+	case !p.Pressure.Enabled:
+		return abstain(model.Memory, "sources.pressure is disabled")
+	case limit == 0:
+		return abstain(model.Memory, "the container has no memory limit")
+	}
+	for i := range o.Pods {
+		pod := &o.Pods[i]
+		if pod.Actual.Limits.Memory < limit {
+			continue // a larger limit is on its way to this pod
+		}
+		if symptom, at := Pressure(o, p, pod); symptom != "" {
+			return model.Proposal{
+				Resource: model.Memory, Value: limit / 100 * p.Pressure.Factor, Proven: limit, Urgent: true,
+				Source: model.PressureSource, Signal: at, Pod: pod.Name,
+				Says: fmt.Sprintf("%s: %d%% of %s", symptom, p.Pressure.Factor, model.Short(model.Memory, limit)),
+			}
+		}
+	}
+	return abstain(model.Memory, "no container is under memory pressure")
+}
+
+// UnderPressure describes the first pod that is under memory pressure at the limit it has now; empty if none is.
+func UnderPressure(o *model.Observed, p *model.Policy) string {
+	for i := range o.Pods {
+		if symptom, _ := Pressure(o, p, &o.Pods[i]); symptom != "" {
+			return symptom
+		}
+	}
+	return ""
+}
+
+// Pressure describes how a pod suffers at its present memory limit, and when that was measured; empty if it does not.
+// High usage alone is no pressure: a page cache fills whatever limit there is.
+func Pressure(o *model.Observed, p *model.Policy, pod *model.Pod) (symptom string, at time.Time) {
+	used, at := workingSet(pod)
+	limit := pod.Actual.Limits.Memory
+	if !pod.Running || pod.Terminating || !model.NearLimit(used, limit, p.Pressure.Threshold()) {
+		return "", time.Time{}
+	}
+	if symptom = symptomOf(o, p, pod); symptom == "" {
+		return "", time.Time{}
+	}
+	return fmt.Sprintf("%s uses %s of its %s limit and %s",
+		pod.Name, model.Short(model.Memory, used), model.Short(model.Memory, limit), symptom), at
+}
+
+// workingSet is the newer of the kubelet's and the metrics API's sample.
+func workingSet(pod *model.Pod) (int64, time.Time) {
+	if n := len(pod.Usage); n > 0 && pod.Usage[n-1].At.After(pod.Reclaim.At) {
+		return pod.Usage[n-1].Memory, pod.Usage[n-1].At
+	}
+	return pod.Reclaim.WorkingSet, pod.Reclaim.At
+}
+
+func symptomOf(o *model.Observed, p *model.Policy, pod *model.Pod) string {
+	r := &pod.Reclaim
+	switch servesRequests := o.Quorum || o.Component == "kube-apiserver"; {
+	case r.Thrashing():
+		return fmt.Sprintf("is thrashing (%d major page faults/s, %d limit hits/s, stalled %d%% of the time)",
+			r.MajorFaults, r.LimitHits, r.StalledPercent)
+	case !pod.Ready:
+		return "is not ready"
+	case !p.Probe || !servesRequests:
+	case o.Probe.Failing:
+		return "the tenant's probe fails"
+	case o.Probe.Slow:
+		return "the tenant answers slowly"
+	}
+	return ""
+}
+
+// Eviction proposes a memory request that covers what an evicted container used. The kubelet evicts pods that exceed
+// their request first, and the scheduler places pods by it. The limit grows only if the request would not fit below it.
+func Eviction(o *model.Observed, p *model.Policy) model.Proposal {
+	if !p.Pressure.Enabled {
+		return abstain(model.Memory, "sources.pressure is disabled")
+	}
+	for _, k := range slices.Backward(o.Kills) {
+		if k.Cause != model.Evicted || o.Now.Sub(k.At) > p.RepeatWithin || k.Used <= o.Size.Requests.Memory {
+			continue
+		}
+		request := k.Used / 100 * model.Spare
+		proposal := model.Proposal{
+			Resource: model.MemoryRequest, Value: request, Proven: request, Urgent: true,
+			Source: model.PressureSource, Signal: k.At, Pod: k.Pod,
+			Says: fmt.Sprintf("%s %s: a request of %d%% of that", k.Pod, k.Describe(), model.Spare),
+		}
+		switch limit := o.Size.Limits.Memory; {
+		case limit == 0:
+			proposal.Resource = model.Memory
+		case request >= limit:
+			proposal.Resource, proposal.Value = model.Memory, max(request, k.Used/100*p.Pressure.Factor)
+		}
+		return proposal
+	}
+	return abstain(model.Memory, "no pod was evicted for exceeding its memory request")
+}
+
+// limitKills are the kills that show a memory limit to be too low, as far as their sources are enabled.
+func limitKills(o *model.Observed, p *model.Policy) (kills []model.Kill) {
+	for _, k := range o.Kills {
+		if k.Cause == "" && p.OOM || k.Cause == model.ExitAtLimit && p.Pressure.Enabled {
+			kills = append(kills, k)
+		}
+	}
+	return kills
+}
+
+// sourceOf names the source that a kill counts for.
+func sourceOf(k *model.Kill) string {
+	if k.Cause == "" {
+		return model.OOMSource
+	}
+	return model.PressureSource
+}
+
+// killedByNode reports whether the last kill at the present limit was the node's doing.
+func killedByNode(o *model.Observed) bool {
+	last := newest(o.Kills, o.Size.Limits.Memory)
+	return last >= 0 && o.Kills[last].Cause == model.NodeOOM
+}

@@ -1,0 +1,85 @@
+package model
+
+import "time"
+
+// KillCause says why a container ended. The zero value is an OOM kill at the container's own limit.
+type KillCause string
+
+// Causes other than an OOM kill at the container's own limit.
+const (
+	// ExitAtLimit is an exit that was not reported as OOMKilled while the container was near its memory limit, such as
+	// after a failed liveness probe, or an OOM kill that the runtime reported as a plain exit code 137.
+	ExitAtLimit KillCause = "ExitAtLimit"
+	// Evicted is an eviction by the kubelet for memory while the container used more than it requested.
+	Evicted KillCause = "Evicted"
+	// NodeOOM is an OOM kill far below the container's limit on a node that ran out of memory.
+	NodeOOM KillCause = "NodeOOM"
+)
+
+// AtLimit reports whether the kill shows that the container's memory limit was too low.
+func (k *Kill) AtLimit() bool { return k.Cause == "" || k.Cause == ExitAtLimit }
+
+// Describe says what happened, to follow the pod's name in a sentence.
+func (k *Kill) Describe() string {
+	limit, used := Short(Memory, k.Limit), Short(Memory, k.Used)
+	switch k.Cause {
+	case ExitAtLimit:
+		return "was terminated while using " + used + " of its " + limit + " limit"
+	case Evicted:
+		return "was evicted for node memory pressure while using " + used
+	case NodeOOM:
+		return "was OOM-killed below its " + limit + " limit because its node ran out of memory"
+	}
+	return "was OOM-killed at " + limit
+}
+
+// Reclaim is how hard the kernel worked to keep a container within its memory limit between two kubelet samples.
+type Reclaim struct {
+	At             time.Time // of the newer sample; zero if nothing is known
+	WorkingSet     int64     // bytes
+	MajorFaults    int64     // per second
+	LimitHits      int64     // allocations per second that had to reclaim memory first; cgroup v1 only
+	StalledPercent int64     // of the time in which a task waited for memory (PSI); cgroup v2 only
+}
+
+// Rates above which a container near its limit counts as thrashing. A container that has its working set in memory
+// shows none of the three.
+const (
+	thrashingPerSecond = 10
+	thrashingPercent   = 10
+)
+
+// Thrashing reports whether reclaim slows the container down.
+func (r *Reclaim) Thrashing() bool {
+	return r.MajorFaults >= thrashingPerSecond || r.LimitHits >= thrashingPerSecond || r.StalledPercent >= thrashingPercent
+}
+
+// NearLimit reports whether the used bytes are at least the given percentage of a memory limit. It is false if there
+// is no limit or the percentage is zero.
+func NearLimit(used, limit, percent int64) bool {
+	return limit > 0 && percent > 0 && used*100 >= limit*percent
+}
+
+// PressurePolicy configures rescues from memory pressure.
+type PressurePolicy struct {
+	Enabled bool
+	Above   int64 // percent of the memory limit from which a container is near it
+	Factor  int64 // percent of the limit that a container under pressure gets
+}
+
+// Threshold is the percentage for NearLimit, zero if the source is disabled.
+func (p PressurePolicy) Threshold() int64 {
+	if !p.Enabled {
+		return 0
+	}
+	return p.Above
+}
+
+// Sources of decisions that rescue a component which has run out of memory.
+const (
+	OOMSource      = "oom"
+	PressureSource = "pressure"
+)
+
+// IsRescue reports whether a decision with this source is a rescue.
+func IsRescue(source string) bool { return source == OOMSource || source == PressureSource }

@@ -1,0 +1,118 @@
+package kubelets
+
+import (
+	"math"
+	"time"
+
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/metapilot/metapilot/scaler/model"
+	"github.com/metapilot/metapilot/scaler/source/exposition"
+)
+
+// cAdvisor's families about memory. Stall time needs cgroup v2 and the kubelet's feature KubeletPSI; limit hits are
+// counted on cgroup v1 only.
+const (
+	startTime  = "container_start_time_seconds"
+	workingSet = "container_memory_working_set_bytes"
+	pageFaults = "container_memory_failures_total"
+	limitHits  = "container_memory_failcnt"
+	stallTime  = "container_pressure_memory_waiting_seconds_total"
+)
+
+// reclaimAge is how long a rate describes the present.
+const reclaimAge = time.Minute
+
+// memoryFamilies selects them for the containers that foreign does not reject.
+func memoryFamilies(by []string, foreign func(func(string) string) bool) []exposition.Family {
+	notMajor := func(label func(string) string) bool {
+		return label("failure_type") != "pgmajfault" || label("scope") != "container" || foreign(label)
+	}
+	return []exposition.Family{
+		{Name: startTime, Kind: exposition.Gauge, By: by, Skip: foreign},
+		{Name: workingSet, Kind: exposition.Gauge, By: by, Skip: foreign},
+		{Name: pageFaults, Kind: exposition.Counter, By: by, Skip: notMajor},
+		{Name: limitHits, Kind: exposition.Counter, By: by, Skip: foreign},
+		{Name: stallTime, Kind: exposition.Counter, By: by, Skip: foreign},
+	}
+}
+
+// memorySample is what one scrape says about a container's memory.
+type memorySample struct{ started, workingSet, majorFaults, limitHits, stalled float64 }
+
+// memorySamples reads them from a scrape.
+func memorySamples(a *exposition.Answer) map[key]*memorySample {
+	all := map[key]*memorySample{}
+	for labels, started := range a.Of(startTime) {
+		// While a container restarts, cAdvisor can list both instances, and their values are added up.
+		if started < 1.5*float64(a.At.Unix()) {
+			all[key(labels)] = &memorySample{started: started}
+		}
+	}
+	for family, field := range map[string]func(*memorySample) *float64{
+		workingSet: func(s *memorySample) *float64 { return &s.workingSet },
+		pageFaults: func(s *memorySample) *float64 { return &s.majorFaults },
+		limitHits:  func(s *memorySample) *float64 { return &s.limitHits },
+		stallTime:  func(s *memorySample) *float64 { return &s.stalled },
+	} {
+		for labels, value := range a.Of(family) {
+			if sample := all[key(labels)]; sample != nil {
+				*field(sample) = value
+			}
+		}
+	}
+	return all
+}
+
+// memory tracks the reclaim rates of one container.
+type memory struct {
+	last    memorySample
+	at      time.Time
+	reclaim model.Reclaim
+	alarmAt int64 // working set in bytes from which thrashing needs a reconcile; zero for never
+}
+
+// add takes a new sample. cAdvisor refreshes its values every 10 to 15 seconds, so a repeated sample is skipped.
+func (m *memory) add(next memorySample, at time.Time) {
+	if next == m.last {
+		return
+	}
+	seconds := at.Sub(m.at).Seconds()
+	rate := func(now, before float64) int64 { return int64(math.Max(now-before, 0) / seconds) }
+	m.reclaim = model.Reclaim{}
+	if next.started == m.last.started && seconds > 0 {
+		m.reclaim = model.Reclaim{
+			At: at, WorkingSet: int64(next.workingSet),
+			MajorFaults:    rate(next.majorFaults, m.last.majorFaults),
+			LimitHits:      rate(next.limitHits, m.last.limitHits),
+			StalledPercent: min(rate(next.stalled*100, m.last.stalled*100), 100),
+		}
+	}
+	m.last, m.at = next, at
+}
+
+// since returns the rates if they are fresh and were measured after the container's start.
+func (m *memory) since(started, now time.Time) model.Reclaim {
+	if now.Sub(m.reclaim.At) > reclaimAge || !m.reclaim.At.After(started) {
+		return model.Reclaim{}
+	}
+	return m.reclaim
+}
+
+func (m *memory) pressing(now time.Time) bool {
+	r := m.since(time.Time{}, now)
+	return m.alarmAt > 0 && r.WorkingSet >= m.alarmAt && r.Thrashing()
+}
+
+// Pressing lists the pods that are thrashing near their memory limit.
+func (s *Source) Pressing() (pods, tenants []types.NamespacedName) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	now := s.clock.Now()
+	for k, c := range s.containers {
+		if c.memory.pressing(now) {
+			pods = append(pods, types.NamespacedName{Namespace: k[0], Name: k[1]})
+		}
+	}
+	return pods, nil
+}

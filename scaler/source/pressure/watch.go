@@ -1,0 +1,128 @@
+package pressure
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/apimachinery/pkg/types"
+	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
+	"k8s.io/client-go/rest"
+	toolscache "k8s.io/client-go/tools/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// retention is how long evidence is kept. A kill that was classified by it stays so in the ClusterScaler's status.
+const retention = 30 * time.Minute
+
+// SystemOOMs lists and watches the events by which kubelets report the kernel's global OOM killer. Events about nodes
+// are in the default namespace.
+func SystemOOMs(config *rest.Config) (toolscache.ListerWatcher, error) {
+	c, err := corev1client.NewForConfig(config)
+	if err != nil {
+		return nil, err
+	}
+	selector := fields.SelectorFromSet(fields.Set{"involvedObject.kind": "Node", "reason": "SystemOOM"})
+	return toolscache.NewListWatchFromClient(c.RESTClient(), "events", metav1.NamespaceDefault, selector), nil
+}
+
+// Start collects evidence until the context ends. The pod changes that it sees trigger a reconcile by themselves.
+func (s *Source) Start(ctx context.Context, _ func()) error {
+	handler := toolscache.ResourceEventHandlerFuncs{AddFunc: s.observe, UpdateFunc: func(_, o any) { s.observe(o) }}
+	for _, kind := range []client.Object{&corev1.Pod{}, &corev1.Node{}} {
+		informer, err := s.informers.GetInformer(ctx, kind)
+		if err == nil {
+			_, err = informer.AddEventHandler(handler)
+		}
+		if err != nil && ctx.Err() == nil {
+			return fmt.Errorf("watching %T for memory pressure: %w", kind, err)
+		}
+	}
+	_, events := toolscache.NewInformerWithOptions(toolscache.InformerOptions{
+		ListerWatcher: s.systemOOMs, ObjectType: &corev1.Event{}, Handler: handler,
+	})
+	go events.RunWithContext(ctx)
+	ticker := s.clock.NewTicker(retention)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case now := <-ticker.C():
+			s.prune(now.Add(-retention))
+		}
+	}
+}
+
+func (s *Source) observe(object any) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch o := object.(type) {
+	case *corev1.Pod:
+		s.observePod(o)
+	case *corev1.Node:
+		s.observeNode(o)
+	case *corev1.Event:
+		n := s.node(o.InvolvedObject.Name)
+		n.systemOOMs = append(n.systemOOMs, o.LastTimestamp.Time)
+	}
+}
+
+func (s *Source) observePod(pod *corev1.Pod) {
+	if e, evicted := evictionOf(pod); evicted {
+		if s.evictions[pod.Namespace] == nil {
+			s.evictions[pod.Namespace] = map[types.UID]eviction{}
+		}
+		s.evictions[pod.Namespace][pod.UID] = e
+	}
+	for i := range pod.Status.ContainerStatuses {
+		for _, end := range terminations(pod, pod.Status.ContainerStatuses[i].Name) {
+			if end.Reason != oomKilled {
+				continue
+			}
+			if n := s.node(pod.Spec.NodeName); end.FinishedAt.After(n.oomKills[pod.Namespace]) {
+				n.oomKills[pod.Namespace] = end.FinishedAt.Time
+			}
+		}
+	}
+}
+
+func (s *Source) observeNode(o *corev1.Node) {
+	for _, c := range o.Status.Conditions {
+		switch n := s.nodes[o.Name]; {
+		case c.Type != corev1.NodeMemoryPressure:
+		case c.Status == corev1.ConditionTrue:
+			n = s.node(o.Name)
+			n.pressureFrom, n.pressureTo = c.LastTransitionTime.Time, time.Time{}
+		case n != nil && n.pressureTo.IsZero():
+			n.pressureTo = c.LastTransitionTime.Time
+		}
+	}
+}
+
+func (s *Source) node(name string) *node {
+	if s.nodes[name] == nil {
+		s.nodes[name] = &node{oomKills: map[string]time.Time{}}
+	}
+	return s.nodes[name]
+}
+
+// prune drops the evidence from before a time.
+func (s *Source) prune(before time.Time) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	maps.DeleteFunc(s.evictions, func(_ string, byPod map[types.UID]eviction) bool {
+		maps.DeleteFunc(byPod, func(_ types.UID, e eviction) bool { return e.at.Before(before) })
+		return len(byPod) == 0
+	})
+	maps.DeleteFunc(s.nodes, func(_ string, n *node) bool {
+		n.systemOOMs = slices.DeleteFunc(n.systemOOMs, before.After)
+		maps.DeleteFunc(n.oomKills, func(_ string, at time.Time) bool { return at.Before(before) })
+		return len(n.systemOOMs)+len(n.oomKills) == 0 && !n.underPressure(before) && n.pressureFrom.Before(before)
+	})
+}
