@@ -1,0 +1,128 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/clientcmd"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/e2e/load"
+	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
+	"github.com/metapilot/metapilot/e2e/metacluster/component"
+)
+
+// listStorm is a new tenant of the default size whose clients list all its objects again and again.
+type listStorm struct {
+	name             string
+	target           load.Target
+	objects, clients int
+}
+
+const objectBytes = 50_000
+
+// newListStorm is the demo's storm for the first, and at least as heavy for the others.
+func newListStorm(i int, random *rand.Rand) listStorm {
+	s := listStorm{name: fmt.Sprint("list-", i), target: load.Etcd, objects: 1000, clients: 8}
+	if i > 0 {
+		s.objects, s.clients = s.objects+random.IntN(200), s.clients+random.IntN(3)
+	}
+	if i%3 == 2 {
+		s.target, s.clients = load.APIServer, 2*s.clients
+	}
+	return s
+}
+
+func (s listStorm) run(ctx context.Context, r *rig, into *result) (err error) {
+	into.storm = fmt.Sprintf("%s (%d clients list %d objects from %s)", s.name, s.clients, s.objects, s.target)
+	if err := r.cluster.Apply(ctx, namespace, fmt.Sprintf(`
+apiVersion: metapilot.io/v1alpha1
+kind: TenantCluster
+metadata: {name: %[1]s}
+spec: {version: %[2]s, expose: {type: NodePort, hostname: %[3]q}}
+---
+apiVersion: metapilot.io/v1alpha1
+kind: ClusterScaler
+metadata: {name: %[1]s}
+`, s.name, component.DefaultVersion, r.node)); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, r.delete(ctx, "clusterscaler,tenantcluster", s.name)) }()
+	config, err := s.connect(ctx, r)
+	if err != nil {
+		return err
+	}
+	if err := load.Fill(ctx, config, s.target, s.objects, objectBytes); err != nil {
+		return err
+	}
+	if err := s.endure(ctx, r, config, into); err != nil {
+		return err
+	}
+	return r.finish(ctx, s.name, into)
+}
+
+func (s listStorm) connect(ctx context.Context, r *rig) (*rest.Config, error) {
+	ctx, cancel := context.WithTimeout(ctx, r.timeout)
+	defer cancel()
+	if err := cluster.Poll(ctx, func(ctx context.Context) (bool, string) {
+		var tc v1alpha1.TenantCluster
+		err := r.client.Get(ctx, key(s.name), &tc)
+		return apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.ReadyCondition), fmt.Sprint(s.name, " is not Ready: ", tc.Status.Conditions, err)
+	}); err != nil {
+		return nil, err
+	}
+	var secret corev1.Secret
+	if err := r.client.Get(ctx, key(s.name+"-kubeconfig"), &secret); err != nil {
+		return nil, err
+	}
+	return clientcmd.RESTConfigFromKubeConfig(secret.Data["value"])
+}
+
+// stable is for how long a rescued tenant has to serve the storm and a bystander without a failure or another scale-up.
+const stable = 20 * time.Second
+
+func (s listStorm) endure(ctx context.Context, r *rig, config *rest.Config, into *result) error {
+	ctx, cancel := context.WithTimeout(ctx, r.timeout)
+	defer cancel()
+	lists, err := load.Storm(ctx, config, s.target, s.clients)
+	if err != nil {
+		return err
+	}
+	config = rest.CopyConfig(config)
+	config.Timeout, config.QPS = 5*time.Second, -1
+	bystander, err := kubernetes.NewForConfig(config)
+	if err != nil {
+		return err
+	}
+	var outage outageMeter
+	into.failure = "no rescue was decided"
+	for quiet, answered := time.Now(), int64(0); ctx.Err() == nil; {
+		outage.sample(func() error {
+			_, err := bystander.CoreV1().Namespaces().Get(ctx, metav1.NamespaceSystem, metav1.GetOptions{})
+			return err
+		})
+		into.unavailable = outage.total
+		records, err := r.scaleUps(ctx, s.name)
+		if err != nil || !slices.ContainsFunc(records, isRescue) {
+			continue
+		}
+		into.failure = "it did not recover"
+		if last := slices.MaxFunc([]time.Time{outage.lastFailed, records[len(records)-1].Spec.DecidedAt.Time}, time.Time.Compare); last.After(quiet) {
+			quiet, answered = last, lists.Answered.Load()
+		}
+		if time.Since(quiet) >= stable && lists.Answered.Load() > answered {
+			into.failure = ""
+			break
+		}
+	}
+	return nil
+}
