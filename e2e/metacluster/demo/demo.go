@@ -16,6 +16,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
 	"github.com/metapilot/metapilot/e2e/metacluster/install"
 	"github.com/metapilot/metapilot/e2e/metacluster/progress"
+	"github.com/metapilot/metapilot/e2e/metacluster/timeout"
 )
 
 const (
@@ -34,11 +35,12 @@ var (
 
 // Run shows the demo; running it again goes on with what is there.
 func Run(whole context.Context, c *cluster.Cluster, r *progress.Reporter) error {
-	ctx, cancel := context.WithTimeoutCause(whole, limit, fmt.Errorf("the demo of tenant %s was not over after %s; see bin/metapilot status -n %s %s", tenant, limit, fleet, tenant))
-	defer cancel()
-	if err := install.Run(ctx, c, r); err != nil {
+	if err := install.Run(whole, c, r); err != nil { // it compiles, which takes what it takes
 		return err
 	}
+	limit := timeout.Scale(limit)
+	ctx, cancel := context.WithTimeoutCause(whole, limit, fmt.Errorf("the demo of tenant %s was not over after %s; see bin/metapilot status -n %s %s", tenant, limit, fleet, tenant))
+	defer cancel()
 	checkout, err := component.Checkout()
 	if err != nil {
 		return err

@@ -16,6 +16,8 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/e2e/load"
 	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
+	"github.com/metapilot/metapilot/e2e/metacluster/timeout"
+	"github.com/metapilot/metapilot/scaler/model"
 )
 
 // What the storm makes of the tenant: 50 MB that every client lists again and again.
@@ -23,7 +25,7 @@ const (
 	objects = 1000
 	size    = 50_000 // bytes
 	clients = 8
-	calm    = 20 * time.Second // without a kill, and the storm is survived
+	calm    = 20 * time.Second // without a failed list or a rescue, and the storm is survived
 	longest = 4 * time.Minute
 )
 
@@ -32,14 +34,14 @@ type outage struct{ from, to time.Time }
 
 // storm lists everything through the tenant's API until what dies of it has grown enough. A tenant that has been through one is left in peace.
 func (d *demonstration) storm(ctx context.Context) (string, error) {
-	if before, err := d.records(ctx); err != nil || slices.ContainsFunc(before, ofKill) {
+	if before, err := d.records(ctx); err != nil || slices.ContainsFunc(before, isRescue) {
 		return "it went through one before", err
 	}
 	config, err := clientcmd.BuildConfigFromFlags("", d.kubeconfig)
 	if err != nil {
 		return "", err
 	}
-	stormy, over := context.WithTimeout(ctx, longest)
+	stormy, over := context.WithTimeout(ctx, timeout.Scale(longest))
 	defer over()
 	probed := make(chan []outage, 1)
 	go func() { probed <- probe(stormy, config) }()
@@ -56,27 +58,33 @@ func (d *demonstration) storm(ctx context.Context) (string, error) {
 	return fmt.Sprintf("%d decisions", decisions), err
 }
 
-// ofKill: an OOM kill called for the decision.
-func ofKill(r v1alpha1.ScalingRecord) bool { return r.Spec.Source == "oom" }
+// isRescue reports whether an OOM kill or memory pressure called for the decision.
+func isRescue(r v1alpha1.ScalingRecord) bool { return model.IsRescue(r.Spec.Source) }
 
-// endure says each decision when it is made, and returns when something was killed and nothing has been for a while.
+// endure prints each decision, and returns when a rescue was made and the storm's lists have been answered for a while
+// without a failure or another rescue.
 func (d *demonstration) endure(ctx context.Context, told *load.Told) (said int, err error) {
-	last, killed := time.Now(), false
+	quiet, rescued := time.Now(), false
+	var answered, failed int64 // when it became quiet
 	for ctx.Err() == nil {
 		all, err := d.records(ctx)
 		if err != nil && ctx.Err() == nil {
 			return said, err
 		}
+		disturbed := told.Failed.Load() > failed
 		for ; said < len(all); said++ {
-			last, killed = time.Now(), killed || ofKill(all[said])
+			disturbed, rescued = disturbed || isRescue(all[said]), rescued || isRescue(all[said])
 			d.r.Say("  %s: %s", all[said].Spec.Component, all[said].Spec.Reason)
 		}
-		if killed && time.Since(last) > calm && told.Answered.Load() > 0 {
+		if disturbed {
+			quiet, answered, failed = time.Now(), told.Answered.Load(), told.Failed.Load()
+		}
+		if rescued && time.Since(quiet) > calm && told.Answered.Load() > answered {
 			return said, nil
 		}
 		pause(ctx, time.Second)
 	}
-	return said, fmt.Errorf("after %s the storm is not survived, or has killed nothing; see bin/metapilot -n %s explain %s", longest, fleet, tenant)
+	return said, fmt.Errorf("the tenant has not recovered from the storm in time, or needed no rescue; see bin/metapilot -n %s explain %s", fleet, tenant)
 }
 
 func pause(ctx context.Context, d time.Duration) {
