@@ -2,12 +2,9 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -123,13 +120,8 @@ func (w *watcher) lived(l life) {
 // find is the container of one of the pods that runs: not the sandbox's, which has no memory limit of its own.
 func (w *watcher) find() life {
 	for _, uid := range w.uids() {
-		folders, err := filepath.Glob(filepath.Join("/sys/fs/cgroup/memory", cgroup.Root, "*", "kubepods", "*", "pod"+uid, "*", "cgroup.procs"))
-		if err != nil {
-			panic(err) // the pattern is ours
-		}
-		for _, file := range folders {
-			folder := filepath.Dir(file)
-			if own := number(filepath.Join(folder, "memory.limit_in_bytes")); own < unlimited && lives(folder) {
+		for _, folder := range containerDirs(uid) {
+			if memoryLimit(folder) != cgroup.Unlimited && lives(folder) {
 				return life{uid, folder, limitOf(folder)}
 			}
 		}
@@ -137,8 +129,22 @@ func (w *watcher) find() life {
 	return life{}
 }
 
-// unlimited is what cgroup v1 says of a group without a limit, or more.
-const unlimited = 1 << 60
+// containerDirs lists the cgroups of a pod's containers; none if the pod is being removed.
+func containerDirs(uid string) (dirs []string) {
+	pods, err := cgroup.PodDirs(uid)
+	if err != nil {
+		panic(err) // a UID is a valid pattern
+	}
+	for _, pod := range pods {
+		entries, _ := os.ReadDir(pod)
+		for _, entry := range entries {
+			if entry.IsDir() {
+				dirs = append(dirs, filepath.Join(pod, entry.Name()))
+			}
+		}
+	}
+	return dirs
+}
 
 func lives(folder string) bool {
 	raw, err := os.ReadFile(filepath.Join(folder, "cgroup.procs"))
@@ -147,17 +153,13 @@ func lives(folder string) bool {
 
 // limitOf is the lower one of the container's and its pod's.
 func limitOf(folder string) int64 {
-	return min(number(filepath.Join(folder, "memory.limit_in_bytes")), number(filepath.Join(filepath.Dir(folder), "memory.limit_in_bytes")))
+	return min(memoryLimit(folder), memoryLimit(filepath.Dir(folder)))
 }
 
-func number(file string) int64 {
-	raw, err := os.ReadFile(file)
+func memoryLimit(folder string) int64 {
+	limit, err := cgroup.MemoryLimit(folder)
 	if err != nil {
-		return unlimited // it is just being taken away
+		return cgroup.Unlimited // it is being removed
 	}
-	n, err := strconv.ParseInt(strings.TrimSpace(string(raw)), 10, 64)
-	if err != nil {
-		panic(fmt.Sprintf("%s holds %q", file, raw)) // the kernel's own format
-	}
-	return n
+	return limit
 }

@@ -52,7 +52,7 @@ func TestDeleteLeavesNothing(t *testing.T) {
 func (tc tenant) groupsOf(uids []string) (left []string) {
 	tc.Helper()
 	for _, uid := range uids {
-		found, err := filepath.Glob(filepath.Join("/sys/fs/cgroup/memory", cgroup.Root, "*", "kubepods", "*", "pod"+uid))
+		found, err := cgroup.PodDirs(uid)
 		if err != nil {
 			tc.Fatal(err)
 		}
