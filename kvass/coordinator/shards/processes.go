@@ -13,7 +13,6 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
-	"time"
 )
 
 // Processes are shards on the coordinator's own machine: a command runs the Prometheus and the sidecar of one, and goes on when the coordinator ends.
@@ -131,12 +130,7 @@ func (p *Processes) start(i int) error {
 		_ = cmd.Wait() // what it returns is in the state, too
 		p.Log.Info("A shard's command has ended", "shard", nameOf(i), "how", cmd.ProcessState, "output", path)
 	}()
-	for { // a program has no environment for the first moment, and would not be found
-		if told, err := environment(cmd.Process.Pid); err != nil || told != "" {
-			return nil
-		}
-		<-time.After(time.Millisecond)
-	}
+	return nil
 }
 
 // mark of a shard's processes in their environment, and how its folder is named.
@@ -176,11 +170,6 @@ func (p *Processes) shardOf(pid int) int {
 		}
 	}
 	return -1
-}
-
-func environment(pid int) (string, error) {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid))
-	return string(text), err
 }
 
 func nameOf(i int) string { return named + strconv.Itoa(i) }

@@ -45,7 +45,7 @@ func (m *machine) started(shard string, times int) int {
 				m.Fatal(err)
 			}
 			return pid
-		} else if time.Now().After(end) {
+		} else if len(pids) > times || time.Now().After(end) {
 			m.Fatalf("%s was started %d times, not %d", shard, len(pids), times)
 		}
 	}
@@ -92,6 +92,20 @@ func TestProcessesAreShards(t *testing.T) {
 	if m.started("shard-0", 1) != first || syscall.Kill(first, 0) != nil {
 		t.Error("the first shard did not stay")
 	}
+}
+
+// A process has no readable environment during an execve, which must not make its shard look dead.
+func TestShardIsFoundDuringExec(t *testing.T) {
+	t.Setenv("AGAIN", `exec sh -c "$AGAIN"`)
+	t.Setenv("PADDING", strings.Repeat("x", 20<<10)) // more than one buffer
+	m := newMachine(t, "sh", "-c", `echo $$ >> "$KVASS_FOLDER/pids"; eval "$AGAIN"`)
+	m.scale(1)
+	pid := m.started("shard-0", 1)
+	for range 100 {
+		m.started("shard-0", 1)
+	}
+	m.scale(0)
+	m.until("the shard has ended", func() bool { return gone(pid) })
 }
 
 // TestShardsAreAskedToEndOnce: the coordinator asks for the same number again until it has looked at its shards, and some programs leave their work undone then, as this one does.
