@@ -452,13 +452,16 @@ func calmInTurns(t *testing.T, w *world) {
 	w.looks(t, tc.etcd, 2)
 	w.meter.quiet(true)
 	defer w.meter.quiet(false)
-	first := w.meter.asked(tc.etcd)
-	for range 24 {
-		time.Sleep(200 * time.Millisecond) // for the reading before it to be dealt with
-		w.meter.asked(tc.etcd)
-	}
-	time.Sleep(200 * time.Millisecond)
-	if n := w.meter.looked(tc.etcd) - first; n < 3 || n > 5 { // one more, for it is new
-		t.Errorf("it was looked at %d times in 25 readings", n)
+	first, readings := w.meter.asked(tc.etcd), 1
+	eventually(t, func() string {
+		readings++
+		if n := w.meter.asked(tc.etcd) - first; n < 6 {
+			return fmt.Sprintf("%d reconciles after %d readings", n, readings)
+		}
+		return ""
+	})
+	// A slow machine merges readings, which only lowers the count. Reconciles from before may still be queued.
+	if n := w.meter.looked(tc.etcd) - first; n > readings/8+3 {
+		t.Errorf("%d reconciles after %d readings, want one per eight", n, readings)
 	}
 }

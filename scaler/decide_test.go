@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -74,7 +75,10 @@ func TestRecordsOfAFleetHaveRoom(t *testing.T) {
 }
 
 // A change that reaches many has them looked at in waves, each once; a kill of one in the last wave does not wait for it.
-func TestManyAreLookedAtInWaves(t *testing.T) {
+func TestManyAreLookedAtInWaves(t *testing.T) { synctest.Test(t, reconciledInWaves) }
+
+// reconciledInWaves runs on the fake clock of synctest.
+func reconciledInWaves(t *testing.T) {
 	queue := priorityqueue.New[reconcile.Request]("test")
 	defer queue.ShutDown()
 	all := make([]reconcile.Request, 2*wave+1)

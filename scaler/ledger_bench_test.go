@@ -3,7 +3,8 @@ package scaler
 import (
 	"fmt"
 	"runtime"
-	"runtime/debug"
+	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -34,28 +35,49 @@ func BenchmarkReckon(b *testing.B) {
 	}
 }
 
-// Each look asks the ledger, also that at a kill. A busy machine only makes waits longer, so one good round of many shows it.
-func TestALookDoesNotWaitForTheScheduleOfALargeFleet(t *testing.T) {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2))  // one for the look, one for the schedule
-	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // its pauses are not the ledger's
+// Every reconcile takes the ledger's lock, also a rescue, so the lock must be free while the schedule is computed. The
+// test holds it and finds the scheduling goroutine inside fleet.Plan, which is impossible if that runs under the lock.
+func TestScheduleIsComputedWithoutTheLedgerLock(t *testing.T) {
+	l := largeLedger()
+	var stop atomic.Bool
+	var scheduler sync.WaitGroup
+	defer scheduler.Wait()
+	defer stop.Store(true)
+	scheduler.Go(func() {
+		for !stop.Load() {
+			l.reckon(noon)
+		}
+	})
+	stacks := make([]byte, 8<<20)
+	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
+		l.mu.Lock()
+		l.dirty = true
+		n := runtime.Stack(stacks, true)
+		l.mu.Unlock()
+		for stack := range strings.SplitSeq(string(stacks[:n]), "\n\n") {
+			if strings.Contains(stack, "scaler/fleet.Plan(") && strings.Contains(stack, t.Name()) {
+				return
+			}
+		}
+	}
+	t.Error("the ledger's lock was never free while fleet.Plan ran")
+}
+
+// BenchmarkLedgerLockWait reports the longest wait of a reconcile while the schedule is computed.
+func BenchmarkLedgerLockWait(b *testing.B) {
 	l, v := largeLedger(), idle("killed", noon)
-	for range 50 {
-		runtime.GC()
-		var made atomic.Bool
-		began, longest := time.Now(), time.Duration(0)
+	var longest time.Duration
+	for b.Loop() {
+		var done atomic.Bool
 		l.dirty = true
 		go func() {
 			l.reckon(noon)
-			made.Store(true)
+			done.Store(true)
 		}()
-		for last := began; !made.Load(); last = time.Now() {
+		for last := time.Now(); !done.Load(); last = time.Now() {
 			l.tell(key("killed"), &v.observed, &v.policy)
 			longest = max(longest, time.Since(last))
 		}
-		t.Logf("the schedule takes %s, the slowest look %s", time.Since(began), longest)
-		if longest < time.Since(began)/20 && len(l.turns) == len(l.candidates) {
-			return
-		}
 	}
-	t.Error("in each round a look has waited for more than a twentieth of the schedule")
+	b.ReportMetric(longest.Seconds()*1000, "max-wait-ms")
 }

@@ -3,22 +3,28 @@ package sim
 import (
 	"os"
 	"reflect"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
+
+	"github.com/metapilot/metapilot/internal/testseed"
 )
 
-// The test runs small fleets of a few seeds. SEED=n runs one, SEEDS=1000 more of them; FLEET=full runs a thousand tenants for a week at a step of
-// a minute, which takes some minutes for each seed. `make sim` runs what a release is judged by.
-func settings(t *testing.T) (config Config, seeds int) {
-	config = Config{Seed: uint64(setting(t, "SEED", 1)), Tenants: 4, Days: 2, Step: 15 * time.Second}
+// settings returns a small fleet and its seeds: SEEDS fixed ones and the seed of the run. FLEET=full runs a thousand
+// tenants for a week, which takes minutes per seed. `make sim` runs what a release is judged by.
+func settings(t *testing.T) (config Config, seeds []uint64) {
+	config = Config{Tenants: 4, Days: 2, Step: 15 * time.Second}
 	if os.Getenv("FLEET") == "full" {
 		config.Tenants, config.Days, config.Step = 1000, 7, time.Minute
 	}
-	if os.Getenv("SEED") != "" {
-		return config, 1
+	for seed := range uint64(setting(t, "SEEDS", 5)) {
+		seeds = append(seeds, seed+1)
 	}
-	return config, setting(t, "SEEDS", 5)
+	if seed := testseed.Get(t); !slices.Contains(seeds, seed) {
+		seeds = append(seeds, seed)
+	}
+	return config, seeds
 }
 
 // setting is a number from the environment, or else the given one.
@@ -42,17 +48,16 @@ func check(t *testing.T, worlds Worlds) {
 	if worlds.Seasons { // a week and some days, in as many steps
 		config.Days, config.Step = 9, time.Minute
 	}
-	for range seeds {
+	for _, config.Seed = range seeds {
 		report := Run(config)
 		for _, broken := range report.Broken {
 			t.Errorf("seed %d: %s", config.Seed, broken)
 		}
 		if len(report.Broken) > 0 {
-			t.Errorf("seed %d alone: FLEET=%s SEED=%d go test ./sim -run '^%s$' -v", config.Seed, os.Getenv("FLEET"), config.Seed, t.Name())
+			t.Errorf("seed %d alone: FLEET=%s SEEDS=0 SEED=%d go test ./sim -run '^%s$' -v", config.Seed, os.Getenv("FLEET"), config.Seed, t.Name())
 		}
 		report.Broken = nil
 		t.Logf("seed %d: %+v", config.Seed, *report)
-		config.Seed++
 	}
 }
 
@@ -92,14 +97,14 @@ func TestServersComeAndGoWithoutSawTooth(t *testing.T) {
 	config, seeds := settings(t)
 	config.Days, config.Step = 24, time.Minute
 	ups, downs := 0, 0
-	for range seeds {
+	for _, config.Seed = range seeds {
 		report := RunServers(config)
 		for _, broken := range report.Broken {
 			t.Errorf("seed %d: %s", config.Seed, broken)
 		}
-		ups, downs, config.Seed = ups+report.Ups, downs+report.Downs, config.Seed+1
+		ups, downs = ups+report.Ups, downs+report.Downs
 	}
-	if t.Logf("%d came and %d went", ups, downs); seeds > 1 && (ups == 0 || downs == 0) {
+	if t.Logf("%d came and %d went", ups, downs); len(seeds) > 1 && (ups == 0 || downs == 0) {
 		t.Error("nothing was tried")
 	}
 }

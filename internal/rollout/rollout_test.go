@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
+
+	"github.com/metapilot/metapilot/internal/testseed"
 )
 
 // From any state in which every restarted member comes back healthy and up to date, all members get there, the leader last, and never do fewer
 // than a quorum of healthy members serve because of a restart.
 func TestEveryMemberIsRestartedOnceAndTheQuorumStays(t *testing.T) {
-	for seed := range uint64(500) {
+	for _, seed := range testseed.Corpus(t, 500) {
 		r := rand.New(rand.NewPCG(seed, 7))
 		size := 1 + 2*r.IntN(3)
 		members := make([]Member, size)

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+	"time"
 
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
@@ -19,6 +20,9 @@ import (
 
 // assetsVariable names a folder with other programs to use; controller-runtime's envtest has coined it.
 const assetsVariable = "KUBEBUILDER_ASSETS"
+
+// timeout replaces envtest's 10 and 20 seconds, which a busy machine exceeds.
+const timeout = 3 * time.Minute
 
 // Options say what to start.
 type Options struct {
@@ -42,6 +46,8 @@ func Start(t testing.TB, o Options) *Env {
 	}
 	env := &Env{Environment: envtest.Environment{
 		BinaryAssetsDirectory: folder, CRDDirectoryPaths: o.CRDs, ErrorIfCRDPathMissing: true,
+		ControlPlaneStartTimeout: timeout, ControlPlaneStopTimeout: timeout,
+		CRDInstallOptions: envtest.CRDInstallOptions{MaxTime: timeout},
 	}}
 	env.ControlPlane.GetAPIServer().Configure().Set("service-cluster-ip-range", "10.0.0.0/16") // envtest's own has room for 254 Services
 	for name, value := range o.APIServer {

@@ -10,40 +10,30 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"github.com/metapilot/metapilot/internal/testseed"
 )
 
-// The test runs small fleets of many seeds and a larger one. SEED=n runs that one alone; FLEET=full runs 200,000 targets on up to 300 shards, which takes minutes.
+// The test runs small fleets of many seeds and a larger one. FLEET=full runs 200,000 targets on up to 300 shards, which takes minutes.
 func TestFleetsWithFaults(t *testing.T) {
 	sizes := []fleet{{targets: 40, shards: 5, steps: 400, seeds: 40}, {targets: 400, shards: 12, steps: 300, seeds: 1}, {targets: 6000, shards: 60, steps: 40, seeds: 1}}
 	if os.Getenv("FLEET") == "full" {
 		sizes = []fleet{{targets: 200_000, shards: 300, steps: 24, seeds: 1}} // to come to rest takes them hours: one shard goes after the other
 	}
-	first := setting(t, "SEED", 0)
 	for _, size := range sizes {
-		for seed := range size.seeds {
-			if first > 0 {
-				seed = first
-			}
+		seeds := []uint64{0} // a large fleet is too slow for more
+		if size.seeds > 1 {
+			seeds = testseed.Corpus(t, uint64(size.seeds))
+		}
+		for _, seed := range seeds {
 			for _, view := range []View{Dedup, Single} {
-				size.run(t, uint64(seed), view)
+				size.run(t, seed, view)
 			}
-			if t.Failed() || first > 0 {
+			if t.Failed() {
 				return
 			}
 		}
 	}
-}
-
-func setting(t *testing.T, name string, otherwise int) int {
-	text := os.Getenv(name)
-	if text == "" {
-		return otherwise
-	}
-	n, err := strconv.Atoi(text)
-	if err != nil {
-		t.Fatalf("%s: %v", name, err)
-	}
-	return n
 }
 
 // fleet to be simulated: how many targets there are at first, how many shards they need, for how many looks, one every ten seconds.

@@ -11,20 +11,17 @@ import (
 	"reflect"
 	"regexp"
 	"testing"
-	"time"
 
 	prometheus "github.com/prometheus/prometheus/config"
 	_ "github.com/prometheus/prometheus/discovery/dns"
 	_ "github.com/prometheus/prometheus/discovery/http"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/metapilot/metapilot/internal/testseed"
 	"github.com/metapilot/metapilot/kvass/config"
 )
 
-var (
-	seed = flag.Uint64("seed", uint64(time.Now().UnixNano()), "of the random changes to the corpus")
-	runs = flag.Int("runs", 300, "how many changed files are tried")
-)
+var runs = flag.Int("runs", 300, "how many changed files are tried")
 
 // meaning of a text for Prometheus, without what a shard leaves to the coordinator. Nil if this version does not read it.
 func meaning(raw []byte, folder string) *prometheus.Config {
@@ -118,8 +115,7 @@ func texts(t testing.TB) (all [][]byte) {
 
 // TestChangedFilesKeepTheirMeaning is FuzzRewrite with changes that often leave valid files.
 func TestChangedFilesKeepTheirMeaning(t *testing.T) {
-	t.Logf("-seed=%d", *seed)
-	random := rand.New(rand.NewPCG(*seed, 0))
+	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	all, folder, valid := texts(t), t.TempDir(), 0
 	for range *runs {
 		raw := all[random.IntN(len(all))]

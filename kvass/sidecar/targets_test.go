@@ -2,7 +2,6 @@ package sidecar
 
 import (
 	"encoding/json"
-	"flag"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -10,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/config"
@@ -18,16 +16,14 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/scrape"
 
+	"github.com/metapilot/metapilot/internal/testseed"
 	shard "github.com/metapilot/metapilot/kvass/config"
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
-var seed = flag.Uint64("seed", uint64(time.Now().UnixNano()), "of the random targets")
-
 // TestPrometheusScrapesWhatWasOrdered: the labels that Prometheus makes of the files are those of the order, whichever they are.
 func TestPrometheusScrapesWhatWasOrdered(t *testing.T) {
-	t.Logf("-seed=%d", *seed)
-	random := rand.New(rand.NewPCG(*seed, 0))
+	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	for range 200 {
 		h := &held{Targets: map[wire.Key]*target{}}
 		for range random.IntN(50) {

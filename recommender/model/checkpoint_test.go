@@ -8,6 +8,8 @@ import (
 	"math/rand/v2"
 	"testing"
 	"time"
+
+	"github.com/metapilot/metapilot/internal/testseed"
 )
 
 // used is a container with some days of use by several replicas, a kill and faults.
@@ -31,8 +33,8 @@ func used(seed uint64, days int) (*Container, time.Time) {
 }
 
 func TestWhatIsRestoredGoesOnAsWhatWasSaved(t *testing.T) {
-	for seed := range uint64(20) {
-		c, now := used(seed, 1+int(seed)%9)
+	for _, seed := range testseed.Corpus(t, 20) {
+		c, now := used(seed, 1+int(seed%9))
 		state := c.Save()
 		restored, err := Restore(state)
 		if err != nil {

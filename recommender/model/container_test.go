@@ -3,6 +3,7 @@ package model
 import (
 	"fmt"
 	"math"
+	"reflect"
 	"runtime"
 	"testing"
 	"time"
@@ -205,25 +206,66 @@ func TestFloorGoesByContraryEvidenceAlone(t *testing.T) {
 	}
 }
 
-func TestHeapOfAContainer(t *testing.T) {
-	const n, bound = 2000, 4096
-	all := make([]*Container, n)
-	name := "a-pod"
-	var before, after runtime.MemStats
-	runtime.GC()
-	runtime.ReadMemStats(&before)
-	for i := range all {
-		all[i] = NewContainer()
-		all[i].Add(start, CPU, Sample{name, start, 100})
-		all[i].Add(start, Memory, Sample{name, start, 1 << 30})
+func sampledContainer() *Container {
+	c := NewContainer()
+	c.Add(start, CPU, Sample{"a-pod", start, 100})
+	c.Add(start, Memory, Sample{"a-pod", start, 1 << 30})
+	return c
+}
+
+// reachableBytes sums the sizes of all objects that v points to, except those in seen.
+func reachableBytes(v reflect.Value, seen map[uintptr]bool) (sum uintptr) {
+	switch v.Kind() {
+	case reflect.Pointer:
+		if v.IsNil() || seen[v.Pointer()] {
+			return 0
+		}
+		seen[v.Pointer()] = true
+		return v.Type().Elem().Size() + reachableBytes(v.Elem(), seen)
+	case reflect.Interface:
+		return reachableBytes(v.Elem(), seen)
+	case reflect.Struct:
+		for i := range v.NumField() {
+			sum += reachableBytes(v.Field(i), seen)
+		}
+	case reflect.Slice:
+		sum = uintptr(v.Cap()) * v.Type().Elem().Size()
+		fallthrough
+	case reflect.Array:
+		for i := range v.Len() {
+			sum += reachableBytes(v.Index(i), seen)
+		}
+	case reflect.Map:
+		panic("the size of a map is not computed")
+	default:
 	}
-	runtime.GC()
-	runtime.ReadMemStats(&after)
-	each := (int64(after.HeapAlloc) - int64(before.HeapAlloc)) / n
-	runtime.KeepAlive(all)
-	t.Logf("%d bytes each", each)
-	if each > bound {
-		t.Errorf("a container costs %d bytes, over the budget of %d", each, bound)
+	return sum
+}
+
+// The size is computed, not measured: heap statistics include what the runtime allocates meanwhile.
+func TestHeapOfAContainer(t *testing.T) {
+	const budget = 4096
+	shared, first, second := map[uintptr]bool{}, sampledContainer(), sampledContainer()
+	reachableBytes(reflect.ValueOf(first), shared)
+	if size := reachableBytes(reflect.ValueOf(second), shared); size > budget || size < reflect.TypeFor[Container]().Size() {
+		t.Errorf("a container takes %d bytes; the budget is %d", size, budget)
+	}
+	runtime.KeepAlive(first)
+}
+
+func BenchmarkHeapOfAContainer(b *testing.B) {
+	for b.Loop() {
+		all := make([]*Container, 2000)
+		var before, after runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&before)
+		for i := range all {
+			all[i] = sampledContainer()
+		}
+		runtime.GC()
+		runtime.ReadMemStats(&after)
+		b.ReportMetric((float64(after.HeapAlloc)-float64(before.HeapAlloc))/float64(len(all)), "B/container")
+		runtime.KeepAlive(all)
 	}
 }
 

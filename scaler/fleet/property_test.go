@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/metapilot/metapilot/internal/testseed"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -46,7 +47,7 @@ func randomWorld(seed uint64) *world {
 
 // FuzzPlan draws fleets.
 func FuzzPlan(f *testing.F) {
-	for seed := range uint64(300) {
+	for _, seed := range testseed.Corpus(f, 300) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, seed uint64) {

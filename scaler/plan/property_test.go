@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/metapilot/metapilot/internal/testseed"
 	"github.com/metapilot/metapilot/internal/units"
 	"github.com/metapilot/metapilot/scaler/estimator"
 	"github.com/metapilot/metapilot/scaler/model"
@@ -203,7 +204,7 @@ func (d dice) past(o *model.Observed, older model.Size) {
 
 // FuzzDecide draws cases. Each property has its own function below.
 func FuzzDecide(f *testing.F) {
-	for seed := range uint64(2000) {
+	for _, seed := range testseed.Corpus(f, 2000) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, seed uint64) {

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/metapilot/metapilot/internal/testseed"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
 )
@@ -101,7 +102,7 @@ func randomNeeds(d *rand.Rand) []Need {
 
 // What is left out because nothing calls for it changes nothing.
 func TestLookingLessThoroughlyComesToTheSame(t *testing.T) {
-	for seed := range uint64(40) {
+	for _, seed := range testseed.Corpus(t, 40) {
 		c, config, length, needs := randomLife(seed)
 		quick := New(c, config)
 		config.Thorough = true

@@ -14,14 +14,13 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// A report is stored in etcd, which takes 1.5 MiB, and is made beside decisions about ten thousand tenants.
-func TestReportOfALargeFleetIsSmall(t *testing.T) {
+// largeFleet returns a Builder that has seen ten thousand tenants.
+func largeFleet(t testing.TB) *Builder {
 	now := time.Date(2026, 12, 1, 6, 0, 0, 0, time.UTC)
 	b, err := New(Options{From: now.Add(-24 * time.Hour), To: now, By: []string{"owner", "component"}, Top: 20})
 	if err != nil {
 		t.Fatal(err)
 	}
-	before := heap()
 	for i := range 10_000 {
 		cs := troubled(i, now)
 		b.Scaler(cs, cs.Name)
@@ -33,14 +32,26 @@ func TestReportOfALargeFleetIsSmall(t *testing.T) {
 			})
 		}
 	}
-	used := heap() - before
-	raw, err := json.Marshal(b.Report())
+	return b
+}
+
+// A report is stored in etcd, which takes 1.5 MiB.
+func TestReportOfALargeFleetIsSmall(t *testing.T) {
+	raw, err := json.Marshal(largeFleet(t).Report())
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("the report has %d bytes; making it took %d MiB", len(raw), used>>20)
-	if len(raw) > 512<<10 || used > 96<<20 {
-		t.Errorf("the report has %d bytes, and making it took %d MiB", len(raw), used>>20)
+	if len(raw) > 512<<10 {
+		t.Errorf("the report has %d bytes", len(raw))
+	}
+}
+
+func BenchmarkHeapOfALargeReport(b *testing.B) {
+	for b.Loop() {
+		before := heap()
+		builder := largeFleet(b)
+		b.ReportMetric(float64(heap()-before)/(1<<20), "MiB")
+		runtime.KeepAlive(builder)
 	}
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/gitops"
 	"github.com/metapilot/metapilot/gitops/report"
+	"github.com/metapilot/metapilot/internal/testseed"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/simulate"
 	"github.com/metapilot/metapilot/scaler/snapshot"
@@ -229,7 +230,7 @@ func TestSameBytes(t *testing.T) {
 	w := newWorld()
 	datadriven.RunTestFromString(t, first, func(t *testing.T, d *datadriven.TestData) string { return commands[d.Cmd](t, w, d) })
 	var want []byte
-	for seed := range uint64(6) {
+	for _, seed := range testseed.Corpus(t, 6) {
 		d := rand.New(rand.NewPCG(seed, 1))
 		for _, cells := range w.cells {
 			d.Shuffle(len(cells), func(i, j int) { cells[i], cells[j] = cells[j], cells[i] })

@@ -6,13 +6,14 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/e2e/bench/trace"
+	"github.com/metapilot/metapilot/internal/testseed"
 	"github.com/metapilot/metapilot/recommender/estimator"
 	"github.com/metapilot/metapilot/recommender/model"
 )
 
 // Our vpa is VPA to the unit: with several replicas, gaps, and kills.
 func TestVPAIsEqualToVPAsOwnPackages(t *testing.T) {
-	for seed := range uint64(20) {
+	for _, seed := range testseed.Corpus(t, 20) {
 		random := rand.New(rand.NewPCG(seed, 7))
 		theirs, c := newVPA(), model.NewContainer()
 		pods := []string{"a", "b", "c"}[:1+seed%3]

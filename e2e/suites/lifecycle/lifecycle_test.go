@@ -22,6 +22,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
 	"github.com/metapilot/metapilot/e2e/metacluster/supervisor"
 	"github.com/metapilot/metapilot/e2e/scenario"
+	"github.com/metapilot/metapilot/internal/testseed"
 )
 
 // state is the state folder; the suite does not run with another.
@@ -123,12 +124,12 @@ const window = 25 * time.Second
 func TestDownAfterKillsAtRandomMoments(t *testing.T) {
 	metacluster := program(t)
 	before := empty(t)
-	kills, seed := setting(t, "KILLS", 20), setting(t, "SEED", int(time.Now().Unix()))
+	kills, seed := setting(t, "KILLS", 20), testseed.Get(t)
 	t.Logf("%d kills; SEED=%d repeats their moments", kills, seed)
 	for i := range kills {
-		r := rand.New(rand.NewPCG(uint64(seed), uint64(i))) // of its own, so that one kill alone can be tried again
+		r := rand.New(rand.NewPCG(seed, uint64(i))) // of its own, so that one kill alone can be tried again
 		victim, after := victims[i%len(victims)], time.Duration(r.Int64N(int64(window)))
-		// The name is the same in every run, so that a second try of one that failed finds it.
+		// The name is the same in every run, so that RUN can select it.
 		ok := t.Run(fmt.Sprintf("%02d %s", i+1, victim.name), func(t *testing.T) {
 			t.Logf("killed after %s", after)
 			up, _ := start(t, metacluster, "up")

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
+	authorizationv1 "k8s.io/api/authorization/v1"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -57,6 +58,7 @@ func allow(t *testing.T, admin kubernetes.Interface, user string, more ...rbacv1
 	if _, err := admin.RbacV1().RoleBindings("default").Create(t.Context(), binding, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
+	testenv.AwaitAllowed(t, admin, user, authorizationv1.ResourceAttributes{Namespace: "default", Verb: "get", Group: "apps", Resource: "statefulsets"})
 }
 
 // bind pods to zones, as the scheduler does.

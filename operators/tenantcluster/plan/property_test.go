@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/testseed"
 )
 
 // random is a world with a spec drawn from a seed.
@@ -51,7 +52,7 @@ func encode(t *testing.T, p Plan) string {
 
 // Same spec, same bytes; deciding changes nothing of what it was given; and what it has decided, once it is so, is left alone.
 func FuzzDecide(f *testing.F) {
-	for seed := range uint64(50) {
+	for _, seed := range testseed.Corpus(f, 50) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, seed uint64) {
@@ -89,7 +90,7 @@ func sameConditions(a, b []metav1.Condition) bool { return fmt.Sprint(a) == fmt.
 
 // A request is never above its limit, and whatever is decided for one component leaves the templates of the others as they are.
 func FuzzSizeStaysItsOwn(f *testing.F) {
-	for seed := range uint64(50) {
+	for _, seed := range testseed.Corpus(f, 50) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, seed uint64) {

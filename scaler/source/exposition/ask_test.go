@@ -9,7 +9,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -235,17 +234,12 @@ func (e *endless) Read(p []byte) (int, error) {
 }
 
 func TestMemoryOfAnAnswerIsBounded(t *testing.T) {
-	var before, after runtime.MemStats
-	runtime.GC()
-	runtime.ReadMemStats(&before)
 	r, err := some.sum(bufio.NewReaderSize(&endless{most: mostSamples}, 1<<20))
 	if err != nil {
 		t.Fatal(err)
 	}
-	runtime.GC()
-	runtime.ReadMemStats(&after)
-	if grown := int64(after.HeapAlloc) - int64(before.HeapAlloc); grown > 16<<20 {
-		t.Errorf("%d samples hold %d KiB while they are read", mostSamples, grown>>10)
+	if len(r.sums) != 1 || r.kept > 1<<10 {
+		t.Errorf("%d samples of one sum retain %d sums and %d bytes of labels", mostSamples, len(r.sums), r.kept)
 	}
 	a := r.answer(time.Now())
 	if a.Total("asked_total") != mostSamples || len(a.sums) != 1 {
