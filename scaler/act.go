@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -22,18 +23,33 @@ import (
 func (r *Reconciler) act(ctx context.Context, cs *v1alpha1.ClusterScaler, t target, views []view) (problem error) {
 	for i := range views {
 		v := &views[i]
-		var err error
-		if v.plan.Record() {
+		err := r.preflight(ctx, cs, v)
+		if err == nil && v.plan.Record() {
 			err = r.carryOut(ctx, cs, t, v)
 		}
-		if v.component.workload != nil && v.decidedByUs() {
-			err = errors.Join(err, r.workload().Settle(ctx, v.component.workload, v.component.container, v.component.pods, plan.ResourcesOf(v.observed.Size)))
+		if v.component.workload != nil {
+			err = errors.Join(err, r.maintain(ctx, v))
 		}
 		if err != nil {
 			problem = errors.Join(problem, fmt.Errorf("%s: %w", v.component.name, err))
 		}
 	}
 	return problem
+}
+
+// maintain brings a plain workload's pods to the decided size, and releases what an earlier release owned of it.
+func (r *Reconciler) maintain(ctx context.Context, v *view) (err error) {
+	c, o := v.component, &v.observed
+	if v.decidedByUs() {
+		var again time.Duration
+		again, err = r.workload().Resize(ctx, c.workload, c.container, c.pods, plan.ResourcesOf(o.Size), o.Carried.At)
+		v.plan.Recheck = sooner(v.plan.Recheck, again)
+	}
+	// A conflict comes with another event, and a namespace may have taken the permission back.
+	if failed := r.workload().ReleaseContainers(ctx, r.Live, c.workload); !apierrors.IsConflict(failed) && !apierrors.IsForbidden(failed) {
+		err = errors.Join(err, client.IgnoreNotFound(failed))
+	}
+	return err
 }
 
 func (r *Reconciler) tenant() actuator.Tenant {

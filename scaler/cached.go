@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
+	autoscalingv2 "k8s.io/api/autoscaling/v2"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -16,6 +17,8 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/packed"
+	"github.com/metapilot/metapilot/scaler/internal/admission"
+	"github.com/metapilot/metapilot/scaler/internal/hpa"
 )
 
 // Cached keeps of each object what decisions need: of the meta cluster's pods, which may be a hundred thousand, a small part; of Deployments and
@@ -31,6 +34,10 @@ func Cached() cache.Options {
 			&appsv1.Deployment{}:      {Transform: managers, Label: plain()},
 			&appsv1.StatefulSet{}:     {Transform: managers, Label: plain()},
 			&v1alpha1.TenantCluster{}: {Transform: k.tenant},
+
+			&corev1.ResourceQuota{}:                  {Transform: admission.Trim},
+			&corev1.LimitRange{}:                     {Transform: admission.Trim},
+			&autoscalingv2.HorizontalPodAutoscaler{}: {Transform: hpa.Trim},
 		},
 	}
 }
@@ -115,9 +122,11 @@ func (k keeper) slim(o any) (any, error) {
 		ObjectMeta: metav1.ObjectMeta{
 			Name: pod.Name, Namespace: pod.Namespace, UID: pod.UID, ResourceVersion: pod.ResourceVersion, Generation: pod.Generation, Labels: pod.Labels,
 			Annotations: notes(pod.Annotations), CreationTimestamp: pod.CreationTimestamp, DeletionTimestamp: pod.DeletionTimestamp,
+			DeletionGracePeriodSeconds: pod.DeletionGracePeriodSeconds,
 		},
 		Spec: corev1.PodSpec{
 			NodeName: text(pod.Spec.NodeName), Containers: make([]corev1.Container, 0, len(pod.Spec.Containers)), Overhead: pod.Spec.Overhead, Resources: pod.Spec.Resources,
+			PriorityClassName: text(pod.Spec.PriorityClassName), ActiveDeadlineSeconds: pod.Spec.ActiveDeadlineSeconds, // scopes of quotas
 		},
 		Status: corev1.PodStatus{
 			Phase: pod.Status.Phase, ObservedGeneration: pod.Status.ObservedGeneration, Conditions: k.conditions(pod.Status.Conditions),
@@ -129,8 +138,14 @@ func (k keeper) slim(o any) (any, error) {
 		k.requirements(&c.Resources)
 		kept.Spec.Containers = append(kept.Spec.Containers, corev1.Container{Name: text(c.Name), Resources: c.Resources, Env: limitOf(c.Env)})
 	}
+	if admission.CrossNamespace(pod.Spec.Affinity) {
+		kept.Spec.Affinity = pod.Spec.Affinity
+	}
+	if slices.ContainsFunc(pod.Spec.InitContainers, func(c corev1.Container) bool { return admission.IsSidecar(&c) }) {
+		kept.Status.InitContainerStatuses = k.statuses(pod.Status.InitContainerStatuses)
+	}
 	for _, c := range pod.Spec.InitContainers {
-		if len(c.Resources.Requests) > 0 { // which take room on the node, those of sidecars all the time
+		if len(c.Resources.Requests) > 0 || admission.IsSidecar(&c) { // which take room on the node, or may be scaled
 			k.requirements(&c.Resources)
 			kept.Spec.InitContainers = append(kept.Spec.InitContainers, corev1.Container{Name: text(c.Name), Resources: c.Resources, RestartPolicy: c.RestartPolicy})
 		}

@@ -29,6 +29,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/scaler/calendar"
+	"github.com/metapilot/metapilot/scaler/internal/admission"
 	"github.com/metapilot/metapilot/scaler/sizetable"
 	"github.com/metapilot/metapilot/scaler/source"
 )
@@ -57,6 +58,7 @@ type Reconciler struct {
 	names     names
 	words     *rate.Limiter
 	ledger    *ledger
+	refusals  admission.Refusals
 	calendar  *calendar.Calendar
 }
 
@@ -122,6 +124,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 		WatchesRawSource(runtimesource.Channel(all, handler.Funcs{GenericFunc: r.sweep})).
 		WithEventFilter(predicate.ResourceVersionChangedPredicate{}). // or each list that is read again has every tenant looked at
 		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers, NewQueue: r.lanes.queue})
+	r.watchConstraints(b)
 	if err := r.watchProfiles(m, b); err != nil {
 		return err
 	}

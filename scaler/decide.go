@@ -16,9 +16,16 @@ func (r *Reconciler) decide(ctx context.Context, cs *v1alpha1.ClusterScaler, t t
 	looked := false
 	for i := range views {
 		v := &views[i]
-		if v.plan = plan.Decide(&v.observed, &v.policy); v.rests() {
+		v.plan = plan.Decide(&v.observed, &v.policy)
+		constrained, err := constrain(ctx, r.Client, views, i)
+		if err != nil {
+			return err
+		}
+		if constrained {
+			v.plan = plan.Decide(&v.observed, &v.policy)
+		}
+		if v.rests() {
 			if !looked {
-				var err error
 				if nodes, err = r.nodes(ctx, t); err != nil {
 					return err
 				}

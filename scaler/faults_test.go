@@ -57,13 +57,15 @@ func takesBackWhatIsInfeasible(t *testing.T, w *world) {
 	w.awaitLimit(t, tc, "etcd", "768Mi")
 	w.tellPending(t, tc.etcd, corev1.PodResizePending, corev1.ConditionTrue, "Infeasible")
 	w.awaitRecord(t, "refused", v1alpha1.DecisionRevert, 1)
+	w.awaitSize(t, tc, "etcd", "50m 96Mi/768Mi") // the limit alone
+	w.carriesOutInVain(t, tc, tc.etcd)
 	w.awaitLimit(t, tc, "etcd", "512Mi")
 	if held := w.awaitHeld(t, "refused", "etcd", "node-capacity"); held.Until == nil {
 		t.Error("nobody says until when it is held")
 	}
 	w.looks(t, tc.etcd, 3)
-	if all := w.records(t, "refused"); len(all) != 3 {
-		t.Errorf("one growth, one way back and one hold are%s", words(all))
+	if all := w.records(t, "refused"); len(all) != 4 {
+		t.Errorf("one growth, two reverts and one hold are%s", words(all))
 	}
 }
 

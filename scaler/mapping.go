@@ -97,8 +97,7 @@ type killsFirst struct {
 
 func (h killsFirst) Create(ctx context.Context, e event.CreateEvent, queue workqueue.TypedRateLimitingInterface[reconcile.Request]) {
 	pod := e.Object.(*corev1.Pod)
-	for i := range pod.Spec.Containers {
-		c := &pod.Spec.Containers[i]
+	for _, c := range slices.Concat(pod.Spec.Containers, pod.Spec.InitContainers) {
 		for _, k := range podresize.Kills(pod, c.Name) {
 			if h.clock.Since(k.At) < fresh && k.Limit >= c.Resources.Limits.Memory().Value() {
 				e.IsInInitialList = false

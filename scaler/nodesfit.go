@@ -40,6 +40,9 @@ func lacks(v *view) string {
 		case corev1.PodReasonUnschedulable:
 			return fmt.Sprintf("%s: no node takes %s with requests of %s (%s)", o.Component, pod.Name, asked(pod.Size.Requests), pod.Says)
 		case infeasible, corev1.PodReasonDeferred:
+			if pod.Refused { // Stalled reports that
+				continue
+			}
 			return fmt.Sprintf("%s: %s has no room for requests of %s for %s", o.Component, pod.Node, asked(o.Size.Requests), pod.Name)
 		}
 	}

@@ -60,6 +60,7 @@ func (r *Reconciler) observe(ctx context.Context, cs *v1alpha1.ClusterScaler, t 
 			Replicas: v.component.replicas, Windows: t.windows, Freeze: t.freeze, Idle: spellsOf(v.before.Idle),
 			Born: v.component.born, Causes: toldSince(v.before.Causes),
 		}
+		v.observed.Override, v.observed.Admission.Refusals = overrideOf(cs, v.component.name, now), r.refusals.Of(v.component.uid)
 		v.countServers(t.tenant)
 		v.observed.Profile = r.profile(profiles, v.component)
 		v.recall()
@@ -72,7 +73,7 @@ func (r *Reconciler) observe(ctx context.Context, cs *v1alpha1.ClusterScaler, t 
 		o.Scale, o.BySize = scale, r.bySize(o.Component, &scale)
 	}
 	beside(views)
-	return views, nil
+	return views, findAutoscalers(ctx, r.Client, views)
 }
 
 func said(cs *v1alpha1.ClusterScaler, component string) v1alpha1.ScaledComponent {
@@ -89,9 +90,10 @@ func (v *view) look(sources []source.Source, tenant types.NamespacedName) {
 	o, c := &v.observed, v.component
 	for _, pod := range c.pods {
 		o.Pods = append(o.Pods, podOf(pod, c.container, c.size, o.Now))
-		if last := &o.Pods[len(o.Pods)-1]; c.workload != nil {
+		last := &o.Pods[len(o.Pods)-1]
+		last.Size, last.Actual = written(last.Size, c.size), written(last.Actual, c.size)
+		if c.workload != nil {
 			last.GoMemLimit = 0 // its user's, who may have set it to anything
-			last.Size, last.Actual = written(last.Size, c.size), written(last.Actual, c.size)
 		}
 	}
 	for _, s := range sources {
@@ -134,17 +136,24 @@ func podOf(p *corev1.Pod, container string, size model.Size, now time.Time) mode
 			pod.Actual = requirements(s.Resources)
 		}
 	}
+	readConditions(&pod, p, now)
 	if why := podresize.Refused(p, actuator.Requirements(plan.ResourcesOf(size))); why != "" {
-		pod.Pending, pod.Says = infeasible, why
+		pod.Pending, pod.Says, pod.Refused = infeasible, why, !podresize.ExceedsNode(why)
 	}
+	return pod
+}
+
+// readConditions sets whether the pod is ready, and why it waits for its size.
+func readConditions(pod *model.Pod, p *corev1.Pod, now time.Time) {
 	for i := range p.Status.Conditions {
-		if c := &p.Status.Conditions[i]; c.Type == corev1.PodReady {
+		c := &p.Status.Conditions[i]
+		stale := c.Reason == infeasible && c.ObservedGeneration > 0 && c.ObservedGeneration < p.Generation // about an earlier size
+		if c.Type == corev1.PodReady {
 			pod.Ready, pod.Turned = c.Status == corev1.ConditionTrue, c.LastTransitionTime.Time
-		} else if why := waits(c, now); why != "" && (why != inProgress || pod.Pending == "") {
+		} else if why := waits(c, now); why != "" && !stale && (why != inProgress || pod.Pending == "") {
 			pod.Pending, pod.Says = why, c.Message
 		}
 	}
-	return pod
 }
 
 // waits is why a condition says that a pod has to wait for its size; empty if it does not. Of all that the scheduler says only "Insufficient" is about the

@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/internal/drift"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
 )
@@ -51,6 +52,7 @@ func (v *view) recall() {
 		o.Grown = o.Now
 	}
 	if v.component.workload != nil && o.Carried.Stored && o.Carried.To != o.Size {
+		o.Drift = drift.Of(v.component.template, o.Carried.To, v.records, o.Now)
 		v.giveWay()
 	}
 }
@@ -99,6 +101,9 @@ func decidedIn(r *v1alpha1.ScalingRecord) model.Decided {
 	d := model.Decided{
 		Decision: model.Decision(s.Decision), DryRun: s.DryRun, From: plan.SizeOf(s.From), To: plan.SizeOf(s.To), At: s.DecidedAt.Time,
 		Stored: r.Status.Phase != "" && r.Status.Phase != v1alpha1.PhaseDecided,
+	}
+	if d.Source = s.Source; s.Decision == v1alpha1.DecisionRevert {
+		d.Reason = s.Reason
 	}
 	if s.Unserved != nil {
 		d.Unserved = s.Unserved.MilliValue()

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
+	autoscalingv2 "k8s.io/api/autoscaling/v2"
 	corev1 "k8s.io/api/core/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -19,6 +20,7 @@ import (
 // would be read while the first kill waits. The program is ready when it has them, so that a rollout keeps the old leader until then.
 func (r *Reconciler) warm(m ctrl.Manager) error {
 	kinds := []client.Object{&corev1.Node{}, &appsv1.Deployment{}, &appsv1.StatefulSet{}} // the others have an index, or are in the ledger
+	kinds = append(kinds, &corev1.ResourceQuota{}, &corev1.LimitRange{}, &autoscalingv2.HorizontalPodAutoscaler{})
 	if r.profiles {
 		kinds = append(kinds, &v1alpha1.WorkloadProfile{})
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
+	autoscalingv2 "k8s.io/api/autoscaling/v2"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
@@ -58,6 +59,7 @@ func TestAStandbyIsReadyWhenItHasReadEveryKind(t *testing.T) {
 	for _, list := range []client.ObjectList{
 		&corev1.NodeList{}, &corev1.PodList{}, &appsv1.DeploymentList{}, &appsv1.StatefulSetList{}, &v1alpha1.WorkloadProfileList{},
 		&v1alpha1.TenantClusterList{}, &v1alpha1.ClusterScalerList{}, &v1alpha1.ScalingRecordList{}, &v1alpha1.ScalingPolicyList{},
+		&corev1.ResourceQuotaList{}, &corev1.LimitRangeList{}, &autoscalingv2.HorizontalPodAutoscalerList{},
 	} {
 		must(t, m.GetCache().List(t.Context(), list))
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/scaler/actuator"
+	"github.com/metapilot/metapilot/scaler/internal/admission"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
 	"github.com/metapilot/metapilot/scaler/policy"
@@ -44,8 +45,9 @@ type component struct {
 	name, container string
 	quorum          bool
 	size            model.Size
-	home, kind      string // namespace and kind of the workload, which has the component's name
-	replicas        int    // how many pods it should have
+	template        model.Size // of a plain workload, as written there
+	home, kind      string     // namespace and kind of the workload, which has the component's name
+	replicas        int        // how many pods it should have
 	foreign         string
 	pods            []*corev1.Pod
 	selector        labels.Selector
@@ -134,6 +136,11 @@ func unknownComponents(cs *v1alpha1.ClusterScaler, known []string) fault {
 			return fault{"UnknownComponent", fmt.Sprintf("spec.components names %q, which the target has not: write one of %s", c.Name, strings.Join(known, ", "))}
 		}
 	}
+	for _, o := range cs.Spec.Overrides {
+		if !slices.Contains(known, o.Name) {
+			return fault{"UnknownComponent", fmt.Sprintf("spec.overrides names %q, which the target has not: write one of %s", o.Name, strings.Join(known, ", "))}
+		}
+	}
 	return fault{}
 }
 
@@ -211,7 +218,7 @@ func (r *Reconciler) findWorkloads(ctx context.Context, cs *v1alpha1.ClusterScal
 		case err != nil:
 			return t, err
 		case c.container == "":
-			t.fault = fault{"ContainerNotFound", fmt.Sprintf("%s %s has no container %q: write one that it has in spec.workloads", ref.Kind, ref.Name, ref.Container)}
+			t.fault = fault{"ContainerNotFound", fmt.Sprintf("%s %s has no container %q: write one that it has in spec.workloads; of init containers, only native sidecars are scaled", ref.Kind, ref.Name, ref.Container)}
 			continue
 		}
 		t.components, t.behind = append(t.components, c), t.behind || c.behind
@@ -245,7 +252,7 @@ func (r *Reconciler) findWorkload(ctx context.Context, namespace string, ref v1a
 		return c, err
 	}
 	c.born, c.replicas = workload.GetCreationTimestamp().Time, actuator.Replicas(workload)
-	c.pick(template.Spec.Containers, ref.Container)
+	c.pick(&template.Spec, ref.Container)
 	c.uid = workload.GetUID() + "/" + types.UID(c.container) // what was decided about another of its containers is no memory of this one either
 	c.quorum = ref.Kind == "StatefulSet" && isEtcd(c.name, c.container)
 	c.behind = r.behind(workload)
@@ -273,11 +280,14 @@ func isEtcd(names ...string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return strings.Contains(name, etcd) })
 }
 
-// pick takes the container of the name, or the first one.
-func (c *component) pick(all []corev1.Container, name string) {
+// pick takes the container or native sidecar of the name, or the first container.
+func (c *component) pick(spec *corev1.PodSpec, name string) {
+	sidecars := slices.DeleteFunc(slices.Clone(spec.InitContainers), func(init corev1.Container) bool { return !admission.IsSidecar(&init) })
+	all := slices.Concat(spec.Containers, sidecars)
 	i := slices.IndexFunc(all, func(have corev1.Container) bool { return name == "" || name == have.Name })
 	if i >= 0 {
-		c.container, c.size = all[i].Name, defaulted(requirements(&all[i].Resources))
+		c.container, c.template = all[i].Name, requirements(&all[i].Resources)
+		c.size = defaulted(c.template)
 	}
 }
 

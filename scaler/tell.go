@@ -22,6 +22,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/conditions"
 	"github.com/metapilot/metapilot/scaler/actuator"
+	"github.com/metapilot/metapilot/scaler/internal/hpa"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
 	"github.com/metapilot/metapilot/scaler/record"
@@ -219,6 +220,7 @@ func (v *view) says() v1alpha1.ScaledComponent {
 		Name: v.component.name, TargetUID: v.component.uid, Size: plan.InAPI(v.observed.Size), Replicas: int32(v.component.replicas), Would: v.would, Says: says, Yields: told(v.yields), WhyNotSmaller: smaller, Idle: idleOf(&v.plan.Idle), Crowded: told(v.plan.Idle.Crowded), Needed: told(v.plan.Idle.Needed),
 		RestartDebt: v.plan.Debt, Grown: told(v.observed.Grown), Shrunk: told(v.observed.Shrunk), LastRecord: v.before.LastRecord,
 		Causes: v.saysCauses(), Turn: v.turn(), Kills: record.Kills(&v.observed), Waits: record.Missing(&v.observed), UsageUnknown: v.observed.Metrics,
+		Autoscaler: hpa.Describe(v.observed.HPA),
 	}
 	if held := v.plan.Held; held != nil {
 		s.Held = &v1alpha1.HeldChange{Guard: held.Guard, Reason: held.Says, Wants: plan.InAPI(v.plan.Wants), Since: metav1.NewTime(v.observed.Now)}
@@ -275,6 +277,9 @@ func conditionsOf(cs *v1alpha1.ClusterScaler, t target, views []view, actErr err
 	case t.contradiction() != "":
 		stalled = conditions.Is(v1alpha1.StalledCondition, "Contradiction", t.contradiction())
 	}
+	if refused := stalledByAdmission(views); refused != "" && t.fault.reason == "" {
+		stalled = conditions.Is(v1alpha1.StalledCondition, "AdmissionRefused", refused)
+	}
 	all := []metav1.Condition{ready, reconciling(views), usage(views), nodesFit(views), stalled}
 	for i := range all {
 		all[i].ObservedGeneration, all[i].LastTransitionTime = cs.Generation, metav1.NewTime(now)
@@ -285,7 +290,12 @@ func conditionsOf(cs *v1alpha1.ClusterScaler, t target, views []view, actErr err
 // takenFrom says which component's size somebody else writes; empty if nobody does.
 func takenFrom(views []view) string {
 	for i := range views {
-		if o := &views[i].observed; o.Foreign != "" {
+		switch v, o := &views[i], &views[i].observed; {
+		case o.Foreign == "" || v.plan.Acts():
+		case !o.Yields.IsZero():
+			return fmt.Sprintf("%s: %s has set another size, so only rescues and overrides change it until %s: remove the container's resources "+
+				"from what %[2]s applies, and the decided size is restored", o.Component, o.Foreign, o.Yields.UTC().Format(time.RFC3339))
+		default:
 			return fmt.Sprintf("%s: %s writes its size, so that nothing would be changed", o.Component, o.Foreign)
 		}
 	}

@@ -139,6 +139,10 @@ type ScaledComponent struct {
 	//
 	// +optional
 	UsageUnknown string `json:"usageUnknown,omitempty"`
+	// Autoscaler says which requests are not changed because a HorizontalPodAutoscaler scales on their utilization.
+	//
+	// +optional
+	Autoscaler string `json:"autoscaler,omitempty"`
 	// RestartDebt says what a restart would bring, if it would bring anything.
 	//
 	// +optional

@@ -60,6 +60,14 @@ type ClusterScalerSpec struct {
 	//
 	// +optional
 	Pause *Pause `json:"pause,omitempty"`
+	// Overrides are manual floors for sizes; metapilot override sets and clears them. Leave the field out of manifests
+	// in Git, so that applying them does not remove an override.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=6
+	// +listType=map
+	// +listMapKey=name
+	Overrides []SizeOverride `json:"overrides,omitempty"`
 	// Maintenance windows, in which memory of etcd may shrink; without one it never does. A StatefulSet with etcd in its name is one.
 	//
 	// +optional
@@ -102,7 +110,7 @@ type WorkloadRef struct {
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
 	Name string `json:"name"`
-	// Container that is scaled; the first one of the pod if left out.
+	// Container that is scaled, which may be a native sidecar; the first one of the pod if left out.
 	//
 	// +kubebuilder:validation:MaxLength=63
 	// +optional

@@ -187,6 +187,8 @@ func explainComponent(out io.Writer, cs *v1alpha1.ClusterScaler, c *v1alpha1.Sca
 	}
 	say("mode", ownMode(cs, c.Name))
 	say("size", sizeWords(c.Size))
+	say("override", overrideWords(cs, c.Name, now))
+	say("autoscaler", c.Autoscaler)
 	say("not yet", c.Waits)
 	say("why", whyThisSize(c, newestFirst, now))
 	if h := c.Held; h == nil || !strings.HasSuffix(c.Says, h.Reason) { // which "held" says in full

@@ -43,7 +43,7 @@ status: {namespace: fleet-shop}
 apiVersion: metapilot.io/v1alpha1
 kind: ClusterScaler
 metadata: {name: shop, namespace: fleet, annotations: {kubectl.kubernetes.io/last-applied-configuration: "SECRET-2", note: "SECRET-3"}, labels: {stage: prod}, finalizers: [example.com/secret-4]}
-spec: {pause: {reason: "SECRET-5", until: "2001-01-01T00:00:00Z"}}
+spec: {pause: {reason: "SECRET-5", until: "2001-01-01T00:00:00Z"}, overrides: [{name: etcd, cpu: 1, reason: "SECRET-5"}]}
 status:
   conditions: [{type: Ready, status: "True", reason: Watching, message: "SECRET-6", lastTransitionTime: "2026-01-01T00:00:00Z"}]
   components:

@@ -2,14 +2,17 @@ package actuator
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/clock"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -24,64 +27,103 @@ type Workload struct {
 	Clock  clock.PassiveClock
 }
 
-// Apply writes the template, for pods to come, and returns the generation that has it. Its controller replaces pods by its own strategy; Settle
-// helps those that run meanwhile. The workload was named by the user to be scaled, so its size is taken over from whoever has written it. Each container has a field
-// manager of its own: an apply takes away what its manager applied before and leaves out now, such as the limits of the container that was scaled until then.
+// Apply writes the size into the template and returns the generation that has it. The workload's controller replaces
+// the pods by its own strategy; Resize helps those that run meanwhile.
+//
+// It sends a strategic merge patch and no server-side apply. An apply would make the scaler an owner of the container's
+// list item, and nobody could rename or remove the container by their own apply any more.
 func (a Workload) Apply(ctx context.Context, workload client.Object, container string, size v1alpha1.Resources) (generation int64, err error) {
-	resources, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&size)
-	if err != nil {
-		return 0, err
+	written, err := a.patch(ctx, workload, container, size)
+	if apierrors.IsForbidden(err) && refusal(err) == "" {
+		err = fmt.Errorf("%w; bind the ClusterRole metapilot:cluster-scaler-workloads to the cluster-scaler in this namespace", err)
 	}
-	return a.apply(ctx, workload, Owner+"/"+container, map[string]any{
-		"spec": map[string]any{"containers": []any{map[string]any{"name": container, "resources": resources}}},
-	})
+	if err != nil {
+		return 0, fmt.Errorf("writing the size of %s %s: %w", kindOf(workload), client.ObjectKeyFromObject(workload), err)
+	}
+	return written.GetGeneration(), nil
 }
 
-// Settle gives pods their size: in place where that works, and by another pod where it does not, one at a time and never a member that the
-// others need.
+// patch sets a container's resources in the template, and returns the workload as the API server stores it.
+func (a Workload) patch(
+	ctx context.Context, workload client.Object, container string, size v1alpha1.Resources, options ...client.PatchOption,
+) (client.Object, error) {
+	list := "containers"
+	if slices.ContainsFunc(Template(workload).Spec.InitContainers, func(c corev1.Container) bool { return c.Name == container }) {
+		list = "initContainers"
+	}
+	raw, err := json.Marshal(map[string]any{
+		"metadata": map[string]any{"uid": workload.GetUID()},
+		"spec": map[string]any{"template": map[string]any{"spec": map[string]any{
+			list: []any{map[string]any{"name": container, "resources": Requirements(size)}},
+		}}},
+	})
+	if err != nil {
+		return nil, err
+	}
+	written := reference(workload)
+	options = append(options, client.FieldOwner(Owner))
+	return written, a.Client.Patch(ctx, written, client.RawPatch(types.StrategicMergePatchType, raw), options...)
+}
+
+// Settle is Resize for a template that got its size at an unknown time.
 func (a Workload) Settle(ctx context.Context, workload client.Object, container string, pods []*corev1.Pod, size v1alpha1.Resources) (problem error) {
+	_, err := a.Resize(ctx, workload, container, pods, size, time.Time{})
+	return err
+}
+
+// Resize gives pods the size that their template has had since the given time: in place where that works, and otherwise
+// by deleting them, one at a time, never a member that the others need, and only if the replacement is admitted. It
+// returns when to call it again; zero if only a change of a pod matters.
+func (a Workload) Resize(
+	ctx context.Context, workload client.Object, container string, pods []*corev1.Pod, size v1alpha1.Resources, since time.Time,
+) (again time.Duration, problem error) {
+	next := podresize.Replacement{Owner: workload, Container: container, Size: Requirements(size), Since: since}
+	now := a.Clock.Now()
 	var members []rollout.Member
 	for _, pod := range pods {
-		want := completed(Requirements(size), pod, container)
-		step, _ := podresize.Next(pod, container, want)
-		var err error
-		switch step {
-		case podresize.InPlace:
-			_, err = podresize.Resize(ctx, a.Client, pod, container, want, a.Clock.Now())
-		case podresize.Settle:
-			err = podresize.Remembered(ctx, a.Client, pod)
-		case podresize.Done, podresize.Held, podresize.Recreate:
+		progress, err := podresize.Advance(ctx, a.Client, pod, container, next.Size, now)
+		problem = errors.Join(problem, client.IgnoreNotFound(err), podresize.Expedite(ctx, a.Client, pod, next, now))
+		if wait := progress.RequeueAfter; wait > 0 && (again == 0 || wait < again) {
+			again = wait
 		}
-		problem = errors.Join(problem, client.IgnoreNotFound(err))
-		members = append(members, member(pod, step == podresize.Recreate))
+		members = append(members, member(pod, progress.Step == podresize.Recreate && !next.Covers(pod)))
 	}
 	for range Replicas(workload) - len(members) {
 		members = append(members, rollout.Member{Ending: true}) // until its pod is there
 	}
 	restart := rollout.Next(members).Restart
-	for _, pod := range pods {
-		if pod.Name == restart {
-			err := a.Client.Delete(ctx, pod.DeepCopy(), client.Preconditions{UID: &pod.UID})
-			problem = errors.Join(problem, client.IgnoreNotFound(err))
-		}
+	if i := slices.IndexFunc(pods, func(pod *corev1.Pod) bool { return pod.Name == restart }); i >= 0 {
+		_, err := podresize.Replace(ctx, a.Client, pods[i], next, now)
+		problem = errors.Join(problem, err)
 	}
-	return problem
+	return again, problem
 }
 
-// completed has what the template does not say as the pod got it otherwise, such as from a LimitRange.
-func completed(size corev1.ResourceRequirements, pod *corev1.Pod, container string) corev1.ResourceRequirements {
-	c := podresize.Container(pod, container)
-	if c == nil {
-		return size
+// Template returns the pod template of a Deployment or StatefulSet.
+func Template(workload client.Object) *corev1.PodTemplateSpec {
+	switch w := workload.(type) {
+	case *appsv1.StatefulSet:
+		return &w.Spec.Template
+	case *appsv1.Deployment:
+		return &w.Spec.Template
 	}
-	for into, from := range map[*corev1.ResourceList]corev1.ResourceList{&size.Requests: c.Resources.Requests, &size.Limits: c.Resources.Limits} {
-		for name, amount := range from {
-			if _, said := (*into)[name]; !said {
-				(*into)[name] = amount
-			}
-		}
+	return &corev1.PodTemplateSpec{}
+}
+
+func kindOf(workload client.Object) string {
+	if _, ok := workload.(*appsv1.StatefulSet); ok {
+		return "StatefulSet"
 	}
-	return size
+	return "Deployment"
+}
+
+// reference returns an empty object of the workload's kind and name.
+func reference(workload client.Object) client.Object {
+	meta := metav1.ObjectMeta{Namespace: workload.GetNamespace(), Name: workload.GetName()}
+	if _, ok := workload.(*appsv1.StatefulSet); ok {
+		return &appsv1.StatefulSet{ObjectMeta: meta}
+	}
+	return &appsv1.Deployment{ObjectMeta: meta}
 }
 
 // Replicas is how many pods a workload has when nothing is missing.
@@ -107,24 +149,4 @@ func member(pod *corev1.Pod, outdated bool) rollout.Member {
 		}
 	}
 	return m
-}
-
-func (a Workload) apply(ctx context.Context, workload client.Object, owner string, template map[string]any) (int64, error) {
-	kind := "Deployment"
-	if _, ok := workload.(*appsv1.StatefulSet); ok {
-		kind = "StatefulSet"
-	}
-	u := &unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{"template": template}}}
-	u.SetGroupVersionKind(appsv1.SchemeGroupVersion.WithKind(kind))
-	u.SetNamespace(workload.GetNamespace())
-	u.SetName(workload.GetName())
-	u.SetUID(workload.GetUID())
-	err := a.Client.Apply(ctx, client.ApplyConfigurationFromUnstructured(u), client.FieldOwner(owner), client.ForceOwnership)
-	if apierrors.IsForbidden(err) {
-		err = fmt.Errorf("%w; bind the ClusterRole metapilot:cluster-scaler-workloads to the cluster-scaler in this namespace", err)
-	}
-	if err != nil {
-		return 0, fmt.Errorf("writing the size of %s %s: %w", kind, client.ObjectKeyFromObject(workload), err)
-	}
-	return u.GetGeneration(), nil
 }

@@ -33,6 +33,10 @@ type Observed struct {
 	Foreign    string    // somebody else who writes the component's size; empty if nobody does
 	Yields     time.Time // until when they are given way to; zero for as long as they do
 	Stuck      string    // why the target as a whole cannot be changed; empty if it can
+	Drift      Drift
+	Override   Override
+	HPA        Autoscalers
+	Admission  Admission
 	Nodes      []Node
 	Moves      []time.Time // disruptive moves of the whole fleet, oldest first
 	Group      string      // of the fleet that its target belongs to
@@ -67,6 +71,8 @@ type Decided struct {
 	To       Size
 	From     Size
 	Guard    string // that held it
+	Source   string // that called for it
+	Reason   string // of a revert
 	At       time.Time
 	Stored   bool      // it is known to have been carried out
 	Had      time.Time // when all containers were seen with it; zero if they were not
@@ -105,6 +111,7 @@ func (o *Observed) Remember(d Decided) {
 }
 
 func (o *Observed) revert(d Decided) {
+	o.rememberRefusal(&d)
 	if o.Reverted, o.Carried = d, d; d.To.Replicas >= d.From.Replicas {
 		return
 	}
@@ -121,6 +128,9 @@ func (d Decided) AddsPod() bool {
 
 // Undoes tells whether a decision took back what a step down had taken of a resource, or of both: what else of it cannot grow now was wrong all the same.
 func (d *Decided) Undoes(down *Decided) bool {
+	if d.Source == SourcePageCache { // the step down was not wrong, and its requests stay
+		return false
+	}
 	for _, r := range [...]Resource{CPU, Memory, Replicas} {
 		if down.Took(r, d.From) && d.To.Steered(r) >= down.From.Steered(r) {
 			return d.Decision == Up || d.Decision == Revert
@@ -167,6 +177,7 @@ type Pod struct {
 	Placed      bool   // a node was found for it
 	Pending     string // why it has to wait for its size: Deferred, Infeasible, InProgress or Unschedulable; empty if it does not
 	Says        string // the kubelet's or the scheduler's words about that
+	Refused     bool   // Pending is Infeasible because admission refuses the decided size
 	GoMemLimit  int64  // bytes that its Go runtime was told at its start; 0 if it was told nothing
 	Usage       []Sample
 	Reading     Reading

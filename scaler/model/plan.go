@@ -10,6 +10,7 @@ type Plan struct {
 	Wants     Size     // To, and what is held beside it
 	Held      *Verdict // of the guard that held first; nil if none did
 	Reason    string
+	Stalled   string    // why admission blocks a rescue or an override; empty if it does not
 	Source    string    // that has seen what the decision rests on; empty if no source calls for it
 	Signal    time.Time // when that happened
 	Smaller   string    // why it is not smaller, or by how much it could be
@@ -31,7 +32,10 @@ func (p *Plan) Record() bool { return p.News || p.Acts() }
 
 // Decided is the plan as a record remembers it.
 func (p *Plan) Decided(at time.Time) Decided {
-	d := Decided{Decision: p.Decision, DryRun: p.DryRun, From: p.From, To: p.To, At: at}
+	d := Decided{Decision: p.Decision, DryRun: p.DryRun, From: p.From, To: p.To, At: at, Source: p.Source}
+	if p.Decision == Revert {
+		d.Reason = p.Reason
+	}
 	if p.Decision == Hold {
 		d.To, d.Guard = p.Wants, p.Held.Guard
 	}

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/units"
 	"github.com/metapilot/metapilot/scaler/cause"
 	"github.com/metapilot/metapilot/scaler/estimator"
 	"github.com/metapilot/metapilot/scaler/model"
@@ -22,6 +21,8 @@ func Decide(o *model.Observed, p *model.Policy) model.Plan {
 	c := conclusion{plan: model.Plan{From: o.Size, To: o.Size, Wants: o.Size, Debt: Debt(o, p), Idle: spells, Proposals: all, Causes: causes}, o: o, p: p}
 	for _, drafts := range [...][]*draft{
 		{wayBack(o, p, causes, all)},
+		{restore(o)},
+		{override(o, model.Memory), override(o, model.CPU)},
 		{grow(o, p, model.Memory, all), growRequest(o, p, all), grow(o, p, model.CPU, all), grow(o, p, model.Replicas, all)},
 		{restart(c.plan.Debt)},
 		{shrink(o, p, model.Memory, all), shrink(o, p, model.CPU, all)},
@@ -68,10 +69,11 @@ func (c *conclusion) take(d *draft) {
 	if d == nil {
 		return
 	}
-	d.o, d.p, d.causes = c.o, c.p, c.plan.Causes
+	d.o, d.p, d.causes, d.on = c.o, c.p, c.plan.Causes, c.plan.To
 	wants := d.size(c.plan.Wants)
 	c.plan.Verdicts = d.pass(c.plan.Verdicts)
 	last := &c.plan.Verdicts[len(c.plan.Verdicts)-1]
+	c.noteStalled(d, last)
 	if d.lowers() {
 		c.lessens(d, last)
 		if step := d.size(c.plan.Wants); step != c.plan.Wants {
@@ -129,9 +131,12 @@ type draft struct {
 	value    int64 // steered amount
 	proven   int64 // what was seen to be needed
 	most     int64 // that a memory request may be; 0 for no bound
+	least    int64 // that a memory request has to be
 	back     model.Size
-	urgent   bool  // it rests on a kill
-	step     int64 // percent of the present size that it may reach
+	on       model.Size // what the drafts before this one made of the size
+	manual   bool       // it carries out or reverts an override
+	urgent   bool       // it rests on a kill
+	step     int64      // percent of the present size that it may reach
 	reason   string
 	source   string // that calls for it
 	signal   time.Time
@@ -150,6 +155,7 @@ func (d *draft) size(on model.Size) model.Size {
 	if d.most > 0 && d.resource == model.Memory {
 		next.Requests.Memory = min(next.Requests.Memory, max(d.most, on.Requests.Memory))
 	}
+	next.Requests.Memory = max(next.Requests.Memory, d.least)
 	return next
 }
 
@@ -160,6 +166,8 @@ func (d *draft) lowers() bool { return d.decision == model.Down || d.decision ==
 // the two modes the stricter one counts.
 func (d *draft) mode() model.Mode {
 	switch {
+	case d.manual:
+		return model.Auto
 	case !d.lowers() || d.p.Up == model.Off || d.p.Down == model.Auto:
 		return d.p.Up
 	case d.p.Down == model.Off || d.p.Up == model.Auto:
@@ -180,7 +188,8 @@ func propose(o *model.Observed, p *model.Policy, now *model.Spells) []model.Prop
 		proposal.Estimator = string(model.Replicas)
 		all = append(all, proposal)
 	}
-	return append(all, estimator.Regret(o, p, now)...)
+	all = append(all, estimator.Regret(o, p, now)...)
+	return append(append(all, regrow(o, all)...), floors(o)...)
 }
 
 // grow drafts the largest proposal for a resource. One that rests on a kill makes it urgent, also where another one wants more.
@@ -307,39 +316,6 @@ func grain(r model.Resource) int64 {
 	}
 	return memoryGrain
 }
-
-// restart drafts the replacement of pods that profit from their size only then.
-func restart(debt string) *draft {
-	if debt == "" {
-		return nil
-	}
-	return &draft{decision: model.Restart, reason: debt}
-}
-
-// Debt says what a restart would bring.
-func Debt(o *model.Observed, p *model.Policy) string {
-	for i := range o.Pods {
-		pod := &o.Pods[i]
-		if pod.GoMemLimit > 0 && pod.Running && !pod.Terminating && pod.Size.Limits.Memory > 0 && misled(pod, p) {
-			return pod.Name + " collects garbage as its old limit asked for (GOMEMLIMIT " + model.Short(model.Memory, pod.GoMemLimit) + "); a restart tells it the new one"
-		}
-	}
-	return ""
-}
-
-// misled: the program was told of more memory than there is, or of less. Where limits have room to spare, less matters only to a program that uses much of
-// what it was told: it collects garbage for want of memory that it has.
-func misled(pod *model.Pod, p *model.Policy) bool {
-	right := units.GoMemLimit(pod.Size.Limits.Memory)
-	if p.Follow && pod.GoMemLimit < right && len(pod.Usage) > 0 {
-		return estimator.Peak(pod, model.Memory)*100 > pod.GoMemLimit*hardUp
-	}
-	return pod.GoMemLimit != right
-}
-
-// hardUp is from how much use of what it was told, in percent, a Go program collects garbage more often than otherwise: with GOGC at 100 its heap doubles
-// between two collections (go.dev/doc/gc-guide).
-const hardUp = 50
 
 // joined is both, and each once.
 func joined(a, b string) string {

@@ -475,6 +475,7 @@ func TestGrowthThatReplacesPodsCountsInTheFleet(t *testing.T) {
 func TestSomebodyElsesSizeIsLeftAloneForAWhile(t *testing.T) {
 	o, p := member()
 	killed(o, 0, 512<<20)
+	o.Carried.At = o.Now // the kill was answered before the size was reset
 	o.Foreign, o.Yields = "helm", o.Now.Add(10*time.Minute)
 	if plan := Decide(o, p); plan.Decision != model.Hold || plan.Held.Guard != "owner" || plan.Recheck != 10*time.Minute {
 		t.Errorf("%s, again in %s: %s", plan.Decision, plan.Recheck, plan.Reason)

@@ -65,7 +65,7 @@ func (d *draft) settles(most int64) bool {
 // wasInfeasible: as much was tried within the last hour, and taken back.
 func (d *draft) wasInfeasible() (says string, end time.Time) {
 	tried, next := &d.o.Reverted, d.size(d.o.Size)
-	if tried.At.IsZero() || d.o.Now.Sub(tried.At) >= sameAgain {
+	if tried.At.IsZero() || tried.Source == model.SourceAdmission || d.o.Now.Sub(tried.At) >= sameAgain {
 		return "", time.Time{}
 	}
 	for _, amount := range [...]func(model.Size) int64{

@@ -8,11 +8,10 @@ func guardOwner(d *draft) model.Verdict {
 	case d.o.Stuck != "":
 		return hold(d.o.Stuck)
 	case d.o.Foreign != "" && !d.o.Yields.IsZero():
-		return model.Verdict{Held: true, Until: d.o.Yields, Says: d.o.Foreign + " has set another size after the ClusterScaler: that is left alone for a while; " +
-			"take the size out of what " + d.o.Foreign + " applies, or out of spec.workloads"}
+		return d.yield()
 	case d.o.Foreign != "":
 		return hold(d.o.Foreign + " writes this component's sizing, which belongs to the ClusterScaler: remove it there (kubectl patch --type=json " +
-			"with op remove gives it back), and leave it out of what " + d.o.Foreign + " applies")
+			"with op remove gives it back), and leave it out of what " + d.o.Foreign + " applies; to set a size by hand, use metapilot override")
 	}
 	return passed
 }

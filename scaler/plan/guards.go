@@ -15,24 +15,26 @@ type guard struct {
 // guards in their order: first what people said, then what is known, then what would be worth it, then what is allowed, then what is possible, and
 // at the very end whose turn it is: so whoever waits for a turn can use it.
 var guards = []guard{
-	{"mode", guardMode},
-	{"pause", guardPause},
-	{"freeze", guardFreeze},
+	{"mode", unlessManual(guardMode)},
+	{"pause", unlessManual(guardPause)},
+	{"freeze", unlessManual(guardFreeze)},
 	{"owner", guardOwner},
+	{"hpa", unlessManual(guardHPA)},
 	{"probe", guardProbe},
 	{"missing-data", guardMissingData},
 	{"fleet-health", guardFleetHealth},
 	{"cause", guardCause},
 	{"tolerance", guardTolerance},
 	{"cooldown", guardCooldown},
-	{"step", guardStep},
-	{Bounds, guardBounds},
+	{"step", unlessManual(guardStep)},
+	{Bounds, unlessManual(guardBounds)},
 	{"health", guardHealth},
 	{underWay, guardUnderWay},
 	{"watch", guardWatch},
 	{"maintenance", guardMaintenance},
 	{fleetBudget, guardFleetBudget},
 	{"node-capacity", guardNodeCapacity},
+	{admission, guardAdmission},
 	{fleetDowns, guardFleetDowns},
 }
 

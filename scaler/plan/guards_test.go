@@ -12,8 +12,8 @@ import (
 // What people said, what is known, what would be worth it, what is allowed, what is possible. Whoever changes this changes which reason is shown.
 func TestGuardsAskInThisOrder(t *testing.T) {
 	want := []string{
-		"mode", "pause", "freeze", "owner", "probe", "missing-data", "fleet-health", "cause", "tolerance", "cooldown", "step", "bounds", "health", "under-way", "watch", "maintenance",
-		"fleet-budget", "node-capacity", "fleet-downs",
+		"mode", "pause", "freeze", "owner", "hpa", "probe", "missing-data", "fleet-health", "cause", "tolerance", "cooldown", "step", "bounds", "health", "under-way", "watch", "maintenance",
+		"fleet-budget", "node-capacity", "admission", "fleet-downs",
 	}
 	var got []string
 	for _, g := range guards {

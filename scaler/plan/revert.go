@@ -12,9 +12,11 @@ import (
 // wayBack is the first that there is: from a size that pods do not get, or from an API server that does not help.
 func wayBack(o *model.Observed, p *model.Policy, causes []model.Cause, proposals []model.Proposal) *draft {
 	if d := revert(o); d != nil {
+		d.manual = overridden(o)
 		return d
 	}
 	if d := crowdedOut(o); d != nil && memoryWaits(o, p, causes, proposals) {
+		d.manual = overridden(o)
 		return d
 	}
 	if !estimator.Useless(o, p, causes) {
@@ -31,19 +33,15 @@ func wayBack(o *model.Observed, p *model.Policy, causes []model.Cause, proposals
 // revert drafts the way back from a size that pods can never get where they are, that no node has room for, or that is too small for the kubelet. Who has
 // changed the number of pods since has not made the size theirs.
 func revert(o *model.Observed) *draft {
-	if d := unable(o); d != nil {
-		return d
+	for _, find := range [...]func(*model.Observed) *draft{keepLimit, unable, infeasible, inadmissible} {
+		if d := find(o); d != nil {
+			return d
+		}
 	}
 	grown := o.Carried.Decision == model.Up && o.Carried.To.Pod() == o.Size.Pod()
-	ours, added := grown || unfinished(o), arriving(o)
+	added := arriving(o)
 	for i := range o.Pods {
 		pod := &o.Pods[i]
-		if ours && pod.Pending == "Infeasible" && pod.Actual != o.Size.Pod() {
-			return &draft{
-				decision: model.Revert, back: pod.Actual.As(o.Size), urgent: true,
-				reason: pod.Name + " cannot get its size on " + pod.Node + ": " + pod.Says,
-			}
-		}
 		if pod.Pending != "Unschedulable" || pod.Size != o.Size.Pod() {
 			continue
 		}

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -32,6 +33,7 @@ type world struct {
 	says    map[string]*model.Reading // by pod, as of now
 	plan    model.Plan                // the last one
 
+	replicas    int // that it should have, where their number is not decided
 	groupMoves  int // of its group within groupWithin
 	groupWithin time.Duration
 }
@@ -44,7 +46,7 @@ func newWorld() *world {
 func (w *world) build(name string, pods int, quorum bool, size model.Size) {
 	w.usage, w.refuses, w.says = map[string][]model.Sample{}, map[string]string{}, map[string]*model.Reading{}
 	w.o = model.Observed{Now: w.o.Now, Component: name, Quorum: quorum, Size: size, Nodes: w.o.Nodes}
-	w.o.Profile.Unknown = "there is no WorkloadProfile of it"
+	w.o.Profile.Unknown, w.replicas = "there is no WorkloadProfile of it", 0
 	w.o.BySize.Unknown = "its API servers have not told yet what they store"
 	w.o.Windows.Says = "spec.maintenance has none"
 	w.o.Turn.Open = true
@@ -108,7 +110,7 @@ func (w *world) count(p *model.Policy) {
 	case w.o.Size.Replicas == 0:
 		w.o.Size.Replicas = int64(len(w.o.Pods))
 	}
-	w.o.Replicas = int(w.o.Size.Replicas)
+	w.o.Replicas = cmp.Or(int(w.o.Size.Replicas), w.replicas)
 }
 
 // kill is what the kernel does to a container at its limit, and the kubelet after it.
@@ -137,7 +139,7 @@ func (w *world) kubelet() {
 			pod.Pending, pod.Says = why, "the node has too little memory"
 			continue
 		}
-		pod.Actual, pod.Pending, pod.Says = pod.Size, "", ""
+		pod.Actual, pod.Pending, pod.Says, pod.Refused = pod.Size, "", "", false
 	}
 	if down := &w.o.Lowered; down.Had.IsZero() && !slices.ContainsFunc(w.o.Pods, func(p model.Pod) bool { return p.Actual != down.To.Pod() }) {
 		down.Had = w.o.Now

@@ -13,6 +13,7 @@ const paused = "paused"
 func scalerOf(cs *v1alpha1.ClusterScaler) *Scaler {
 	s := &Scaler{Namespace: cs.Namespace, Name: cs.Name, Labels: maps.Clone(cs.Labels), Tenant: scaler.TenantOf(cs), Spec: *cs.Spec.DeepCopy()}
 	silence(s.Spec.Pause)
+	s.Spec.Overrides = nil // their reasons are free text, and simulations do not apply them
 	return s
 }
 

@@ -10,7 +10,7 @@ groups:
       summary: No cluster-scaler is scraped. A tenant that is OOM-killed stays at its size.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/runbooks.md#metapilotscalerdown
   - alert: MetapilotGrowthHeld
-    expr: metapilot_scaler_held{guard!~"cause|tolerance"} == 1
+    expr: metapilot_scaler_held{guard!~"cause|tolerance|hpa"} == 1
     for: 10m
     labels:
       severity: warning

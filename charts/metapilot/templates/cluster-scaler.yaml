@@ -22,6 +22,8 @@ rules:
 - {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [get, list, watch, patch]}
 - {apiGroups: [""], resources: [pods], verbs: [get, list, watch]}
 - {apiGroups: [""], resources: [nodes], verbs: [get, list, watch]}
+- {apiGroups: [""], resources: [resourcequotas, limitranges], verbs: [list, watch]}
+- {apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [list, watch]}
 - {apiGroups: [apps], resources: [deployments, statefulsets], verbs: [get, list, watch]}
 - {apiGroups: [metrics.k8s.io], resources: [pods], verbs: [get, list]}
 # The certificates by which tenants are probed and metrics of their API servers are read, and nothing else of them.
@@ -39,7 +41,8 @@ metadata:
   name: metapilot:cluster-scaler-workloads
   {{- include "metapilot.labels" $program | nindent 2 }}
 rules:
-- {apiGroups: [""], resources: [pods], verbs: [patch, delete]}
+# Pods are created only as dry runs, to find out whether admission accepts a size.
+- {apiGroups: [""], resources: [pods], verbs: [create, patch, delete]}
 - {apiGroups: [""], resources: [pods/resize], verbs: [patch]}
 - {apiGroups: [apps], resources: [deployments, statefulsets], verbs: [patch]}
 {{- if .workloads }}

@@ -1152,6 +1152,68 @@ spec:
                         change nothing) or Auto
                       rule: self in ['Off', 'DryRun', 'Auto']
                 type: object
+              overrides:
+                description: |-
+                  Overrides are manual floors for sizes; metapilot override sets and clears them. Leave the field out of manifests
+                  in Git, so that applying them does not remove an override.
+                items:
+                  description: |-
+                    SizeOverride is a manual floor for the size of one component. It is applied at once, whatever mode, pause, freeze and
+                    bounds say, and is trimmed to what nodes and admission allow. Automatic growth continues above it.
+                  properties:
+                    cpu:
+                      anyOf:
+                      - type: integer
+                      - type: string
+                      description: CPU is the lowest CPU request.
+                      pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                      x-kubernetes-int-or-string: true
+                    memory:
+                      anyOf:
+                      - type: integer
+                      - type: string
+                      description: Memory is the lowest memory limit, or the lowest
+                        request of a container without a limit.
+                      pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                      x-kubernetes-int-or-string: true
+                    name:
+                      description: Name of the component.
+                      maxLength: 253
+                      minLength: 1
+                      type: string
+                    reason:
+                      description: Reason is shown in records and in the status.
+                      maxLength: 256
+                      minLength: 1
+                      type: string
+                    until:
+                      description: Until is when the override expires; never if left
+                        out. The size then stays until a scale-down lowers it.
+                      format: date-time
+                      type: string
+                      x-kubernetes-validations:
+                      - message: write a time such as 2026-12-01T08:00:00Z
+                        rule: self > timestamp('1970-01-01T00:00:00Z')
+                  required:
+                  - name
+                  - reason
+                  type: object
+                  x-kubernetes-validations:
+                  - message: set cpu, memory or both
+                    rule: has(self.cpu) || has(self.memory)
+                  - message: 'cpu: write from 10m to 10k cores'
+                    rule: '!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity(''10m''))
+                      >= 0 && quantity(string(self.cpu)).compareTo(quantity(''10k''))
+                      <= 0'
+                  - message: 'memory: write from 32Mi to 1Pi'
+                    rule: '!has(self.memory) || quantity(string(self.memory)).compareTo(quantity(''32Mi''))
+                      >= 0 && quantity(string(self.memory)).compareTo(quantity(''1Pi''))
+                      <= 0'
+                maxItems: 6
+                type: array
+                x-kubernetes-list-map-keys:
+                - name
+                x-kubernetes-list-type: map
               pause:
                 description: Pause holds every change. Decisions go on being made
                   and shown.
@@ -1217,8 +1279,8 @@ spec:
                     Its name is the name of the component.
                   properties:
                     container:
-                      description: Container that is scaled; the first one of the
-                        pod if left out.
+                      description: Container that is scaled, which may be a native
+                        sidecar; the first one of the pod if left out.
                       maxLength: 63
                       type: string
                     kind:
@@ -1263,6 +1325,10 @@ spec:
                   description: ScaledComponent is what is known and decided of one
                     component.
                   properties:
+                    autoscaler:
+                      description: Autoscaler says which requests are not changed
+                        because a HorizontalPodAutoscaler scales on their utilization.
+                      type: string
                     causes:
                       description: Causes of its trouble, the surest first.
                       items:

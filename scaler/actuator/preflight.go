@@ -1,0 +1,73 @@
+package actuator
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/podresize"
+)
+
+// Refusal is admission's answer to a size that it rejects or rewrites.
+type Refusal struct {
+	Message string
+	Granted corev1.ResourceRequirements // what it makes of the size; empty if it rejects it
+}
+
+// Preflight finds out by dry runs whether admission accepts a size, in the workload's template and in a pod made from
+// it. It returns nil if it does, and an error if that is unknown.
+func (a Workload) Preflight(
+	ctx context.Context, workload client.Object, container string, pods []*corev1.Pod, size v1alpha1.Resources,
+) (*Refusal, error) {
+	kind, want := kindOf(workload), Requirements(size)
+	written, err := a.patch(ctx, workload, container, size, client.DryRunAll)
+	if why := refusal(err); why != "" {
+		return &Refusal{Message: fmt.Sprintf("admission refuses the new size in the %s: %s", kind, why)}, nil
+	} else if err != nil {
+		return nil, err
+	}
+	if c := podresize.Container(&corev1.Pod{Spec: Template(written).Spec}, container); c != nil && !podresize.Matches(c.Resources, want) {
+		return rewritten(kind, c.Resources), nil
+	}
+	next := podresize.Replacement{Owner: written, Container: container, Size: want}
+	why, err := podresize.CheckSize(ctx, a.Client, pods, 1, next)
+	if why != "" {
+		return &Refusal{Message: "admission would refuse a pod of the new size: " + why}, nil
+	} else if err != nil {
+		return nil, err
+	}
+	// Other requests are harmless, and some platforms set them in every pod. A lower memory limit defeats a rescue.
+	admitted, err := podresize.AdmittedSize(ctx, a.Client, next)
+	if admitted != nil && admitted.Limits.Memory().Cmp(*want.Limits.Memory()) < 0 {
+		return rewritten("pod", *admitted), nil
+	}
+	return nil, err
+}
+
+func rewritten(kind string, granted corev1.ResourceRequirements) *Refusal {
+	return &Refusal{
+		Message: fmt.Sprintf("a mutating admission webhook or policy changes the size in the %s to %s", kind, podresize.Describe(granted)),
+		Granted: granted,
+	}
+}
+
+// refusal returns the API server's message if validation, a webhook or a policy rejected a workload, and "" otherwise.
+func refusal(err error) string {
+	var api apierrors.APIStatus
+	if !errors.As(err, &api) || api.Status().Code >= http.StatusInternalServerError {
+		return ""
+	}
+	message := api.Status().Message
+	denied := strings.Contains(message, "denied the request") || strings.Contains(message, "denied request")
+	if denied || apierrors.IsInvalid(err) && strings.Contains(message, ".resources") {
+		return strings.ToValidUTF8(message[:min(len(message), 512)], "")
+	}
+	return ""
+}

@@ -1,0 +1,119 @@
+package admission
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	resourcehelper "k8s.io/component-helpers/resource"
+
+	"github.com/metapilot/metapilot/scaler/model"
+)
+
+// dimension is an entry of a quota's spec.hard that sizes or replicas count against.
+type dimension struct {
+	name     corev1.ResourceName
+	kind     model.ConstraintKind
+	resource model.Resource
+}
+
+var dimensions = [...]dimension{
+	{corev1.ResourceLimitsMemory, model.MaxLimit, model.Memory},
+	{corev1.ResourceRequestsMemory, model.MaxRequest, model.Memory},
+	{corev1.ResourceMemory, model.MaxRequest, model.Memory},
+	{corev1.ResourceLimitsCPU, model.MaxLimit, model.CPU},
+	{corev1.ResourceRequestsCPU, model.MaxRequest, model.CPU},
+	{corev1.ResourceCPU, model.MaxRequest, model.CPU},
+	{corev1.ResourcePods, model.MaxPods, ""},
+	{"count/pods", model.MaxPods, ""},
+}
+
+// quota returns the constraints of one quota on components[i]. Usage is summed from the pods and not taken from
+// status.used: the two come through different watches, and their difference would be wrong after every pod change.
+func (n *Namespace) quota(quota *corev1.ResourceQuota, components []Component, i int) (all []model.Constraint) {
+	c := &components[i]
+	spec := c.spec()
+	for _, d := range dimensions {
+		hard, set := d.hard(quota)
+		if !set || setAtPodLevel(spec, d.kind, d.resource) {
+			continue
+		}
+		rule := model.Constraint{
+			Source: fmt.Sprintf("ResourceQuota %s/%s", quota.Namespace, quota.Name), Field: string(d.name),
+			Kind: d.kind, Resource: d.resource, Amount: hard, Quota: true, Used: n.usedOutside(c, quota, d),
+		}
+		rule.Others, rule.Init = beside(spec, c.Container)
+		rule.Others.Requests = sum(rule.Others.Requests, amounts(spec.Overhead))
+		rule.Others.Limits = sum(rule.Others.Limits, amounts(spec.Overhead))
+		for j := range components {
+			if other := &components[j]; j != i && inScope(quota, other.spec()) {
+				n.reserve(&rule, d, other)
+			}
+		}
+		all = append(all, rule)
+	}
+	return all
+}
+
+// hard returns the quota's amount. Admission enforces status.hard, which follows the spec after a moment.
+func (d dimension) hard(quota *corev1.ResourceQuota) (int64, bool) {
+	hard, set := quota.Spec.Hard[d.name]
+	if enforced, known := quota.Status.Hard[d.name]; known && (!set || enforced.Cmp(hard) < 0) {
+		hard, set = enforced, true
+	}
+	return d.value(hard), set
+}
+
+func (d dimension) value(q resource.Quantity) int64 {
+	if d.resource == model.CPU {
+		return q.MilliValue()
+	}
+	return q.Value()
+}
+
+// usedOutside sums the usage of the pods that are not the component's.
+func (n *Namespace) usedOutside(c *Component, quota *corev1.ResourceQuota, d dimension) (used int64) {
+	for i := range n.Pods {
+		pod := &n.Pods[i]
+		if !slices.ContainsFunc(c.Pods, func(own *corev1.Pod) bool { return own.Name == pod.Name }) && inScope(quota, &pod.Spec) {
+			used += d.usage(pod)
+		}
+	}
+	return used
+}
+
+// usage is what a quota charges for a pod.
+func (d dimension) usage(pod *corev1.Pod) int64 {
+	options := resourcehelper.PodResourcesOptions{UseStatusResources: true}
+	switch ended := pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed; {
+	case ended && d.name != "count/pods":
+		return 0
+	case d.kind == model.MaxPods:
+		return 1
+	case d.kind == model.MaxLimit:
+		return d.value(resourcehelper.PodLimits(pod, options)[corev1.ResourceName(d.resource)])
+	}
+	return d.value(resourcehelper.PodRequests(pod, options)[corev1.ResourceName(d.resource)])
+}
+
+// reserve adds what another component will use beyond its present pods: its decided size in all replicas, and, in a
+// tenant, its surge pod.
+func (n *Namespace) reserve(rule *model.Constraint, d dimension, other *Component) {
+	others, _ := beside(other.spec(), other.Container)
+	each, defaults := int64(1), n.defaults()
+	if r := d.resource; d.kind == model.MaxLimit {
+		each = cmp.Or(other.Size.Limits.Of(r), defaults.Limits.Of(r)) + others.Limits.Of(r)
+	} else if d.kind == model.MaxRequest {
+		each = cmp.Or(other.Size.Requests.Of(r), defaults.Requests.Of(r)) + others.Requests.Of(r)
+	}
+	coming := each * cmp.Or(other.Size.Replicas, int64(other.Replicas))
+	for _, pod := range other.Pods {
+		coming -= d.usage(pod)
+	}
+	rule.Used += max(coming, 0)
+	if other.Surge && other.Template == nil {
+		rule.Reserve = max(rule.Reserve, each)
+	}
+}

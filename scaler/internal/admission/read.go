@@ -1,0 +1,53 @@
+package admission
+
+import (
+	"context"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+)
+
+// Read returns what the cache has of a namespace.
+func Read(ctx context.Context, cache client.Reader, namespace string) (*Namespace, error) {
+	var quotas corev1.ResourceQuotaList
+	var ranges corev1.LimitRangeList
+	var pods corev1.PodList
+	for _, list := range []client.ObjectList{&quotas, &ranges, &pods} {
+		if list == &pods && len(quotas.Items) == 0 {
+			break
+		}
+		if err := cache.List(ctx, list, client.InNamespace(namespace), client.UnsafeDisableDeepCopy); err != nil {
+			return nil, fmt.Errorf("reading quotas and LimitRanges of namespace %s: %w", namespace, err)
+		}
+	}
+	return &Namespace{Quotas: quotas.Items, LimitRanges: ranges.Items, Pods: pods.Items}, nil
+}
+
+// Trim is a cache transform that drops what is never read of a ResourceQuota or LimitRange.
+func Trim(o any) (any, error) {
+	if quota, ok := o.(*corev1.ResourceQuota); ok {
+		quota.Status.Used = nil
+	}
+	if object, ok := o.(metav1.Object); ok {
+		object.SetManagedFields(nil)
+		object.SetAnnotations(nil)
+		object.SetLabels(nil)
+	}
+	return o, nil
+}
+
+// Changed passes the events that can change a constraint. A quota's status.used changes with every pod.
+var Changed = predicate.Funcs{
+	CreateFunc: func(e event.CreateEvent) bool { return !e.IsInInitialList },
+	UpdateFunc: func(e event.UpdateEvent) bool {
+		before, isQuota := e.ObjectOld.(*corev1.ResourceQuota)
+		after, _ := e.ObjectNew.(*corev1.ResourceQuota)
+		return !isQuota || !equality.Semantic.DeepEqual(before.Spec, after.Spec) ||
+			!equality.Semantic.DeepEqual(before.Status.Hard, after.Status.Hard)
+	},
+}

@@ -1,0 +1,75 @@
+package admission
+
+import (
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+// inScope reports whether a quota counts pods with this spec.
+func inScope(quota *corev1.ResourceQuota, spec *corev1.PodSpec) bool {
+	for _, scope := range quota.Spec.Scopes {
+		if !matches(corev1.ScopedResourceSelectorRequirement{ScopeName: scope, Operator: corev1.ScopeSelectorOpExists}, spec) {
+			return false
+		}
+	}
+	if selector := quota.Spec.ScopeSelector; selector != nil {
+		for _, requirement := range selector.MatchExpressions {
+			if !matches(requirement, spec) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+func matches(r corev1.ScopedResourceSelectorRequirement, spec *corev1.PodSpec) bool {
+	switch r.ScopeName {
+	case corev1.ResourceQuotaScopeTerminating:
+		return spec.ActiveDeadlineSeconds != nil
+	case corev1.ResourceQuotaScopeNotTerminating:
+		return spec.ActiveDeadlineSeconds == nil
+	case corev1.ResourceQuotaScopeBestEffort:
+		return false // a sized pod is not in it, and such a quota bounds no CPU or memory
+	case corev1.ResourceQuotaScopeNotBestEffort:
+		return true // the other pods use no CPU or memory
+	case corev1.ResourceQuotaScopePriorityClass:
+		return matchesPriority(r, spec.PriorityClassName)
+	case corev1.ResourceQuotaScopeCrossNamespacePodAffinity:
+		return CrossNamespace(spec.Affinity)
+	case corev1.ResourceQuotaScopeVolumeAttributesClass:
+	}
+	return false
+}
+
+func matchesPriority(r corev1.ScopedResourceSelectorRequirement, class string) bool {
+	switch r.Operator {
+	case corev1.ScopeSelectorOpIn:
+		return slices.Contains(r.Values, class)
+	case corev1.ScopeSelectorOpNotIn:
+		return !slices.Contains(r.Values, class)
+	case corev1.ScopeSelectorOpDoesNotExist:
+		return class == ""
+	case corev1.ScopeSelectorOpExists:
+	}
+	return class != ""
+}
+
+// CrossNamespace reports whether an affinity refers to pods of other namespaces, which is a quota scope.
+func CrossNamespace(a *corev1.Affinity) bool {
+	if a == nil {
+		return false
+	}
+	if p := a.PodAffinity; p != nil &&
+		crosses(p.RequiredDuringSchedulingIgnoredDuringExecution, p.PreferredDuringSchedulingIgnoredDuringExecution) {
+		return true
+	}
+	p := a.PodAntiAffinity
+	return p != nil && crosses(p.RequiredDuringSchedulingIgnoredDuringExecution, p.PreferredDuringSchedulingIgnoredDuringExecution)
+}
+
+func crosses(required []corev1.PodAffinityTerm, preferred []corev1.WeightedPodAffinityTerm) bool {
+	other := func(t corev1.PodAffinityTerm) bool { return len(t.Namespaces) > 0 || t.NamespaceSelector != nil }
+	return slices.ContainsFunc(required, other) ||
+		slices.ContainsFunc(preferred, func(t corev1.WeightedPodAffinityTerm) bool { return other(t.PodAffinityTerm) })
+}

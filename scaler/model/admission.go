@@ -1,0 +1,90 @@
+package model
+
+import "time"
+
+// Admission is what is known about the sizes that the API server admits for a component's pods. The zero value
+// admits everything.
+type Admission struct {
+	Constraints []Constraint
+	Defaults    Size      // what LimitRanges fill in for amounts that the size leaves out
+	Surge       bool      // a rolling update cannot proceed without one additional pod
+	Refusals    []Refusal // sizes that were refused although no constraint predicted it
+}
+
+// ConstraintKind is what a Constraint bounds.
+type ConstraintKind uint8
+
+// The kinds of constraints.
+const (
+	MaxRequest ConstraintKind = iota
+	MaxLimit
+	MinRequest
+	MaxRatio // of limit to request, in thousandths
+	MaxPods
+)
+
+// Constraint is one rule of a ResourceQuota, a LimitRange or a pod's own resources.
+type Constraint struct {
+	Source   string // the object, such as "ResourceQuota fleet/compute"
+	Field    string // its field, such as "limits.memory"
+	Kind     ConstraintKind
+	Resource Resource // empty for MaxPods
+	Amount   int64
+
+	Others Size // the pod's other long-running containers, for rules about whole pods
+	Init   Size // the pod's largest init container, for rules about whole pods
+
+	Quota   bool  // Amount is shared by all pods of the namespace
+	Used    int64 // of the quota, by pods that are not the component's
+	Reserve int64 // of the quota, for the largest surge pod of the tenant's other components
+}
+
+// Refusal is a change of size that admission rejected or rewrote.
+type Refusal struct {
+	From, To Size
+	Granted  Size // what a mutating webhook made of To; zero if it was rejected
+	Message  string
+	Until    time.Time // when it may be tried again
+}
+
+// Values of Plan.Source that are not a source of measurements.
+const (
+	SourceAdmission = "admission"  // a revert of a size that admission refused
+	SourceOverride  = "override"   // spec.overrides
+	SourceRestore   = "restore"    // the decided size was removed from a workload's template
+	SourcePageCache = "page-cache" // the kubelet cannot lower a memory limit
+)
+
+// Override is a manual floor for the CPU request and the memory limit. The zero value is none.
+type Override struct {
+	Amounts
+	Reason string
+}
+
+// Autoscalers names the HorizontalPodAutoscalers that scale a workload by the utilization of its requests.
+type Autoscalers struct{ CPU, Memory string }
+
+// Of returns the autoscaler that measures against the request of a resource, or "".
+func (a Autoscalers) Of(r Resource) string {
+	switch r {
+	case CPU:
+		return a.CPU
+	case Memory, MemoryRequest:
+		return a.Memory
+	case Replicas:
+	}
+	return ""
+}
+
+// Drift describes a plain workload whose template was changed after the scaler had sized it.
+type Drift struct {
+	Restore Size      // the template's size with the decided amounts that were removed from it; zero if none were
+	Backoff time.Time // the scaler does not overwrite the template again before this time
+}
+
+// Retry intervals after a refusal. Quotas and LimitRanges are watched, so a refusal by one of them only has to outlast
+// a stale cache. Nothing announces that a webhook has changed.
+const (
+	RetryQuota   = time.Minute
+	RetryWebhook = 15 * time.Minute
+)

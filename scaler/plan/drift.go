@@ -1,0 +1,47 @@
+package plan
+
+import (
+	"slices"
+
+	"github.com/metapilot/metapilot/scaler/model"
+)
+
+// restore drafts the decided size for a plain workload whose resources were removed from its template, as happens
+// when a user takes them out of the manifest to hand them over to the scaler.
+func restore(o *model.Observed) *draft {
+	if o.Drift.Restore == (model.Size{}) {
+		return nil
+	}
+	return &draft{
+		decision: model.Revert, back: o.Drift.Restore, urgent: true, source: model.SourceRestore,
+		reason: "resources were removed from the template: restoring the decided size",
+	}
+}
+
+// regrow proposes the memory that was decided before, when a workload needs a rescue again after its size was reset.
+// That spares it the kills on the way there.
+func regrow(o *model.Observed, proposals []model.Proposal) []model.Proposal {
+	i := slices.IndexFunc(proposals, func(p model.Proposal) bool { return p.Urgent && grows(o, &p, model.Memory) })
+	before := &o.Carried.To
+	if i < 0 || o.Yields.IsZero() || before.Limits.Memory <= proposals[i].Value {
+		return nil
+	}
+	again := proposals[i]
+	again.Estimator, again.Value, again.Proven, again.Back = "regrow", before.Limits.Memory, before.Requests.Memory, true
+	again.Says += "; back to " + model.Short(model.Memory, again.Value) + ", which it had before " + o.Foreign + " reset it"
+	return []model.Proposal{again}
+}
+
+// yield leaves the size that another writer gave a plain workload alone for a while. A new need for a rescue, an
+// override and a restore end that, subject to a backoff in case the other writer keeps resetting the size.
+func (d *draft) yield() model.Verdict {
+	o, until := d.o, d.o.Yields
+	rescue := d.urgent && d.decision == model.Up && d.resource == model.Memory && d.signal.After(o.Carried.At)
+	if rescue || d.manual || d.source == model.SourceRestore {
+		if until = o.Drift.Backoff; !o.Now.Before(until) {
+			return passed
+		}
+	}
+	return model.Verdict{Held: true, Until: until, Says: o.Foreign + " has set another size after the ClusterScaler: " +
+		"remove the container's resources from what " + o.Foreign + " applies, and the decided size is restored"}
+}

@@ -1,0 +1,172 @@
+package plan
+
+import (
+	"fmt"
+
+	"github.com/metapilot/metapilot/scaler/model"
+)
+
+// admission is the guard that knows ResourceQuotas, LimitRanges, pod-level resources and past refusals.
+const admission = "admission"
+
+// guardAdmission trims a change to what the API server admits, and holds it if nothing is left. It runs after every
+// other guard that trims, so that the size it passes is the one that is written.
+func guardAdmission(d *draft) model.Verdict {
+	if d.on == (model.Size{}) {
+		d.on = d.o.Size
+	}
+	if d.decision == model.Revert && d.source != model.SourceRestore {
+		return passed
+	}
+	refused := d.avoidRefusals()
+	if refused.Held || len(d.o.Admission.Constraints) == 0 {
+		return refused
+	}
+	v := d.fitConstraints(d.fitting())
+	if !v.Held {
+		v.Says = joined(refused.Says, v.Says)
+	}
+	return v
+}
+
+// fitting chooses how much of a quota the draft may use. Room for a surge pod is required if the change replaces pods.
+// An in-place change leaves that room for later rollouts, unless it is gone already or a rescue needs it.
+func (d *draft) fitting() fitting {
+	f := fitting{o: d.o, from: d.on, surge: true, whole: d.o.Replaced || d.decision == model.Restart}
+	if f.whole {
+		return f
+	}
+	if d.manual || d.lowers() || !d.surgeFits() {
+		f.surge = false
+	} else if d.urgent {
+		trial, from := *d, d.on.Steered(d.resource)
+		trial.fitConstraints(f)
+		f.surge = trial.value >= min(d.value, max(from+from/10, d.proven+1))
+	}
+	return f
+}
+
+// surgeFits reports whether the quotas on the draft's resource have room for a surge pod at the present size.
+func (d *draft) surgeFits() bool {
+	f := fitting{o: d.o, surge: true, whole: true}
+	for i := range d.o.Admission.Constraints {
+		c := &d.o.Admission.Constraints[i]
+		if c.Quota && (c.Resource == d.resource || d.resource == model.Replicas) && !f.admits(c, d.on) {
+			return false
+		}
+	}
+	return true
+}
+
+// fitConstraints moves the draft's value towards the present one until the size is admitted.
+func (d *draft) fitConstraints(f fitting) model.Verdict {
+	wanted, asked := d.value, d.size(d.on)
+	rule := f.violated(asked)
+	switch {
+	case rule == nil:
+		return passed
+	case d.decision == model.Restart || d.decision == model.Revert:
+		return hold(f.explain(rule, asked) + remedy(rule))
+	}
+	base, from := *d, d.on.Steered(d.resource)
+	try := func(value int64) bool {
+		d.value, d.most, d.least = value, base.most, base.least
+		d.fitRequest(f)
+		return f.violated(d.size(d.on)) == nil
+	}
+	if !try(wanted) { // no request makes the limit fit, so report what is wrong with the best one
+		asked = d.size(d.on)
+		rule = f.violated(asked)
+	}
+	why := f.explain(rule, asked)
+	value := furthest(from, wanted, grain(d.resource), try)
+	if try(value); value == from || !d.urgent && max(value-from, from-value)*100 < from*d.p.Tolerance && value != wanted {
+		d.value, d.most, d.least = from, base.most, 0
+		return hold(why + remedy(rule))
+	}
+	if value == wanted {
+		return model.Verdict{Says: fmt.Sprintf("the request is %s: %s", model.Short(model.Memory, d.size(d.on).Requests.Memory), why)}
+	}
+	return model.Verdict{Says: fmt.Sprintf("%s trimmed from %s to %s: %s",
+		d.resource, model.Short(d.resource, wanted), model.Short(d.resource, value), why)}
+}
+
+// fitRequest moves the memory request into the admitted range, where it is independent of the limit.
+func (d *draft) fitRequest(f fitting) {
+	if d.resource != model.Memory || d.tight() {
+		return
+	}
+	least, most := f.requestRange(d.size(d.on))
+	if most = max(most, d.on.Requests.Memory); d.most == 0 || most < d.most {
+		d.most = most
+	}
+	if least < d.value && least <= most {
+		d.least = least
+	}
+}
+
+func remedy(c *model.Constraint) string {
+	switch {
+	case c.Quota:
+		return ": raise the quota, or free some of it"
+	case c.Kind == model.MinRequest:
+		return ": lower that minimum"
+	}
+	return ": raise that maximum"
+}
+
+// avoidRefusals keeps the draft from asking again for what was refused a short while ago.
+func (d *draft) avoidRefusals() (v model.Verdict) {
+	for i := range d.o.Admission.Refusals {
+		r := &d.o.Admission.Refusals[i]
+		if !d.o.Now.Before(r.Until) || !d.repeats(r) {
+			continue
+		}
+		switch granted, from := r.Granted.Steered(d.resource), d.on.Steered(d.resource); {
+		case d.decision == model.Up && from < granted && granted < r.To.Steered(d.resource):
+			d.value = min(d.value, granted)
+			v.Says = fmt.Sprintf("%s trimmed to %s: %s", d.resource, model.Short(d.resource, d.value), r.Message)
+		case d.decision == model.Up && d.resource == model.Memory && !d.tight() && r.To.Requests.Memory > r.From.Requests.Memory:
+			d.most, v.Says = d.on.Requests.Memory, "the request stays, and the limit grows alone: "+r.Message
+		default:
+			return model.Verdict{Held: true, Until: r.Until, Says: r.Message + "; relax that quota or policy for this namespace"}
+		}
+	}
+	return v
+}
+
+// repeats reports whether the draft asks for what the refusal was about. A rescue or an override that asks for less
+// is worth a try, and so is memory without the CPU that was refused along with it.
+func (d *draft) repeats(r *model.Refusal) bool {
+	switch {
+	case d.decision == model.Revert:
+		return d.back.Pod() == r.To.Pod()
+	case d.decision == model.Restart, d.resource == model.Memory && r.From.Requests.CPU != r.To.Requests.CPU && d.urgent:
+		return false
+	}
+	next := d.size(d.on)
+	return d.sameWay(next.Steered(d.resource), r.From.Steered(d.resource), r.To.Steered(d.resource)) ||
+		next.Requests != d.on.Requests && d.sameWay(next.Requests.Of(d.resource), r.From.Requests.Of(d.resource), r.To.Requests.Of(d.resource))
+}
+
+// sameWay reports whether an amount goes where the refused change from one amount to another went.
+func (d *draft) sameWay(amount, from, to int64) bool {
+	switch {
+	case to < from:
+		return amount < from
+	case d.urgent:
+		return to > from && amount >= to
+	}
+	return to > from && amount > from
+}
+
+// noteStalled records that admission blocks memory that is needed now, or an override. A person has to act then.
+func (c *conclusion) noteStalled(d *draft, last *model.Verdict) {
+	switch {
+	case c.plan.Stalled != "":
+	case d.source == model.SourceAdmission:
+		c.plan.Stalled = d.reason
+	case last.Held && last.Guard == admission && (d.urgent || d.source == string(model.Memory)):
+		c.plan.Stalled = last.Says
+	}
+}

@@ -1,0 +1,22 @@
+package plan
+
+import (
+	"fmt"
+
+	"github.com/metapilot/metapilot/scaler/model"
+)
+
+// guardHPA leaves a request alone that a HorizontalPodAutoscaler measures utilization against: the two would answer
+// the same load twice, and undo each other. A memory rescue passes, because more pods do not prevent an OOM kill.
+func guardHPA(d *draft) model.Verdict {
+	hpa := d.o.HPA.Of(d.resource)
+	if hpa == "" || d.urgent {
+		return passed
+	}
+	why := fmt.Sprintf("HorizontalPodAutoscaler %s scales on the utilization of the %s request", hpa, d.resource)
+	if d.decision == model.Up && d.resource == model.Memory && !d.tight() {
+		d.most = d.o.Size.Requests.Memory
+		return model.Verdict{Says: why + ": the request stays, and the limit grows alone"}
+	}
+	return hold(why + ", so it is not changed; give the autoscaler an AverageValue target to have both")
+}

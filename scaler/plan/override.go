@@ -1,0 +1,52 @@
+package plan
+
+import (
+	"fmt"
+
+	"github.com/metapilot/metapilot/scaler/model"
+)
+
+// override drafts the growth of a resource to its manual override, if it is below that.
+func override(o *model.Observed, r model.Resource) *draft {
+	floor := o.Override.Of(r)
+	if floor <= o.Size.Steered(r) {
+		return nil
+	}
+	return &draft{
+		decision: model.Up, resource: r, value: floor, urgent: true, manual: true,
+		source: model.SourceOverride, reason: "manual override: " + o.Override.Reason,
+	}
+}
+
+// floors proposes the overrides as amounts that no scale-down goes below.
+func floors(o *model.Observed) (all []model.Proposal) {
+	for _, r := range [...]model.Resource{model.Memory, model.CPU} {
+		if floor := o.Override.Of(r); floor > 0 {
+			all = append(all, model.Proposal{
+				Estimator: "override", Resource: r, Value: floor, Floor: true, Source: model.SourceOverride,
+				Says: fmt.Sprintf("a manual override keeps it at %s or more: %s", model.Short(r, floor), o.Override.Reason),
+			})
+		}
+	}
+	return all
+}
+
+// overridden reports whether the present size is the result of an override. Reverting such a size must pass the same
+// guards that the override passed, or a pause would leave pods with a size that they cannot get.
+func overridden(o *model.Observed) bool {
+	if o.Carried.Source == model.SourceOverride && o.Carried.To.Pod() == o.Size.Pod() {
+		return true
+	}
+	at := func(r model.Resource) bool { return o.Override.Of(r) > 0 && o.Override.Of(r) == o.Size.Steered(r) }
+	return at(model.Memory) || at(model.CPU)
+}
+
+// unlessManual exempts overrides from a guard that only restrains the autopilot.
+func unlessManual(judge func(*draft) model.Verdict) func(*draft) model.Verdict {
+	return func(d *draft) model.Verdict {
+		if d.manual {
+			return passed
+		}
+		return judge(d)
+	}
+}
