@@ -80,8 +80,8 @@ func (s *Source) observePod(pod *corev1.Pod) {
 		}
 		s.evictions[pod.Namespace][pod.UID] = e
 	}
-	for i := range pod.Status.ContainerStatuses {
-		for _, end := range terminations(pod, pod.Status.ContainerStatuses[i].Name) {
+	for _, status := range slices.Concat(pod.Status.ContainerStatuses, pod.Status.InitContainerStatuses) {
+		for _, end := range terminations(pod, status.Name) {
 			if end.Reason != oomKilled {
 				continue
 			}
