@@ -13,6 +13,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
 	"github.com/metapilot/metapilot/e2e/metacluster/part"
 	"github.com/metapilot/metapilot/e2e/metacluster/progress"
+	"github.com/metapilot/metapilot/e2e/metacluster/timeout"
 )
 
 // ctr is containerd's own client. Images go straight into the namespace of the kubelet.
@@ -146,7 +147,7 @@ func (c *Cluster) awaitAPI(ctx context.Context) error {
 		return err
 	}
 	return Poll(ctx, func(ctx context.Context) (bool, string) {
-		ctx, cancel := context.WithTimeout(ctx, time.Second)
+		ctx, cancel := context.WithTimeout(ctx, timeout.Scale(time.Second))
 		defer cancel()
 		_, err := client.Discovery().RESTClient().Get().AbsPath("/readyz").DoRaw(ctx)
 		return err == nil, fmt.Sprintf("readiness: %v", err)

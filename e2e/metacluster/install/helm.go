@@ -7,12 +7,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"time"
 
 	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
 	"github.com/metapilot/metapilot/e2e/metacluster/progress"
+	"github.com/metapilot/metapilot/e2e/metacluster/timeout"
 )
 
 // Helm is its program, pointed at a cluster.
@@ -32,7 +34,7 @@ func NewHelm(ctx context.Context, c *cluster.Cluster, r *progress.Reporter) (Hel
 }
 
 // patience is how long Helm waits for programs; it is less than limit, so that Helm is the one who says what is missing.
-const patience = "90s"
+var patience = timeout.Scale(90 * time.Second).String()
 
 // Upgrade installs a chart of the checkout, or brings what has changed. Fields that somebody else has set since, as kubectl scale does, are taken back.
 func (h Helm) Upgrade(ctx context.Context, namespace, release, chart string, values map[string]any) error {

@@ -13,6 +13,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
 	"github.com/metapilot/metapilot/e2e/metacluster/progress"
+	"github.com/metapilot/metapilot/e2e/metacluster/timeout"
 )
 
 // Namespace is where Metapilot's own programs run.
@@ -24,7 +25,7 @@ metadata: {name: ` + Namespace + `, labels: {pod-security.kubernetes.io/enforce:
 `
 
 // limit is how long the API server may take; builds take what they take on this machine.
-const limit = 2 * time.Minute
+var limit = timeout.Scale(2 * time.Minute)
 
 // Run installs what the checkout holds; run again it brings what has changed.
 func Run(ctx context.Context, c *cluster.Cluster, r *progress.Reporter) error {
