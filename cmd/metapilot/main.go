@@ -1,5 +1,5 @@
 // Command metapilot is for people: what tenants there are, how they are, and how to reach them. Named kubectl-metapilot it is a plugin of
-// kubectl. It only reads.
+// kubectl.
 package main
 
 import (

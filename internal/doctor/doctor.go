@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
@@ -34,6 +35,7 @@ type cluster struct {
 
 	// Several checks need these lists, which are read once.
 	deployments func() ([]appsv1.Deployment, error)
+	nodes       func() ([]corev1.Node, error)
 	scalers     func() ([]v1alpha1.ClusterScaler, error)
 }
 
@@ -127,6 +129,7 @@ func connect(ctx context.Context, config *rest.Config, namespace string) (*clust
 	c.deployments = sync.OnceValues(func() ([]appsv1.Deployment, error) {
 		return list[appsv1.Deployment](ctx, c, &appsv1.DeploymentList{}, client.InNamespace(namespace), partOfMetapilot)
 	})
+	c.nodes = sync.OnceValues(func() ([]corev1.Node, error) { return list[corev1.Node](ctx, c, &corev1.NodeList{}) })
 	c.scalers = sync.OnceValues(func() ([]v1alpha1.ClusterScaler, error) {
 		scalers, err := list[v1alpha1.ClusterScaler](ctx, c, &v1alpha1.ClusterScalerList{})
 		if apimeta.IsNoMatchError(err) || apierrors.IsNotFound(err) {

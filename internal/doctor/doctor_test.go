@@ -270,6 +270,33 @@ func readOnly(f fixture) {
 	}
 }
 
+// The server stands in for an older Kubernetes, and for a metrics-server that cannot scrape every kubelet.
+func TestOlderClusterWithIncompleteMetrics(t *testing.T) {
+	const ready = `"status": {"conditions": [{"type": "Ready", "status": "True"}]}`
+	responses := map[string]string{
+		"/version":      `{"gitVersion": "v1.32.4"}`,
+		"/api":          `{"versions": ["v1"]}`,
+		"/apis":         `{"groups": [{"name": "apps", "versions": [{"groupVersion": "apps/v1", "version": "v1"}]}]}`,
+		"/api/v1":       `{"groupVersion": "v1", "resources": [{"name": "pods", "kind": "Pod"}, {"name": "nodes", "kind": "Node"}]}`,
+		"/api/v1/nodes": `{"items": [{"metadata": {"name": "a"}, ` + ready + `}, {"metadata": {"name": "b"}, ` + ready + `}]}`,
+		"/apis/apps/v1": `{"groupVersion": "apps/v1", "resources": [{"name": "deployments", "kind": "Deployment", "namespaced": true}]}`,
+		"/apis/apps/v1/namespaces/metapilot-system/deployments": `{"items": []}`,
+		"/apis/metrics.k8s.io/v1beta1/nodes":                    `{"items": [{"metadata": {"name": "a"}}]}`,
+	}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		if responses[r.URL.Path] == "" {
+			w.WriteHeader(http.StatusNotFound)
+		}
+		fmt.Fprint(w, responses[r.URL.Path])
+	}))
+	defer server.Close()
+	f := fixture{T: t, config: &rest.Config{Host: server.URL}}
+	f.expect("pod-resize", Fail, "does not serve pods/resize")
+	f.expect("admission-policy", Warn, "not served as v1")
+	f.expect("metrics-api", Warn, "Ready node(s) b")
+}
+
 func TestVersions(t *testing.T) {
 	for version, want := range map[string]Status{
 		"v1.34.9": Fail, "v1.35.0-eks-4096722": Warn, "v1.36.0-rc.1": Pass, "v1.36.1+k3s1": Pass, "v1.40.2-gke.100": Pass, "": Warn,

@@ -12,8 +12,8 @@ import (
 // etcdMembers is the size of the smallest etcd cluster that survives the loss of a member.
 const etcdMembers = 3
 
-func (c *cluster) checkNodes(ctx context.Context) (Result, error) {
-	nodes, err := list[corev1.Node](ctx, c, &corev1.NodeList{})
+func (c *cluster) checkNodes(context.Context) (Result, error) {
+	nodes, err := c.nodes()
 	if len(nodes) == 0 {
 		return fail("the cluster has no nodes", "add Linux nodes (amd64 or arm64)"), err
 	}
@@ -60,6 +60,18 @@ func unusableReason(node *corev1.Node) string {
 		}
 	}
 	return ""
+}
+
+// readyNodesExcept ignores an error in listing nodes, which checkNodes reports.
+func (c *cluster) readyNodesExcept(excluded map[string]bool) []string {
+	nodes, _ := c.nodes()
+	var names []string
+	for i := range nodes {
+		if isReady(&nodes[i]) && !excluded[nodes[i].Name] {
+			names = append(names, nodes[i].Name)
+		}
+	}
+	return names
 }
 
 func isReady(node *corev1.Node) bool {

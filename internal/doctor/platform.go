@@ -83,7 +83,7 @@ func (c *cluster) checkPolicyObjects(ctx context.Context) (Result, error) {
 // checkMetrics reads metrics and not only discovery, because a registered metrics-server may fail to scrape kubelets.
 func (c *cluster) checkMetrics(ctx context.Context) (Result, error) {
 	const inspect = "see kubectl describe apiservice v1beta1.metrics.k8s.io and the logs of metrics-server"
-	var nodes struct{ Items []struct{} }
+	var nodes metav1.PartialObjectMetadataList
 	err := c.getJSON(ctx, "/apis/metrics.k8s.io/v1beta1/nodes", &nodes)
 	switch {
 	case apierrors.IsNotFound(err):
@@ -95,6 +95,13 @@ func (c *cluster) checkMetrics(ctx context.Context) (Result, error) {
 		return fail("the metrics API is unavailable: "+err.Error(), inspect), nil
 	case len(nodes.Items) == 0:
 		return fail("the metrics API has no usage for any node", inspect+"; it may not trust the kubelets' certificates"), nil
+	}
+	reported := map[string]bool{}
+	for _, node := range nodes.Items {
+		reported[node.Name] = true
+	}
+	if missing := c.readyNodesExcept(reported); len(missing) > 0 {
+		return warn("the metrics API has no usage for the Ready node(s) "+summarize(missing, ", "), inspect), nil
 	}
 	return pass("the metrics API reports usage for %d node(s)", len(nodes.Items)), nil
 }
