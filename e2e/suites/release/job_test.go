@@ -16,7 +16,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/scenario/hosted"
 )
 
-// workload needs 100 MiB and has a limit of 64.
+// workload needs 72 MiB and has a limit of 64.
 const workload = `
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -37,20 +37,13 @@ spec:
       - name: cache
         image: {{image "workload"}}
         imagePullPolicy: Never
-        args: [hog, "100"]
+        args: [hog, "72"]
         resources: {requests: {cpu: 10m, memory: 32Mi}, limits: {memory: 64Mi}}
 ---
 apiVersion: metapilot.io/v1alpha1
 kind: ClusterScaler
 metadata: {name: shop}
 spec: {workloads: [{kind: Deployment, name: cache}]}
-`
-
-const policy = `
-apiVersion: metapilot.io/v1alpha1
-kind: ScalingPolicy
-metadata: {name: fleet, namespace: metapilot-system}
-spec: {mode: {down: Auto}}
 `
 
 // run runs a program in a directory and returns its output.
@@ -88,7 +81,7 @@ func (c cli) expect(s *scenario.Scenario, text string, args ...string) {
 	s.Logf("metapilot %s\n%.3000s", strings.Join(args, " "), out)
 }
 
-// rescueAndExplain is the main job: a workload is rescued from an OOM kill, and the CLI explains and replays that.
+// rescueAndExplain is the main job: a workload is rescued from an OOM kill, and the CLI explains that.
 func rescueAndExplain(s *scenario.Scenario, metapilot cli) {
 	s.Helper()
 	s.Apply(workload)
@@ -99,15 +92,11 @@ func rescueAndExplain(s *scenario.Scenario, metapilot cli) {
 		}
 		pod := &pods.Items[0]
 		limit := pod.Spec.Containers[0].Resources.Limits.Memory()
-		return scenario.Ready(pod) && limit.Value() > 100<<20, fmt.Sprintf("limit %s, %+v", limit, pod.Status.ContainerStatuses)
+		return scenario.Ready(pod) && limit.Value() > 72<<20, fmt.Sprintf("limit %s, %+v", limit, pod.Status.ContainerStatuses)
 	})
 	metapilot.expect(s, "OOM", "explain", "shop")
 	metapilot.expect(s, "64Mi", "records", "shop")
 	metapilot.expect(s, "held by a leader: master-operator, workload-recommender, cluster-scaler", "doctor")
-
-	if err := os.WriteFile(filepath.Join(filepath.Dir(string(metapilot)), "policy.yaml"), []byte(policy), 0o644); err != nil {
-		s.Fatal(err)
-	}
-	metapilot.expect(s, "1 ClusterScalers", "snapshot", "--since", "1h", "--output", "shop.snapshot")
-	metapilot.expect(s, "component", "simulate", "--from", "shop.snapshot", "--policy", "policy.yaml")
+	metapilot.expect(s, "1 ClusterScalers", "snapshot", "--output", "shop.snapshot")
+	simulate(s, metapilot)
 }
