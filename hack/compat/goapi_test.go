@@ -1,0 +1,84 @@
+package compat
+
+import (
+	"bytes"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"slices"
+	"strings"
+	"testing"
+
+	"golang.org/x/exp/apidiff"
+	"golang.org/x/tools/go/gcexportdata"
+	"golang.org/x/tools/go/packages"
+)
+
+const module = "github.com/metapilot/metapilot"
+
+// publicPackages loads the packages of the main module that other modules can import.
+func publicPackages(t *testing.T) (public []*types.Package) {
+	t.Helper()
+	all, err := packages.Load(&packages.Config{Context: t.Context(), Dir: root, Mode: packages.NeedName | packages.NeedTypes}, "./...")
+	must(t, err)
+	for _, p := range all {
+		if len(p.Errors) > 0 {
+			t.Fatalf("loading %s: %v", p.PkgPath, p.Errors)
+		}
+		if path := strings.Split(p.PkgPath, "/"); p.Name != "main" && !slices.Contains(path, "internal") && !slices.Contains(path, "hack") {
+			public = append(public, p.Types)
+		}
+	}
+	return public
+}
+
+func exportData(t *testing.T, all []*types.Package) []byte {
+	t.Helper()
+	var out bytes.Buffer
+	must(t, gcexportdata.WriteBundle(&out, nil, all)) // without a FileSet there are no file paths in it
+	return out.Bytes()
+}
+
+func recordGoAPI(t *testing.T) { writeBaseline(t, "go.bundle.gz", exportData(t, publicPackages(t))) }
+
+func compareGoAPI(t *testing.T) []string {
+	return apiBreaks(t, readBaseline(t, "go.bundle.gz"), publicPackages(t))
+}
+
+func apiBreaks(t *testing.T, bundle []byte, current []*types.Package) (findings []string) {
+	t.Helper()
+	released, err := gcexportdata.ReadBundle(bytes.NewReader(bundle), token.NewFileSet(), map[string]*types.Package{})
+	must(t, err)
+	report := apidiff.ModuleChanges(&apidiff.Module{Path: module, Packages: released}, &apidiff.Module{Path: module, Packages: current})
+	for _, change := range report.Changes {
+		if !change.Compatible {
+			findings = append(findings, change.Message)
+		}
+	}
+	return findings
+}
+
+func TestGoAPIBreaksAreReported(t *testing.T) {
+	const released = "package p; type T struct{ A int }; type I interface{ M() }; func F(int) {}; const C = 1"
+	typeCheck := func(source []byte) []*types.Package {
+		files := token.NewFileSet()
+		file, err := parser.ParseFile(files, "p.go", source, 0)
+		must(t, err)
+		p, err := new(types.Config).Check(module+"/p", files, []*ast.File{file}, nil)
+		must(t, err)
+		return []*types.Package{p}
+	}
+	bundle := exportData(t, typeCheck([]byte(released)))
+	for _, tc := range []struct{ old, with, want string }{
+		{"A int", "A, B int", ""},
+		{"A int", "B int", "T.A: removed"},
+		{"A int", "A int; B []int", "old is comparable, new is not"},
+		{"M()", "M(); N()", "I.N: added"},
+		{"F(int)", "F(int, ...int)", "F: changed"},
+		{"C = 1", "C = 2", "C: value changed"},
+	} {
+		mustReport(t, apiBreaks(t, bundle, typeCheck(replaced(t, []byte(released), tc.old, tc.with))), tc.want)
+	}
+	mustReport(t, apiBreaks(t, bundle, nil), "/p: removed")
+}
