@@ -42,15 +42,29 @@ func (h Helm) Upgrade(ctx context.Context, namespace, release, chart string, val
 	if err != nil {
 		return err
 	}
+	return h.UpgradeFrom(ctx, namespace, release, filepath.Join(checkout, "charts", chart), values)
+}
+
+// UpgradeFrom is Upgrade for the chart at a path.
+func (h Helm) UpgradeFrom(ctx context.Context, namespace, release, chart string, values map[string]any) error {
 	raw, err := yaml.Marshal(values)
 	if err != nil {
 		return err
 	}
-	cmd := h.command(ctx, "upgrade", "--install", release, filepath.Join(checkout, "charts", chart), "--namespace", namespace, "--values", "-",
+	cmd := h.command(ctx, "upgrade", "--install", release, chart, "--namespace", namespace, "--values", "-",
 		"--server-side=true", "--force-conflicts", "--wait", "--timeout", patience)
 	cmd.Stdin = bytes.NewReader(raw)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("installing chart %s: %w: %s", chart, err, out)
+	}
+	return nil
+}
+
+// Uninstall removes a release if it is installed.
+func (h Helm) Uninstall(ctx context.Context, namespace, release string) error {
+	cmd := h.command(ctx, "uninstall", release, "--namespace", namespace, "--ignore-not-found", "--wait", "--timeout", patience)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("uninstalling release %s: %w: %s", release, err, out)
 	}
 	return nil
 }

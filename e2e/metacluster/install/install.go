@@ -19,7 +19,8 @@ import (
 // Namespace is where Metapilot's own programs run.
 const Namespace = "metapilot-system"
 
-const namespace = `apiVersion: v1
+// NamespaceManifest creates Namespace.
+const NamespaceManifest = `apiVersion: v1
 kind: Namespace
 metadata: {name: ` + Namespace + `, labels: {pod-security.kubernetes.io/enforce: restricted}}
 `
@@ -39,7 +40,7 @@ func Run(ctx context.Context, c *cluster.Cluster, r *progress.Reporter) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("metapilot was not installed after %s", limit))
 	defer cancel()
 	return r.Step("Metapilot installed", "", func() (string, error) {
-		if err := c.Apply(ctx, Namespace, namespace); err != nil {
+		if err := c.Apply(ctx, Namespace, NamespaceManifest); err != nil {
 			return "", err
 		}
 		if err := h.Upgrade(ctx, Namespace, charts.Kinds, charts.Kinds, nil); err != nil {

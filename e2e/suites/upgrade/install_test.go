@@ -1,0 +1,115 @@
+package upgrade
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/metapilot/metapilot/e2e/charts"
+	"github.com/metapilot/metapilot/e2e/metacluster/component"
+	"github.com/metapilot/metapilot/e2e/metacluster/install"
+	"github.com/metapilot/metapilot/e2e/metacluster/progress"
+	"github.com/metapilot/metapilot/e2e/scenario"
+	"github.com/metapilot/metapilot/e2e/scenario/hosted"
+)
+
+// sourceFolders names the folder that each released program is built from, beside the shared ones.
+var sourceFolders = map[string]string{
+	hosted.MasterOperator: "operators", hosted.ClusterScaler: "scaler", hosted.WorkloadRecommender: "recommender",
+}
+
+// A version is a source tree of Metapilot and the images of its programs.
+type version struct {
+	tree   string
+	images map[string]string
+}
+
+func must(s *scenario.Scenario, err error) {
+	s.Helper()
+	if err != nil {
+		s.Fatal(err)
+	}
+}
+
+// currentVersion builds the checkout and loads its images.
+func currentVersion(s *scenario.Scenario) version {
+	checkout, err := component.Checkout()
+	must(s, err)
+	must(s, install.Load(s.Context(), s.Cluster, progress.New(os.Stderr)))
+	return version{checkout, s.Cluster.Images}
+}
+
+// releasedVersion builds the commit that make compat compares with, and loads its images. It uses the checkout's
+// module files, so that libraries come from the build cache.
+func releasedVersion(s *scenario.Scenario, checkout string) version {
+	raw, err := os.ReadFile(filepath.Join(checkout, "hack/compat/testdata/released/commit"))
+	must(s, err)
+	commit, v := strings.TrimSpace(string(raw)), version{s.TempDir(), map[string]string{}}
+	extract := exec.CommandContext(s.Context(), "bash", "-o", "pipefail", "-c",
+		`git archive "$0" | tar -x -C "$1" && cp go.mod go.sum "$1"`, commit, v.tree)
+	extract.Dir = checkout
+	if out, err := extract.CombinedOutput(); err != nil {
+		s.Fatalf("extracting commit %s (a shallow clone needs git fetch --unshallow): %v: %s", commit, err, out)
+	}
+	store, err := component.NewStore()
+	must(s, err)
+	store.Source = v.tree
+	for program, folder := range sourceFolders {
+		built, err := store.Build(s.Context(), component.Component{
+			Name: program, Version: commit[:7], Folder: ".", Package: "./cmd/" + program,
+			Sources: []string{"go.mod", "go.sum", "api", "internal", "cmd/" + program, folder},
+		}, filepath.Join(store.Root, "logs", program+"-released.log"))
+		must(s, err)
+		must(s, s.Cluster.Load(s.Context(), progress.New(os.Stderr), built))
+		v.images[program] = built.ImageRef()
+	}
+	return v
+}
+
+// values are those of a user of the release. Only the images of the programs differ between versions.
+func (v version) values(s *scenario.Scenario) map[string]any {
+	tenantImages := map[string]any{}
+	for name, image := range s.Cluster.Images {
+		if strings.HasPrefix(name, "kubernetes@") || strings.HasPrefix(name, "etcd@") {
+			tenantImages[name] = image
+		}
+	}
+	return map[string]any{
+		"masterOperator": map[string]any{
+			"replicas": 1, "image": v.images[hosted.MasterOperator], "tenantImages": map[string]any{"exact": tenantImages},
+		},
+		"workloadRecommender": map[string]any{"replicas": 1, "image": v.images[hosted.WorkloadRecommender]},
+		"clusterScaler":       map[string]any{"replicas": 1, "image": v.images[hosted.ClusterScaler]},
+	}
+}
+
+// install installs or upgrades both charts, and waits until only this version's programs run.
+func (v version) install(s *scenario.Scenario, helm install.Helm) {
+	s.Helper()
+	must(s, helm.UpgradeFrom(s.Context(), install.Namespace, charts.Kinds, filepath.Join(v.tree, "charts", charts.Kinds), nil))
+	must(s, helm.UpgradeFrom(s.Context(), install.Namespace, charts.Metapilot, filepath.Join(v.tree, "charts", charts.Metapilot), v.values(s)))
+	for _, program := range hosted.Programs {
+		s.Eventually(program+" runs "+v.images[program], 2*time.Minute, func(ctx context.Context) (bool, string) {
+			out, err := s.TryKubectl(ctx, "--namespace", install.Namespace, "get", "pods", "-l", "app.kubernetes.io/name="+program,
+				"-o", "jsonpath={.items[*].spec.containers[0].image} {.items[*].status.containerStatuses[0].ready}")
+			return out == v.images[program]+" true", fmt.Sprint(out, err)
+		})
+	}
+}
+
+// uninstall removes an existing installation, including the admission policies that Helm keeps, so that nothing of the
+// checkout is there before the upgrade. The usual installation is restored when the test ends.
+func uninstall(s *scenario.Scenario, helm install.Helm) {
+	s.Cleanup(func() {
+		if err := install.Run(context.WithoutCancel(s.Context()), s.Cluster, progress.New(os.Stderr)); err != nil {
+			s.Errorf("restoring the installation: %v", err)
+		}
+	})
+	must(s, s.Cluster.Apply(s.Context(), install.Namespace, install.NamespaceManifest))
+	must(s, helm.Uninstall(s.Context(), install.Namespace, charts.Metapilot))
+	s.Kubectl("delete", "mutatingadmissionpolicybindings,mutatingadmissionpolicies", "-l", "app.kubernetes.io/part-of=metapilot")
+}
