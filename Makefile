@@ -7,15 +7,27 @@ SHELL := /bin/bash -o pipefail
 export CGO_ENABLED := 0
 export GOFLAGS := $(filter-out -trimpath -gcflags=% -vet=%,$(GOFLAGS)) -trimpath -gcflags=all=-dwarf=false -vet=off
 
+# One seed per run, for all randomized tests (internal/testseed). SEED=<n> repeats a run.
+ifeq ($(SEED),)
+override SEED := $(shell echo $$((RANDOM << 15 | RANDOM)))
+endif
+export SEED
+
 RUN ?= .
 MODULES := $(dir $(shell git ls-files '*go.mod'))
 # What make demo builds; these modules use the same version of every library that they share.
 ALIGNED := . e2e $(addprefix e2e/components/,kubernetes etcd coredns metrics-server volume-provisioner helm)
 # Linting a module type-checks all that it imports: for a main.go of a few lines on top of Kubernetes or CoreDNS that takes minutes.
 LINTED := . e2e $(addprefix e2e/components/,etcd pause volume-provisioner workload)
-# Unit tests of e2e; its suites need a meta cluster, and kvass minutes of real scrapes.
-E2E_UNITS = $$(go list ./... | grep -v -e /suites/ -e '/e2e/kvass$$' | tr '\n' ' ')
-TRIES := --format pkgname --hide-summary skipped --rerun-fails=1 --rerun-fails-max-failures=5
+# What make test runs: the suites need a meta cluster, and e2e/kvass and hack/compat have targets of their own.
+UNITS = $$(go list ./... | grep -v '/hack/compat$$')
+E2E_UNITS = $$(go list ./... | grep -v -e /suites/ -e '/e2e/kvass$$')
+GOTESTSUM := "$(CURDIR)/bin/gotestsum" --format pkgname --hide-summary skipped
+# Integration tests mostly wait for their API server, so more packages run at once than there are cores.
+TEST_FLAGS = -count=1 -p $(shell echo $$(($$(nproc) + 1))) -timeout 20m
+# Packages whose goroutines share state. The race detector needs a second compilation of everything that they import.
+RACE := ./scaler ./scaler/notify ./scaler/source/... ./operators/tenantcluster ./recommender/profile ./internal/packed \
+	./kvass/coordinator/... ./kvass/sidecar
 
 .PHONY: help
 help: ## Show this help
@@ -25,23 +37,40 @@ help: ## Show this help
 demo: bin/metacluster bin/metapilot ## Set everything up, run a meta cluster with a tenant in it, and show it
 	bin/metacluster demo
 
+.PHONY: seed
+seed:
+	@echo "SEED=$(SEED)"
+
 .PHONY: test
-test: assets bin/gotestsum ## Unit, property and integration tests; what passes only at its second try is told
-	bin/gotestsum $(TRIES) --packages=./...
-	cd e2e && ../bin/gotestsum $(TRIES) --packages="$(E2E_UNITS)"
+test: seed assets bin/gotestsum ## Unit, property and integration tests; SEED=<n> repeats a run
+	$(GOTESTSUM) --jsonfile bin/test.json -- $(TEST_FLAGS) $(UNITS)
+	cd e2e && $(GOTESTSUM) --jsonfile ../bin/test-e2e.json -- $(TEST_FLAGS) $(E2E_UNITS)
+	@echo "slowest tests:"; cat bin/test.json bin/test-e2e.json | bin/gotestsum tool slowest --num 10
+
+.PHONY: test-race
+test-race: seed assets bin/gotestsum ## The concurrent packages under the race detector; needs a C compiler
+	CGO_ENABLED=1 $(GOTESTSUM) -- -race -short $(TEST_FLAGS) $(RACE)
+
+.PHONY: compat
+compat: bin/gotestsum ## Check that the Go API, CRDs, flags, Helm values, metrics and stored data of the last release still work
+	$(GOTESTSUM) -- -count=1 -timeout 30m ./hack/compat
 
 .PHONY: sim
-sim: ## Fleets in virtual time: a thousand seeds of small ones, and a thousand tenants for a week (half an hour)
+sim: seed ## Fleets in virtual time: a thousand seeds of small ones, and a thousand tenants for a week (half an hour)
 	cd e2e && SEEDS=1000 go test ./sim -count=1 -timeout 3h
-	cd e2e && FLEET=full SEEDS=1 go test ./sim -count=1 -timeout 3h -v | grep -v '^=== '
+	cd e2e && FLEET=full SEEDS=0 go test ./sim -count=1 -timeout 3h -v | grep -v '^=== '
 
 .PHONY: e2e
-e2e: bin/metacluster bin/metapilot bin/gotestsum ## Scenarios on the real meta cluster; RUN=<regexp> picks some
-	hack/e2e "$(RUN)"
+e2e: seed bin/metacluster bin/metapilot bin/gotestsum ## Scenarios on the real meta cluster; SUITE=<folder of e2e/suites> and RUN=<regexp> select some
+	SUITE='$(SUITE)' RUN='$(value RUN)' hack/e2e
+
+.PHONY: e2e-smoke
+e2e-smoke: seed bin/metacluster bin/metapilot bin/gotestsum ## The scenarios that CI runs, listed in .ci/smoke
+	hack/e2e .ci/smoke
 
 .PHONY: e2e-kvass
-e2e-kvass: bin/gotestsum ## kvass with real Prometheus servers, judged by what they scrape (half an hour); RUN=<regexp> picks some
-	cd e2e && ../bin/gotestsum --format standard-verbose --rerun-fails=2 --packages=./kvass -- -count=1 -timeout 2h -run '$(RUN)'
+e2e-kvass: seed bin/gotestsum ## kvass with real Prometheus servers, judged by what they scrape (half an hour); RUN=<regexp> picks some
+	cd e2e && ../bin/gotestsum --format standard-verbose -- ./kvass -count=1 -timeout 2h -run '$(value RUN)'
 
 .PHONY: e2e-cgroupv2
 e2e-cgroupv2: bin/metacluster bin/metapilot ## The meta cluster on cgroup v2 and systemd, in an emulated guest (slow; not part of CI)
