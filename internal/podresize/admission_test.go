@@ -159,7 +159,7 @@ spec: {limits: [{type: Container, default: {cpu: 500m}, max: {memory: 1Gi}}]}}`)
 	}
 	f.mustRefuseResize("2Gi", "maximum memory usage per Container is 1Gi")
 	f.mustRefuseReplacement("2Gi", "maximum memory usage per Container is 1Gi")
-	f.advance("768Mi", noon.Add(RetryRefusedAfter))
+	f.advance("768Mi", noon.Add(time.Minute))
 	if got := Refused(f.pod, withLimit("2Gi")); got != "" {
 		f.Errorf("the refusal %q does not expire after a revert", got)
 	}

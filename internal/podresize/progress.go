@@ -52,7 +52,7 @@ func (p Progress) starved(pod *corev1.Pod, wait time.Duration) Progress {
 		if canShorten(pod) {
 			p.RequeueAfter = max(wait, stuckAfter/2) // for Expedite
 		}
-	case p.Step != Done: // the resize has not been requested, or the node has no room for it
+	case p.Step == InPlace, p.Step == Held, p.Step == Settle: // the resize has not been requested, or the node has no room for it
 	case wait > 0:
 		p.RequeueAfter = wait
 	default:
@@ -117,12 +117,13 @@ func Advance(
 }
 
 // dropRefusal removes an expired refusal from a pod that has its size, so that the refused size can be tried again.
+// It leaves time to renew the refusal first.
 func dropRefusal(ctx context.Context, c client.Client, pod *corev1.Pod, container string, p *Progress, now time.Time) error {
 	r := recorded(pod, container)
 	if r == nil || !pod.DeletionTimestamp.IsZero() {
 		return nil
 	}
-	if wait := r.retryIn(now); wait > 0 {
+	if wait := r.retryIn(now) + RetryRefusedAfter/2; wait > 0 {
 		p.RequeueAfter = Sooner(p.RequeueAfter, wait)
 		return nil
 	}

@@ -1,11 +1,31 @@
-{{- /* Kubernetes 1.36 serves the kind as v1. An older one has sizes in templates of tenants' pods, and a new size restarts them. The master-operator is told which. */}}
+{{- /*
+"true" if the admission policy sizes tenants' pods, "false" if sizes are in their templates. The master-operator is told
+which. Changing it restarts resized tenants, so "auto" keeps what an installed master-operator was told.
+*/}}
 {{- define "metapilot.sizing" -}}
-{{ semverCompare ">=1.36-0" .Capabilities.KubeVersion.Version }}
+{{- $served := semverCompare ">=1.36-0" .Capabilities.KubeVersion.Version -}}
+{{- $mode := .Values.masterOperator.sizingPolicy | default "auto" -}}
+{{- $use := and $served (ne $mode "disabled") -}}
+{{- if and (eq $mode "enabled") (not $served) -}}
+{{- fail (printf "masterOperator.sizingPolicy=enabled needs Kubernetes 1.36 or later, and this is %s: set it to auto or disabled" .Capabilities.KubeVersion.Version) -}}
+{{- else if eq $mode "auto" -}}
+{{- range lookup "apps/v1" "Deployment" .Release.Namespace "master-operator" | dig "spec" "template" "spec" "containers" list -}}
+{{- if has "--sizing-policy=false" (.args | default list) }}{{ $use = false }}{{ end -}}
+{{- end -}}
+{{- end -}}
+{{ $use }}
 {{- end }}
 {{- if and .Values.masterOperator.enabled (eq (include "metapilot.sizing" .) "true") }}
 {{- $labels := include "metapilot.labels" (dict "root" . "name" "sizing-policy") }}
-# Gives every pod of a tenant's component, at its creation, the size that ConfigMap "sizing" of its namespace holds: whoever makes the pod,
+{{- /*
+An earlier release's policy read ConfigMap "sizing". Where it is installed, that stays as a fallback for namespaces
+that the new master-operator has not annotated yet, so that no pod gets the preset during the upgrade.
+*/}}
+{{- $fallback := lookup "admissionregistration.k8s.io/v1" "MutatingAdmissionPolicy" "" "sizing.metapilot.io" | dig "spec" "paramKind" dict }}
+# Gives every pod of a tenant's component, at its creation, the size in the annotations of its namespace: whoever creates the pod,
 # and while no program of Metapilot runs. It stays when the release is uninstalled, because tenants do.
+# Sizes do not come from ConfigMap parameters: once the last policy that uses those is deleted, kube-apiserver serves
+# stale ones until it restarts (kubernetes/kubernetes#130887).
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicy
 metadata:
@@ -13,41 +33,71 @@ metadata:
   annotations: {helm.sh/resource-policy: keep}
   {{- $labels | nindent 2 }}
 spec:
+  {{- if $fallback }}
   paramKind: {apiVersion: v1, kind: ConfigMap}
+  {{- end }}
   failurePolicy: Fail
   reinvocationPolicy: Never
   matchConstraints:
     resourceRules:
     - {apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE], scope: Namespaced}
     objectSelector: {matchExpressions: [{key: metapilot.io/component, operator: Exists}]}
+  matchConditions:
+  # The master-operator tries a size in a dry run before it stores it.
+  - name: not-a-size-check
+    expression: "!(request.dryRun && has(object.metadata.annotations) && 'sizing.metapilot.io/check' in object.metadata.annotations)"
   variables:
   - {name: component, expression: "object.metadata.labels['metapilot.io/component']"}
-  - {name: cpu, expression: "variables.component + '.limits.cpu'"}
-  - {name: softLimit, expression: "variables.component + '.gomemlimit'"}
+  - {name: annotations, expression: "has(namespaceObject.metadata.annotations) ? namespaceObject.metadata.annotations : {}"}
+  {{- if $fallback }}
+  - {name: annotated, expression: "params == null || 'sizing.metapilot.io/state' in variables.annotations"}
+  - {name: sizes, expression: "variables.annotated ? variables.annotations : params.data"}
+  - {name: key, expression: "(variables.annotated ? 'sizing.metapilot.io/' : '') + variables.component"}
+  {{- else }}
+  - {name: sizes, expression: "variables.annotations"}
+  - {name: key, expression: "'sizing.metapilot.io/' + variables.component"}
+  {{- end }}
+  - {name: cpu, expression: "variables.key + '.limits.cpu'"}
+  - {name: memory, expression: "variables.key + '.limits.memory'"}
+  - {name: softLimit, expression: "variables.key + '.gomemlimit'"}
   mutations:
   - patchType: ApplyConfiguration
     # Every size has requests of both and a limit of memory (plan/size.go). No optional entries in the maps: kube-apiserver 1.36.3 panics when
     # it validates a map literal whose entries are all optional (cel-go v0.26.0, homogeneousAggregateLiteralValidator).
     applyConfiguration:
       expression: >-
-        Object{spec: Object.spec{containers: object.spec.containers.filter(c, c.name == variables.component).map(c,
+        Object{spec: Object.spec{containers: object.spec.containers.filter(c, c.name == variables.component && variables.memory in variables.sizes).map(c,
           Object.spec.containers{name: c.name, resources: Object.spec.containers.resources{
             requests: {
-              "cpu": params.data[variables.component + ".requests.cpu"],
-              "memory": params.data[variables.component + ".requests.memory"]
+              "cpu": variables.sizes[variables.key + ".requests.cpu"],
+              "memory": variables.sizes[variables.key + ".requests.memory"]
             },
-            limits: variables.cpu in params.data
-              ? {"cpu": params.data[variables.cpu], "memory": params.data[variables.component + ".limits.memory"]}
-              : {"memory": params.data[variables.component + ".limits.memory"]}
+            limits: variables.cpu in variables.sizes
+              ? {"cpu": variables.sizes[variables.cpu], "memory": variables.sizes[variables.memory]}
+              : {"memory": variables.sizes[variables.memory]}
           }}
         )}}
   - patchType: ApplyConfiguration
     # A Go program learns its soft limit at its start, so it goes with the size.
     applyConfiguration:
       expression: >-
-        Object{spec: Object.spec{containers: object.spec.containers.filter(c, c.name == variables.component && variables.softLimit in params.data).map(c,
-          Object.spec.containers{name: c.name, env: [Object.spec.containers.env{name: "GOMEMLIMIT", value: params.data[variables.softLimit]}]}
+        Object{spec: Object.spec{containers: object.spec.containers.filter(c, c.name == variables.component && variables.softLimit in variables.sizes).map(c,
+          Object.spec.containers{name: c.name, env: [Object.spec.containers.env{name: "GOMEMLIMIT", value: variables.sizes[variables.softLimit]}]}
         )}}
+{{- if $fallback }}
+---
+# Comes before the next binding, which loses its parameters in the same upgrade.
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicyBinding
+metadata:
+  name: sizing-fallback.metapilot.io
+  {{- $labels | nindent 2 }}
+spec:
+  policyName: sizing.metapilot.io
+  paramRef: {name: sizing, parameterNotFoundAction: Allow}
+  matchResources:
+    namespaceSelector: {matchExpressions: [{key: metapilot.io/tenant, operator: Exists}]}
+{{- end }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicyBinding
@@ -57,7 +107,6 @@ metadata:
   {{- $labels | nindent 2 }}
 spec:
   policyName: sizing.metapilot.io
-  paramRef: {name: sizing, parameterNotFoundAction: Allow}
   matchResources:
     namespaceSelector: {matchExpressions: [{key: metapilot.io/tenant, operator: Exists}]}
 {{- end }}

@@ -36,6 +36,32 @@ func EffectiveSize(t *v1alpha1.TenantCluster, component string) Size {
 	return size
 }
 
+// PresetSize is the size of a component for which nothing is decided.
+func PresetSize(component string) Size { return presetS[component] }
+
+// Equal reports whether two sizes have the same amounts, however they are written.
+func (s Size) Equal(other Size) bool {
+	theirs := other.fields()
+	for name, quantity := range s.fields() {
+		if quantity.Cmp(*theirs[name]) != 0 {
+			return false
+		}
+	}
+	return true
+}
+
+func (s *Size) fields() map[string]*resource.Quantity {
+	return map[string]*resource.Quantity{
+		"requests.cpu": &s.Requests.CPU, "requests.memory": &s.Requests.Memory,
+		"limits.cpu": &s.Limits.CPU, "limits.memory": &s.Limits.Memory,
+	}
+}
+
+// complete reports whether the size has the amounts that the admission policy relies on.
+func (s Size) complete() bool {
+	return !s.Requests.CPU.IsZero() && !s.Requests.Memory.IsZero() && !s.Limits.Memory.IsZero()
+}
+
 // together lowers the request to a limit that was decided, or else raises the limit to the request. No limit stays none.
 func together(request, limit resource.Quantity, limitDecided bool) (resource.Quantity, resource.Quantity) {
 	switch {

@@ -10,30 +10,51 @@ import (
 	"github.com/metapilot/metapilot/internal/units"
 )
 
-// SizingConfigMap is where the admission policy reads the size of each pod that is made.
+// SizingConfigMap mirrors the stored sizes. It is written after the namespace's annotations, so workloads wait for it.
+// Earlier releases' admission policy reads it.
 const SizingConfigMap = "sizing"
 
 // goMemLimit tells a Go program at its start at which use of memory to collect garbage harder.
 const goMemLimit = "GOMEMLIMIT"
 
-// Sizing holds the size of each component's pods. The sizer keeps it.
+// Sizing is the ConfigMap with the decided size of each component's pods.
 func Sizing(t *v1alpha1.TenantCluster) *corev1.ConfigMap {
-	data := map[string]string{}
+	decided := StoredSizes{}
 	for _, component := range Components {
-		size := EffectiveSize(t, component)
-		for name, quantity := range map[string]resource.Quantity{
-			"requests.cpu": size.Requests.CPU, "requests.memory": size.Requests.Memory,
-			"limits.cpu": size.Limits.CPU, "limits.memory": size.Limits.Memory,
-		} {
+		decided[component] = StoredSize{Size: EffectiveSize(t, component)}
+	}
+	return decided.ConfigMap(t)
+}
+
+// ConfigMap mirrors the stored sizes.
+func (s StoredSizes) ConfigMap(t *v1alpha1.TenantCluster) *corev1.ConfigMap {
+	return &corev1.ConfigMap{TypeMeta: typeMeta("v1", "ConfigMap"), ObjectMeta: meta(t, SizingConfigMap, ""), Data: s.data()}
+}
+
+// data has the keys that the admission policy reads, such as etcd.limits.memory.
+func (s StoredSizes) data() map[string]string {
+	data := map[string]string{}
+	for component, stored := range s {
+		for name, quantity := range stored.Size.fields() {
 			if !quantity.IsZero() {
 				data[component+"."+name] = quantity.String()
 			}
 		}
 		if component == APIServer {
-			data[component+".gomemlimit"] = softLimit(size)
+			data[component+".gomemlimit"] = softLimit(stored.Size)
 		}
 	}
-	return &corev1.ConfigMap{TypeMeta: typeMeta("v1", "ConfigMap"), ObjectMeta: meta(t, SizingConfigMap, ""), Data: data}
+	return data
+}
+
+// SizeFromConfigMap reads a component's size from the data of the sizing ConfigMap.
+func SizeFromConfigMap(data map[string]string, component string) (size Size, ok bool) {
+	for name, quantity := range size.fields() {
+		if parsed, err := resource.ParseQuantity(data[component+"."+name]); err == nil {
+			*quantity = parsed
+		}
+	}
+	return size, size.complete()
 }
 
 // softLimit is GOMEMLIMIT for a size, in bytes.

@@ -1,0 +1,241 @@
+package tenantcluster
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
+)
+
+// quotaLag is how long the stored size must be refused before it is given up: a quota still counts a pod for a moment
+// after it is gone. It is also the period of checks while a pod is missing.
+const quotaLag = 5 * time.Second
+
+// admit chooses the size for a component's new pods: the decided one if admission accepts it, or else an earlier one.
+// If admission gives no answer, the stored size stays.
+func (s *Sizer) admit(ctx context.Context, c *sizedComponent) error {
+	now := s.Clock.Now()
+	if !c.stored.RefusedSize.Equal(c.decided) {
+		c.stored = c.stored.WithoutRefusal()
+	}
+	if c.owner == nil { // there is no template to try yet
+		c.stored = c.stored.With(c.decided, now).WithoutRefusal()
+		return nil
+	}
+	defer func() { c.requeue(c.checkPeriod(now)) }()
+	if !c.needsCheck(now) {
+		return nil
+	}
+	refusal, err := s.check(ctx, c, c.decided)
+	if err != nil {
+		return err
+	}
+	if refusal == "" {
+		c.stored = c.stored.With(c.decided, now).WithoutRefusal()
+		return nil
+	}
+	if c.stored.Refusal == nil {
+		ctrl.LoggerFrom(ctx).Info("Admission refuses the decided size", "component", c.name, "refusal", refusal)
+	}
+	c.stored.Refusal, c.stored.RefusedSize = &plan.SizeProblem{Message: refusal, Checked: now}, c.decided
+	return s.fallBack(ctx, c, now)
+}
+
+// needsCheck avoids dry runs for a component that is at rest.
+func (c *sizedComponent) needsCheck(now time.Time) bool {
+	if refusal := c.stored.Refusal; refusal != nil {
+		return !now.Before(refusal.Checked.Add(c.checkPeriod(now)))
+	}
+	return !c.stored.Size.Equal(c.decided) || c.active() < c.replicas || len(c.podRefusals()) > 0
+}
+
+// checkPeriod is zero if nothing has to be checked again.
+func (c *sizedComponent) checkPeriod(now time.Time) time.Duration {
+	switch since := c.stored.RefusedItself; {
+	case !since.IsZero() && now.Sub(since) > podresize.RetryRefusedAfter: // no size is admitted
+		return podresize.RetryRefusedAfter
+	case c.active() < c.replicas, !since.IsZero():
+		return quotaLag
+	case c.stored.Refusal != nil:
+		return podresize.RetryRefusedAfter
+	}
+	return 0
+}
+
+// podRefusals are the refusals of the decided size that the component's pods have met.
+func (c *sizedComponent) podRefusals() (all []string) {
+	for _, p := range c.progress {
+		if p.Refusal != "" {
+			all = append(all, p.Refusal)
+		}
+	}
+	slices.Sort(all)
+	return all
+}
+
+// fallBack gives up the stored size if admission keeps refusing that, too, and accepts an earlier one.
+func (s *Sizer) fallBack(ctx context.Context, c *sizedComponent, now time.Time) error {
+	if !c.stored.Size.Equal(c.decided) {
+		refusal, err := s.check(ctx, c, c.stored.Size)
+		if err != nil || refusal == "" {
+			c.stored.RefusedItself = time.Time{}
+			return err
+		}
+	}
+	if c.stored.RefusedItself.IsZero() {
+		c.stored.RefusedItself = now
+	}
+	if now.Sub(c.stored.RefusedItself) < quotaLag {
+		return nil
+	}
+	for _, size := range c.earlierSizes() {
+		refusal, err := s.check(ctx, c, size)
+		if err != nil {
+			return err
+		}
+		if refusal == "" {
+			ctrl.LoggerFrom(ctx).Info("Storing an earlier size, because admission refuses the stored one",
+				"component", c.name, "size", podresize.Describe(size.Requirements()))
+			c.stored = c.stored.With(size, now)
+			return nil
+		}
+	}
+	return nil
+}
+
+// earlierSizes are the candidates for a fallback, best first: what pods have, the previously stored size, the preset.
+func (c *sizedComponent) earlierSizes() (all []plan.Size) {
+	for i := range c.pods {
+		if container := podresize.Container(&c.pods[i], c.name); container != nil {
+			r := container.Resources
+			size := plan.Size{
+				Requests: plan.Amounts{CPU: *r.Requests.Cpu(), Memory: *r.Requests.Memory()},
+				Limits:   plan.Amounts{Memory: *r.Limits.Memory()},
+			}
+			if !c.stored.Size.Limits.CPU.IsZero() { // or else it is a default that admission adds
+				size.Limits.CPU = *r.Limits.Cpu()
+			}
+			all = append(all, size)
+		}
+	}
+	if c.stored.Previous != nil {
+		all = append(all, *c.stored.Previous)
+	}
+	return slices.DeleteFunc(append(all, plan.PresetSize(c.name)), func(size plan.Size) bool {
+		return size.Equal(c.stored.Size) || size.Equal(c.decided)
+	})
+}
+
+// check returns why admission would refuse the component's pods at a size; "" if it would not.
+func (s *Sizer) check(ctx context.Context, c *sizedComponent, size plan.Size) (string, error) {
+	if refusal := c.exceedsNode(); refusal != "" && size.Equal(c.decided) {
+		return refusal, nil
+	}
+	var pods []*corev1.Pod
+	for i := range c.pods {
+		pods = append(pods, &c.pods[i])
+	}
+	replicas := c.replicas
+	if c.name != plan.Etcd {
+		replicas = max(1, min(replicas, c.active())) // a replica without room is no reason to shrink the others
+		if s.StoreOnly && len(pods) > 0 && size.Equal(c.decided) && !size.Equal(c.stored.Size) {
+			pods = pods[1:] // a rolling update keeps one old pod until all new ones run
+		}
+	}
+	r := podresize.Replacement{Owner: candidateOwner(c.owner, c.name), Container: c.name, Size: size.Requirements()}
+	return podresize.CheckSize(ctx, s.Client, pods, replicas, r)
+}
+
+// exceedsNode returns the refusal if the decided size is larger than a pod's node. Only a resize reveals that, so it
+// is remembered until a pod has the size.
+func (c *sizedComponent) exceedsNode() string {
+	known := c.podRefusals()
+	applied := slices.ContainsFunc(c.pods, func(pod corev1.Pod) bool { return hasSize(&pod, c.name, c.decided) })
+	if c.stored.Refusal != nil && !applied {
+		known = append(known, c.stored.Refusal.Message)
+	}
+	if i := slices.IndexFunc(known, podresize.ExceedsNode); i >= 0 {
+		return known[i]
+	}
+	return ""
+}
+
+func hasSize(pod *corev1.Pod, component string, size plan.Size) bool {
+	container := podresize.Container(pod, component)
+	return container == nil || podresize.Matches(container.Resources, size.Requirements())
+}
+
+// candidateOwner returns a copy of a workload for trying a size: the admission policy leaves its dry runs alone.
+func candidateOwner(owner client.Object, component string) client.Object {
+	var template *corev1.PodTemplateSpec
+	switch w := owner.DeepCopyObject().(type) {
+	case *appsv1.StatefulSet:
+		owner, template = w, &w.Spec.Template
+	case *appsv1.Deployment:
+		owner, template = w, &w.Spec.Template
+	default:
+		return owner
+	}
+	metav1.SetMetaDataAnnotation(&template.ObjectMeta, plan.SizeCheckAnnotation, "true")
+	for i := range template.Spec.Containers {
+		if container := &template.Spec.Containers[i]; container.Name == component {
+			delete(container.Resources.Limits, corev1.ResourceCPU) // the only amount that a size may leave unset
+		}
+	}
+	return owner
+}
+
+// checkOverride notices pods that were created with another size than the stored one, and finds out by dry runs when
+// that has ended.
+func (s *Sizer) checkOverride(ctx context.Context, c *sizedComponent) error {
+	if s.StoreOnly || c.owner == nil {
+		c.stored.Override = nil
+		return nil
+	}
+	now, last := s.Clock.Now(), c.stored.Override
+	if last == nil {
+		if pod := c.createdWithOtherSize(); pod != nil {
+			c.setOverride(podresize.Container(pod, c.name).Resources, now)
+		}
+		return nil
+	}
+	if wait := last.Checked.Add(podresize.RetryRefusedAfter).Sub(now); wait > 0 {
+		c.requeue(wait)
+		return nil
+	}
+	size, err := podresize.AdmittedSize(ctx, s.Client, c.replacement())
+	switch {
+	case err != nil:
+		return err
+	case size == nil || podresize.Matches(*size, c.stored.Size.Requirements()): // without an answer, the next pod will tell
+		c.stored.Override = nil
+	default:
+		c.setOverride(*size, now)
+	}
+	return nil
+}
+
+func (c *sizedComponent) createdWithOtherSize() *corev1.Pod {
+	r := c.replacement()
+	for i := range c.pods {
+		pod := &c.pods[i]
+		if untouched := pod.Generation <= 1; untouched && r.Covers(pod) && !hasSize(pod, c.name, c.stored.Size) {
+			return pod
+		}
+	}
+	return nil
+}
+
+func (c *sizedComponent) setOverride(got corev1.ResourceRequirements, now time.Time) {
+	c.stored.Override = &plan.SizeProblem{Checked: now, Message: fmt.Sprintf("new pods are created with %s instead of %s",
+		podresize.Describe(got), podresize.Describe(c.stored.Size.Requirements()))}
+}

@@ -1,0 +1,139 @@
+package tenantcluster
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/apply"
+	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
+)
+
+// sizedComponent is one component of a tenant during one reconcile of the Sizer.
+type sizedComponent struct {
+	name     string
+	replicas int
+	decided  plan.Size
+	stored   plan.StoredSize
+	owner    client.Object // nil before the workload exists
+	pods     []corev1.Pod  // shared with the cache; without finished pods
+
+	progress     map[string]podresize.Progress // by pod
+	requeueAfter time.Duration
+}
+
+func (c *sizedComponent) requeue(after time.Duration) {
+	c.requeueAfter = podresize.Sooner(c.requeueAfter, after)
+}
+
+// active counts the pods that are not terminating.
+func (c *sizedComponent) active() (n int) {
+	for i := range c.pods {
+		if c.pods[i].DeletionTimestamp.IsZero() {
+			n++
+		}
+	}
+	return n
+}
+
+// replacement describes the pods that the component's workload creates now.
+func (c *sizedComponent) replacement() podresize.Replacement {
+	return podresize.Replacement{
+		Owner: c.owner, Container: c.name, Size: c.stored.Size.Requirements(), Since: c.stored.Since, SizedByAdmission: true,
+	}
+}
+
+// load reads the components of a tenant from the cache.
+func (s *Sizer) load(ctx context.Context, tc *v1alpha1.TenantCluster, ns *corev1.Namespace) ([]*sizedComponent, error) {
+	pods, err := componentPods(ctx, s.Client, ns.Name)
+	if err != nil {
+		return nil, err
+	}
+	stored := plan.ReadStoredSizes(ns.Annotations)
+	var all []*sizedComponent
+	for _, name := range plan.Components {
+		c := &sizedComponent{
+			name: name, replicas: int(plan.PodCount(tc, name)), decided: plan.EffectiveSize(tc, name), stored: stored[name],
+			pods: pods[name], progress: map[string]podresize.Progress{},
+		}
+		if c.owner, err = workloadOf(ctx, s.Client, ns.Name, name); err != nil {
+			return nil, err
+		}
+		if _, found := stored[name]; !found {
+			if c.stored, err = s.initialSize(ctx, ns.Name, c); err != nil {
+				return nil, err
+			}
+		}
+		all = append(all, c)
+	}
+	return all, nil
+}
+
+// initialSize is what new pods have been getting in a namespace without annotations: what the ConfigMap of an earlier
+// release holds, or else the decided size.
+func (s *Sizer) initialSize(ctx context.Context, namespace string, c *sizedComponent) (plan.StoredSize, error) {
+	var old corev1.ConfigMap
+	err := s.Client.Get(ctx, client.ObjectKey{Namespace: namespace, Name: plan.SizingConfigMap}, &old)
+	size, found := plan.SizeFromConfigMap(old.Data, c.name)
+	if !found || s.StoreOnly {
+		size = c.decided
+	}
+	return plan.StoredSize{Size: size, Since: s.Clock.Now()}, client.IgnoreNotFound(err)
+}
+
+// store writes the sizes for new pods to the namespace, and then to the ConfigMap.
+func (s *Sizer) store(ctx context.Context, tc *v1alpha1.TenantCluster, ns *corev1.Namespace, components []*sizedComponent) error {
+	sizes := plan.StoredSizes{}
+	for _, c := range components {
+		sizes[c.name] = c.stored
+	}
+	annotations, err := sizes.Annotate(ns.Annotations)
+	if err != nil {
+		return err
+	}
+	if !maps.Equal(annotations, ns.Annotations) {
+		patch := client.MergeFromWithOptions(ns.DeepCopy(), client.MergeFromWithOptimisticLock{})
+		ns.Annotations = annotations
+		if err := s.Client.Patch(ctx, ns, patch, client.FieldOwner(Owner+"/sizer")); err != nil {
+			return fmt.Errorf("storing sizes in namespace %s: %w", ns.Name, err)
+		}
+	}
+	_, err = apply.Applier{Client: s.Client, Owner: Owner}.Apply(ctx, sizes.ConfigMap(tc))
+	return err
+}
+
+// componentPods lists a tenant's unfinished pods by component. They are shared with the cache and must not be changed.
+func componentPods(ctx context.Context, c client.Reader, namespace string) (map[string][]corev1.Pod, error) {
+	var list corev1.PodList
+	err := c.List(ctx, &list, client.InNamespace(namespace), client.HasLabels{v1alpha1.ComponentLabel}, client.UnsafeDisableDeepCopy)
+	pods := map[string][]corev1.Pod{}
+	for i := range list.Items {
+		pod := &list.Items[i]
+		if component := pod.Labels[v1alpha1.ComponentLabel]; !podresize.Finished(pod) && slices.Contains(plan.Components, component) {
+			pods[component] = append(pods[component], *pod)
+		}
+	}
+	return pods, err
+}
+
+// workloadOf returns a component's StatefulSet or Deployment; nil if there is none.
+func workloadOf(ctx context.Context, c client.Reader, namespace, component string) (client.Object, error) {
+	var workload client.Object = &appsv1.Deployment{}
+	if component == plan.Etcd {
+		workload = &appsv1.StatefulSet{}
+	}
+	err := c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: component}, workload)
+	if apierrors.IsNotFound(err) {
+		return nil, nil
+	}
+	return workload, err
+}

@@ -1,0 +1,46 @@
+package tenantcluster
+
+import (
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
+)
+
+func TestStuckPodsAreReplacedWithoutCostingQuorum(t *testing.T) {
+	tc := &v1alpha1.TenantCluster{Spec: v1alpha1.TenantClusterSpec{Etcd: v1alpha1.Etcd{Members: 3}}}
+	for name, test := range map[string]struct{ component, pods, want string }{
+		"the others are a majority":      {plan.Etcd, "a stuck, b, c", "a"},
+		"its vote may be needed":         {plan.Etcd, "a stuck, b unready, c", ""},
+		"another one is terminating":     {plan.Etcd, "a stuck, b ending, c", ""},
+		"the quorum is lost: only one":   {plan.Etcd, "c stuck, b stuck, a unready", "b"},
+		"lost, and one is on its way":    {plan.Etcd, "a stuck, b stuck", ""},
+		"API servers do not have quorum": {plan.APIServer, "a stuck, b stuck, c unready", "ab"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := &sizedComponent{name: test.component, replicas: 3, progress: map[string]podresize.Progress{}}
+			for one := range strings.SplitSeq(test.pods, ", ") {
+				name, state, _ := strings.Cut(one, " ")
+				if state == "stuck" {
+					state, c.progress[name] = "unready", podresize.Progress{Step: podresize.Recreate, Stuck: true}
+				}
+				pod := podIn(name, state)
+				pod.Status.ContainerStatuses = []corev1.ContainerStatus{
+					{Name: test.component, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}},
+				}
+				c.pods = append(c.pods, pod)
+			}
+			got := ""
+			for _, pod := range c.toReplace(tc) {
+				got += pod.Name
+			}
+			if got != test.want {
+				t.Errorf("replaced are %q, want %q", got, test.want)
+			}
+		})
+	}
+}

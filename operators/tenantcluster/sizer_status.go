@@ -1,0 +1,72 @@
+package tenantcluster
+
+import (
+	"context"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
+)
+
+// sizingState reads what the Sizer has recorded on a tenant's namespace and pods.
+func sizingState(ctx context.Context, c client.Reader, tc *v1alpha1.TenantCluster) (plan.SizingState, error) {
+	var ns corev1.Namespace
+	if err := c.Get(ctx, client.ObjectKey{Name: plan.Namespace(tc)}, &ns); err != nil {
+		return plan.SizingState{}, client.IgnoreNotFound(err)
+	}
+	pods, err := componentPods(ctx, c, ns.Name)
+	state := plan.SizingState{Stored: plan.ReadStoredSizes(ns.Annotations)}
+	for _, component := range plan.Components {
+		stored, decided := state.Stored[component], plan.EffectiveSize(tc, component)
+		if stored.Override != nil {
+			state.Overrides = append(state.Overrides, component+": "+stored.Override.Message)
+		}
+		if refusal := stored.RefusalOf(decided); refusal != "" {
+			state.Refused = append(state.Refused, fmt.Sprintf("%s: Infeasible: %s (new pods get limits.memory=%s, requests.cpu=%s)",
+				component, refusal, &stored.Size.Limits.Memory, &stored.Size.Requests.CPU))
+			continue
+		}
+		for i := range pods[component] {
+			addPodRefusal(&state, &pods[component][i], component, decided)
+		}
+	}
+	return state, err
+}
+
+func addPodRefusal(state *plan.SizingState, pod *corev1.Pod, component string, decided plan.Size) {
+	switch refusal := podresize.Refused(pod, decided.Requirements()); {
+	case refusal == "" || !pod.DeletionTimestamp.IsZero():
+	case hasSize(pod, component, decided):
+		state.Blocked = append(state.Blocked, pod.Name+": "+refusal)
+	default:
+		state.Refused = append(state.Refused, pod.Name+": Infeasible: "+refusal)
+	}
+}
+
+// replacementAdmitted reports whether an etcd pod may be deleted for a rollout. A refusal is recorded on the pod, from
+// where it reaches the status.
+func (r *Reconciler) replacementAdmitted(ctx context.Context, tc *v1alpha1.TenantCluster, name string) (bool, error) {
+	var ns corev1.Namespace
+	var pod corev1.Pod
+	if err := r.Client.Get(ctx, client.ObjectKey{Name: plan.Namespace(tc)}, &ns); err != nil {
+		return false, client.IgnoreNotFound(err)
+	}
+	if err := r.Client.Get(ctx, client.ObjectKey{Namespace: ns.Name, Name: name}, &pod); err != nil {
+		return false, client.IgnoreNotFound(err)
+	}
+	owner, err := workloadOf(ctx, r.Client, ns.Name, plan.Etcd)
+	if owner == nil || err != nil {
+		return false, err
+	}
+	c := sizedComponent{name: plan.Etcd, owner: owner, stored: plan.ReadStoredSizes(ns.Annotations)[plan.Etcd]}
+	refusal, err := podresize.CheckSize(ctx, r.Client, []*corev1.Pod{&pod}, 1, c.replacement())
+	if err != nil || refusal == "" {
+		return err == nil, err
+	}
+	decided := podresize.Replacement{Container: plan.Etcd, Size: plan.EffectiveSize(tc, plan.Etcd).Requirements()}
+	return false, podresize.RefuseReplacement(ctx, r.Client, &pod, decided, refusal, r.Clock.Now())
+}
