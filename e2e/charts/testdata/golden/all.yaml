@@ -320,10 +320,14 @@ rules:
 - {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [get, list, watch, patch]}
 - {apiGroups: [""], resources: [pods], verbs: [get, list, watch]}
 - {apiGroups: [""], resources: [nodes], verbs: [get, list, watch]}
+- {apiGroups: [""], resources: [resourcequotas, limitranges], verbs: [list, watch]}
+- {apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [list, watch]}
 - {apiGroups: [apps], resources: [deployments, statefulsets], verbs: [get, list, watch]}
 - {apiGroups: [metrics.k8s.io], resources: [pods], verbs: [get, list]}
 # The certificates by which tenants are probed and metrics of their API servers are read, and nothing else of them.
 - {apiGroups: [""], resources: [secrets], resourceNames: [cluster-scaler-probes, cluster-scaler], verbs: [get]}
+# SystemOOM events of nodes tell a node-wide OOM from one at a container's limit.
+- {apiGroups: [""], resources: [events], verbs: [list, watch]}
 - {apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch, update]}
 ---
 # Sizes of tenants' pods are written by the master-operator, those of other workloads by whoever scales them. A RoleBinding gives this right in one namespace.
@@ -338,7 +342,8 @@ metadata:
     app.kubernetes.io/part-of: metapilot
     helm.sh/chart: metapilot-0.1.0
 rules:
-- {apiGroups: [""], resources: [pods], verbs: [patch, delete]}
+# Pods are created only as dry runs, to find out whether admission accepts a size.
+- {apiGroups: [""], resources: [pods], verbs: [create, patch, delete]}
 - {apiGroups: [""], resources: [pods/resize], verbs: [patch]}
 - {apiGroups: [apps], resources: [deployments, statefulsets], verbs: [patch]}
 ---
@@ -1212,8 +1217,10 @@ spec:
           matchLabels:
             app.kubernetes.io/name: workload-recommender
 ---
-# Gives every pod of a tenant's component, at its creation, the size that ConfigMap "sizing" of its namespace holds: whoever makes the pod,
+# Gives every pod of a tenant's component, at its creation, the size in the annotations of its namespace: whoever creates the pod,
 # and while no program of Metapilot runs. It stays when the release is uninstalled, because tenants do.
+# Sizes do not come from ConfigMap parameters: once the last policy that uses those is deleted, kube-apiserver serves
+# stale ones until it restarts (kubernetes/kubernetes#130887).
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicy
 metadata:
@@ -1226,40 +1233,47 @@ metadata:
     app.kubernetes.io/part-of: metapilot
     helm.sh/chart: metapilot-0.1.0
 spec:
-  paramKind: {apiVersion: v1, kind: ConfigMap}
   failurePolicy: Fail
   reinvocationPolicy: Never
   matchConstraints:
     resourceRules:
     - {apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE], scope: Namespaced}
     objectSelector: {matchExpressions: [{key: metapilot.io/component, operator: Exists}]}
+  matchConditions:
+  # The master-operator tries a size in a dry run before it stores it.
+  - name: not-a-size-check
+    expression: "!(request.dryRun && has(object.metadata.annotations) && 'sizing.metapilot.io/check' in object.metadata.annotations)"
   variables:
   - {name: component, expression: "object.metadata.labels['metapilot.io/component']"}
-  - {name: cpu, expression: "variables.component + '.limits.cpu'"}
-  - {name: softLimit, expression: "variables.component + '.gomemlimit'"}
+  - {name: annotations, expression: "has(namespaceObject.metadata.annotations) ? namespaceObject.metadata.annotations : {}"}
+  - {name: sizes, expression: "variables.annotations"}
+  - {name: key, expression: "'sizing.metapilot.io/' + variables.component"}
+  - {name: cpu, expression: "variables.key + '.limits.cpu'"}
+  - {name: memory, expression: "variables.key + '.limits.memory'"}
+  - {name: softLimit, expression: "variables.key + '.gomemlimit'"}
   mutations:
   - patchType: ApplyConfiguration
     # Every size has requests of both and a limit of memory (plan/size.go). No optional entries in the maps: kube-apiserver 1.36.3 panics when
     # it validates a map literal whose entries are all optional (cel-go v0.26.0, homogeneousAggregateLiteralValidator).
     applyConfiguration:
       expression: >-
-        Object{spec: Object.spec{containers: object.spec.containers.filter(c, c.name == variables.component).map(c,
+        Object{spec: Object.spec{containers: object.spec.containers.filter(c, c.name == variables.component && variables.memory in variables.sizes).map(c,
           Object.spec.containers{name: c.name, resources: Object.spec.containers.resources{
             requests: {
-              "cpu": params.data[variables.component + ".requests.cpu"],
-              "memory": params.data[variables.component + ".requests.memory"]
+              "cpu": variables.sizes[variables.key + ".requests.cpu"],
+              "memory": variables.sizes[variables.key + ".requests.memory"]
             },
-            limits: variables.cpu in params.data
-              ? {"cpu": params.data[variables.cpu], "memory": params.data[variables.component + ".limits.memory"]}
-              : {"memory": params.data[variables.component + ".limits.memory"]}
+            limits: variables.cpu in variables.sizes
+              ? {"cpu": variables.sizes[variables.cpu], "memory": variables.sizes[variables.memory]}
+              : {"memory": variables.sizes[variables.memory]}
           }}
         )}}
   - patchType: ApplyConfiguration
     # A Go program learns its soft limit at its start, so it goes with the size.
     applyConfiguration:
       expression: >-
-        Object{spec: Object.spec{containers: object.spec.containers.filter(c, c.name == variables.component && variables.softLimit in params.data).map(c,
-          Object.spec.containers{name: c.name, env: [Object.spec.containers.env{name: "GOMEMLIMIT", value: params.data[variables.softLimit]}]}
+        Object{spec: Object.spec{containers: object.spec.containers.filter(c, c.name == variables.component && variables.softLimit in variables.sizes).map(c,
+          Object.spec.containers{name: c.name, env: [Object.spec.containers.env{name: "GOMEMLIMIT", value: variables.sizes[variables.softLimit]}]}
         )}}
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -1275,7 +1289,6 @@ metadata:
     helm.sh/chart: metapilot-0.1.0
 spec:
   policyName: sizing.metapilot.io
-  paramRef: {name: sizing, parameterNotFoundAction: Allow}
   matchResources:
     namespaceSelector: {matchExpressions: [{key: metapilot.io/tenant, operator: Exists}]}
 ---
@@ -1309,7 +1322,7 @@ spec:
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/runbooks.md#metapilotgrowthheld
         summary: '{{ $labels.component }} of {{ $labels.namespace }}/{{ $labels.name
           }} needs more than it has, and guard {{ $labels.guard }} holds it.'
-      expr: metapilot_scaler_held{guard!~"cause|tolerance"} == 1
+      expr: metapilot_scaler_held{guard!~"cause|tolerance|hpa"} == 1
       for: 10m
       labels:
         severity: warning
