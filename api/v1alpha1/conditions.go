@@ -40,6 +40,8 @@ const (
 	PullSecretInvalidReason = "PullSecretInvalid"
 	// FailedCreateReason means that admission refuses a pod or a volume claim.
 	FailedCreateReason = "FailedCreate"
+	// ObjectRefusedReason means that admission refuses a workload or another object that the operator writes.
+	ObjectRefusedReason = "ObjectRefused"
 	// ContainerCreateFailedReason means that the kubelet cannot create a container.
 	ContainerCreateFailedReason = "ContainerCreateFailed"
 	// UnschedulableReason means that a pod finds no node.
@@ -48,6 +50,6 @@ const (
 	CrashLoopReason = "CrashLoop"
 	// PreflightFailedReason means that etcd's new image rejects its flags, so the members keep the old template.
 	PreflightFailedReason = "PreflightFailed"
-	// ReplacementRefusedReason means that etcd is not restarted because admission would refuse a new pod.
-	ReplacementRefusedReason = "ReplacementRefused"
+	// PreflightRefusedReason means that admission refuses the pod that would check etcd's new image and flags.
+	PreflightRefusedReason = "PreflightRefused"
 )

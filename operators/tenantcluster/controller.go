@@ -112,6 +112,10 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	actErr = errors.Join(checkErr, actErr)
 	tellErr := r.tell(ctx, tc, p, actErr)
 	measure(tc, obs.Function)
+	if isRefusal(actErr) {
+		ctrl.LoggerFrom(ctx).Error(actErr, "Admission refused an object")
+		return reconcile.Result{RequeueAfter: refusalRetry}, ignoreConflict(tellErr)
+	}
 	if err := errors.Join(actErr, ignoreConflict(tellErr)); err != nil {
 		return reconcile.Result{}, err
 	}

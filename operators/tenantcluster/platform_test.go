@@ -92,3 +92,32 @@ func refusedPodsAreReported(t *testing.T, c client.Client) {
 	}
 	awaitCondition(t, c, tc, v1alpha1.AvailableCondition, "etcd-0: starting")
 }
+
+func refusedObjectsAreReported(t *testing.T, c client.Client) {
+	tc, namespace := create(t, c)
+	hard := corev1.ResourceList{corev1.ResourceServices: resource.MustParse("1")}
+	quota := &corev1.ResourceQuota{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "services"}, Spec: corev1.ResourceQuotaSpec{Hard: hard}}
+	if err := c.Create(t.Context(), quota); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, func() string {
+		if err := c.Get(t.Context(), client.ObjectKeyFromObject(quota), quota); err != nil || len(quota.Status.Used) == 0 {
+			return fmt.Sprint("the quota is not in effect: ", err)
+		}
+		probe := &corev1.Service{
+			ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "probe"}, Spec: corev1.ServiceSpec{ClusterIP: corev1.ClusterIPNone},
+		}
+		if err := c.Create(t.Context(), probe, client.DryRunAll); err == nil {
+			return "admission does not know the quota yet"
+		}
+		return ""
+	})
+	if err := c.Delete(t.Context(), &corev1.Service{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "etcd"}}); err != nil {
+		t.Fatal(err)
+	}
+	awaitCondition(t, c, tc, v1alpha1.StalledCondition, "True ObjectRefused", "exceeded quota: services")
+	if err := c.Delete(t.Context(), quota); err != nil {
+		t.Fatal(err)
+	}
+	awaitCondition(t, c, tc, v1alpha1.StalledCondition, "False")
+}

@@ -14,19 +14,17 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// decide makes a plan and, if its next step in etcd's rollout needs a new pod, checks by a dry run that the pod would be
-// admitted. The plan is valid even with an error, and then lacks that step.
+// decide makes a plan and, if that starts a preflight pod, checks by a dry run that the pod would be admitted. The plan
+// is valid even with an error, and then starts none.
 func (r *Reconciler) decide(ctx context.Context, obs plan.Observed) (p plan.Plan, err error) {
 	p = plan.Decide(obs, r.Config)
-	if p.Preflight != nil && p.Preflight.Create {
-		obs.Refusal, err = r.admitPreflight(ctx, obs.Tenant, p.Preflight.Pod)
+	if p.Preflight == nil || !p.Preflight.Create {
+		return p, nil
 	}
-	if obs.Refusal != "" {
-		p = plan.Decide(obs, r.Config)
+	if obs.PreflightRefusal, err = r.admitPreflight(ctx, obs.Tenant, p.Preflight.Pod); obs.PreflightRefusal != "" {
+		return plan.Decide(obs, r.Config), nil
 	}
-	if err != nil {
-		p.Restart, p.Preflight = nil, nil
-	}
+	p.Preflight.Create = err == nil
 	return p, err
 }
 

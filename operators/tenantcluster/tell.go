@@ -18,6 +18,7 @@ var setCondition = apimeta.SetStatusCondition
 // tell writes the status, and an event when the tenant becomes Ready, Stalled or neither. What went wrong in acting is the reason until it
 // goes well.
 func (r *Reconciler) tell(ctx context.Context, tc *v1alpha1.TenantCluster, p plan.Plan, actErr error) error {
+	previous := tc.Status.Conditions
 	return r.patchStatus(ctx, tc, func(s *v1alpha1.TenantClusterStatus) {
 		*s = p.Status
 		if actErr != nil {
@@ -25,6 +26,9 @@ func (r *Reconciler) tell(ctx context.Context, tc *v1alpha1.TenantCluster, p pla
 				Type: v1alpha1.ReconcilingCondition, Status: metav1.ConditionTrue, Reason: "ActFailed", Message: actErr.Error(),
 				ObservedGeneration: tc.Generation, LastTransitionTime: metav1.NewTime(r.Clock.Now()),
 			})
+		}
+		if isRefusal(actErr) {
+			stallOnRefusal(s, previous, actErr, metav1.NewTime(r.Clock.Now()))
 		}
 	})
 }

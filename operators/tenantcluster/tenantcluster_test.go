@@ -36,6 +36,7 @@ func TestOnAPIServer(t *testing.T) {
 	t.Run("a namespace that was deleted by hand is made anew", func(t *testing.T) { namespaceComesBack(t, c) })
 	t.Run("pull secrets are copied", func(t *testing.T) { pullSecretsAreCopied(t, c) })
 	t.Run("refused pods are reported", func(t *testing.T) { refusedPodsAreReported(t, c) })
+	t.Run("refused objects are reported", func(t *testing.T) { refusedObjectsAreReported(t, c) })
 	t.Run("delete leaves nothing", func(t *testing.T) { leavesNothing(t, c) })
 }
 

@@ -42,10 +42,10 @@ func Decide(o Observed, c Config) Plan {
 	p.Preflight = pendingPreflight(o, check)
 	p.Objects, wrong = render(o, c, p.Preflight)
 	p.Unwanted = slices.Concat(unwantedBudgets(o.Tenant), unwantedPreflights(o, check), unwantedPullSecrets(o, c))
-	if p.Preflight == nil && o.Refusal == "" { // no restart into a template that is about to change
+	if p.Preflight == nil { // no restart into a template that is about to change
 		p.Restart = restart(o)
 	}
-	p.Status = status(o, p, cmp.Or(wrong, preflightFault(o, p.Preflight), refusalFault(o), startFault(o)))
+	p.Status = status(o, p, cmp.Or(wrong, preflightFault(o, p.Preflight), startFault(o)))
 	p.Recheck = recheck(o, p)
 	return p
 }

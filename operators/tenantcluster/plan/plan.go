@@ -41,9 +41,8 @@ type Observed struct {
 	PullSecrets map[string]*corev1.Secret
 	// UnusedPullSecrets are the copies that no pod refers to.
 	UnusedPullSecrets []string
-	// Refusal is why admission would refuse the pod that the next step of etcd's rollout needs. The caller finds it by
-	// a dry run of a plan's Restart or Preflight, and then decides again.
-	Refusal string
+	// PreflightRefusal is why admission refuses the preflight pod. The caller finds it by a dry run, and decides again.
+	PreflightRefusal string
 }
 
 // StatefulSet is the state of etcd's StatefulSet; the zero value if there is none.

@@ -66,7 +66,7 @@ func pendingPreflight(o Observed, pod *corev1.Pod) *Preflight {
 	if seen.Completed {
 		return nil
 	}
-	return &Preflight{Pod: pod, Create: !exists && o.Refusal == ""}
+	return &Preflight{Pod: pod, Create: !exists && o.PreflightRefusal == ""}
 }
 
 func observedPreflight(o Observed, name string) (Pod, bool) {
@@ -125,23 +125,16 @@ func preflightFault(o Observed, pending *Preflight) fault {
 	if pending == nil {
 		return fault{}
 	}
-	const held = "etcd keeps its current image and flags, because the new ones failed a preflight check: "
+	const held = "etcd keeps its current image and flags, because the preflight check of the new ones fails: "
 	pod, _ := observedPreflight(o, pending.Pod.Name)
 	p, failing := podProblem(pod, Etcd)
 	switch {
+	case o.PreflightRefusal != "":
+		return fault{v1alpha1.PreflightRefusedReason, held + o.PreflightRefusal + "; " + admissionRemedy(o.PreflightRefusal)}
 	case pod.LastExit.Code != 0 && !pod.Finished:
 		return fault{v1alpha1.PreflightFailedReason, held + pod.LastExit.String() + "; correct spec.etcd"}
 	case failing && p.needsUser(o.Now):
 		return fault{p.reason, held + p.cause + "; " + p.remedy}
 	}
 	return fault{}
-}
-
-// refusalFault explains why the rollout of etcd waits for admission.
-func refusalFault(o Observed) fault {
-	if o.Refusal == "" {
-		return fault{}
-	}
-	return fault{v1alpha1.ReplacementRefusedReason, fmt.Sprintf(
-		"etcd is not restarted, because a new pod would be refused: %s; %s", o.Refusal, admissionRemedy(o.Refusal))}
 }

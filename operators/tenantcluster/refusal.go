@@ -1,0 +1,42 @@
+package tenantcluster
+
+import (
+	"regexp"
+	"time"
+
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/conditions"
+)
+
+// refusalRetry replaces the work queue's back-off, which would delay recovery by minutes after the refusal ends.
+const refusalRetry = 10 * time.Second
+
+// refusalText matches how the API server words a denial by a webhook, a ValidatingAdmissionPolicy or a ResourceQuota.
+// The status code does not tell: a webhook may choose any.
+var refusalText = regexp.MustCompile(`denied the request|denied request|exceeded quota`)
+
+// isRefusal reports whether admission refused an object that the operator wrote.
+func isRefusal(err error) bool { return err != nil && refusalText.MatchString(err.Error()) }
+
+// stallOnRefusal overrides the plan's conditions, which could not know of the refusal. A condition that ends up with its
+// previous status keeps its transition time.
+func stallOnRefusal(s *v1alpha1.TenantClusterStatus, previous []metav1.Condition, refusal error, now metav1.Time) {
+	message := truncate(refusal.Error()) + "; change the admission webhook, policy or quota, or exempt the tenant's namespace"
+	all := []metav1.Condition{
+		conditions.Is(v1alpha1.StalledCondition, v1alpha1.ObjectRefusedReason, message),
+		conditions.IsNot(v1alpha1.ReconcilingCondition, "Stalled", "waits for a user"),
+	}
+	if !apimeta.IsStatusConditionTrue(s.Conditions, v1alpha1.ReadyCondition) {
+		all = append(all, conditions.IsNot(v1alpha1.ReadyCondition, v1alpha1.ObjectRefusedReason, message))
+	}
+	for _, c := range all {
+		c.ObservedGeneration, c.LastTransitionTime = s.ObservedGeneration, now
+		setCondition(&s.Conditions, c)
+		if was := apimeta.FindStatusCondition(previous, c.Type); was != nil && was.Status == c.Status {
+			apimeta.FindStatusCondition(s.Conditions, c.Type).LastTransitionTime = was.LastTransitionTime
+		}
+	}
+}
