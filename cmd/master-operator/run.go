@@ -24,11 +24,9 @@ func run(ctx context.Context, o options) error {
 	if err := r.SetupWithManager(m); err != nil {
 		return err
 	}
-	if !r.Config.SizeInTemplate {
-		sizer := &tenantcluster.Sizer{Client: m.GetClient(), Clock: clock.RealClock{}, Workers: o.Workers}
-		if err := sizer.SetupWithManager(m); err != nil {
-			return err
-		}
+	sizer := &tenantcluster.Sizer{Client: m.GetClient(), Clock: clock.RealClock{}, Workers: o.Workers, StoreOnly: r.Config.SizeInTemplate}
+	if err := sizer.SetupWithManager(m); err != nil {
+		return err
 	}
 	return program.Run(ctx, m)
 }

@@ -94,6 +94,9 @@ func (r *Reconciler) restart(ctx context.Context, tc *v1alpha1.TenantCluster, v 
 	if p.Restart == nil {
 		return nil
 	}
+	if admitted, err := r.replacementAdmitted(ctx, tc, p.Restart.Pod); !admitted {
+		return err
+	}
 	if p.Restart.MoveLeader {
 		if err := r.moveLeader(ctx, tc, v, p.Restart.Pod); err != nil {
 			return err

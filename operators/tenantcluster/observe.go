@@ -47,7 +47,11 @@ func (r *Reconciler) observeNamespace(ctx context.Context, obs *plan.Observed) e
 func (r *Reconciler) observeSizing(ctx context.Context, obs *plan.Observed) error {
 	var sizing corev1.ConfigMap
 	err := r.get(ctx, obs, plan.SizingConfigMap, &sizing)
+	if err != nil {
+		return err
+	}
 	obs.Sized = sizing.Name != ""
+	obs.Sizing, err = sizingState(ctx, r.Client, obs.Tenant)
 	return err
 }
 

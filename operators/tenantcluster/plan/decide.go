@@ -45,7 +45,7 @@ func Decide(o Observed, c Config) Plan {
 	if p.Preflight == nil { // no restart into a template that is about to change
 		p.Restart = restart(o)
 	}
-	p.Status = status(o, p, cmp.Or(wrong, preflightFault(o, p.Preflight), startFault(o)))
+	p.Status = status(o, p, cmp.Or(wrong, preflightFault(o, p.Preflight), startFault(o), o.Sizing.fault()))
 	p.Recheck = recheck(o, p)
 	return p
 }

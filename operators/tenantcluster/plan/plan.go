@@ -35,6 +35,7 @@ type Observed struct {
 	Sized       bool // the sizes are where pods get them at their creation
 	Terminating bool // the tenant's namespace is being removed by somebody
 
+	Sizing     SizingState // stored sizes and what admission refused
 	Etcd       StatefulSet
 	Preflights []Pod
 	// PullSecrets are the source Secrets that exist, by the name of their copy.

@@ -184,7 +184,7 @@ func volumes(p program) []corev1.Volume {
 func container(o Observed, c Config, p program, image string) corev1.Container {
 	size := presetS[p.component]
 	if c.SizeInTemplate {
-		size = EffectiveSize(o.Tenant, p.component)
+		size = o.Sizing.templateSize(o.Tenant, p.component)
 	}
 	return corev1.Container{
 		Name: p.component, Image: image, ImagePullPolicy: corev1.PullIfNotPresent,

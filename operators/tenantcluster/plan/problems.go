@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -54,12 +55,18 @@ func (p problem) needsUser(now time.Time) bool {
 }
 
 // startFault is the first problem that needs a user. Components are in starting order, so it is the root cause.
+// A refused size explains a refused pod or a lack of memory, but must not hide any other problem.
 func startFault(o Observed) fault {
 	for _, component := range Components {
 		for _, p := range problems(o, component) {
-			if p.needsUser(o.Now) {
-				return fault{p.reason, p.cause + "; " + p.remedy}
+			if !p.needsUser(o.Now) {
+				continue
 			}
+			own := fault{p.reason, p.cause + "; " + p.remedy}
+			if p.capacity || p.reason == v1alpha1.FailedCreateReason {
+				return cmp.Or(o.Sizing.refusal(), own)
+			}
+			return own
 		}
 	}
 	return fault{}

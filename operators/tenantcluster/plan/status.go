@@ -170,6 +170,9 @@ func kubeconfigReady(o Observed, p Plan) metav1.Condition {
 
 // sizeApplied: what is missing is on its way, or says what it waits for.
 func sizeApplied(o Observed) metav1.Condition {
+	if f := o.Sizing.refusal(); f.reason != "" {
+		return conditions.IsNot(v1alpha1.SizeAppliedCondition, f.reason, f.message)
+	}
 	var missing []string
 	for _, pod := range o.Pods {
 		if pod.Unsized != "" {
