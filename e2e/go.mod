@@ -133,7 +133,7 @@ require (
 	github.com/robfig/cron/v3 v3.0.1 // indirect
 	github.com/santhosh-tekuri/jsonschema/v6 v6.0.2 // indirect
 	github.com/shopspring/decimal v1.4.0 // indirect
-	github.com/sirupsen/logrus v1.9.4 // indirect
+	github.com/sirupsen/logrus v1.9.3 // indirect
 	github.com/spf13/cast v1.7.0 // indirect
 	github.com/spf13/pflag v1.0.10 // indirect
 	github.com/stoewer/go-strcase v1.3.0 // indirect
@@ -182,3 +182,6 @@ require (
 )
 
 replace github.com/metapilot/metapilot => ../
+
+// Only the release tool links logrus. This keeps hack/align-modules from raising it in Kubernetes and etcd.
+exclude github.com/sirupsen/logrus v1.9.4
