@@ -45,8 +45,9 @@ func TestOfficialImagesAndFailedRollouts(t *testing.T) {
 	tc.MustRemember("before")
 }
 
-// The operator needs no route to the name under which outside clients reach a tenant.
-func TestNodePortThatPodsCannotReach(t *testing.T) {
+// The operator needs no route to the name under which outside clients reach a tenant, and it keeps the only etcd
+// member while a LimitRange would refuse its replacement.
+func TestRestrictivePlatform(t *testing.T) {
 	s := scenario.NewOwn(t)
 	s.Apply(`
 apiVersion: metapilot.io/v1alpha1
@@ -54,7 +55,28 @@ kind: TenantCluster
 metadata: {name: local}
 spec: {version: v1.36.3, expose: {type: NodePort, hostname: localhost}}
 `)
-	(&hosted.Tenant{Scenario: s, Name: "local"}).AwaitReady() // which includes the administrator's rights
+	tc := tenant{&hosted.Tenant{Scenario: s, Name: "local"}}
+	tc.AwaitReady() // which includes the administrator's rights
+	tc.Home = tc.Get("{.status.namespace}")
+
+	old := tc.Pods(t.Context(), "etcd")[0].UID
+	tc.ApplyIn(tc.Home, `
+apiVersion: v1
+kind: LimitRange
+metadata: {name: small}
+spec: {limits: [{type: Container, max: {memory: 100Mi}}]}
+`)
+	tc.patch(`{"etcd": {"extraArgs": [{"name": "snapshot-count", "value": "5000"}]}}`)
+	tc.awaitCondition("Stalled", "True ReplacementRefused", "maximum memory usage per Container is 100Mi")
+	if etcd := tc.Pods(t.Context(), "etcd"); len(etcd) != 1 || etcd[0].UID != old || etcd[0].DeletionTimestamp != nil {
+		t.Fatalf("the only member was deleted: %s", tc.Identities())
+	}
+	tc.Kubectl("--namespace", tc.Home, "delete", "limitrange", "small")
+	tc.Eventually("the rollout continues", hosted.Usable, func(ctx context.Context) (bool, string) {
+		etcd := tc.Pods(ctx, "etcd")
+		return len(etcd) == 1 && etcd[0].UID != old && scenario.Ready(&etcd[0]), tc.Identities()
+	})
+	tc.awaitCondition("Stalled", "False")
 }
 
 func (tc tenant) patch(spec string) {
