@@ -1,0 +1,72 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/testenv"
+	"github.com/metapilot/metapilot/scaler/actuator"
+)
+
+func TestOverride(t *testing.T) {
+	env := testenv.Start(t, testenv.Options{CRDs: []string{"../../charts/metapilot-crds/templates"}})
+	c, kubeconfig := connected(t, env.Config), filepath.Join(t.TempDir(), "kubeconfig")
+	must(t, os.WriteFile(kubeconfig, env.KubeConfig, 0o600))
+	overridable(t, c)
+	for _, step := range []struct{ args, want, absent string }{
+		{"override demo etcd", "give --memory, --cpu or both", ""},
+		{"override demo etcd --memory 2Gi", "give a --reason", ""},
+		{"override demo etcd --memory 2GB --reason r", "--memory 2GB: give a quantity such as 4Gi", ""},
+		{"override demo etcd --memory 2 --reason r", "memory: write from 32Mi to 1Pi", ""},
+		{"override demo etcd --cpu 1 --reason r --for -1h", "give a positive duration", ""},
+		{"override demo etcd --cpu 1 --clear", "--clear takes none of", ""},
+		{"override demo web --cpu 1 --reason r", `demo has no component "web": give one of etcd,`, ""},
+		{"override demo web --clear", `demo has no component "web"`, ""},
+		{"override nobody etcd --clear", "no ClusterScaler in namespace default", ""},
+		{"override demo etcd --clear", "there is no override", ""},
+		{"override demo etcd --memory 64Mi --cpu 1 --reason first --for 1h", "an override lowers nothing", "until it is cleared"},
+		{"override demo kube-scheduler --cpu 200m --reason second", "at least CPU request 200m, until it is cleared: second", ""},
+		{"override demo etcd --memory 2Gi --reason third --direct", "requests 50m 96Mi, memory limit 2048Mi", "CPU request"},
+		{"explain demo", "at least memory limit 2Gi, until it is cleared: third", "first"},
+		{"override demo etcd --clear", "override cleared", ""},
+		{"explain demo", "etcd", "third"},
+		{"override demo kube-scheduler --clear", "override cleared", ""},
+	} {
+		out, _, err := metapilot(t, append(strings.Fields(step.args), "--kubeconfig", kubeconfig)...)
+		if err != nil {
+			out = err.Error()
+		}
+		if !strings.Contains(out, step.want) || step.absent != "" && strings.Contains(out, step.absent) {
+			t.Errorf("metapilot %s prints\n%s\nwant %q, and not %q", step.args, out, step.want, step.absent)
+		}
+	}
+	tc := &v1alpha1.TenantCluster{}
+	must(t, c.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: "demo"}, tc))
+	if limit, other := actuator.Resources(tc, "etcd").Limits.Memory, actuator.Foreign(tc, "etcd"); limit.String() != "2Gi" || other != "" {
+		t.Errorf("after --direct the limit is %s, and the scaler yields to %q", limit, other)
+	}
+}
+
+// overridable creates the tenant demo and its ClusterScaler, with the status that their controllers would write.
+func overridable(t *testing.T, c client.Client) {
+	t.Helper()
+	const size = "size: {requests: {cpu: 50m, memory: 96Mi}, limits: {memory: 512Mi}}"
+	for kind, rest := range map[string]string{
+		"TenantCluster": "spec: {version: v1.36.3}, status: {observedGeneration: 1, sizes: [{name: etcd, replicas: 1, " + size + "}]}",
+		"ClusterScaler": "spec: {}, status: {components: [{name: etcd, " + size + "}]}",
+	} {
+		u := &unstructured.Unstructured{}
+		must(t, yaml.Unmarshal([]byte("{apiVersion: metapilot.io/v1alpha1, metadata: {name: demo, namespace: default}, kind: "+kind+", "+rest+"}"), &u.Object))
+		status := u.Object["status"]
+		must(t, c.Create(t.Context(), u))
+		u.Object["status"] = status
+		must(t, c.Status().Update(t.Context(), u))
+	}
+}
