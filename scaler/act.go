@@ -42,7 +42,9 @@ func (r *Reconciler) maintain(ctx context.Context, v *view) (err error) {
 	c, o := v.component, &v.observed
 	if v.decidedByUs() {
 		var again time.Duration
-		again, err = r.workload().Resize(ctx, c.workload, c.container, c.pods, plan.ResourcesOf(o.Size), o.Carried.At)
+		workload := r.workload()
+		workload.Rescue = model.IsRescue(o.Carried.Source)
+		again, err = workload.Resize(ctx, c.workload, c.container, c.pods, plan.ResourcesOf(o.Size), o.Carried.At)
 		v.plan.Recheck = sooner(v.plan.Recheck, again)
 	}
 	// A conflict comes with another event, and a namespace may have taken the permission back.

@@ -1,6 +1,7 @@
 package scaler
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -131,16 +132,21 @@ func (r *Reconciler) preflight(ctx context.Context, cs *v1alpha1.ClusterScaler, 
 		return nil
 	}
 	r.ledger.release(keyOf(cs, v), v)
-	return fmt.Errorf("admission refused %d sizes in a row", maxPreflights)
+	return fmt.Errorf("admission refused %d sizes in a row, the last because %s", maxPreflights, o.Admission.Refusals[len(o.Admission.Refusals)-1].Message)
 }
 
-// stalledByAdmission returns why admission blocks a rescue or an override of any component, or "".
-func stalledByAdmission(views []view) string {
+// blockedRescue returns the reason and message of the Stalled condition if a rescue or an override of any component is
+// blocked; both are empty if none is.
+func blockedRescue(views []view) (reason, message string) {
 	var all []string
 	for i := range views {
-		if v := &views[i]; v.plan.Stalled != "" {
-			all = append(all, v.component.name+": "+v.plan.Stalled)
+		v := &views[i]
+		switch {
+		case v.plan.Stalled != "":
+			reason, all = "AdmissionRefused", append(all, v.component.name+": "+v.plan.Stalled)
+		case v.plan.Blocked != "":
+			reason, all = cmp.Or(reason, "RescueBlocked"), append(all, v.component.name+": "+v.plan.Blocked)
 		}
 	}
-	return strings.Join(all, "; ")
+	return reason, strings.Join(all, "; ")
 }

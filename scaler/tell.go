@@ -277,8 +277,8 @@ func conditionsOf(cs *v1alpha1.ClusterScaler, t target, views []view, actErr err
 	case t.contradiction() != "":
 		stalled = conditions.Is(v1alpha1.StalledCondition, "Contradiction", t.contradiction())
 	}
-	if refused := stalledByAdmission(views); refused != "" && t.fault.reason == "" {
-		stalled = conditions.Is(v1alpha1.StalledCondition, "AdmissionRefused", refused)
+	if reason, message := blockedRescue(views); reason != "" && t.fault.reason == "" {
+		stalled = conditions.Is(v1alpha1.StalledCondition, reason, message)
 	}
 	all := []metav1.Condition{ready, reconciling(views), usage(views), nodesFit(views), stalled}
 	for i := range all {

@@ -250,6 +250,12 @@ func terminatingPodIsExpedited(f *fixture) {
 	f.must(Expedite(f.Context(), f.c, f.pod, f.replacement("512Mi"), later))
 	f.must(Expedite(f.Context(), f.c, f.pod, unblocked, later))
 	f.must(Expedite(f.Context(), f.c, f.pod, larger, noon))
+	routine := larger
+	routine.KeepGracePeriod = true
+	f.must(Expedite(f.Context(), f.c, f.pod, routine, later))
+	flushing := f.pod.DeepCopy() // it turned unready only after its deletion
+	flushing.DeletionTimestamp.Time = noon.Add(119 * time.Second)
+	f.must(Expedite(f.Context(), f.c, flushing, larger, later))
 	f.mustHaveGrace(120)
 	f.must(Expedite(f.Context(), f.c, f.pod, larger, later))
 	f.mustHaveGrace(1)

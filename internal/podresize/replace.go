@@ -29,6 +29,8 @@ type Replacement struct {
 	Since time.Time
 	// SizedByAdmission is set if an admission policy gives pods the size, and the template has another one.
 	SizedByAdmission bool
+	// KeepGracePeriod forbids shortening the pod's grace period, because nothing is urgent.
+	KeepGracePeriod bool
 }
 
 // Covers reports whether the pod was created when Size was already in effect, so that its replacement would be no
@@ -54,17 +56,18 @@ func Replace(
 	case v.refusal != "":
 		return false, RefuseReplacement(ctx, c, pod, r, v.refusal, now)
 	}
-	if Assess(pod, r.Container, r.Size, now).Stuck {
+	if !r.KeepGracePeriod && Assess(pod, r.Container, r.Size, now).Stuck {
 		opts = append(slices.Clip(opts), shortGrace)
 	}
 	return remove(ctx, c, pod, opts...)
 }
 
-// Expedite shortens the grace period of a terminating pod that has been unready for a while, runs below the wanted
-// memory limit and keeps its replacement from being created. It does nothing to other pods.
+// Expedite shortens the grace period of a terminating pod that was unready before its deletion and for a while, runs
+// below the wanted memory limit and keeps its replacement from being created. It does nothing to other pods: one that
+// turned unready afterwards is shutting down, and may be flushing data.
 func Expedite(ctx context.Context, c client.Client, pod *corev1.Pod, r Replacement, now time.Time) error {
 	wait, starved := starvedFor(pod, r.Container, r.Size, now)
-	if !canShorten(pod) || !starved || wait > 0 || !waitsForOldPod(r.Owner) {
+	if r.KeepGracePeriod || !canShorten(pod) || !starved || wait > 0 || !waitsForOldPod(r.Owner) {
 		return nil
 	}
 	_, err := remove(ctx, c, pod, shortGrace)
@@ -73,7 +76,11 @@ func Expedite(ctx context.Context, c client.Client, pod *corev1.Pod, r Replaceme
 
 func canShorten(pod *corev1.Pod) bool {
 	grace := pod.DeletionGracePeriodSeconds
-	return !pod.DeletionTimestamp.IsZero() && grace != nil && *grace > int64(shortGrace)
+	if pod.DeletionTimestamp.IsZero() || grace == nil || *grace <= int64(shortGrace) {
+		return false
+	}
+	since, _ := unreadySince(pod)
+	return since.Before(pod.DeletionTimestamp.Add(-time.Duration(*grace) * time.Second))
 }
 
 // waitsForOldPod: a StatefulSet needs the old pod's name, and a Deployment may need its quota.

@@ -25,6 +25,8 @@ import (
 type Workload struct {
 	Client client.Client
 	Clock  clock.PassiveClock
+	// Rescue allows Resize to shorten the grace period of a pod that hangs at its old memory limit.
+	Rescue bool
 }
 
 // Apply writes the size into the template and returns the generation that has it. The workload's controller replaces
@@ -77,7 +79,7 @@ func (a Workload) Settle(ctx context.Context, workload client.Object, container 
 func (a Workload) Resize(
 	ctx context.Context, workload client.Object, container string, pods []*corev1.Pod, size v1alpha1.Resources, since time.Time,
 ) (again time.Duration, problem error) {
-	next := podresize.Replacement{Owner: workload, Container: container, Size: Requirements(size), Since: since}
+	next := podresize.Replacement{Owner: workload, Container: container, Size: Requirements(size), Since: since, KeepGracePeriod: !a.Rescue}
 	now := a.Clock.Now()
 	var members []rollout.Member
 	for _, pod := range pods {
@@ -86,7 +88,7 @@ func (a Workload) Resize(
 		if wait := progress.RequeueAfter; wait > 0 && (again == 0 || wait < again) {
 			again = wait
 		}
-		members = append(members, member(pod, progress.Step == podresize.Recreate && !next.Covers(pod)))
+		members = append(members, member(workload, pod, container, progress.Step == podresize.Recreate && !next.Covers(pod)))
 	}
 	for range Replicas(workload) - len(members) {
 		members = append(members, rollout.Member{Ending: true}) // until its pod is there
@@ -141,12 +143,18 @@ func Replicas(workload client.Object) int {
 	return int(*n)
 }
 
-func member(pod *corev1.Pod, outdated bool) rollout.Member {
+// member describes a pod for a rollout. An unready member of a StatefulSet that still runs may be voting in a quorum, so
+// it is replaced only while all others are ready.
+func member(workload client.Object, pod *corev1.Pod, container string, outdated bool) rollout.Member {
 	m := rollout.Member{Name: pod.Name, Outdated: outdated, Ending: pod.DeletionTimestamp != nil}
 	for _, c := range pod.Status.Conditions {
 		if c.Type == corev1.PodReady {
 			m.Healthy, m.Broken = c.Status == corev1.ConditionTrue, c.Status == corev1.ConditionFalse
 		}
+	}
+	_, stateful := workload.(*appsv1.StatefulSet)
+	if status := podresize.Status(pod, container); stateful && status != nil && status.State.Running != nil {
+		m.Broken = false
 	}
 	return m
 }

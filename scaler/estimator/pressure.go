@@ -17,6 +17,8 @@ func MemoryPressure(o *model.Observed, p *model.Policy) model.Proposal {
 		return abstain(model.Memory, "sources.pressure is disabled")
 	case limit == 0:
 		return abstain(model.Memory, "the container has no memory limit")
+	case len(o.PressureRescues) >= model.MaxPressureRescues && o.Now.Sub(o.PressureRescues[0]) < p.RepeatWithin:
+		return abstain(model.Memory, fmt.Sprintf("memory pressure has raised it %d times within %s", len(o.PressureRescues), p.RepeatWithin))
 	}
 	for i := range o.Pods {
 		pod := &o.Pods[i]

@@ -1,6 +1,9 @@
 package model
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // Observed is all that a decision about one component rests on.
 type Observed struct {
@@ -52,6 +55,8 @@ type Observed struct {
 	Born       time.Time            // when what the component belongs to was created; zero if that is not known
 	Beside     map[string][]Pod     // pods of the target's other components, by component
 	Causes     map[string]time.Time // types of those that were told at the last look, and since when
+
+	PressureRescues []time.Time // of the last MaxPressureRescues scale-ups for memory pressure, oldest first
 }
 
 // Live is how many pods the component has, without those that are ending.
@@ -101,6 +106,9 @@ func (o *Observed) Remember(d Decided) {
 	case Down:
 		o.Lowered, o.Carried = d, d
 	case Up:
+		if d.Source == PressureSource {
+			o.PressureRescues = append(slices.Clip(o.PressureRescues[max(0, len(o.PressureRescues)-MaxPressureRescues+1):]), d.At)
+		}
 		if o.Carried = d; d.AddsPod() {
 			o.Added = d
 		}

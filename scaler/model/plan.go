@@ -11,6 +11,7 @@ type Plan struct {
 	Held      *Verdict // of the guard that held first; nil if none did
 	Reason    string
 	Stalled   string    // why admission blocks a rescue or an override; empty if it does not
+	Blocked   string    // why bounds.max or the nodes block a rescue; empty if they do not
 	Source    string    // that has seen what the decision rests on; empty if no source calls for it
 	Signal    time.Time // when that happened
 	Smaller   string    // why it is not smaller, or by how much it could be

@@ -45,7 +45,7 @@ type Reclaim struct {
 // Rates above which a container near its limit counts as thrashing. A container that has its working set in memory
 // shows none of the three.
 const (
-	thrashingPerSecond = 10
+	thrashingPerSecond = 100
 	thrashingPercent   = 10
 )
 
@@ -59,6 +59,10 @@ func (r *Reclaim) Thrashing() bool {
 func NearLimit(used, limit, percent int64) bool {
 	return limit > 0 && percent > 0 && used*100 >= limit*percent
 }
+
+// MaxPressureRescues is how often memory pressure may raise a limit within Policy.RepeatWithin. A container that fills
+// every limit with mapped files or its heap, and is never killed, would otherwise double up to the size of its node.
+const MaxPressureRescues = 3
 
 // PressurePolicy configures rescues from memory pressure.
 type PressurePolicy struct {

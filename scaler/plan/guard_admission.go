@@ -160,7 +160,8 @@ func (d *draft) sameWay(amount, from, to int64) bool {
 	return to > from && amount > from
 }
 
-// noteStalled records that admission blocks memory that is needed now, or an override. A person has to act then.
+// noteStalled records that admission, bounds.max or the nodes block memory that is needed now, or an override. A person
+// has to act then.
 func (c *conclusion) noteStalled(d *draft, last *model.Verdict) {
 	switch {
 	case c.plan.Stalled != "":
@@ -168,5 +169,13 @@ func (c *conclusion) noteStalled(d *draft, last *model.Verdict) {
 		c.plan.Stalled = d.reason
 	case last.Held && last.Guard == admission && (d.urgent || d.source == string(model.Memory)):
 		c.plan.Stalled = last.Says
+	case last.Held && d.urgent && d.resource == model.Memory && capacityRemedy[last.Guard] != "":
+		c.plan.Blocked = d.reason + "; but " + last.Says + ": " + capacityRemedy[last.Guard]
 	}
+}
+
+// capacityRemedy is what unblocks a rescue that a guard holds, by the guard's name.
+var capacityRemedy = map[string]string{
+	Bounds:          "raise bounds.max.memory, or reduce the load",
+	"node-capacity": "free memory on the node, or move the pod to a larger one",
 }

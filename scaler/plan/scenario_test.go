@@ -89,6 +89,8 @@ var commands = map[string]func(*testing.T, *world, *datadriven.TestData) string{
 		podOf(t, w, d).Reclaim = r
 		return ""
 	},
+	// blocked: what the last decision says about a rescue that bounds.max or the nodes hold.
+	"blocked": func(_ *testing.T, w *world, _ *datadriven.TestData) string { return w.plan.Blocked },
 	// lagging POD cpu= memory=: the size that its container still has, because the kubelet applies no resize.
 	"lagging": func(t *testing.T, w *world, d *datadriven.TestData) string {
 		podOf(t, w, d).Actual = size(t, d)

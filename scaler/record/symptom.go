@@ -22,17 +22,33 @@ func (f *follower) symptoms(check string) (all []string) {
 		all = append(all, f.o.Probe.Doubt())
 	}
 	if check != early {
-		return all // a day later, high usage or a kill is another incident
+		return append(all, f.curedByAnother()...) // a day later, high usage or a kill is another incident
 	}
-	if n := len(f.o.Kills); n > 0 && !f.aboutMemory() && f.o.Kills[n-1].At.After(f.spec.DecidedAt.Time) {
-		all = append(all, f.o.Kills[n-1].Pod+" "+f.o.Kills[n-1].Describe())
-	}
+	all = append(all, f.otherKill()...)
 	if propose := remeasure[f.spec.Source]; propose != nil && !f.addsPod() {
 		if still := propose(f.o, f.p); still.Value > 0 {
 			all = append(all, "it still needs more: "+still.Says)
 		}
 	}
 	return all
+}
+
+// otherKill describes the last termination since the decision, if that is not counted as a kill at the decided limit.
+func (f *follower) otherKill() []string {
+	if n := len(f.o.Kills); n > 0 {
+		if k := &f.o.Kills[n-1]; k.At.After(f.spec.DecidedAt.Time) && (k.Cause == model.Evicted || !f.aboutMemory()) {
+			return []string{k.Pod + " " + k.Describe()}
+		}
+	}
+	return nil
+}
+
+// curedByAnother keeps a scale-up that failed its early check from taking the credit for a later one.
+func (f *follower) curedByAnother() []string {
+	if len(f.status.Outcomes) > 0 && !f.status.Outcomes[0].Good && f.o.Grown.After(f.status.Outcomes[0].At.Time) && !f.addsPod() {
+		return []string{"it failed its early check, and another scale-up followed"}
+	}
+	return nil
 }
 
 // remeasure has, by a record's source, the estimator that shows whether its symptom persists.

@@ -55,3 +55,13 @@ func TestScaleUpIsVerifiedOnlyIfTheSymptomEnded(t *testing.T) {
 		}
 	}
 }
+
+func TestFailedScaleUpIsNotVerifiedByALaterOne(t *testing.T) {
+	h := effective(16*time.Minute, func(h *past) { h.o.Pods[0].Ready = false })
+	h.record.Status, _ = h.follow()
+	h.o.Pods[0].Ready, h.o.Size, h.o.Grown = true, memory(768, 1536), h.o.Now.Add(time.Minute)
+	h.o.Now = h.o.Now.Add(24 * time.Hour)
+	if status, _ := h.follow(); status.Phase != v1alpha1.PhaseDegraded || len(status.Outcomes) != 2 {
+		t.Errorf("got %s with outcomes %v, want Degraded after both checks", status.Phase, status.Outcomes)
+	}
+}
