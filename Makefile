@@ -49,7 +49,7 @@ test: seed assets bin/gotestsum ## Unit, property and integration tests; SEED=<n
 
 .PHONY: test-race
 test-race: seed assets bin/gotestsum ## The concurrent packages under the race detector; needs a C compiler
-	CGO_ENABLED=1 $(GOTESTSUM) -- -race -short $(TEST_FLAGS) $(RACE)
+	CGO_ENABLED=1 $(GOTESTSUM) -- -race $(TEST_FLAGS) $(RACE)
 
 .PHONY: compat
 compat: bin/gotestsum ## Check that the Go API, CRDs, flags, Helm values, metrics and stored data of the last release still work
