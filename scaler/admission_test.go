@@ -21,6 +21,7 @@ import (
 
 // The scaler beside quotas, admission policies, GitOps tools and autoscalers, on a real API server.
 func TestBesideOtherControllers(t *testing.T) {
+	t.Parallel()
 	env := testenv.Start(t, testenv.Options{CRDs: []string{"../charts/metapilot-crds/templates"}})
 	w := newWorld(t, env.Config, clock.RealClock{})
 	for name, run := range map[string]func(*testing.T, *world){

@@ -22,6 +22,7 @@ import (
 
 // On a real API server without nodes: what is decided, written, told, and left alone.
 func TestOnAPIServer(t *testing.T) {
+	t.Parallel()
 	env := testenv.Start(t, testenv.Options{CRDs: []string{"../charts/metapilot-crds/templates"}})
 	w := newWorld(t, env.Config, clock.RealClock{})
 	leads := make(chan struct{})

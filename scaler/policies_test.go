@@ -23,6 +23,7 @@ import (
 
 // On a real API server: what ScalingPolicies say reaches ClusterScalers, and everybody is told of it.
 func TestPoliciesOnAPIServer(t *testing.T) {
+	t.Parallel()
 	env := testenv.Start(t, testenv.Options{CRDs: []string{"../charts/metapilot-crds/templates"}})
 	w := newWorld(t, env.Config, clock.RealClock{})
 	must(t, w.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.SystemNamespace}}))

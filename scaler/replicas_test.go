@@ -20,6 +20,7 @@ import (
 // A tenant gets another API server for requests that find no seat, keeps it for a week, loses it when one is enough, and has it back at the first sign
 // that it was not. Who scales it by hand is respected.
 func TestNumberOfAPIServersOnAPIServer(t *testing.T) {
+	t.Parallel()
 	env := testenv.Start(t, testenv.Options{CRDs: []string{"../charts/metapilot-crds/templates"}})
 	c := clocktesting.NewFakePassiveClock(time.Now().Add(time.Hour))
 	s := &slowWorld{newWorld(t, env.Config, c), c}

@@ -20,6 +20,7 @@ import (
 
 // Hours of looking at what is too large, on a real API server and by a clock of the test's own.
 func TestShrinkingOnAPIServer(t *testing.T) {
+	t.Parallel()
 	env := testenv.Start(t, testenv.Options{CRDs: []string{"../charts/metapilot-crds/templates"}})
 	c := clocktesting.NewFakePassiveClock(time.Now().Add(time.Hour))
 	s := &slowWorld{newWorld(t, env.Config, c), c}

@@ -20,6 +20,7 @@ import (
 
 // What clusters of a scale need, and whether nodes have it, on a real API server.
 func TestSizesOnAPIServer(t *testing.T) {
+	t.Parallel()
 	env := testenv.Start(t, testenv.Options{CRDs: []string{"../charts/metapilot-crds/templates"}})
 	c := clocktesting.NewFakePassiveClock(time.Now().Add(time.Hour))
 	s := &slowWorld{newWorld(t, env.Config, c), c}

@@ -36,6 +36,7 @@ func (s *standby) AddReadyzCheck(_ string, check healthz.Checker) error {
 
 // Of a manager that does not lead, the cache runs and no controller.
 func TestAStandbyIsReadyWhenItHasReadEveryKind(t *testing.T) {
+	t.Parallel()
 	env := testenv.Start(t, testenv.Options{CRDs: []string{"../charts/metapilot-crds/templates"}})
 	scheme, cached := runtime.NewScheme(), scaler.Cached()
 	must(t, clientgoscheme.AddToScheme(scheme))

@@ -78,6 +78,7 @@ type tellingWorld struct {
 }
 
 func TestTellsPeople(t *testing.T) {
+	t.Parallel()
 	env := testenv.Start(t, testenv.Options{CRDs: []string{"../charts/metapilot-crds/templates"}})
 	w := &tellingWorld{newWorld(t, env.Config, clock.RealClock{}), &centre{has: map[string]notify.Event{}, came: map[string]int{}}, clocktesting.NewFakeClock(time.Now())}
 	server := httptest.NewServer(w.centre)
