@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"slices"
 	"time"
 
 	"github.com/metapilot/metapilot/scaler/model"
@@ -52,4 +53,13 @@ func ahead(usage []model.Sample, in time.Duration) float64 {
 		return 0
 	}
 	return float64(usage[len(usage)-1].Memory) + tm/tt*in.Seconds()
+}
+
+// starved reports whether a running pod is not ready, and its last reading is close to the decided memory limit.
+func starved(o *model.Observed, p *model.Policy) bool {
+	near := 0.999 * float64(o.Size.Limits.Memory) * float64(p.Pressure.Threshold()) / 100
+	return p.Pressure.Enabled && slices.ContainsFunc(o.Pods, func(pod model.Pod) bool {
+		n := len(pod.Usage)
+		return pod.Running && !pod.Ready && n > 0 && float64(pod.Usage[n-1].Memory) >= near
+	})
 }

@@ -157,6 +157,9 @@ func (f *fleet) evident(c *component, o *model.Observed, r model.Resource) bool 
 				return true
 			}
 		}
+		if starved(o, &c.policy) {
+			return true
+		}
 	}
 	if o.Profile.Of(r).Target > o.Size.Steered(r) || o.Lowered.Took(r, o.Size) && f.regrettable(c, o) {
 		return true
