@@ -61,6 +61,7 @@ linters:
             - k8s.io/apimachinery/pkg/api/meta$
             - k8s.io/apimachinery/pkg/api/resource$
             - k8s.io/apimachinery/pkg/apis/meta/v1$
+            - k8s.io/apimachinery/pkg/types$
             - k8s.io/apimachinery/pkg/util/intstr$
             - k8s.io/autoscaler/vertical-pod-autoscaler/pkg/apis/autoscaling.k8s.io/v1$
             - k8s.io/autoscaler/vertical-pod-autoscaler/pkg/recommender/util$

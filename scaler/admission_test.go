@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	admissionv1 "k8s.io/api/admissionregistration/v1"
+	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -147,7 +147,7 @@ func (w *world) fromGit(t *testing.T, name string) *corev1.Pod {
 // policy binds an admission policy of a kind to the pods or Deployments with the label app=name, and waits until it works.
 func (w *world) policy(t *testing.T, kind, name, resources, rest string, works func() bool) {
 	t.Helper()
-	head := "apiVersion: " + admissionv1.SchemeGroupVersion.String() + "\nmetadata: {name: " + name + "}\nkind: " + kind
+	head := "apiVersion: " + admissionregistrationv1.SchemeGroupVersion.String() + "\nmetadata: {name: " + name + "}\nkind: " + kind
 	w.apply(t, fmt.Sprintf(`%s
 spec:
   matchConstraints:

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	admissionv1 "k8s.io/api/admissionregistration/v1"
+	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -86,8 +86,8 @@ func reinstalledPolicyWorks(f *sizerFixture, config *rest.Config) {
 	f.decide("200Mi", "700Mi")
 	f.reconcile()
 	f.awaitNewPodsGet("700Mi")
-	f.must(f.c.DeleteAllOf(f.Context(), &admissionv1.MutatingAdmissionPolicyBinding{}))
-	f.must(f.c.DeleteAllOf(f.Context(), &admissionv1.MutatingAdmissionPolicy{}))
+	f.must(f.c.DeleteAllOf(f.Context(), &admissionregistrationv1.MutatingAdmissionPolicyBinding{}))
+	f.must(f.c.DeleteAllOf(f.Context(), &admissionregistrationv1.MutatingAdmissionPolicy{}))
 	f.awaitNewPodsGet("512Mi")
 	if policy := f.installPolicy(config); strings.Contains(policy, "paramKind") {
 		f.Error("a fresh install uses parameters")
