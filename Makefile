@@ -28,6 +28,8 @@ TEST_FLAGS = -count=1 -p $(shell echo $$(($$(nproc) + 1))) -timeout 20m
 # Packages whose goroutines share state. The race detector needs a second compilation of everything that they import.
 RACE := ./scaler ./scaler/notify ./scaler/source/... ./operators/tenantcluster ./recommender/profile ./internal/packed \
 	./kvass/coordinator/... ./kvass/sidecar
+# Single-threaded simulations, which the race detector only slows down.
+RACE_SKIP := ^TestRatesOfLargeFleets$$
 
 .PHONY: help
 help: ## Show this help
@@ -49,7 +51,7 @@ test: seed assets bin/gotestsum ## Unit, property and integration tests; SEED=<n
 
 .PHONY: test-race
 test-race: seed assets bin/gotestsum ## The concurrent packages under the race detector; needs a C compiler
-	CGO_ENABLED=1 $(GOTESTSUM) -- -race $(TEST_FLAGS) $(RACE)
+	CGO_ENABLED=1 $(GOTESTSUM) -- -race -skip '$(RACE_SKIP)' $(TEST_FLAGS) $(RACE)
 
 .PHONY: compat
 compat: bin/gotestsum ## Check that the Go API, CRDs, flags, Helm values, metrics and stored data of the last release still work
