@@ -49,6 +49,11 @@ func New(t *testing.T) *Scenario {
 		t.Fatal(err)
 	}
 	s := &Scenario{T: t, Cluster: c, Client: client, begun: time.Now()}
+	// client-go's TLS handshake timeout is fixed, so connect with a request that is safe to repeat.
+	s.Eventually("the API server answers", time.Minute, func(ctx context.Context) (bool, string) {
+		_, err := client.Discovery().RESTClient().Get().AbsPath("/version").DoRaw(ctx)
+		return err == nil, fmt.Sprint(err)
+	})
 	namespace, err := client.CoreV1().Namespaces().Create(t.Context(), &corev1.Namespace{
 		ObjectMeta: metav1.ObjectMeta{GenerateName: namespaceName(t.Name()) + "-"},
 	}, metav1.CreateOptions{})
