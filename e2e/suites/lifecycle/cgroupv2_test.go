@@ -12,6 +12,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/e2e/metacluster/cgroup"
@@ -218,9 +219,13 @@ func awaitPod(s *scenario.Scenario, what string, condition func(*corev1.Pod) boo
 func startScaler(s *scenario.Scenario) {
 	s.Helper()
 	bin := filepath.Dir(program(s.T))
-	crds := filepath.Join(bin, "..", "charts", "metapilot-crds", "templates")
-	s.Kubectl("apply", "--server-side", "-f", crds)
-	s.Kubectl("wait", "--for=condition=Established", "--timeout=10m", "-f", crds)
+	crds, err := filepath.Glob(filepath.Join(bin, "..", "charts", "metapilot-crds", "templates", "metapilot.io_*.yaml"))
+	if err != nil {
+		s.Fatal(err)
+	}
+	for _, file := range crds {
+		createCRD(s, file)
+	}
 	cmd := exec.CommandContext(s.Context(), filepath.Join(bin, "cluster-scaler"), "--development", "--leader-elect=false",
 		"--metrics-address=0", "--health-address=0", "--kubelet-metrics-account=", "--report-schedule=")
 	cmd.Env = append(os.Environ(), "KUBECONFIG="+s.Cluster.Kubeconfig())
@@ -234,6 +239,26 @@ func startScaler(s *scenario.Scenario) {
 		s.Fatal(err)
 	}
 	s.Cleanup(func() { cmd.Wait() })
+}
+
+// createCRD returns when the CRD is served. It retries, because under emulation compiling the validation rules can
+// exceed the API server's fixed timeout for a write.
+func createCRD(s *scenario.Scenario, file string) {
+	s.Helper()
+	plural := strings.TrimSuffix(strings.TrimPrefix(filepath.Base(file), "metapilot.io_"), ".yaml")
+	client := s.Client.Discovery().RESTClient()
+	const crds = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+	s.Eventually(plural+" are served", time.Minute, func(ctx context.Context) (bool, string) {
+		_, err := client.Get().AbsPath(crds, plural+".metapilot.io").DoRaw(ctx)
+		if apierrors.IsNotFound(err) {
+			_, err = client.Post().AbsPath(crds).SetHeader("Content-Type", "application/yaml").Body(file).DoRaw(ctx)
+		}
+		if err == nil {
+			_, err = client.Get().AbsPath("/apis/metapilot.io/v1alpha1", plural).DoRaw(ctx)
+		}
+		return err == nil, fmt.Sprint(err)
+	})
+	s.Log(plural, "are served")
 }
 
 func statusReportsMemory(t *testing.T) {
