@@ -28,8 +28,8 @@ TEST_FLAGS = -count=1 -p $(shell echo $$(($$(nproc) + 1))) -timeout 20m
 # Packages whose goroutines share state. The race detector needs a second compilation of everything that they import.
 RACE := ./scaler ./scaler/notify ./scaler/source/... ./operators/tenantcluster ./recommender/profile ./internal/packed \
 	./kvass/coordinator/... ./kvass/sidecar
-# Single-threaded simulations, which the race detector only slows down.
-RACE_SKIP := ^TestRatesOfLargeFleets$$
+# Single-threaded simulations and parsers, and long scenarios that run the same goroutines as each package's TestOnAPIServer.
+RACE_SKIP := ^Test(RatesOfLargeFleets|TheFleetHasItsBytes.*|StrangersCost.*|MemoryOfAnAnswer.*|.+OnAPIServer|BesideOtherControllers|SizerWithAdmission)$$
 
 .PHONY: help
 help: ## Show this help

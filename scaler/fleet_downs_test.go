@@ -21,8 +21,9 @@ import (
 
 // Twelve tenants of two groups that could all be smaller, two an hour: two go, what is taken back in one group stops that group only, and a scaler that
 // is started anew knows all that.
+//
+// It does not run in parallel: the order depends on the scaler's cache keeping up with the fake clock.
 func TestStepsDownOfAFleetOnAPIServer(t *testing.T) {
-	t.Parallel()
 	env := testenv.Start(t, testenv.Options{CRDs: []string{"../charts/metapilot-crds/templates"}})
 	c := clocktesting.NewFakePassiveClock(time.Now().Add(time.Hour))
 	s := &slowWorld{newWorld(t, env.Config, c), c}

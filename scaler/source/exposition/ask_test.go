@@ -34,7 +34,7 @@ var some = Want(append(Histogram("took_seconds", "name"),
 
 func ask(t *testing.T, url string) (*Answer, int64, error) {
 	t.Helper()
-	return some.Ask(t.Context(), Question{URL: url}, time.Now)
+	return some.Ask(t.Context(), Question{URL: url, Within: time.Minute}, time.Now)
 }
 
 func TestSumsAreOfTheWantedFamiliesByTheWantedLabels(t *testing.T) {
