@@ -104,8 +104,12 @@ func systemdLeavesCgroupsAlone(t *testing.T) {
 	if out, err := exec.Command("bpftool", "cgroup", "show", dir).CombinedOutput(); err != nil || !strings.Contains(string(out), "device") {
 		t.Errorf("the container has no eBPF device filter: %v: %s", err, out)
 	}
-	s.Kubectl("patch", "pod", "guaranteed", "--subresource=resize", "--patch",
-		`{"spec":{"containers":[{"name":"main","resources":{"requests":{"memory":"96Mi"},"limits":{"memory":"96Mi"}}}]}}`)
+	// Under emulation a write can exceed the API server's fixed timeout.
+	s.Eventually("the resize is accepted", time.Minute, func(ctx context.Context) (bool, string) {
+		_, err := s.TryKubectl(ctx, "patch", "pod", "guaranteed", "--subresource=resize", "--patch",
+			`{"spec":{"containers":[{"name":"main","resources":{"requests":{"memory":"96Mi"},"limits":{"memory":"96Mi"}}}]}}`)
+		return err == nil, fmt.Sprint(err)
+	})
 	s.Eventually("the resize reaches the running container", time.Minute, func(context.Context) (bool, string) {
 		limit := readFile(t, dir, "memory.max")
 		return limit == "100663296", "memory.max is " + limit
