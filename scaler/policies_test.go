@@ -56,7 +56,7 @@ func (w *world) policyOf(t *testing.T, namespace, name, spec string) *v1alpha1.S
 	return p
 }
 
-const policyPage = "../docs/spec/scalingpolicy.md"
+const policyPage = "../docs/reference/scalingpolicy.md"
 
 // refusesPolicies: every row of the page is told to the user in its words.
 func refusesPolicies(t *testing.T, w *world) {

@@ -27,7 +27,7 @@ import (
 )
 
 // contract is the page for users; its table of bad inputs is tested row by row.
-const contract = "../docs/spec/clusterscaler.md"
+const contract = "../docs/reference/clusterscaler.md"
 
 // badInput is a row of the table: what is written, when it is told, and what the user sees.
 var badInput = regexp.MustCompile("(?m)^\\| `([^`]+)` \\| (create|change|stalled) \\| ([^|]+) \\|$")

@@ -23,7 +23,7 @@ networkPolicy:
 monitoring:
   # For the Prometheus operator, which has to be installed.
   serviceMonitors: false
-  # A PrometheusRule with the alerts of `alerts/`; docs/runbooks.md says what to do about each.
+  # A PrometheusRule with the alerts of `alerts/`; docs/operations/runbooks.md says what to do about each.
   alerts: false
   # ConfigMaps with the dashboards of `dashboards/`, where the sidecar of Grafana's chart finds them.
   dashboards: false
@@ -78,7 +78,7 @@ clusterScaler:
   replicas: 2
   # More flags: `cluster-scaler --help`.
   args: []
-  # Lets ClusterScalers name plain Deployments and StatefulSets in every namespace. Tenants do not need it, and a RoleBinding gives it in one namespace (docs/install.md).
+  # Lets ClusterScalers name plain Deployments and StatefulSets in every namespace. Tenants do not need it, and a RoleBinding gives it in one namespace (docs/getting-started/install.md).
   workloads: false
   # 161 MiB and 0.28 cores were measured with 1,000 tenants.
   resources:

@@ -9,9 +9,9 @@ defaults:
   # One of `presets`. It goes before `spec`, and what the tenant itself says before both.
   preset: small
   labels: {}
-  # Of TenantClusters: docs/spec/tenantcluster.md.
+  # Of TenantClusters: docs/concepts/tenants.md.
   spec: {}
-  # Of ClusterScalers: docs/spec/clusterscaler.md.
+  # Of ClusterScalers: docs/reference/clusterscaler.md.
   scaler: {}
 
 # Specs of TenantClusters by the size that their clusters will have. Sizes of pods are not among them: those are decided. A tenant cannot go from one to another that has other
@@ -70,7 +70,7 @@ presets:
 # By name, each with `preset`, `labels`, `spec` and `scaler` as `defaults` has them. One that is taken out stays in the cluster until somebody deletes it there.
 tenants: {}
 
-# Specs of ScalingPolicies of the namespace, by name: docs/spec/scalingpolicy.md.
+# Specs of ScalingPolicies of the namespace, by name: docs/reference/scalingpolicy.md.
 policies: {}
 
 # What the stage `autopilot` installs.
@@ -79,7 +79,7 @@ autopilot:
 
 # What the stage `kvass` installs.
 kvass:
-  # That of kvass; docs/install.md says how to make it.
+  # That of kvass; docs/getting-started/install.md says how to make it.
   image: ""
   # Of Prometheus, from 3.0 on.
   prometheus: quay.io/prometheus/prometheus:v3.14.0

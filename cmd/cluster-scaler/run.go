@@ -42,7 +42,7 @@ func parse(args []string) (options, error) {
 	f.DurationVar(&o.period, "metrics-period", 15*time.Second, "how often the metrics API is asked")
 	f.IntVar(&o.budget.Moves, "fleet-moves", known.FleetMoves, "pods' restarts of choice in the whole fleet within --fleet-within")
 	f.DurationVar(&o.budget.Within, "fleet-within", known.FleetWithin, "time for --fleet-moves")
-	f.StringVar(&o.sizes, "size-table", "", "file of a table of what clusters of a scale need at least, in the place of the default (docs/spec/size.md)")
+	f.StringVar(&o.sizes, "size-table", "", "file of a table of what clusters of a scale need at least, in the place of the default (docs/reference/size-table.md)")
 	f.IntVar(&o.records, "fleet-records", 100_000, "ScalingRecords of the whole fleet, about; in a large one each component keeps fewer than its ClusterScaler says, for the program has all of them in memory")
 	o.asking.register(f)
 	f.DurationVar(&o.probes.Period, "probe-period", 30*time.Second, "how often each tenant is asked from outside; 0 for never")

@@ -15,7 +15,7 @@ import (
 
 // registerTelling adds the flags of what people and their systems are told of the fleet.
 func registerTelling(f *pflag.FlagSet, e *notify.Options, r *fleetreport.ScheduleOptions) {
-	f.StringVar(&e.URL, "events-url", "", "receiver of what is decided and what is wrong, as CloudEvents (docs/spec/events.md); none if empty")
+	f.StringVar(&e.URL, "events-url", "", "receiver of what is decided and what is wrong, as CloudEvents (docs/reference/cloudevents.md); none if empty")
 	f.StringVar(&e.Source, "events-source", "/metapilot", "source of the events: give each meta cluster its own if they share a receiver")
 	f.StringVar(&e.TokenFile, "events-token-file", "", "file with a bearer token for the receiver")
 	f.StringVar(&e.CAFile, "events-ca-file", "", "file with the authorities that the receiver's certificate is checked by; the system's if empty")

@@ -15,8 +15,8 @@ import (
 // Each flag has a row in a page, with its default.
 func TestPagesShowFlags(t *testing.T) {
 	var pages strings.Builder
-	for _, name := range []string{"events.md", "report.md"} {
-		text, err := os.ReadFile("../../docs/spec/" + name)
+	for _, name := range []string{"reference/cloudevents.md", "guides/fleet-report.md"} {
+		text, err := os.ReadFile("../../docs/" + name)
 		if err != nil {
 			t.Fatal(err)
 		}

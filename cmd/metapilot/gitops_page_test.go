@@ -30,7 +30,7 @@ func programs(t *testing.T, others map[string]string) {
 	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
 }
 
-// TestPageOfFleets types what docs/gitops.md says, in its order, with a repository of this machine in the place of the remote one. What needs a cluster is left to e2e:
+// TestPageOfFleets types what docs/guides/gitops.md says, in its order, with a repository of this machine in the place of the remote one. What needs a cluster is left to e2e:
 // flux does to the remote what its bootstrap does, and kubectl writes where the page says that Git may have the same.
 func TestPageOfFleets(t *testing.T) {
 	provider(t) // for who commits
@@ -54,7 +54,7 @@ git push --quiet`,
 	for key, value := range map[string]string{"COUNT": "1", "KEY_0": "url." + remote + ".insteadOf", "VALUE_0": "ssh://git@git.example.org/platform/fleet"} {
 		t.Setenv("GIT_CONFIG_"+key, value)
 	}
-	page, err := os.ReadFile("../../docs/gitops.md")
+	page, err := os.ReadFile("../../docs/guides/gitops.md")
 	must(t, err)
 	commands := ""
 	for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(string(page), -1) {

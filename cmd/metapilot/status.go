@@ -36,7 +36,7 @@ func showStatus(ctx context.Context, out io.Writer, c client.Client, namespace s
 		return fmt.Errorf("there is no tenant %s in namespace %s; metapilot status -A lists all", args[0], namespace)
 	}
 	if len(tenants) == 0 {
-		fmt.Fprintf(out, "no tenants in namespace %q; -A looks into all, and docs/spec/tenantcluster.md says how to make one\n", namespace)
+		fmt.Fprintf(out, "no tenants in namespace %q; -A looks into all, and docs/concepts/tenants.md says how to make one\n", namespace)
 		return nil
 	}
 	w := tabwriter.NewWriter(out, 0, 4, 2, ' ', 0)

@@ -80,7 +80,7 @@ func TestAlertsFire(t *testing.T) {
 
 // TestEachAlertHasItsRunbook, and no runbook is about an alert that is gone.
 func TestEachAlertHasItsRunbook(t *testing.T) {
-	raw, err := os.ReadFile("../../docs/runbooks.md")
+	raw, err := os.ReadFile("../../docs/operations/runbooks.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,7 +90,7 @@ func TestEachAlertHasItsRunbook(t *testing.T) {
 	}
 	for _, a := range alerts(t) {
 		want = append(want, a.Alert)
-		if url := a.Annotations["runbook_url"]; !strings.HasSuffix(url, "/docs/runbooks.md#"+strings.ToLower(a.Alert)) {
+		if url := a.Annotations["runbook_url"]; !strings.HasSuffix(url, "/docs/operations/runbooks.md#"+strings.ToLower(a.Alert)) {
 			t.Errorf("%s has the runbook %q", a.Alert, url)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
 )
 
-// documented is the script of a shard that docs/spec/kvass.md shows, with the fleet's own configurations and ports.
+// documented is the script of a shard that docs/guides/shard-prometheus.md shows, with the fleet's own configurations and ports.
 func (f *fleet) documented(sidecar, server int) string {
 	f.t.Helper()
 	all, err := programs()
@@ -27,7 +27,7 @@ func (f *fleet) documented(sidecar, server int) string {
 	if err != nil {
 		f.t.Fatal(err)
 	}
-	docs, err := os.ReadFile(filepath.Join(checkout, "docs", "spec", "kvass.md"))
+	docs, err := os.ReadFile(filepath.Join(checkout, "docs", "guides", "shard-prometheus.md"))
 	if err != nil {
 		f.t.Fatal(err)
 	}
@@ -35,7 +35,7 @@ func (f *fleet) documented(sidecar, server int) string {
 	_, script, found := strings.Cut(string(docs), "```sh\n"+begin)
 	script, _, _ = strings.Cut(script, "```")
 	if !found {
-		f.t.Fatal("docs/spec/kvass.md shows no script of a shard")
+		f.t.Fatal("docs/guides/shard-prometheus.md shows no script of a shard")
 	}
 	own := strings.NewReplacer("9095", strconv.Itoa(sidecar), "9090", strconv.Itoa(server), "/etc/prometheus/prometheus.yml", f.folder+"/$KVASS_NAME.yml")
 	path := write(f.t, f.folder, "shard.sh", "%s", begin+own.Replace(script))

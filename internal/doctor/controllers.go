@@ -88,7 +88,7 @@ func (c *cluster) notInstalled(ctx context.Context) Result {
 		return fail("Metapilot is installed in namespace "+namespace+", not in "+c.namespace,
 			"run metapilot doctor --system-namespace "+namespace)
 	}
-	return warn("not installed in namespace "+c.namespace, "install the metapilot chart (docs/install.md)")
+	return warn("not installed in namespace "+c.namespace, "install the metapilot chart (docs/getting-started/install.md)")
 }
 
 // unavailableReason returns the most specific cause that the Deployment or its pods report.

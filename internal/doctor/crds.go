@@ -43,7 +43,7 @@ func (c *cluster) checkCRDs(ctx context.Context) (Result, error) {
 		return pass("all %d CRDs are established and current", len(kinds)), nil
 	}
 	if deployments, err := c.deployments(); missing == len(kinds) && len(deployments) == 0 {
-		return warn("not installed yet", "install the metapilot-crds chart (docs/install.md)"), err
+		return warn("not installed yet", "install the metapilot-crds chart (docs/getting-started/install.md)"), err
 	}
 	return fail(summarize(problems, "; "), "install or upgrade the metapilot-crds chart to the version of this CLI"), nil
 }

@@ -130,7 +130,7 @@ func isDefaultClass(class metav1.ObjectMeta) bool {
 }
 
 func (c *cluster) checkOpenShift(ctx context.Context) (Result, error) {
-	const remedy = "install or upgrade the metapilot chart with --set pods.fixedUserIDs=false (docs/platforms.md)"
+	const remedy = "install or upgrade the metapilot chart with --set pods.fixedUserIDs=false (docs/operations/platforms.md)"
 	openShift, err := c.serves(ctx, "/apis/security.openshift.io/v1", "securitycontextconstraints")
 	if !openShift {
 		return pass("not OpenShift"), err

@@ -15,7 +15,7 @@ import (
 )
 
 // contract is the page for users; its table of bad inputs is tested row by row.
-const contract = "../../docs/spec/tenantcluster.md"
+const contract = "../../docs/concepts/tenants.md"
 
 // badInput is a row of the table: what is written into a good TenantCluster, when, and what the user sees.
 var badInput = regexp.MustCompile("(?m)^\\| `([^`]+)` \\| (create|change) \\| ([^|]+) \\|$")

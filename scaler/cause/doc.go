@@ -14,7 +14,7 @@ import (
 // Cause is a kind of trouble and how it is recognised.
 //
 // How to add one: write a file with a function that looks at a sight and returns the cause, or nothing if it is not seen; add its line to All; write
-// testdata/<cause>.txt with a case that has it, one that has not quite enough of it, and one without its evidence; add its row to docs/spec/causes.md.
+// testdata/<cause>.txt with a case that has it, one that has not quite enough of it, and one without its evidence; add its row to docs/reference/causes.md.
 // Words have no numbers, which belong into Evidence, and a confidence is one of the three below or a step between them: what is told is not written anew
 // at every look. CPU is CannotHelp only if that is certain: growth of CPU by utilisation is held then.
 type Cause struct {

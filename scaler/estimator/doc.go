@@ -10,7 +10,7 @@ import "github.com/metapilot/metapilot/scaler/model"
 //
 // How to add one: write a file with a function that proposes the steered amount (see model.Size) and says why, or abstains and says why; add its line to
 // All; show in ../plan/testdata/scenarios what it proposes, and that it abstains without what it rests on; add its switch to model.Policy and
-// api/v1alpha1 EstimatorsPolicy, and its row to docs/spec/clusterscaler.md. What is not known is no reason for another size.
+// api/v1alpha1 EstimatorsPolicy, and its row to docs/reference/clusterscaler.md. What is not known is no reason for another size.
 type Estimator struct {
 	Name    string
 	Propose func(*model.Observed, *model.Policy) model.Proposal

@@ -28,7 +28,7 @@ type Budget struct {
 
 func (b Budget) String() string { return fmt.Sprintf("%d within %s", b.Count, b.Within) }
 
-// Defaults are the budgets where nobody has said anything (docs/spec/fleet.md says where each number is from).
+// Defaults are the budgets where nobody has said anything (docs/concepts/policies-and-budgets.md says where each number is from).
 func Defaults() Policy {
 	fleet := Budgets{
 		Moves: Budget{5, 10 * time.Minute}, Servers: Budget{10, 10 * time.Minute}, Downs: Budget{240, time.Hour}, Regrets: Budget{10, 6 * time.Hour},

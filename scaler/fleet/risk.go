@@ -24,7 +24,7 @@ type factor struct {
 	points func(*Step) int64 // 0 if it has nothing to say
 }
 
-// factors of risk, the gravest first. A new one is a function below and a line here, and a line in testdata/risk.txt; docs/spec/fleet.md lists them.
+// factors of risk, the gravest first. A new one is a function below and a line here, and a line in testdata/risk.txt; docs/concepts/policies-and-budgets.md lists them.
 var factors = []factor{
 	{"a container was killed within a week", killed},
 	{"a step down was taken back within a week", regretted},
@@ -118,7 +118,7 @@ func bursty(s *Step) int64 {
 	return 0
 }
 
-// What is large, over all pods: more than most control planes need (docs/spec/fleet.md).
+// What is large, over all pods: more than most control planes need (docs/concepts/policies-and-budgets.md).
 var largeFrom = model.Amounts{CPU: 8000, Memory: 32 << 30}
 
 func large(s *Step) int64 {

@@ -14,7 +14,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-const contract = "../../docs/spec/events.md"
+const contract = "../../docs/reference/cloudevents.md"
 
 // What the page's examples are about: an object as it is in a cluster for each type.
 const (

@@ -7,5 +7,5 @@
 //
 //	objects, recorder -> news -> queue (in order for each component) -> gate (shut while the receiver is in trouble) -> receiver
 //
-// docs/spec/events.md is the contract with receivers.
+// docs/reference/cloudevents.md is the contract with receivers.
 package notify

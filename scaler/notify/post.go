@@ -49,7 +49,7 @@ func withoutURL(err error) string {
 	return err.Error()
 }
 
-// read what a status says about the event (docs/spec/events.md).
+// read what a status says about the event (docs/reference/cloudevents.md).
 func (s *Sender) read(r *http.Response) answer {
 	a := answer{says: r.Status}
 	switch r.StatusCode {

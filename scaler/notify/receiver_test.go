@@ -18,7 +18,7 @@ import (
 
 var noon = time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 
-// receiver is an operations centre that keeps to docs/spec/events.md: it reads events with the library of CloudEvents and drops what it has.
+// receiver is an operations centre that keeps to docs/reference/cloudevents.md: it reads events with the library of CloudEvents and drops what it has.
 type receiver struct {
 	t      *testing.T
 	clock  *clocktesting.FakeClock

@@ -6,7 +6,7 @@ import "github.com/metapilot/metapilot/scaler/model"
 //
 // How to add one: write guard_<name>.go with a function that looks at a draft, and nothing else; add its line to guards, and its name where
 // TestGuardsAskInThisOrder has it; show in testdata/scenarios a decision that it holds, and one that it lets pass; add its row to
-// docs/spec/clusterscaler.md. Its words say what is held, and until when if that is known. What is urgent passes unless acting would be wrong.
+// docs/reference/clusterscaler.md. Its words say what is held, and until when if that is known. What is urgent passes unless acting would be wrong.
 type guard struct {
 	name  string
 	judge func(*draft) model.Verdict

@@ -10,7 +10,7 @@ groups:
       severity: warning
     annotations:
       summary: No coordinator of kvass leads. Shards scrape on, and new targets wait.
-      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/runbooks.md#kvassnoleader
+      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassnoleader
   - alert: KvassTargetsUncovered
     expr: >-
       metapilot_kvass_targets{stage="uncovered"} > 0
@@ -20,7 +20,7 @@ groups:
       severity: critical
     annotations:
       summary: 'Targets that no shard scrapes: {{ $value }}.'
-      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/runbooks.md#kvasstargetsuncovered
+      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvasstargetsuncovered
   - alert: KvassTargetsNotConfirmed
     expr: >-
       sum by (instance) (metapilot_kvass_targets{stage=~"planned|ordered"}) > 0
@@ -30,7 +30,7 @@ groups:
       severity: warning
     annotations:
       summary: 'Targets that their shards have not scraped yet: {{ $value }}.'
-      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/runbooks.md#kvasstargetsnotconfirmed
+      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvasstargetsnotconfirmed
   - alert: KvassShardsLost
     expr: >-
       metapilot_kvass_shards{state="lost"} > 0
@@ -40,4 +40,4 @@ groups:
       severity: warning
     annotations:
       summary: 'Shards that do not answer: {{ $value }}. Others scrape their targets.'
-      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/runbooks.md#kvassshardslost
+      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassshardslost

@@ -10,7 +10,7 @@ groups:
       severity: warning
     annotations:
       summary: The workload-recommender has not looked at usage for ten minutes.
-      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/runbooks.md#metapilotrecommendersilent
+      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotrecommendersilent
   - alert: MetapilotRecommenderBlind
     expr: >-
       sum(increase(metapilot_recommender_pass_seconds_count[10m])) > 0
@@ -20,4 +20,4 @@ groups:
       severity: warning
     annotations:
       summary: The workload-recommender looks for usage and gets no sample that it can use.
-      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/runbooks.md#metapilotrecommenderblind
+      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotrecommenderblind

@@ -43,7 +43,7 @@ type Facts struct {
 }
 
 // Existing tells how to go on without a meta cluster of our own; it ends every refusal.
-const Existing = "To use a cluster that you have instead, set METAPILOT_KUBECONFIG=<its kubeconfig> (docs/existing-cluster.md)."
+const Existing = "To use a cluster that you have instead, set METAPILOT_KUBECONFIG=<its kubeconfig> (docs/development/testing.md)."
 
 // Check returns one sentence for each reason why a meta cluster cannot start; none means go.
 func Check(f Facts) []string {

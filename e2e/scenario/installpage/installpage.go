@@ -1,4 +1,4 @@
-// Package installpage runs the commands of docs/install.md, so that suites test what readers type.
+// Package installpage runs the commands of docs/getting-started/install.md, so that suites test what readers type.
 package installpage
 
 import (
@@ -11,7 +11,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
 )
 
-// Page is docs/install.md with the environment that its commands run in.
+// Page is docs/getting-started/install.md with the environment that its commands run in.
 type Page struct {
 	Dir  string
 	Env  []string
@@ -28,7 +28,7 @@ func (p Page) Run(t *testing.T, heading string, only ...string) {
 		}
 	}
 	if len(lines) == 0 {
-		t.Fatalf("docs/install.md, %s: no command begins with one of %q", heading, only)
+		t.Fatalf("docs/getting-started/install.md, %s: no command begins with one of %q", heading, only)
 	}
 	commands := strings.Join(lines, "")
 	cmd := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail", "-c", commands)
@@ -36,7 +36,7 @@ func (p Page) Run(t *testing.T, heading string, only ...string) {
 	out, err := cmd.CombinedOutput()
 	t.Logf("%s%s", commands, out)
 	if err != nil {
-		t.Fatalf("docs/install.md, %s: %v", heading, err)
+		t.Fatalf("docs/getting-started/install.md, %s: %v", heading, err)
 	}
 }
 
@@ -55,7 +55,7 @@ func (p Page) block(t *testing.T, heading string) string {
 	section, _, _ = strings.Cut(section, "\n## ")
 	_, block, commands := strings.Cut(section, "```sh\n")
 	if !found || !commands {
-		t.Fatalf("docs/install.md has no commands below %q", heading)
+		t.Fatalf("docs/getting-started/install.md has no commands below %q", heading)
 	}
 	block, _, _ = strings.Cut(block, "```")
 	return block
@@ -68,7 +68,7 @@ func Read(t *testing.T, kubeconfig string, programs map[string]string) Page {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text, err := os.ReadFile(filepath.Join(checkout, "docs", "install.md"))
+	text, err := os.ReadFile(filepath.Join(checkout, "docs", "getting-started", "install.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

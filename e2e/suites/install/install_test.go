@@ -1,4 +1,4 @@
-// Package install is about installing Metapilot as docs/install.md says, on a cluster that has tenants already.
+// Package install is about installing Metapilot as docs/getting-started/install.md says, on a cluster that has tenants already.
 package install
 
 import (

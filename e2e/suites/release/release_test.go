@@ -1,5 +1,5 @@
 // Package release tests what users get: the images, charts and CLI of a release, and a CLI from go install. It runs
-// the commands of docs/install.md outside the checkout.
+// the commands of docs/getting-started/install.md outside the checkout.
 package release
 
 import (

@@ -11,7 +11,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/scenario/hosted"
 )
 
-// mayScale gives the right that docs/install.md says how to give in one namespace.
+// mayScale gives the right that docs/getting-started/install.md says how to give in one namespace.
 const mayScale = `
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -23,7 +23,7 @@ import (
 // question is one that a tenant is asked.
 //
 // How to add one: write it into this list. It is asked on the connection of the one before it, so the one whose answer does not end is the last. Give
-// ProbesUser the rights that it takes (operators/tenantcluster/prober.go), and tell of it in docs/spec/clusterscaler.md.
+// ProbesUser the rights that it takes (operators/tenantcluster/prober.go), and tell of it in docs/reference/clusterscaler.md.
 type question struct {
 	name, method, path, body string
 	heard                    func(io.Reader) error

@@ -21,7 +21,7 @@ tests:
     - exp_labels: {severity: warning, namespace: fleet, name: full, component: etcd, guard: bounds}
       exp_annotations:
         summary: etcd of fleet/full needs more than it has, and guard bounds holds it.
-        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/runbooks.md#metapilotgrowthheld
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotgrowthheld
   - {alertname: MetapilotOOMKillsRepeat, eval_time: 23m, exp_alerts: []}
   - alertname: MetapilotOOMKillsRepeat
     eval_time: 60m
@@ -29,7 +29,7 @@ tests:
     - exp_labels: {severity: warning, component: etcd}
       exp_annotations:
         summary: etcd was OOM-killed 30 times within half an hour.
-        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/runbooks.md#metapilotoomkillsrepeat
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotoomkillsrepeat
 - name: the fleet stands still, and then the scaler is gone
   interval: 1m
   input_series:
@@ -43,18 +43,18 @@ tests:
     - exp_labels: {severity: critical}
       exp_annotations:
         summary: Many tenants fail their probe, or of most nobody knows. Nothing is made smaller.
-        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/runbooks.md#metapilotfleetstopped
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotfleetstopped
   - alertname: MetapilotFleetDownsStopped
     eval_time: 80m
     exp_alerts:
     - exp_labels: {severity: info, group: gold}
       exp_annotations:
         summary: Nothing shrinks in group gold, because too many steps down were taken back.
-        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/runbooks.md#metapilotfleetdownsstopped
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotfleetdownsstopped
   - alertname: MetapilotScalerDown
     eval_time: 100m
     exp_alerts:
     - exp_labels: {severity: critical, controller: clusterscaler}
       exp_annotations:
         summary: No cluster-scaler is scraped. A tenant that is OOM-killed stays at its size.
-        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/runbooks.md#metapilotscalerdown
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotscalerdown

@@ -22,7 +22,7 @@ tests:
     - exp_labels: {severity: critical, instance: a, stage: uncovered}
       exp_annotations:
         summary: 'Targets that no shard scrapes: 7.'
-        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/runbooks.md#kvasstargetsuncovered
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvasstargetsuncovered
   - {alertname: KvassTargetsNotConfirmed, eval_time: 20m, exp_alerts: []}
   - alertname: KvassTargetsNotConfirmed
     eval_time: 29m
@@ -30,14 +30,14 @@ tests:
     - exp_labels: {severity: warning, instance: a}
       exp_annotations:
         summary: 'Targets that their shards have not scraped yet: 3.'
-        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/runbooks.md#kvasstargetsnotconfirmed
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvasstargetsnotconfirmed
   - alertname: KvassShardsLost
     eval_time: 20m
     exp_alerts:
     - exp_labels: {severity: warning, instance: a, state: lost}
       exp_annotations:
         summary: 'Shards that do not answer: 1. Others scrape their targets.'
-        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/runbooks.md#kvassshardslost
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassshardslost
   - alertname: KvassNoLeader
     eval_time: 40m
     exp_alerts:
@@ -45,7 +45,7 @@ tests:
       exp_labels: {severity: warning}
       exp_annotations:
         summary: No coordinator of kvass leads. Shards scrape on, and new targets wait.
-        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/runbooks.md#kvassnoleader
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassnoleader
 - name: there is no coordinator
   interval: 1m
   input_series: []

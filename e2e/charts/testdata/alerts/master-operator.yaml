@@ -20,7 +20,7 @@ tests:
     - exp_labels: {severity: warning, controller: tenantcluster}
       exp_annotations:
         summary: More than a fifth of what the master-operator does for tenantcluster fails.
-        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/runbooks.md#metapilotoperatorfailing
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotoperatorfailing
   - {alertname: MetapilotTenantNotReady, eval_time: 15m, exp_alerts: []}
   - alertname: MetapilotTenantNotReady
     eval_time: 30m
@@ -28,7 +28,7 @@ tests:
     - exp_labels: {severity: critical, namespace: fleet, name: ill}
       exp_annotations:
         summary: Tenant fleet/ill cannot be used.
-        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/runbooks.md#metapilottenantnotready
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilottenantnotready
 - name: the operator ends
   interval: 1m
   input_series:
@@ -41,7 +41,7 @@ tests:
     - exp_labels: {severity: critical, controller: tenantcluster}
       exp_annotations:
         summary: No master-operator is scraped. Tenants run on, and nothing mends them.
-        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/runbooks.md#metapilotoperatordown
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotoperatordown
 - name: a certificate that ends in three days, of which two hours later are less than two left
   interval: 4m
   input_series:
@@ -55,4 +55,4 @@ tests:
     - exp_labels: {severity: critical, namespace: fleet, name: old}
       exp_annotations:
         summary: A certificate of tenant fleet/old ends in 1d 22h 0m 0s.
-        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/runbooks.md#metapilottenantcertificateends
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilottenantcertificateends

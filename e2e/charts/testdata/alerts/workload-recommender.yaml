@@ -17,7 +17,7 @@ tests:
     - exp_labels: {severity: warning}
       exp_annotations:
         summary: The workload-recommender looks for usage and gets no sample that it can use.
-        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/runbooks.md#metapilotrecommenderblind
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotrecommenderblind
   - {alertname: MetapilotRecommenderBlind, eval_time: 90m, exp_alerts: []}
   - alertname: MetapilotRecommenderSilent
     eval_time: 90m
@@ -26,7 +26,7 @@ tests:
       exp_labels: {severity: warning}
       exp_annotations:
         summary: The workload-recommender has not looked at usage for ten minutes.
-        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/runbooks.md#metapilotrecommendersilent
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotrecommendersilent
 - name: it is not there
   interval: 1m
   input_series: []

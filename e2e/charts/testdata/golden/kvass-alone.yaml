@@ -300,7 +300,7 @@ spec:
     rules:
     - alert: KvassNoLeader
       annotations:
-        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/runbooks.md#kvassnoleader
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassnoleader
         summary: No coordinator of kvass leads. Shards scrape on, and new targets wait.
       expr: sum(metapilot_kvass_leader) == 0 or absent(metapilot_kvass_leader)
       for: 5m
@@ -308,7 +308,7 @@ spec:
         severity: warning
     - alert: KvassTargetsUncovered
       annotations:
-        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/runbooks.md#kvasstargetsuncovered
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvasstargetsuncovered
         summary: 'Targets that no shard scrapes: {{ $value }}.'
       expr: metapilot_kvass_targets{stage="uncovered"} > 0 and on (instance) metapilot_kvass_leader
         == 1
@@ -317,7 +317,7 @@ spec:
         severity: critical
     - alert: KvassTargetsNotConfirmed
       annotations:
-        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/runbooks.md#kvasstargetsnotconfirmed
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvasstargetsnotconfirmed
         summary: 'Targets that their shards have not scraped yet: {{ $value }}.'
       expr: sum by (instance) (metapilot_kvass_targets{stage=~"planned|ordered"}) >
         0 and on (instance) metapilot_kvass_leader == 1
@@ -326,7 +326,7 @@ spec:
         severity: warning
     - alert: KvassShardsLost
       annotations:
-        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/runbooks.md#kvassshardslost
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassshardslost
         summary: 'Shards that do not answer: {{ $value }}. Others scrape their targets.'
       expr: metapilot_kvass_shards{state="lost"} > 0 and on (instance) metapilot_kvass_leader
         == 1
