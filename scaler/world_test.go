@@ -28,7 +28,6 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	ctrlconfig "sigs.k8s.io/controller-runtime/pkg/config"
-	"sigs.k8s.io/controller-runtime/pkg/log/zap"
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 	"sigs.k8s.io/yaml"
 
@@ -163,7 +162,6 @@ func (w *world) start() {
 
 func newWorld(t *testing.T, config *rest.Config, clock clock.PassiveClock) *world {
 	t.Helper()
-	ctrl.SetLogger(zap.New(zap.WriteTo(t.Output()), zap.UseDevMode(true)))
 	w := &world{t: t, config: config, scheme: runtime.NewScheme(), clock: clock}
 	w.meter = &meter{clock: clock, looks: map[string]int{}, usage: map[string][]model.Sample{}, probe: map[string]model.Probe{}, says: map[string]model.Reading{}}
 	for _, add := range []func(*runtime.Scheme) error{clientgoscheme.AddToScheme, v1alpha1.AddToScheme} {

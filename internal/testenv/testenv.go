@@ -16,6 +16,8 @@ import (
 
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
+	ctrllog "sigs.k8s.io/controller-runtime/pkg/log"
+	"sigs.k8s.io/controller-runtime/pkg/log/zap"
 )
 
 // assetsVariable names a folder with other programs to use; controller-runtime's envtest has coined it.
@@ -40,6 +42,9 @@ type Env struct {
 // Start starts the environment; it is stopped when the test has ended. It fails the test if the programs are missing or do not start.
 func Start(t testing.TB, o Options) *Env {
 	t.Helper()
+	// The first logger set serves the whole process, so it must not write to one test's output: controllers of
+	// parallel tests would race with the end of that test.
+	ctrllog.SetLogger(zap.New(zap.WriteTo(os.Stderr), zap.UseDevMode(true)))
 	folder, err := assets()
 	if err != nil {
 		t.Fatal(err)
