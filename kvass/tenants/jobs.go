@@ -16,7 +16,7 @@ import (
 )
 
 // Secret with the certificate that may read metrics of a tenant and nothing else; the master-operator makes it in each tenant's namespace
-// (docs/adr/0018-asking-programs-of-tenants.md).
+// (docs/adr/0018-scraping-tenant-metrics.md).
 const Secret = "cluster-scaler"
 
 //go:embed jobs.yml.tmpl
