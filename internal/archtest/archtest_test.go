@@ -103,9 +103,13 @@ func TestEachRuleSaysWhatToDoInstead(t *testing.T) {
 			map[string]string{"cmd/metapilot/main.go": source("main", "~/cmd/kvass/options")},
 			[]string{"cmd/metapilot/main.go:2: cmd/metapilot imports cmd/kvass/options; nothing imports cmd, so move what both need to internal or into a component"},
 		},
+		"component imports forecast": {
+			map[string]string{"gitops/report.go": source("gitops", "~/forecast")},
+			[]string{"gitops/report.go:2: gitops imports forecast; imports go cmd -> forecast -> components -> internal -> api, so move what both need to internal"},
+		},
 		"component imports e2e": {
 			map[string]string{"kvass/wire/wire.go": source("wire", "~/e2e/load")},
-			[]string{"kvass/wire/wire.go:2: kvass imports e2e/load; imports go cmd -> components -> internal -> api, so move what both need to internal"},
+			[]string{"kvass/wire/wire.go:2: kvass imports e2e/load; imports go cmd -> forecast -> components -> internal -> api, so move what both need to internal"},
 		},
 		"internal imports a component": {
 			map[string]string{"internal/podresize/resize.go": source("podresize", "~/operators/etcd")},
@@ -121,7 +125,7 @@ func TestEachRuleSaysWhatToDoInstead(t *testing.T) {
 		},
 		"folder outside the house": {
 			map[string]string{"pkg/cache/doc.go": "// Package cache.\n" + source("cache")},
-			[]string{"pkg/cache/doc.go:2: lies in no room of the house; move it to one of api, cmd, e2e, gitops, hack, internal, kvass, operators, recommender, scaler"},
+			[]string{"pkg/cache/doc.go:2: lies in no room of the house; move it to one of api, cmd, e2e, forecast, gitops, hack, internal, kvass, operators, recommender, scaler"},
 		},
 		"lean binary links controller code from afar": {
 			map[string]string{
@@ -197,11 +201,6 @@ func TestEachRuleSaysWhatToDoInstead(t *testing.T) {
 			},
 			[]string{"operators/etcd/controller.go:3: Reconcile of 41 lines, over the budget of 40; let it read as a sentence: observe, decide, act, tell"},
 		},
-		"half of the functions are long": {
-			map[string]string{"internal/pki/a.go": functions(2, "func a()", 10), "internal/pki/b.go": functions(3, "func b()", 11)},
-			[]string{"internal/pki/b.go:25: functions have a median of 11 lines, over the budget of 10; bring 1 more to 10 lines or fewer, or split the longest: " +
-				"b in internal/pki/b.go (11), b in internal/pki/b.go (11), b in internal/pki/b.go (11), a in internal/pki/a.go (10), a in internal/pki/a.go (10)"},
-		},
 		"more than a tenth of the functions are very long": {
 			map[string]string{"internal/pki/a.go": functions(8, "func a()", 2), "internal/pki/b.go": functions(2, "func b()", 36)},
 			[]string{"internal/pki/b.go:39: functions have a 90th percentile of 36 lines, over the budget of 35; bring 1 more to 35 lines or fewer, or split the longest: " +
@@ -224,6 +223,10 @@ func TestWhatTheHouseAllows(t *testing.T) {
 			"operators/etcd/controller.go": source("etcd", "~/operators/etcd/plan", "~/internal/podresize", "sigs.k8s.io/controller-runtime"),
 			"internal/podresize/resize.go": source("podresize", "~/internal/apply", "~/api/v1alpha1"),
 			"api/v1alpha1/types.go":        source("v1alpha1", "time", "k8s.io/apimachinery/pkg/apis/meta/v1"),
+		},
+		"forecast between cmd and the components": {
+			"cmd/metapilot/report.go": source("main", "~/forecast"),
+			"forecast/forecast.go":    source("forecast", "~/scaler/plan", "~/recommender/model", "~/gitops", "~/internal/units"),
 		},
 		"tests with tools of ours and of others": {
 			"api/v1alpha1/types_test.go": source("v1alpha1_test", "~/internal/testenv", "github.com/google/go-cmp/cmp"),

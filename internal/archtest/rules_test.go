@@ -36,8 +36,8 @@ func judge(t tree) []problem {
 
 var components = []string{"operators", "recommender", "scaler", "kvass", "gitops"}
 
-// importable is which rooms each room may import besides itself: cmd -> components -> internal -> api. The tests of e2e and the
-// tools of hack look at all of the product from outside, so they stand beside cmd.
+// importable lists what each top-level directory may import besides itself: cmd -> forecast -> components -> internal
+// -> api. e2e and hack use the whole product from outside, so they have the same rights as cmd.
 var importable = map[string][]string{
 	"api":         {},
 	"internal":    {"api"},
@@ -46,9 +46,10 @@ var importable = map[string][]string{
 	"scaler":      {"internal", "api"},
 	"kvass":       {"internal", "api"},
 	"gitops":      {"internal", "api"},
-	"cmd":         append([]string{"internal", "api"}, components...),
-	"e2e":         append([]string{"internal", "api"}, components...),
-	"hack":        append([]string{"internal", "api"}, components...),
+	"forecast":    append([]string{"internal", "api"}, components...),
+	"cmd":         append([]string{"forecast", "internal", "api"}, components...),
+	"e2e":         append([]string{"forecast", "internal", "api"}, components...),
+	"hack":        append([]string{"forecast", "internal", "api"}, components...),
 }
 
 // roomOf is the room that a folder lies in: its first element, but each binary has a room of its own below cmd.
@@ -116,7 +117,7 @@ func detour(from, to string) string {
 	case slices.Contains(components, from) && slices.Contains(components, to):
 		return "components meet in the API server, so read there what the other one writes, or move what both need to internal"
 	}
-	return "imports go cmd -> components -> internal -> api, so move what both need to internal"
+	return "imports go cmd -> forecast -> components -> internal -> api, so move what both need to internal"
 }
 
 // checkAPI keeps api light for those who import our types: every dependency of it becomes theirs. What its tests need does not.

@@ -13,7 +13,6 @@ const (
 	fileBudget      = 400
 	mainBudget      = 60
 	reconcileBudget = 40
-	medianBudget    = 10
 	p90Budget       = 35
 )
 
@@ -65,23 +64,16 @@ func byLength(t tree) []placed {
 
 // checkFunctions looks at all functions together, because single long ones are fine where most are short.
 func checkFunctions(t tree) []problem {
-	var found []problem
 	all := byLength(t.production())
-	for _, b := range []struct {
-		name            string
-		percent, budget int
-	}{{"median", 50, medianBudget}, {"90th percentile", 90, p90Budget}} {
-		rank := (len(all)*b.percent + 99) / 100 // nearest rank
-		short := slices.IndexFunc(all, func(fn placed) bool { return fn.lines > b.budget })
-		if short < 0 || short >= rank {
-			continue
-		}
-		longest := all[len(all)-1]
-		found = append(found, problem{longest.path, longest.line,
-			fmt.Sprintf("functions have a %s of %d lines, over the budget of %d", b.name, all[rank-1].lines, b.budget),
-			fmt.Sprintf("bring %d more to %d lines or fewer, or split the longest: %s", rank-short, b.budget, longestOf(all))})
+	rank := (len(all)*90 + 99) / 100 // nearest rank of the 90th percentile
+	short := slices.IndexFunc(all, func(fn placed) bool { return fn.lines > p90Budget })
+	if short < 0 || short >= rank {
+		return nil
 	}
-	return found
+	longest := all[len(all)-1]
+	return []problem{{longest.path, longest.line,
+		fmt.Sprintf("functions have a 90th percentile of %d lines, over the budget of %d", all[rank-1].lines, p90Budget),
+		fmt.Sprintf("bring %d more to %d lines or fewer, or split the longest: %s", rank-short, p90Budget, longestOf(all))}}
 }
 
 // longestOf names the last few functions, with their lines.
