@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -25,6 +26,10 @@ const assetsVariable = "KUBEBUILDER_ASSETS"
 
 // timeout replaces envtest's 10 and 20 seconds, which a busy machine exceeds.
 const timeout = 3 * time.Minute
+
+// setLogger sets controller-runtime's logger, which serves the whole process. It must not write to one test's output,
+// or controllers of parallel tests race with the end of that test. SetLogger is not safe for concurrent use either.
+var setLogger = sync.OnceFunc(func() { ctrllog.SetLogger(zap.New(zap.WriteTo(os.Stderr), zap.UseDevMode(true))) })
 
 // Options say what to start.
 type Options struct {
@@ -42,9 +47,7 @@ type Env struct {
 // Start starts the environment; it is stopped when the test has ended. It fails the test if the programs are missing or do not start.
 func Start(t testing.TB, o Options) *Env {
 	t.Helper()
-	// The first logger set serves the whole process, so it must not write to one test's output: controllers of
-	// parallel tests would race with the end of that test.
-	ctrllog.SetLogger(zap.New(zap.WriteTo(os.Stderr), zap.UseDevMode(true)))
+	setLogger()
 	folder, err := assets()
 	if err != nil {
 		t.Fatal(err)
