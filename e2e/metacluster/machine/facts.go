@@ -8,13 +8,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/metapilot/metapilot/e2e/metacluster/cgroup"
-	"github.com/metapilot/metapilot/e2e/metacluster/logtail"
 	"github.com/metapilot/metapilot/e2e/metacluster/network"
 )
 
@@ -127,54 +125,4 @@ func containerdVersion() string {
 		return strings.TrimSpace(string(out))
 	}
 	return strings.TrimPrefix(fields[2], "v")
-}
-
-// Package is a Debian package and a program by which it is known to be installed.
-type Package struct {
-	Name    string
-	Program string
-}
-
-func packages() []Package {
-	return []Package{
-		{"containerd", "/usr/bin/containerd"},
-		{"runc", "runc"},
-		{"containernetworking-plugins", "/usr/lib/cni/ptp"},
-		{"iptables", "iptables"}, // CNI's portmap
-		{"nftables", "nft"},      // kube-proxy
-	}
-}
-
-// MissingPackages lists what is to be installed.
-func MissingPackages() []Package {
-	return slices.DeleteFunc(packages(), func(p Package) bool {
-		_, err := exec.LookPath(p.Program)
-		return err == nil
-	})
-}
-
-// InstallPackages installs the packages with apt-get; its output goes to the log file.
-func InstallPackages(missing []Package, log string) error {
-	if err := os.MkdirAll(filepath.Dir(log), 0o755); err != nil {
-		return err
-	}
-	out, err := os.Create(log)
-	if err != nil {
-		return err
-	}
-	defer out.Close()
-	// An apt-get that outlived a killed run still has the lock.
-	install := []string{"-o", "DPkg::Lock::Timeout=300", "install", "--yes", "--no-install-recommends"}
-	for _, p := range missing {
-		install = append(install, p.Name)
-	}
-	for _, args := range [][]string{{"update"}, install} {
-		cmd := exec.Command("apt-get", args...)
-		cmd.Env = append(os.Environ(), "DEBIAN_FRONTEND=noninteractive")
-		cmd.Stdout, cmd.Stderr = out, out
-		if err := cmd.Run(); err != nil {
-			return fmt.Errorf("apt-get %s: %w; the end of its log, %s:\n%s", strings.Join(args, " "), err, log, logtail.Last(log))
-		}
-	}
-	return nil
 }

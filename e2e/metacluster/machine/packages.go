@@ -1,0 +1,73 @@
+package machine
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/metapilot/metapilot/e2e/metacluster/logtail"
+)
+
+// Package is a Debian package and a program by which it is known to be installed.
+type Package struct {
+	Name    string
+	Program string
+}
+
+func packages() []Package {
+	return []Package{
+		{"containerd", "/usr/bin/containerd"},
+		{"runc", "runc"},
+		{"containernetworking-plugins", "/usr/lib/cni/ptp"},
+		{"iptables", "iptables"}, // CNI's portmap
+		{"nftables", "nft"},      // kube-proxy
+	}
+}
+
+// MissingPackages lists what is to be installed.
+func MissingPackages() []Package {
+	return slices.DeleteFunc(packages(), func(p Package) bool {
+		_, err := exec.LookPath(p.Program)
+		return err == nil
+	})
+}
+
+// InstallPackages installs the packages with apt-get; its output goes to the log file.
+func InstallPackages(missing []Package, log string) error {
+	if err := os.MkdirAll(filepath.Dir(log), 0o755); err != nil {
+		return err
+	}
+	out, err := os.Create(log)
+	if err != nil {
+		return err
+	}
+	defer out.Close()
+	_, noSystemd := os.Stat("/run/systemd/system") // as sd_booted(3) does
+	for _, args := range installCommands(missing, noSystemd == nil) {
+		cmd := exec.Command(args[0], args[1:]...)
+		cmd.Env = append(os.Environ(), "DEBIAN_FRONTEND=noninteractive")
+		cmd.Stdout, cmd.Stderr = out, out
+		if err := cmd.Run(); err != nil {
+			return fmt.Errorf("%s: %w; the end of its log, %s:\n%s", strings.Join(args, " "), err, log, logtail.Last(log))
+		}
+	}
+	return nil
+}
+
+func installCommands(missing []Package, systemd bool) [][]string {
+	// An apt-get that outlived a killed run still has the lock.
+	install := []string{"apt-get", "-o", "DPkg::Lock::Timeout=300", "install", "--yes", "--no-install-recommends"}
+	for _, p := range missing {
+		install = append(install, p.Name)
+	}
+	commands := [][]string{{"apt-get", "update"}, install}
+	// Debian's package enables and starts a service. Nodes run their own containerd, so it would only outlive the
+	// cluster. A containerd that the machine already had is left alone.
+	if systemd && slices.Contains(install, "containerd") {
+		commands = append(commands, []string{"systemctl", "disable", "--now", "containerd.service"})
+	}
+	return commands
+}
