@@ -10,11 +10,15 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/metapilot/metapilot/e2e/scenario/hosted"
+	"github.com/metapilot/metapilot/scaler/model"
 )
 
 // The story: a list storm kills etcd and the API server, both grow where they are until they survive it, and every decision is explained.
 func TestStormIsSurvived(t *testing.T) {
 	tc := newScaled(t, "stormy", "")
+	// This test is about OOM kills, and memory pressure could raise a limit before the first one.
+	tc.Kubectl("patch", "clusterscaler", tc.Name, "--type=merge", "--patch",
+		`{"spec": {"components": [{"name": "etcd", "sources": {"pressure": {"enabled": false}}}]}}`)
 	tc.Remember("before")
 	tc.fill()
 	stop, told := tc.storm()
@@ -35,12 +39,12 @@ func TestStormIsSurvived(t *testing.T) {
 	tc.mustExplain("etcd", "OOM kill", "etcd-0 at 512Mi", "% of", "not smaller")
 }
 
-// quiet: nothing was killed for a while of the storm.
+// quiet reports whether the last emergency scale-up is at least 20 seconds old.
 func (tc scaled) quiet(ctx context.Context) bool {
 	last := time.Time{}
 	for _, component := range []string{"etcd", "kube-apiserver"} {
 		for _, r := range tc.records(ctx, component) {
-			if strings.Contains(r.Spec.Reason, "OOM-killed") && r.Spec.DecidedAt.After(last) {
+			if model.IsRescue(r.Spec.Source) && r.Spec.DecidedAt.After(last) {
 				last = r.Spec.DecidedAt.Time
 			}
 		}

@@ -136,8 +136,8 @@ func (tc tenant) mustBeCreatedWith(size resource.Quantity) {
 		return len(tc.Pods(ctx, "etcd")) == 1, "no pod"
 	})
 	pod := tc.Pods(tc.Context(), "etcd")[0]
-	if limit := pod.Spec.Containers[0].Resources.Limits.Memory(); limit.Cmp(size) != 0 || pod.Generation > 1 {
-		tc.Errorf("the new etcd pod has a memory limit of %s in generation %d, want %s from its creation", limit, pod.Generation, &size)
+	if limit := pod.Spec.Containers[0].Resources.Limits.Memory(); limit.Cmp(size) < 0 || pod.Generation > 1 {
+		tc.Errorf("the new etcd pod has a memory limit of %s in generation %d, want at least %s from its creation", limit, pod.Generation, &size)
 	}
 }
 
@@ -146,8 +146,8 @@ func (tc tenant) mustHave(data string, size resource.Quantity) {
 	if now := tc.data(); now != data {
 		tc.Errorf("the tenant's data changed from %s to %s", data, now)
 	}
-	if limit := tc.etcdLimit(tc.Context()); limit.Cmp(size) != 0 {
-		tc.Errorf("etcd's memory limit is %s, want %s", &limit, &size)
+	if limit := tc.etcdLimit(tc.Context()); limit.Cmp(size) < 0 { // the scaler may raise it further at any time
+		tc.Errorf("etcd's memory limit is %s, want at least %s", &limit, &size)
 	}
 }
 
