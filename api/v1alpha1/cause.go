@@ -2,27 +2,28 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// Cause of a component's trouble.
+// Cause is a diagnosed root cause of a component's degradation.
 type Cause struct {
-	// Type: CPUBound, SeatsFull, ListStorm, SlowDisk, SlowWebhook, Leak, TooSmallFromBirth or QuotaNear.
+	// Type is CPUBound, SeatsFull, ListStorm, SlowDisk, SlowWebhook, Leak, TooSmallFromBirth (undersized since
+	// creation) or QuotaNear.
 	Type string `json:"type"`
-	// ConfidencePercent is how sure that is.
+	// ConfidencePercent is the confidence in the diagnosis, from 0 to 100.
 	ConfidencePercent int32 `json:"confidencePercent"`
-	// Says what was seen.
+	// Says describes the observed symptoms.
 	Says string `json:"says"`
-	// Helps: what would help.
+	// Helps describes the recommended remedy.
 	//
 	// +optional
 	Helps string `json:"helps,omitempty"`
-	// Mends: the scaler itself does what would help, if it may.
+	// Mends is true if the cluster-scaler applies the remedy itself, subject to its mode and guards.
 	//
 	// +optional
 	Mends bool `json:"mends,omitempty"`
-	// Since when it is seen; in the status only.
+	// Since is when the cause was first observed. Set only in the status of a ClusterScaler.
 	//
 	// +optional
 	Since *metav1.Time `json:"since,omitempty"`
-	// Evidence with its numbers; in records only.
+	// Evidence lists the supporting measurements. Set only in ScalingRecords.
 	//
 	// +optional
 	// +listType=atomic

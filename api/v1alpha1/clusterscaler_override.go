@@ -7,35 +7,36 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// SizeOverride is a manual floor for the size of one component. It is applied at once, whatever mode, pause, freeze and
-// bounds say, and is trimmed to what nodes and admission allow. Automatic growth continues above it.
+// SizeOverride is a manual minimum for the size of one component. It applies immediately, regardless of mode, pause,
+// freezes and bounds, but is limited by node capacity and admission. Automatic scale-up continues above it.
 //
 // +kubebuilder:validation:XValidation:rule="has(self.cpu) || has(self.memory)",message="set cpu, memory or both"
-// +kubebuilder:validation:XValidation:rule="!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity('10m')) >= 0 && quantity(string(self.cpu)).compareTo(quantity('10k')) <= 0",message="cpu: write from 10m to 10k cores"
-// +kubebuilder:validation:XValidation:rule="!has(self.memory) || quantity(string(self.memory)).compareTo(quantity('32Mi')) >= 0 && quantity(string(self.memory)).compareTo(quantity('1Pi')) <= 0",message="memory: write from 32Mi to 1Pi"
+// +kubebuilder:validation:XValidation:rule="!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity('10m')) >= 0 && quantity(string(self.cpu)).compareTo(quantity('10k')) <= 0",message="cpu must be between 10m and 10k cores"
+// +kubebuilder:validation:XValidation:rule="!has(self.memory) || quantity(string(self.memory)).compareTo(quantity('32Mi')) >= 0 && quantity(string(self.memory)).compareTo(quantity('1Pi')) <= 0",message="memory must be between 32Mi and 1Pi"
 type SizeOverride struct {
-	// Name of the component.
+	// Name is the name of the component.
 	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
 	Name string `json:"name"`
-	// CPU is the lowest CPU request.
+	// CPU is the minimum CPU request, from 10m to 10k cores.
 	//
 	// +optional
 	CPU *resource.Quantity `json:"cpu,omitempty"`
-	// Memory is the lowest memory limit, or the lowest request of a container without a limit.
+	// Memory is the minimum memory limit, from 32Mi to 1Pi. For a container without a limit it is the minimum request.
 	//
 	// +optional
 	Memory *resource.Quantity `json:"memory,omitempty"`
-	// Reason is shown in records and in the status.
+	// Reason is shown in ScalingRecords and in the status.
 	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=256
 	Reason string `json:"reason"`
-	// Until is when the override expires; never if left out. The size then stays until a scale-down lowers it.
+	// Until is when the override expires. If unset, it never expires. After expiry the size stays until a scale-down
+	// lowers it.
 	//
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="self > timestamp('1970-01-01T00:00:00Z')",message="write a time such as 2026-12-01T08:00:00Z"
+	// +kubebuilder:validation:XValidation:rule="self > timestamp('1970-01-01T00:00:00Z')",message="must be an RFC 3339 timestamp, such as 2026-12-01T08:00:00Z"
 	Until *metav1.Time `json:"until,omitempty"`
 }
 

@@ -2,359 +2,406 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// ComponentPolicy is how sizes are decided. What is left out is as spec.defaults says, and else as Metapilot's defaults are.
+// ComponentPolicy configures how a component is sized. Each unset field is inherited from the next lower layer: the
+// ClusterScaler's spec.defaults, then ScalingPolicies, then the built-in defaults.
 type ComponentPolicy struct {
-	// Sources of what calls for another size.
+	// Sources configures the signals that trigger a resize.
 	//
 	// +optional
 	Sources SourcesPolicy `json:"sources,omitempty"`
-	// Estimators of what size would be right.
+	// Estimators configures how the new size is calculated.
 	//
 	// +optional
 	Estimators EstimatorsPolicy `json:"estimators,omitempty"`
-	// Bounds that no decision passes. A size that lies outside already is left until something else calls for a change.
+	// Bounds limits the CPU request and the memory limit that automatic scaling may choose. Unbounded by default. A
+	// size already outside the bounds stays until something else triggers a resize.
 	//
 	// +optional
 	Bounds Bounds `json:"bounds,omitempty"`
-	// Replicas is how many API servers there may be. Their number is decided only where it is written, of kube-apiserver of a TenantCluster.
+	// Replicas enables horizontal scaling of API servers within a range. Valid only for the kube-apiserver component of
+	// a TenantCluster. If unset, the replica count is not autoscaled.
 	//
 	// +optional
 	Replicas *ReplicasPolicy `json:"replicas,omitempty"`
-	// Cooldown after a change.
+	// Cooldown sets the minimum time between a scale-up and the next resize.
 	//
 	// +optional
 	Cooldown Cooldown `json:"cooldown,omitempty"`
-	// ScaleDown says when and by how much a component shrinks.
+	// ScaleDown configures when and by how much an oversized component is scaled down.
 	//
 	// +optional
 	ScaleDown ScaleDownPolicy `json:"scaleDown,omitempty"`
-	// Follow lets requests be what the next hours need, in place, and limits have room to spare.
+	// Follow configures in-place adjustment of requests to the daily load pattern. Disabled by default.
 	//
 	// +optional
 	Follow FollowPolicy `json:"follow,omitempty"`
-	// TolerancePercent is the least change worth making, relative to the size (default 10). An OOM knows no tolerance.
+	// TolerancePercent is the smallest change worth making, as a percentage of the current size. Emergency scale-ups
+	// and rollbacks ignore it. Defaults to 10.
 	//
 	// +optional
 	TolerancePercent *Percent `json:"tolerancePercent,omitempty"`
-	// Outcome says when the effect of a change is checked.
+	// Outcome configures when the result of a change is checked.
 	//
 	// +optional
 	Outcome OutcomePolicy `json:"outcome,omitempty"`
-	// Causes says whether root causes are looked for.
+	// Causes configures root cause analysis.
 	//
 	// +optional
 	Causes CausesPolicy `json:"causes,omitempty"`
-	// Restarts says when what needs a restart to profit from its new size is restarted.
+	// Restarts configures restarts of pods that need one to make full use of a new size.
 	//
 	// +optional
 	Restarts RestartsPolicy `json:"restarts,omitempty"`
 }
 
-// Percent of something, from 1 to 1000.
+// Percent is a whole percentage from 1 to 1000.
 //
-// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 1000",message="write percent, a number from 1 to 1000"
+// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 1000",message="must be a percentage between 1 and 1000"
 type Percent int32
 
-// SourcesPolicy switches and tunes the sources.
+// SourcesPolicy enables and tunes the signals that trigger a resize.
 type SourcesPolicy struct {
+	// OOM triggers an emergency scale-up after an OOM kill.
+	//
 	// +optional
 	OOM OOMSource `json:"oom,omitempty"`
+	// CPU triggers a scale-up on high CPU usage relative to the request.
+	//
 	// +optional
 	CPU UtilizationSource `json:"cpu,omitempty"`
+	// Memory triggers a scale-up on high memory usage relative to the limit.
+	//
 	// +optional
 	Memory MemorySource `json:"memory,omitempty"`
+	// Throttling triggers a scale-up when a container is throttled by its CPU limit.
+	//
 	// +optional
 	Throttling ThrottlingSource `json:"throttling,omitempty"`
+	// Probe blocks scale-down while the tenant's API probe fails or has no result.
+	//
 	// +optional
 	Probe ProbeSource `json:"probe,omitempty"`
+	// Pressure triggers an emergency scale-up for a container that runs out of memory without an OOM kill.
+	//
 	// +optional
 	Pressure PressureSource `json:"pressure,omitempty,omitzero"`
 }
 
-// PressureSource rescues containers that run out of memory without an OOM kill: near the limit and thrashing, unready
-// or terminated, or evicted for memory.
+// PressureSource detects containers that run out of memory without an OOM kill: thrashing, unready or terminated near
+// the limit, or evicted for memory.
 type PressureSource struct {
-	// Enabled is true if left out.
+	// Enabled turns this source on. Defaults to true.
 	//
 	// +optional
 	Enabled *bool `json:"enabled,omitempty"`
-	// AbovePercent of the memory limit is the working set from which a container is near its limit (default 90).
+	// AbovePercent is the working set, as a percentage of the memory limit, from which a container counts as near its
+	// limit. From 50 to 99; defaults to 90.
 	//
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="self >= 50 && self < 100",message="must be from 50 to 99"
+	// +kubebuilder:validation:XValidation:rule="self >= 50 && self < 100",message="must be between 50 and 99"
 	AbovePercent *Percent `json:"abovePercent,omitempty"`
-	// FactorPercent of its limit is what a container under pressure gets (default 200).
+	// FactorPercent is the new memory limit as a percentage of the current one. Must be above 100; defaults to 200.
 	//
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="self > 100",message="must be more than 100"
+	// +kubebuilder:validation:XValidation:rule="self > 100",message="must be greater than 100"
 	FactorPercent *Percent `json:"factorPercent,omitempty"`
 }
 
-// ProbeSource asks the tenant from outside, as its users do. While it fails, or nobody knows, the component does not shrink.
+// ProbeSource probes the tenant's API through its endpoint, as a client would. Scale-down is blocked while the probe
+// fails or has no result.
 type ProbeSource struct {
-	// Enabled is true if left out.
+	// Enabled makes decisions depend on the probe. Defaults to true.
 	//
 	// +optional
 	Enabled *bool `json:"enabled,omitempty"`
 }
 
-// OOMSource sees containers that were killed for want of memory.
+// OOMSource detects OOM-killed containers.
 type OOMSource struct {
-	// Enabled is true if left out.
+	// Enabled turns this source on. Defaults to true.
 	//
 	// +optional
 	Enabled *bool `json:"enabled,omitempty"`
 }
 
-// UtilizationSource sees CPU used, relative to the request.
+// UtilizationSource detects high CPU usage relative to the request.
 type UtilizationSource struct {
-	// Enabled is true if left out.
+	// Enabled turns this source on. Defaults to true.
 	//
 	// +optional
 	Enabled *bool `json:"enabled,omitempty"`
-	// AbovePercent of the request calls for more (default 80).
+	// AbovePercent is the usage, as a percentage of the CPU request, above which a scale-up is triggered. Defaults to
+	// 80.
 	//
 	// +optional
 	AbovePercent *Percent `json:"abovePercent,omitempty"`
-	// For how long it has to be above (default 60s).
+	// For is how long usage must stay above the threshold. Defaults to 60s.
 	//
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="write a duration from 0s to 8760h, such as 90s, 15m or 6h"
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="must be a duration between 0s and 8760h, such as 90s, 15m or 6h"
 	For *metav1.Duration `json:"for,omitempty"`
 }
 
-// MemorySource sees memory used, relative to the limit.
+// MemorySource detects high memory usage relative to the limit.
 type MemorySource struct {
-	// Enabled is true if left out.
+	// Enabled turns this source on. Defaults to true.
 	//
 	// +optional
 	Enabled *bool `json:"enabled,omitempty"`
-	// AbovePercent of the limit calls for more (default 85).
+	// AbovePercent is the usage, as a percentage of the memory limit, above which a scale-up is triggered. Defaults to
+	// 85.
 	//
 	// +optional
 	AbovePercent *Percent `json:"abovePercent,omitempty"`
-	// For how long it has to be above (default 60s).
+	// For is how long usage must stay above the threshold. Defaults to 60s.
 	//
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="write a duration from 0s to 8760h, such as 90s, 15m or 6h"
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="must be a duration between 0s and 8760h, such as 90s, 15m or 6h"
 	For *metav1.Duration `json:"for,omitempty"`
-	// Projection: growth that would reach the limit within this time calls for more, too (default 15m; 0s for none).
+	// Projection also triggers a scale-up if usage is projected to reach the limit within this time. Defaults to 15m;
+	// 0s disables the projection.
 	//
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="write a duration from 0s to 8760h, such as 90s, 15m or 6h"
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="must be a duration between 0s and 8760h, such as 90s, 15m or 6h"
 	Projection *metav1.Duration `json:"projection,omitempty"`
 }
 
-// ThrottlingSource sees containers that their CPU limit keeps from running.
+// ThrottlingSource detects containers that are throttled by their CPU limit.
 type ThrottlingSource struct {
-	// Enabled is true if left out.
+	// Enabled turns this source on. Defaults to true.
 	//
 	// +optional
 	Enabled *bool `json:"enabled,omitempty"`
-	// AbovePercent of the scheduler's periods in which the limit was used up calls for more (default 10).
+	// AbovePercent is the percentage of throttled CFS periods above which a scale-up is triggered. Must be below 100;
+	// defaults to 10.
 	//
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="self < 100",message="no container can be throttled more than all the time: write less than 100"
+	// +kubebuilder:validation:XValidation:rule="self < 100",message="must be less than 100, because throttling cannot exceed 100% of CFS periods"
 	AbovePercent *Percent `json:"abovePercent,omitempty"`
-	// For how long it has to be above (default 60s).
+	// For is how long throttling must stay above the threshold. Defaults to 60s.
 	//
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="write a duration from 0s to 8760h, such as 90s, 15m or 6h"
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="must be a duration between 0s and 8760h, such as 90s, 15m or 6h"
 	For *metav1.Duration `json:"for,omitempty"`
 }
 
-// EstimatorsPolicy switches and tunes the estimators.
+// EstimatorsPolicy enables and tunes the estimators. For each resource the largest proposal wins.
 type EstimatorsPolicy struct {
+	// OOM multiplies the memory limit after an OOM kill.
+	//
 	// +optional
 	OOM OOMEstimator `json:"oom,omitempty"`
+	// Utilization raises the size so that usage returns to a target percentage.
+	//
 	// +optional
 	Utilization UtilizationEstimator `json:"utilization,omitempty"`
+	// Profile applies the recommendation of the component's WorkloadProfile. Scale-down of CPU and memory requires it.
+	//
 	// +optional
 	Profile ProfileEstimator `json:"profile,omitempty"`
+	// Size proposes a minimum size from the scale of the tenant's cluster.
+	//
 	// +optional
 	Size SizeEstimator `json:"size,omitempty"`
 }
 
-// SizeEstimator knows what tenants of this scale (nodes, pods, objects, bytes, requests) need: by a table, which is a floor, and by the fleet's other
-// tenants. It raises what has no profile yet, and lowers nothing.
+// SizeEstimator proposes a size from the scale of the tenant's cluster (nodes, pods, objects, database size, request
+// rate). A size table sets a minimum, and a model fitted to the other tenants sizes components that have no
+// WorkloadProfile yet. It never lowers a size.
 type SizeEstimator struct {
-	// Enabled is true if left out.
+	// Enabled turns this estimator on. Defaults to true.
 	//
 	// +optional
 	Enabled *bool `json:"enabled,omitempty"`
 }
 
-// OOMEstimator multiplies what was too little.
+// OOMEstimator multiplies the memory limit after an OOM kill.
 type OOMEstimator struct {
-	// FactorsPercent by which the limit grows at the first kill, at the second, and so on; the last one goes on (default 150, 300, 400).
+	// FactorsPercent gives the new limit, as a percentage of the limit at the kill, for the first, second and later
+	// consecutive OOM kills. The last value repeats. Each must be above 100. Defaults to [150, 300, 400].
 	//
 	// +optional
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=8
-	// +kubebuilder:validation:XValidation:rule="self.all(f, f > 100)",message="a factor has to make it larger: write more than 100"
+	// +kubebuilder:validation:XValidation:rule="self.all(f, f > 100)",message="each factor must be greater than 100, so that the limit increases"
 	// +listType=atomic
 	FactorsPercent []Percent `json:"factorsPercent,omitempty"`
-	// RepeatWithin: kills further apart than this count as first ones (default 30m).
+	// RepeatWithin is the longest gap between OOM kills that count as consecutive. An older kill triggers no scale-up.
+	// Defaults to 30m.
 	//
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="write a duration from 0s to 8760h, such as 90s, 15m or 6h"
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="must be a duration between 0s and 8760h, such as 90s, 15m or 6h"
 	RepeatWithin *metav1.Duration `json:"repeatWithin,omitempty"`
 }
 
-// UtilizationEstimator brings utilisation back to its target.
+// UtilizationEstimator raises the size so that usage returns to a target percentage.
 type UtilizationEstimator struct {
-	// Enabled is true if left out.
+	// Enabled turns this estimator on. Defaults to true.
 	//
 	// +optional
 	Enabled *bool `json:"enabled,omitempty"`
-	// CPUTargetPercent of the request is what should be used (default 60).
+	// CPUTargetPercent is the target usage as a percentage of the CPU request. Defaults to 60.
 	//
 	// +optional
 	CPUTargetPercent *Percent `json:"cpuTargetPercent,omitempty"`
-	// MemoryTargetPercent of the limit is what should be used (default 70).
+	// MemoryTargetPercent is the target usage as a percentage of the memory limit. Defaults to 70.
 	//
 	// +optional
 	MemoryTargetPercent *Percent `json:"memoryTargetPercent,omitempty"`
-	// MaxStepPercent of the present size is the largest step up (default 200).
+	// MaxStepPercent is the largest size after one scale-up, as a percentage of the current size. Must be above 100;
+	// defaults to 200.
 	//
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="self > 100",message="a step up has to make it larger: write more than 100"
+	// +kubebuilder:validation:XValidation:rule="self > 100",message="must be greater than 100, so that a scale-up increases the size"
 	MaxStepPercent *Percent `json:"maxStepPercent,omitempty"`
 }
 
-// ProfileEstimator takes the recommendation of the component's WorkloadProfile. It alone proposes less.
+// ProfileEstimator applies the recommendation of the component's WorkloadProfile. Scale-down of CPU and memory requires
+// it.
 type ProfileEstimator struct {
-	// Enabled is true if left out.
+	// Enabled turns this estimator on. Defaults to true.
 	//
 	// +optional
 	Enabled *bool `json:"enabled,omitempty"`
 }
 
-// ScaleDownPolicy is for what is larger than it needs to be.
+// ScaleDownPolicy configures when and by how much an oversized component is scaled down.
 type ScaleDownPolicy struct {
-	// BelowPercent: less than this share of the size is recommended and used, all through the window (default 40).
+	// BelowPercent is the percentage of the current size that both recommendation and usage must stay below for the
+	// whole window. Must be below 100; defaults to 40.
 	//
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="self < 100",message="what needs all that it has is not too large: write less than 100"
+	// +kubebuilder:validation:XValidation:rule="self < 100",message="must be less than 100, because a fully used component is not oversized"
 	BelowPercent *Percent `json:"belowPercent,omitempty"`
-	// Window over which the highest recommendation counts (default 12h).
+	// Window is the stabilization window: how long a resource must be oversized before a scale-down. The highest
+	// recommendation in the window is used. Defaults to 12h.
 	//
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="write a duration from 0s to 8760h, such as 90s, 15m or 6h"
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="must be a duration between 0s and 8760h, such as 90s, 15m or 6h"
 	Window *metav1.Duration `json:"window,omitempty"`
-	// MaxStepPercent of the size is the largest step down (default 25).
+	// MaxStepPercent is the largest reduction in one scale-down, as a percentage of the current size. Must be below
+	// 100; defaults to 25.
 	//
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="self < 100",message="a step down has to leave something: write less than 100"
+	// +kubebuilder:validation:XValidation:rule="self < 100",message="must be less than 100, because a scale-down cannot remove the whole size"
 	MaxStepPercent *Percent `json:"maxStepPercent,omitempty"`
-	// History is how far back a profile has to know its workload before anything is taken from it (default 24h).
+	// History is the minimum usage history that the WorkloadProfile needs before a scale-down. Defaults to 24h.
 	//
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="write a duration from 0s to 8760h, such as 90s, 15m or 6h"
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="must be a duration between 0s and 8760h, such as 90s, 15m or 6h"
 	History *metav1.Duration `json:"history,omitempty"`
-	// Watch is for how long after a step an OOM kill or use above its threshold takes it back, and no other step is made (default 1h).
+	// Watch is the observation period after a scale-down. During it, further scale-downs are blocked, and an OOM kill,
+	// usage above the scale-up threshold, an unready pod or a newly failing probe causes a rollback. Defaults to 1h.
 	//
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="write a duration from 0s to 8760h, such as 90s, 15m or 6h"
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="must be a duration between 0s and 8760h, such as 90s, 15m or 6h"
 	Watch *metav1.Duration `json:"watch,omitempty"`
 }
 
-// FollowPolicy is for requests that go with the hours of the day. They cost, and limits do not; so CPU and memory that nobody needs now are given back, and
-// taken again before or while they are needed.
+// FollowPolicy adjusts requests in place to the daily load pattern: they are lowered while load is low, and raised
+// before or as it returns. Limits are not lowered.
 type FollowPolicy struct {
-	// Enabled is false if left out. It acts where mode.down is Auto.
+	// Enabled turns the adjustment on. It changes sizes only where mode.down is Auto. Defaults to false.
 	//
 	// +optional
 	Enabled *bool `json:"enabled,omitempty"`
-	// BelowPercent: a request of which less than this share is needed is lowered to that (default 85).
+	// BelowPercent lowers a request to the needed amount when that is below this percentage of the request. Must be
+	// below 100; defaults to 85.
 	//
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="self < 100",message="what needs all that it has is not too large: write less than 100"
+	// +kubebuilder:validation:XValidation:rule="self < 100",message="must be less than 100, because a fully used component is not oversized"
 	BelowPercent *Percent `json:"belowPercent,omitempty"`
-	// Window in which that has to be so of CPU, and since the component has grown (default 5m).
+	// Window is how long CPU usage must stay low, and how long ago the last scale-up must be, before a request is
+	// lowered. Defaults to 5m.
 	//
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="write a duration from 0s to 8760h, such as 90s, 15m or 6h"
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="must be a duration between 0s and 8760h, such as 90s, 15m or 6h"
 	Window *metav1.Duration `json:"window,omitempty"`
-	// ListRoomPercent of what is recommended is the least memory limit of who answers lists, etcd and kube-apiserver (default 400).
+	// ListRoomPercent is the minimum memory limit of etcd and kube-apiserver, as a percentage of the recommendation. It
+	// leaves headroom for bursts of LIST requests. At least 100; defaults to 400.
 	//
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="self >= 100",message="a limit below what is recommended kills: write at least 100"
+	// +kubebuilder:validation:XValidation:rule="self >= 100",message="must be at least 100, because a limit below the recommendation causes OOM kills"
 	ListRoomPercent *Percent `json:"listRoomPercent,omitempty"`
 }
 
-// Bounds of a container's size: of its CPU request and of its memory limit.
+// Bounds limits a container's CPU and memory. In a scaling policy it applies to the CPU request and the memory limit.
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.min) || !has(self.max) || !has(self.min.cpu) || !has(self.max.cpu) || quantity(string(self.min.cpu)).compareTo(quantity(string(self.max.cpu))) <= 0",message="bounds.min.cpu must not be above bounds.max.cpu"
 // +kubebuilder:validation:XValidation:rule="!has(self.min) || !has(self.max) || !has(self.min.memory) || !has(self.max.memory) || quantity(string(self.min.memory)).compareTo(quantity(string(self.max.memory))) <= 0",message="bounds.min.memory must not be above bounds.max.memory"
 type Bounds struct {
+	// Min is the lower bound. An unset resource has none.
+	//
 	// +optional
 	Min BoundAmounts `json:"min,omitempty"`
+	// Max is the upper bound. An unset resource has none.
+	//
 	// +optional
 	Max BoundAmounts `json:"max,omitempty"`
 }
 
-// BoundAmounts are CPU and memory; what is left out is no bound.
+// BoundAmounts is a bound on CPU (10m to 10k cores) and memory (32Mi to 1Pi). An unset resource is unbounded.
 //
-// +kubebuilder:validation:XValidation:rule="!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity('10m')) >= 0 && quantity(string(self.cpu)).compareTo(quantity('10k')) <= 0",message="cpu: write from 10m to 10k cores"
-// +kubebuilder:validation:XValidation:rule="!has(self.memory) || quantity(string(self.memory)).compareTo(quantity('32Mi')) >= 0 && quantity(string(self.memory)).compareTo(quantity('1Pi')) <= 0",message="memory: write from 32Mi to 1Pi"
+// +kubebuilder:validation:XValidation:rule="!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity('10m')) >= 0 && quantity(string(self.cpu)).compareTo(quantity('10k')) <= 0",message="cpu must be between 10m and 10k cores"
+// +kubebuilder:validation:XValidation:rule="!has(self.memory) || quantity(string(self.memory)).compareTo(quantity('32Mi')) >= 0 && quantity(string(self.memory)).compareTo(quantity('1Pi')) <= 0",message="memory must be between 32Mi and 1Pi"
 type BoundAmounts Quantities
 
-// ReplicasPolicy is between which numbers of API servers is decided.
+// ReplicasPolicy is the range within which API servers are scaled horizontally.
 //
 // +kubebuilder:validation:XValidation:rule="self.min <= self.max",message="replicas.min must not be above replicas.max"
 type ReplicasPolicy struct {
-	// Min: where there are fewer, they are added, one by one. With 1 a tenant may be left with a single one.
+	// Min is the minimum number of API servers, from 1 to 9. Missing ones are added one at a time.
 	//
-	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 9",message="write a number of API servers from 1 to 9"
+	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 9",message="the number of API servers must be between 1 and 9"
 	Min int32 `json:"min"`
-	// Max that are decided. More that spec.replicas of the TenantCluster asks for stay.
+	// Max is the maximum number of API servers, from 1 to 9. A higher spec.replicas of the TenantCluster takes
+	// precedence.
 	//
-	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 9",message="write a number of API servers from 1 to 9"
+	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 9",message="the number of API servers must be between 1 and 9"
 	Max int32 `json:"max"`
 }
 
-// Cooldown is how long a component is left alone after it has grown.
+// Cooldown is the minimum time between a scale-up and the next resize.
 type Cooldown struct {
-	// Up: until it may grow again by utilisation (default 60s). An OOM knows no cool-down.
+	// Up is the time until the next scale-up for utilization. Emergency scale-ups ignore it. Defaults to 60s.
 	//
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="write a duration from 0s to 8760h, such as 90s, 15m or 6h"
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="must be a duration between 0s and 8760h, such as 90s, 15m or 6h"
 	Up *metav1.Duration `json:"up,omitempty"`
-	// Down: until it may shrink (default 6h).
+	// Down is the time until a scale-down is allowed. Defaults to 6h.
 	//
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="write a duration from 0s to 8760h, such as 90s, 15m or 6h"
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="must be a duration between 0s and 8760h, such as 90s, 15m or 6h"
 	Down *metav1.Duration `json:"down,omitempty"`
 }
 
-// OutcomePolicy says when the effect of a change is checked.
+// OutcomePolicy configures when the result of a change is checked. Results appear in the status of the ScalingRecord.
 type OutcomePolicy struct {
-	// Early check (default 15m).
+	// Early is the delay of the first check. Defaults to 15m.
 	//
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="write a duration from 0s to 8760h, such as 90s, 15m or 6h"
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="must be a duration between 0s and 8760h, such as 90s, 15m or 6h"
 	Early *metav1.Duration `json:"early,omitempty"`
-	// Late check (default 24h).
+	// Late is the delay of the final check. Defaults to 24h.
 	//
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="write a duration from 0s to 8760h, such as 90s, 15m or 6h"
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="must be a duration between 0s and 8760h, such as 90s, 15m or 6h"
 	Late *metav1.Duration `json:"late,omitempty"`
 }
 
-// RestartsPolicy says when restart debt is paid.
+// RestartsPolicy configures restarts of pods that need one to make full use of a new size, such as an API server whose
+// GOMEMLIMIT is out of date.
 type RestartsPolicy struct {
-	// QuietFor: without an OOM or a change of size for so long, pods that need a restart to profit from their size are replaced, one after
-	// the other, the new one first (default 15m).
+	// QuietFor is how long there must be no OOM kill and no resize before the rolling restart begins. Defaults to 15m.
 	//
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="write a duration from 0s to 8760h, such as 90s, 15m or 6h"
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="must be a duration between 0s and 8760h, such as 90s, 15m or 6h"
 	QuietFor *metav1.Duration `json:"quietFor,omitempty"`
 }
 
-// CausesPolicy switches the search for root causes. Without it no growth of CPU is held for them.
+// CausesPolicy configures root cause analysis.
 type CausesPolicy struct {
-	// Enabled is true if left out.
+	// Enabled reports root causes, and blocks a CPU scale-up that would not fix the diagnosed cause. Defaults to true.
 	//
 	// +optional
 	Enabled *bool `json:"enabled,omitempty"`

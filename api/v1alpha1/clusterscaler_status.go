@@ -6,275 +6,312 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// ClusterScalerStatus is what the autopilot sees and does.
+// ClusterScalerStatus is the observed state of a ClusterScaler.
 type ClusterScalerStatus struct {
+	// ObservedGeneration is the metadata.generation that this status describes.
+	//
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
-	// Mode of every component that has none of its own, all layers merged.
+	// LastHandledReconcileAt is the last value of the reconcile.fluxcd.io/requestedAt annotation that the controller
+	// has handled. Change the annotation to request a reconcile.
+	//
+	// +optional
+	LastHandledReconcileAt string `json:"lastHandledReconcileAt,omitempty"`
+	// Mode is the effective mode of components that have no mode of their own.
 	//
 	// +optional
 	Mode ScalingMode `json:"mode,omitempty"`
-	// Policy is all that somebody has said about how is scaled, all layers merged, and who has. What is not there is as Metapilot's defaults are.
+	// Policy lists each explicitly set field of the effective policy and the object that set it. Fields not listed use
+	// the built-in defaults.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxItems=400
 	// +listType=atomic
 	Policy []PolicyValue `json:"policy,omitempty"`
-	// Probe is what asking the TenantCluster from outside shows; nothing for workloads.
+	// Probe is the result of probing the tenant's API. Unset for plain workloads.
 	//
 	// +optional
 	Probe *ProbeStatus `json:"probe,omitempty"`
+	// Components reports the size, pending changes and recent history of each component.
+	//
 	// +optional
 	// +listType=map
 	// +listMapKey=name
 	Components []ScaledComponent `json:"components,omitempty"`
-	// Scale of the tenant's cluster, as its programs told last.
+	// Scale is the size of the tenant's cluster, as last scraped from its API servers and etcd.
 	//
 	// +optional
 	Scale *ClusterScale `json:"scale,omitempty"`
+	// Conditions are Ready, Reconciling, Stalled, UsageKnown and NodesFit. Reconciling and Stalled are present only
+	// while true.
+	//
 	// +optional
 	// +listType=map
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 }
 
-// PolicyValue is one field of the policy that holds.
+// PolicyValue is one field of the effective policy.
 type PolicyValue struct {
-	// Component that it is about; every one of which nothing else is said if left out.
+	// Component is the component that the value applies to. If unset, it applies to all components without a value of
+	// their own.
 	//
 	// +optional
 	Component string `json:"component,omitempty"`
-	// Field as it is written in a ScalingPolicy, such as scaleDown.belowPercent.
+	// Field is the path of the field, such as scaleDown.belowPercent.
 	Field string `json:"field"`
+	// Value is the effective value.
 	Value string `json:"value"`
-	// From whom it is, such as ScalingPolicy metapilot-system/fleet.
+	// From is the object that set the value, such as "ScalingPolicy metapilot-system/fleet".
 	From string `json:"from"`
 }
 
-// ProbeState is what asking a tenant from outside has shown.
+// ProbeState is the result of probing a tenant's API.
 type ProbeState string
 
-// What asking a tenant from outside has shown.
+// Values of ProbeState.
 const (
+	// ProbeAnswers means that the last probe succeeded.
 	ProbeAnswers ProbeState = "Answers"
-	ProbeFailing ProbeState = "Failing" // nothing is made smaller
-	ProbeUnknown ProbeState = "Unknown" // nothing is made smaller either
-	ProbeOff     ProbeState = "Off"     // nobody asks, and nothing rests on it
+	// ProbeFailing means that the last probe failed. Scale-down is blocked.
+	ProbeFailing ProbeState = "Failing"
+	// ProbeUnknown means that there is no recent result. Scale-down is blocked.
+	ProbeUnknown ProbeState = "Unknown"
+	// ProbeOff means that probing is disabled and blocks nothing.
+	ProbeOff ProbeState = "Off"
 )
 
-// ProbeStatus is how a tenant answers who asks it as its users do. It is written when it changes.
+// ProbeStatus is the result of probing a tenant's API through its endpoint. It is updated only when the result changes.
 type ProbeStatus struct {
-	// State is Answers, Failing, Unknown or Off.
+	// State is Answers (healthy), Failing, Unknown (no recent result) or Off (probing is disabled). Failing and Unknown
+	// block scale-down.
 	State ProbeState `json:"state"`
-	// Since when; left out if that is not known.
+	// Since is when this state began. Unset if unknown.
 	//
 	// +optional
 	Since *metav1.Time `json:"since,omitempty"`
-	// Says what fails, or why it is not known.
+	// Says describes the failure, or why there is no result.
 	//
 	// +optional
 	Says string `json:"says,omitempty"`
-	// Outage is the last time in which it failed.
+	// Outage is the most recent period in which the probe failed.
 	//
 	// +optional
 	Outage *Outage `json:"outage,omitempty"`
 }
 
-// Outage is a time in which a tenant failed its probe. That nobody knew meanwhile does not end it.
+// Outage is a period in which a tenant's probe failed. Only a successful probe ends it.
 type Outage struct {
+	// Since is when the probe began to fail.
 	Since metav1.Time `json:"since"`
-	// Until is when it was seen to answer again; left out before.
+	// Until is when the probe succeeded again. Unset while the outage lasts.
 	//
 	// +optional
 	Until *metav1.Time `json:"until,omitempty"`
 }
 
-// ScaledComponent is what is known and decided of one component.
+// ScaledComponent is the scaling state of one component.
 type ScaledComponent struct {
+	// Name is the name of the component.
 	Name string `json:"name"`
-	// TargetUID is that of the TenantCluster that all this is about; or that of the workload, a slash, and its container.
+	// TargetUID is the UID of the TenantCluster, or "<workload UID>/<container>" for a plain workload.
 	//
 	// +optional
 	TargetUID types.UID `json:"targetUID,omitempty"`
-	// Size that its containers should have.
+	// Size is the desired size of each container.
 	//
 	// +optional
 	Size Size `json:"size,omitempty"`
-	// Replicas is how many pods it should have; left out if that is not known.
+	// Replicas is the desired number of pods. Unset if unknown.
 	//
 	// +optional
 	Replicas int32 `json:"replicas,omitempty"`
-	// Would is what would be done with it if every mode were DryRun, or is held; left out if nothing is called for.
+	// Would previews the next change as if every mode were DryRun, including a blocked one. Unset if no change is
+	// needed.
 	//
 	// +optional
 	Would *Rehearsal `json:"would,omitempty"`
-	// Says is why it has this size and no other.
+	// Says explains the current size.
 	//
 	// +optional
 	Says string `json:"says,omitempty"`
-	// WhyNotSmaller is what keeps it from shrinking.
+	// WhyNotSmaller explains what prevents a scale-down, or what one would save.
 	//
 	// +optional
 	WhyNotSmaller string `json:"whyNotSmaller,omitempty"`
-	// Held is a change that is wanted and not made.
+	// Held is a change that a guard is blocking.
 	//
 	// +optional
 	Held *HeldChange `json:"held,omitempty"`
-	// Causes of its trouble, the surest first.
+	// Causes lists the diagnosed root causes of degradation, highest confidence first.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxItems=4
 	// +listType=map
 	// +listMapKey=type
 	Causes []Cause `json:"causes,omitempty"`
-	// Turn is a step down that waits for nothing but its turn among those of the fleet; the mode may be DryRun.
+	// Turn is set while a scale-down waits only for its place in the fleet's scale-down queue, also in DryRun mode.
 	//
 	// +optional
 	Turn *Turn `json:"turn,omitempty"`
-	// Waits says which pod does not run with this size yet, and why.
+	// Waits names a pod that does not have the desired size yet, and gives the reason.
 	//
 	// +optional
 	Waits string `json:"waits,omitempty"`
-	// UsageUnknown says why it is not known what its pods use; until then only OOM kills make it grow.
+	// UsageUnknown explains why usage metrics are unavailable. While it is set, there is no scale-up for utilization
+	// and no scale-down; OOM kills still trigger a scale-up.
 	//
 	// +optional
 	UsageUnknown string `json:"usageUnknown,omitempty"`
-	// Autoscaler says which requests are not changed because a HorizontalPodAutoscaler scales on their utilization.
+	// Autoscaler names the requests that are left unchanged because a HorizontalPodAutoscaler scales on their
+	// utilization.
 	//
 	// +optional
 	Autoscaler string `json:"autoscaler,omitempty"`
-	// RestartDebt says what a restart would bring, if it would bring anything.
+	// RestartDebt explains why the pods need a restart to make full use of their size. Unset if they do not.
 	//
 	// +optional
 	RestartDebt string `json:"restartDebt,omitempty"`
-	// Grown is when it last grew.
+	// Grown is the time of the last scale-up.
 	//
 	// +optional
 	Grown *metav1.Time `json:"grown,omitempty"`
-	// Shrunk is when it last shrank.
+	// Shrunk is the time of the last scale-down.
 	//
 	// +optional
 	Shrunk *metav1.Time `json:"shrunk,omitempty"`
-	// Idle is what is known of its being too large.
+	// Idle tracks how long each resource has been oversized.
 	//
 	// +optional
 	Idle *Idle `json:"idle,omitempty"`
-	// Crowded is since when more requests come than all API servers take at once, where their number is decided.
+	// Crowded is when the API servers began to queue or reject requests because all API Priority and Fairness seats
+	// were in use. Set only if replicas are autoscaled.
 	//
 	// +optional
 	Crowded *metav1.Time `json:"crowded,omitempty"`
-	// Needed is when as many API servers as there are were needed last, to some hours, where their number is decided.
+	// Needed is when the current number of API servers was last needed, accurate to a few hours. Set only if replicas
+	// are autoscaled.
 	//
 	// +optional
 	Needed *metav1.Time `json:"needed,omitempty"`
-	// Yields is until when a size that somebody else has given a plain workload is left alone, or was.
+	// Yields is the end of the period in which the cluster-scaler keeps a size that another field manager set on a
+	// plain workload. It may be in the past.
 	//
 	// +optional
 	Yields *metav1.Time `json:"yields,omitempty"`
-	// Kills are the last OOM kills, oldest first.
+	// Kills lists the most recent OOM kills, oldest first.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxItems=16
 	// +listType=atomic
 	Kills []OOMKill `json:"kills,omitempty"`
-	// LastRecord names the ScalingRecord of the last decision.
+	// LastRecord is the name of the ScalingRecord of the latest decision.
 	//
 	// +optional
 	LastRecord string `json:"lastRecord,omitempty"`
 }
 
-// Rehearsal is what would be done with a component.
+// Rehearsal is a dry-run preview of the next change to a component.
 type Rehearsal struct {
-	// Decision: Up, Down, Follow, Revert or Restart, or Hold for what a guard would hold.
+	// Decision is Up, Down, Follow, Revert or Restart, or Hold if a guard would block the change.
 	Decision Decision `json:"decision"`
-	// To is the size that it would get, one step on.
+	// To is the size after the next step.
 	//
 	// +optional
 	To Size `json:"to,omitempty"`
-	// Guard that holds it.
+	// Guard is the guard that would block the change.
 	//
 	// +optional
 	Guard string `json:"guard,omitempty"`
 }
 
-// Turn is a step down that waits for nothing but its turn among those of the fleet. The least risk comes first, then the largest saving.
+// Turn is a scale-down in the fleet's scale-down queue. The queue is ordered by lowest risk, then by largest saving.
 type Turn struct {
-	// To is the size that it would have.
+	// To is the size after the scale-down.
 	To Size `json:"to"`
-	// Saving of it, over all pods.
+	// Saving is the total over all pods.
 	Saving Saving `json:"saving"`
-	// Risk in points, and what they come from.
+	// Risk is the risk score in points. Lower scores go first.
 	Risk int32 `json:"risk"`
+	// Risks lists the factors of the risk score.
+	//
 	// +optional
 	// +listType=atomic
 	Risks []string `json:"risks,omitempty"`
-	// Since when it waits.
+	// Since is when the scale-down entered the queue.
 	Since metav1.Time `json:"since"`
-	// DryRun: it would only be told.
+	// DryRun is true if the scale-down would only be recorded, not applied.
 	//
 	// +optional
 	DryRun bool `json:"dryRun,omitempty"`
 }
 
-// Idle is how long less than it has was recommended of each resource, and the most that was. The time starts anew whenever that is not so, or not known.
+// Idle tracks how long each resource has been oversized. A period restarts when usage or the recommendation rises, or
+// when data is missing for too long.
 type Idle struct {
+	// CPU tracks the CPU request.
+	//
 	// +optional
 	CPU *IdleResource `json:"cpu,omitempty"`
+	// Memory tracks the memory limit.
+	//
 	// +optional
 	Memory *IdleResource `json:"memory,omitempty"`
-	// Replicas: for how long there were more API servers than would have been enough, and how many would.
+	// Replicas tracks surplus API servers. Its field highest is the number of API servers that would have been enough.
 	//
 	// +optional
 	Replicas *IdleResource `json:"replicas,omitempty"`
 }
 
-// IdleResource is for how long one resource was too large.
+// IdleResource is the period for which one resource has been oversized.
 type IdleResource struct {
+	// Since is the start of the period.
 	Since metav1.Time `json:"since"`
-	// Seen is when it was looked at last, to some minutes: it is not written at each look.
+	// Seen is the time of the last observation, accurate to a few minutes.
 	Seen metav1.Time `json:"seen"`
-	// Unknown since when: nobody knows what it needs, or its tenant does not answer.
+	// Unknown is when usage data became unavailable or the tenant's probe began to fail. Unset otherwise.
 	//
 	// +optional
 	Unknown *metav1.Time `json:"unknown,omitempty"`
-	// Highest is the most that was recommended since, or used in a week, and a fifth more of that.
+	// Highest is the highest need during the period: the greater of the recommendation and 120% of a week's usage.
 	Highest resource.Quantity `json:"highest"`
 }
 
-// HeldChange is a change that is wanted and not made.
+// HeldChange is a change that a guard is blocking.
 type HeldChange struct {
-	// Guard that holds it.
+	// Guard is the name of the guard.
 	Guard string `json:"guard"`
-	// Reason in words.
+	// Reason explains why the change is blocked.
 	Reason string `json:"reason"`
-	// Wants is the size that it would get.
+	// Wants is the size that the change would set.
 	//
 	// +optional
 	Wants Size `json:"wants,omitempty"`
-	// Since when it is held by this guard.
+	// Since is when this guard began to block the change.
 	Since metav1.Time `json:"since"`
-	// Until when at the earliest, if that is known.
+	// Until is the earliest time at which the guard may allow the change. Unset if unknown.
 	//
 	// +optional
 	Until *metav1.Time `json:"until,omitempty"`
 }
 
-// OOMKill is one container killed for want of memory.
+// OOMKill is one termination of a container for lack of memory.
 type OOMKill struct {
+	// Pod is the name of the pod.
 	Pod string `json:"pod"`
-	// Container is the id of the container, by which kills are told apart.
+	// Container is the container ID, which identifies the kill.
 	Container string `json:"container"`
-	// Time of the kill, in whole seconds, as the kubelet tells it.
+	// Time is when the container terminated, in whole seconds, as reported by the kubelet.
 	Time metav1.Time `json:"time"`
-	// Limit of memory in bytes at which it was killed.
+	// Limit is the memory limit at that time, in bytes.
 	Limit int64 `json:"limit"`
-	// Cause is empty for an OOM kill at the container's own limit. ExitAtLimit is any other exit near the limit, such as
-	// after a failed liveness probe; Evicted is an eviction for node memory pressure; NodeOOM is an OOM kill far below the
-	// limit on a node that ran out of memory.
+	// Cause is empty for an OOM kill at the container's own limit, ExitAtLimit for any other exit near the limit (such
+	// as after a failed liveness probe), Evicted for an eviction under node memory pressure, or NodeOOM for an OOM kill
+	// far below the limit on a node that ran out of memory.
 	//
 	// +optional
 	Cause string `json:"cause,omitempty"`
-	// Used is the working set in bytes that the container was last seen with, where the cause rests on it.
+	// Used is the container's last observed working set in bytes. Set only if the cause was derived from it.
 	//
 	// +optional
 	Used int64 `json:"used,omitempty"`
@@ -290,14 +327,18 @@ const (
 // OOMKilled reports whether the container runtime reported the termination as an OOM kill.
 func (k *OOMKill) OOMKilled() bool { return k.Cause == "" || k.Cause == KillCauseNodeOOM }
 
-// ClusterScale is how large a tenant's cluster is. It is written when that has changed by more than a fifth, and twice a day.
+// ClusterScale is the size of a tenant's cluster. It is updated on a change of more than 20%, and twice a day.
 type ClusterScale struct {
-	At      metav1.Time `json:"at"`
-	Nodes   int64       `json:"nodes"`
-	Pods    int64       `json:"pods"`
-	Objects int64       `json:"objects"`
-	// Bytes of the database that are in use.
+	// At is the time of the measurement.
+	At metav1.Time `json:"at"`
+	// Nodes is the number of nodes.
+	Nodes int64 `json:"nodes"`
+	// Pods is the number of pods.
+	Pods int64 `json:"pods"`
+	// Objects is the number of stored API objects.
+	Objects int64 `json:"objects"`
+	// Bytes is the size of the etcd database in use.
 	Bytes resource.Quantity `json:"bytes"`
-	// Requests answered in a second, without watches and what was turned away.
+	// Requests is the number of API requests served per second, excluding watches and rejected requests.
 	Requests int64 `json:"requests"`
 }

@@ -2,7 +2,8 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// ClusterScaler is the autopilot of one tenant: it grows components that are too small, at once, and keeps a record of every decision.
+// ClusterScaler autoscales the control plane of one TenantCluster, or a set of plain workloads. It scales up components
+// that run short of CPU or memory, scales down oversized ones gradually, and stores its decisions as ScalingRecords.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -12,15 +13,19 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // +kubebuilder:printcolumn:name="Down",type=string,JSONPath=`.status.mode.down`
 // +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
-// +kubebuilder:printcolumn:name="Message",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].message`
-// +kubebuilder:validation:XValidation:rule="self.metadata.name.size() <= 50 && !self.metadata.name.contains('.')",message="metadata.name becomes part of its records' names: write at most 50 characters and no dot"
+// +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`
+// +kubebuilder:printcolumn:name="Message",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].message`,priority=1
+// +kubebuilder:validation:XValidation:rule="self.metadata.name.size() <= 50 && !self.metadata.name.contains('.')",message="metadata.name must have at most 50 characters and no dots, because it is part of ScalingRecord names"
 type ClusterScaler struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
+	// Spec selects the target and configures scaling. It may be empty.
+	//
 	// +kubebuilder:default={}
 	// +optional
-	Spec   ClusterScalerSpec   `json:"spec,omitempty"`
+	Spec ClusterScalerSpec `json:"spec,omitempty"`
+	// Status is the observed state.
 	Status ClusterScalerStatus `json:"status,omitempty"`
 }
 
@@ -33,18 +38,21 @@ type ClusterScalerList struct {
 	Items           []ClusterScaler `json:"items"`
 }
 
-// ClusterScalerSpec is what is scaled and how. Empty, it grows every component of the TenantCluster of its own name, and says which ones could be smaller.
+// ClusterScalerSpec selects the target and configures scaling. An empty spec targets the TenantCluster of the same name
+// and, unless a ScalingPolicy sets other modes, scales up automatically and scales down as a dry run.
 //
-// +kubebuilder:validation:XValidation:rule="!has(self.tenantCluster) || !has(self.workloads)",message="write either tenantCluster or workloads: one ClusterScaler looks after one kind of target"
-// +kubebuilder:validation:XValidation:rule="has(self.tenantCluster) == has(oldSelf.tenantCluster) && has(self.workloads) == has(oldSelf.workloads)",message="the target cannot be changed, because records are about it: create another ClusterScaler"
-// +kubebuilder:validation:XValidation:rule="!has(self.workloads) || !has(self.components) || self.components.all(c, !has(c.replicas))",message="the number of a workload's pods is not decided: leave replicas out of components, or scale the workload yourself"
+// +kubebuilder:validation:XValidation:rule="!has(self.tenantCluster) || !has(self.workloads)",message="tenantCluster and workloads are mutually exclusive"
+// +kubebuilder:validation:XValidation:rule="has(self.tenantCluster) == has(oldSelf.tenantCluster) && has(self.workloads) == has(oldSelf.workloads)",message="the target is immutable, because ScalingRecords refer to it; create a new ClusterScaler"
+// +kubebuilder:validation:XValidation:rule="!has(self.workloads) || !has(self.components) || self.components.all(c, !has(c.replicas))",message="replicas of plain workloads are not autoscaled; remove replicas from components"
 type ClusterScalerSpec struct {
-	// TenantCluster whose components are scaled; the one of the ClusterScaler's own name if neither it nor workloads is written.
+	// TenantCluster is the target. If neither it nor workloads is set, the target is the TenantCluster with the
+	// ClusterScaler's name. Immutable.
 	//
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="the target cannot be changed, because records are about it: create another ClusterScaler"
+	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="the target is immutable, because ScalingRecords refer to it; create a new ClusterScaler"
 	TenantCluster *TenantClusterRef `json:"tenantCluster,omitempty"`
-	// Workloads that are scaled instead: those of a control plane that Metapilot does not run, in the ClusterScaler's namespace.
+	// Workloads are Deployments or StatefulSets in the ClusterScaler's namespace to scale instead of a TenantCluster,
+	// for a control plane that Metapilot does not run.
 	//
 	// +optional
 	// +kubebuilder:validation:MinItems=1
@@ -52,122 +60,132 @@ type ClusterScalerSpec struct {
 	// +listType=map
 	// +listMapKey=name
 	Workloads []WorkloadRef `json:"workloads,omitempty"`
-	// Mode of every component that has none of its own. What is left out is as ScalingPolicies say, and else up Auto and down DryRun.
+	// Mode applies to components that have no mode of their own. An unset direction is inherited from ScalingPolicies,
+	// and otherwise defaults to Auto for up and DryRun for down.
 	//
 	// +optional
 	Mode ScalingMode `json:"mode,omitempty"`
-	// Pause holds every change. Decisions go on being made and shown.
+	// Pause blocks every automatic change, including emergency scale-ups. Decisions are still made and shown as
+	// blocked.
 	//
 	// +optional
 	Pause *Pause `json:"pause,omitempty"`
-	// Overrides are manual floors for sizes; metapilot override sets and clears them. Leave the field out of manifests
-	// in Git, so that applying them does not remove an override.
+	// Overrides are manual minimum sizes, set and cleared by "metapilot override". Omit this field from manifests in
+	// Git, so that applying them does not remove an override.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxItems=6
 	// +listType=map
 	// +listMapKey=name
 	Overrides []SizeOverride `json:"overrides,omitempty"`
-	// Maintenance windows, in which memory of etcd may shrink; without one it never does. A StatefulSet with etcd in its name is one.
+	// Maintenance lists the windows in which etcd's memory may be scaled down. If unset, it is inherited from
+	// ScalingPolicies; without any window etcd's memory is never scaled down. A StatefulSet in workloads counts as etcd
+	// if its name or its container's name contains "etcd".
 	//
 	// +optional
 	// +kubebuilder:validation:MaxItems=8
 	// +listType=atomic
 	Maintenance []MaintenanceWindow `json:"maintenance,omitempty"`
-	// Defaults hold for every component, in the place of Metapilot's own.
+	// Defaults is the policy for all components. It takes precedence over ScalingPolicies, field by field.
 	//
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="!has(self.replicas)",message="the number of pods is decided of API servers alone: write replicas in components, below the name kube-apiserver"
+	// +kubebuilder:validation:XValidation:rule="!has(self.replicas)",message="replicas is not allowed in defaults; set it in the components entry for kube-apiserver"
 	Defaults ComponentPolicy `json:"defaults,omitempty"`
-	// Components have what is special about them, in the place of defaults.
+	// Components sets the policy of individual components. It takes precedence over defaults, field by field.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxItems=6
 	// +listType=map
 	// +listMapKey=name
 	Components []NamedComponentPolicy `json:"components,omitempty"`
-	// Records says how long ScalingRecords are kept.
+	// Records configures the retention of ScalingRecords.
 	//
 	// +kubebuilder:default={}
 	// +optional
 	Records RecordRetention `json:"records,omitempty"`
 }
 
-// TenantClusterRef names a TenantCluster in the same namespace.
+// TenantClusterRef refers to a TenantCluster in the same namespace.
 type TenantClusterRef struct {
+	// Name is the name of the TenantCluster.
+	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=50
 	Name string `json:"name"`
 }
 
-// WorkloadRef names a workload in the same namespace. Its name is the name of the component.
+// WorkloadRef refers to a workload in the same namespace.
 type WorkloadRef struct {
 	// Kind is Deployment or StatefulSet.
 	//
 	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:XValidation:rule="self in ['Deployment', 'StatefulSet']",message="write Deployment or StatefulSet"
+	// +kubebuilder:validation:XValidation:rule="self in ['Deployment', 'StatefulSet']",message="must be Deployment or StatefulSet"
 	Kind string `json:"kind"`
+	// Name is the name of the workload, and also its component name.
+	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
 	Name string `json:"name"`
-	// Container that is scaled, which may be a native sidecar; the first one of the pod if left out.
+	// Container is the container or native sidecar to scale. Defaults to the first container of the pod.
 	//
 	// +kubebuilder:validation:MaxLength=63
 	// +optional
 	Container string `json:"container,omitempty"`
 }
 
-// ModeType is what is done with a decision.
+// ModeType is how a decision is handled: Auto applies it, DryRun only records it, and Off shows it as blocked.
 //
-// +kubebuilder:validation:XValidation:rule="self in ['Off', 'DryRun', 'Auto']",message="write Off (decide nothing), DryRun (decide and record, change nothing) or Auto"
+// +kubebuilder:validation:XValidation:rule="self in ['Off', 'DryRun', 'Auto']",message="must be Auto (apply changes), DryRun (only record them) or Off (show them as blocked)"
 // +kubebuilder:validation:MaxLength=16
 type ModeType string
 
-// What is done with a decision.
+// Values of ModeType.
 const (
 	ModeOff    ModeType = "Off"
 	ModeDryRun ModeType = "DryRun"
 	ModeAuto   ModeType = "Auto"
 )
 
-// ScalingMode is one mode for each direction.
+// ScalingMode sets the mode for each direction.
 type ScalingMode struct {
-	// Up is what is done with a decision to grow.
+	// Up is the mode for scale-ups, restarts, reverts and rollbacks: Auto (apply), DryRun (record only) or "Off" (show
+	// as blocked). Quote "Off" in YAML.
 	//
 	// +optional
 	Up ModeType `json:"up,omitempty"`
-	// Down is what is done with a decision to shrink.
+	// Down is the mode for scale-downs: Auto (apply), DryRun (record only) or "Off" (show as blocked). The stricter of
+	// up and down applies, because a scale-down must be able to roll back.
 	//
 	// +optional
 	Down ModeType `json:"down,omitempty"`
 }
 
-// Pause holds every change.
+// Pause blocks every automatic change. Manual overrides still apply.
 type Pause struct {
-	// Reason is shown wherever a change is held for it.
+	// Reason is shown with each change that the pause blocks.
 	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=256
 	Reason string `json:"reason"`
-	// Until when; for ever if left out.
+	// Until is when the pause expires. If unset, it never expires.
 	//
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="self > timestamp('1970-01-01T00:00:00Z')",message="write a time such as 2026-12-01T08:00:00Z"
+	// +kubebuilder:validation:XValidation:rule="self > timestamp('1970-01-01T00:00:00Z')",message="must be an RFC 3339 timestamp, such as 2026-12-01T08:00:00Z"
 	Until *metav1.Time `json:"until,omitempty"`
 }
 
-// MaintenanceWindow is a time that comes again.
+// MaintenanceWindow is a recurring period in which etcd's memory may be scaled down.
 type MaintenanceWindow struct {
-	// Schedule is when it opens: minute, hour, day of month, month, day of week, as in cron.
+	// Schedule is the start of the window in cron format: minute, hour, day of month, month, day of week.
 	//
 	// +kubebuilder:validation:MinLength=9
 	// +kubebuilder:validation:MaxLength=64
 	Schedule string `json:"schedule"`
-	// Duration that it is open.
+	// Duration is the length of the window, from 1m to 168h.
 	//
-	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('1m') && duration(self) <= duration('168h')",message="write a duration from 1m to 168h, such as 2h"
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('1m') && duration(self) <= duration('168h')",message="must be a duration between 1m and 168h, such as 2h"
 	Duration metav1.Duration `json:"duration"`
-	// TimeZone of the schedule, by its IANA name (default UTC).
+	// TimeZone is the IANA time zone of the schedule. Defaults to UTC.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
@@ -176,14 +194,15 @@ type MaintenanceWindow struct {
 
 // NamedComponentPolicy is the policy of one component.
 //
-// +kubebuilder:validation:XValidation:rule="!has(self.replicas) || self.name == 'kube-apiserver'",message="the number of pods is decided of API servers alone: write replicas below the name kube-apiserver"
+// +kubebuilder:validation:XValidation:rule="!has(self.replicas) || self.name == 'kube-apiserver'",message="replicas is only supported for the kube-apiserver component"
 type NamedComponentPolicy struct {
-	// Name of the component: etcd, kube-apiserver, kube-controller-manager or kube-scheduler of a TenantCluster, or the name of a workload.
+	// Name is etcd, kube-apiserver, kube-controller-manager or kube-scheduler for a TenantCluster, or the name of a
+	// workload.
 	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
 	Name string `json:"name"`
-	// Mode of this component.
+	// Mode is the mode of this component. An unset direction is inherited.
 	//
 	// +optional
 	Mode *ComponentMode `json:"mode,omitempty"`
@@ -191,26 +210,34 @@ type NamedComponentPolicy struct {
 	ComponentPolicy `json:",inline"`
 }
 
-// ComponentMode is ScalingMode for one component; what is left out is as spec.mode says.
+// ComponentMode sets the mode for each direction. An unset direction is inherited from the next lower layer.
 type ComponentMode struct {
+	// Up is the mode for scale-ups, restarts, reverts and rollbacks: Auto (apply), DryRun (record only) or "Off" (show
+	// as blocked). Quote "Off" in YAML.
+	//
 	// +optional
 	Up ModeType `json:"up,omitempty"`
+	// Down is the mode for scale-downs: Auto (apply), DryRun (record only) or "Off" (show as blocked). The stricter of
+	// up and down applies, because a scale-down must be able to roll back.
+	//
 	// +optional
 	Down ModeType `json:"down,omitempty"`
 }
 
-// RecordRetention says how long ScalingRecords are kept. The newest record of each component is always kept.
+// RecordRetention configures the retention of ScalingRecords. The newest record of each component, and recent records
+// that guards and budgets depend on, are always kept.
 type RecordRetention struct {
-	// Keep is the number of records of each component.
+	// Keep is the number of records to keep per component, from 1 to 1000. In a large fleet the cluster-scaler's
+	// --fleet-records flag lowers it. Defaults to 50.
 	//
 	// +kubebuilder:default=50
-	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 1000",message="write how many records of each component to keep, from 1 to 1000"
+	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 1000",message="the number of records per component must be between 1 and 1000"
 	// +optional
 	Keep int32 `json:"keep,omitempty"`
-	// MaxAge of a record.
+	// MaxAge is the age at which a record is deleted. Defaults to 720h.
 	//
 	// +kubebuilder:default="720h"
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="write a duration from 0s to 8760h, such as 90s, 15m or 6h"
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="must be a duration between 0s and 8760h, such as 90s, 15m or 6h"
 	MaxAge *metav1.Duration `json:"maxAge,omitempty"`
 }

@@ -1,34 +1,41 @@
 package v1alpha1
 
-// UsageKnownCondition of a ClusterScaler: the metrics API tells what the target's pods use.
+// UsageKnownCondition is true on a ClusterScaler while the metrics API reports the usage of the target's pods.
 const UsageKnownCondition = "UsageKnown"
 
-// NodesFitCondition of a ClusterScaler: every pod of the target has a node with room for its size, decided and wanted.
+// NodesFitCondition is true on a ClusterScaler while the nodes have capacity for the current and the proposed size of
+// every pod of the target.
 const NodesFitCondition = "NodesFit"
 
-// Conditions of a TenantCluster, and the first three of a ClusterScaler. Ready, Reconciling and Stalled are kstatus's words.
+// Condition types. Ready, Reconciling and Stalled follow the kstatus conventions and are shared by all kinds with
+// conditions; the others belong to TenantCluster.
 const (
-	// ReadyCondition: a user can use the tenant.
+	// ReadyCondition is true while the object is usable and not stalled. A TenantCluster that serves requests stays
+	// Ready during a rollout.
 	ReadyCondition = "Ready"
-	// ReconcilingCondition: the tenant is on its way to what its spec says.
+	// ReconcilingCondition is true while the controller works toward the spec, and absent otherwise.
 	ReconcilingCondition = "Reconciling"
-	// StalledCondition: it will not get there until somebody changes something; the message says what.
+	// StalledCondition is true while progress requires user action, and absent otherwise. Its message gives the cause
+	// and the remedy.
 	StalledCondition = "Stalled"
-	// AvailableCondition: a canary was written, read and watched through the tenant's Service.
+	// AvailableCondition is true if a canary ConfigMap was written, read and watched through the tenant's Service.
 	AvailableCondition = "Available"
-	// EtcdClusterHealthyCondition: all members answer. The tenant may be Ready without: a quorum serves.
+	// EtcdClusterHealthyCondition is true if all etcd members are healthy. A tenant can be Ready without it while etcd
+	// has quorum.
 	EtcdClusterHealthyCondition = "EtcdClusterHealthy"
-	// CertificatesAvailableCondition: all certificates are there and hold.
+	// CertificatesAvailableCondition is true if all certificates exist and are valid.
 	CertificatesAvailableCondition = "CertificatesAvailable"
-	// ControlPlaneComponentsHealthyCondition: the leases of the controller manager and the scheduler are fresh.
+	// ControlPlaneComponentsHealthyCondition is true if the controller manager and the scheduler are renewing their
+	// Leases.
 	ControlPlaneComponentsHealthyCondition = "ControlPlaneComponentsHealthy"
-	// KubeconfigReadyCondition: the Secret with the administrator's kubeconfig is written.
+	// KubeconfigReadyCondition is true if the Secret with the admin kubeconfig is up to date.
 	KubeconfigReadyCondition = "KubeconfigReady"
-	// SizeAppliedCondition: no pod is missing, and each has the size that was decided for it.
+	// SizeAppliedCondition is true if all pods exist and have their desired size.
 	SizeAppliedCondition = "SizeApplied"
-	// ProberAdmittedCondition: the cluster-scaler's probe may ask the tenant. It is told once that has failed.
+	// ProberAdmittedCondition is true if the RBAC objects for the cluster-scaler's probe exist in the tenant. It is
+	// absent until creating them has failed once.
 	ProberAdmittedCondition = "ProberAdmitted"
-	// RollingOutCondition: some pods are of an older template.
+	// RollingOutCondition is true while some pods have an outdated template.
 	RollingOutCondition = "RollingOut"
 )
 
@@ -36,41 +43,20 @@ const (
 const (
 	// ImagePullFailedReason means that a node cannot pull an image.
 	ImagePullFailedReason = "ImagePullFailed"
-	// PullSecretInvalidReason means that an image pull secret is missing or holds no registry credentials.
+	// PullSecretInvalidReason means that an image pull secret is missing or has no registry credentials.
 	PullSecretInvalidReason = "PullSecretInvalid"
-	// FailedCreateReason means that admission refuses a pod or a volume claim.
+	// FailedCreateReason means that admission rejects a pod or a PersistentVolumeClaim.
 	FailedCreateReason = "FailedCreate"
-	// ObjectRefusedReason means that admission refuses a workload or another object that the operator writes.
+	// ObjectRefusedReason means that admission rejects a workload or another object that the operator applies.
 	ObjectRefusedReason = "ObjectRefused"
 	// ContainerCreateFailedReason means that the kubelet cannot create a container.
 	ContainerCreateFailedReason = "ContainerCreateFailed"
-	// UnschedulableReason means that a pod finds no node.
+	// UnschedulableReason means that a pod cannot be scheduled.
 	UnschedulableReason = "Unschedulable"
 	// CrashLoopReason means that a container keeps exiting.
 	CrashLoopReason = "CrashLoop"
 	// PreflightFailedReason means that etcd's new image rejects its flags, so the members keep the old template.
 	PreflightFailedReason = "PreflightFailed"
-	// PreflightRefusedReason means that admission refuses the pod that would check etcd's new image and flags.
+	// PreflightRefusedReason means that admission rejects the pod that would check etcd's new image and flags.
 	PreflightRefusedReason = "PreflightRefused"
 )
-package v1alpha1
-
-import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-// GetConditions returns the status conditions.
-func (s *ClusterScaler) GetConditions() []metav1.Condition { return s.Status.Conditions }
-
-// SetConditions replaces the status conditions.
-func (s *ClusterScaler) SetConditions(c []metav1.Condition) { s.Status.Conditions = c }
-
-// GetConditions returns the status conditions.
-func (p *ScalingPolicy) GetConditions() []metav1.Condition { return p.Status.Conditions }
-
-// SetConditions replaces the status conditions.
-func (p *ScalingPolicy) SetConditions(c []metav1.Condition) { p.Status.Conditions = c }
-
-// GetConditions returns the status conditions.
-func (p *WorkloadProfile) GetConditions() []metav1.Condition { return p.Status.Conditions }
-
-// SetConditions replaces the status conditions.
-func (p *WorkloadProfile) SetConditions(c []metav1.Condition) { p.Status.Conditions = c }

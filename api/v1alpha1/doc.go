@@ -1,5 +1,4 @@
-// Package v1alpha1 holds the kinds of the API group metapilot.io: what users write, what the components tell each other, and the words
-// (condition types and reasons) in which they tell it. It never does anything: it imports apimachinery alone.
+// Package v1alpha1 defines the custom resources of the metapilot.io API group, with their condition types and reasons.
 //
 // +kubebuilder:object:generate=true
 // +groupName=metapilot.io
@@ -24,13 +23,13 @@ func AddToScheme(s *runtime.Scheme) error {
 	return nil
 }
 
-// Labels that everything of a tenant carries, beside the recommended ones of Kubernetes (app.kubernetes.io/...).
+// Labels on every object of a tenant, in addition to the recommended app.kubernetes.io labels.
 const (
 	TenantLabel    = "metapilot.io/tenant"    // name of the TenantCluster
 	FleetLabel     = "metapilot.io/fleet"     // namespace of the TenantCluster
 	ComponentLabel = "metapilot.io/component" // etcd, kube-apiserver, kube-controller-manager, kube-scheduler
 )
 
-// RestartedAnnotation on a pod has the spec.sizing.<component>.restartedAt, in RFC 3339, that it was made for. It stands in the pod template, so that
-// pods are replaced when it changes.
+// RestartedAnnotation holds spec.sizing.<component>.restartedAt in RFC 3339 format. It is set on the pod template, so a
+// change triggers a rollout.
 const RestartedAnnotation = "metapilot.io/restarted-at"

@@ -2,7 +2,8 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// FleetReport is what was done with a fleet in a time, and what would be done with it if every mode were DryRun.
+// FleetReport summarizes the scaling changes applied to a fleet during a period, and previews the changes that are
+// pending at its end as if every mode were DryRun.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -11,8 +12,8 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // +kubebuilder:printcolumn:name="Tenants",type=integer,JSONPath=`.status.total.tenants`
 // +kubebuilder:printcolumn:name="Done",type=integer,JSONPath=`.status.total.done.changes`
 // +kubebuilder:printcolumn:name="Would",type=integer,JSONPath=`.status.total.would.changes`
-// +kubebuilder:printcolumn:name="Saves CPU",type=string,JSONPath=`.status.total.would.saved.requests.cpu`
-// +kubebuilder:printcolumn:name="Saves memory",type=string,JSONPath=`.status.total.would.saved.requests.memory`
+// +kubebuilder:printcolumn:name="Saves CPU",type=string,JSONPath=`.status.total.would.saved.requests.cpu`,priority=1
+// +kubebuilder:printcolumn:name="Saves memory",type=string,JSONPath=`.status.total.would.saved.requests.memory`,priority=1
 // +kubebuilder:printcolumn:name="Held",type=integer,JSONPath=`.status.total.held.changes`
 // +kubebuilder:printcolumn:name="Regrets",type=integer,JSONPath=`.status.total.regrets`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
@@ -20,8 +21,11 @@ type FleetReport struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
-	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="a report says what was, and cannot be changed: delete it if it must not be kept"
-	Spec   FleetReportSpec   `json:"spec"`
+	// Spec is the scope of the report. Immutable.
+	//
+	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="the spec of a FleetReport is immutable"
+	Spec FleetReportSpec `json:"spec"`
+	// Status is the content of the report.
 	Status FleetReportStatus `json:"status,omitempty"`
 }
 
@@ -34,205 +38,222 @@ type FleetReportList struct {
 	Items           []FleetReport `json:"items"`
 }
 
-// FleetReportSpec is what is reported on. It never changes.
+// FleetReportSpec is the scope of a report. It is immutable.
 type FleetReportSpec struct {
-	// Namespace of the ClusterScalers; all if left out.
+	// Namespace restricts the report to the ClusterScalers of one namespace. If unset, all namespaces are covered.
 	//
 	// +optional
 	Namespace string `json:"namespace,omitempty"`
-	// From when on decisions are counted.
+	// From is the start of the period.
 	From metav1.Time `json:"from"`
-	// To when they are counted, and when it was looked what would be done.
+	// To is the end of the period, and the time of the preview.
 	To metav1.Time `json:"to"`
-	// By what they are summed up: owner, component or label=<key>.
+	// By lists the groupings of the summaries: "owner" (the namespace), "component" or "label=<key>".
 	//
 	// +optional
 	// +listType=atomic
 	By []string `json:"by,omitempty"`
-	// Top is how many lines each list has at most.
+	// Top is the maximum number of entries in each list.
 	//
 	// +optional
 	Top int32 `json:"top,omitempty"`
 }
 
-// FleetReportStatus is the report.
+// FleetReportStatus is the content of a report.
 type FleetReportStatus struct {
-	// Total of all.
+	// Total is the sum over all components.
 	//
 	// +optional
 	Total ReportLine `json:"total,omitempty"`
-	// Summaries, one for each of spec.by.
+	// Summaries has one summary for each entry of spec.by.
 	//
 	// +optional
 	// +listType=atomic
 	Summaries []ReportSummary `json:"summaries,omitempty"`
-	// Holds by guard, the most frequent first.
+	// Holds counts blocked changes by guard, most frequent first.
 	//
 	// +optional
 	// +listType=atomic
 	Holds []ReportHold `json:"holds,omitempty"`
-	// Reactions are how long growth took, by what called for it.
+	// Reactions gives the scale-up latency by triggering source.
 	//
 	// +optional
 	// +listType=atomic
 	Reactions []ReportReaction `json:"reactions,omitempty"`
-	// Causes of trouble that were found and stand, the most frequent first.
+	// Causes counts the currently diagnosed root causes, most frequent first.
 	//
 	// +optional
 	// +listType=atomic
 	Causes []ReportCause `json:"causes,omitempty"`
-	// Riskiest tenants, the worst first.
+	// Riskiest lists the tenants with the highest risk score, highest first.
 	//
 	// +optional
 	Riskiest ReportTenants `json:"riskiest,omitempty"`
-	// Saving are the tenants that would leave most to others, the most first.
+	// Saving lists the tenants with the largest potential saving, largest first.
 	//
 	// +optional
 	Saving ReportTenants `json:"saving,omitempty"`
-	// Unknown says what could not be told.
+	// Unknown describes data that was unavailable and is missing from the report.
 	//
 	// +optional
 	// +listType=atomic
 	Unknown []string `json:"unknown,omitempty"`
 }
 
-// ReportSummary is one line for each owner, component or label.
+// ReportSummary has one line per owner, component or label value.
 type ReportSummary struct {
-	// By what it is summed up.
+	// By is the grouping.
 	By string `json:"by"`
-	// Lines, those with the largest changes first.
+	// Lines are ordered by size of change, largest first.
 	//
 	// +listType=atomic
 	Lines []ReportLine `json:"lines"`
-	// More lines that are left out here, and are in the total.
+	// More is the number of omitted lines. The total includes them.
 	//
 	// +optional
 	More int32 `json:"more,omitempty"`
 }
 
-// ReportLine sums up some components.
+// ReportLine is the sum over a group of components.
 type ReportLine struct {
+	// Name is the owner, component or label value.
+	//
 	// +optional
 	Name string `json:"name,omitempty"`
-	// Tenants, or targets of plain workloads.
-	Tenants    int32 `json:"tenants"`
+	// Tenants is the number of tenants. The plain workloads of one ClusterScaler count as one tenant.
+	Tenants int32 `json:"tenants"`
+	// Components is the number of components.
 	Components int32 `json:"components"`
-	// Requested is what the components' pods request and may use now.
+	// Requested is the sum of the current requests and limits over all pods.
 	//
 	// +optional
 	Requested Size `json:"requested,omitempty"`
-	// Done is what was carried out.
+	// Done sums the changes applied during the period.
 	Done ReportChange `json:"done"`
-	// Would is what would be done now.
+	// Would sums the changes that a dry run would make at the end of the period.
 	Would ReportChange `json:"would"`
-	// Held is what is called for now, and a guard holds.
+	// Held sums the changes that guards block at the end of the period.
 	Held ReportChange `json:"held"`
-	// Regrets are steps down that were taken back.
+	// Regrets is the number of scale-downs that were rolled back.
 	Regrets int32 `json:"regrets"`
-	// Escalated are steps up that were not enough.
+	// Escalated is the number of scale-ups that proved insufficient.
 	Escalated int32 `json:"escalated"`
-	// Degraded are changes after which a check found something wrong.
+	// Degraded is the number of changes that failed an outcome check.
 	Degraded int32 `json:"degraded"`
-	// Failed could not be carried out.
+	// Failed is the number of changes that could not be applied.
 	Failed int32 `json:"failed"`
-	// OOMKills that are known of the time.
+	// OOMKills is the number of known OOM kills during the period.
 	OOMKills int32 `json:"oomKills"`
 }
 
-// ReportChange sums up changes over all pods of the components.
+// ReportChange sums changes over all pods of the components.
 type ReportChange struct {
+	// Changes is the number of changes.
 	Changes int32 `json:"changes"`
-	Up      int32 `json:"up"`
-	Down    int32 `json:"down"`
-	// Restarts that pay restart debts.
+	// Up is the number of scale-ups.
+	Up int32 `json:"up"`
+	// Down is the number of scale-downs.
+	Down int32 `json:"down"`
+	// Restarts is the number of rolling restarts to make use of a new size.
 	//
 	// +optional
 	Restarts int32 `json:"restarts,omitempty"`
-	// Added is what they take more.
+	// Added is the sum of the increases.
 	//
 	// +optional
 	Added Size `json:"added,omitempty"`
-	// Saved is what they leave to others.
+	// Saved is the sum of the reductions.
 	//
 	// +optional
 	Saved Size `json:"saved,omitempty"`
 }
 
-// ReportHold is how often a guard holds.
+// ReportHold counts the changes that one guard blocks.
 type ReportHold struct {
+	// Guard is the name of the guard.
 	Guard string `json:"guard"`
-	// Now is the number of changes that it holds now.
+	// Now is the number of changes blocked at the time of the report.
 	Now int32 `json:"now"`
-	// Growth is how many of these are growth.
+	// Growth is how many of those are scale-ups.
 	Growth int32 `json:"growth"`
-	// WrittenDown is how many holds were written down in the time: growth alone, and by the hour.
+	// WrittenDown is the number of Hold records during the period. Only blocked scale-ups are recorded, and an
+	// unchanged one at most hourly.
 	WrittenDown int32 `json:"writtenDown"`
-	// Example in the guard's words.
+	// Example is one of the guard's messages.
 	//
 	// +optional
 	Example string `json:"example,omitempty"`
 }
 
-// ReportReaction is how long growth took from what called for it.
+// ReportReaction is the scale-up latency for one source.
 type ReportReaction struct {
-	// Source that called for it.
+	// Source is the source that triggered the scale-ups.
 	Source string `json:"source"`
-	// ToDecision is the time to the decision.
+	// ToDecision is the time from the signal to the decision.
 	ToDecision ReportTimes `json:"toDecision"`
-	// ToEffect is the time until all running containers had the size.
+	// ToEffect is the time from the signal until all running containers had the new size.
 	ToEffect ReportTimes `json:"toEffect"`
 }
 
-// ReportTimes are a distribution of times in milliseconds.
+// ReportTimes is a latency distribution.
 type ReportTimes struct {
+	// Count is the number of samples.
 	Count int32 `json:"count"`
-	P50   int64 `json:"p50"`
-	P99   int64 `json:"p99"`
+	// P50 is the median in milliseconds.
+	P50 int64 `json:"p50"`
+	// P99 is the 99th percentile in milliseconds.
+	P99 int64 `json:"p99"`
 }
 
-// ReportCause is a cause of trouble.
+// ReportCause counts the components with one root cause.
 type ReportCause struct {
-	Type       string `json:"type"`
-	Components int32  `json:"components"`
-	// Helps is what would, in words.
+	// Type is the type of the cause.
+	Type string `json:"type"`
+	// Components is the number of affected components.
+	Components int32 `json:"components"`
+	// Helps describes the recommended remedy.
 	//
 	// +optional
 	Helps string `json:"helps,omitempty"`
 }
 
-// ReportTenants are the first of a list.
+// ReportTenants is the top of a ranking of tenants.
 type ReportTenants struct {
+	// Tenants are the entries, in rank order.
+	//
 	// +optional
 	// +listType=atomic
 	Tenants []ReportTenant `json:"tenants,omitempty"`
-	// More that are left out.
+	// More is the number of omitted tenants.
 	//
 	// +optional
 	More int32 `json:"more,omitempty"`
 }
 
-// ReportTenant is one tenant, or the target of one ClusterScaler.
+// ReportTenant is one tenant, or the plain workloads of one ClusterScaler.
 type ReportTenant struct {
+	// Namespace is the namespace of the ClusterScaler.
 	Namespace string `json:"namespace"`
-	Name      string `json:"name"`
-	// Scaler that looks after it.
+	// Name is the name of the tenant.
+	Name string `json:"name"`
+	// Scaler is the name of the ClusterScaler.
 	Scaler string `json:"scaler"`
-	// Risk from 0 to 100 that it has too little, or that nobody would see so.
+	// Risk scores, from 0 to 100, the risk that the tenant is undersized or that this would go undetected.
 	Risk int32 `json:"risk"`
-	// Risks are why, the worst first.
+	// Risks lists the factors of the risk score, most severe first.
 	//
 	// +optional
 	// +listType=atomic
 	Risks []string `json:"risks,omitempty"`
-	// Would be done, or is held.
+	// Added is the sum of the increases of pending and blocked changes.
 	//
 	// +optional
 	Added Size `json:"added,omitempty"`
-	// Saved if what would be done or is held is done.
+	// Saved is the sum of the reductions of pending and blocked changes.
 	//
 	// +optional
 	Saved Size `json:"saved,omitempty"`
-	// Steps in words, one for each component that would be changed.
+	// Steps describes the pending or blocked change of each component.
 	//
 	// +optional
 	// +listType=atomic

@@ -1,11 +1,11 @@
 package v1alpha1
 
-// Names of what the cluster-scaler asks tenants with. The master-operator makes the first in the meta cluster and the others in the tenant.
+// Names of the objects that the cluster-scaler's probe uses. The master-operator creates them.
 const (
-	// ProbesSecret of a tenant's namespace holds the certificate of ProbesUser.
+	// ProbesSecret is the Secret in the control plane's namespace that holds the client certificate of ProbesUser.
 	ProbesSecret = "cluster-scaler-probes"
-	// ProbesUser may, in the tenant, list and watch ConfigMaps of ProbesNamespace, and try to create one there, which is never kept.
+	// ProbesUser is the tenant user that may list and watch ConfigMaps in ProbesNamespace, and create one as a dry run.
 	ProbesUser = "metapilot:cluster-scaler-probes"
-	// ProbesNamespace in the tenant is there to be asked about.
+	// ProbesNamespace is the namespace in the tenant that probe requests address.
 	ProbesNamespace = "metapilot-probe"
 )

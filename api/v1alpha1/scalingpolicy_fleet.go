@@ -2,25 +2,28 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// FleetPolicy is how much may happen to all tenants together, and to those of one group. What is left out is as Metapilot's defaults are.
+// FleetPolicy sets disruption budgets for the whole fleet and for groups of tenants. Unset budgets use the built-in
+// defaults.
 //
-// +kubebuilder:validation:XValidation:rule="!(has(self.perGroup) || has(self.groups)) || has(self.groupBy)",message="budgets of groups need groupBy: write the key of the label of TenantClusters that tells their group"
+// +kubebuilder:validation:XValidation:rule="!(has(self.perGroup) || has(self.groups)) || has(self.groupBy)",message="perGroup and groups require groupBy; set it to the TenantCluster label key that defines the groups"
 type FleetPolicy struct {
-	// GroupBy is a label of TenantClusters: those with the same value are a group. Those without it are a group, too, of the empty name. If it is left
-	// out there are no groups, and only the budgets of the whole fleet count.
+	// GroupBy is a label key. TenantClusters with the same value form a group, and those without the label form the
+	// group with the empty name. For plain workloads the ClusterScaler's label is used. If unset, only the fleet-wide
+	// budgets apply.
 	//
 	// +optional
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=316
-	// +kubebuilder:validation:XValidation:rule="self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$')",message="write the key of a label, such as example.com/stage"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$')",message="must be a label key, such as example.com/stage"
 	GroupBy string `json:"groupBy,omitempty"`
-	// The budgets of all tenants together.
+	// FleetBudgets are the fleet-wide budgets.
 	FleetBudgets `json:",inline"`
-	// PerGroup are the budgets of each group, beside those of the fleet.
+	// PerGroup sets the budgets of each group, which apply in addition to the fleet-wide ones. Each defaults to the
+	// fleet-wide budget, except that regrets defaults to half of it, rounded up.
 	//
 	// +optional
 	PerGroup *FleetBudgets `json:"perGroup,omitempty"`
-	// Groups have budgets of their own, in the place of perGroup.
+	// Groups overrides perGroup for individual groups.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
@@ -29,45 +32,47 @@ type FleetPolicy struct {
 	Groups []GroupBudgets `json:"groups,omitempty"`
 }
 
-// GroupBudgets are those of one group.
+// GroupBudgets sets the budgets of one group.
 type GroupBudgets struct {
-	// Name of the group: the value of the label.
+	// Name is the group's value of the groupBy label.
 	//
 	// +kubebuilder:validation:MaxLength=63
 	Name         string `json:"name"`
 	FleetBudgets `json:",inline"`
 }
 
-// FleetBudgets say how much may happen within a time.
+// FleetBudgets limits how many changes of each type may happen within a sliding window.
 type FleetBudgets struct {
-	// Moves are changes that replace pods by choice (default 5 within 10m; of a group as many). What was killed is helped at once, whatever this says.
+	// Moves limits voluntary disruptions, that is, changes that replace pods. Emergency scale-ups are exempt. The
+	// fleet-wide default is 5 within 10m.
 	//
 	// +optional
 	Moves *FleetBudget `json:"moves,omitempty"`
-	// Servers are API servers that are added (default 10 within 10m; of a group as many). Those that replicas.min alone asks for wait for it; those that
-	// requests or CPU call for count, and do not wait.
+	// Servers limits added API servers. Those added only to reach replicas.min wait for this budget; those added for
+	// load count against it but do not wait. The fleet-wide default is 10 within 10m.
 	//
 	// +optional
 	Servers *FleetBudget `json:"servers,omitempty"`
-	// Downs are steps to a smaller size, the safest first (default 240 within 1h; of a group as many).
+	// Downs limits scale-downs, which are admitted lowest risk first. The fleet-wide default is 240 within 1h.
 	//
 	// +optional
 	Downs *FleetBudget `json:"downs,omitempty"`
-	// Regrets are steps down that were taken back: with more of them nothing shrinks until enough are longer ago (default 10 within 6h; of a group 5). Of
-	// one group no more of them count for the fleet than the group itself may have, so that its trouble is its own.
+	// Regrets limits rollbacks of scale-downs. While it is exceeded, scale-down is suspended in the fleet or group. A
+	// group's rollbacks count against the fleet-wide budget only up to the group's own budget. The fleet-wide default
+	// is 10 within 6h.
 	//
 	// +optional
 	Regrets *FleetBudget `json:"regrets,omitempty"`
 }
 
-// FleetBudget is a number of things within a time.
+// FleetBudget is a maximum count within a sliding window.
 type FleetBudget struct {
-	// Count is how many; 0 is none.
+	// Count is the maximum, from 0 (none allowed) to 100000.
 	//
-	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 100000",message="write a number from 0 to 100000"
+	// +kubebuilder:validation:XValidation:rule="self >= 0 && self <= 100000",message="must be between 0 and 100000"
 	Count int32 `json:"count"`
-	// Within is the time that is looked back to: scaling records are kept for a day at least.
+	// Within is the length of the window, from 1m to 24h.
 	//
-	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('1m') && duration(self) <= duration('24h')",message="write a duration from 1m to 24h, such as 10m or 6h"
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('1m') && duration(self) <= duration('24h')",message="must be a duration between 1m and 24h, such as 10m or 6h"
 	Within metav1.Duration `json:"within"`
 }

@@ -6,25 +6,29 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// ScalingRecord is one decision about one component: what it rested on, what else was proposed, what was done, and what came of it.
+// ScalingRecord is the audit record of one scaling decision for one component: its evidence, the proposals and guard
+// results, and the outcome. The cluster-scaler creates it before it applies the change.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
 // +kubebuilder:resource:shortName=sr,categories=metapilot
 // +kubebuilder:metadata:annotations="helm.sh/resource-policy=keep"
-// +kubebuilder:printcolumn:name="Scaler",type=string,JSONPath=`.spec.scaler`
+// +kubebuilder:printcolumn:name="Scaler",type=string,JSONPath=`.spec.scaler`,priority=1
 // +kubebuilder:printcolumn:name="Component",type=string,JSONPath=`.spec.component`
 // +kubebuilder:printcolumn:name="Decision",type=string,JSONPath=`.spec.decision`
 // +kubebuilder:printcolumn:name="Phase",type=string,JSONPath=`.status.phase`
-// +kubebuilder:printcolumn:name="Effect ms",type=integer,JSONPath=`.status.signalToEffectMilliseconds`
+// +kubebuilder:printcolumn:name="Effect ms",type=integer,JSONPath=`.status.signalToEffectMilliseconds`,priority=1
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 // +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.spec.reason`,priority=1
 type ScalingRecord struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
-	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="a record says what was decided and cannot be changed: delete it if it must not be kept"
-	Spec   ScalingRecordSpec   `json:"spec"`
+	// Spec is the decision. Immutable.
+	//
+	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="the spec of a ScalingRecord is immutable"
+	Spec ScalingRecordSpec `json:"spec"`
+	// Status is the progress and outcome of the decision.
 	Status ScalingRecordStatus `json:"status,omitempty"`
 }
 
@@ -37,206 +41,243 @@ type ScalingRecordList struct {
 	Items           []ScalingRecord `json:"items"`
 }
 
-// Decision is what was decided.
+// Decision is the type of a scaling decision.
 type Decision string
 
-// What can be decided.
+// Values of Decision.
 const (
-	DecisionUp      Decision = "Up"
-	DecisionDown    Decision = "Down"
-	DecisionFollow  Decision = "Follow"  // of requests what the next hours need, in place
-	DecisionRevert  Decision = "Revert"  // to the size that pods have, for they cannot get the decided one, or to fewer pods, for another one has not helped
-	DecisionRestart Decision = "Restart" // of the pods, one after the other, so that they profit from their size
-	DecisionHold    Decision = "Hold"    // a change was called for, and a guard held it
+	// DecisionUp is a scale-up, or the rollback of a scale-down.
+	DecisionUp Decision = "Up"
+	// DecisionDown is a scale-down.
+	DecisionDown Decision = "Down"
+	// DecisionFollow adjusts requests in place to the daily load pattern.
+	DecisionFollow Decision = "Follow"
+	// DecisionRevert undoes a size that the pods cannot get, or removes an added API server that did not help.
+	DecisionRevert Decision = "Revert"
+	// DecisionRestart is a rolling restart, so that pods make full use of their size.
+	DecisionRestart Decision = "Restart"
+	// DecisionHold is a change that a guard blocked.
+	DecisionHold Decision = "Hold"
 )
 
-// ScalingRecordSpec is the decision. It never changes.
+// ScalingRecordSpec is a scaling decision. It is immutable.
 type ScalingRecordSpec struct {
-	// Scaler is the ClusterScaler that decided, in the record's namespace.
+	// Scaler is the name of the ClusterScaler, in the record's namespace.
 	Scaler string `json:"scaler"`
-	// TargetUID is that of the TenantCluster or workload that the component belongs to, of a workload with a slash and its container: another one of the same name
-	// starts anew.
+	// TargetUID is the UID of the TenantCluster, or "<workload UID>/<container>" for a plain workload. A target that is
+	// recreated under the same name does not inherit the record.
 	//
 	// +optional
 	TargetUID types.UID `json:"targetUID,omitempty"`
-	// Component that the decision is about.
+	// Component is the name of the component.
 	Component string `json:"component"`
-	// Decision: Up, Down, Follow, Revert, Restart or Hold.
+	// Decision is Up (scale-up), Down (scale-down), Follow (requests adjusted to the daily load), Revert (an
+	// ineffective change undone), Restart (rolling restart) or Hold (blocked by a guard).
 	Decision Decision `json:"decision"`
-	// DryRun: the decision was not carried out because of the mode.
+	// DryRun is true if the decision was not applied because the mode is DryRun.
 	//
 	// +optional
 	DryRun bool `json:"dryRun,omitempty"`
-	// Disruptive: pods are replaced to carry it out.
+	// Disruptive is true if applying the decision replaces pods.
 	//
 	// +optional
 	Disruptive bool `json:"disruptive,omitempty"`
-	// Reason in words.
+	// Reason explains the decision.
 	Reason string `json:"reason"`
-	// Source that has seen what called for the change: oom, pressure, cpu, memory, seats, profile, probe, or ready for a pod that is not; empty for what no source calls for.
+	// Source is the signal that triggered the decision, such as oom, pressure, cpu, memory, throttling, seats, size,
+	// profile, probe, override, or ready for an unready pod. Empty for restarts and some reverts.
 	//
 	// +optional
 	Source string `json:"source,omitempty"`
-	// SignalAt is when what called for the change happened, as far as it is known.
+	// SignalAt is when the triggering event happened. Unset if unknown.
 	//
 	// +optional
 	SignalAt *metav1.MicroTime `json:"signalAt,omitempty"`
-	// SeenAt is when the scaler saw it.
+	// SeenAt is when the cluster-scaler observed the event.
 	SeenAt metav1.MicroTime `json:"seenAt"`
-	// DecidedAt is when it was decided.
+	// DecidedAt is when the decision was made.
 	DecidedAt metav1.MicroTime `json:"decidedAt"`
-	// From is the size before.
+	// From is the previous size.
 	From Size `json:"from"`
-	// To is the size that was decided; for a Hold the one that was wanted.
+	// To is the new size, or for a Hold the size that was blocked.
 	To Size `json:"to"`
-	// Pods that the component had; left out if it had none, or if that was not known.
+	// Pods is the number of pods at the time. Unset if zero or unknown.
 	//
 	// +optional
 	Pods int32 `json:"pods,omitempty"`
-	// Saving of a smaller size, over all pods.
+	// Saving is what a scale-down frees, summed over all pods.
 	//
 	// +optional
 	Saving *Saving `json:"saving,omitempty"`
-	// Unserved are the requests that waited for a seat and those that were turned away in a second, where another API server was called for because of
-	// them: the early check compares.
+	// Unserved is the number of requests queued by API Priority and Fairness plus those rejected per second. Set if
+	// they caused an API server to be added; the early check compares against it.
 	//
 	// +optional
 	Unserved *resource.Quantity `json:"unserved,omitempty"`
-	// Kills that were known, oldest first: what a status that was not written in time does not tell.
+	// Kills lists the OOM kills known at the time, oldest first.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxItems=16
 	// +listType=atomic
 	Kills []OOMKill `json:"kills,omitempty"`
-	// Evidence that the decision rests on.
+	// Evidence lists the observations on which the decision is based.
 	//
 	// +optional
 	// +listType=atomic
 	Evidence []Evidence `json:"evidence,omitempty"`
-	// Causes of the trouble, the surest first.
+	// Causes lists the diagnosed root causes, highest confidence first.
 	//
 	// +optional
 	// +listType=atomic
 	Causes []Cause `json:"causes,omitempty"`
-	// Proposals of all estimators, also of those that abstained.
+	// Proposals lists the result of every estimator, including those that abstained.
 	//
 	// +optional
 	// +listType=atomic
 	Proposals []Proposal `json:"proposals,omitempty"`
-	// Guards in their order, up to the one that held.
+	// Guards lists the guard results in evaluation order, up to the guard that blocked the change.
 	//
 	// +optional
 	// +listType=atomic
 	Guards []GuardVerdict `json:"guards,omitempty"`
 }
 
-// Saving is what a smaller size leaves to others, over all pods of the component.
+// Saving is what a scale-down frees, summed over all pods of the component.
 type Saving struct {
+	// Pods is the number of affected pods.
 	Pods int32 `json:"pods"`
+	// Requests is the total reduction of requests.
+	//
 	// +optional
 	Requests Quantities `json:"requests,omitempty"`
+	// Limits is the total reduction of limits.
+	//
 	// +optional
 	Limits Quantities `json:"limits,omitempty"`
 }
 
-// Evidence is something that a source has seen.
+// Evidence is one observation by a source.
 type Evidence struct {
+	// Source is the name of the source.
 	Source string `json:"source"`
+	// Pod is the name of the pod, if the observation concerns a single one.
+	//
 	// +optional
 	Pod string `json:"pod,omitempty"`
-	// Says it in words, with its numbers.
+	// Says describes the observation.
 	Says string `json:"says"`
+	// At is the time of the observation.
+	//
 	// +optional
 	At *metav1.Time `json:"at,omitempty"`
-	// Uses is what the pod used then.
+	// Uses is the pod's resource usage at that time.
 	//
 	// +optional
 	Uses Quantities `json:"uses,omitempty"`
 }
 
-// Proposal is what an estimator proposes for one resource.
+// Proposal is the result of one estimator for one resource.
 type Proposal struct {
+	// Estimator is the name of the estimator.
 	Estimator string `json:"estimator"`
-	// Resource is cpu or memory; empty if the estimator abstained as a whole.
+	// Resource is cpu, memory or replicas. Empty if the estimator abstained for all resources.
 	//
 	// +optional
 	Resource string `json:"resource,omitempty"`
-	// Value that is proposed: of the CPU request or of the memory limit.
+	// Value is the proposed amount, normally of the CPU request or the memory limit. Unset if the estimator abstained.
 	//
 	// +optional
 	Value *resource.Quantity `json:"value,omitempty"`
-	// Says why so much, or why nothing.
+	// Says explains the proposal or the abstention.
 	Says string `json:"says"`
 }
 
-// GuardVerdict is what a guard said.
+// GuardVerdict is the result of one guard.
 type GuardVerdict struct {
+	// Guard is the name of the guard.
 	Guard string `json:"guard"`
-	// Resource that it was asked about; empty for all.
+	// Resource is the resource that the guard evaluated. Empty for all resources.
 	//
 	// +optional
 	Resource string `json:"resource,omitempty"`
-	// Held: the guard held the change.
+	// Held is true if the guard blocked the change.
 	//
 	// +optional
 	Held bool `json:"held,omitempty"`
-	// Says why it held, or what it changed.
+	// Says explains why the guard blocked or adjusted the change.
 	//
 	// +optional
 	Says string `json:"says,omitempty"`
-	// Until when it holds at least.
+	// Until is the earliest time at which the guard may allow the change. Unset if unknown.
 	//
 	// +optional
 	Until *metav1.Time `json:"until,omitempty"`
 }
 
-// RecordPhase is how far a decision has got.
+// RecordPhase is the progress of a decision.
 type RecordPhase string
 
-// How far a decision has got.
+// Values of RecordPhase.
 const (
-	PhaseDecided    RecordPhase = "Decided"    // written down, not yet carried out
-	PhaseApplied    RecordPhase = "Applied"    // the size is stored where pods get it
-	PhaseEffective  RecordPhase = "Effective"  // running containers have it
-	PhaseVerified   RecordPhase = "Verified"   // and it was enough, as far as was looked
-	PhaseDegraded   RecordPhase = "Degraded"   // and a check found that something is wrong
-	PhaseEscalated  RecordPhase = "Escalated"  // it was not enough: a newer decision went further
-	PhaseRegretted  RecordPhase = "Regretted"  // it was taken back
-	PhaseSuperseded RecordPhase = "Superseded" // another size was decided before this one took effect
-	PhaseFailed     RecordPhase = "Failed"     // it could not be carried out
-	PhaseDryRun     RecordPhase = "DryRun"     // it is not carried out
-	PhaseHeld       RecordPhase = "Held"       // a guard held it
+	// PhaseDecided means recorded but not yet applied.
+	PhaseDecided RecordPhase = "Decided"
+	// PhaseApplied means that the desired size is stored.
+	PhaseApplied RecordPhase = "Applied"
+	// PhaseEffective means that all running containers have the size.
+	PhaseEffective RecordPhase = "Effective"
+	// PhaseVerified means that an outcome check passed.
+	PhaseVerified RecordPhase = "Verified"
+	// PhaseDegraded means that an outcome check failed.
+	PhaseDegraded RecordPhase = "Degraded"
+	// PhaseEscalated means that the size was insufficient and a further scale-up was needed.
+	PhaseEscalated RecordPhase = "Escalated"
+	// PhaseRegretted means that the scale-down was rolled back.
+	PhaseRegretted RecordPhase = "Regretted"
+	// PhaseSuperseded means that a newer decision replaced this one.
+	PhaseSuperseded RecordPhase = "Superseded"
+	// PhaseFailed means that the change could not be applied.
+	PhaseFailed RecordPhase = "Failed"
+	// PhaseDryRun means that the change was only recorded.
+	PhaseDryRun RecordPhase = "DryRun"
+	// PhaseHeld means that a guard blocked the change.
+	PhaseHeld RecordPhase = "Held"
 )
 
-// ScalingRecordStatus is what came of the decision.
+// ScalingRecordStatus is the progress and outcome of a decision.
 type ScalingRecordStatus struct {
+	// Phase is Decided (not yet applied), Applied (desired size stored), Effective (running containers have the size),
+	// Verified (outcome check passed), Degraded (outcome check failed), Escalated (a further scale-up was needed),
+	// Regretted (scale-down rolled back), Superseded (replaced by a newer decision), Failed (could not be applied),
+	// DryRun or Held (blocked by a guard).
+	//
 	// +optional
 	Phase RecordPhase `json:"phase,omitempty"`
-	// Message in words.
+	// Message gives details of the phase.
 	//
 	// +optional
 	Message string `json:"message,omitempty"`
-	// AppliedAt is when the size was stored.
+	// AppliedAt is when the desired size was stored.
 	//
 	// +optional
 	AppliedAt *metav1.MicroTime `json:"appliedAt,omitempty"`
-	// EffectiveAt is when the scaler saw all running containers with it.
+	// EffectiveAt is when the cluster-scaler observed the new size on all running containers.
 	//
 	// +optional
 	EffectiveAt *metav1.MicroTime `json:"effectiveAt,omitempty"`
-	// SignalToDecisionMilliseconds is the time from what happened to the decision.
+	// SignalToDecisionMilliseconds is the time from the triggering event to the decision.
 	//
 	// +optional
 	SignalToDecisionMilliseconds *int64 `json:"signalToDecisionMilliseconds,omitempty"`
-	// DecisionToEffectMilliseconds is the time from the decision to its effect.
+	// DecisionToEffectMilliseconds is the time from the decision to effectiveAt.
 	//
 	// +optional
 	DecisionToEffectMilliseconds *int64 `json:"decisionToEffectMilliseconds,omitempty"`
-	// SignalToEffectMilliseconds is both together.
+	// SignalToEffectMilliseconds is the time from the triggering event to effectiveAt.
 	//
 	// +optional
 	SignalToEffectMilliseconds *int64 `json:"signalToEffectMilliseconds,omitempty"`
-	// Outcomes of the early and the late check, and of the watch after a step down that was taken back.
+	// Outcomes lists the results of the early and late checks, and of the observation period if a scale-down was rolled
+	// back.
 	//
 	// +optional
 	// +listType=map
@@ -244,18 +285,19 @@ type ScalingRecordStatus struct {
 	Outcomes []Outcome `json:"outcomes,omitempty"`
 }
 
-// Outcome is what a check has found.
+// Outcome is the result of one outcome check.
 type Outcome struct {
-	// Check: early, late, or watch.
+	// Check is early, late or watch (the observation period after a scale-down).
 	Check string `json:"check"`
-	// At is when it was looked.
+	// At is the time of the check.
 	At metav1.Time `json:"at"`
-	// Good: no OOM at or below the new limit, and the component is ready.
+	// Good is true if the check passed: there was no OOM kill at this size, the component is ready, and the triggering
+	// symptom has ended.
 	Good bool `json:"good"`
-	// OOMKills since the effect.
+	// OOMKills is the number of OOM kills since the change took effect.
 	//
 	// +optional
 	OOMKills int32 `json:"oomKills,omitempty"`
-	// Says it in words.
+	// Says describes the result.
 	Says string `json:"says"`
 }

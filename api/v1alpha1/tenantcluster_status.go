@@ -2,17 +2,23 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// TenantClusterStatus is how the tenant is.
+// TenantClusterStatus is the observed state of a TenantCluster.
 type TenantClusterStatus struct {
-	// ObservedGeneration is the generation of the spec that this status is about.
+	// ObservedGeneration is the metadata.generation that this status describes. While an initialized tenant rolls out a
+	// new spec, it stays at the previous generation until the rollout finishes or stalls.
 	//
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
-	// Namespace in which the tenant runs.
+	// LastHandledReconcileAt is the last value of the reconcile.fluxcd.io/requestedAt annotation that the controller
+	// has handled. Change the annotation to request a reconcile.
+	//
+	// +optional
+	LastHandledReconcileAt string `json:"lastHandledReconcileAt,omitempty"`
+	// Namespace is the namespace of the meta cluster in which the control plane runs.
 	//
 	// +optional
 	Namespace string `json:"namespace,omitempty"`
-	// Version that all API servers run.
+	// Version is the Kubernetes version that all API servers run.
 	//
 	// +optional
 	Version string `json:"version,omitempty"`
@@ -20,89 +26,103 @@ type TenantClusterStatus struct {
 	//
 	// +optional
 	Replicas int32 `json:"replicas,omitempty"`
-	// ReadyReplicas is the number of API servers that are ready.
+	// ReadyReplicas is the number of ready API servers.
 	//
 	// +optional
 	ReadyReplicas int32 `json:"readyReplicas,omitempty"`
-	// Selector selects the API servers' pods, as the scale subresource wants it.
+	// Selector is the label selector of the API server pods, for the scale subresource.
 	//
 	// +optional
 	Selector string `json:"selector,omitempty"`
+	// Etcd is the state of the etcd cluster.
+	//
 	// +optional
 	Etcd EtcdStatus `json:"etcd,omitempty"`
-	// Initialization follows Cluster API's contract.
+	// Initialization follows the Cluster API control plane contract.
 	//
 	// +optional
 	Initialization Initialization `json:"initialization,omitempty"`
-	// ExternalManagedControlPlane is always true: no machine of the tenant runs its control plane (Cluster API's contract).
+	// ExternalManagedControlPlane is always true: the control plane does not run on the tenant's machines. It is part
+	// of the Cluster API control plane contract.
 	//
 	// +optional
 	ExternalManagedControlPlane bool `json:"externalManagedControlPlane,omitempty"`
-	// KubeconfigSecretRef names the Secret with the administrator's kubeconfig, beside the TenantCluster.
+	// KubeconfigSecretRef refers to the Secret with the admin kubeconfig (key "value") in the TenantCluster's
+	// namespace.
 	//
 	// +optional
 	KubeconfigSecretRef *SecretRef `json:"kubeconfigSecretRef,omitempty"`
-	// Sizes are those that the components' pods should have: the preset's, and what sizing says in their place.
+	// Sizes lists the desired size of each component: the preset, overridden by spec.sizing.
 	//
 	// +optional
 	// +listType=map
 	// +listMapKey=name
 	Sizes []ComponentSize `json:"sizes,omitempty"`
-	// Certificates are those that end first, one for each authority.
+	// Certificates lists, for each CA, the leaf certificate that expires first.
 	//
 	// +optional
 	// +listType=map
 	// +listMapKey=name
 	Certificates []CertificateStatus `json:"certificates,omitempty"`
+	// Conditions report the health of the control plane. Ready is true while the tenant is usable, also during a
+	// rollout, and false while Stalled is true; Available then shows whether it still serves requests. Reconciling
+	// and Stalled are present only while true.
+	//
 	// +optional
 	// +listType=map
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 }
 
-// EtcdStatus is how etcd is.
+// EtcdStatus is the state of a tenant's etcd cluster.
 type EtcdStatus struct {
-	// Version of etcd that the members run, or are being updated to.
+	// Version is the etcd version that the members run or are being updated to.
 	//
 	// +optional
 	Version string `json:"version,omitempty"`
-	// Members that are wanted.
+	// Members is the desired number of members.
 	//
 	// +optional
 	Members int32 `json:"members,omitempty"`
-	// ReadyMembers is the number of members that answer, such as "3/3".
+	// ReadyMembers is the number of healthy and desired members, such as "3/3".
 	//
 	// +optional
 	ReadyMembers string `json:"readyMembers,omitempty"`
-	// Leader is the pod of the leader.
+	// Leader is the name of the leader's pod.
 	//
 	// +optional
 	Leader string `json:"leader,omitempty"`
 }
 
-// Initialization tells whether the control plane has ever been usable.
+// Initialization reports whether the control plane has been initialized.
 type Initialization struct {
+	// ControlPlaneInitialized is true once the control plane has been usable. It never returns to false.
+	//
 	// +optional
 	ControlPlaneInitialized bool `json:"controlPlaneInitialized,omitempty"`
 }
 
-// SecretRef names a Secret in the same namespace.
+// SecretRef refers to a Secret in the same namespace.
 type SecretRef struct {
+	// Name is the name of the Secret.
 	Name string `json:"name"`
 }
 
-// ComponentSize is the size of one component.
+// ComponentSize is the desired size of one component.
 type ComponentSize struct {
+	// Name is the name of the component.
 	Name string `json:"name"`
 	// Replicas is the number of pods.
 	Replicas int32 `json:"replicas"`
-	// Size of each of them.
+	// Size is the size of each pod's main container.
 	Size Size `json:"size"`
 }
 
-// CertificateStatus is how long a certificate is valid.
+// CertificateStatus is the expiry of a certificate.
 type CertificateStatus struct {
-	Name     string      `json:"name"`
+	// Name identifies the certificate.
+	Name string `json:"name"`
+	// NotAfter is when the certificate expires.
 	NotAfter metav1.Time `json:"notAfter"`
 }
 

@@ -5,7 +5,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// TenantCluster is one hosted control plane: an etcd cluster, API servers, a controller manager and a scheduler in a namespace of their own.
+// TenantCluster is a hosted Kubernetes control plane: etcd, API servers, a controller manager and a scheduler, running
+// in a dedicated namespace of the meta cluster.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -18,14 +19,18 @@ import (
 // +kubebuilder:printcolumn:name="Endpoint",type=string,JSONPath=`.spec.controlPlaneEndpoint.host`,priority=1
 // +kubebuilder:printcolumn:name="Namespace",type=string,JSONPath=`.status.namespace`,priority=1
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
-// +kubebuilder:printcolumn:name="Message",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].message`
-// +kubebuilder:validation:XValidation:rule="self.metadata.name.size() <= 50 && !self.metadata.name.contains('.')",message="metadata.name becomes part of a namespace's name: write at most 50 characters and no dot"
+// +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`
+// +kubebuilder:printcolumn:name="Message",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].message`,priority=1
+// +kubebuilder:validation:XValidation:rule="self.metadata.name.size() <= 50 && !self.metadata.name.contains('.')",message="metadata.name must have at most 50 characters and no dots, because it is part of a namespace name"
 type TenantCluster struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
+	// Spec is the desired state.
+	//
 	// +kubebuilder:validation:Required
-	Spec   TenantClusterSpec   `json:"spec"`
+	Spec TenantClusterSpec `json:"spec"`
+	// Status is the observed state.
 	Status TenantClusterStatus `json:"status,omitempty"`
 }
 
@@ -38,71 +43,75 @@ type TenantClusterList struct {
 	Items           []TenantCluster `json:"items"`
 }
 
-// TenantClusterSpec is what the user wants of a tenant.
+// TenantClusterSpec is the desired state of a TenantCluster.
 //
-// +kubebuilder:validation:XValidation:rule="!has(oldSelf.controlPlaneEndpoint) || oldSelf.controlPlaneEndpoint == self.?controlPlaneEndpoint.orValue(oldSelf.controlPlaneEndpoint)",message="controlPlaneEndpoint cannot be changed once it is set, because kubeconfigs name it: leave it as it is, or create another TenantCluster"
+// +kubebuilder:validation:XValidation:rule="!has(oldSelf.controlPlaneEndpoint) || oldSelf.controlPlaneEndpoint == self.?controlPlaneEndpoint.orValue(oldSelf.controlPlaneEndpoint)",message="controlPlaneEndpoint is immutable once set, because kubeconfigs refer to it; create a new TenantCluster"
 type TenantClusterSpec struct {
-	// Version of Kubernetes, such as v1.36.3. It may be raised by one minor version at a time and never lowered by one.
+	// Version is the Kubernetes version, 1.35 or 1.36, such as v1.36.3. The minor version can be raised by one at a
+	// time and cannot be lowered.
 	//
 	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:XValidation:rule="self.matches('^v1[.](35|36)[.][0-9]+$')",message="write a version of Kubernetes 1.35 or 1.36 with a leading v, such as v1.36.3"
-	// +kubebuilder:validation:XValidation:rule="!self.matches('^v1[.][0-9]+[.][0-9]+$') || !oldSelf.matches('^v1[.][0-9]+[.][0-9]+$') || (int(self.split('.')[1]) - int(oldSelf.split('.')[1])) in [0, 1]",message="the minor version may stay or go up by one: write the next one first; it cannot go down"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^v1[.](35|36)[.][0-9]+$')",message="must be a Kubernetes 1.35 or 1.36 version with a leading v, such as v1.36.3"
+	// +kubebuilder:validation:XValidation:rule="!self.matches('^v1[.][0-9]+[.][0-9]+$') || !oldSelf.matches('^v1[.][0-9]+[.][0-9]+$') || (int(self.split('.')[1]) - int(oldSelf.split('.')[1])) in [0, 1]",message="the minor version cannot be lowered or skipped; upgrade one minor version at a time"
 	Version string `json:"version"`
 
-	// Replicas is the number of API servers; sizing may have decided for more, and never for fewer.
+	// Replicas is the minimum number of API servers, from 1 to 9. If sizing.apiServer.replicas is higher, that applies.
+	// Defaults to 1.
 	//
 	// +kubebuilder:default=1
-	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 9",message="write a number of API servers from 1 to 9"
+	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 9",message="the number of API servers must be between 1 and 9"
 	// +optional
 	Replicas *int32 `json:"replicas,omitempty"`
 
-	// ControlPlaneEndpoint is where clients reach the API servers. The operator fills it in; it cannot be changed afterwards.
+	// ControlPlaneEndpoint is the address of the tenant's API. The master-operator sets it. Immutable once set.
 	//
 	// +optional
 	ControlPlaneEndpoint *Endpoint `json:"controlPlaneEndpoint,omitempty"`
 
-	// Expose says how clients reach the API servers.
+	// Expose configures how clients reach the API servers. Immutable.
 	//
 	// +kubebuilder:default={type: ClusterIP}
 	// +optional
 	Expose Expose `json:"expose,omitempty"`
 
-	// Network of the tenant's own nodes, pods and Services. It cannot be changed.
+	// Network is the network configuration of the tenant cluster. Immutable.
 	//
 	// +kubebuilder:default={}
-	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="network cannot be changed in a living cluster: create another TenantCluster"
+	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="network is immutable; create a new TenantCluster"
 	// +optional
 	Network Network `json:"network,omitempty"`
 
-	// Etcd is the tenant's store.
+	// Etcd configures the tenant's etcd cluster.
 	//
 	// +kubebuilder:default={}
 	// +optional
 	Etcd Etcd `json:"etcd,omitempty"`
 
-	// APIServer holds what is special about the API servers.
+	// APIServer customizes kube-apiserver.
 	//
 	// +optional
 	APIServer Component `json:"apiServer,omitempty"`
 
-	// ControllerManager holds what is special about the controller manager.
+	// ControllerManager customizes kube-controller-manager.
 	//
 	// +optional
 	ControllerManager Component `json:"controllerManager,omitempty"`
 
-	// Scheduler holds what is special about the scheduler.
+	// Scheduler customizes kube-scheduler.
 	//
 	// +optional
 	Scheduler Component `json:"scheduler,omitempty"`
 
-	// ImageRepository replaces registry.k8s.io, or the images that the operator is configured with, for this tenant.
+	// ImageRepository is the registry, with an optional path, for this tenant's images. If unset, the images configured
+	// in the master-operator are used, by default from registry.k8s.io.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=255
-	// +kubebuilder:validation:XValidation:rule="self.matches('^([a-zA-Z0-9][a-zA-Z0-9.-]*(:[0-9]+)?(/[a-z0-9][a-z0-9._-]*)*)?$')",message="write a registry with an optional path, without scheme, tag or trailing slash, such as registry.example.org/k8s"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([a-zA-Z0-9][a-zA-Z0-9.-]*(:[0-9]+)?(/[a-z0-9][a-z0-9._-]*)*)?$')",message="must be a registry with an optional path and no scheme, tag or trailing slash, such as registry.example.org/k8s"
 	ImageRepository string `json:"imageRepository,omitempty"`
 
-	// ImagePullSecrets name Secrets with registry credentials in the namespace of the TenantCluster. The operator copies them to the tenant's namespace.
+	// ImagePullSecrets refers to Secrets with registry credentials in the TenantCluster's namespace. The
+	// master-operator copies them to the control plane's namespace.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxItems=8
@@ -110,28 +119,30 @@ type TenantClusterSpec struct {
 	// +listMapKey=name
 	ImagePullSecrets []PullSecretRef `json:"imagePullSecrets,omitempty"`
 
-	// Certificates says how long certificates are valid.
+	// Certificates configures the validity and renewal of certificates.
 	//
 	// +kubebuilder:default={}
 	// +optional
 	Certificates Certificates `json:"certificates,omitempty"`
 
-	// Sizing belongs to the ClusterScaler: replicas and resources that it has decided. Leave it out of Git.
+	// Sizing holds the replicas and resources that the ClusterScaler has decided. Do not set it, and omit it from
+	// manifests in Git: a component whose sizing has another field manager is not autoscaled, even after an OOM kill.
+	// Use "metapilot override" instead.
 	//
 	// +optional
 	Sizing Sizing `json:"sizing,omitempty"`
 }
 
-// PullSecretRef names an image pull secret.
+// PullSecretRef refers to an image pull secret.
 type PullSecretRef struct {
-	// Name of a Secret of type kubernetes.io/dockerconfigjson.
+	// Name is the name of a Secret of type kubernetes.io/dockerconfigjson.
 	//
 	// +kubebuilder:validation:MaxLength=200
-	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')",message="write the name of a Secret in the namespace of the TenantCluster"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')",message="must be the name of a Secret in the TenantCluster's namespace"
 	Name string `json:"name"`
 }
 
-// Endpoint is an address of the API.
+// Endpoint is the address of a tenant's API.
 type Endpoint struct {
 	// Host is a DNS name or an IP address.
 	//
@@ -145,92 +156,93 @@ type Endpoint struct {
 	Port int32 `json:"port"`
 }
 
-// ExposeType is a way to reach the API servers.
+// ExposeType is the type of the API servers' Service: ClusterIP or NodePort.
 //
-// +kubebuilder:validation:XValidation:rule="self in ['ClusterIP', 'NodePort']",message="write ClusterIP (clients inside the meta cluster) or NodePort (clients outside)"
+// +kubebuilder:validation:XValidation:rule="self in ['ClusterIP', 'NodePort']",message="must be ClusterIP (clients inside the meta cluster) or NodePort (clients outside)"
 // +kubebuilder:validation:MaxLength=32
 type ExposeType string
 
-// Ways to reach the API servers.
+// Values of ExposeType.
 const (
 	ExposeClusterIP ExposeType = "ClusterIP"
 	ExposeNodePort  ExposeType = "NodePort"
 )
 
-// Expose says how clients reach the API servers.
+// Expose configures how clients reach the API servers.
 //
-// +kubebuilder:validation:XValidation:rule="self.type != 'NodePort' || (has(self.hostname) && self.hostname.size() > 0)",message="expose.type NodePort needs expose.hostname: write the name or address under which clients reach the meta cluster's nodes"
-// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="expose cannot be changed, because kubeconfigs name the endpoint: create another TenantCluster"
+// +kubebuilder:validation:XValidation:rule="self.type != 'NodePort' || (has(self.hostname) && self.hostname.size() > 0)",message="expose.hostname is required for type NodePort; set it to the DNS name or IP address of the meta cluster's nodes"
+// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="expose is immutable, because kubeconfigs refer to the endpoint; create a new TenantCluster"
 type Expose struct {
-	// Type is ClusterIP or NodePort.
+	// Type is ClusterIP, for clients inside the meta cluster, or NodePort, for clients outside. Defaults to ClusterIP.
 	//
 	// +kubebuilder:default=ClusterIP
 	Type ExposeType `json:"type,omitempty"`
-	// Hostname is the DNS name or IP address that clients use; the API servers' certificate holds for it.
+	// Hostname is the DNS name or IP address that clients use. It is added to the API servers' certificate. Required
+	// for NodePort.
 	//
 	// +kubebuilder:validation:MaxLength=253
-	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$') || isIP(self)",message="write a DNS name in lower case or an IP address, without scheme and port"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$') || isIP(self)",message="must be a lowercase DNS name or an IP address, without scheme or port"
 	// +optional
 	Hostname string `json:"hostname,omitempty"`
 }
 
-// CIDR is a range of addresses.
+// CIDR is an IP address range in CIDR notation.
 //
 // +kubebuilder:validation:MaxLength=43
-// +kubebuilder:validation:XValidation:rule="isCIDR(self)",message="write a range of addresses such as 10.96.0.0/16"
+// +kubebuilder:validation:XValidation:rule="isCIDR(self)",message="must be a CIDR, such as 10.96.0.0/16"
 type CIDR string
 
-// Network of a tenant.
+// Network is the network configuration of a tenant cluster.
 type Network struct {
-	// ServiceCIDRs are the ranges of Service addresses: one, or one for each IP family.
+	// ServiceCIDRs are the Service address ranges: one, or one per IP family. Defaults to 10.96.0.0/16.
 	//
 	// +kubebuilder:default={"10.96.0.0/16"}
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=2
 	// +listType=atomic
 	ServiceCIDRs []CIDR `json:"serviceCIDRs,omitempty"`
-	// PodCIDRs are the ranges of pod addresses: one, or one for each IP family.
+	// PodCIDRs are the pod address ranges: one, or one per IP family. Defaults to 10.244.0.0/16.
 	//
 	// +kubebuilder:default={"10.244.0.0/16"}
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=2
 	// +listType=atomic
 	PodCIDRs []CIDR `json:"podCIDRs,omitempty"`
-	// ClusterDomain is the DNS domain of Services.
+	// ClusterDomain is the DNS domain of Services. Defaults to cluster.local.
 	//
 	// +kubebuilder:default=cluster.local
 	// +kubebuilder:validation:MaxLength=100
-	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')",message="write a DNS domain in lower case, such as cluster.local"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')",message="must be a lowercase DNS domain, such as cluster.local"
 	ClusterDomain string `json:"clusterDomain,omitempty"`
 }
 
-// Etcd is the store of a tenant.
+// Etcd configures a tenant's etcd cluster.
 type Etcd struct {
-	// Version of etcd, such as v3.6.14. It may change within 3.6. If it is left out, a tenant keeps the version that it runs, and a new one gets
-	// the newest that the operator was given an image for, or else v3.6.8.
+	// Version is an etcd 3.6 version, such as v3.6.14. If unset, an existing tenant keeps its version, and a new one
+	// gets the newest version for which the master-operator has an image configured, or else v3.6.8.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:XValidation:rule="self.matches('^v3[.]6[.][0-9]+$')",message="write a version of etcd 3.6 with a leading v, such as v3.6.14"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^v3[.]6[.][0-9]+$')",message="must be an etcd 3.6 version with a leading v, such as v3.6.14"
 	Version string `json:"version,omitempty"`
-	// Image replaces the image of etcd. It must hold the given version, with etcd on its PATH.
+	// Image overrides the etcd image. It must contain the specified version, with etcd on its PATH.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
-	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-zA-Z0-9._:/@-]*$') && !self.contains('//')",message="write an image reference without scheme or spaces, such as registry.example.org/name:tag"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-zA-Z0-9._:/@-]*$') && !self.contains('//')",message="must be an image reference without scheme or spaces, such as registry.example.org/name:tag"
 	Image string `json:"image,omitempty"`
-	// Members is the number of members: 1, or 3 to survive the loss of one. It cannot be changed.
+	// Members is the number of members: 1, or 3 to tolerate the loss of one. Defaults to 1. Immutable.
 	//
 	// +kubebuilder:default=1
-	// +kubebuilder:validation:XValidation:rule="self in [1, 3]",message="write 1 member, or 3 to survive the loss of one"
-	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="etcd.members cannot be changed yet: create another TenantCluster"
+	// +kubebuilder:validation:XValidation:rule="self in [1, 3]",message="must be 1, or 3 to tolerate the loss of one member"
+	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="etcd.members is immutable; create a new TenantCluster"
 	Members int32 `json:"members,omitempty"`
-	// Storage of each member. It cannot be changed.
+	// Storage configures the volume of each member. Immutable.
 	//
 	// +kubebuilder:default={}
-	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="etcd.storage cannot be changed, because a StatefulSet's volume claims cannot: create another TenantCluster"
+	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="etcd.storage is immutable, like a StatefulSet's volume claim templates; create a new TenantCluster"
 	Storage EtcdStorage `json:"storage,omitempty"`
-	// ExtraArgs are flags for etcd beside those that Metapilot sets.
+	// ExtraArgs are additional command-line flags for etcd.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
@@ -239,29 +251,31 @@ type Etcd struct {
 	ExtraArgs []Arg `json:"extraArgs,omitempty"`
 }
 
-// EtcdStorage is the volume of an etcd member.
+// EtcdStorage configures the volume of an etcd member.
 type EtcdStorage struct {
-	// Class is the StorageClass; empty for the default one of the meta cluster.
+	// Class is the name of the StorageClass. If unset, the meta cluster's default is used.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	Class string `json:"class,omitempty"`
-	// Size of the volume. Twice the quota of the database (2Gi) and some is a good start.
+	// Size is the capacity of the volume, at least 1Gi. Allow more than twice the database quota of 2Gi. Defaults to
+	// 8Gi.
 	//
 	// +kubebuilder:default="8Gi"
-	// +kubebuilder:validation:XValidation:rule="type(self) == string && isQuantity(self) && quantity(self).compareTo(quantity('1Gi')) >= 0",message="write at least 1Gi, as a string such as 8Gi"
+	// +kubebuilder:validation:XValidation:rule="type(self) == string && isQuantity(self) && quantity(self).compareTo(quantity('1Gi')) >= 0",message="must be a quantity string of at least 1Gi, such as 8Gi"
 	Size resource.Quantity `json:"size,omitempty"`
 }
 
-// Component is what is special about one component.
+// Component customizes one control plane component.
 type Component struct {
-	// Image replaces the component's image. It must hold the tenant's version, with the component on its PATH.
+	// Image overrides the component's image. It must contain the tenant's Kubernetes version, with the component on its
+	// PATH.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
-	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-zA-Z0-9._:/@-]*$') && !self.contains('//')",message="write an image reference without scheme or spaces, such as registry.example.org/name:tag"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-zA-Z0-9._:/@-]*$') && !self.contains('//')",message="must be an image reference without scheme or spaces, such as registry.example.org/name:tag"
 	Image string `json:"image,omitempty"`
-	// ExtraArgs are flags beside those that Metapilot sets. They are checked against the flags that the component's version knows.
+	// ExtraArgs are additional command-line flags. They are validated against the flags of the component's version.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
@@ -270,95 +284,113 @@ type Component struct {
 	ExtraArgs []Arg `json:"extraArgs,omitempty"`
 }
 
-// Arg is a flag of a program.
+// Arg is a command-line flag.
 type Arg struct {
-	// Name of the flag without the leading dashes.
+	// Name is the name of the flag, without leading dashes.
 	//
 	// +kubebuilder:validation:MaxLength=100
-	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9][a-zA-Z0-9.-]*$')",message="write the flag's name without the leading dashes and without =value, such as event-ttl"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9][a-zA-Z0-9.-]*$')",message="must be a flag name without leading dashes or =value, such as event-ttl"
 	Name string `json:"name"`
-	// Value of the flag; write "true" for a switch.
+	// Value is the value of the flag. Use "true" to enable a boolean flag.
 	//
 	// +kubebuilder:validation:MaxLength=4096
 	Value string `json:"value"`
 }
 
-// Certificates says how long certificates are valid.
+// Certificates configures the validity and renewal of certificates.
 //
-// +kubebuilder:validation:XValidation:rule="!has(self.renewBefore) || (duration(self.renewBefore) >= duration('10m') && duration(self.renewBefore).getSeconds() * 3 <= duration(self.leafValidity).getSeconds() * 2)",message="certificates.renewBefore: write at least 10m and at most two thirds of certificates.leafValidity"
+// +kubebuilder:validation:XValidation:rule="!has(self.renewBefore) || (duration(self.renewBefore) >= duration('10m') && duration(self.renewBefore).getSeconds() * 3 <= duration(self.leafValidity).getSeconds() * 2)",message="certificates.renewBefore must be between 10m and two thirds of certificates.leafValidity"
 type Certificates struct {
-	// LeafValidity is how long a certificate that is no authority is valid, from 1h to 8760h (one year).
+	// LeafValidity is the validity of certificates other than CAs, from 1h to 8760h. Defaults to 8760h (one year).
 	//
 	// +kubebuilder:default="8760h"
-	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('1h') && duration(self) <= duration('8760h')",message="write a duration from 1h to 8760h (one year)"
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('1h') && duration(self) <= duration('8760h')",message="must be a duration between 1h and 8760h (one year)"
 	LeafValidity metav1.Duration `json:"leafValidity,omitempty"`
-	// RenewBefore is how long before its end a certificate is replaced; a third of its validity if left out.
+	// RenewBefore is how long before expiry a certificate is renewed, from 10m to two thirds of leafValidity. Defaults
+	// to one third of leafValidity.
 	//
 	// +optional
 	RenewBefore *metav1.Duration `json:"renewBefore,omitempty"`
 }
 
-// Sizing is the decided size of each component; what is left out has the size of the preset.
+// Sizing holds the size that the ClusterScaler has decided for each component. Unset values come from the preset.
 type Sizing struct {
+	// Etcd is the size of etcd.
+	//
 	// +optional
 	Etcd *EtcdSizing `json:"etcd,omitempty"`
+	// APIServer is the size of kube-apiserver.
+	//
 	// +optional
 	APIServer *ComponentSizing `json:"apiServer,omitempty"`
+	// ControllerManager is the size of kube-controller-manager.
+	//
 	// +optional
 	ControllerManager *ComponentSizing `json:"controllerManager,omitempty"`
+	// Scheduler is the size of kube-scheduler.
+	//
 	// +optional
 	Scheduler *ComponentSizing `json:"scheduler,omitempty"`
 }
 
-// EtcdSizing is the decided size of each etcd member.
+// EtcdSizing is the size of each etcd member.
 type EtcdSizing struct {
+	// Resources are the requests and limits of each member.
+	//
 	// +optional
 	Resources Resources `json:"resources,omitempty"`
 }
 
-// ComponentSizing is the decided size of a stateless component.
+// ComponentSizing is the size of a stateless component.
 type ComponentSizing struct {
-	// Replicas is the number of pods.
+	// Replicas is the number of pods, from 1 to 9.
 	//
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 9",message="write a number of replicas from 1 to 9"
+	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 9",message="must be between 1 and 9"
 	Replicas *int32 `json:"replicas,omitempty"`
+	// Resources are the requests and limits of each pod's main container.
+	//
 	// +optional
 	Resources Resources `json:"resources,omitempty"`
-	// RestartedAt: pods that are older are replaced, one after the other, the new one first.
+	// RestartedAt triggers a rolling restart when it changes. Each old pod is removed only after its replacement is
+	// ready.
 	//
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="self > timestamp('1970-01-01T00:00:00Z')",message="write a time such as 2026-12-01T08:00:00Z"
+	// +kubebuilder:validation:XValidation:rule="self > timestamp('1970-01-01T00:00:00Z')",message="must be an RFC 3339 timestamp, such as 2026-12-01T08:00:00Z"
 	RestartedAt *metav1.Time `json:"restartedAt,omitempty"`
 }
 
-// Resources of one container.
+// Resources are the requests and limits of one container.
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.requests) || !has(self.limits) || !has(self.requests.cpu) || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0",message="requests.cpu must not be above limits.cpu"
 // +kubebuilder:validation:XValidation:rule="!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0",message="requests.memory must not be above limits.memory"
 type Resources struct {
+	// Requests are the resource requests. Unset values come from the preset.
+	//
 	// +optional
 	Requests Amounts `json:"requests,omitempty"`
+	// Limits are the resource limits. Unset values come from the preset.
+	//
 	// +optional
 	Limits Amounts `json:"limits,omitempty"`
 }
 
-// Amounts of resources. What is left out stays as the preset has it.
+// Amounts holds amounts of CPU and memory. Unset values come from the preset.
 //
-// +kubebuilder:validation:XValidation:rule="!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity('10m')) >= 0",message="cpu: write at least 10m"
-// +kubebuilder:validation:XValidation:rule="!has(self.memory) || quantity(string(self.memory)).compareTo(quantity('32Mi')) >= 0",message="memory: write at least 32Mi"
+// +kubebuilder:validation:XValidation:rule="!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity('10m')) >= 0",message="cpu must be at least 10m"
+// +kubebuilder:validation:XValidation:rule="!has(self.memory) || quantity(string(self.memory)).compareTo(quantity('32Mi')) >= 0",message="memory must be at least 32Mi"
 type Amounts struct {
-	// CPU in cores, such as 500m.
+	// CPU is in cores, such as 500m. At least 10m.
 	//
 	// +optional
 	CPU *resource.Quantity `json:"cpu,omitempty"`
-	// Memory in bytes, such as 512Mi.
+	// Memory is in bytes, such as 512Mi. At least 32Mi.
 	//
 	// +optional
 	Memory *resource.Quantity `json:"memory,omitempty"`
 }
 
-// APIServers is how many there are to be: as many as the user asks for, or more where that was decided. So who scales a tenant by hand gets more at once.
+// APIServers returns the desired number of API servers: the greater of spec.replicas and the autoscaled count.
 func (t *TenantCluster) APIServers() int32 {
 	n := int32(1)
 	if t.Spec.Replicas != nil {

@@ -5,82 +5,101 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// AlgorithmAnnotation on a workload names the algorithm of its profile, if the profile itself names none.
+// AlgorithmAnnotation on a workload selects the algorithm of its WorkloadProfile, unless spec.algorithm is set.
 const AlgorithmAnnotation = "metapilot.io/algorithm"
 
-// Conditions of a WorkloadProfile beside Ready and Stalled.
+// Condition types of a WorkloadProfile, in addition to Ready and Stalled.
 const (
-	// TargetFoundCondition: the workload is there. While it is not, nothing of the profile changes and nothing is forgotten.
+	// TargetFoundCondition is true if the workload exists. While it is false, the profile keeps its history and is not
+	// updated.
 	TargetFoundCondition = "TargetFound"
-	// AlgorithmKnownCondition: there is an algorithm of the name that was asked for.
+	// AlgorithmKnownCondition is true if the requested algorithm exists.
 	AlgorithmKnownCondition = "AlgorithmKnown"
-	// SourcesAnswerCondition: every source of usage answers, in full and in its senses.
+	// SourcesAnswerCondition is true if every usage source returns complete and valid data.
 	SourcesAnswerCondition = "SourcesAnswer"
-	// CheckpointSavedCondition: the history is kept where a restart finds it.
+	// CheckpointSavedCondition is true if the usage history is saved in a WorkloadProfileCheckpoint.
 	CheckpointSavedCondition = "CheckpointSaved"
 )
 
-// WorkloadProfileStatus is what is known of a workload's use.
+// WorkloadProfileStatus is the observed usage of a workload and the resulting recommendations.
 type WorkloadProfileStatus struct {
+	// ObservedGeneration is the metadata.generation that this status describes.
+	//
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
-	// Algorithm in use.
+	// LastHandledReconcileAt is the last value of the reconcile.fluxcd.io/requestedAt annotation that the controller
+	// has handled. Change the annotation to request a reconcile.
+	//
+	// +optional
+	LastHandledReconcileAt string `json:"lastHandledReconcileAt,omitempty"`
+	// Algorithm is the algorithm in use.
 	//
 	// +optional
 	Algorithm string `json:"algorithm,omitempty"`
-	// Replicas that were seen within a day. Peaks are those of the hungriest one.
+	// Replicas is the number of replicas observed within the last day. Peaks are those of the replica with the highest
+	// usage.
 	//
 	// +optional
 	Replicas int32 `json:"replicas,omitempty"`
-	// LastSample is the time of the newest.
+	// LastSample is the time of the newest usage sample.
 	//
 	// +optional
 	LastSample *metav1.Time `json:"lastSample,omitempty"`
-	// Sources of usage, and how they do.
+	// Sources reports the health of each usage source.
 	//
 	// +optional
 	// +listType=map
 	// +listMapKey=name
 	Sources []ProfileSource `json:"sources,omitempty"`
+	// Containers reports the usage and recommendations of each container.
+	//
 	// +optional
 	// +listType=map
 	// +listMapKey=name
 	Containers []ContainerProfile `json:"containers,omitempty"`
+	// Conditions are Ready, Stalled, TargetFound, AlgorithmKnown, SourcesAnswer and CheckpointSaved.
+	//
 	// +optional
 	// +listType=map
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 }
 
-// ProfileSource is one source of usage.
+// ProfileSource is the health of one usage source.
 type ProfileSource struct {
+	// Name is the name of the source, such as metrics-server or prometheus.
 	Name string `json:"name"`
-	// LastSample of this workload that came from it.
+	// LastSample is the time of the source's newest sample for this workload.
 	//
 	// +optional
 	LastSample *metav1.Time `json:"lastSample,omitempty"`
-	// Fault is what is wrong with its answers; empty if nothing is.
+	// Fault describes the source's current error. Empty if it is healthy.
 	//
 	// +optional
 	Fault string `json:"fault,omitempty"`
 }
 
-// ContainerProfile is what is known of one container of the workload, over all its replicas.
+// ContainerProfile is the usage and recommendation of one container, over all replicas.
 type ContainerProfile struct {
+	// Name is the name of the container.
 	Name string `json:"name"`
-	// Recommended size: requests as targeted, limits in the proportion that the workload's own have, so that the QoS class stays.
+	// Recommended is the recommended size. Limits keep the workload's ratio to requests, which preserves the QoS class.
 	//
 	// +optional
 	Recommended Size `json:"recommended,omitempty"`
+	// CPU is the CPU usage and recommendation, in cores.
+	//
 	// +optional
 	CPU ResourceProfile `json:"cpu,omitempty"`
+	// Memory is the memory usage and recommendation, in bytes.
+	//
 	// +optional
 	Memory ResourceProfile `json:"memory,omitempty"`
-	// OOMFloor is what kills for want of memory have taught.
+	// OOMFloor is the minimum memory recommendation derived from OOM kills. Unset if there is none.
 	//
 	// +optional
 	OOMFloor *OOMFloor `json:"oomFloor,omitempty"`
-	// BadSamples were not counted.
+	// BadSamples counts discarded samples by reason.
 	//
 	// +optional
 	// +listType=map
@@ -88,57 +107,58 @@ type ContainerProfile struct {
 	BadSamples []BadSamples `json:"badSamples,omitempty"`
 }
 
-// ResourceProfile is the use of one resource and what is recommended of it.
+// ResourceProfile is the usage and recommendation of one resource.
 type ResourceProfile struct {
-	// Target is the recommendation: for the request of CPU, and for what memory has to be there.
+	// Target is the recommendation: the CPU request, or the memory that must be available to the container.
 	//
 	// +optional
 	Target *resource.Quantity `json:"target,omitempty"`
-	// Lower: a size below this is too small.
+	// Lower is the lower bound of the recommendation. A smaller size is insufficient.
 	//
 	// +optional
 	Lower *resource.Quantity `json:"lower,omitempty"`
-	// Upper: a size above this is wasteful.
+	// Upper is the upper bound of the recommendation. A larger size is wasteful.
 	//
 	// +optional
 	Upper *resource.Quantity `json:"upper,omitempty"`
-	// Uncapped is the target without bounds.max.
+	// Uncapped is the target before the maximum in spec.containers is applied.
 	//
 	// +optional
 	Uncapped *resource.Quantity `json:"uncapped,omitempty"`
-	// Reason is why the target is what it is.
+	// Reason explains the target.
 	//
 	// +optional
 	Reason string `json:"reason,omitempty"`
-	// Samples that were counted.
+	// Samples is the number of accepted samples.
 	//
 	// +optional
 	Samples int64 `json:"samples,omitempty"`
-	// Since when there are samples.
+	// Since is the start of the usage history.
 	//
 	// +optional
 	Since *metav1.Time `json:"since,omitempty"`
-	// GapsPercent of the last 24 hours, or of the time since the first sample, that nothing was seen of.
+	// GapsPercent is the percentage of the last 24 hours, or of the history if that is shorter, without samples.
 	//
 	// +optional
 	GapsPercent int32 `json:"gapsPercent"`
-	// Usage of the hungriest replica over some windows.
+	// Usage gives percentiles for the replica with the highest usage, over several windows.
 	//
 	// +optional
 	// +listType=map
 	// +listMapKey=window
 	Usage []UsageWindow `json:"usage,omitempty"`
-	// GrowthPerHour of the peaks of the last six hours.
+	// GrowthPerHour is the trend of peak usage over the last six hours.
 	//
 	// +optional
 	GrowthPerHour *resource.Quantity `json:"growthPerHour,omitempty"`
-	// Recent are the peaks of the last 24 hours, each of half an hour, the oldest first, in thousandths of a core or MiB; -1 where nothing was seen.
+	// Recent lists the half-hourly peaks of the last 24 hours, oldest first, in millicores or MiB. A value of -1 means
+	// no data.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxItems=48
 	// +listType=atomic
 	Recent []int64 `json:"recent,omitempty"`
-	// Algorithms and what each of them recommends, before what kills, gaps and bounds make of it.
+	// Algorithms lists each algorithm's recommendation, before adjustment for OOM kills, gaps and bounds.
 	//
 	// +optional
 	// +listType=map
@@ -146,70 +166,84 @@ type ResourceProfile struct {
 	Algorithms []AlgorithmProfile `json:"algorithms,omitempty"`
 }
 
-// UsageWindow are percentiles of peaks: of five minutes over an hour and a day, of three hours over a week.
+// UsageWindow gives percentiles of peak usage: of 5-minute peaks over 1h and 24h, and of 3-hour peaks over 168h.
 type UsageWindow struct {
 	// Window is 1h, 24h or 168h.
-	Window string            `json:"window"`
-	P50    resource.Quantity `json:"p50"`
-	P90    resource.Quantity `json:"p90"`
-	P95    resource.Quantity `json:"p95"`
-	P99    resource.Quantity `json:"p99"`
-	Max    resource.Quantity `json:"max"`
+	Window string `json:"window"`
+	// P50 is the median.
+	P50 resource.Quantity `json:"p50"`
+	// P90 is the 90th percentile.
+	P90 resource.Quantity `json:"p90"`
+	// P95 is the 95th percentile.
+	P95 resource.Quantity `json:"p95"`
+	// P99 is the 99th percentile.
+	P99 resource.Quantity `json:"p99"`
+	// Max is the maximum.
+	Max resource.Quantity `json:"max"`
 }
 
-// AlgorithmProfile is what one algorithm recommends, and how it would have done on what was really used.
+// AlgorithmProfile is one algorithm's recommendation and its backtest against actual usage.
 type AlgorithmProfile struct {
+	// Name is the name of the algorithm.
 	Name string `json:"name"`
-	// Chosen by auto, at present.
+	// Chosen is true if the auto algorithm currently selects this one.
 	//
 	// +optional
 	Chosen bool `json:"chosen,omitempty"`
+	// Target is the recommendation.
+	//
 	// +optional
 	Target *resource.Quantity `json:"target,omitempty"`
+	// Lower is the lower bound of the recommendation.
+	//
 	// +optional
 	Lower *resource.Quantity `json:"lower,omitempty"`
+	// Upper is the upper bound of the recommendation.
+	//
 	// +optional
 	Upper *resource.Quantity `json:"upper,omitempty"`
-	// Score is what its recommendations have cost of late, in requests: idle + k x exceeded + changes. Less is better; empty for the first day.
+	// Score is the recent cost of the recommendations: a weighted sum of idle capacity, time exceeded and number of
+	// changes. Lower is better. Unset during the first day.
 	//
 	// +optional
 	Score *resource.Quantity `json:"score,omitempty"`
-	// IdlePercent of the request was not used.
+	// IdlePercent is the percentage of the recommended request that was unused.
 	//
 	// +optional
 	IdlePercent *int32 `json:"idlePercent,omitempty"`
-	// Exceeded is the share of time in which more was used.
+	// Exceeded is the fraction of time in which usage exceeded the recommendation.
 	//
 	// +optional
 	Exceeded *resource.Quantity `json:"exceeded,omitempty"`
-	// ChangesPerDay of the request.
+	// ChangesPerDay is how often the recommendation changed.
 	//
 	// +optional
 	ChangesPerDay *resource.Quantity `json:"changesPerDay,omitempty"`
-	// Reason in words, also if it recommends nothing.
+	// Reason explains the recommendation, or why there is none.
 	//
 	// +optional
 	Reason string `json:"reason,omitempty"`
 }
 
-// OOMFloor is what memory is not recommended below.
+// OOMFloor is the minimum memory recommendation derived from OOM kills.
 type OOMFloor struct {
-	// Bytes of memory.
+	// Bytes is the minimum.
 	Bytes resource.Quantity `json:"bytes"`
-	// Limit at which the last kill happened, or the peak that was seen, if that is more.
+	// Limit is the memory limit at the last OOM kill, or the observed peak if that is higher.
 	Limit resource.Quantity `json:"limit"`
-	// LastKill is when.
+	// LastKill is the time of the last OOM kill.
 	LastKill metav1.Time `json:"lastKill"`
-	// Kills since the floor is known.
+	// Kills is the number of OOM kills since the floor was first set.
 	Kills int32 `json:"kills"`
-	// ContraryHours are the hours since, in which usage was seen to stay well below; 168 let the floor go.
+	// ContraryHours is the number of hours since the last kill with usage well below the floor. At 168 the floor is
+	// removed.
 	ContraryHours int32 `json:"contraryHours"`
 }
 
-// BadSamples of one fault.
+// BadSamples counts the samples discarded for one reason.
 type BadSamples struct {
-	// Fault: Invalid, OutOfOrder, Future or ClockJump.
+	// Fault is Invalid, OutOfOrder, Future or ClockJump.
 	Fault string `json:"fault"`
-	// Count ends at 255.
+	// Count is the number of samples, capped at 255.
 	Count int32 `json:"count"`
 }

@@ -2,25 +2,29 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// WorkloadProfile is what one workload really uses, container by container, and what every algorithm would give it.
+// WorkloadProfile reports the CPU and memory usage of each container of one workload, and recommends sizes. The
+// workload-recommender creates one for each workload that matches its selector; users may create more.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
 // +kubebuilder:resource:shortName=wp,categories=metapilot
 // +kubebuilder:metadata:annotations="helm.sh/resource-policy=keep"
-// +kubebuilder:printcolumn:name="Kind",type=string,JSONPath=`.spec.targetRef.kind`
-// +kubebuilder:printcolumn:name="Workload",type=string,JSONPath=`.spec.targetRef.name`
+// +kubebuilder:printcolumn:name="Kind",type=string,JSONPath=`.spec.targetRef.kind`,priority=1
+// +kubebuilder:printcolumn:name="Workload",type=string,JSONPath=`.spec.targetRef.name`,priority=1
 // +kubebuilder:printcolumn:name="CPU",type=string,JSONPath=`.status.containers[0].cpu.target`
 // +kubebuilder:printcolumn:name="Memory",type=string,JSONPath=`.status.containers[0].memory.target`
-// +kubebuilder:printcolumn:name="Gaps",type=string,JSONPath=`.status.containers[0].cpu.gapsPercent`
+// +kubebuilder:printcolumn:name="Gaps",type=string,JSONPath=`.status.containers[0].cpu.gapsPercent`,priority=1
 // +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
-// +kubebuilder:printcolumn:name="Message",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].message`
+// +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`
+// +kubebuilder:printcolumn:name="Message",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].message`,priority=1
 type WorkloadProfile struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
-	Spec   WorkloadProfileSpec   `json:"spec"`
+	// Spec selects the workload, the algorithm and the bounds.
+	Spec WorkloadProfileSpec `json:"spec"`
+	// Status is the observed usage and the recommendations.
 	Status WorkloadProfileStatus `json:"status,omitempty"`
 }
 
@@ -33,19 +37,21 @@ type WorkloadProfileList struct {
 	Items           []WorkloadProfile `json:"items"`
 }
 
-// WorkloadProfileSpec is which workload, by which algorithm, within which bounds.
+// WorkloadProfileSpec selects the workload, the algorithm and the bounds.
 type WorkloadProfileSpec struct {
-	// TargetRef names the workload, in the profile's namespace.
+	// TargetRef refers to the workload, in the profile's namespace. Immutable.
 	//
-	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="the target cannot be changed, because the history is about it: create another WorkloadProfile"
+	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="targetRef is immutable, because the usage history belongs to it; create a new WorkloadProfile"
 	TargetRef ProfileTarget `json:"targetRef"`
-	// Algorithm that recommends. If left out, what the workload's annotation metapilot.io/algorithm says, and else the recommender's default.
+	// Algorithm is auto, peak-trend, window, seasonal, headroom or vpa. Defaults to the workload's
+	// metapilot.io/algorithm annotation, then to the workload-recommender's --algorithm flag.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:XValidation:rule="self in ['auto', 'peak-trend', 'window', 'seasonal', 'headroom', 'vpa']",message="write auto, peak-trend, window, seasonal, headroom or vpa"
+	// +kubebuilder:validation:XValidation:rule="self in ['auto', 'peak-trend', 'window', 'seasonal', 'headroom', 'vpa']",message="must be auto, peak-trend, window, seasonal, headroom or vpa"
 	Algorithm string `json:"algorithm,omitempty"`
-	// Containers have bounds; the name * stands for all that are not named.
+	// Containers sets bounds on the recommendations per container. The name "*" matches all containers without their
+	// own entry.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxItems=6
@@ -54,43 +60,51 @@ type WorkloadProfileSpec struct {
 	Containers []ContainerBounds `json:"containers,omitempty"`
 }
 
-// ProfileTarget names a workload: a Deployment, StatefulSet, DaemonSet, or anything with a scale subresource.
+// ProfileTarget refers to a Deployment, StatefulSet, DaemonSet, or any resource with a scale subresource.
 type ProfileTarget struct {
+	// APIVersion is the API version of the workload. Defaults to apps/v1.
+	//
 	// +kubebuilder:default="apps/v1"
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
 	// +optional
 	APIVersion string `json:"apiVersion,omitempty"`
+	// Kind is the kind of the workload.
+	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=63
 	Kind string `json:"kind"`
+	// Name is the name of the workload.
+	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253
 	Name string `json:"name"`
 }
 
-// ContainerBounds are what is recommended at least and at most.
+// ContainerBounds bounds the recommendations for one container.
 type ContainerBounds struct {
+	// Name is the name of the container, or "*" for all without their own entry.
+	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=63
 	Name string `json:"name"`
 	// +optional
 	Bounds `json:",inline"`
-	// MemoryPerCore keeps the two recommendations in proportion, as machines are: what is too low of the other is raised.
+	// MemoryPerCore keeps the ratio of recommended memory to CPU within a range, by raising whichever is too low.
 	//
 	// +optional
 	MemoryPerCore MemoryPerCore `json:"memoryPerCore,omitempty"`
 }
 
-// MemoryPerCore is an amount of memory for each core of CPU; what is left out is no bound.
+// MemoryPerCore is a range of memory per CPU core, at least 1Mi. An unset end is unbounded.
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.min) || !has(self.max) || quantity(string(self.min)).compareTo(quantity(string(self.max))) <= 0",message="memoryPerCore.min must not be above memoryPerCore.max"
-// +kubebuilder:validation:XValidation:rule="!has(self.min) || quantity(string(self.min)).compareTo(quantity('1Mi')) >= 0",message="memoryPerCore.min: write at least 1Mi"
-// +kubebuilder:validation:XValidation:rule="!has(self.max) || quantity(string(self.max)).compareTo(quantity('1Mi')) >= 0",message="memoryPerCore.max: write at least 1Mi"
+// +kubebuilder:validation:XValidation:rule="!has(self.min) || quantity(string(self.min)).compareTo(quantity('1Mi')) >= 0",message="memoryPerCore.min must be at least 1Mi"
+// +kubebuilder:validation:XValidation:rule="!has(self.max) || quantity(string(self.max)).compareTo(quantity('1Mi')) >= 0",message="memoryPerCore.max must be at least 1Mi"
 type MemoryPerCore Range
 
-// WorkloadProfileCheckpoint keeps what a WorkloadProfile's history adds up to, so that a restart of the recommender loses nothing. It is written by
-// the recommender alone, has the name of its profile, and is not for people to read.
+// WorkloadProfileCheckpoint stores the usage history of the WorkloadProfile of the same name, so that it survives a
+// restart of the workload-recommender. It is internal state; do not edit it.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:shortName=wpc
@@ -101,6 +115,7 @@ type WorkloadProfileCheckpoint struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
+	// Spec is the saved history.
 	Spec WorkloadProfileCheckpointSpec `json:"spec"`
 }
 
@@ -113,12 +128,14 @@ type WorkloadProfileCheckpointList struct {
 	Items           []WorkloadProfileCheckpoint `json:"items"`
 }
 
-// WorkloadProfileCheckpointSpec is one saved history.
+// WorkloadProfileCheckpointSpec is a saved usage history.
 type WorkloadProfileCheckpointSpec struct {
-	// Saved is when.
+	// Saved is when the checkpoint was written.
 	Saved metav1.Time `json:"saved"`
-	// Samples that the history rests on, of all containers: one with less never takes the place of one with more.
+	// Samples is the number of samples over all containers. A checkpoint is never replaced by one with fewer.
 	Samples int64 `json:"samples"`
+	// Containers holds the history of each container.
+	//
 	// +optional
 	// +kubebuilder:validation:MaxItems=128
 	// +listType=map
@@ -126,12 +143,14 @@ type WorkloadProfileCheckpointSpec struct {
 	Containers []ContainerCheckpoint `json:"containers,omitempty"`
 }
 
-// ContainerCheckpoint is the history of one container.
+// ContainerCheckpoint is the usage history of one container.
 type ContainerCheckpoint struct {
+	// Name is the name of the container.
+	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=63
 	Name string `json:"name"`
-	// State is the compact form of recommender/model, with its version and checksum.
+	// State is the history in a binary encoding, with a version and a checksum.
 	//
 	// +kubebuilder:validation:MaxLength=524288
 	State []byte `json:"state"`

@@ -31,9 +31,11 @@ spec:
       type: integer
     - jsonPath: .status.total.would.saved.requests.cpu
       name: Saves CPU
+      priority: 1
       type: string
     - jsonPath: .status.total.would.saved.requests.memory
       name: Saves memory
+      priority: 1
       type: string
     - jsonPath: .status.total.held.changes
       name: Held
@@ -47,8 +49,9 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: FleetReport is what was done with a fleet in a time, and what
-          would be done with it if every mode were DryRun.
+        description: |-
+          FleetReport summarizes the scaling changes applied to a fleet during a period, and previews the changes that are
+          pending at its end as if every mode were DryRun.
         properties:
           apiVersion:
             description: |-
@@ -68,28 +71,29 @@ spec:
           metadata:
             type: object
           spec:
-            description: FleetReportSpec is what is reported on. It never changes.
+            description: Spec is the scope of the report. Immutable.
             properties:
               by:
-                description: 'By what they are summed up: owner, component or label=<key>.'
+                description: 'By lists the groupings of the summaries: "owner" (the
+                  namespace), "component" or "label=<key>".'
                 items:
                   type: string
                 type: array
                 x-kubernetes-list-type: atomic
               from:
-                description: From when on decisions are counted.
+                description: From is the start of the period.
                 format: date-time
                 type: string
               namespace:
-                description: Namespace of the ClusterScalers; all if left out.
+                description: Namespace restricts the report to the ClusterScalers
+                  of one namespace. If unset, all namespaces are covered.
                 type: string
               to:
-                description: To when they are counted, and when it was looked what
-                  would be done.
+                description: To is the end of the period, and the time of the preview.
                 format: date-time
                 type: string
               top:
-                description: Top is how many lines each list has at most.
+                description: Top is the maximum number of entries in each list.
                 format: int32
                 type: integer
             required:
@@ -97,25 +101,26 @@ spec:
             - to
             type: object
             x-kubernetes-validations:
-            - message: 'a report says what was, and cannot be changed: delete it if
-                it must not be kept'
+            - message: the spec of a FleetReport is immutable
               rule: self == oldSelf
           status:
-            description: FleetReportStatus is the report.
+            description: Status is the content of the report.
             properties:
               causes:
-                description: Causes of trouble that were found and stand, the most
+                description: Causes counts the currently diagnosed root causes, most
                   frequent first.
                 items:
-                  description: ReportCause is a cause of trouble.
+                  description: ReportCause counts the components with one root cause.
                   properties:
                     components:
+                      description: Components is the number of affected components.
                       format: int32
                       type: integer
                     helps:
-                      description: Helps is what would, in words.
+                      description: Helps describes the recommended remedy.
                       type: string
                     type:
+                      description: Type is the type of the cause.
                       type: string
                   required:
                   - components
@@ -124,26 +129,30 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               holds:
-                description: Holds by guard, the most frequent first.
+                description: Holds counts blocked changes by guard, most frequent
+                  first.
                 items:
-                  description: ReportHold is how often a guard holds.
+                  description: ReportHold counts the changes that one guard blocks.
                   properties:
                     example:
-                      description: Example in the guard's words.
+                      description: Example is one of the guard's messages.
                       type: string
                     growth:
-                      description: Growth is how many of these are growth.
+                      description: Growth is how many of those are scale-ups.
                       format: int32
                       type: integer
                     guard:
+                      description: Guard is the name of the guard.
                       type: string
                     now:
-                      description: Now is the number of changes that it holds now.
+                      description: Now is the number of changes blocked at the time
+                        of the report.
                       format: int32
                       type: integer
                     writtenDown:
-                      description: 'WrittenDown is how many holds were written down
-                        in the time: growth alone, and by the hour.'
+                      description: |-
+                        WrittenDown is the number of Hold records during the period. Only blocked scale-ups are recorded, and an
+                        unchanged one at most hourly.
                       format: int32
                       type: integer
                   required:
@@ -155,25 +164,26 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               reactions:
-                description: Reactions are how long growth took, by what called for
-                  it.
+                description: Reactions gives the scale-up latency by triggering source.
                 items:
-                  description: ReportReaction is how long growth took from what called
-                    for it.
+                  description: ReportReaction is the scale-up latency for one source.
                   properties:
                     source:
-                      description: Source that called for it.
+                      description: Source is the source that triggered the scale-ups.
                       type: string
                     toDecision:
-                      description: ToDecision is the time to the decision.
+                      description: ToDecision is the time from the signal to the decision.
                       properties:
                         count:
+                          description: Count is the number of samples.
                           format: int32
                           type: integer
                         p50:
+                          description: P50 is the median in milliseconds.
                           format: int64
                           type: integer
                         p99:
+                          description: P99 is the 99th percentile in milliseconds.
                           format: int64
                           type: integer
                       required:
@@ -182,16 +192,19 @@ spec:
                       - p99
                       type: object
                     toEffect:
-                      description: ToEffect is the time until all running containers
-                        had the size.
+                      description: ToEffect is the time from the signal until all
+                        running containers had the new size.
                       properties:
                         count:
+                          description: Count is the number of samples.
                           format: int32
                           type: integer
                         p50:
+                          description: P50 is the median in milliseconds.
                           format: int64
                           type: integer
                         p99:
+                          description: P99 is the 99th percentile in milliseconds.
                           format: int64
                           type: integer
                       required:
@@ -207,124 +220,135 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               riskiest:
-                description: Riskiest tenants, the worst first.
+                description: Riskiest lists the tenants with the highest risk score,
+                  highest first.
                 properties:
                   more:
-                    description: More that are left out.
+                    description: More is the number of omitted tenants.
                     format: int32
                     type: integer
                   tenants:
+                    description: Tenants are the entries, in rank order.
                     items:
-                      description: ReportTenant is one tenant, or the target of one
-                        ClusterScaler.
+                      description: ReportTenant is one tenant, or the plain workloads
+                        of one ClusterScaler.
                       properties:
                         added:
-                          description: Would be done, or is held.
+                          description: Added is the sum of the increases of pending
+                            and blocked changes.
                           properties:
                             limits:
-                              description: Quantities are CPU and memory; what is
-                                left out is none.
+                              description: Limits are the resource limits.
                               properties:
                                 cpu:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: CPU is in cores, such as 500m.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                                 memory:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: Memory is in bytes, such as 512Mi.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                               type: object
                             replicas:
-                              description: Replicas is how many pods have it; left
-                                out where their number is not decided.
+                              description: Replicas is the number of pods. Unset if
+                                the replica count is not autoscaled.
                               format: int32
                               type: integer
                             requests:
-                              description: Quantities are CPU and memory; what is
-                                left out is none.
+                              description: Requests are the resource requests.
                               properties:
                                 cpu:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: CPU is in cores, such as 500m.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                                 memory:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: Memory is in bytes, such as 512Mi.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                               type: object
                           type: object
                         name:
+                          description: Name is the name of the tenant.
                           type: string
                         namespace:
+                          description: Namespace is the namespace of the ClusterScaler.
                           type: string
                         risk:
-                          description: Risk from 0 to 100 that it has too little,
-                            or that nobody would see so.
+                          description: Risk scores, from 0 to 100, the risk that the
+                            tenant is undersized or that this would go undetected.
                           format: int32
                           type: integer
                         risks:
-                          description: Risks are why, the worst first.
+                          description: Risks lists the factors of the risk score,
+                            most severe first.
                           items:
                             type: string
                           type: array
                           x-kubernetes-list-type: atomic
                         saved:
-                          description: Saved if what would be done or is held is done.
+                          description: Saved is the sum of the reductions of pending
+                            and blocked changes.
                           properties:
                             limits:
-                              description: Quantities are CPU and memory; what is
-                                left out is none.
+                              description: Limits are the resource limits.
                               properties:
                                 cpu:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: CPU is in cores, such as 500m.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                                 memory:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: Memory is in bytes, such as 512Mi.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                               type: object
                             replicas:
-                              description: Replicas is how many pods have it; left
-                                out where their number is not decided.
+                              description: Replicas is the number of pods. Unset if
+                                the replica count is not autoscaled.
                               format: int32
                               type: integer
                             requests:
-                              description: Quantities are CPU and memory; what is
-                                left out is none.
+                              description: Requests are the resource requests.
                               properties:
                                 cpu:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: CPU is in cores, such as 500m.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                                 memory:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: Memory is in bytes, such as 512Mi.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                               type: object
                           type: object
                         scaler:
-                          description: Scaler that looks after it.
+                          description: Scaler is the name of the ClusterScaler.
                           type: string
                         steps:
-                          description: Steps in words, one for each component that
-                            would be changed.
+                          description: Steps describes the pending or blocked change
+                            of each component.
                           items:
                             type: string
                           type: array
@@ -339,125 +363,135 @@ spec:
                     x-kubernetes-list-type: atomic
                 type: object
               saving:
-                description: Saving are the tenants that would leave most to others,
-                  the most first.
+                description: Saving lists the tenants with the largest potential saving,
+                  largest first.
                 properties:
                   more:
-                    description: More that are left out.
+                    description: More is the number of omitted tenants.
                     format: int32
                     type: integer
                   tenants:
+                    description: Tenants are the entries, in rank order.
                     items:
-                      description: ReportTenant is one tenant, or the target of one
-                        ClusterScaler.
+                      description: ReportTenant is one tenant, or the plain workloads
+                        of one ClusterScaler.
                       properties:
                         added:
-                          description: Would be done, or is held.
+                          description: Added is the sum of the increases of pending
+                            and blocked changes.
                           properties:
                             limits:
-                              description: Quantities are CPU and memory; what is
-                                left out is none.
+                              description: Limits are the resource limits.
                               properties:
                                 cpu:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: CPU is in cores, such as 500m.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                                 memory:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: Memory is in bytes, such as 512Mi.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                               type: object
                             replicas:
-                              description: Replicas is how many pods have it; left
-                                out where their number is not decided.
+                              description: Replicas is the number of pods. Unset if
+                                the replica count is not autoscaled.
                               format: int32
                               type: integer
                             requests:
-                              description: Quantities are CPU and memory; what is
-                                left out is none.
+                              description: Requests are the resource requests.
                               properties:
                                 cpu:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: CPU is in cores, such as 500m.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                                 memory:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: Memory is in bytes, such as 512Mi.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                               type: object
                           type: object
                         name:
+                          description: Name is the name of the tenant.
                           type: string
                         namespace:
+                          description: Namespace is the namespace of the ClusterScaler.
                           type: string
                         risk:
-                          description: Risk from 0 to 100 that it has too little,
-                            or that nobody would see so.
+                          description: Risk scores, from 0 to 100, the risk that the
+                            tenant is undersized or that this would go undetected.
                           format: int32
                           type: integer
                         risks:
-                          description: Risks are why, the worst first.
+                          description: Risks lists the factors of the risk score,
+                            most severe first.
                           items:
                             type: string
                           type: array
                           x-kubernetes-list-type: atomic
                         saved:
-                          description: Saved if what would be done or is held is done.
+                          description: Saved is the sum of the reductions of pending
+                            and blocked changes.
                           properties:
                             limits:
-                              description: Quantities are CPU and memory; what is
-                                left out is none.
+                              description: Limits are the resource limits.
                               properties:
                                 cpu:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: CPU is in cores, such as 500m.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                                 memory:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: Memory is in bytes, such as 512Mi.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                               type: object
                             replicas:
-                              description: Replicas is how many pods have it; left
-                                out where their number is not decided.
+                              description: Replicas is the number of pods. Unset if
+                                the replica count is not autoscaled.
                               format: int32
                               type: integer
                             requests:
-                              description: Quantities are CPU and memory; what is
-                                left out is none.
+                              description: Requests are the resource requests.
                               properties:
                                 cpu:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: CPU is in cores, such as 500m.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                                 memory:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: Memory is in bytes, such as 512Mi.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                               type: object
                           type: object
                         scaler:
-                          description: Scaler that looks after it.
+                          description: Scaler is the name of the ClusterScaler.
                           type: string
                         steps:
-                          description: Steps in words, one for each component that
-                            would be changed.
+                          description: Steps describes the pending or blocked change
+                            of each component.
                           items:
                             type: string
                           type: array
@@ -472,127 +506,137 @@ spec:
                     x-kubernetes-list-type: atomic
                 type: object
               summaries:
-                description: Summaries, one for each of spec.by.
+                description: Summaries has one summary for each entry of spec.by.
                 items:
-                  description: ReportSummary is one line for each owner, component
-                    or label.
+                  description: ReportSummary has one line per owner, component or
+                    label value.
                   properties:
                     by:
-                      description: By what it is summed up.
+                      description: By is the grouping.
                       type: string
                     lines:
-                      description: Lines, those with the largest changes first.
+                      description: Lines are ordered by size of change, largest first.
                       items:
-                        description: ReportLine sums up some components.
+                        description: ReportLine is the sum over a group of components.
                         properties:
                           components:
+                            description: Components is the number of components.
                             format: int32
                             type: integer
                           degraded:
-                            description: Degraded are changes after which a check
-                              found something wrong.
+                            description: Degraded is the number of changes that failed
+                              an outcome check.
                             format: int32
                             type: integer
                           done:
-                            description: Done is what was carried out.
+                            description: Done sums the changes applied during the
+                              period.
                             properties:
                               added:
-                                description: Added is what they take more.
+                                description: Added is the sum of the increases.
                                 properties:
                                   limits:
-                                    description: Quantities are CPU and memory; what
-                                      is left out is none.
+                                    description: Limits are the resource limits.
                                     properties:
                                       cpu:
                                         anyOf:
                                         - type: integer
                                         - type: string
+                                        description: CPU is in cores, such as 500m.
                                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                         x-kubernetes-int-or-string: true
                                       memory:
                                         anyOf:
                                         - type: integer
                                         - type: string
+                                        description: Memory is in bytes, such as 512Mi.
                                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                         x-kubernetes-int-or-string: true
                                     type: object
                                   replicas:
-                                    description: Replicas is how many pods have it;
-                                      left out where their number is not decided.
+                                    description: Replicas is the number of pods. Unset
+                                      if the replica count is not autoscaled.
                                     format: int32
                                     type: integer
                                   requests:
-                                    description: Quantities are CPU and memory; what
-                                      is left out is none.
+                                    description: Requests are the resource requests.
                                     properties:
                                       cpu:
                                         anyOf:
                                         - type: integer
                                         - type: string
+                                        description: CPU is in cores, such as 500m.
                                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                         x-kubernetes-int-or-string: true
                                       memory:
                                         anyOf:
                                         - type: integer
                                         - type: string
+                                        description: Memory is in bytes, such as 512Mi.
                                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                         x-kubernetes-int-or-string: true
                                     type: object
                                 type: object
                               changes:
+                                description: Changes is the number of changes.
                                 format: int32
                                 type: integer
                               down:
+                                description: Down is the number of scale-downs.
                                 format: int32
                                 type: integer
                               restarts:
-                                description: Restarts that pay restart debts.
+                                description: Restarts is the number of rolling restarts
+                                  to make use of a new size.
                                 format: int32
                                 type: integer
                               saved:
-                                description: Saved is what they leave to others.
+                                description: Saved is the sum of the reductions.
                                 properties:
                                   limits:
-                                    description: Quantities are CPU and memory; what
-                                      is left out is none.
+                                    description: Limits are the resource limits.
                                     properties:
                                       cpu:
                                         anyOf:
                                         - type: integer
                                         - type: string
+                                        description: CPU is in cores, such as 500m.
                                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                         x-kubernetes-int-or-string: true
                                       memory:
                                         anyOf:
                                         - type: integer
                                         - type: string
+                                        description: Memory is in bytes, such as 512Mi.
                                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                         x-kubernetes-int-or-string: true
                                     type: object
                                   replicas:
-                                    description: Replicas is how many pods have it;
-                                      left out where their number is not decided.
+                                    description: Replicas is the number of pods. Unset
+                                      if the replica count is not autoscaled.
                                     format: int32
                                     type: integer
                                   requests:
-                                    description: Quantities are CPU and memory; what
-                                      is left out is none.
+                                    description: Requests are the resource requests.
                                     properties:
                                       cpu:
                                         anyOf:
                                         - type: integer
                                         - type: string
+                                        description: CPU is in cores, such as 500m.
                                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                         x-kubernetes-int-or-string: true
                                       memory:
                                         anyOf:
                                         - type: integer
                                         - type: string
+                                        description: Memory is in bytes, such as 512Mi.
                                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                         x-kubernetes-int-or-string: true
                                     type: object
                                 type: object
                               up:
+                                description: Up is the number of scale-ups.
                                 format: int32
                                 type: integer
                             required:
@@ -601,114 +645,124 @@ spec:
                             - up
                             type: object
                           escalated:
-                            description: Escalated are steps up that were not enough.
+                            description: Escalated is the number of scale-ups that
+                              proved insufficient.
                             format: int32
                             type: integer
                           failed:
-                            description: Failed could not be carried out.
+                            description: Failed is the number of changes that could
+                              not be applied.
                             format: int32
                             type: integer
                           held:
-                            description: Held is what is called for now, and a guard
-                              holds.
+                            description: Held sums the changes that guards block at
+                              the end of the period.
                             properties:
                               added:
-                                description: Added is what they take more.
+                                description: Added is the sum of the increases.
                                 properties:
                                   limits:
-                                    description: Quantities are CPU and memory; what
-                                      is left out is none.
+                                    description: Limits are the resource limits.
                                     properties:
                                       cpu:
                                         anyOf:
                                         - type: integer
                                         - type: string
+                                        description: CPU is in cores, such as 500m.
                                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                         x-kubernetes-int-or-string: true
                                       memory:
                                         anyOf:
                                         - type: integer
                                         - type: string
+                                        description: Memory is in bytes, such as 512Mi.
                                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                         x-kubernetes-int-or-string: true
                                     type: object
                                   replicas:
-                                    description: Replicas is how many pods have it;
-                                      left out where their number is not decided.
+                                    description: Replicas is the number of pods. Unset
+                                      if the replica count is not autoscaled.
                                     format: int32
                                     type: integer
                                   requests:
-                                    description: Quantities are CPU and memory; what
-                                      is left out is none.
+                                    description: Requests are the resource requests.
                                     properties:
                                       cpu:
                                         anyOf:
                                         - type: integer
                                         - type: string
+                                        description: CPU is in cores, such as 500m.
                                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                         x-kubernetes-int-or-string: true
                                       memory:
                                         anyOf:
                                         - type: integer
                                         - type: string
+                                        description: Memory is in bytes, such as 512Mi.
                                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                         x-kubernetes-int-or-string: true
                                     type: object
                                 type: object
                               changes:
+                                description: Changes is the number of changes.
                                 format: int32
                                 type: integer
                               down:
+                                description: Down is the number of scale-downs.
                                 format: int32
                                 type: integer
                               restarts:
-                                description: Restarts that pay restart debts.
+                                description: Restarts is the number of rolling restarts
+                                  to make use of a new size.
                                 format: int32
                                 type: integer
                               saved:
-                                description: Saved is what they leave to others.
+                                description: Saved is the sum of the reductions.
                                 properties:
                                   limits:
-                                    description: Quantities are CPU and memory; what
-                                      is left out is none.
+                                    description: Limits are the resource limits.
                                     properties:
                                       cpu:
                                         anyOf:
                                         - type: integer
                                         - type: string
+                                        description: CPU is in cores, such as 500m.
                                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                         x-kubernetes-int-or-string: true
                                       memory:
                                         anyOf:
                                         - type: integer
                                         - type: string
+                                        description: Memory is in bytes, such as 512Mi.
                                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                         x-kubernetes-int-or-string: true
                                     type: object
                                   replicas:
-                                    description: Replicas is how many pods have it;
-                                      left out where their number is not decided.
+                                    description: Replicas is the number of pods. Unset
+                                      if the replica count is not autoscaled.
                                     format: int32
                                     type: integer
                                   requests:
-                                    description: Quantities are CPU and memory; what
-                                      is left out is none.
+                                    description: Requests are the resource requests.
                                     properties:
                                       cpu:
                                         anyOf:
                                         - type: integer
                                         - type: string
+                                        description: CPU is in cores, such as 500m.
                                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                         x-kubernetes-int-or-string: true
                                       memory:
                                         anyOf:
                                         - type: integer
                                         - type: string
+                                        description: Memory is in bytes, such as 512Mi.
                                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                         x-kubernetes-int-or-string: true
                                     type: object
                                 type: object
                               up:
+                                description: Up is the number of scale-ups.
                                 format: int32
                                 type: integer
                             required:
@@ -717,163 +771,178 @@ spec:
                             - up
                             type: object
                           name:
+                            description: Name is the owner, component or label value.
                             type: string
                           oomKills:
-                            description: OOMKills that are known of the time.
+                            description: OOMKills is the number of known OOM kills
+                              during the period.
                             format: int32
                             type: integer
                           regrets:
-                            description: Regrets are steps down that were taken back.
+                            description: Regrets is the number of scale-downs that
+                              were rolled back.
                             format: int32
                             type: integer
                           requested:
-                            description: Requested is what the components' pods request
-                              and may use now.
+                            description: Requested is the sum of the current requests
+                              and limits over all pods.
                             properties:
                               limits:
-                                description: Quantities are CPU and memory; what is
-                                  left out is none.
+                                description: Limits are the resource limits.
                                 properties:
                                   cpu:
                                     anyOf:
                                     - type: integer
                                     - type: string
+                                    description: CPU is in cores, such as 500m.
                                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                     x-kubernetes-int-or-string: true
                                   memory:
                                     anyOf:
                                     - type: integer
                                     - type: string
+                                    description: Memory is in bytes, such as 512Mi.
                                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                     x-kubernetes-int-or-string: true
                                 type: object
                               replicas:
-                                description: Replicas is how many pods have it; left
-                                  out where their number is not decided.
+                                description: Replicas is the number of pods. Unset
+                                  if the replica count is not autoscaled.
                                 format: int32
                                 type: integer
                               requests:
-                                description: Quantities are CPU and memory; what is
-                                  left out is none.
+                                description: Requests are the resource requests.
                                 properties:
                                   cpu:
                                     anyOf:
                                     - type: integer
                                     - type: string
+                                    description: CPU is in cores, such as 500m.
                                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                     x-kubernetes-int-or-string: true
                                   memory:
                                     anyOf:
                                     - type: integer
                                     - type: string
+                                    description: Memory is in bytes, such as 512Mi.
                                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                     x-kubernetes-int-or-string: true
                                 type: object
                             type: object
                           tenants:
-                            description: Tenants, or targets of plain workloads.
+                            description: Tenants is the number of tenants. The plain
+                              workloads of one ClusterScaler count as one tenant.
                             format: int32
                             type: integer
                           would:
-                            description: Would is what would be done now.
+                            description: Would sums the changes that a dry run would
+                              make at the end of the period.
                             properties:
                               added:
-                                description: Added is what they take more.
+                                description: Added is the sum of the increases.
                                 properties:
                                   limits:
-                                    description: Quantities are CPU and memory; what
-                                      is left out is none.
+                                    description: Limits are the resource limits.
                                     properties:
                                       cpu:
                                         anyOf:
                                         - type: integer
                                         - type: string
+                                        description: CPU is in cores, such as 500m.
                                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                         x-kubernetes-int-or-string: true
                                       memory:
                                         anyOf:
                                         - type: integer
                                         - type: string
+                                        description: Memory is in bytes, such as 512Mi.
                                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                         x-kubernetes-int-or-string: true
                                     type: object
                                   replicas:
-                                    description: Replicas is how many pods have it;
-                                      left out where their number is not decided.
+                                    description: Replicas is the number of pods. Unset
+                                      if the replica count is not autoscaled.
                                     format: int32
                                     type: integer
                                   requests:
-                                    description: Quantities are CPU and memory; what
-                                      is left out is none.
+                                    description: Requests are the resource requests.
                                     properties:
                                       cpu:
                                         anyOf:
                                         - type: integer
                                         - type: string
+                                        description: CPU is in cores, such as 500m.
                                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                         x-kubernetes-int-or-string: true
                                       memory:
                                         anyOf:
                                         - type: integer
                                         - type: string
+                                        description: Memory is in bytes, such as 512Mi.
                                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                         x-kubernetes-int-or-string: true
                                     type: object
                                 type: object
                               changes:
+                                description: Changes is the number of changes.
                                 format: int32
                                 type: integer
                               down:
+                                description: Down is the number of scale-downs.
                                 format: int32
                                 type: integer
                               restarts:
-                                description: Restarts that pay restart debts.
+                                description: Restarts is the number of rolling restarts
+                                  to make use of a new size.
                                 format: int32
                                 type: integer
                               saved:
-                                description: Saved is what they leave to others.
+                                description: Saved is the sum of the reductions.
                                 properties:
                                   limits:
-                                    description: Quantities are CPU and memory; what
-                                      is left out is none.
+                                    description: Limits are the resource limits.
                                     properties:
                                       cpu:
                                         anyOf:
                                         - type: integer
                                         - type: string
+                                        description: CPU is in cores, such as 500m.
                                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                         x-kubernetes-int-or-string: true
                                       memory:
                                         anyOf:
                                         - type: integer
                                         - type: string
+                                        description: Memory is in bytes, such as 512Mi.
                                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                         x-kubernetes-int-or-string: true
                                     type: object
                                   replicas:
-                                    description: Replicas is how many pods have it;
-                                      left out where their number is not decided.
+                                    description: Replicas is the number of pods. Unset
+                                      if the replica count is not autoscaled.
                                     format: int32
                                     type: integer
                                   requests:
-                                    description: Quantities are CPU and memory; what
-                                      is left out is none.
+                                    description: Requests are the resource requests.
                                     properties:
                                       cpu:
                                         anyOf:
                                         - type: integer
                                         - type: string
+                                        description: CPU is in cores, such as 500m.
                                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                         x-kubernetes-int-or-string: true
                                       memory:
                                         anyOf:
                                         - type: integer
                                         - type: string
+                                        description: Memory is in bytes, such as 512Mi.
                                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                         x-kubernetes-int-or-string: true
                                     type: object
                                 type: object
                               up:
+                                description: Up is the number of scale-ups.
                                 format: int32
                                 type: integer
                             required:
@@ -896,8 +965,8 @@ spec:
                       type: array
                       x-kubernetes-list-type: atomic
                     more:
-                      description: More lines that are left out here, and are in the
-                        total.
+                      description: More is the number of omitted lines. The total
+                        includes them.
                       format: int32
                       type: integer
                   required:
@@ -907,116 +976,125 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               total:
-                description: Total of all.
+                description: Total is the sum over all components.
                 properties:
                   components:
+                    description: Components is the number of components.
                     format: int32
                     type: integer
                   degraded:
-                    description: Degraded are changes after which a check found something
-                      wrong.
+                    description: Degraded is the number of changes that failed an
+                      outcome check.
                     format: int32
                     type: integer
                   done:
-                    description: Done is what was carried out.
+                    description: Done sums the changes applied during the period.
                     properties:
                       added:
-                        description: Added is what they take more.
+                        description: Added is the sum of the increases.
                         properties:
                           limits:
-                            description: Quantities are CPU and memory; what is left
-                              out is none.
+                            description: Limits are the resource limits.
                             properties:
                               cpu:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: CPU is in cores, such as 500m.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               memory:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: Memory is in bytes, such as 512Mi.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                             type: object
                           replicas:
-                            description: Replicas is how many pods have it; left out
-                              where their number is not decided.
+                            description: Replicas is the number of pods. Unset if
+                              the replica count is not autoscaled.
                             format: int32
                             type: integer
                           requests:
-                            description: Quantities are CPU and memory; what is left
-                              out is none.
+                            description: Requests are the resource requests.
                             properties:
                               cpu:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: CPU is in cores, such as 500m.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               memory:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: Memory is in bytes, such as 512Mi.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                             type: object
                         type: object
                       changes:
+                        description: Changes is the number of changes.
                         format: int32
                         type: integer
                       down:
+                        description: Down is the number of scale-downs.
                         format: int32
                         type: integer
                       restarts:
-                        description: Restarts that pay restart debts.
+                        description: Restarts is the number of rolling restarts to
+                          make use of a new size.
                         format: int32
                         type: integer
                       saved:
-                        description: Saved is what they leave to others.
+                        description: Saved is the sum of the reductions.
                         properties:
                           limits:
-                            description: Quantities are CPU and memory; what is left
-                              out is none.
+                            description: Limits are the resource limits.
                             properties:
                               cpu:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: CPU is in cores, such as 500m.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               memory:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: Memory is in bytes, such as 512Mi.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                             type: object
                           replicas:
-                            description: Replicas is how many pods have it; left out
-                              where their number is not decided.
+                            description: Replicas is the number of pods. Unset if
+                              the replica count is not autoscaled.
                             format: int32
                             type: integer
                           requests:
-                            description: Quantities are CPU and memory; what is left
-                              out is none.
+                            description: Requests are the resource requests.
                             properties:
                               cpu:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: CPU is in cores, such as 500m.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               memory:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: Memory is in bytes, such as 512Mi.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                             type: object
                         type: object
                       up:
+                        description: Up is the number of scale-ups.
                         format: int32
                         type: integer
                     required:
@@ -1025,113 +1103,124 @@ spec:
                     - up
                     type: object
                   escalated:
-                    description: Escalated are steps up that were not enough.
+                    description: Escalated is the number of scale-ups that proved
+                      insufficient.
                     format: int32
                     type: integer
                   failed:
-                    description: Failed could not be carried out.
+                    description: Failed is the number of changes that could not be
+                      applied.
                     format: int32
                     type: integer
                   held:
-                    description: Held is what is called for now, and a guard holds.
+                    description: Held sums the changes that guards block at the end
+                      of the period.
                     properties:
                       added:
-                        description: Added is what they take more.
+                        description: Added is the sum of the increases.
                         properties:
                           limits:
-                            description: Quantities are CPU and memory; what is left
-                              out is none.
+                            description: Limits are the resource limits.
                             properties:
                               cpu:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: CPU is in cores, such as 500m.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               memory:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: Memory is in bytes, such as 512Mi.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                             type: object
                           replicas:
-                            description: Replicas is how many pods have it; left out
-                              where their number is not decided.
+                            description: Replicas is the number of pods. Unset if
+                              the replica count is not autoscaled.
                             format: int32
                             type: integer
                           requests:
-                            description: Quantities are CPU and memory; what is left
-                              out is none.
+                            description: Requests are the resource requests.
                             properties:
                               cpu:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: CPU is in cores, such as 500m.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               memory:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: Memory is in bytes, such as 512Mi.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                             type: object
                         type: object
                       changes:
+                        description: Changes is the number of changes.
                         format: int32
                         type: integer
                       down:
+                        description: Down is the number of scale-downs.
                         format: int32
                         type: integer
                       restarts:
-                        description: Restarts that pay restart debts.
+                        description: Restarts is the number of rolling restarts to
+                          make use of a new size.
                         format: int32
                         type: integer
                       saved:
-                        description: Saved is what they leave to others.
+                        description: Saved is the sum of the reductions.
                         properties:
                           limits:
-                            description: Quantities are CPU and memory; what is left
-                              out is none.
+                            description: Limits are the resource limits.
                             properties:
                               cpu:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: CPU is in cores, such as 500m.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               memory:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: Memory is in bytes, such as 512Mi.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                             type: object
                           replicas:
-                            description: Replicas is how many pods have it; left out
-                              where their number is not decided.
+                            description: Replicas is the number of pods. Unset if
+                              the replica count is not autoscaled.
                             format: int32
                             type: integer
                           requests:
-                            description: Quantities are CPU and memory; what is left
-                              out is none.
+                            description: Requests are the resource requests.
                             properties:
                               cpu:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: CPU is in cores, such as 500m.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               memory:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: Memory is in bytes, such as 512Mi.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                             type: object
                         type: object
                       up:
+                        description: Up is the number of scale-ups.
                         format: int32
                         type: integer
                     required:
@@ -1140,163 +1229,178 @@ spec:
                     - up
                     type: object
                   name:
+                    description: Name is the owner, component or label value.
                     type: string
                   oomKills:
-                    description: OOMKills that are known of the time.
+                    description: OOMKills is the number of known OOM kills during
+                      the period.
                     format: int32
                     type: integer
                   regrets:
-                    description: Regrets are steps down that were taken back.
+                    description: Regrets is the number of scale-downs that were rolled
+                      back.
                     format: int32
                     type: integer
                   requested:
-                    description: Requested is what the components' pods request and
-                      may use now.
+                    description: Requested is the sum of the current requests and
+                      limits over all pods.
                     properties:
                       limits:
-                        description: Quantities are CPU and memory; what is left out
-                          is none.
+                        description: Limits are the resource limits.
                         properties:
                           cpu:
                             anyOf:
                             - type: integer
                             - type: string
+                            description: CPU is in cores, such as 500m.
                             pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
                           memory:
                             anyOf:
                             - type: integer
                             - type: string
+                            description: Memory is in bytes, such as 512Mi.
                             pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
                         type: object
                       replicas:
-                        description: Replicas is how many pods have it; left out where
-                          their number is not decided.
+                        description: Replicas is the number of pods. Unset if the
+                          replica count is not autoscaled.
                         format: int32
                         type: integer
                       requests:
-                        description: Quantities are CPU and memory; what is left out
-                          is none.
+                        description: Requests are the resource requests.
                         properties:
                           cpu:
                             anyOf:
                             - type: integer
                             - type: string
+                            description: CPU is in cores, such as 500m.
                             pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
                           memory:
                             anyOf:
                             - type: integer
                             - type: string
+                            description: Memory is in bytes, such as 512Mi.
                             pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
                         type: object
                     type: object
                   tenants:
-                    description: Tenants, or targets of plain workloads.
+                    description: Tenants is the number of tenants. The plain workloads
+                      of one ClusterScaler count as one tenant.
                     format: int32
                     type: integer
                   would:
-                    description: Would is what would be done now.
+                    description: Would sums the changes that a dry run would make
+                      at the end of the period.
                     properties:
                       added:
-                        description: Added is what they take more.
+                        description: Added is the sum of the increases.
                         properties:
                           limits:
-                            description: Quantities are CPU and memory; what is left
-                              out is none.
+                            description: Limits are the resource limits.
                             properties:
                               cpu:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: CPU is in cores, such as 500m.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               memory:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: Memory is in bytes, such as 512Mi.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                             type: object
                           replicas:
-                            description: Replicas is how many pods have it; left out
-                              where their number is not decided.
+                            description: Replicas is the number of pods. Unset if
+                              the replica count is not autoscaled.
                             format: int32
                             type: integer
                           requests:
-                            description: Quantities are CPU and memory; what is left
-                              out is none.
+                            description: Requests are the resource requests.
                             properties:
                               cpu:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: CPU is in cores, such as 500m.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               memory:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: Memory is in bytes, such as 512Mi.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                             type: object
                         type: object
                       changes:
+                        description: Changes is the number of changes.
                         format: int32
                         type: integer
                       down:
+                        description: Down is the number of scale-downs.
                         format: int32
                         type: integer
                       restarts:
-                        description: Restarts that pay restart debts.
+                        description: Restarts is the number of rolling restarts to
+                          make use of a new size.
                         format: int32
                         type: integer
                       saved:
-                        description: Saved is what they leave to others.
+                        description: Saved is the sum of the reductions.
                         properties:
                           limits:
-                            description: Quantities are CPU and memory; what is left
-                              out is none.
+                            description: Limits are the resource limits.
                             properties:
                               cpu:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: CPU is in cores, such as 500m.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               memory:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: Memory is in bytes, such as 512Mi.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                             type: object
                           replicas:
-                            description: Replicas is how many pods have it; left out
-                              where their number is not decided.
+                            description: Replicas is the number of pods. Unset if
+                              the replica count is not autoscaled.
                             format: int32
                             type: integer
                           requests:
-                            description: Quantities are CPU and memory; what is left
-                              out is none.
+                            description: Requests are the resource requests.
                             properties:
                               cpu:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: CPU is in cores, such as 500m.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               memory:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: Memory is in bytes, such as 512Mi.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                             type: object
                         type: object
                       up:
+                        description: Up is the number of scale-ups.
                         format: int32
                         type: integer
                     required:
@@ -1317,7 +1421,8 @@ spec:
                 - would
                 type: object
               unknown:
-                description: Unknown says what could not be told.
+                description: Unknown describes data that was unavailable and is missing
+                  from the report.
                 items:
                   type: string
                 type: array

@@ -38,14 +38,19 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
+    - jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      name: Reason
+      type: string
     - jsonPath: .status.conditions[?(@.type=="Ready")].message
       name: Message
+      priority: 1
       type: string
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: 'ScalingPolicy says how components are scaled where their ClusterScalers
-          say nothing: in the whole fleet, in one namespace, or for some labels.'
+        description: |-
+          ScalingPolicy provides scaling defaults for many ClusterScalers: the whole fleet, one namespace, or those matching a
+          label selector. A ClusterScaler's own settings take precedence, except over pauses and freezes.
         properties:
           apiVersion:
             description: |-
@@ -65,68 +70,73 @@ spec:
           metadata:
             type: object
           spec:
-            description: ScalingPolicySpec is whom it reaches, and what it says. What
-              it leaves out is as the layers below it say.
+            description: Spec selects ClusterScalers and sets their defaults.
             properties:
               components:
-                description: Components have what is special about them. It goes before
-                  the defaults of all ScalingPolicies.
+                description: |-
+                  Components sets the policy of individual components. It takes precedence over the defaults of all
+                  ScalingPolicies.
                 items:
                   description: NamedComponentPolicy is the policy of one component.
                   properties:
                     bounds:
-                      description: Bounds that no decision passes. A size that lies
-                        outside already is left until something else calls for a change.
+                      description: |-
+                        Bounds limits the CPU request and the memory limit that automatic scaling may choose. Unbounded by default. A
+                        size already outside the bounds stays until something else triggers a resize.
                       properties:
                         max:
-                          description: BoundAmounts are CPU and memory; what is left
-                            out is no bound.
+                          description: Max is the upper bound. An unset resource has
+                            none.
                           properties:
                             cpu:
                               anyOf:
                               - type: integer
                               - type: string
+                              description: CPU is in cores, such as 500m.
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
                             memory:
                               anyOf:
                               - type: integer
                               - type: string
+                              description: Memory is in bytes, such as 512Mi.
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
                           type: object
                           x-kubernetes-validations:
-                          - message: 'cpu: write from 10m to 10k cores'
+                          - message: cpu must be between 10m and 10k cores
                             rule: '!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity(''10m''))
                               >= 0 && quantity(string(self.cpu)).compareTo(quantity(''10k''))
                               <= 0'
-                          - message: 'memory: write from 32Mi to 1Pi'
+                          - message: memory must be between 32Mi and 1Pi
                             rule: '!has(self.memory) || quantity(string(self.memory)).compareTo(quantity(''32Mi''))
                               >= 0 && quantity(string(self.memory)).compareTo(quantity(''1Pi''))
                               <= 0'
                         min:
-                          description: BoundAmounts are CPU and memory; what is left
-                            out is no bound.
+                          description: Min is the lower bound. An unset resource has
+                            none.
                           properties:
                             cpu:
                               anyOf:
                               - type: integer
                               - type: string
+                              description: CPU is in cores, such as 500m.
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
                             memory:
                               anyOf:
                               - type: integer
                               - type: string
+                              description: Memory is in bytes, such as 512Mi.
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
                           type: object
                           x-kubernetes-validations:
-                          - message: 'cpu: write from 10m to 10k cores'
+                          - message: cpu must be between 10m and 10k cores
                             rule: '!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity(''10m''))
                               >= 0 && quantity(string(self.cpu)).compareTo(quantity(''10k''))
                               <= 0'
-                          - message: 'memory: write from 32Mi to 1Pi'
+                          - message: memory must be between 32Mi and 1Pi
                             rule: '!has(self.memory) || quantity(string(self.memory)).compareTo(quantity(''32Mi''))
                               >= 0 && quantity(string(self.memory)).compareTo(quantity(''1Pi''))
                               <= 0'
@@ -141,229 +151,254 @@ spec:
                           || !has(self.max.memory) || quantity(string(self.min.memory)).compareTo(quantity(string(self.max.memory)))
                           <= 0'
                     causes:
-                      description: Causes says whether root causes are looked for.
+                      description: Causes configures root cause analysis.
                       properties:
                         enabled:
-                          description: Enabled is true if left out.
+                          description: Enabled reports root causes, and blocks a CPU
+                            scale-up that would not fix the diagnosed cause. Defaults
+                            to true.
                           type: boolean
                       type: object
                     cooldown:
-                      description: Cooldown after a change.
+                      description: Cooldown sets the minimum time between a scale-up
+                        and the next resize.
                       properties:
                         down:
-                          description: 'Down: until it may shrink (default 6h).'
+                          description: Down is the time until a scale-down is allowed.
+                            Defaults to 6h.
                           type: string
                           x-kubernetes-validations:
-                          - message: write a duration from 0s to 8760h, such as 90s,
-                              15m or 6h
+                          - message: must be a duration between 0s and 8760h, such
+                              as 90s, 15m or 6h
                             rule: duration(self) >= duration('0s') && duration(self)
                               <= duration('8760h')
                         up:
-                          description: 'Up: until it may grow again by utilisation
-                            (default 60s). An OOM knows no cool-down.'
+                          description: Up is the time until the next scale-up for
+                            utilization. Emergency scale-ups ignore it. Defaults to
+                            60s.
                           type: string
                           x-kubernetes-validations:
-                          - message: write a duration from 0s to 8760h, such as 90s,
-                              15m or 6h
+                          - message: must be a duration between 0s and 8760h, such
+                              as 90s, 15m or 6h
                             rule: duration(self) >= duration('0s') && duration(self)
                               <= duration('8760h')
                       type: object
                     estimators:
-                      description: Estimators of what size would be right.
+                      description: Estimators configures how the new size is calculated.
                       properties:
                         oom:
-                          description: OOMEstimator multiplies what was too little.
+                          description: OOM multiplies the memory limit after an OOM
+                            kill.
                           properties:
                             factorsPercent:
-                              description: FactorsPercent by which the limit grows
-                                at the first kill, at the second, and so on; the last
-                                one goes on (default 150, 300, 400).
+                              description: |-
+                                FactorsPercent gives the new limit, as a percentage of the limit at the kill, for the first, second and later
+                                consecutive OOM kills. The last value repeats. Each must be above 100. Defaults to [150, 300, 400].
                               items:
-                                description: Percent of something, from 1 to 1000.
+                                description: Percent is a whole percentage from 1
+                                  to 1000.
                                 format: int32
                                 type: integer
                                 x-kubernetes-validations:
-                                - message: write percent, a number from 1 to 1000
+                                - message: must be a percentage between 1 and 1000
                                   rule: self >= 1 && self <= 1000
                               maxItems: 8
                               minItems: 1
                               type: array
                               x-kubernetes-list-type: atomic
                               x-kubernetes-validations:
-                              - message: 'a factor has to make it larger: write more
-                                  than 100'
+                              - message: each factor must be greater than 100, so
+                                  that the limit increases
                                 rule: self.all(f, f > 100)
                             repeatWithin:
-                              description: 'RepeatWithin: kills further apart than
-                                this count as first ones (default 30m).'
+                              description: |-
+                                RepeatWithin is the longest gap between OOM kills that count as consecutive. An older kill triggers no scale-up.
+                                Defaults to 30m.
                               type: string
                               x-kubernetes-validations:
-                              - message: write a duration from 0s to 8760h, such as
-                                  90s, 15m or 6h
+                              - message: must be a duration between 0s and 8760h,
+                                  such as 90s, 15m or 6h
                                 rule: duration(self) >= duration('0s') && duration(self)
                                   <= duration('8760h')
                           type: object
                         profile:
-                          description: ProfileEstimator takes the recommendation of
-                            the component's WorkloadProfile. It alone proposes less.
+                          description: Profile applies the recommendation of the component's
+                            WorkloadProfile. Scale-down of CPU and memory requires
+                            it.
                           properties:
                             enabled:
-                              description: Enabled is true if left out.
+                              description: Enabled turns this estimator on. Defaults
+                                to true.
                               type: boolean
                           type: object
                         size:
-                          description: |-
-                            SizeEstimator knows what tenants of this scale (nodes, pods, objects, bytes, requests) need: by a table, which is a floor, and by the fleet's other
-                            tenants. It raises what has no profile yet, and lowers nothing.
+                          description: Size proposes a minimum size from the scale
+                            of the tenant's cluster.
                           properties:
                             enabled:
-                              description: Enabled is true if left out.
+                              description: Enabled turns this estimator on. Defaults
+                                to true.
                               type: boolean
                           type: object
                         utilization:
-                          description: UtilizationEstimator brings utilisation back
-                            to its target.
+                          description: Utilization raises the size so that usage returns
+                            to a target percentage.
                           properties:
                             cpuTargetPercent:
-                              description: CPUTargetPercent of the request is what
-                                should be used (default 60).
+                              description: CPUTargetPercent is the target usage as
+                                a percentage of the CPU request. Defaults to 60.
                               format: int32
                               type: integer
                               x-kubernetes-validations:
-                              - message: write percent, a number from 1 to 1000
+                              - message: must be a percentage between 1 and 1000
                                 rule: self >= 1 && self <= 1000
                             enabled:
-                              description: Enabled is true if left out.
+                              description: Enabled turns this estimator on. Defaults
+                                to true.
                               type: boolean
                             maxStepPercent:
-                              description: MaxStepPercent of the present size is the
-                                largest step up (default 200).
+                              description: |-
+                                MaxStepPercent is the largest size after one scale-up, as a percentage of the current size. Must be above 100;
+                                defaults to 200.
                               format: int32
                               type: integer
                               x-kubernetes-validations:
-                              - message: 'a step up has to make it larger: write more
-                                  than 100'
+                              - message: must be greater than 100, so that a scale-up
+                                  increases the size
                                 rule: self > 100
-                              - message: write percent, a number from 1 to 1000
+                              - message: must be a percentage between 1 and 1000
                                 rule: self >= 1 && self <= 1000
                             memoryTargetPercent:
-                              description: MemoryTargetPercent of the limit is what
-                                should be used (default 70).
+                              description: MemoryTargetPercent is the target usage
+                                as a percentage of the memory limit. Defaults to 70.
                               format: int32
                               type: integer
                               x-kubernetes-validations:
-                              - message: write percent, a number from 1 to 1000
+                              - message: must be a percentage between 1 and 1000
                                 rule: self >= 1 && self <= 1000
                           type: object
                       type: object
                     follow:
-                      description: Follow lets requests be what the next hours need,
-                        in place, and limits have room to spare.
+                      description: Follow configures in-place adjustment of requests
+                        to the daily load pattern. Disabled by default.
                       properties:
                         belowPercent:
-                          description: 'BelowPercent: a request of which less than
-                            this share is needed is lowered to that (default 85).'
+                          description: |-
+                            BelowPercent lowers a request to the needed amount when that is below this percentage of the request. Must be
+                            below 100; defaults to 85.
                           format: int32
                           type: integer
                           x-kubernetes-validations:
-                          - message: 'what needs all that it has is not too large:
-                              write less than 100'
+                          - message: must be less than 100, because a fully used component
+                              is not oversized
                             rule: self < 100
-                          - message: write percent, a number from 1 to 1000
+                          - message: must be a percentage between 1 and 1000
                             rule: self >= 1 && self <= 1000
                         enabled:
-                          description: Enabled is false if left out. It acts where
-                            mode.down is Auto.
+                          description: Enabled turns the adjustment on. It changes
+                            sizes only where mode.down is Auto. Defaults to false.
                           type: boolean
                         listRoomPercent:
-                          description: ListRoomPercent of what is recommended is the
-                            least memory limit of who answers lists, etcd and kube-apiserver
-                            (default 400).
+                          description: |-
+                            ListRoomPercent is the minimum memory limit of etcd and kube-apiserver, as a percentage of the recommendation. It
+                            leaves headroom for bursts of LIST requests. At least 100; defaults to 400.
                           format: int32
                           type: integer
                           x-kubernetes-validations:
-                          - message: 'a limit below what is recommended kills: write
-                              at least 100'
+                          - message: must be at least 100, because a limit below the
+                              recommendation causes OOM kills
                             rule: self >= 100
-                          - message: write percent, a number from 1 to 1000
+                          - message: must be a percentage between 1 and 1000
                             rule: self >= 1 && self <= 1000
                         window:
-                          description: Window in which that has to be so of CPU, and
-                            since the component has grown (default 5m).
+                          description: |-
+                            Window is how long CPU usage must stay low, and how long ago the last scale-up must be, before a request is
+                            lowered. Defaults to 5m.
                           type: string
                           x-kubernetes-validations:
-                          - message: write a duration from 0s to 8760h, such as 90s,
-                              15m or 6h
+                          - message: must be a duration between 0s and 8760h, such
+                              as 90s, 15m or 6h
                             rule: duration(self) >= duration('0s') && duration(self)
                               <= duration('8760h')
                       type: object
                     mode:
-                      description: Mode of this component.
+                      description: Mode is the mode of this component. An unset direction
+                        is inherited.
                       properties:
                         down:
-                          description: ModeType is what is done with a decision.
+                          description: |-
+                            Down is the mode for scale-downs: Auto (apply), DryRun (record only) or "Off" (show as blocked). The stricter of
+                            up and down applies, because a scale-down must be able to roll back.
                           maxLength: 16
                           type: string
                           x-kubernetes-validations:
-                          - message: write Off (decide nothing), DryRun (decide and
-                              record, change nothing) or Auto
+                          - message: must be Auto (apply changes), DryRun (only record
+                              them) or Off (show them as blocked)
                             rule: self in ['Off', 'DryRun', 'Auto']
                         up:
-                          description: ModeType is what is done with a decision.
+                          description: |-
+                            Up is the mode for scale-ups, restarts, reverts and rollbacks: Auto (apply), DryRun (record only) or "Off" (show
+                            as blocked). Quote "Off" in YAML.
                           maxLength: 16
                           type: string
                           x-kubernetes-validations:
-                          - message: write Off (decide nothing), DryRun (decide and
-                              record, change nothing) or Auto
+                          - message: must be Auto (apply changes), DryRun (only record
+                              them) or Off (show them as blocked)
                             rule: self in ['Off', 'DryRun', 'Auto']
                       type: object
                     name:
-                      description: 'Name of the component: etcd, kube-apiserver, kube-controller-manager
-                        or kube-scheduler of a TenantCluster, or the name of a workload.'
+                      description: |-
+                        Name is etcd, kube-apiserver, kube-controller-manager or kube-scheduler for a TenantCluster, or the name of a
+                        workload.
                       maxLength: 253
                       minLength: 1
                       type: string
                     outcome:
-                      description: Outcome says when the effect of a change is checked.
+                      description: Outcome configures when the result of a change
+                        is checked.
                       properties:
                         early:
-                          description: Early check (default 15m).
+                          description: Early is the delay of the first check. Defaults
+                            to 15m.
                           type: string
                           x-kubernetes-validations:
-                          - message: write a duration from 0s to 8760h, such as 90s,
-                              15m or 6h
+                          - message: must be a duration between 0s and 8760h, such
+                              as 90s, 15m or 6h
                             rule: duration(self) >= duration('0s') && duration(self)
                               <= duration('8760h')
                         late:
-                          description: Late check (default 24h).
+                          description: Late is the delay of the final check. Defaults
+                            to 24h.
                           type: string
                           x-kubernetes-validations:
-                          - message: write a duration from 0s to 8760h, such as 90s,
-                              15m or 6h
+                          - message: must be a duration between 0s and 8760h, such
+                              as 90s, 15m or 6h
                             rule: duration(self) >= duration('0s') && duration(self)
                               <= duration('8760h')
                       type: object
                     replicas:
-                      description: Replicas is how many API servers there may be.
-                        Their number is decided only where it is written, of kube-apiserver
-                        of a TenantCluster.
+                      description: |-
+                        Replicas enables horizontal scaling of API servers within a range. Valid only for the kube-apiserver component of
+                        a TenantCluster. If unset, the replica count is not autoscaled.
                       properties:
                         max:
-                          description: Max that are decided. More that spec.replicas
-                            of the TenantCluster asks for stay.
+                          description: |-
+                            Max is the maximum number of API servers, from 1 to 9. A higher spec.replicas of the TenantCluster takes
+                            precedence.
                           format: int32
                           type: integer
                           x-kubernetes-validations:
-                          - message: write a number of API servers from 1 to 9
+                          - message: the number of API servers must be between 1 and
+                              9
                             rule: self >= 1 && self <= 9
                         min:
-                          description: 'Min: where there are fewer, they are added,
-                            one by one. With 1 a tenant may be left with a single
-                            one.'
+                          description: Min is the minimum number of API servers, from
+                            1 to 9. Missing ones are added one at a time.
                           format: int32
                           type: integer
                           x-kubernetes-validations:
-                          - message: write a number of API servers from 1 to 9
+                          - message: the number of API servers must be between 1 and
+                              9
                             rule: self >= 1 && self <= 9
                       required:
                       - max
@@ -373,231 +408,240 @@ spec:
                       - message: replicas.min must not be above replicas.max
                         rule: self.min <= self.max
                     restarts:
-                      description: Restarts says when what needs a restart to profit
-                        from its new size is restarted.
+                      description: Restarts configures restarts of pods that need
+                        one to make full use of a new size.
                       properties:
                         quietFor:
-                          description: |-
-                            QuietFor: without an OOM or a change of size for so long, pods that need a restart to profit from their size are replaced, one after
-                            the other, the new one first (default 15m).
+                          description: QuietFor is how long there must be no OOM kill
+                            and no resize before the rolling restart begins. Defaults
+                            to 15m.
                           type: string
                           x-kubernetes-validations:
-                          - message: write a duration from 0s to 8760h, such as 90s,
-                              15m or 6h
+                          - message: must be a duration between 0s and 8760h, such
+                              as 90s, 15m or 6h
                             rule: duration(self) >= duration('0s') && duration(self)
                               <= duration('8760h')
                       type: object
                     scaleDown:
-                      description: ScaleDown says when and by how much a component
-                        shrinks.
+                      description: ScaleDown configures when and by how much an oversized
+                        component is scaled down.
                       properties:
                         belowPercent:
-                          description: 'BelowPercent: less than this share of the
-                            size is recommended and used, all through the window (default
-                            40).'
+                          description: |-
+                            BelowPercent is the percentage of the current size that both recommendation and usage must stay below for the
+                            whole window. Must be below 100; defaults to 40.
                           format: int32
                           type: integer
                           x-kubernetes-validations:
-                          - message: 'what needs all that it has is not too large:
-                              write less than 100'
+                          - message: must be less than 100, because a fully used component
+                              is not oversized
                             rule: self < 100
-                          - message: write percent, a number from 1 to 1000
+                          - message: must be a percentage between 1 and 1000
                             rule: self >= 1 && self <= 1000
                         history:
-                          description: History is how far back a profile has to know
-                            its workload before anything is taken from it (default
-                            24h).
+                          description: History is the minimum usage history that the
+                            WorkloadProfile needs before a scale-down. Defaults to
+                            24h.
                           type: string
                           x-kubernetes-validations:
-                          - message: write a duration from 0s to 8760h, such as 90s,
-                              15m or 6h
+                          - message: must be a duration between 0s and 8760h, such
+                              as 90s, 15m or 6h
                             rule: duration(self) >= duration('0s') && duration(self)
                               <= duration('8760h')
                         maxStepPercent:
-                          description: MaxStepPercent of the size is the largest step
-                            down (default 25).
+                          description: |-
+                            MaxStepPercent is the largest reduction in one scale-down, as a percentage of the current size. Must be below
+                            100; defaults to 25.
                           format: int32
                           type: integer
                           x-kubernetes-validations:
-                          - message: 'a step down has to leave something: write less
-                              than 100'
+                          - message: must be less than 100, because a scale-down cannot
+                              remove the whole size
                             rule: self < 100
-                          - message: write percent, a number from 1 to 1000
+                          - message: must be a percentage between 1 and 1000
                             rule: self >= 1 && self <= 1000
                         watch:
-                          description: Watch is for how long after a step an OOM kill
-                            or use above its threshold takes it back, and no other
-                            step is made (default 1h).
+                          description: |-
+                            Watch is the observation period after a scale-down. During it, further scale-downs are blocked, and an OOM kill,
+                            usage above the scale-up threshold, an unready pod or a newly failing probe causes a rollback. Defaults to 1h.
                           type: string
                           x-kubernetes-validations:
-                          - message: write a duration from 0s to 8760h, such as 90s,
-                              15m or 6h
+                          - message: must be a duration between 0s and 8760h, such
+                              as 90s, 15m or 6h
                             rule: duration(self) >= duration('0s') && duration(self)
                               <= duration('8760h')
                         window:
-                          description: Window over which the highest recommendation
-                            counts (default 12h).
+                          description: |-
+                            Window is the stabilization window: how long a resource must be oversized before a scale-down. The highest
+                            recommendation in the window is used. Defaults to 12h.
                           type: string
                           x-kubernetes-validations:
-                          - message: write a duration from 0s to 8760h, such as 90s,
-                              15m or 6h
+                          - message: must be a duration between 0s and 8760h, such
+                              as 90s, 15m or 6h
                             rule: duration(self) >= duration('0s') && duration(self)
                               <= duration('8760h')
                       type: object
                     sources:
-                      description: Sources of what calls for another size.
+                      description: Sources configures the signals that trigger a resize.
                       properties:
                         cpu:
-                          description: UtilizationSource sees CPU used, relative to
-                            the request.
+                          description: CPU triggers a scale-up on high CPU usage relative
+                            to the request.
                           properties:
                             abovePercent:
-                              description: AbovePercent of the request calls for more
-                                (default 80).
+                              description: |-
+                                AbovePercent is the usage, as a percentage of the CPU request, above which a scale-up is triggered. Defaults to
+                                80.
                               format: int32
                               type: integer
                               x-kubernetes-validations:
-                              - message: write percent, a number from 1 to 1000
+                              - message: must be a percentage between 1 and 1000
                                 rule: self >= 1 && self <= 1000
                             enabled:
-                              description: Enabled is true if left out.
+                              description: Enabled turns this source on. Defaults
+                                to true.
                               type: boolean
                             for:
-                              description: For how long it has to be above (default
-                                60s).
+                              description: For is how long usage must stay above the
+                                threshold. Defaults to 60s.
                               type: string
                               x-kubernetes-validations:
-                              - message: write a duration from 0s to 8760h, such as
-                                  90s, 15m or 6h
+                              - message: must be a duration between 0s and 8760h,
+                                  such as 90s, 15m or 6h
                                 rule: duration(self) >= duration('0s') && duration(self)
                                   <= duration('8760h')
                           type: object
                         memory:
-                          description: MemorySource sees memory used, relative to
-                            the limit.
+                          description: Memory triggers a scale-up on high memory usage
+                            relative to the limit.
                           properties:
                             abovePercent:
-                              description: AbovePercent of the limit calls for more
-                                (default 85).
+                              description: |-
+                                AbovePercent is the usage, as a percentage of the memory limit, above which a scale-up is triggered. Defaults to
+                                85.
                               format: int32
                               type: integer
                               x-kubernetes-validations:
-                              - message: write percent, a number from 1 to 1000
+                              - message: must be a percentage between 1 and 1000
                                 rule: self >= 1 && self <= 1000
                             enabled:
-                              description: Enabled is true if left out.
+                              description: Enabled turns this source on. Defaults
+                                to true.
                               type: boolean
                             for:
-                              description: For how long it has to be above (default
-                                60s).
+                              description: For is how long usage must stay above the
+                                threshold. Defaults to 60s.
                               type: string
                               x-kubernetes-validations:
-                              - message: write a duration from 0s to 8760h, such as
-                                  90s, 15m or 6h
+                              - message: must be a duration between 0s and 8760h,
+                                  such as 90s, 15m or 6h
                                 rule: duration(self) >= duration('0s') && duration(self)
                                   <= duration('8760h')
                             projection:
-                              description: 'Projection: growth that would reach the
-                                limit within this time calls for more, too (default
-                                15m; 0s for none).'
+                              description: |-
+                                Projection also triggers a scale-up if usage is projected to reach the limit within this time. Defaults to 15m;
+                                0s disables the projection.
                               type: string
                               x-kubernetes-validations:
-                              - message: write a duration from 0s to 8760h, such as
-                                  90s, 15m or 6h
+                              - message: must be a duration between 0s and 8760h,
+                                  such as 90s, 15m or 6h
                                 rule: duration(self) >= duration('0s') && duration(self)
                                   <= duration('8760h')
                           type: object
                         oom:
-                          description: OOMSource sees containers that were killed
-                            for want of memory.
+                          description: OOM triggers an emergency scale-up after an
+                            OOM kill.
                           properties:
                             enabled:
-                              description: Enabled is true if left out.
+                              description: Enabled turns this source on. Defaults
+                                to true.
                               type: boolean
                           type: object
                         pressure:
-                          description: |-
-                            PressureSource rescues containers that run out of memory without an OOM kill: near the limit and thrashing, unready
-                            or terminated, or evicted for memory.
+                          description: Pressure triggers an emergency scale-up for
+                            a container that runs out of memory without an OOM kill.
                           properties:
                             abovePercent:
-                              description: AbovePercent of the memory limit is the
-                                working set from which a container is near its limit
-                                (default 90).
+                              description: |-
+                                AbovePercent is the working set, as a percentage of the memory limit, from which a container counts as near its
+                                limit. From 50 to 99; defaults to 90.
                               format: int32
                               type: integer
                               x-kubernetes-validations:
-                              - message: must be from 50 to 99
+                              - message: must be between 50 and 99
                                 rule: self >= 50 && self < 100
-                              - message: write percent, a number from 1 to 1000
+                              - message: must be a percentage between 1 and 1000
                                 rule: self >= 1 && self <= 1000
                             enabled:
-                              description: Enabled is true if left out.
+                              description: Enabled turns this source on. Defaults
+                                to true.
                               type: boolean
                             factorPercent:
-                              description: FactorPercent of its limit is what a container
-                                under pressure gets (default 200).
+                              description: FactorPercent is the new memory limit as
+                                a percentage of the current one. Must be above 100;
+                                defaults to 200.
                               format: int32
                               type: integer
                               x-kubernetes-validations:
-                              - message: must be more than 100
+                              - message: must be greater than 100
                                 rule: self > 100
-                              - message: write percent, a number from 1 to 1000
+                              - message: must be a percentage between 1 and 1000
                                 rule: self >= 1 && self <= 1000
                           type: object
                         probe:
-                          description: ProbeSource asks the tenant from outside, as
-                            its users do. While it fails, or nobody knows, the component
-                            does not shrink.
+                          description: Probe blocks scale-down while the tenant's
+                            API probe fails or has no result.
                           properties:
                             enabled:
-                              description: Enabled is true if left out.
+                              description: Enabled makes decisions depend on the probe.
+                                Defaults to true.
                               type: boolean
                           type: object
                         throttling:
-                          description: ThrottlingSource sees containers that their
-                            CPU limit keeps from running.
+                          description: Throttling triggers a scale-up when a container
+                            is throttled by its CPU limit.
                           properties:
                             abovePercent:
-                              description: AbovePercent of the scheduler's periods
-                                in which the limit was used up calls for more (default
-                                10).
+                              description: |-
+                                AbovePercent is the percentage of throttled CFS periods above which a scale-up is triggered. Must be below 100;
+                                defaults to 10.
                               format: int32
                               type: integer
                               x-kubernetes-validations:
-                              - message: 'no container can be throttled more than
-                                  all the time: write less than 100'
+                              - message: must be less than 100, because throttling
+                                  cannot exceed 100% of CFS periods
                                 rule: self < 100
-                              - message: write percent, a number from 1 to 1000
+                              - message: must be a percentage between 1 and 1000
                                 rule: self >= 1 && self <= 1000
                             enabled:
-                              description: Enabled is true if left out.
+                              description: Enabled turns this source on. Defaults
+                                to true.
                               type: boolean
                             for:
-                              description: For how long it has to be above (default
-                                60s).
+                              description: For is how long throttling must stay above
+                                the threshold. Defaults to 60s.
                               type: string
                               x-kubernetes-validations:
-                              - message: write a duration from 0s to 8760h, such as
-                                  90s, 15m or 6h
+                              - message: must be a duration between 0s and 8760h,
+                                  such as 90s, 15m or 6h
                                 rule: duration(self) >= duration('0s') && duration(self)
                                   <= duration('8760h')
                           type: object
                       type: object
                     tolerancePercent:
-                      description: TolerancePercent is the least change worth making,
-                        relative to the size (default 10). An OOM knows no tolerance.
+                      description: |-
+                        TolerancePercent is the smallest change worth making, as a percentage of the current size. Emergency scale-ups
+                        and rollbacks ignore it. Defaults to 10.
                       format: int32
                       type: integer
                       x-kubernetes-validations:
-                      - message: write percent, a number from 1 to 1000
+                      - message: must be a percentage between 1 and 1000
                         rule: self >= 1 && self <= 1000
                   required:
                   - name
                   type: object
                   x-kubernetes-validations:
-                  - message: 'the number of pods is decided of API servers alone:
-                      write replicas below the name kube-apiserver'
+                  - message: replicas is only supported for the kube-apiserver component
                     rule: '!has(self.replicas) || self.name == ''kube-apiserver'''
                 maxItems: 6
                 type: array
@@ -605,61 +649,66 @@ spec:
                 - name
                 x-kubernetes-list-type: map
               defaults:
-                description: Defaults hold for every component.
+                description: Defaults is the policy for all components.
                 properties:
                   bounds:
-                    description: Bounds that no decision passes. A size that lies
-                      outside already is left until something else calls for a change.
+                    description: |-
+                      Bounds limits the CPU request and the memory limit that automatic scaling may choose. Unbounded by default. A
+                      size already outside the bounds stays until something else triggers a resize.
                     properties:
                       max:
-                        description: BoundAmounts are CPU and memory; what is left
-                          out is no bound.
+                        description: Max is the upper bound. An unset resource has
+                          none.
                         properties:
                           cpu:
                             anyOf:
                             - type: integer
                             - type: string
+                            description: CPU is in cores, such as 500m.
                             pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
                           memory:
                             anyOf:
                             - type: integer
                             - type: string
+                            description: Memory is in bytes, such as 512Mi.
                             pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
                         type: object
                         x-kubernetes-validations:
-                        - message: 'cpu: write from 10m to 10k cores'
+                        - message: cpu must be between 10m and 10k cores
                           rule: '!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity(''10m''))
                             >= 0 && quantity(string(self.cpu)).compareTo(quantity(''10k''))
                             <= 0'
-                        - message: 'memory: write from 32Mi to 1Pi'
+                        - message: memory must be between 32Mi and 1Pi
                           rule: '!has(self.memory) || quantity(string(self.memory)).compareTo(quantity(''32Mi''))
                             >= 0 && quantity(string(self.memory)).compareTo(quantity(''1Pi''))
                             <= 0'
                       min:
-                        description: BoundAmounts are CPU and memory; what is left
-                          out is no bound.
+                        description: Min is the lower bound. An unset resource has
+                          none.
                         properties:
                           cpu:
                             anyOf:
                             - type: integer
                             - type: string
+                            description: CPU is in cores, such as 500m.
                             pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
                           memory:
                             anyOf:
                             - type: integer
                             - type: string
+                            description: Memory is in bytes, such as 512Mi.
                             pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
                         type: object
                         x-kubernetes-validations:
-                        - message: 'cpu: write from 10m to 10k cores'
+                        - message: cpu must be between 10m and 10k cores
                           rule: '!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity(''10m''))
                             >= 0 && quantity(string(self.cpu)).compareTo(quantity(''10k''))
                             <= 0'
-                        - message: 'memory: write from 32Mi to 1Pi'
+                        - message: memory must be between 32Mi and 1Pi
                           rule: '!has(self.memory) || quantity(string(self.memory)).compareTo(quantity(''32Mi''))
                             >= 0 && quantity(string(self.memory)).compareTo(quantity(''1Pi''))
                             <= 0'
@@ -674,202 +723,220 @@ spec:
                         || !has(self.max.memory) || quantity(string(self.min.memory)).compareTo(quantity(string(self.max.memory)))
                         <= 0'
                   causes:
-                    description: Causes says whether root causes are looked for.
+                    description: Causes configures root cause analysis.
                     properties:
                       enabled:
-                        description: Enabled is true if left out.
+                        description: Enabled reports root causes, and blocks a CPU
+                          scale-up that would not fix the diagnosed cause. Defaults
+                          to true.
                         type: boolean
                     type: object
                   cooldown:
-                    description: Cooldown after a change.
+                    description: Cooldown sets the minimum time between a scale-up
+                      and the next resize.
                     properties:
                       down:
-                        description: 'Down: until it may shrink (default 6h).'
+                        description: Down is the time until a scale-down is allowed.
+                          Defaults to 6h.
                         type: string
                         x-kubernetes-validations:
-                        - message: write a duration from 0s to 8760h, such as 90s,
-                            15m or 6h
+                        - message: must be a duration between 0s and 8760h, such as
+                            90s, 15m or 6h
                           rule: duration(self) >= duration('0s') && duration(self)
                             <= duration('8760h')
                       up:
-                        description: 'Up: until it may grow again by utilisation (default
-                          60s). An OOM knows no cool-down.'
+                        description: Up is the time until the next scale-up for utilization.
+                          Emergency scale-ups ignore it. Defaults to 60s.
                         type: string
                         x-kubernetes-validations:
-                        - message: write a duration from 0s to 8760h, such as 90s,
-                            15m or 6h
+                        - message: must be a duration between 0s and 8760h, such as
+                            90s, 15m or 6h
                           rule: duration(self) >= duration('0s') && duration(self)
                             <= duration('8760h')
                     type: object
                   estimators:
-                    description: Estimators of what size would be right.
+                    description: Estimators configures how the new size is calculated.
                     properties:
                       oom:
-                        description: OOMEstimator multiplies what was too little.
+                        description: OOM multiplies the memory limit after an OOM
+                          kill.
                         properties:
                           factorsPercent:
-                            description: FactorsPercent by which the limit grows at
-                              the first kill, at the second, and so on; the last one
-                              goes on (default 150, 300, 400).
+                            description: |-
+                              FactorsPercent gives the new limit, as a percentage of the limit at the kill, for the first, second and later
+                              consecutive OOM kills. The last value repeats. Each must be above 100. Defaults to [150, 300, 400].
                             items:
-                              description: Percent of something, from 1 to 1000.
+                              description: Percent is a whole percentage from 1 to
+                                1000.
                               format: int32
                               type: integer
                               x-kubernetes-validations:
-                              - message: write percent, a number from 1 to 1000
+                              - message: must be a percentage between 1 and 1000
                                 rule: self >= 1 && self <= 1000
                             maxItems: 8
                             minItems: 1
                             type: array
                             x-kubernetes-list-type: atomic
                             x-kubernetes-validations:
-                            - message: 'a factor has to make it larger: write more
-                                than 100'
+                            - message: each factor must be greater than 100, so that
+                                the limit increases
                               rule: self.all(f, f > 100)
                           repeatWithin:
-                            description: 'RepeatWithin: kills further apart than this
-                              count as first ones (default 30m).'
+                            description: |-
+                              RepeatWithin is the longest gap between OOM kills that count as consecutive. An older kill triggers no scale-up.
+                              Defaults to 30m.
                             type: string
                             x-kubernetes-validations:
-                            - message: write a duration from 0s to 8760h, such as
-                                90s, 15m or 6h
+                            - message: must be a duration between 0s and 8760h, such
+                                as 90s, 15m or 6h
                               rule: duration(self) >= duration('0s') && duration(self)
                                 <= duration('8760h')
                         type: object
                       profile:
-                        description: ProfileEstimator takes the recommendation of
-                          the component's WorkloadProfile. It alone proposes less.
+                        description: Profile applies the recommendation of the component's
+                          WorkloadProfile. Scale-down of CPU and memory requires it.
                         properties:
                           enabled:
-                            description: Enabled is true if left out.
+                            description: Enabled turns this estimator on. Defaults
+                              to true.
                             type: boolean
                         type: object
                       size:
-                        description: |-
-                          SizeEstimator knows what tenants of this scale (nodes, pods, objects, bytes, requests) need: by a table, which is a floor, and by the fleet's other
-                          tenants. It raises what has no profile yet, and lowers nothing.
+                        description: Size proposes a minimum size from the scale of
+                          the tenant's cluster.
                         properties:
                           enabled:
-                            description: Enabled is true if left out.
+                            description: Enabled turns this estimator on. Defaults
+                              to true.
                             type: boolean
                         type: object
                       utilization:
-                        description: UtilizationEstimator brings utilisation back
-                          to its target.
+                        description: Utilization raises the size so that usage returns
+                          to a target percentage.
                         properties:
                           cpuTargetPercent:
-                            description: CPUTargetPercent of the request is what should
-                              be used (default 60).
+                            description: CPUTargetPercent is the target usage as a
+                              percentage of the CPU request. Defaults to 60.
                             format: int32
                             type: integer
                             x-kubernetes-validations:
-                            - message: write percent, a number from 1 to 1000
+                            - message: must be a percentage between 1 and 1000
                               rule: self >= 1 && self <= 1000
                           enabled:
-                            description: Enabled is true if left out.
+                            description: Enabled turns this estimator on. Defaults
+                              to true.
                             type: boolean
                           maxStepPercent:
-                            description: MaxStepPercent of the present size is the
-                              largest step up (default 200).
+                            description: |-
+                              MaxStepPercent is the largest size after one scale-up, as a percentage of the current size. Must be above 100;
+                              defaults to 200.
                             format: int32
                             type: integer
                             x-kubernetes-validations:
-                            - message: 'a step up has to make it larger: write more
-                                than 100'
+                            - message: must be greater than 100, so that a scale-up
+                                increases the size
                               rule: self > 100
-                            - message: write percent, a number from 1 to 1000
+                            - message: must be a percentage between 1 and 1000
                               rule: self >= 1 && self <= 1000
                           memoryTargetPercent:
-                            description: MemoryTargetPercent of the limit is what
-                              should be used (default 70).
+                            description: MemoryTargetPercent is the target usage as
+                              a percentage of the memory limit. Defaults to 70.
                             format: int32
                             type: integer
                             x-kubernetes-validations:
-                            - message: write percent, a number from 1 to 1000
+                            - message: must be a percentage between 1 and 1000
                               rule: self >= 1 && self <= 1000
                         type: object
                     type: object
                   follow:
-                    description: Follow lets requests be what the next hours need,
-                      in place, and limits have room to spare.
+                    description: Follow configures in-place adjustment of requests
+                      to the daily load pattern. Disabled by default.
                     properties:
                       belowPercent:
-                        description: 'BelowPercent: a request of which less than this
-                          share is needed is lowered to that (default 85).'
+                        description: |-
+                          BelowPercent lowers a request to the needed amount when that is below this percentage of the request. Must be
+                          below 100; defaults to 85.
                         format: int32
                         type: integer
                         x-kubernetes-validations:
-                        - message: 'what needs all that it has is not too large: write
-                            less than 100'
+                        - message: must be less than 100, because a fully used component
+                            is not oversized
                           rule: self < 100
-                        - message: write percent, a number from 1 to 1000
+                        - message: must be a percentage between 1 and 1000
                           rule: self >= 1 && self <= 1000
                       enabled:
-                        description: Enabled is false if left out. It acts where mode.down
-                          is Auto.
+                        description: Enabled turns the adjustment on. It changes sizes
+                          only where mode.down is Auto. Defaults to false.
                         type: boolean
                       listRoomPercent:
-                        description: ListRoomPercent of what is recommended is the
-                          least memory limit of who answers lists, etcd and kube-apiserver
-                          (default 400).
+                        description: |-
+                          ListRoomPercent is the minimum memory limit of etcd and kube-apiserver, as a percentage of the recommendation. It
+                          leaves headroom for bursts of LIST requests. At least 100; defaults to 400.
                         format: int32
                         type: integer
                         x-kubernetes-validations:
-                        - message: 'a limit below what is recommended kills: write
-                            at least 100'
+                        - message: must be at least 100, because a limit below the
+                            recommendation causes OOM kills
                           rule: self >= 100
-                        - message: write percent, a number from 1 to 1000
+                        - message: must be a percentage between 1 and 1000
                           rule: self >= 1 && self <= 1000
                       window:
-                        description: Window in which that has to be so of CPU, and
-                          since the component has grown (default 5m).
+                        description: |-
+                          Window is how long CPU usage must stay low, and how long ago the last scale-up must be, before a request is
+                          lowered. Defaults to 5m.
                         type: string
                         x-kubernetes-validations:
-                        - message: write a duration from 0s to 8760h, such as 90s,
-                            15m or 6h
+                        - message: must be a duration between 0s and 8760h, such as
+                            90s, 15m or 6h
                           rule: duration(self) >= duration('0s') && duration(self)
                             <= duration('8760h')
                     type: object
                   outcome:
-                    description: Outcome says when the effect of a change is checked.
+                    description: Outcome configures when the result of a change is
+                      checked.
                     properties:
                       early:
-                        description: Early check (default 15m).
+                        description: Early is the delay of the first check. Defaults
+                          to 15m.
                         type: string
                         x-kubernetes-validations:
-                        - message: write a duration from 0s to 8760h, such as 90s,
-                            15m or 6h
+                        - message: must be a duration between 0s and 8760h, such as
+                            90s, 15m or 6h
                           rule: duration(self) >= duration('0s') && duration(self)
                             <= duration('8760h')
                       late:
-                        description: Late check (default 24h).
+                        description: Late is the delay of the final check. Defaults
+                          to 24h.
                         type: string
                         x-kubernetes-validations:
-                        - message: write a duration from 0s to 8760h, such as 90s,
-                            15m or 6h
+                        - message: must be a duration between 0s and 8760h, such as
+                            90s, 15m or 6h
                           rule: duration(self) >= duration('0s') && duration(self)
                             <= duration('8760h')
                     type: object
                   replicas:
-                    description: Replicas is how many API servers there may be. Their
-                      number is decided only where it is written, of kube-apiserver
-                      of a TenantCluster.
+                    description: |-
+                      Replicas enables horizontal scaling of API servers within a range. Valid only for the kube-apiserver component of
+                      a TenantCluster. If unset, the replica count is not autoscaled.
                     properties:
                       max:
-                        description: Max that are decided. More that spec.replicas
-                          of the TenantCluster asks for stay.
+                        description: |-
+                          Max is the maximum number of API servers, from 1 to 9. A higher spec.replicas of the TenantCluster takes
+                          precedence.
                         format: int32
                         type: integer
                         x-kubernetes-validations:
-                        - message: write a number of API servers from 1 to 9
+                        - message: the number of API servers must be between 1 and
+                            9
                           rule: self >= 1 && self <= 9
                       min:
-                        description: 'Min: where there are fewer, they are added,
-                          one by one. With 1 a tenant may be left with a single one.'
+                        description: Min is the minimum number of API servers, from
+                          1 to 9. Missing ones are added one at a time.
                         format: int32
                         type: integer
                         x-kubernetes-validations:
-                        - message: write a number of API servers from 1 to 9
+                        - message: the number of API servers must be between 1 and
+                            9
                           rule: self >= 1 && self <= 9
                     required:
                     - max
@@ -879,249 +946,262 @@ spec:
                     - message: replicas.min must not be above replicas.max
                       rule: self.min <= self.max
                   restarts:
-                    description: Restarts says when what needs a restart to profit
-                      from its new size is restarted.
+                    description: Restarts configures restarts of pods that need one
+                      to make full use of a new size.
                     properties:
                       quietFor:
-                        description: |-
-                          QuietFor: without an OOM or a change of size for so long, pods that need a restart to profit from their size are replaced, one after
-                          the other, the new one first (default 15m).
+                        description: QuietFor is how long there must be no OOM kill
+                          and no resize before the rolling restart begins. Defaults
+                          to 15m.
                         type: string
                         x-kubernetes-validations:
-                        - message: write a duration from 0s to 8760h, such as 90s,
-                            15m or 6h
+                        - message: must be a duration between 0s and 8760h, such as
+                            90s, 15m or 6h
                           rule: duration(self) >= duration('0s') && duration(self)
                             <= duration('8760h')
                     type: object
                   scaleDown:
-                    description: ScaleDown says when and by how much a component shrinks.
+                    description: ScaleDown configures when and by how much an oversized
+                      component is scaled down.
                     properties:
                       belowPercent:
-                        description: 'BelowPercent: less than this share of the size
-                          is recommended and used, all through the window (default
-                          40).'
+                        description: |-
+                          BelowPercent is the percentage of the current size that both recommendation and usage must stay below for the
+                          whole window. Must be below 100; defaults to 40.
                         format: int32
                         type: integer
                         x-kubernetes-validations:
-                        - message: 'what needs all that it has is not too large: write
-                            less than 100'
+                        - message: must be less than 100, because a fully used component
+                            is not oversized
                           rule: self < 100
-                        - message: write percent, a number from 1 to 1000
+                        - message: must be a percentage between 1 and 1000
                           rule: self >= 1 && self <= 1000
                       history:
-                        description: History is how far back a profile has to know
-                          its workload before anything is taken from it (default 24h).
+                        description: History is the minimum usage history that the
+                          WorkloadProfile needs before a scale-down. Defaults to 24h.
                         type: string
                         x-kubernetes-validations:
-                        - message: write a duration from 0s to 8760h, such as 90s,
-                            15m or 6h
+                        - message: must be a duration between 0s and 8760h, such as
+                            90s, 15m or 6h
                           rule: duration(self) >= duration('0s') && duration(self)
                             <= duration('8760h')
                       maxStepPercent:
-                        description: MaxStepPercent of the size is the largest step
-                          down (default 25).
+                        description: |-
+                          MaxStepPercent is the largest reduction in one scale-down, as a percentage of the current size. Must be below
+                          100; defaults to 25.
                         format: int32
                         type: integer
                         x-kubernetes-validations:
-                        - message: 'a step down has to leave something: write less
-                            than 100'
+                        - message: must be less than 100, because a scale-down cannot
+                            remove the whole size
                           rule: self < 100
-                        - message: write percent, a number from 1 to 1000
+                        - message: must be a percentage between 1 and 1000
                           rule: self >= 1 && self <= 1000
                       watch:
-                        description: Watch is for how long after a step an OOM kill
-                          or use above its threshold takes it back, and no other step
-                          is made (default 1h).
+                        description: |-
+                          Watch is the observation period after a scale-down. During it, further scale-downs are blocked, and an OOM kill,
+                          usage above the scale-up threshold, an unready pod or a newly failing probe causes a rollback. Defaults to 1h.
                         type: string
                         x-kubernetes-validations:
-                        - message: write a duration from 0s to 8760h, such as 90s,
-                            15m or 6h
+                        - message: must be a duration between 0s and 8760h, such as
+                            90s, 15m or 6h
                           rule: duration(self) >= duration('0s') && duration(self)
                             <= duration('8760h')
                       window:
-                        description: Window over which the highest recommendation
-                          counts (default 12h).
+                        description: |-
+                          Window is the stabilization window: how long a resource must be oversized before a scale-down. The highest
+                          recommendation in the window is used. Defaults to 12h.
                         type: string
                         x-kubernetes-validations:
-                        - message: write a duration from 0s to 8760h, such as 90s,
-                            15m or 6h
+                        - message: must be a duration between 0s and 8760h, such as
+                            90s, 15m or 6h
                           rule: duration(self) >= duration('0s') && duration(self)
                             <= duration('8760h')
                     type: object
                   sources:
-                    description: Sources of what calls for another size.
+                    description: Sources configures the signals that trigger a resize.
                     properties:
                       cpu:
-                        description: UtilizationSource sees CPU used, relative to
-                          the request.
+                        description: CPU triggers a scale-up on high CPU usage relative
+                          to the request.
                         properties:
                           abovePercent:
-                            description: AbovePercent of the request calls for more
-                              (default 80).
+                            description: |-
+                              AbovePercent is the usage, as a percentage of the CPU request, above which a scale-up is triggered. Defaults to
+                              80.
                             format: int32
                             type: integer
                             x-kubernetes-validations:
-                            - message: write percent, a number from 1 to 1000
+                            - message: must be a percentage between 1 and 1000
                               rule: self >= 1 && self <= 1000
                           enabled:
-                            description: Enabled is true if left out.
+                            description: Enabled turns this source on. Defaults to
+                              true.
                             type: boolean
                           for:
-                            description: For how long it has to be above (default
-                              60s).
+                            description: For is how long usage must stay above the
+                              threshold. Defaults to 60s.
                             type: string
                             x-kubernetes-validations:
-                            - message: write a duration from 0s to 8760h, such as
-                                90s, 15m or 6h
+                            - message: must be a duration between 0s and 8760h, such
+                                as 90s, 15m or 6h
                               rule: duration(self) >= duration('0s') && duration(self)
                                 <= duration('8760h')
                         type: object
                       memory:
-                        description: MemorySource sees memory used, relative to the
-                          limit.
+                        description: Memory triggers a scale-up on high memory usage
+                          relative to the limit.
                         properties:
                           abovePercent:
-                            description: AbovePercent of the limit calls for more
-                              (default 85).
+                            description: |-
+                              AbovePercent is the usage, as a percentage of the memory limit, above which a scale-up is triggered. Defaults to
+                              85.
                             format: int32
                             type: integer
                             x-kubernetes-validations:
-                            - message: write percent, a number from 1 to 1000
+                            - message: must be a percentage between 1 and 1000
                               rule: self >= 1 && self <= 1000
                           enabled:
-                            description: Enabled is true if left out.
+                            description: Enabled turns this source on. Defaults to
+                              true.
                             type: boolean
                           for:
-                            description: For how long it has to be above (default
-                              60s).
+                            description: For is how long usage must stay above the
+                              threshold. Defaults to 60s.
                             type: string
                             x-kubernetes-validations:
-                            - message: write a duration from 0s to 8760h, such as
-                                90s, 15m or 6h
+                            - message: must be a duration between 0s and 8760h, such
+                                as 90s, 15m or 6h
                               rule: duration(self) >= duration('0s') && duration(self)
                                 <= duration('8760h')
                           projection:
-                            description: 'Projection: growth that would reach the
-                              limit within this time calls for more, too (default
-                              15m; 0s for none).'
+                            description: |-
+                              Projection also triggers a scale-up if usage is projected to reach the limit within this time. Defaults to 15m;
+                              0s disables the projection.
                             type: string
                             x-kubernetes-validations:
-                            - message: write a duration from 0s to 8760h, such as
-                                90s, 15m or 6h
+                            - message: must be a duration between 0s and 8760h, such
+                                as 90s, 15m or 6h
                               rule: duration(self) >= duration('0s') && duration(self)
                                 <= duration('8760h')
                         type: object
                       oom:
-                        description: OOMSource sees containers that were killed for
-                          want of memory.
+                        description: OOM triggers an emergency scale-up after an OOM
+                          kill.
                         properties:
                           enabled:
-                            description: Enabled is true if left out.
+                            description: Enabled turns this source on. Defaults to
+                              true.
                             type: boolean
                         type: object
                       pressure:
-                        description: |-
-                          PressureSource rescues containers that run out of memory without an OOM kill: near the limit and thrashing, unready
-                          or terminated, or evicted for memory.
+                        description: Pressure triggers an emergency scale-up for a
+                          container that runs out of memory without an OOM kill.
                         properties:
                           abovePercent:
-                            description: AbovePercent of the memory limit is the working
-                              set from which a container is near its limit (default
-                              90).
+                            description: |-
+                              AbovePercent is the working set, as a percentage of the memory limit, from which a container counts as near its
+                              limit. From 50 to 99; defaults to 90.
                             format: int32
                             type: integer
                             x-kubernetes-validations:
-                            - message: must be from 50 to 99
+                            - message: must be between 50 and 99
                               rule: self >= 50 && self < 100
-                            - message: write percent, a number from 1 to 1000
+                            - message: must be a percentage between 1 and 1000
                               rule: self >= 1 && self <= 1000
                           enabled:
-                            description: Enabled is true if left out.
+                            description: Enabled turns this source on. Defaults to
+                              true.
                             type: boolean
                           factorPercent:
-                            description: FactorPercent of its limit is what a container
-                              under pressure gets (default 200).
+                            description: FactorPercent is the new memory limit as
+                              a percentage of the current one. Must be above 100;
+                              defaults to 200.
                             format: int32
                             type: integer
                             x-kubernetes-validations:
-                            - message: must be more than 100
+                            - message: must be greater than 100
                               rule: self > 100
-                            - message: write percent, a number from 1 to 1000
+                            - message: must be a percentage between 1 and 1000
                               rule: self >= 1 && self <= 1000
                         type: object
                       probe:
-                        description: ProbeSource asks the tenant from outside, as
-                          its users do. While it fails, or nobody knows, the component
-                          does not shrink.
+                        description: Probe blocks scale-down while the tenant's API
+                          probe fails or has no result.
                         properties:
                           enabled:
-                            description: Enabled is true if left out.
+                            description: Enabled makes decisions depend on the probe.
+                              Defaults to true.
                             type: boolean
                         type: object
                       throttling:
-                        description: ThrottlingSource sees containers that their CPU
-                          limit keeps from running.
+                        description: Throttling triggers a scale-up when a container
+                          is throttled by its CPU limit.
                         properties:
                           abovePercent:
-                            description: AbovePercent of the scheduler's periods in
-                              which the limit was used up calls for more (default
-                              10).
+                            description: |-
+                              AbovePercent is the percentage of throttled CFS periods above which a scale-up is triggered. Must be below 100;
+                              defaults to 10.
                             format: int32
                             type: integer
                             x-kubernetes-validations:
-                            - message: 'no container can be throttled more than all
-                                the time: write less than 100'
+                            - message: must be less than 100, because throttling cannot
+                                exceed 100% of CFS periods
                               rule: self < 100
-                            - message: write percent, a number from 1 to 1000
+                            - message: must be a percentage between 1 and 1000
                               rule: self >= 1 && self <= 1000
                           enabled:
-                            description: Enabled is true if left out.
+                            description: Enabled turns this source on. Defaults to
+                              true.
                             type: boolean
                           for:
-                            description: For how long it has to be above (default
-                              60s).
+                            description: For is how long throttling must stay above
+                              the threshold. Defaults to 60s.
                             type: string
                             x-kubernetes-validations:
-                            - message: write a duration from 0s to 8760h, such as
-                                90s, 15m or 6h
+                            - message: must be a duration between 0s and 8760h, such
+                                as 90s, 15m or 6h
                               rule: duration(self) >= duration('0s') && duration(self)
                                 <= duration('8760h')
                         type: object
                     type: object
                   tolerancePercent:
-                    description: TolerancePercent is the least change worth making,
-                      relative to the size (default 10). An OOM knows no tolerance.
+                    description: |-
+                      TolerancePercent is the smallest change worth making, as a percentage of the current size. Emergency scale-ups
+                      and rollbacks ignore it. Defaults to 10.
                     format: int32
                     type: integer
                     x-kubernetes-validations:
-                    - message: write percent, a number from 1 to 1000
+                    - message: must be a percentage between 1 and 1000
                       rule: self >= 1 && self <= 1000
                 type: object
                 x-kubernetes-validations:
-                - message: 'the number of pods is decided of API servers alone: write
-                    replicas in components, below the name kube-apiserver'
+                - message: replicas is not allowed in defaults; set it in the components
+                    entry for kube-apiserver
                   rule: '!has(self.replicas)'
               fleet:
-                description: Fleet limits what is done to many tenants at once.
+                description: Fleet sets fleet-wide disruption budgets. Valid only
+                  in a policy in metapilot-system that has no selector.
                 properties:
                   downs:
-                    description: Downs are steps to a smaller size, the safest first
-                      (default 240 within 1h; of a group as many).
+                    description: Downs limits scale-downs, which are admitted lowest
+                      risk first. The fleet-wide default is 240 within 1h.
                     properties:
                       count:
-                        description: Count is how many; 0 is none.
+                        description: Count is the maximum, from 0 (none allowed) to
+                          100000.
                         format: int32
                         type: integer
                         x-kubernetes-validations:
-                        - message: write a number from 0 to 100000
+                        - message: must be between 0 and 100000
                           rule: self >= 0 && self <= 100000
                       within:
-                        description: 'Within is the time that is looked back to: scaling
-                          records are kept for a day at least.'
+                        description: Within is the length of the window, from 1m to
+                          24h.
                         type: string
                         x-kubernetes-validations:
-                        - message: write a duration from 1m to 24h, such as 10m or
-                            6h
+                        - message: must be a duration between 1m and 24h, such as
+                            10m or 6h
                           rule: duration(self) >= duration('1m') && duration(self)
                             <= duration('24h')
                     required:
@@ -1130,38 +1210,40 @@ spec:
                     type: object
                   groupBy:
                     description: |-
-                      GroupBy is a label of TenantClusters: those with the same value are a group. Those without it are a group, too, of the empty name. If it is left
-                      out there are no groups, and only the budgets of the whole fleet count.
+                      GroupBy is a label key. TenantClusters with the same value form a group, and those without the label form the
+                      group with the empty name. For plain workloads the ClusterScaler's label is used. If unset, only the fleet-wide
+                      budgets apply.
                     maxLength: 316
                     minLength: 1
                     type: string
                     x-kubernetes-validations:
-                    - message: write the key of a label, such as example.com/stage
+                    - message: must be a label key, such as example.com/stage
                       rule: self.matches('^([a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?/)?[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$')
                   groups:
-                    description: Groups have budgets of their own, in the place of
-                      perGroup.
+                    description: Groups overrides perGroup for individual groups.
                     items:
-                      description: GroupBudgets are those of one group.
+                      description: GroupBudgets sets the budgets of one group.
                       properties:
                         downs:
-                          description: Downs are steps to a smaller size, the safest
-                            first (default 240 within 1h; of a group as many).
+                          description: Downs limits scale-downs, which are admitted
+                            lowest risk first. The fleet-wide default is 240 within
+                            1h.
                           properties:
                             count:
-                              description: Count is how many; 0 is none.
+                              description: Count is the maximum, from 0 (none allowed)
+                                to 100000.
                               format: int32
                               type: integer
                               x-kubernetes-validations:
-                              - message: write a number from 0 to 100000
+                              - message: must be between 0 and 100000
                                 rule: self >= 0 && self <= 100000
                             within:
-                              description: 'Within is the time that is looked back
-                                to: scaling records are kept for a day at least.'
+                              description: Within is the length of the window, from
+                                1m to 24h.
                               type: string
                               x-kubernetes-validations:
-                              - message: write a duration from 1m to 24h, such as
-                                  10m or 6h
+                              - message: must be a duration between 1m and 24h, such
+                                  as 10m or 6h
                                 rule: duration(self) >= duration('1m') && duration(self)
                                   <= duration('24h')
                           required:
@@ -1169,24 +1251,25 @@ spec:
                           - within
                           type: object
                         moves:
-                          description: Moves are changes that replace pods by choice
-                            (default 5 within 10m; of a group as many). What was killed
-                            is helped at once, whatever this says.
+                          description: |-
+                            Moves limits voluntary disruptions, that is, changes that replace pods. Emergency scale-ups are exempt. The
+                            fleet-wide default is 5 within 10m.
                           properties:
                             count:
-                              description: Count is how many; 0 is none.
+                              description: Count is the maximum, from 0 (none allowed)
+                                to 100000.
                               format: int32
                               type: integer
                               x-kubernetes-validations:
-                              - message: write a number from 0 to 100000
+                              - message: must be between 0 and 100000
                                 rule: self >= 0 && self <= 100000
                             within:
-                              description: 'Within is the time that is looked back
-                                to: scaling records are kept for a day at least.'
+                              description: Within is the length of the window, from
+                                1m to 24h.
                               type: string
                               x-kubernetes-validations:
-                              - message: write a duration from 1m to 24h, such as
-                                  10m or 6h
+                              - message: must be a duration between 1m and 24h, such
+                                  as 10m or 6h
                                 rule: duration(self) >= duration('1m') && duration(self)
                                   <= duration('24h')
                           required:
@@ -1194,28 +1277,30 @@ spec:
                           - within
                           type: object
                         name:
-                          description: 'Name of the group: the value of the label.'
+                          description: Name is the group's value of the groupBy label.
                           maxLength: 63
                           type: string
                         regrets:
                           description: |-
-                            Regrets are steps down that were taken back: with more of them nothing shrinks until enough are longer ago (default 10 within 6h; of a group 5). Of
-                            one group no more of them count for the fleet than the group itself may have, so that its trouble is its own.
+                            Regrets limits rollbacks of scale-downs. While it is exceeded, scale-down is suspended in the fleet or group. A
+                            group's rollbacks count against the fleet-wide budget only up to the group's own budget. The fleet-wide default
+                            is 10 within 6h.
                           properties:
                             count:
-                              description: Count is how many; 0 is none.
+                              description: Count is the maximum, from 0 (none allowed)
+                                to 100000.
                               format: int32
                               type: integer
                               x-kubernetes-validations:
-                              - message: write a number from 0 to 100000
+                              - message: must be between 0 and 100000
                                 rule: self >= 0 && self <= 100000
                             within:
-                              description: 'Within is the time that is looked back
-                                to: scaling records are kept for a day at least.'
+                              description: Within is the length of the window, from
+                                1m to 24h.
                               type: string
                               x-kubernetes-validations:
-                              - message: write a duration from 1m to 24h, such as
-                                  10m or 6h
+                              - message: must be a duration between 1m and 24h, such
+                                  as 10m or 6h
                                 rule: duration(self) >= duration('1m') && duration(self)
                                   <= duration('24h')
                           required:
@@ -1224,23 +1309,24 @@ spec:
                           type: object
                         servers:
                           description: |-
-                            Servers are API servers that are added (default 10 within 10m; of a group as many). Those that replicas.min alone asks for wait for it; those that
-                            requests or CPU call for count, and do not wait.
+                            Servers limits added API servers. Those added only to reach replicas.min wait for this budget; those added for
+                            load count against it but do not wait. The fleet-wide default is 10 within 10m.
                           properties:
                             count:
-                              description: Count is how many; 0 is none.
+                              description: Count is the maximum, from 0 (none allowed)
+                                to 100000.
                               format: int32
                               type: integer
                               x-kubernetes-validations:
-                              - message: write a number from 0 to 100000
+                              - message: must be between 0 and 100000
                                 rule: self >= 0 && self <= 100000
                             within:
-                              description: 'Within is the time that is looked back
-                                to: scaling records are kept for a day at least.'
+                              description: Within is the length of the window, from
+                                1m to 24h.
                               type: string
                               x-kubernetes-validations:
-                              - message: write a duration from 1m to 24h, such as
-                                  10m or 6h
+                              - message: must be a duration between 1m and 24h, such
+                                  as 10m or 6h
                                 rule: duration(self) >= duration('1m') && duration(self)
                                   <= duration('24h')
                           required:
@@ -1256,24 +1342,25 @@ spec:
                     - name
                     x-kubernetes-list-type: map
                   moves:
-                    description: Moves are changes that replace pods by choice (default
-                      5 within 10m; of a group as many). What was killed is helped
-                      at once, whatever this says.
+                    description: |-
+                      Moves limits voluntary disruptions, that is, changes that replace pods. Emergency scale-ups are exempt. The
+                      fleet-wide default is 5 within 10m.
                     properties:
                       count:
-                        description: Count is how many; 0 is none.
+                        description: Count is the maximum, from 0 (none allowed) to
+                          100000.
                         format: int32
                         type: integer
                         x-kubernetes-validations:
-                        - message: write a number from 0 to 100000
+                        - message: must be between 0 and 100000
                           rule: self >= 0 && self <= 100000
                       within:
-                        description: 'Within is the time that is looked back to: scaling
-                          records are kept for a day at least.'
+                        description: Within is the length of the window, from 1m to
+                          24h.
                         type: string
                         x-kubernetes-validations:
-                        - message: write a duration from 1m to 24h, such as 10m or
-                            6h
+                        - message: must be a duration between 1m and 24h, such as
+                            10m or 6h
                           rule: duration(self) >= duration('1m') && duration(self)
                             <= duration('24h')
                     required:
@@ -1281,27 +1368,30 @@ spec:
                     - within
                     type: object
                   perGroup:
-                    description: PerGroup are the budgets of each group, beside those
-                      of the fleet.
+                    description: |-
+                      PerGroup sets the budgets of each group, which apply in addition to the fleet-wide ones. Each defaults to the
+                      fleet-wide budget, except that regrets defaults to half of it, rounded up.
                     properties:
                       downs:
-                        description: Downs are steps to a smaller size, the safest
-                          first (default 240 within 1h; of a group as many).
+                        description: Downs limits scale-downs, which are admitted
+                          lowest risk first. The fleet-wide default is 240 within
+                          1h.
                         properties:
                           count:
-                            description: Count is how many; 0 is none.
+                            description: Count is the maximum, from 0 (none allowed)
+                              to 100000.
                             format: int32
                             type: integer
                             x-kubernetes-validations:
-                            - message: write a number from 0 to 100000
+                            - message: must be between 0 and 100000
                               rule: self >= 0 && self <= 100000
                           within:
-                            description: 'Within is the time that is looked back to:
-                              scaling records are kept for a day at least.'
+                            description: Within is the length of the window, from
+                              1m to 24h.
                             type: string
                             x-kubernetes-validations:
-                            - message: write a duration from 1m to 24h, such as 10m
-                                or 6h
+                            - message: must be a duration between 1m and 24h, such
+                                as 10m or 6h
                               rule: duration(self) >= duration('1m') && duration(self)
                                 <= duration('24h')
                         required:
@@ -1309,24 +1399,25 @@ spec:
                         - within
                         type: object
                       moves:
-                        description: Moves are changes that replace pods by choice
-                          (default 5 within 10m; of a group as many). What was killed
-                          is helped at once, whatever this says.
+                        description: |-
+                          Moves limits voluntary disruptions, that is, changes that replace pods. Emergency scale-ups are exempt. The
+                          fleet-wide default is 5 within 10m.
                         properties:
                           count:
-                            description: Count is how many; 0 is none.
+                            description: Count is the maximum, from 0 (none allowed)
+                              to 100000.
                             format: int32
                             type: integer
                             x-kubernetes-validations:
-                            - message: write a number from 0 to 100000
+                            - message: must be between 0 and 100000
                               rule: self >= 0 && self <= 100000
                           within:
-                            description: 'Within is the time that is looked back to:
-                              scaling records are kept for a day at least.'
+                            description: Within is the length of the window, from
+                              1m to 24h.
                             type: string
                             x-kubernetes-validations:
-                            - message: write a duration from 1m to 24h, such as 10m
-                                or 6h
+                            - message: must be a duration between 1m and 24h, such
+                                as 10m or 6h
                               rule: duration(self) >= duration('1m') && duration(self)
                                 <= duration('24h')
                         required:
@@ -1335,23 +1426,25 @@ spec:
                         type: object
                       regrets:
                         description: |-
-                          Regrets are steps down that were taken back: with more of them nothing shrinks until enough are longer ago (default 10 within 6h; of a group 5). Of
-                          one group no more of them count for the fleet than the group itself may have, so that its trouble is its own.
+                          Regrets limits rollbacks of scale-downs. While it is exceeded, scale-down is suspended in the fleet or group. A
+                          group's rollbacks count against the fleet-wide budget only up to the group's own budget. The fleet-wide default
+                          is 10 within 6h.
                         properties:
                           count:
-                            description: Count is how many; 0 is none.
+                            description: Count is the maximum, from 0 (none allowed)
+                              to 100000.
                             format: int32
                             type: integer
                             x-kubernetes-validations:
-                            - message: write a number from 0 to 100000
+                            - message: must be between 0 and 100000
                               rule: self >= 0 && self <= 100000
                           within:
-                            description: 'Within is the time that is looked back to:
-                              scaling records are kept for a day at least.'
+                            description: Within is the length of the window, from
+                              1m to 24h.
                             type: string
                             x-kubernetes-validations:
-                            - message: write a duration from 1m to 24h, such as 10m
-                                or 6h
+                            - message: must be a duration between 1m and 24h, such
+                                as 10m or 6h
                               rule: duration(self) >= duration('1m') && duration(self)
                                 <= duration('24h')
                         required:
@@ -1360,23 +1453,24 @@ spec:
                         type: object
                       servers:
                         description: |-
-                          Servers are API servers that are added (default 10 within 10m; of a group as many). Those that replicas.min alone asks for wait for it; those that
-                          requests or CPU call for count, and do not wait.
+                          Servers limits added API servers. Those added only to reach replicas.min wait for this budget; those added for
+                          load count against it but do not wait. The fleet-wide default is 10 within 10m.
                         properties:
                           count:
-                            description: Count is how many; 0 is none.
+                            description: Count is the maximum, from 0 (none allowed)
+                              to 100000.
                             format: int32
                             type: integer
                             x-kubernetes-validations:
-                            - message: write a number from 0 to 100000
+                            - message: must be between 0 and 100000
                               rule: self >= 0 && self <= 100000
                           within:
-                            description: 'Within is the time that is looked back to:
-                              scaling records are kept for a day at least.'
+                            description: Within is the length of the window, from
+                              1m to 24h.
                             type: string
                             x-kubernetes-validations:
-                            - message: write a duration from 1m to 24h, such as 10m
-                                or 6h
+                            - message: must be a duration between 1m and 24h, such
+                                as 10m or 6h
                               rule: duration(self) >= duration('1m') && duration(self)
                                 <= duration('24h')
                         required:
@@ -1386,23 +1480,25 @@ spec:
                     type: object
                   regrets:
                     description: |-
-                      Regrets are steps down that were taken back: with more of them nothing shrinks until enough are longer ago (default 10 within 6h; of a group 5). Of
-                      one group no more of them count for the fleet than the group itself may have, so that its trouble is its own.
+                      Regrets limits rollbacks of scale-downs. While it is exceeded, scale-down is suspended in the fleet or group. A
+                      group's rollbacks count against the fleet-wide budget only up to the group's own budget. The fleet-wide default
+                      is 10 within 6h.
                     properties:
                       count:
-                        description: Count is how many; 0 is none.
+                        description: Count is the maximum, from 0 (none allowed) to
+                          100000.
                         format: int32
                         type: integer
                         x-kubernetes-validations:
-                        - message: write a number from 0 to 100000
+                        - message: must be between 0 and 100000
                           rule: self >= 0 && self <= 100000
                       within:
-                        description: 'Within is the time that is looked back to: scaling
-                          records are kept for a day at least.'
+                        description: Within is the length of the window, from 1m to
+                          24h.
                         type: string
                         x-kubernetes-validations:
-                        - message: write a duration from 1m to 24h, such as 10m or
-                            6h
+                        - message: must be a duration between 1m and 24h, such as
+                            10m or 6h
                           rule: duration(self) >= duration('1m') && duration(self)
                             <= duration('24h')
                     required:
@@ -1411,23 +1507,24 @@ spec:
                     type: object
                   servers:
                     description: |-
-                      Servers are API servers that are added (default 10 within 10m; of a group as many). Those that replicas.min alone asks for wait for it; those that
-                      requests or CPU call for count, and do not wait.
+                      Servers limits added API servers. Those added only to reach replicas.min wait for this budget; those added for
+                      load count against it but do not wait. The fleet-wide default is 10 within 10m.
                     properties:
                       count:
-                        description: Count is how many; 0 is none.
+                        description: Count is the maximum, from 0 (none allowed) to
+                          100000.
                         format: int32
                         type: integer
                         x-kubernetes-validations:
-                        - message: write a number from 0 to 100000
+                        - message: must be between 0 and 100000
                           rule: self >= 0 && self <= 100000
                       within:
-                        description: 'Within is the time that is looked back to: scaling
-                          records are kept for a day at least.'
+                        description: Within is the length of the window, from 1m to
+                          24h.
                         type: string
                         x-kubernetes-validations:
-                        - message: write a duration from 1m to 24h, such as 10m or
-                            6h
+                        - message: must be a duration between 1m and 24h, such as
+                            10m or 6h
                           rule: duration(self) >= duration('1m') && duration(self)
                             <= duration('24h')
                     required:
@@ -1436,43 +1533,46 @@ spec:
                     type: object
                 type: object
                 x-kubernetes-validations:
-                - message: 'budgets of groups need groupBy: write the key of the label
-                    of TenantClusters that tells their group'
+                - message: perGroup and groups require groupBy; set it to the TenantCluster
+                    label key that defines the groups
                   rule: '!(has(self.perGroup) || has(self.groups)) || has(self.groupBy)'
               freezes:
-                description: Freezes hold what is done by choice. Those of all layers
-                  hold.
+                description: Freezes are recurring periods without voluntary changes.
+                  The freezes of all layers apply.
                 items:
                   description: |-
-                    Freeze is a time that comes again in which nothing is done by choice: nothing shrinks, nothing is restarted, and nothing grows by utilisation but memory
-                    in place, which disturbs nobody.
+                    Freeze is a recurring period without voluntary changes. It blocks scale-downs, restarts and scale-ups for
+                    utilization, except for in-place memory increases and CPU requests that follow the daily load.
                   properties:
                     duration:
-                      description: Duration of it.
+                      description: Duration is the length of the freeze, from 1m to
+                        8760h.
                       type: string
                       x-kubernetes-validations:
-                      - message: write a duration from 1m to 8760h, such as 72h
+                      - message: must be a duration between 1m and 8760h, such as
+                          72h
                         rule: duration(self) >= duration('1m') && duration(self) <=
                           duration('8760h')
                     reason:
-                      description: Reason is shown wherever a change is held for it.
+                      description: Reason is shown with each change that the freeze
+                        blocks.
                       maxLength: 256
                       minLength: 1
                       type: string
                     rescues:
-                      description: 'Rescues: memory grows in place, a component that
-                        was killed for want of it grows all the same, and what cannot
-                        run is taken back (default true).'
+                      description: |-
+                        Rescues allows emergency scale-ups, in-place memory increases, rollbacks and reverts during the freeze. Defaults
+                        to true.
                       type: boolean
                     schedule:
-                      description: 'Schedule is when it begins: minute, hour, day
-                        of month, month, day of week, as in cron.'
+                      description: 'Schedule is the start of the freeze in cron format:
+                        minute, hour, day of month, month, day of week.'
                       maxLength: 64
                       minLength: 9
                       type: string
                     timeZone:
-                      description: TimeZone of the schedule, by its IANA name (default
-                        UTC).
+                      description: TimeZone is the IANA time zone of the schedule.
+                        Defaults to UTC.
                       maxLength: 64
                       type: string
                   required:
@@ -1484,27 +1584,30 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               maintenance:
-                description: Maintenance windows, in which memory of etcd may shrink.
-                  Those of the highest layer that has any count.
+                description: |-
+                  Maintenance lists the windows in which etcd's memory may be scaled down. Only the highest layer that sets any
+                  applies.
                 items:
-                  description: MaintenanceWindow is a time that comes again.
+                  description: MaintenanceWindow is a recurring period in which etcd's
+                    memory may be scaled down.
                   properties:
                     duration:
-                      description: Duration that it is open.
+                      description: Duration is the length of the window, from 1m to
+                        168h.
                       type: string
                       x-kubernetes-validations:
-                      - message: write a duration from 1m to 168h, such as 2h
+                      - message: must be a duration between 1m and 168h, such as 2h
                         rule: duration(self) >= duration('1m') && duration(self) <=
                           duration('168h')
                     schedule:
-                      description: 'Schedule is when it opens: minute, hour, day of
-                        month, month, day of week, as in cron.'
+                      description: 'Schedule is the start of the window in cron format:
+                        minute, hour, day of month, month, day of week.'
                       maxLength: 64
                       minLength: 9
                       type: string
                     timeZone:
-                      description: TimeZone of the schedule, by its IANA name (default
-                        UTC).
+                      description: TimeZone is the IANA time zone of the schedule.
+                        Defaults to UTC.
                       maxLength: 64
                       type: string
                   required:
@@ -1515,55 +1618,63 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               mode:
-                description: Mode of every component.
+                description: Mode is the mode of all components. An unset direction
+                  is inherited.
                 properties:
                   down:
-                    description: ModeType is what is done with a decision.
+                    description: |-
+                      Down is the mode for scale-downs: Auto (apply), DryRun (record only) or "Off" (show as blocked). The stricter of
+                      up and down applies, because a scale-down must be able to roll back.
                     maxLength: 16
                     type: string
                     x-kubernetes-validations:
-                    - message: write Off (decide nothing), DryRun (decide and record,
-                        change nothing) or Auto
+                    - message: must be Auto (apply changes), DryRun (only record them)
+                        or Off (show them as blocked)
                       rule: self in ['Off', 'DryRun', 'Auto']
                   up:
-                    description: ModeType is what is done with a decision.
+                    description: |-
+                      Up is the mode for scale-ups, restarts, reverts and rollbacks: Auto (apply), DryRun (record only) or "Off" (show
+                      as blocked). Quote "Off" in YAML.
                     maxLength: 16
                     type: string
                     x-kubernetes-validations:
-                    - message: write Off (decide nothing), DryRun (decide and record,
-                        change nothing) or Auto
+                    - message: must be Auto (apply changes), DryRun (only record them)
+                        or Off (show them as blocked)
                       rule: self in ['Off', 'DryRun', 'Auto']
                 type: object
               pause:
-                description: Pause holds every change. No other layer can end it.
+                description: Pause blocks every automatic change, including emergency
+                  scale-ups. No other layer can lift it.
                 properties:
                   reason:
-                    description: Reason is shown wherever a change is held for it.
+                    description: Reason is shown with each change that the pause blocks.
                     maxLength: 256
                     minLength: 1
                     type: string
                   until:
-                    description: Until when; for ever if left out.
+                    description: Until is when the pause expires. If unset, it never
+                      expires.
                     format: date-time
                     type: string
                     x-kubernetes-validations:
-                    - message: write a time such as 2026-12-01T08:00:00Z
+                    - message: must be an RFC 3339 timestamp, such as 2026-12-01T08:00:00Z
                       rule: self > timestamp('1970-01-01T00:00:00Z')
                 required:
                 - reason
                 type: object
               priority:
-                description: 'Priority among policies of the same layer: of two that
-                  set the same, the one with more wins (default 0).'
+                description: |-
+                  Priority orders policies of the same layer, from -1000 to 1000. If two set the same field, the higher priority
+                  wins. Defaults to 0.
                 format: int32
                 type: integer
                 x-kubernetes-validations:
-                - message: write a priority from -1000 to 1000
+                - message: must be between -1000 and 1000
                   rule: self >= -1000 && self <= 1000
               selector:
                 description: |-
-                  Selector of ClusterScalers by their labels; every one that the policy reaches if left out. A policy reaches those of its own namespace,
-                  and one in metapilot-system those of all.
+                  Selector selects ClusterScalers by label. If unset, all in scope are selected. The scope is the policy's
+                  namespace, or all namespaces for a policy in metapilot-system.
                 properties:
                   matchExpressions:
                     description: matchExpressions is a list of label selector requirements.
@@ -1610,19 +1721,22 @@ spec:
                 x-kubernetes-map-type: atomic
             type: object
             x-kubernetes-validations:
-            - message: 'spec.selector has nothing in it: write labels, or leave it
-                out for every ClusterScaler'
+            - message: spec.selector must not be empty; add labels, or omit it to
+                select all ClusterScalers
               rule: '!has(self.selector) || has(self.selector.matchLabels) && self.selector.matchLabels.size()
                 > 0 || has(self.selector.matchExpressions) && self.selector.matchExpressions.size()
                 > 0'
           status:
-            description: ScalingPolicyStatus is what became of it.
+            description: Status is the observed state.
             properties:
               clusterScalers:
-                description: ClusterScalers that it reaches.
+                description: ClusterScalers is the number of ClusterScalers that the
+                  policy applies to.
                 format: int32
                 type: integer
               conditions:
+                description: Conditions are Ready and, while the policy is invalid
+                  or conflicts with another, Stalled.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -1681,7 +1795,14 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              lastHandledReconcileAt:
+                description: |-
+                  LastHandledReconcileAt is the last value of the reconcile.fluxcd.io/requestedAt annotation that the controller
+                  has handled. Change the annotation to request a reconcile.
+                type: string
               observedGeneration:
+                description: ObservedGeneration is the metadata.generation that this
+                  status describes.
                 format: int64
                 type: integer
             type: object

@@ -22,6 +22,7 @@ spec:
   - additionalPrinterColumns:
     - jsonPath: .spec.scaler
       name: Scaler
+      priority: 1
       type: string
     - jsonPath: .spec.component
       name: Component
@@ -34,6 +35,7 @@ spec:
       type: string
     - jsonPath: .status.signalToEffectMilliseconds
       name: Effect ms
+      priority: 1
       type: integer
     - jsonPath: .metadata.creationTimestamp
       name: Age
@@ -45,8 +47,9 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: 'ScalingRecord is one decision about one component: what it rested
-          on, what else was proposed, what was done, and what came of it.'
+        description: |-
+          ScalingRecord is the audit record of one scaling decision for one component: its evidence, the proposals and guard
+          results, and the outcome. The cluster-scaler creates it before it applies the change.
         properties:
           apiVersion:
             description: |-
@@ -66,40 +69,45 @@ spec:
           metadata:
             type: object
           spec:
-            description: ScalingRecordSpec is the decision. It never changes.
+            description: Spec is the decision. Immutable.
             properties:
               causes:
-                description: Causes of the trouble, the surest first.
+                description: Causes lists the diagnosed root causes, highest confidence
+                  first.
                 items:
-                  description: Cause of a component's trouble.
+                  description: Cause is a diagnosed root cause of a component's degradation.
                   properties:
                     confidencePercent:
-                      description: ConfidencePercent is how sure that is.
+                      description: ConfidencePercent is the confidence in the diagnosis,
+                        from 0 to 100.
                       format: int32
                       type: integer
                     evidence:
-                      description: Evidence with its numbers; in records only.
+                      description: Evidence lists the supporting measurements. Set
+                        only in ScalingRecords.
                       items:
                         type: string
                       type: array
                       x-kubernetes-list-type: atomic
                     helps:
-                      description: 'Helps: what would help.'
+                      description: Helps describes the recommended remedy.
                       type: string
                     mends:
-                      description: 'Mends: the scaler itself does what would help,
-                        if it may.'
+                      description: Mends is true if the cluster-scaler applies the
+                        remedy itself, subject to its mode and guards.
                       type: boolean
                     says:
-                      description: Says what was seen.
+                      description: Says describes the observed symptoms.
                       type: string
                     since:
-                      description: Since when it is seen; in the status only.
+                      description: Since is when the cause was first observed. Set
+                        only in the status of a ClusterScaler.
                       format: date-time
                       type: string
                     type:
-                      description: 'Type: CPUBound, SeatsFull, ListStorm, SlowDisk,
-                        SlowWebhook, Leak, TooSmallFromBirth or QuotaNear.'
+                      description: |-
+                        Type is CPUBound, SeatsFull, ListStorm, SlowDisk, SlowWebhook, Leak, TooSmallFromBirth (undersized since
+                        creation) or QuotaNear.
                       type: string
                   required:
                   - confidencePercent
@@ -109,50 +117,60 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               component:
-                description: Component that the decision is about.
+                description: Component is the name of the component.
                 type: string
               decidedAt:
-                description: DecidedAt is when it was decided.
+                description: DecidedAt is when the decision was made.
                 format: date-time
                 type: string
               decision:
-                description: 'Decision: Up, Down, Follow, Revert, Restart or Hold.'
+                description: |-
+                  Decision is Up (scale-up), Down (scale-down), Follow (requests adjusted to the daily load), Revert (an
+                  ineffective change undone), Restart (rolling restart) or Hold (blocked by a guard).
                 type: string
               disruptive:
-                description: 'Disruptive: pods are replaced to carry it out.'
+                description: Disruptive is true if applying the decision replaces
+                  pods.
                 type: boolean
               dryRun:
-                description: 'DryRun: the decision was not carried out because of
-                  the mode.'
+                description: DryRun is true if the decision was not applied because
+                  the mode is DryRun.
                 type: boolean
               evidence:
-                description: Evidence that the decision rests on.
+                description: Evidence lists the observations on which the decision
+                  is based.
                 items:
-                  description: Evidence is something that a source has seen.
+                  description: Evidence is one observation by a source.
                   properties:
                     at:
+                      description: At is the time of the observation.
                       format: date-time
                       type: string
                     pod:
+                      description: Pod is the name of the pod, if the observation
+                        concerns a single one.
                       type: string
                     says:
-                      description: Says it in words, with its numbers.
+                      description: Says describes the observation.
                       type: string
                     source:
+                      description: Source is the name of the source.
                       type: string
                     uses:
-                      description: Uses is what the pod used then.
+                      description: Uses is the pod's resource usage at that time.
                       properties:
                         cpu:
                           anyOf:
                           - type: integer
                           - type: string
+                          description: CPU is in cores, such as 500m.
                           pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                           x-kubernetes-int-or-string: true
                         memory:
                           anyOf:
                           - type: integer
                           - type: string
+                          description: Memory is in bytes, such as 512Mi.
                           pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                           x-kubernetes-int-or-string: true
                       type: object
@@ -163,66 +181,73 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               from:
-                description: From is the size before.
+                description: From is the previous size.
                 properties:
                   limits:
-                    description: Quantities are CPU and memory; what is left out is
-                      none.
+                    description: Limits are the resource limits.
                     properties:
                       cpu:
                         anyOf:
                         - type: integer
                         - type: string
+                        description: CPU is in cores, such as 500m.
                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                         x-kubernetes-int-or-string: true
                       memory:
                         anyOf:
                         - type: integer
                         - type: string
+                        description: Memory is in bytes, such as 512Mi.
                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                         x-kubernetes-int-or-string: true
                     type: object
                   replicas:
-                    description: Replicas is how many pods have it; left out where
-                      their number is not decided.
+                    description: Replicas is the number of pods. Unset if the replica
+                      count is not autoscaled.
                     format: int32
                     type: integer
                   requests:
-                    description: Quantities are CPU and memory; what is left out is
-                      none.
+                    description: Requests are the resource requests.
                     properties:
                       cpu:
                         anyOf:
                         - type: integer
                         - type: string
+                        description: CPU is in cores, such as 500m.
                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                         x-kubernetes-int-or-string: true
                       memory:
                         anyOf:
                         - type: integer
                         - type: string
+                        description: Memory is in bytes, such as 512Mi.
                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                         x-kubernetes-int-or-string: true
                     type: object
                 type: object
               guards:
-                description: Guards in their order, up to the one that held.
+                description: Guards lists the guard results in evaluation order, up
+                  to the guard that blocked the change.
                 items:
-                  description: GuardVerdict is what a guard said.
+                  description: GuardVerdict is the result of one guard.
                   properties:
                     guard:
+                      description: Guard is the name of the guard.
                       type: string
                     held:
-                      description: 'Held: the guard held the change.'
+                      description: Held is true if the guard blocked the change.
                       type: boolean
                     resource:
-                      description: Resource that it was asked about; empty for all.
+                      description: Resource is the resource that the guard evaluated.
+                        Empty for all resources.
                       type: string
                     says:
-                      description: Says why it held, or what it changed.
+                      description: Says explains why the guard blocked or adjusted
+                        the change.
                       type: string
                     until:
-                      description: Until when it holds at least.
+                      description: Until is the earliest time at which the guard may
+                        allow the change. Unset if unknown.
                       format: date-time
                       type: string
                   required:
@@ -231,35 +256,36 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               kills:
-                description: 'Kills that were known, oldest first: what a status that
-                  was not written in time does not tell.'
+                description: Kills lists the OOM kills known at the time, oldest first.
                 items:
-                  description: OOMKill is one container killed for want of memory.
+                  description: OOMKill is one termination of a container for lack
+                    of memory.
                   properties:
                     cause:
                       description: |-
-                        Cause is empty for an OOM kill at the container's own limit. ExitAtLimit is any other exit near the limit, such as
-                        after a failed liveness probe; Evicted is an eviction for node memory pressure; NodeOOM is an OOM kill far below the
-                        limit on a node that ran out of memory.
+                        Cause is empty for an OOM kill at the container's own limit, ExitAtLimit for any other exit near the limit (such
+                        as after a failed liveness probe), Evicted for an eviction under node memory pressure, or NodeOOM for an OOM kill
+                        far below the limit on a node that ran out of memory.
                       type: string
                     container:
-                      description: Container is the id of the container, by which
-                        kills are told apart.
+                      description: Container is the container ID, which identifies
+                        the kill.
                       type: string
                     limit:
-                      description: Limit of memory in bytes at which it was killed.
+                      description: Limit is the memory limit at that time, in bytes.
                       format: int64
                       type: integer
                     pod:
+                      description: Pod is the name of the pod.
                       type: string
                     time:
-                      description: Time of the kill, in whole seconds, as the kubelet
-                        tells it.
+                      description: Time is when the container terminated, in whole
+                        seconds, as reported by the kubelet.
                       format: date-time
                       type: string
                     used:
-                      description: Used is the working set in bytes that the container
-                        was last seen with, where the cause rests on it.
+                      description: Used is the container's last observed working set
+                        in bytes. Set only if the cause was derived from it.
                       format: int64
                       type: integer
                   required:
@@ -272,30 +298,32 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               pods:
-                description: Pods that the component had; left out if it had none,
-                  or if that was not known.
+                description: Pods is the number of pods at the time. Unset if zero
+                  or unknown.
                 format: int32
                 type: integer
               proposals:
-                description: Proposals of all estimators, also of those that abstained.
+                description: Proposals lists the result of every estimator, including
+                  those that abstained.
                 items:
-                  description: Proposal is what an estimator proposes for one resource.
+                  description: Proposal is the result of one estimator for one resource.
                   properties:
                     estimator:
+                      description: Estimator is the name of the estimator.
                       type: string
                     resource:
-                      description: Resource is cpu or memory; empty if the estimator
-                        abstained as a whole.
+                      description: Resource is cpu, memory or replicas. Empty if the
+                        estimator abstained for all resources.
                       type: string
                     says:
-                      description: Says why so much, or why nothing.
+                      description: Says explains the proposal or the abstention.
                       type: string
                     value:
                       anyOf:
                       - type: integer
                       - type: string
-                      description: 'Value that is proposed: of the CPU request or
-                        of the memory limit.'
+                      description: Value is the proposed amount, normally of the CPU
+                        request or the memory limit. Unset if the estimator abstained.
                       pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                       x-kubernetes-int-or-string: true
                   required:
@@ -305,45 +333,48 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               reason:
-                description: Reason in words.
+                description: Reason explains the decision.
                 type: string
               saving:
-                description: Saving of a smaller size, over all pods.
+                description: Saving is what a scale-down frees, summed over all pods.
                 properties:
                   limits:
-                    description: Quantities are CPU and memory; what is left out is
-                      none.
+                    description: Limits is the total reduction of limits.
                     properties:
                       cpu:
                         anyOf:
                         - type: integer
                         - type: string
+                        description: CPU is in cores, such as 500m.
                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                         x-kubernetes-int-or-string: true
                       memory:
                         anyOf:
                         - type: integer
                         - type: string
+                        description: Memory is in bytes, such as 512Mi.
                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                         x-kubernetes-int-or-string: true
                     type: object
                   pods:
+                    description: Pods is the number of affected pods.
                     format: int32
                     type: integer
                   requests:
-                    description: Quantities are CPU and memory; what is left out is
-                      none.
+                    description: Requests is the total reduction of requests.
                     properties:
                       cpu:
                         anyOf:
                         - type: integer
                         - type: string
+                        description: CPU is in cores, such as 500m.
                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                         x-kubernetes-int-or-string: true
                       memory:
                         anyOf:
                         - type: integer
                         - type: string
+                        description: Memory is in bytes, such as 512Mi.
                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                         x-kubernetes-int-or-string: true
                     type: object
@@ -351,68 +382,69 @@ spec:
                 - pods
                 type: object
               scaler:
-                description: Scaler is the ClusterScaler that decided, in the record's
+                description: Scaler is the name of the ClusterScaler, in the record's
                   namespace.
                 type: string
               seenAt:
-                description: SeenAt is when the scaler saw it.
+                description: SeenAt is when the cluster-scaler observed the event.
                 format: date-time
                 type: string
               signalAt:
-                description: SignalAt is when what called for the change happened,
-                  as far as it is known.
+                description: SignalAt is when the triggering event happened. Unset
+                  if unknown.
                 format: date-time
                 type: string
               source:
-                description: 'Source that has seen what called for the change: oom,
-                  pressure, cpu, memory, seats, profile, probe, or ready for a pod
-                  that is not; empty for what no source calls for.'
+                description: |-
+                  Source is the signal that triggered the decision, such as oom, pressure, cpu, memory, throttling, seats, size,
+                  profile, probe, override, or ready for an unready pod. Empty for restarts and some reverts.
                 type: string
               targetUID:
                 description: |-
-                  TargetUID is that of the TenantCluster or workload that the component belongs to, of a workload with a slash and its container: another one of the same name
-                  starts anew.
+                  TargetUID is the UID of the TenantCluster, or "<workload UID>/<container>" for a plain workload. A target that is
+                  recreated under the same name does not inherit the record.
                 type: string
               to:
-                description: To is the size that was decided; for a Hold the one that
-                  was wanted.
+                description: To is the new size, or for a Hold the size that was blocked.
                 properties:
                   limits:
-                    description: Quantities are CPU and memory; what is left out is
-                      none.
+                    description: Limits are the resource limits.
                     properties:
                       cpu:
                         anyOf:
                         - type: integer
                         - type: string
+                        description: CPU is in cores, such as 500m.
                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                         x-kubernetes-int-or-string: true
                       memory:
                         anyOf:
                         - type: integer
                         - type: string
+                        description: Memory is in bytes, such as 512Mi.
                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                         x-kubernetes-int-or-string: true
                     type: object
                   replicas:
-                    description: Replicas is how many pods have it; left out where
-                      their number is not decided.
+                    description: Replicas is the number of pods. Unset if the replica
+                      count is not autoscaled.
                     format: int32
                     type: integer
                   requests:
-                    description: Quantities are CPU and memory; what is left out is
-                      none.
+                    description: Requests are the resource requests.
                     properties:
                       cpu:
                         anyOf:
                         - type: integer
                         - type: string
+                        description: CPU is in cores, such as 500m.
                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                         x-kubernetes-int-or-string: true
                       memory:
                         anyOf:
                         - type: integer
                         - type: string
+                        description: Memory is in bytes, such as 512Mi.
                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                         x-kubernetes-int-or-string: true
                     type: object
@@ -422,8 +454,8 @@ spec:
                 - type: integer
                 - type: string
                 description: |-
-                  Unserved are the requests that waited for a seat and those that were turned away in a second, where another API server was called for because of
-                  them: the early check compares.
+                  Unserved is the number of requests queued by API Priority and Fairness plus those rejected per second. Set if
+                  they caused an API server to be added; the early check compares against it.
                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                 x-kubernetes-int-or-string: true
             required:
@@ -437,52 +469,55 @@ spec:
             - to
             type: object
             x-kubernetes-validations:
-            - message: 'a record says what was decided and cannot be changed: delete
-                it if it must not be kept'
+            - message: the spec of a ScalingRecord is immutable
               rule: self == oldSelf
           status:
-            description: ScalingRecordStatus is what came of the decision.
+            description: Status is the progress and outcome of the decision.
             properties:
               appliedAt:
-                description: AppliedAt is when the size was stored.
+                description: AppliedAt is when the desired size was stored.
                 format: date-time
                 type: string
               decisionToEffectMilliseconds:
                 description: DecisionToEffectMilliseconds is the time from the decision
-                  to its effect.
+                  to effectiveAt.
                 format: int64
                 type: integer
               effectiveAt:
-                description: EffectiveAt is when the scaler saw all running containers
-                  with it.
+                description: EffectiveAt is when the cluster-scaler observed the new
+                  size on all running containers.
                 format: date-time
                 type: string
               message:
-                description: Message in words.
+                description: Message gives details of the phase.
                 type: string
               outcomes:
-                description: Outcomes of the early and the late check, and of the
-                  watch after a step down that was taken back.
+                description: |-
+                  Outcomes lists the results of the early and late checks, and of the observation period if a scale-down was rolled
+                  back.
                 items:
-                  description: Outcome is what a check has found.
+                  description: Outcome is the result of one outcome check.
                   properties:
                     at:
-                      description: At is when it was looked.
+                      description: At is the time of the check.
                       format: date-time
                       type: string
                     check:
-                      description: 'Check: early, late, or watch.'
+                      description: Check is early, late or watch (the observation
+                        period after a scale-down).
                       type: string
                     good:
-                      description: 'Good: no OOM at or below the new limit, and the
-                        component is ready.'
+                      description: |-
+                        Good is true if the check passed: there was no OOM kill at this size, the component is ready, and the triggering
+                        symptom has ended.
                       type: boolean
                     oomKills:
-                      description: OOMKills since the effect.
+                      description: OOMKills is the number of OOM kills since the change
+                        took effect.
                       format: int32
                       type: integer
                     says:
-                      description: Says it in words.
+                      description: Says describes the result.
                       type: string
                   required:
                   - at
@@ -495,15 +530,20 @@ spec:
                 - check
                 x-kubernetes-list-type: map
               phase:
-                description: RecordPhase is how far a decision has got.
+                description: |-
+                  Phase is Decided (not yet applied), Applied (desired size stored), Effective (running containers have the size),
+                  Verified (outcome check passed), Degraded (outcome check failed), Escalated (a further scale-up was needed),
+                  Regretted (scale-down rolled back), Superseded (replaced by a newer decision), Failed (could not be applied),
+                  DryRun or Held (blocked by a guard).
                 type: string
               signalToDecisionMilliseconds:
-                description: SignalToDecisionMilliseconds is the time from what happened
-                  to the decision.
+                description: SignalToDecisionMilliseconds is the time from the triggering
+                  event to the decision.
                 format: int64
                 type: integer
               signalToEffectMilliseconds:
-                description: SignalToEffectMilliseconds is both together.
+                description: SignalToEffectMilliseconds is the time from the triggering
+                  event to effectiveAt.
                 format: int64
                 type: integer
             type: object

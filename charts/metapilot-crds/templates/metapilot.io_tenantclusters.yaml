@@ -40,15 +40,19 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
+    - jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      name: Reason
+      type: string
     - jsonPath: .status.conditions[?(@.type=="Ready")].message
       name: Message
+      priority: 1
       type: string
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: 'TenantCluster is one hosted control plane: an etcd cluster,
-          API servers, a controller manager and a scheduler in a namespace of their
-          own.'
+        description: |-
+          TenantCluster is a hosted Kubernetes control plane: etcd, API servers, a controller manager and a scheduler, running
+          in a dedicated namespace of the meta cluster.
         properties:
           apiVersion:
             description: |-
@@ -68,28 +72,29 @@ spec:
           metadata:
             type: object
           spec:
-            description: TenantClusterSpec is what the user wants of a tenant.
+            description: Spec is the desired state.
             properties:
               apiServer:
-                description: APIServer holds what is special about the API servers.
+                description: APIServer customizes kube-apiserver.
                 properties:
                   extraArgs:
-                    description: ExtraArgs are flags beside those that Metapilot sets.
-                      They are checked against the flags that the component's version
-                      knows.
+                    description: ExtraArgs are additional command-line flags. They
+                      are validated against the flags of the component's version.
                     items:
-                      description: Arg is a flag of a program.
+                      description: Arg is a command-line flag.
                       properties:
                         name:
-                          description: Name of the flag without the leading dashes.
+                          description: Name is the name of the flag, without leading
+                            dashes.
                           maxLength: 100
                           type: string
                           x-kubernetes-validations:
-                          - message: write the flag's name without the leading dashes
-                              and without =value, such as event-ttl
+                          - message: must be a flag name without leading dashes or
+                              =value, such as event-ttl
                             rule: self.matches('^[a-z0-9][a-zA-Z0-9.-]*$')
                         value:
-                          description: Value of the flag; write "true" for a switch.
+                          description: Value is the value of the flag. Use "true"
+                            to enable a boolean flag.
                           maxLength: 4096
                           type: string
                       required:
@@ -102,42 +107,44 @@ spec:
                     - name
                     x-kubernetes-list-type: map
                   image:
-                    description: Image replaces the component's image. It must hold
-                      the tenant's version, with the component on its PATH.
+                    description: |-
+                      Image overrides the component's image. It must contain the tenant's Kubernetes version, with the component on its
+                      PATH.
                     maxLength: 512
                     type: string
                     x-kubernetes-validations:
-                    - message: write an image reference without scheme or spaces,
+                    - message: must be an image reference without scheme or spaces,
                         such as registry.example.org/name:tag
                       rule: self.matches('^[a-zA-Z0-9._:/@-]*$') && !self.contains('//')
                 type: object
               certificates:
                 default: {}
-                description: Certificates says how long certificates are valid.
+                description: Certificates configures the validity and renewal of certificates.
                 properties:
                   leafValidity:
                     default: 8760h
-                    description: LeafValidity is how long a certificate that is no
-                      authority is valid, from 1h to 8760h (one year).
+                    description: LeafValidity is the validity of certificates other
+                      than CAs, from 1h to 8760h. Defaults to 8760h (one year).
                     type: string
                     x-kubernetes-validations:
-                    - message: write a duration from 1h to 8760h (one year)
+                    - message: must be a duration between 1h and 8760h (one year)
                       rule: duration(self) >= duration('1h') && duration(self) <=
                         duration('8760h')
                   renewBefore:
-                    description: RenewBefore is how long before its end a certificate
-                      is replaced; a third of its validity if left out.
+                    description: |-
+                      RenewBefore is how long before expiry a certificate is renewed, from 10m to two thirds of leafValidity. Defaults
+                      to one third of leafValidity.
                     type: string
                 type: object
                 x-kubernetes-validations:
-                - message: 'certificates.renewBefore: write at least 10m and at most
-                    two thirds of certificates.leafValidity'
+                - message: certificates.renewBefore must be between 10m and two thirds
+                    of certificates.leafValidity
                   rule: '!has(self.renewBefore) || (duration(self.renewBefore) >=
                     duration(''10m'') && duration(self.renewBefore).getSeconds() *
                     3 <= duration(self.leafValidity).getSeconds() * 2)'
               controlPlaneEndpoint:
-                description: ControlPlaneEndpoint is where clients reach the API servers.
-                  The operator fills it in; it cannot be changed afterwards.
+                description: ControlPlaneEndpoint is the address of the tenant's API.
+                  The master-operator sets it. Immutable once set.
                 properties:
                   host:
                     description: Host is a DNS name or an IP address.
@@ -155,26 +162,26 @@ spec:
                 - port
                 type: object
               controllerManager:
-                description: ControllerManager holds what is special about the controller
-                  manager.
+                description: ControllerManager customizes kube-controller-manager.
                 properties:
                   extraArgs:
-                    description: ExtraArgs are flags beside those that Metapilot sets.
-                      They are checked against the flags that the component's version
-                      knows.
+                    description: ExtraArgs are additional command-line flags. They
+                      are validated against the flags of the component's version.
                     items:
-                      description: Arg is a flag of a program.
+                      description: Arg is a command-line flag.
                       properties:
                         name:
-                          description: Name of the flag without the leading dashes.
+                          description: Name is the name of the flag, without leading
+                            dashes.
                           maxLength: 100
                           type: string
                           x-kubernetes-validations:
-                          - message: write the flag's name without the leading dashes
-                              and without =value, such as event-ttl
+                          - message: must be a flag name without leading dashes or
+                              =value, such as event-ttl
                             rule: self.matches('^[a-z0-9][a-zA-Z0-9.-]*$')
                         value:
-                          description: Value of the flag; write "true" for a switch.
+                          description: Value is the value of the flag. Use "true"
+                            to enable a boolean flag.
                           maxLength: 4096
                           type: string
                       required:
@@ -187,35 +194,37 @@ spec:
                     - name
                     x-kubernetes-list-type: map
                   image:
-                    description: Image replaces the component's image. It must hold
-                      the tenant's version, with the component on its PATH.
+                    description: |-
+                      Image overrides the component's image. It must contain the tenant's Kubernetes version, with the component on its
+                      PATH.
                     maxLength: 512
                     type: string
                     x-kubernetes-validations:
-                    - message: write an image reference without scheme or spaces,
+                    - message: must be an image reference without scheme or spaces,
                         such as registry.example.org/name:tag
                       rule: self.matches('^[a-zA-Z0-9._:/@-]*$') && !self.contains('//')
                 type: object
               etcd:
                 default: {}
-                description: Etcd is the tenant's store.
+                description: Etcd configures the tenant's etcd cluster.
                 properties:
                   extraArgs:
-                    description: ExtraArgs are flags for etcd beside those that Metapilot
-                      sets.
+                    description: ExtraArgs are additional command-line flags for etcd.
                     items:
-                      description: Arg is a flag of a program.
+                      description: Arg is a command-line flag.
                       properties:
                         name:
-                          description: Name of the flag without the leading dashes.
+                          description: Name is the name of the flag, without leading
+                            dashes.
                           maxLength: 100
                           type: string
                           x-kubernetes-validations:
-                          - message: write the flag's name without the leading dashes
-                              and without =value, such as event-ttl
+                          - message: must be a flag name without leading dashes or
+                              =value, such as event-ttl
                             rule: self.matches('^[a-z0-9][a-zA-Z0-9.-]*$')
                         value:
-                          description: Value of the flag; write "true" for a switch.
+                          description: Value is the value of the flag. Use "true"
+                            to enable a boolean flag.
                           maxLength: 4096
                           type: string
                       required:
@@ -228,33 +237,32 @@ spec:
                     - name
                     x-kubernetes-list-type: map
                   image:
-                    description: Image replaces the image of etcd. It must hold the
-                      given version, with etcd on its PATH.
+                    description: Image overrides the etcd image. It must contain the
+                      specified version, with etcd on its PATH.
                     maxLength: 512
                     type: string
                     x-kubernetes-validations:
-                    - message: write an image reference without scheme or spaces,
+                    - message: must be an image reference without scheme or spaces,
                         such as registry.example.org/name:tag
                       rule: self.matches('^[a-zA-Z0-9._:/@-]*$') && !self.contains('//')
                   members:
                     default: 1
-                    description: 'Members is the number of members: 1, or 3 to survive
-                      the loss of one. It cannot be changed.'
+                    description: 'Members is the number of members: 1, or 3 to tolerate
+                      the loss of one. Defaults to 1. Immutable.'
                     format: int32
                     type: integer
                     x-kubernetes-validations:
-                    - message: write 1 member, or 3 to survive the loss of one
+                    - message: must be 1, or 3 to tolerate the loss of one member
                       rule: self in [1, 3]
-                    - message: 'etcd.members cannot be changed yet: create another
-                        TenantCluster'
+                    - message: etcd.members is immutable; create a new TenantCluster
                       rule: self == oldSelf
                   storage:
                     default: {}
-                    description: Storage of each member. It cannot be changed.
+                    description: Storage configures the volume of each member. Immutable.
                     properties:
                       class:
-                        description: Class is the StorageClass; empty for the default
-                          one of the meta cluster.
+                        description: Class is the name of the StorageClass. If unset,
+                          the meta cluster's default is used.
                         maxLength: 253
                         type: string
                       size:
@@ -262,77 +270,81 @@ spec:
                         - type: integer
                         - type: string
                         default: 8Gi
-                        description: Size of the volume. Twice the quota of the database
-                          (2Gi) and some is a good start.
+                        description: |-
+                          Size is the capacity of the volume, at least 1Gi. Allow more than twice the database quota of 2Gi. Defaults to
+                          8Gi.
                         pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                         x-kubernetes-int-or-string: true
                         x-kubernetes-validations:
-                        - message: write at least 1Gi, as a string such as 8Gi
+                        - message: must be a quantity string of at least 1Gi, such
+                            as 8Gi
                           rule: type(self) == string && isQuantity(self) && quantity(self).compareTo(quantity('1Gi'))
                             >= 0
                     type: object
                     x-kubernetes-validations:
-                    - message: 'etcd.storage cannot be changed, because a StatefulSet''s
-                        volume claims cannot: create another TenantCluster'
+                    - message: etcd.storage is immutable, like a StatefulSet's volume
+                        claim templates; create a new TenantCluster
                       rule: self == oldSelf
                   version:
                     description: |-
-                      Version of etcd, such as v3.6.14. It may change within 3.6. If it is left out, a tenant keeps the version that it runs, and a new one gets
-                      the newest that the operator was given an image for, or else v3.6.8.
+                      Version is an etcd 3.6 version, such as v3.6.14. If unset, an existing tenant keeps its version, and a new one
+                      gets the newest version for which the master-operator has an image configured, or else v3.6.8.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
-                    - message: write a version of etcd 3.6 with a leading v, such
+                    - message: must be an etcd 3.6 version with a leading v, such
                         as v3.6.14
                       rule: self.matches('^v3[.]6[.][0-9]+$')
                 type: object
               expose:
                 default:
                   type: ClusterIP
-                description: Expose says how clients reach the API servers.
+                description: Expose configures how clients reach the API servers.
+                  Immutable.
                 properties:
                   hostname:
-                    description: Hostname is the DNS name or IP address that clients
-                      use; the API servers' certificate holds for it.
+                    description: |-
+                      Hostname is the DNS name or IP address that clients use. It is added to the API servers' certificate. Required
+                      for NodePort.
                     maxLength: 253
                     type: string
                     x-kubernetes-validations:
-                    - message: write a DNS name in lower case or an IP address, without
-                        scheme and port
+                    - message: must be a lowercase DNS name or an IP address, without
+                        scheme or port
                       rule: self.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$') || isIP(self)
                   type:
                     default: ClusterIP
-                    description: Type is ClusterIP or NodePort.
+                    description: Type is ClusterIP, for clients inside the meta cluster,
+                      or NodePort, for clients outside. Defaults to ClusterIP.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
-                    - message: write ClusterIP (clients inside the meta cluster) or
-                        NodePort (clients outside)
+                    - message: must be ClusterIP (clients inside the meta cluster)
+                        or NodePort (clients outside)
                       rule: self in ['ClusterIP', 'NodePort']
                 type: object
                 x-kubernetes-validations:
-                - message: 'expose.type NodePort needs expose.hostname: write the
-                    name or address under which clients reach the meta cluster''s
-                    nodes'
+                - message: expose.hostname is required for type NodePort; set it to
+                    the DNS name or IP address of the meta cluster's nodes
                   rule: self.type != 'NodePort' || (has(self.hostname) && self.hostname.size()
                     > 0)
-                - message: 'expose cannot be changed, because kubeconfigs name the
-                    endpoint: create another TenantCluster'
+                - message: expose is immutable, because kubeconfigs refer to the endpoint;
+                    create a new TenantCluster
                   rule: self == oldSelf
               imagePullSecrets:
-                description: ImagePullSecrets name Secrets with registry credentials
-                  in the namespace of the TenantCluster. The operator copies them
-                  to the tenant's namespace.
+                description: |-
+                  ImagePullSecrets refers to Secrets with registry credentials in the TenantCluster's namespace. The
+                  master-operator copies them to the control plane's namespace.
                 items:
-                  description: PullSecretRef names an image pull secret.
+                  description: PullSecretRef refers to an image pull secret.
                   properties:
                     name:
-                      description: Name of a Secret of type kubernetes.io/dockerconfigjson.
+                      description: Name is the name of a Secret of type kubernetes.io/dockerconfigjson.
                       maxLength: 200
                       type: string
                       x-kubernetes-validations:
-                      - message: write the name of a Secret in the namespace of the
-                          TenantCluster
+                      - message: must be the name of a Secret in the TenantCluster's
+                          namespace
                         rule: self.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')
                   required:
                   - name
@@ -343,38 +355,40 @@ spec:
                 - name
                 x-kubernetes-list-type: map
               imageRepository:
-                description: ImageRepository replaces registry.k8s.io, or the images
-                  that the operator is configured with, for this tenant.
+                description: |-
+                  ImageRepository is the registry, with an optional path, for this tenant's images. If unset, the images configured
+                  in the master-operator are used, by default from registry.k8s.io.
                 maxLength: 255
                 type: string
                 x-kubernetes-validations:
-                - message: write a registry with an optional path, without scheme,
+                - message: must be a registry with an optional path and no scheme,
                     tag or trailing slash, such as registry.example.org/k8s
                   rule: self.matches('^([a-zA-Z0-9][a-zA-Z0-9.-]*(:[0-9]+)?(/[a-z0-9][a-z0-9._-]*)*)?$')
               network:
                 default: {}
-                description: Network of the tenant's own nodes, pods and Services.
-                  It cannot be changed.
+                description: Network is the network configuration of the tenant cluster.
+                  Immutable.
                 properties:
                   clusterDomain:
                     default: cluster.local
-                    description: ClusterDomain is the DNS domain of Services.
+                    description: ClusterDomain is the DNS domain of Services. Defaults
+                      to cluster.local.
                     maxLength: 100
                     type: string
                     x-kubernetes-validations:
-                    - message: write a DNS domain in lower case, such as cluster.local
+                    - message: must be a lowercase DNS domain, such as cluster.local
                       rule: self.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')
                   podCIDRs:
                     default:
                     - 10.244.0.0/16
-                    description: 'PodCIDRs are the ranges of pod addresses: one, or
-                      one for each IP family.'
+                    description: 'PodCIDRs are the pod address ranges: one, or one
+                      per IP family. Defaults to 10.244.0.0/16.'
                     items:
-                      description: CIDR is a range of addresses.
+                      description: CIDR is an IP address range in CIDR notation.
                       maxLength: 43
                       type: string
                       x-kubernetes-validations:
-                      - message: write a range of addresses such as 10.96.0.0/16
+                      - message: must be a CIDR, such as 10.96.0.0/16
                         rule: isCIDR(self)
                     maxItems: 2
                     minItems: 1
@@ -383,14 +397,14 @@ spec:
                   serviceCIDRs:
                     default:
                     - 10.96.0.0/16
-                    description: 'ServiceCIDRs are the ranges of Service addresses:
-                      one, or one for each IP family.'
+                    description: 'ServiceCIDRs are the Service address ranges: one,
+                      or one per IP family. Defaults to 10.96.0.0/16.'
                     items:
-                      description: CIDR is a range of addresses.
+                      description: CIDR is an IP address range in CIDR notation.
                       maxLength: 43
                       type: string
                       x-kubernetes-validations:
-                      - message: write a range of addresses such as 10.96.0.0/16
+                      - message: must be a CIDR, such as 10.96.0.0/16
                         rule: isCIDR(self)
                     maxItems: 2
                     minItems: 1
@@ -398,38 +412,39 @@ spec:
                     x-kubernetes-list-type: atomic
                 type: object
                 x-kubernetes-validations:
-                - message: 'network cannot be changed in a living cluster: create
-                    another TenantCluster'
+                - message: network is immutable; create a new TenantCluster
                   rule: self == oldSelf
               replicas:
                 default: 1
-                description: Replicas is the number of API servers; sizing may have
-                  decided for more, and never for fewer.
+                description: |-
+                  Replicas is the minimum number of API servers, from 1 to 9. If sizing.apiServer.replicas is higher, that applies.
+                  Defaults to 1.
                 format: int32
                 type: integer
                 x-kubernetes-validations:
-                - message: write a number of API servers from 1 to 9
+                - message: the number of API servers must be between 1 and 9
                   rule: self >= 1 && self <= 9
               scheduler:
-                description: Scheduler holds what is special about the scheduler.
+                description: Scheduler customizes kube-scheduler.
                 properties:
                   extraArgs:
-                    description: ExtraArgs are flags beside those that Metapilot sets.
-                      They are checked against the flags that the component's version
-                      knows.
+                    description: ExtraArgs are additional command-line flags. They
+                      are validated against the flags of the component's version.
                     items:
-                      description: Arg is a flag of a program.
+                      description: Arg is a command-line flag.
                       properties:
                         name:
-                          description: Name of the flag without the leading dashes.
+                          description: Name is the name of the flag, without leading
+                            dashes.
                           maxLength: 100
                           type: string
                           x-kubernetes-validations:
-                          - message: write the flag's name without the leading dashes
-                              and without =value, such as event-ttl
+                          - message: must be a flag name without leading dashes or
+                              =value, such as event-ttl
                             rule: self.matches('^[a-z0-9][a-zA-Z0-9.-]*$')
                         value:
-                          description: Value of the flag; write "true" for a switch.
+                          description: Value is the value of the flag. Use "true"
+                            to enable a boolean flag.
                           maxLength: 4096
                           type: string
                       required:
@@ -442,83 +457,90 @@ spec:
                     - name
                     x-kubernetes-list-type: map
                   image:
-                    description: Image replaces the component's image. It must hold
-                      the tenant's version, with the component on its PATH.
+                    description: |-
+                      Image overrides the component's image. It must contain the tenant's Kubernetes version, with the component on its
+                      PATH.
                     maxLength: 512
                     type: string
                     x-kubernetes-validations:
-                    - message: write an image reference without scheme or spaces,
+                    - message: must be an image reference without scheme or spaces,
                         such as registry.example.org/name:tag
                       rule: self.matches('^[a-zA-Z0-9._:/@-]*$') && !self.contains('//')
                 type: object
               sizing:
-                description: 'Sizing belongs to the ClusterScaler: replicas and resources
-                  that it has decided. Leave it out of Git.'
+                description: |-
+                  Sizing holds the replicas and resources that the ClusterScaler has decided. Do not set it, and omit it from
+                  manifests in Git: a component whose sizing has another field manager is not autoscaled, even after an OOM kill.
+                  Use "metapilot override" instead.
                 properties:
                   apiServer:
-                    description: ComponentSizing is the decided size of a stateless
-                      component.
+                    description: APIServer is the size of kube-apiserver.
                     properties:
                       replicas:
-                        description: Replicas is the number of pods.
+                        description: Replicas is the number of pods, from 1 to 9.
                         format: int32
                         type: integer
                         x-kubernetes-validations:
-                        - message: write a number of replicas from 1 to 9
+                        - message: must be between 1 and 9
                           rule: self >= 1 && self <= 9
                       resources:
-                        description: Resources of one container.
+                        description: Resources are the requests and limits of each
+                          pod's main container.
                         properties:
                           limits:
-                            description: Amounts of resources. What is left out stays
-                              as the preset has it.
+                            description: Limits are the resource limits. Unset values
+                              come from the preset.
                             properties:
                               cpu:
                                 anyOf:
                                 - type: integer
                                 - type: string
-                                description: CPU in cores, such as 500m.
+                                description: CPU is in cores, such as 500m. At least
+                                  10m.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               memory:
                                 anyOf:
                                 - type: integer
                                 - type: string
-                                description: Memory in bytes, such as 512Mi.
+                                description: Memory is in bytes, such as 512Mi. At
+                                  least 32Mi.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                             type: object
                             x-kubernetes-validations:
-                            - message: 'cpu: write at least 10m'
+                            - message: cpu must be at least 10m
                               rule: '!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity(''10m''))
                                 >= 0'
-                            - message: 'memory: write at least 32Mi'
+                            - message: memory must be at least 32Mi
                               rule: '!has(self.memory) || quantity(string(self.memory)).compareTo(quantity(''32Mi''))
                                 >= 0'
                           requests:
-                            description: Amounts of resources. What is left out stays
-                              as the preset has it.
+                            description: Requests are the resource requests. Unset
+                              values come from the preset.
                             properties:
                               cpu:
                                 anyOf:
                                 - type: integer
                                 - type: string
-                                description: CPU in cores, such as 500m.
+                                description: CPU is in cores, such as 500m. At least
+                                  10m.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               memory:
                                 anyOf:
                                 - type: integer
                                 - type: string
-                                description: Memory in bytes, such as 512Mi.
+                                description: Memory is in bytes, such as 512Mi. At
+                                  least 32Mi.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                             type: object
                             x-kubernetes-validations:
-                            - message: 'cpu: write at least 10m'
+                            - message: cpu must be at least 10m
                               rule: '!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity(''10m''))
                                 >= 0'
-                            - message: 'memory: write at least 32Mi'
+                            - message: memory must be at least 32Mi
                               rule: '!has(self.memory) || quantity(string(self.memory)).compareTo(quantity(''32Mi''))
                                 >= 0'
                         type: object
@@ -532,78 +554,83 @@ spec:
                             || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory)))
                             <= 0'
                       restartedAt:
-                        description: 'RestartedAt: pods that are older are replaced,
-                          one after the other, the new one first.'
+                        description: |-
+                          RestartedAt triggers a rolling restart when it changes. Each old pod is removed only after its replacement is
+                          ready.
                         format: date-time
                         type: string
                         x-kubernetes-validations:
-                        - message: write a time such as 2026-12-01T08:00:00Z
+                        - message: must be an RFC 3339 timestamp, such as 2026-12-01T08:00:00Z
                           rule: self > timestamp('1970-01-01T00:00:00Z')
                     type: object
                   controllerManager:
-                    description: ComponentSizing is the decided size of a stateless
-                      component.
+                    description: ControllerManager is the size of kube-controller-manager.
                     properties:
                       replicas:
-                        description: Replicas is the number of pods.
+                        description: Replicas is the number of pods, from 1 to 9.
                         format: int32
                         type: integer
                         x-kubernetes-validations:
-                        - message: write a number of replicas from 1 to 9
+                        - message: must be between 1 and 9
                           rule: self >= 1 && self <= 9
                       resources:
-                        description: Resources of one container.
+                        description: Resources are the requests and limits of each
+                          pod's main container.
                         properties:
                           limits:
-                            description: Amounts of resources. What is left out stays
-                              as the preset has it.
+                            description: Limits are the resource limits. Unset values
+                              come from the preset.
                             properties:
                               cpu:
                                 anyOf:
                                 - type: integer
                                 - type: string
-                                description: CPU in cores, such as 500m.
+                                description: CPU is in cores, such as 500m. At least
+                                  10m.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               memory:
                                 anyOf:
                                 - type: integer
                                 - type: string
-                                description: Memory in bytes, such as 512Mi.
+                                description: Memory is in bytes, such as 512Mi. At
+                                  least 32Mi.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                             type: object
                             x-kubernetes-validations:
-                            - message: 'cpu: write at least 10m'
+                            - message: cpu must be at least 10m
                               rule: '!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity(''10m''))
                                 >= 0'
-                            - message: 'memory: write at least 32Mi'
+                            - message: memory must be at least 32Mi
                               rule: '!has(self.memory) || quantity(string(self.memory)).compareTo(quantity(''32Mi''))
                                 >= 0'
                           requests:
-                            description: Amounts of resources. What is left out stays
-                              as the preset has it.
+                            description: Requests are the resource requests. Unset
+                              values come from the preset.
                             properties:
                               cpu:
                                 anyOf:
                                 - type: integer
                                 - type: string
-                                description: CPU in cores, such as 500m.
+                                description: CPU is in cores, such as 500m. At least
+                                  10m.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               memory:
                                 anyOf:
                                 - type: integer
                                 - type: string
-                                description: Memory in bytes, such as 512Mi.
+                                description: Memory is in bytes, such as 512Mi. At
+                                  least 32Mi.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                             type: object
                             x-kubernetes-validations:
-                            - message: 'cpu: write at least 10m'
+                            - message: cpu must be at least 10m
                               rule: '!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity(''10m''))
                                 >= 0'
-                            - message: 'memory: write at least 32Mi'
+                            - message: memory must be at least 32Mi
                               rule: '!has(self.memory) || quantity(string(self.memory)).compareTo(quantity(''32Mi''))
                                 >= 0'
                         type: object
@@ -617,70 +644,76 @@ spec:
                             || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory)))
                             <= 0'
                       restartedAt:
-                        description: 'RestartedAt: pods that are older are replaced,
-                          one after the other, the new one first.'
+                        description: |-
+                          RestartedAt triggers a rolling restart when it changes. Each old pod is removed only after its replacement is
+                          ready.
                         format: date-time
                         type: string
                         x-kubernetes-validations:
-                        - message: write a time such as 2026-12-01T08:00:00Z
+                        - message: must be an RFC 3339 timestamp, such as 2026-12-01T08:00:00Z
                           rule: self > timestamp('1970-01-01T00:00:00Z')
                     type: object
                   etcd:
-                    description: EtcdSizing is the decided size of each etcd member.
+                    description: Etcd is the size of etcd.
                     properties:
                       resources:
-                        description: Resources of one container.
+                        description: Resources are the requests and limits of each
+                          member.
                         properties:
                           limits:
-                            description: Amounts of resources. What is left out stays
-                              as the preset has it.
+                            description: Limits are the resource limits. Unset values
+                              come from the preset.
                             properties:
                               cpu:
                                 anyOf:
                                 - type: integer
                                 - type: string
-                                description: CPU in cores, such as 500m.
+                                description: CPU is in cores, such as 500m. At least
+                                  10m.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               memory:
                                 anyOf:
                                 - type: integer
                                 - type: string
-                                description: Memory in bytes, such as 512Mi.
+                                description: Memory is in bytes, such as 512Mi. At
+                                  least 32Mi.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                             type: object
                             x-kubernetes-validations:
-                            - message: 'cpu: write at least 10m'
+                            - message: cpu must be at least 10m
                               rule: '!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity(''10m''))
                                 >= 0'
-                            - message: 'memory: write at least 32Mi'
+                            - message: memory must be at least 32Mi
                               rule: '!has(self.memory) || quantity(string(self.memory)).compareTo(quantity(''32Mi''))
                                 >= 0'
                           requests:
-                            description: Amounts of resources. What is left out stays
-                              as the preset has it.
+                            description: Requests are the resource requests. Unset
+                              values come from the preset.
                             properties:
                               cpu:
                                 anyOf:
                                 - type: integer
                                 - type: string
-                                description: CPU in cores, such as 500m.
+                                description: CPU is in cores, such as 500m. At least
+                                  10m.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               memory:
                                 anyOf:
                                 - type: integer
                                 - type: string
-                                description: Memory in bytes, such as 512Mi.
+                                description: Memory is in bytes, such as 512Mi. At
+                                  least 32Mi.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                             type: object
                             x-kubernetes-validations:
-                            - message: 'cpu: write at least 10m'
+                            - message: cpu must be at least 10m
                               rule: '!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity(''10m''))
                                 >= 0'
-                            - message: 'memory: write at least 32Mi'
+                            - message: memory must be at least 32Mi
                               rule: '!has(self.memory) || quantity(string(self.memory)).compareTo(quantity(''32Mi''))
                                 >= 0'
                         type: object
@@ -695,69 +728,73 @@ spec:
                             <= 0'
                     type: object
                   scheduler:
-                    description: ComponentSizing is the decided size of a stateless
-                      component.
+                    description: Scheduler is the size of kube-scheduler.
                     properties:
                       replicas:
-                        description: Replicas is the number of pods.
+                        description: Replicas is the number of pods, from 1 to 9.
                         format: int32
                         type: integer
                         x-kubernetes-validations:
-                        - message: write a number of replicas from 1 to 9
+                        - message: must be between 1 and 9
                           rule: self >= 1 && self <= 9
                       resources:
-                        description: Resources of one container.
+                        description: Resources are the requests and limits of each
+                          pod's main container.
                         properties:
                           limits:
-                            description: Amounts of resources. What is left out stays
-                              as the preset has it.
+                            description: Limits are the resource limits. Unset values
+                              come from the preset.
                             properties:
                               cpu:
                                 anyOf:
                                 - type: integer
                                 - type: string
-                                description: CPU in cores, such as 500m.
+                                description: CPU is in cores, such as 500m. At least
+                                  10m.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               memory:
                                 anyOf:
                                 - type: integer
                                 - type: string
-                                description: Memory in bytes, such as 512Mi.
+                                description: Memory is in bytes, such as 512Mi. At
+                                  least 32Mi.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                             type: object
                             x-kubernetes-validations:
-                            - message: 'cpu: write at least 10m'
+                            - message: cpu must be at least 10m
                               rule: '!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity(''10m''))
                                 >= 0'
-                            - message: 'memory: write at least 32Mi'
+                            - message: memory must be at least 32Mi
                               rule: '!has(self.memory) || quantity(string(self.memory)).compareTo(quantity(''32Mi''))
                                 >= 0'
                           requests:
-                            description: Amounts of resources. What is left out stays
-                              as the preset has it.
+                            description: Requests are the resource requests. Unset
+                              values come from the preset.
                             properties:
                               cpu:
                                 anyOf:
                                 - type: integer
                                 - type: string
-                                description: CPU in cores, such as 500m.
+                                description: CPU is in cores, such as 500m. At least
+                                  10m.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               memory:
                                 anyOf:
                                 - type: integer
                                 - type: string
-                                description: Memory in bytes, such as 512Mi.
+                                description: Memory is in bytes, such as 512Mi. At
+                                  least 32Mi.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                             type: object
                             x-kubernetes-validations:
-                            - message: 'cpu: write at least 10m'
+                            - message: cpu must be at least 10m
                               rule: '!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity(''10m''))
                                 >= 0'
-                            - message: 'memory: write at least 32Mi'
+                            - message: memory must be at least 32Mi
                               rule: '!has(self.memory) || quantity(string(self.memory)).compareTo(quantity(''32Mi''))
                                 >= 0'
                         type: object
@@ -771,26 +808,28 @@ spec:
                             || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory)))
                             <= 0'
                       restartedAt:
-                        description: 'RestartedAt: pods that are older are replaced,
-                          one after the other, the new one first.'
+                        description: |-
+                          RestartedAt triggers a rolling restart when it changes. Each old pod is removed only after its replacement is
+                          ready.
                         format: date-time
                         type: string
                         x-kubernetes-validations:
-                        - message: write a time such as 2026-12-01T08:00:00Z
+                        - message: must be an RFC 3339 timestamp, such as 2026-12-01T08:00:00Z
                           rule: self > timestamp('1970-01-01T00:00:00Z')
                     type: object
                 type: object
               version:
-                description: Version of Kubernetes, such as v1.36.3. It may be raised
-                  by one minor version at a time and never lowered by one.
+                description: |-
+                  Version is the Kubernetes version, 1.35 or 1.36, such as v1.36.3. The minor version can be raised by one at a
+                  time and cannot be lowered.
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
-                - message: write a version of Kubernetes 1.35 or 1.36 with a leading
+                - message: must be a Kubernetes 1.35 or 1.36 version with a leading
                     v, such as v1.36.3
                   rule: self.matches('^v1[.](35|36)[.][0-9]+$')
-                - message: 'the minor version may stay or go up by one: write the
-                    next one first; it cannot go down'
+                - message: the minor version cannot be lowered or skipped; upgrade
+                    one minor version at a time
                   rule: '!self.matches(''^v1[.][0-9]+[.][0-9]+$'') || !oldSelf.matches(''^v1[.][0-9]+[.][0-9]+$'')
                     || (int(self.split(''.'')[1]) - int(oldSelf.split(''.'')[1]))
                     in [0, 1]'
@@ -798,21 +837,24 @@ spec:
             - version
             type: object
             x-kubernetes-validations:
-            - message: 'controlPlaneEndpoint cannot be changed once it is set, because
-                kubeconfigs name it: leave it as it is, or create another TenantCluster'
+            - message: controlPlaneEndpoint is immutable once set, because kubeconfigs
+                refer to it; create a new TenantCluster
               rule: '!has(oldSelf.controlPlaneEndpoint) || oldSelf.controlPlaneEndpoint
                 == self.?controlPlaneEndpoint.orValue(oldSelf.controlPlaneEndpoint)'
           status:
-            description: TenantClusterStatus is how the tenant is.
+            description: Status is the observed state.
             properties:
               certificates:
-                description: Certificates are those that end first, one for each authority.
+                description: Certificates lists, for each CA, the leaf certificate
+                  that expires first.
                 items:
-                  description: CertificateStatus is how long a certificate is valid.
+                  description: CertificateStatus is the expiry of a certificate.
                   properties:
                     name:
+                      description: Name identifies the certificate.
                       type: string
                     notAfter:
+                      description: NotAfter is when the certificate expires.
                       format: date-time
                       type: string
                   required:
@@ -824,6 +866,10 @@ spec:
                 - name
                 x-kubernetes-list-type: map
               conditions:
+                description: |-
+                  Conditions report the health of the control plane. Ready is true while the tenant is usable, also during a
+                  rollout, and false while Stalled is true; Available then shows whether it still serves requests. Reconciling
+                  and Stalled are present only while true.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -883,53 +929,66 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               etcd:
-                description: EtcdStatus is how etcd is.
+                description: Etcd is the state of the etcd cluster.
                 properties:
                   leader:
-                    description: Leader is the pod of the leader.
+                    description: Leader is the name of the leader's pod.
                     type: string
                   members:
-                    description: Members that are wanted.
+                    description: Members is the desired number of members.
                     format: int32
                     type: integer
                   readyMembers:
-                    description: ReadyMembers is the number of members that answer,
-                      such as "3/3".
+                    description: ReadyMembers is the number of healthy and desired
+                      members, such as "3/3".
                     type: string
                   version:
-                    description: Version of etcd that the members run, or are being
-                      updated to.
+                    description: Version is the etcd version that the members run
+                      or are being updated to.
                     type: string
                 type: object
               externalManagedControlPlane:
-                description: 'ExternalManagedControlPlane is always true: no machine
-                  of the tenant runs its control plane (Cluster API''s contract).'
+                description: |-
+                  ExternalManagedControlPlane is always true: the control plane does not run on the tenant's machines. It is part
+                  of the Cluster API control plane contract.
                 type: boolean
               initialization:
-                description: Initialization follows Cluster API's contract.
+                description: Initialization follows the Cluster API control plane
+                  contract.
                 properties:
                   controlPlaneInitialized:
+                    description: ControlPlaneInitialized is true once the control
+                      plane has been usable. It never returns to false.
                     type: boolean
                 type: object
               kubeconfigSecretRef:
-                description: KubeconfigSecretRef names the Secret with the administrator's
-                  kubeconfig, beside the TenantCluster.
+                description: |-
+                  KubeconfigSecretRef refers to the Secret with the admin kubeconfig (key "value") in the TenantCluster's
+                  namespace.
                 properties:
                   name:
+                    description: Name is the name of the Secret.
                     type: string
                 required:
                 - name
                 type: object
+              lastHandledReconcileAt:
+                description: |-
+                  LastHandledReconcileAt is the last value of the reconcile.fluxcd.io/requestedAt annotation that the controller
+                  has handled. Change the annotation to request a reconcile.
+                type: string
               namespace:
-                description: Namespace in which the tenant runs.
+                description: Namespace is the namespace of the meta cluster in which
+                  the control plane runs.
                 type: string
               observedGeneration:
-                description: ObservedGeneration is the generation of the spec that
-                  this status is about.
+                description: |-
+                  ObservedGeneration is the metadata.generation that this status describes. While an initialized tenant rolls out a
+                  new spec, it stays at the previous generation until the rollout finishes or stalls.
                 format: int64
                 type: integer
               readyReplicas:
-                description: ReadyReplicas is the number of API servers that are ready.
+                description: ReadyReplicas is the number of ready API servers.
                 format: int32
                 type: integer
               replicas:
@@ -937,60 +996,63 @@ spec:
                 format: int32
                 type: integer
               selector:
-                description: Selector selects the API servers' pods, as the scale
-                  subresource wants it.
+                description: Selector is the label selector of the API server pods,
+                  for the scale subresource.
                 type: string
               sizes:
-                description: 'Sizes are those that the components'' pods should have:
-                  the preset''s, and what sizing says in their place.'
+                description: 'Sizes lists the desired size of each component: the
+                  preset, overridden by spec.sizing.'
                 items:
-                  description: ComponentSize is the size of one component.
+                  description: ComponentSize is the desired size of one component.
                   properties:
                     name:
+                      description: Name is the name of the component.
                       type: string
                     replicas:
                       description: Replicas is the number of pods.
                       format: int32
                       type: integer
                     size:
-                      description: Size of each of them.
+                      description: Size is the size of each pod's main container.
                       properties:
                         limits:
-                          description: Quantities are CPU and memory; what is left
-                            out is none.
+                          description: Limits are the resource limits.
                           properties:
                             cpu:
                               anyOf:
                               - type: integer
                               - type: string
+                              description: CPU is in cores, such as 500m.
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
                             memory:
                               anyOf:
                               - type: integer
                               - type: string
+                              description: Memory is in bytes, such as 512Mi.
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
                           type: object
                         replicas:
-                          description: Replicas is how many pods have it; left out
-                            where their number is not decided.
+                          description: Replicas is the number of pods. Unset if the
+                            replica count is not autoscaled.
                           format: int32
                           type: integer
                         requests:
-                          description: Quantities are CPU and memory; what is left
-                            out is none.
+                          description: Requests are the resource requests.
                           properties:
                             cpu:
                               anyOf:
                               - type: integer
                               - type: string
+                              description: CPU is in cores, such as 500m.
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
                             memory:
                               anyOf:
                               - type: integer
                               - type: string
+                              description: Memory is in bytes, such as 512Mi.
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
                           type: object
@@ -1005,15 +1067,16 @@ spec:
                 - name
                 x-kubernetes-list-type: map
               version:
-                description: Version that all API servers run.
+                description: Version is the Kubernetes version that all API servers
+                  run.
                 type: string
             type: object
         required:
         - spec
         type: object
         x-kubernetes-validations:
-        - message: 'metadata.name becomes part of a namespace''s name: write at most
-            50 characters and no dot'
+        - message: metadata.name must have at most 50 characters and no dots, because
+            it is part of a namespace name
           rule: self.metadata.name.size() <= 50 && !self.metadata.name.contains('.')
     served: true
     storage: true

@@ -28,8 +28,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          WorkloadProfileCheckpoint keeps what a WorkloadProfile's history adds up to, so that a restart of the recommender loses nothing. It is written by
-          the recommender alone, has the name of its profile, and is not for people to read.
+          WorkloadProfileCheckpoint stores the usage history of the WorkloadProfile of the same name, so that it survives a
+          restart of the workload-recommender. It is internal state; do not edit it.
         properties:
           apiVersion:
             description: |-
@@ -49,19 +49,21 @@ spec:
           metadata:
             type: object
           spec:
-            description: WorkloadProfileCheckpointSpec is one saved history.
+            description: Spec is the saved history.
             properties:
               containers:
+                description: Containers holds the history of each container.
                 items:
-                  description: ContainerCheckpoint is the history of one container.
+                  description: ContainerCheckpoint is the usage history of one container.
                   properties:
                     name:
+                      description: Name is the name of the container.
                       maxLength: 63
                       minLength: 1
                       type: string
                     state:
-                      description: State is the compact form of recommender/model,
-                        with its version and checksum.
+                      description: State is the history in a binary encoding, with
+                        a version and a checksum.
                       format: byte
                       maxLength: 524288
                       type: string
@@ -75,12 +77,12 @@ spec:
                 - name
                 x-kubernetes-list-type: map
               samples:
-                description: 'Samples that the history rests on, of all containers:
-                  one with less never takes the place of one with more.'
+                description: Samples is the number of samples over all containers.
+                  A checkpoint is never replaced by one with fewer.
                 format: int64
                 type: integer
               saved:
-                description: Saved is when.
+                description: Saved is when the checkpoint was written.
                 format: date-time
                 type: string
             required:

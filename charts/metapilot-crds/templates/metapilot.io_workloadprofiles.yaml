@@ -22,9 +22,11 @@ spec:
   - additionalPrinterColumns:
     - jsonPath: .spec.targetRef.kind
       name: Kind
+      priority: 1
       type: string
     - jsonPath: .spec.targetRef.name
       name: Workload
+      priority: 1
       type: string
     - jsonPath: .status.containers[0].cpu.target
       name: CPU
@@ -34,6 +36,7 @@ spec:
       type: string
     - jsonPath: .status.containers[0].cpu.gapsPercent
       name: Gaps
+      priority: 1
       type: string
     - jsonPath: .status.conditions[?(@.type=="Ready")].status
       name: Ready
@@ -41,14 +44,19 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
+    - jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      name: Reason
+      type: string
     - jsonPath: .status.conditions[?(@.type=="Ready")].message
       name: Message
+      priority: 1
       type: string
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: WorkloadProfile is what one workload really uses, container by
-          container, and what every algorithm would give it.
+        description: |-
+          WorkloadProfile reports the CPU and memory usage of each container of one workload, and recommends sizes. The
+          workload-recommender creates one for each workload that matches its selector; users may create more.
         properties:
           apiVersion:
             description: |-
@@ -68,67 +76,72 @@ spec:
           metadata:
             type: object
           spec:
-            description: WorkloadProfileSpec is which workload, by which algorithm,
-              within which bounds.
+            description: Spec selects the workload, the algorithm and the bounds.
             properties:
               algorithm:
-                description: Algorithm that recommends. If left out, what the workload's
-                  annotation metapilot.io/algorithm says, and else the recommender's
-                  default.
+                description: |-
+                  Algorithm is auto, peak-trend, window, seasonal, headroom or vpa. Defaults to the workload's
+                  metapilot.io/algorithm annotation, then to the workload-recommender's --algorithm flag.
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
-                - message: write auto, peak-trend, window, seasonal, headroom or vpa
+                - message: must be auto, peak-trend, window, seasonal, headroom or
+                    vpa
                   rule: self in ['auto', 'peak-trend', 'window', 'seasonal', 'headroom',
                     'vpa']
               containers:
-                description: Containers have bounds; the name * stands for all that
-                  are not named.
+                description: |-
+                  Containers sets bounds on the recommendations per container. The name "*" matches all containers without their
+                  own entry.
                 items:
-                  description: ContainerBounds are what is recommended at least and
-                    at most.
+                  description: ContainerBounds bounds the recommendations for one
+                    container.
                   properties:
                     max:
-                      description: BoundAmounts are CPU and memory; what is left out
-                        is no bound.
+                      description: Max is the upper bound. An unset resource has none.
                       properties:
                         cpu:
                           anyOf:
                           - type: integer
                           - type: string
+                          description: CPU is in cores, such as 500m.
                           pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                           x-kubernetes-int-or-string: true
                         memory:
                           anyOf:
                           - type: integer
                           - type: string
+                          description: Memory is in bytes, such as 512Mi.
                           pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                           x-kubernetes-int-or-string: true
                       type: object
                       x-kubernetes-validations:
-                      - message: 'cpu: write from 10m to 10k cores'
+                      - message: cpu must be between 10m and 10k cores
                         rule: '!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity(''10m''))
                           >= 0 && quantity(string(self.cpu)).compareTo(quantity(''10k''))
                           <= 0'
-                      - message: 'memory: write from 32Mi to 1Pi'
+                      - message: memory must be between 32Mi and 1Pi
                         rule: '!has(self.memory) || quantity(string(self.memory)).compareTo(quantity(''32Mi''))
                           >= 0 && quantity(string(self.memory)).compareTo(quantity(''1Pi''))
                           <= 0'
                     memoryPerCore:
-                      description: 'MemoryPerCore keeps the two recommendations in
-                        proportion, as machines are: what is too low of the other
-                        is raised.'
+                      description: MemoryPerCore keeps the ratio of recommended memory
+                        to CPU within a range, by raising whichever is too low.
                       properties:
                         max:
                           anyOf:
                           - type: integer
                           - type: string
+                          description: Max is the upper bound. If unset, there is
+                            none.
                           pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                           x-kubernetes-int-or-string: true
                         min:
                           anyOf:
                           - type: integer
                           - type: string
+                          description: Min is the lower bound. If unset, there is
+                            none.
                           pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                           x-kubernetes-int-or-string: true
                       type: object
@@ -136,39 +149,42 @@ spec:
                       - message: memoryPerCore.min must not be above memoryPerCore.max
                         rule: '!has(self.min) || !has(self.max) || quantity(string(self.min)).compareTo(quantity(string(self.max)))
                           <= 0'
-                      - message: 'memoryPerCore.min: write at least 1Mi'
+                      - message: memoryPerCore.min must be at least 1Mi
                         rule: '!has(self.min) || quantity(string(self.min)).compareTo(quantity(''1Mi''))
                           >= 0'
-                      - message: 'memoryPerCore.max: write at least 1Mi'
+                      - message: memoryPerCore.max must be at least 1Mi
                         rule: '!has(self.max) || quantity(string(self.max)).compareTo(quantity(''1Mi''))
                           >= 0'
                     min:
-                      description: BoundAmounts are CPU and memory; what is left out
-                        is no bound.
+                      description: Min is the lower bound. An unset resource has none.
                       properties:
                         cpu:
                           anyOf:
                           - type: integer
                           - type: string
+                          description: CPU is in cores, such as 500m.
                           pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                           x-kubernetes-int-or-string: true
                         memory:
                           anyOf:
                           - type: integer
                           - type: string
+                          description: Memory is in bytes, such as 512Mi.
                           pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                           x-kubernetes-int-or-string: true
                       type: object
                       x-kubernetes-validations:
-                      - message: 'cpu: write from 10m to 10k cores'
+                      - message: cpu must be between 10m and 10k cores
                         rule: '!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity(''10m''))
                           >= 0 && quantity(string(self.cpu)).compareTo(quantity(''10k''))
                           <= 0'
-                      - message: 'memory: write from 32Mi to 1Pi'
+                      - message: memory must be between 32Mi and 1Pi
                         rule: '!has(self.memory) || quantity(string(self.memory)).compareTo(quantity(''32Mi''))
                           >= 0 && quantity(string(self.memory)).compareTo(quantity(''1Pi''))
                           <= 0'
                     name:
+                      description: Name is the name of the container, or "*" for all
+                        without their own entry.
                       maxLength: 63
                       minLength: 1
                       type: string
@@ -190,18 +206,23 @@ spec:
                 - name
                 x-kubernetes-list-type: map
               targetRef:
-                description: TargetRef names the workload, in the profile's namespace.
+                description: TargetRef refers to the workload, in the profile's namespace.
+                  Immutable.
                 properties:
                   apiVersion:
                     default: apps/v1
+                    description: APIVersion is the API version of the workload. Defaults
+                      to apps/v1.
                     maxLength: 253
                     minLength: 1
                     type: string
                   kind:
+                    description: Kind is the kind of the workload.
                     maxLength: 63
                     minLength: 1
                     type: string
                   name:
+                    description: Name is the name of the workload.
                     maxLength: 253
                     minLength: 1
                     type: string
@@ -210,19 +231,21 @@ spec:
                 - name
                 type: object
                 x-kubernetes-validations:
-                - message: 'the target cannot be changed, because the history is about
-                    it: create another WorkloadProfile'
+                - message: targetRef is immutable, because the usage history belongs
+                    to it; create a new WorkloadProfile
                   rule: self == oldSelf
             required:
             - targetRef
             type: object
           status:
-            description: WorkloadProfileStatus is what is known of a workload's use.
+            description: Status is the observed usage and the recommendations.
             properties:
               algorithm:
-                description: Algorithm in use.
+                description: Algorithm is the algorithm in use.
                 type: string
               conditions:
+                description: Conditions are Ready, Stalled, TargetFound, AlgorithmKnown,
+                  SourcesAnswer and CheckpointSaved.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -282,21 +305,25 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               containers:
+                description: Containers reports the usage and recommendations of each
+                  container.
                 items:
-                  description: ContainerProfile is what is known of one container
-                    of the workload, over all its replicas.
+                  description: ContainerProfile is the usage and recommendation of
+                    one container, over all replicas.
                   properties:
                     badSamples:
-                      description: BadSamples were not counted.
+                      description: BadSamples counts discarded samples by reason.
                       items:
-                        description: BadSamples of one fault.
+                        description: BadSamples counts the samples discarded for one
+                          reason.
                         properties:
                           count:
-                            description: Count ends at 255.
+                            description: Count is the number of samples, capped at
+                              255.
                             format: int32
                             type: integer
                           fault:
-                            description: 'Fault: Invalid, OutOfOrder, Future or ClockJump.'
+                            description: Fault is Invalid, OutOfOrder, Future or ClockJump.
                             type: string
                         required:
                         - count
@@ -307,69 +334,75 @@ spec:
                       - fault
                       x-kubernetes-list-type: map
                     cpu:
-                      description: ResourceProfile is the use of one resource and
-                        what is recommended of it.
+                      description: CPU is the CPU usage and recommendation, in cores.
                       properties:
                         algorithms:
-                          description: Algorithms and what each of them recommends,
-                            before what kills, gaps and bounds make of it.
+                          description: Algorithms lists each algorithm's recommendation,
+                            before adjustment for OOM kills, gaps and bounds.
                           items:
-                            description: AlgorithmProfile is what one algorithm recommends,
-                              and how it would have done on what was really used.
+                            description: AlgorithmProfile is one algorithm's recommendation
+                              and its backtest against actual usage.
                             properties:
                               changesPerDay:
                                 anyOf:
                                 - type: integer
                                 - type: string
-                                description: ChangesPerDay of the request.
+                                description: ChangesPerDay is how often the recommendation
+                                  changed.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               chosen:
-                                description: Chosen by auto, at present.
+                                description: Chosen is true if the auto algorithm
+                                  currently selects this one.
                                 type: boolean
                               exceeded:
                                 anyOf:
                                 - type: integer
                                 - type: string
-                                description: Exceeded is the share of time in which
-                                  more was used.
+                                description: Exceeded is the fraction of time in which
+                                  usage exceeded the recommendation.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               idlePercent:
-                                description: IdlePercent of the request was not used.
+                                description: IdlePercent is the percentage of the
+                                  recommended request that was unused.
                                 format: int32
                                 type: integer
                               lower:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: Lower is the lower bound of the recommendation.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               name:
+                                description: Name is the name of the algorithm.
                                 type: string
                               reason:
-                                description: Reason in words, also if it recommends
-                                  nothing.
+                                description: Reason explains the recommendation, or
+                                  why there is none.
                                 type: string
                               score:
                                 anyOf:
                                 - type: integer
                                 - type: string
-                                description: 'Score is what its recommendations have
-                                  cost of late, in requests: idle + k x exceeded +
-                                  changes. Less is better; empty for the first day.'
+                                description: |-
+                                  Score is the recent cost of the recommendations: a weighted sum of idle capacity, time exceeded and number of
+                                  changes. Lower is better. Unset during the first day.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               target:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: Target is the recommendation.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               upper:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: Upper is the upper bound of the recommendation.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                             required:
@@ -380,32 +413,33 @@ spec:
                           - name
                           x-kubernetes-list-type: map
                         gapsPercent:
-                          description: GapsPercent of the last 24 hours, or of the
-                            time since the first sample, that nothing was seen of.
+                          description: GapsPercent is the percentage of the last 24
+                            hours, or of the history if that is shorter, without samples.
                           format: int32
                           type: integer
                         growthPerHour:
                           anyOf:
                           - type: integer
                           - type: string
-                          description: GrowthPerHour of the peaks of the last six
-                            hours.
+                          description: GrowthPerHour is the trend of peak usage over
+                            the last six hours.
                           pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                           x-kubernetes-int-or-string: true
                         lower:
                           anyOf:
                           - type: integer
                           - type: string
-                          description: 'Lower: a size below this is too small.'
+                          description: Lower is the lower bound of the recommendation.
+                            A smaller size is insufficient.
                           pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                           x-kubernetes-int-or-string: true
                         reason:
-                          description: Reason is why the target is what it is.
+                          description: Reason explains the target.
                           type: string
                         recent:
-                          description: Recent are the peaks of the last 24 hours,
-                            each of half an hour, the oldest first, in thousandths
-                            of a core or MiB; -1 where nothing was seen.
+                          description: |-
+                            Recent lists the half-hourly peaks of the last 24 hours, oldest first, in millicores or MiB. A value of -1 means
+                            no data.
                           items:
                             format: int64
                             type: integer
@@ -413,70 +447,78 @@ spec:
                           type: array
                           x-kubernetes-list-type: atomic
                         samples:
-                          description: Samples that were counted.
+                          description: Samples is the number of accepted samples.
                           format: int64
                           type: integer
                         since:
-                          description: Since when there are samples.
+                          description: Since is the start of the usage history.
                           format: date-time
                           type: string
                         target:
                           anyOf:
                           - type: integer
                           - type: string
-                          description: 'Target is the recommendation: for the request
-                            of CPU, and for what memory has to be there.'
+                          description: 'Target is the recommendation: the CPU request,
+                            or the memory that must be available to the container.'
                           pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                           x-kubernetes-int-or-string: true
                         uncapped:
                           anyOf:
                           - type: integer
                           - type: string
-                          description: Uncapped is the target without bounds.max.
+                          description: Uncapped is the target before the maximum in
+                            spec.containers is applied.
                           pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                           x-kubernetes-int-or-string: true
                         upper:
                           anyOf:
                           - type: integer
                           - type: string
-                          description: 'Upper: a size above this is wasteful.'
+                          description: Upper is the upper bound of the recommendation.
+                            A larger size is wasteful.
                           pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                           x-kubernetes-int-or-string: true
                         usage:
-                          description: Usage of the hungriest replica over some windows.
+                          description: Usage gives percentiles for the replica with
+                            the highest usage, over several windows.
                           items:
-                            description: 'UsageWindow are percentiles of peaks: of
-                              five minutes over an hour and a day, of three hours
-                              over a week.'
+                            description: 'UsageWindow gives percentiles of peak usage:
+                              of 5-minute peaks over 1h and 24h, and of 3-hour peaks
+                              over 168h.'
                             properties:
                               max:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: Max is the maximum.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               p50:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: P50 is the median.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               p90:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: P90 is the 90th percentile.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               p95:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: P95 is the 95th percentile.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               p99:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: P99 is the 99th percentile.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               window:
@@ -496,69 +538,76 @@ spec:
                           x-kubernetes-list-type: map
                       type: object
                     memory:
-                      description: ResourceProfile is the use of one resource and
-                        what is recommended of it.
+                      description: Memory is the memory usage and recommendation,
+                        in bytes.
                       properties:
                         algorithms:
-                          description: Algorithms and what each of them recommends,
-                            before what kills, gaps and bounds make of it.
+                          description: Algorithms lists each algorithm's recommendation,
+                            before adjustment for OOM kills, gaps and bounds.
                           items:
-                            description: AlgorithmProfile is what one algorithm recommends,
-                              and how it would have done on what was really used.
+                            description: AlgorithmProfile is one algorithm's recommendation
+                              and its backtest against actual usage.
                             properties:
                               changesPerDay:
                                 anyOf:
                                 - type: integer
                                 - type: string
-                                description: ChangesPerDay of the request.
+                                description: ChangesPerDay is how often the recommendation
+                                  changed.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               chosen:
-                                description: Chosen by auto, at present.
+                                description: Chosen is true if the auto algorithm
+                                  currently selects this one.
                                 type: boolean
                               exceeded:
                                 anyOf:
                                 - type: integer
                                 - type: string
-                                description: Exceeded is the share of time in which
-                                  more was used.
+                                description: Exceeded is the fraction of time in which
+                                  usage exceeded the recommendation.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               idlePercent:
-                                description: IdlePercent of the request was not used.
+                                description: IdlePercent is the percentage of the
+                                  recommended request that was unused.
                                 format: int32
                                 type: integer
                               lower:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: Lower is the lower bound of the recommendation.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               name:
+                                description: Name is the name of the algorithm.
                                 type: string
                               reason:
-                                description: Reason in words, also if it recommends
-                                  nothing.
+                                description: Reason explains the recommendation, or
+                                  why there is none.
                                 type: string
                               score:
                                 anyOf:
                                 - type: integer
                                 - type: string
-                                description: 'Score is what its recommendations have
-                                  cost of late, in requests: idle + k x exceeded +
-                                  changes. Less is better; empty for the first day.'
+                                description: |-
+                                  Score is the recent cost of the recommendations: a weighted sum of idle capacity, time exceeded and number of
+                                  changes. Lower is better. Unset during the first day.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               target:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: Target is the recommendation.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               upper:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: Upper is the upper bound of the recommendation.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                             required:
@@ -569,32 +618,33 @@ spec:
                           - name
                           x-kubernetes-list-type: map
                         gapsPercent:
-                          description: GapsPercent of the last 24 hours, or of the
-                            time since the first sample, that nothing was seen of.
+                          description: GapsPercent is the percentage of the last 24
+                            hours, or of the history if that is shorter, without samples.
                           format: int32
                           type: integer
                         growthPerHour:
                           anyOf:
                           - type: integer
                           - type: string
-                          description: GrowthPerHour of the peaks of the last six
-                            hours.
+                          description: GrowthPerHour is the trend of peak usage over
+                            the last six hours.
                           pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                           x-kubernetes-int-or-string: true
                         lower:
                           anyOf:
                           - type: integer
                           - type: string
-                          description: 'Lower: a size below this is too small.'
+                          description: Lower is the lower bound of the recommendation.
+                            A smaller size is insufficient.
                           pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                           x-kubernetes-int-or-string: true
                         reason:
-                          description: Reason is why the target is what it is.
+                          description: Reason explains the target.
                           type: string
                         recent:
-                          description: Recent are the peaks of the last 24 hours,
-                            each of half an hour, the oldest first, in thousandths
-                            of a core or MiB; -1 where nothing was seen.
+                          description: |-
+                            Recent lists the half-hourly peaks of the last 24 hours, oldest first, in millicores or MiB. A value of -1 means
+                            no data.
                           items:
                             format: int64
                             type: integer
@@ -602,70 +652,78 @@ spec:
                           type: array
                           x-kubernetes-list-type: atomic
                         samples:
-                          description: Samples that were counted.
+                          description: Samples is the number of accepted samples.
                           format: int64
                           type: integer
                         since:
-                          description: Since when there are samples.
+                          description: Since is the start of the usage history.
                           format: date-time
                           type: string
                         target:
                           anyOf:
                           - type: integer
                           - type: string
-                          description: 'Target is the recommendation: for the request
-                            of CPU, and for what memory has to be there.'
+                          description: 'Target is the recommendation: the CPU request,
+                            or the memory that must be available to the container.'
                           pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                           x-kubernetes-int-or-string: true
                         uncapped:
                           anyOf:
                           - type: integer
                           - type: string
-                          description: Uncapped is the target without bounds.max.
+                          description: Uncapped is the target before the maximum in
+                            spec.containers is applied.
                           pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                           x-kubernetes-int-or-string: true
                         upper:
                           anyOf:
                           - type: integer
                           - type: string
-                          description: 'Upper: a size above this is wasteful.'
+                          description: Upper is the upper bound of the recommendation.
+                            A larger size is wasteful.
                           pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                           x-kubernetes-int-or-string: true
                         usage:
-                          description: Usage of the hungriest replica over some windows.
+                          description: Usage gives percentiles for the replica with
+                            the highest usage, over several windows.
                           items:
-                            description: 'UsageWindow are percentiles of peaks: of
-                              five minutes over an hour and a day, of three hours
-                              over a week.'
+                            description: 'UsageWindow gives percentiles of peak usage:
+                              of 5-minute peaks over 1h and 24h, and of 3-hour peaks
+                              over 168h.'
                             properties:
                               max:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: Max is the maximum.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               p50:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: P50 is the median.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               p90:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: P90 is the 90th percentile.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               p95:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: P95 is the 95th percentile.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               p99:
                                 anyOf:
                                 - type: integer
                                 - type: string
+                                description: P99 is the 99th percentile.
                                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
                               window:
@@ -685,37 +743,40 @@ spec:
                           x-kubernetes-list-type: map
                       type: object
                     name:
+                      description: Name is the name of the container.
                       type: string
                     oomFloor:
-                      description: OOMFloor is what kills for want of memory have
-                        taught.
+                      description: OOMFloor is the minimum memory recommendation derived
+                        from OOM kills. Unset if there is none.
                       properties:
                         bytes:
                           anyOf:
                           - type: integer
                           - type: string
-                          description: Bytes of memory.
+                          description: Bytes is the minimum.
                           pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                           x-kubernetes-int-or-string: true
                         contraryHours:
-                          description: ContraryHours are the hours since, in which
-                            usage was seen to stay well below; 168 let the floor go.
+                          description: |-
+                            ContraryHours is the number of hours since the last kill with usage well below the floor. At 168 the floor is
+                            removed.
                           format: int32
                           type: integer
                         kills:
-                          description: Kills since the floor is known.
+                          description: Kills is the number of OOM kills since the
+                            floor was first set.
                           format: int32
                           type: integer
                         lastKill:
-                          description: LastKill is when.
+                          description: LastKill is the time of the last OOM kill.
                           format: date-time
                           type: string
                         limit:
                           anyOf:
                           - type: integer
                           - type: string
-                          description: Limit at which the last kill happened, or the
-                            peak that was seen, if that is more.
+                          description: Limit is the memory limit at the last OOM kill,
+                            or the observed peak if that is higher.
                           pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                           x-kubernetes-int-or-string: true
                       required:
@@ -726,46 +787,48 @@ spec:
                       - limit
                       type: object
                     recommended:
-                      description: 'Recommended size: requests as targeted, limits
-                        in the proportion that the workload''s own have, so that the
-                        QoS class stays.'
+                      description: Recommended is the recommended size. Limits keep
+                        the workload's ratio to requests, which preserves the QoS
+                        class.
                       properties:
                         limits:
-                          description: Quantities are CPU and memory; what is left
-                            out is none.
+                          description: Limits are the resource limits.
                           properties:
                             cpu:
                               anyOf:
                               - type: integer
                               - type: string
+                              description: CPU is in cores, such as 500m.
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
                             memory:
                               anyOf:
                               - type: integer
                               - type: string
+                              description: Memory is in bytes, such as 512Mi.
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
                           type: object
                         replicas:
-                          description: Replicas is how many pods have it; left out
-                            where their number is not decided.
+                          description: Replicas is the number of pods. Unset if the
+                            replica count is not autoscaled.
                           format: int32
                           type: integer
                         requests:
-                          description: Quantities are CPU and memory; what is left
-                            out is none.
+                          description: Requests are the resource requests.
                           properties:
                             cpu:
                               anyOf:
                               - type: integer
                               - type: string
+                              description: CPU is in cores, such as 500m.
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
                             memory:
                               anyOf:
                               - type: integer
                               - type: string
+                              description: Memory is in bytes, such as 512Mi.
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
                           type: object
@@ -777,32 +840,43 @@ spec:
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
+              lastHandledReconcileAt:
+                description: |-
+                  LastHandledReconcileAt is the last value of the reconcile.fluxcd.io/requestedAt annotation that the controller
+                  has handled. Change the annotation to request a reconcile.
+                type: string
               lastSample:
-                description: LastSample is the time of the newest.
+                description: LastSample is the time of the newest usage sample.
                 format: date-time
                 type: string
               observedGeneration:
+                description: ObservedGeneration is the metadata.generation that this
+                  status describes.
                 format: int64
                 type: integer
               replicas:
-                description: Replicas that were seen within a day. Peaks are those
-                  of the hungriest one.
+                description: |-
+                  Replicas is the number of replicas observed within the last day. Peaks are those of the replica with the highest
+                  usage.
                 format: int32
                 type: integer
               sources:
-                description: Sources of usage, and how they do.
+                description: Sources reports the health of each usage source.
                 items:
-                  description: ProfileSource is one source of usage.
+                  description: ProfileSource is the health of one usage source.
                   properties:
                     fault:
-                      description: Fault is what is wrong with its answers; empty
-                        if nothing is.
+                      description: Fault describes the source's current error. Empty
+                        if it is healthy.
                       type: string
                     lastSample:
-                      description: LastSample of this workload that came from it.
+                      description: LastSample is the time of the source's newest sample
+                        for this workload.
                       format: date-time
                       type: string
                     name:
+                      description: Name is the name of the source, such as metrics-server
+                        or prometheus.
                       type: string
                   required:
                   - name

@@ -32,14 +32,19 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
+    - jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      name: Reason
+      type: string
     - jsonPath: .status.conditions[?(@.type=="Ready")].message
       name: Message
+      priority: 1
       type: string
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: 'ClusterScaler is the autopilot of one tenant: it grows components
-          that are too small, at once, and keeps a record of every decision.'
+        description: |-
+          ClusterScaler autoscales the control plane of one TenantCluster, or a set of plain workloads. It scales up components
+          that run short of CPU or memory, scales down oversized ones gradually, and stores its decisions as ScalingRecords.
         properties:
           apiVersion:
             description: |-
@@ -60,69 +65,73 @@ spec:
             type: object
           spec:
             default: {}
-            description: ClusterScalerSpec is what is scaled and how. Empty, it grows
-              every component of the TenantCluster of its own name, and says which
-              ones could be smaller.
+            description: Spec selects the target and configures scaling. It may be
+              empty.
             properties:
               components:
-                description: Components have what is special about them, in the place
-                  of defaults.
+                description: Components sets the policy of individual components.
+                  It takes precedence over defaults, field by field.
                 items:
                   description: NamedComponentPolicy is the policy of one component.
                   properties:
                     bounds:
-                      description: Bounds that no decision passes. A size that lies
-                        outside already is left until something else calls for a change.
+                      description: |-
+                        Bounds limits the CPU request and the memory limit that automatic scaling may choose. Unbounded by default. A
+                        size already outside the bounds stays until something else triggers a resize.
                       properties:
                         max:
-                          description: BoundAmounts are CPU and memory; what is left
-                            out is no bound.
+                          description: Max is the upper bound. An unset resource has
+                            none.
                           properties:
                             cpu:
                               anyOf:
                               - type: integer
                               - type: string
+                              description: CPU is in cores, such as 500m.
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
                             memory:
                               anyOf:
                               - type: integer
                               - type: string
+                              description: Memory is in bytes, such as 512Mi.
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
                           type: object
                           x-kubernetes-validations:
-                          - message: 'cpu: write from 10m to 10k cores'
+                          - message: cpu must be between 10m and 10k cores
                             rule: '!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity(''10m''))
                               >= 0 && quantity(string(self.cpu)).compareTo(quantity(''10k''))
                               <= 0'
-                          - message: 'memory: write from 32Mi to 1Pi'
+                          - message: memory must be between 32Mi and 1Pi
                             rule: '!has(self.memory) || quantity(string(self.memory)).compareTo(quantity(''32Mi''))
                               >= 0 && quantity(string(self.memory)).compareTo(quantity(''1Pi''))
                               <= 0'
                         min:
-                          description: BoundAmounts are CPU and memory; what is left
-                            out is no bound.
+                          description: Min is the lower bound. An unset resource has
+                            none.
                           properties:
                             cpu:
                               anyOf:
                               - type: integer
                               - type: string
+                              description: CPU is in cores, such as 500m.
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
                             memory:
                               anyOf:
                               - type: integer
                               - type: string
+                              description: Memory is in bytes, such as 512Mi.
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
                           type: object
                           x-kubernetes-validations:
-                          - message: 'cpu: write from 10m to 10k cores'
+                          - message: cpu must be between 10m and 10k cores
                             rule: '!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity(''10m''))
                               >= 0 && quantity(string(self.cpu)).compareTo(quantity(''10k''))
                               <= 0'
-                          - message: 'memory: write from 32Mi to 1Pi'
+                          - message: memory must be between 32Mi and 1Pi
                             rule: '!has(self.memory) || quantity(string(self.memory)).compareTo(quantity(''32Mi''))
                               >= 0 && quantity(string(self.memory)).compareTo(quantity(''1Pi''))
                               <= 0'
@@ -137,229 +146,254 @@ spec:
                           || !has(self.max.memory) || quantity(string(self.min.memory)).compareTo(quantity(string(self.max.memory)))
                           <= 0'
                     causes:
-                      description: Causes says whether root causes are looked for.
+                      description: Causes configures root cause analysis.
                       properties:
                         enabled:
-                          description: Enabled is true if left out.
+                          description: Enabled reports root causes, and blocks a CPU
+                            scale-up that would not fix the diagnosed cause. Defaults
+                            to true.
                           type: boolean
                       type: object
                     cooldown:
-                      description: Cooldown after a change.
+                      description: Cooldown sets the minimum time between a scale-up
+                        and the next resize.
                       properties:
                         down:
-                          description: 'Down: until it may shrink (default 6h).'
+                          description: Down is the time until a scale-down is allowed.
+                            Defaults to 6h.
                           type: string
                           x-kubernetes-validations:
-                          - message: write a duration from 0s to 8760h, such as 90s,
-                              15m or 6h
+                          - message: must be a duration between 0s and 8760h, such
+                              as 90s, 15m or 6h
                             rule: duration(self) >= duration('0s') && duration(self)
                               <= duration('8760h')
                         up:
-                          description: 'Up: until it may grow again by utilisation
-                            (default 60s). An OOM knows no cool-down.'
+                          description: Up is the time until the next scale-up for
+                            utilization. Emergency scale-ups ignore it. Defaults to
+                            60s.
                           type: string
                           x-kubernetes-validations:
-                          - message: write a duration from 0s to 8760h, such as 90s,
-                              15m or 6h
+                          - message: must be a duration between 0s and 8760h, such
+                              as 90s, 15m or 6h
                             rule: duration(self) >= duration('0s') && duration(self)
                               <= duration('8760h')
                       type: object
                     estimators:
-                      description: Estimators of what size would be right.
+                      description: Estimators configures how the new size is calculated.
                       properties:
                         oom:
-                          description: OOMEstimator multiplies what was too little.
+                          description: OOM multiplies the memory limit after an OOM
+                            kill.
                           properties:
                             factorsPercent:
-                              description: FactorsPercent by which the limit grows
-                                at the first kill, at the second, and so on; the last
-                                one goes on (default 150, 300, 400).
+                              description: |-
+                                FactorsPercent gives the new limit, as a percentage of the limit at the kill, for the first, second and later
+                                consecutive OOM kills. The last value repeats. Each must be above 100. Defaults to [150, 300, 400].
                               items:
-                                description: Percent of something, from 1 to 1000.
+                                description: Percent is a whole percentage from 1
+                                  to 1000.
                                 format: int32
                                 type: integer
                                 x-kubernetes-validations:
-                                - message: write percent, a number from 1 to 1000
+                                - message: must be a percentage between 1 and 1000
                                   rule: self >= 1 && self <= 1000
                               maxItems: 8
                               minItems: 1
                               type: array
                               x-kubernetes-list-type: atomic
                               x-kubernetes-validations:
-                              - message: 'a factor has to make it larger: write more
-                                  than 100'
+                              - message: each factor must be greater than 100, so
+                                  that the limit increases
                                 rule: self.all(f, f > 100)
                             repeatWithin:
-                              description: 'RepeatWithin: kills further apart than
-                                this count as first ones (default 30m).'
+                              description: |-
+                                RepeatWithin is the longest gap between OOM kills that count as consecutive. An older kill triggers no scale-up.
+                                Defaults to 30m.
                               type: string
                               x-kubernetes-validations:
-                              - message: write a duration from 0s to 8760h, such as
-                                  90s, 15m or 6h
+                              - message: must be a duration between 0s and 8760h,
+                                  such as 90s, 15m or 6h
                                 rule: duration(self) >= duration('0s') && duration(self)
                                   <= duration('8760h')
                           type: object
                         profile:
-                          description: ProfileEstimator takes the recommendation of
-                            the component's WorkloadProfile. It alone proposes less.
+                          description: Profile applies the recommendation of the component's
+                            WorkloadProfile. Scale-down of CPU and memory requires
+                            it.
                           properties:
                             enabled:
-                              description: Enabled is true if left out.
+                              description: Enabled turns this estimator on. Defaults
+                                to true.
                               type: boolean
                           type: object
                         size:
-                          description: |-
-                            SizeEstimator knows what tenants of this scale (nodes, pods, objects, bytes, requests) need: by a table, which is a floor, and by the fleet's other
-                            tenants. It raises what has no profile yet, and lowers nothing.
+                          description: Size proposes a minimum size from the scale
+                            of the tenant's cluster.
                           properties:
                             enabled:
-                              description: Enabled is true if left out.
+                              description: Enabled turns this estimator on. Defaults
+                                to true.
                               type: boolean
                           type: object
                         utilization:
-                          description: UtilizationEstimator brings utilisation back
-                            to its target.
+                          description: Utilization raises the size so that usage returns
+                            to a target percentage.
                           properties:
                             cpuTargetPercent:
-                              description: CPUTargetPercent of the request is what
-                                should be used (default 60).
+                              description: CPUTargetPercent is the target usage as
+                                a percentage of the CPU request. Defaults to 60.
                               format: int32
                               type: integer
                               x-kubernetes-validations:
-                              - message: write percent, a number from 1 to 1000
+                              - message: must be a percentage between 1 and 1000
                                 rule: self >= 1 && self <= 1000
                             enabled:
-                              description: Enabled is true if left out.
+                              description: Enabled turns this estimator on. Defaults
+                                to true.
                               type: boolean
                             maxStepPercent:
-                              description: MaxStepPercent of the present size is the
-                                largest step up (default 200).
+                              description: |-
+                                MaxStepPercent is the largest size after one scale-up, as a percentage of the current size. Must be above 100;
+                                defaults to 200.
                               format: int32
                               type: integer
                               x-kubernetes-validations:
-                              - message: 'a step up has to make it larger: write more
-                                  than 100'
+                              - message: must be greater than 100, so that a scale-up
+                                  increases the size
                                 rule: self > 100
-                              - message: write percent, a number from 1 to 1000
+                              - message: must be a percentage between 1 and 1000
                                 rule: self >= 1 && self <= 1000
                             memoryTargetPercent:
-                              description: MemoryTargetPercent of the limit is what
-                                should be used (default 70).
+                              description: MemoryTargetPercent is the target usage
+                                as a percentage of the memory limit. Defaults to 70.
                               format: int32
                               type: integer
                               x-kubernetes-validations:
-                              - message: write percent, a number from 1 to 1000
+                              - message: must be a percentage between 1 and 1000
                                 rule: self >= 1 && self <= 1000
                           type: object
                       type: object
                     follow:
-                      description: Follow lets requests be what the next hours need,
-                        in place, and limits have room to spare.
+                      description: Follow configures in-place adjustment of requests
+                        to the daily load pattern. Disabled by default.
                       properties:
                         belowPercent:
-                          description: 'BelowPercent: a request of which less than
-                            this share is needed is lowered to that (default 85).'
+                          description: |-
+                            BelowPercent lowers a request to the needed amount when that is below this percentage of the request. Must be
+                            below 100; defaults to 85.
                           format: int32
                           type: integer
                           x-kubernetes-validations:
-                          - message: 'what needs all that it has is not too large:
-                              write less than 100'
+                          - message: must be less than 100, because a fully used component
+                              is not oversized
                             rule: self < 100
-                          - message: write percent, a number from 1 to 1000
+                          - message: must be a percentage between 1 and 1000
                             rule: self >= 1 && self <= 1000
                         enabled:
-                          description: Enabled is false if left out. It acts where
-                            mode.down is Auto.
+                          description: Enabled turns the adjustment on. It changes
+                            sizes only where mode.down is Auto. Defaults to false.
                           type: boolean
                         listRoomPercent:
-                          description: ListRoomPercent of what is recommended is the
-                            least memory limit of who answers lists, etcd and kube-apiserver
-                            (default 400).
+                          description: |-
+                            ListRoomPercent is the minimum memory limit of etcd and kube-apiserver, as a percentage of the recommendation. It
+                            leaves headroom for bursts of LIST requests. At least 100; defaults to 400.
                           format: int32
                           type: integer
                           x-kubernetes-validations:
-                          - message: 'a limit below what is recommended kills: write
-                              at least 100'
+                          - message: must be at least 100, because a limit below the
+                              recommendation causes OOM kills
                             rule: self >= 100
-                          - message: write percent, a number from 1 to 1000
+                          - message: must be a percentage between 1 and 1000
                             rule: self >= 1 && self <= 1000
                         window:
-                          description: Window in which that has to be so of CPU, and
-                            since the component has grown (default 5m).
+                          description: |-
+                            Window is how long CPU usage must stay low, and how long ago the last scale-up must be, before a request is
+                            lowered. Defaults to 5m.
                           type: string
                           x-kubernetes-validations:
-                          - message: write a duration from 0s to 8760h, such as 90s,
-                              15m or 6h
+                          - message: must be a duration between 0s and 8760h, such
+                              as 90s, 15m or 6h
                             rule: duration(self) >= duration('0s') && duration(self)
                               <= duration('8760h')
                       type: object
                     mode:
-                      description: Mode of this component.
+                      description: Mode is the mode of this component. An unset direction
+                        is inherited.
                       properties:
                         down:
-                          description: ModeType is what is done with a decision.
+                          description: |-
+                            Down is the mode for scale-downs: Auto (apply), DryRun (record only) or "Off" (show as blocked). The stricter of
+                            up and down applies, because a scale-down must be able to roll back.
                           maxLength: 16
                           type: string
                           x-kubernetes-validations:
-                          - message: write Off (decide nothing), DryRun (decide and
-                              record, change nothing) or Auto
+                          - message: must be Auto (apply changes), DryRun (only record
+                              them) or Off (show them as blocked)
                             rule: self in ['Off', 'DryRun', 'Auto']
                         up:
-                          description: ModeType is what is done with a decision.
+                          description: |-
+                            Up is the mode for scale-ups, restarts, reverts and rollbacks: Auto (apply), DryRun (record only) or "Off" (show
+                            as blocked). Quote "Off" in YAML.
                           maxLength: 16
                           type: string
                           x-kubernetes-validations:
-                          - message: write Off (decide nothing), DryRun (decide and
-                              record, change nothing) or Auto
+                          - message: must be Auto (apply changes), DryRun (only record
+                              them) or Off (show them as blocked)
                             rule: self in ['Off', 'DryRun', 'Auto']
                       type: object
                     name:
-                      description: 'Name of the component: etcd, kube-apiserver, kube-controller-manager
-                        or kube-scheduler of a TenantCluster, or the name of a workload.'
+                      description: |-
+                        Name is etcd, kube-apiserver, kube-controller-manager or kube-scheduler for a TenantCluster, or the name of a
+                        workload.
                       maxLength: 253
                       minLength: 1
                       type: string
                     outcome:
-                      description: Outcome says when the effect of a change is checked.
+                      description: Outcome configures when the result of a change
+                        is checked.
                       properties:
                         early:
-                          description: Early check (default 15m).
+                          description: Early is the delay of the first check. Defaults
+                            to 15m.
                           type: string
                           x-kubernetes-validations:
-                          - message: write a duration from 0s to 8760h, such as 90s,
-                              15m or 6h
+                          - message: must be a duration between 0s and 8760h, such
+                              as 90s, 15m or 6h
                             rule: duration(self) >= duration('0s') && duration(self)
                               <= duration('8760h')
                         late:
-                          description: Late check (default 24h).
+                          description: Late is the delay of the final check. Defaults
+                            to 24h.
                           type: string
                           x-kubernetes-validations:
-                          - message: write a duration from 0s to 8760h, such as 90s,
-                              15m or 6h
+                          - message: must be a duration between 0s and 8760h, such
+                              as 90s, 15m or 6h
                             rule: duration(self) >= duration('0s') && duration(self)
                               <= duration('8760h')
                       type: object
                     replicas:
-                      description: Replicas is how many API servers there may be.
-                        Their number is decided only where it is written, of kube-apiserver
-                        of a TenantCluster.
+                      description: |-
+                        Replicas enables horizontal scaling of API servers within a range. Valid only for the kube-apiserver component of
+                        a TenantCluster. If unset, the replica count is not autoscaled.
                       properties:
                         max:
-                          description: Max that are decided. More that spec.replicas
-                            of the TenantCluster asks for stay.
+                          description: |-
+                            Max is the maximum number of API servers, from 1 to 9. A higher spec.replicas of the TenantCluster takes
+                            precedence.
                           format: int32
                           type: integer
                           x-kubernetes-validations:
-                          - message: write a number of API servers from 1 to 9
+                          - message: the number of API servers must be between 1 and
+                              9
                             rule: self >= 1 && self <= 9
                         min:
-                          description: 'Min: where there are fewer, they are added,
-                            one by one. With 1 a tenant may be left with a single
-                            one.'
+                          description: Min is the minimum number of API servers, from
+                            1 to 9. Missing ones are added one at a time.
                           format: int32
                           type: integer
                           x-kubernetes-validations:
-                          - message: write a number of API servers from 1 to 9
+                          - message: the number of API servers must be between 1 and
+                              9
                             rule: self >= 1 && self <= 9
                       required:
                       - max
@@ -369,231 +403,240 @@ spec:
                       - message: replicas.min must not be above replicas.max
                         rule: self.min <= self.max
                     restarts:
-                      description: Restarts says when what needs a restart to profit
-                        from its new size is restarted.
+                      description: Restarts configures restarts of pods that need
+                        one to make full use of a new size.
                       properties:
                         quietFor:
-                          description: |-
-                            QuietFor: without an OOM or a change of size for so long, pods that need a restart to profit from their size are replaced, one after
-                            the other, the new one first (default 15m).
+                          description: QuietFor is how long there must be no OOM kill
+                            and no resize before the rolling restart begins. Defaults
+                            to 15m.
                           type: string
                           x-kubernetes-validations:
-                          - message: write a duration from 0s to 8760h, such as 90s,
-                              15m or 6h
+                          - message: must be a duration between 0s and 8760h, such
+                              as 90s, 15m or 6h
                             rule: duration(self) >= duration('0s') && duration(self)
                               <= duration('8760h')
                       type: object
                     scaleDown:
-                      description: ScaleDown says when and by how much a component
-                        shrinks.
+                      description: ScaleDown configures when and by how much an oversized
+                        component is scaled down.
                       properties:
                         belowPercent:
-                          description: 'BelowPercent: less than this share of the
-                            size is recommended and used, all through the window (default
-                            40).'
+                          description: |-
+                            BelowPercent is the percentage of the current size that both recommendation and usage must stay below for the
+                            whole window. Must be below 100; defaults to 40.
                           format: int32
                           type: integer
                           x-kubernetes-validations:
-                          - message: 'what needs all that it has is not too large:
-                              write less than 100'
+                          - message: must be less than 100, because a fully used component
+                              is not oversized
                             rule: self < 100
-                          - message: write percent, a number from 1 to 1000
+                          - message: must be a percentage between 1 and 1000
                             rule: self >= 1 && self <= 1000
                         history:
-                          description: History is how far back a profile has to know
-                            its workload before anything is taken from it (default
-                            24h).
+                          description: History is the minimum usage history that the
+                            WorkloadProfile needs before a scale-down. Defaults to
+                            24h.
                           type: string
                           x-kubernetes-validations:
-                          - message: write a duration from 0s to 8760h, such as 90s,
-                              15m or 6h
+                          - message: must be a duration between 0s and 8760h, such
+                              as 90s, 15m or 6h
                             rule: duration(self) >= duration('0s') && duration(self)
                               <= duration('8760h')
                         maxStepPercent:
-                          description: MaxStepPercent of the size is the largest step
-                            down (default 25).
+                          description: |-
+                            MaxStepPercent is the largest reduction in one scale-down, as a percentage of the current size. Must be below
+                            100; defaults to 25.
                           format: int32
                           type: integer
                           x-kubernetes-validations:
-                          - message: 'a step down has to leave something: write less
-                              than 100'
+                          - message: must be less than 100, because a scale-down cannot
+                              remove the whole size
                             rule: self < 100
-                          - message: write percent, a number from 1 to 1000
+                          - message: must be a percentage between 1 and 1000
                             rule: self >= 1 && self <= 1000
                         watch:
-                          description: Watch is for how long after a step an OOM kill
-                            or use above its threshold takes it back, and no other
-                            step is made (default 1h).
+                          description: |-
+                            Watch is the observation period after a scale-down. During it, further scale-downs are blocked, and an OOM kill,
+                            usage above the scale-up threshold, an unready pod or a newly failing probe causes a rollback. Defaults to 1h.
                           type: string
                           x-kubernetes-validations:
-                          - message: write a duration from 0s to 8760h, such as 90s,
-                              15m or 6h
+                          - message: must be a duration between 0s and 8760h, such
+                              as 90s, 15m or 6h
                             rule: duration(self) >= duration('0s') && duration(self)
                               <= duration('8760h')
                         window:
-                          description: Window over which the highest recommendation
-                            counts (default 12h).
+                          description: |-
+                            Window is the stabilization window: how long a resource must be oversized before a scale-down. The highest
+                            recommendation in the window is used. Defaults to 12h.
                           type: string
                           x-kubernetes-validations:
-                          - message: write a duration from 0s to 8760h, such as 90s,
-                              15m or 6h
+                          - message: must be a duration between 0s and 8760h, such
+                              as 90s, 15m or 6h
                             rule: duration(self) >= duration('0s') && duration(self)
                               <= duration('8760h')
                       type: object
                     sources:
-                      description: Sources of what calls for another size.
+                      description: Sources configures the signals that trigger a resize.
                       properties:
                         cpu:
-                          description: UtilizationSource sees CPU used, relative to
-                            the request.
+                          description: CPU triggers a scale-up on high CPU usage relative
+                            to the request.
                           properties:
                             abovePercent:
-                              description: AbovePercent of the request calls for more
-                                (default 80).
+                              description: |-
+                                AbovePercent is the usage, as a percentage of the CPU request, above which a scale-up is triggered. Defaults to
+                                80.
                               format: int32
                               type: integer
                               x-kubernetes-validations:
-                              - message: write percent, a number from 1 to 1000
+                              - message: must be a percentage between 1 and 1000
                                 rule: self >= 1 && self <= 1000
                             enabled:
-                              description: Enabled is true if left out.
+                              description: Enabled turns this source on. Defaults
+                                to true.
                               type: boolean
                             for:
-                              description: For how long it has to be above (default
-                                60s).
+                              description: For is how long usage must stay above the
+                                threshold. Defaults to 60s.
                               type: string
                               x-kubernetes-validations:
-                              - message: write a duration from 0s to 8760h, such as
-                                  90s, 15m or 6h
+                              - message: must be a duration between 0s and 8760h,
+                                  such as 90s, 15m or 6h
                                 rule: duration(self) >= duration('0s') && duration(self)
                                   <= duration('8760h')
                           type: object
                         memory:
-                          description: MemorySource sees memory used, relative to
-                            the limit.
+                          description: Memory triggers a scale-up on high memory usage
+                            relative to the limit.
                           properties:
                             abovePercent:
-                              description: AbovePercent of the limit calls for more
-                                (default 85).
+                              description: |-
+                                AbovePercent is the usage, as a percentage of the memory limit, above which a scale-up is triggered. Defaults to
+                                85.
                               format: int32
                               type: integer
                               x-kubernetes-validations:
-                              - message: write percent, a number from 1 to 1000
+                              - message: must be a percentage between 1 and 1000
                                 rule: self >= 1 && self <= 1000
                             enabled:
-                              description: Enabled is true if left out.
+                              description: Enabled turns this source on. Defaults
+                                to true.
                               type: boolean
                             for:
-                              description: For how long it has to be above (default
-                                60s).
+                              description: For is how long usage must stay above the
+                                threshold. Defaults to 60s.
                               type: string
                               x-kubernetes-validations:
-                              - message: write a duration from 0s to 8760h, such as
-                                  90s, 15m or 6h
+                              - message: must be a duration between 0s and 8760h,
+                                  such as 90s, 15m or 6h
                                 rule: duration(self) >= duration('0s') && duration(self)
                                   <= duration('8760h')
                             projection:
-                              description: 'Projection: growth that would reach the
-                                limit within this time calls for more, too (default
-                                15m; 0s for none).'
+                              description: |-
+                                Projection also triggers a scale-up if usage is projected to reach the limit within this time. Defaults to 15m;
+                                0s disables the projection.
                               type: string
                               x-kubernetes-validations:
-                              - message: write a duration from 0s to 8760h, such as
-                                  90s, 15m or 6h
+                              - message: must be a duration between 0s and 8760h,
+                                  such as 90s, 15m or 6h
                                 rule: duration(self) >= duration('0s') && duration(self)
                                   <= duration('8760h')
                           type: object
                         oom:
-                          description: OOMSource sees containers that were killed
-                            for want of memory.
+                          description: OOM triggers an emergency scale-up after an
+                            OOM kill.
                           properties:
                             enabled:
-                              description: Enabled is true if left out.
+                              description: Enabled turns this source on. Defaults
+                                to true.
                               type: boolean
                           type: object
                         pressure:
-                          description: |-
-                            PressureSource rescues containers that run out of memory without an OOM kill: near the limit and thrashing, unready
-                            or terminated, or evicted for memory.
+                          description: Pressure triggers an emergency scale-up for
+                            a container that runs out of memory without an OOM kill.
                           properties:
                             abovePercent:
-                              description: AbovePercent of the memory limit is the
-                                working set from which a container is near its limit
-                                (default 90).
+                              description: |-
+                                AbovePercent is the working set, as a percentage of the memory limit, from which a container counts as near its
+                                limit. From 50 to 99; defaults to 90.
                               format: int32
                               type: integer
                               x-kubernetes-validations:
-                              - message: must be from 50 to 99
+                              - message: must be between 50 and 99
                                 rule: self >= 50 && self < 100
-                              - message: write percent, a number from 1 to 1000
+                              - message: must be a percentage between 1 and 1000
                                 rule: self >= 1 && self <= 1000
                             enabled:
-                              description: Enabled is true if left out.
+                              description: Enabled turns this source on. Defaults
+                                to true.
                               type: boolean
                             factorPercent:
-                              description: FactorPercent of its limit is what a container
-                                under pressure gets (default 200).
+                              description: FactorPercent is the new memory limit as
+                                a percentage of the current one. Must be above 100;
+                                defaults to 200.
                               format: int32
                               type: integer
                               x-kubernetes-validations:
-                              - message: must be more than 100
+                              - message: must be greater than 100
                                 rule: self > 100
-                              - message: write percent, a number from 1 to 1000
+                              - message: must be a percentage between 1 and 1000
                                 rule: self >= 1 && self <= 1000
                           type: object
                         probe:
-                          description: ProbeSource asks the tenant from outside, as
-                            its users do. While it fails, or nobody knows, the component
-                            does not shrink.
+                          description: Probe blocks scale-down while the tenant's
+                            API probe fails or has no result.
                           properties:
                             enabled:
-                              description: Enabled is true if left out.
+                              description: Enabled makes decisions depend on the probe.
+                                Defaults to true.
                               type: boolean
                           type: object
                         throttling:
-                          description: ThrottlingSource sees containers that their
-                            CPU limit keeps from running.
+                          description: Throttling triggers a scale-up when a container
+                            is throttled by its CPU limit.
                           properties:
                             abovePercent:
-                              description: AbovePercent of the scheduler's periods
-                                in which the limit was used up calls for more (default
-                                10).
+                              description: |-
+                                AbovePercent is the percentage of throttled CFS periods above which a scale-up is triggered. Must be below 100;
+                                defaults to 10.
                               format: int32
                               type: integer
                               x-kubernetes-validations:
-                              - message: 'no container can be throttled more than
-                                  all the time: write less than 100'
+                              - message: must be less than 100, because throttling
+                                  cannot exceed 100% of CFS periods
                                 rule: self < 100
-                              - message: write percent, a number from 1 to 1000
+                              - message: must be a percentage between 1 and 1000
                                 rule: self >= 1 && self <= 1000
                             enabled:
-                              description: Enabled is true if left out.
+                              description: Enabled turns this source on. Defaults
+                                to true.
                               type: boolean
                             for:
-                              description: For how long it has to be above (default
-                                60s).
+                              description: For is how long throttling must stay above
+                                the threshold. Defaults to 60s.
                               type: string
                               x-kubernetes-validations:
-                              - message: write a duration from 0s to 8760h, such as
-                                  90s, 15m or 6h
+                              - message: must be a duration between 0s and 8760h,
+                                  such as 90s, 15m or 6h
                                 rule: duration(self) >= duration('0s') && duration(self)
                                   <= duration('8760h')
                           type: object
                       type: object
                     tolerancePercent:
-                      description: TolerancePercent is the least change worth making,
-                        relative to the size (default 10). An OOM knows no tolerance.
+                      description: |-
+                        TolerancePercent is the smallest change worth making, as a percentage of the current size. Emergency scale-ups
+                        and rollbacks ignore it. Defaults to 10.
                       format: int32
                       type: integer
                       x-kubernetes-validations:
-                      - message: write percent, a number from 1 to 1000
+                      - message: must be a percentage between 1 and 1000
                         rule: self >= 1 && self <= 1000
                   required:
                   - name
                   type: object
                   x-kubernetes-validations:
-                  - message: 'the number of pods is decided of API servers alone:
-                      write replicas below the name kube-apiserver'
+                  - message: replicas is only supported for the kube-apiserver component
                     rule: '!has(self.replicas) || self.name == ''kube-apiserver'''
                 maxItems: 6
                 type: array
@@ -601,62 +644,67 @@ spec:
                 - name
                 x-kubernetes-list-type: map
               defaults:
-                description: Defaults hold for every component, in the place of Metapilot's
-                  own.
+                description: Defaults is the policy for all components. It takes precedence
+                  over ScalingPolicies, field by field.
                 properties:
                   bounds:
-                    description: Bounds that no decision passes. A size that lies
-                      outside already is left until something else calls for a change.
+                    description: |-
+                      Bounds limits the CPU request and the memory limit that automatic scaling may choose. Unbounded by default. A
+                      size already outside the bounds stays until something else triggers a resize.
                     properties:
                       max:
-                        description: BoundAmounts are CPU and memory; what is left
-                          out is no bound.
+                        description: Max is the upper bound. An unset resource has
+                          none.
                         properties:
                           cpu:
                             anyOf:
                             - type: integer
                             - type: string
+                            description: CPU is in cores, such as 500m.
                             pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
                           memory:
                             anyOf:
                             - type: integer
                             - type: string
+                            description: Memory is in bytes, such as 512Mi.
                             pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
                         type: object
                         x-kubernetes-validations:
-                        - message: 'cpu: write from 10m to 10k cores'
+                        - message: cpu must be between 10m and 10k cores
                           rule: '!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity(''10m''))
                             >= 0 && quantity(string(self.cpu)).compareTo(quantity(''10k''))
                             <= 0'
-                        - message: 'memory: write from 32Mi to 1Pi'
+                        - message: memory must be between 32Mi and 1Pi
                           rule: '!has(self.memory) || quantity(string(self.memory)).compareTo(quantity(''32Mi''))
                             >= 0 && quantity(string(self.memory)).compareTo(quantity(''1Pi''))
                             <= 0'
                       min:
-                        description: BoundAmounts are CPU and memory; what is left
-                          out is no bound.
+                        description: Min is the lower bound. An unset resource has
+                          none.
                         properties:
                           cpu:
                             anyOf:
                             - type: integer
                             - type: string
+                            description: CPU is in cores, such as 500m.
                             pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
                           memory:
                             anyOf:
                             - type: integer
                             - type: string
+                            description: Memory is in bytes, such as 512Mi.
                             pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
                         type: object
                         x-kubernetes-validations:
-                        - message: 'cpu: write from 10m to 10k cores'
+                        - message: cpu must be between 10m and 10k cores
                           rule: '!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity(''10m''))
                             >= 0 && quantity(string(self.cpu)).compareTo(quantity(''10k''))
                             <= 0'
-                        - message: 'memory: write from 32Mi to 1Pi'
+                        - message: memory must be between 32Mi and 1Pi
                           rule: '!has(self.memory) || quantity(string(self.memory)).compareTo(quantity(''32Mi''))
                             >= 0 && quantity(string(self.memory)).compareTo(quantity(''1Pi''))
                             <= 0'
@@ -671,202 +719,220 @@ spec:
                         || !has(self.max.memory) || quantity(string(self.min.memory)).compareTo(quantity(string(self.max.memory)))
                         <= 0'
                   causes:
-                    description: Causes says whether root causes are looked for.
+                    description: Causes configures root cause analysis.
                     properties:
                       enabled:
-                        description: Enabled is true if left out.
+                        description: Enabled reports root causes, and blocks a CPU
+                          scale-up that would not fix the diagnosed cause. Defaults
+                          to true.
                         type: boolean
                     type: object
                   cooldown:
-                    description: Cooldown after a change.
+                    description: Cooldown sets the minimum time between a scale-up
+                      and the next resize.
                     properties:
                       down:
-                        description: 'Down: until it may shrink (default 6h).'
+                        description: Down is the time until a scale-down is allowed.
+                          Defaults to 6h.
                         type: string
                         x-kubernetes-validations:
-                        - message: write a duration from 0s to 8760h, such as 90s,
-                            15m or 6h
+                        - message: must be a duration between 0s and 8760h, such as
+                            90s, 15m or 6h
                           rule: duration(self) >= duration('0s') && duration(self)
                             <= duration('8760h')
                       up:
-                        description: 'Up: until it may grow again by utilisation (default
-                          60s). An OOM knows no cool-down.'
+                        description: Up is the time until the next scale-up for utilization.
+                          Emergency scale-ups ignore it. Defaults to 60s.
                         type: string
                         x-kubernetes-validations:
-                        - message: write a duration from 0s to 8760h, such as 90s,
-                            15m or 6h
+                        - message: must be a duration between 0s and 8760h, such as
+                            90s, 15m or 6h
                           rule: duration(self) >= duration('0s') && duration(self)
                             <= duration('8760h')
                     type: object
                   estimators:
-                    description: Estimators of what size would be right.
+                    description: Estimators configures how the new size is calculated.
                     properties:
                       oom:
-                        description: OOMEstimator multiplies what was too little.
+                        description: OOM multiplies the memory limit after an OOM
+                          kill.
                         properties:
                           factorsPercent:
-                            description: FactorsPercent by which the limit grows at
-                              the first kill, at the second, and so on; the last one
-                              goes on (default 150, 300, 400).
+                            description: |-
+                              FactorsPercent gives the new limit, as a percentage of the limit at the kill, for the first, second and later
+                              consecutive OOM kills. The last value repeats. Each must be above 100. Defaults to [150, 300, 400].
                             items:
-                              description: Percent of something, from 1 to 1000.
+                              description: Percent is a whole percentage from 1 to
+                                1000.
                               format: int32
                               type: integer
                               x-kubernetes-validations:
-                              - message: write percent, a number from 1 to 1000
+                              - message: must be a percentage between 1 and 1000
                                 rule: self >= 1 && self <= 1000
                             maxItems: 8
                             minItems: 1
                             type: array
                             x-kubernetes-list-type: atomic
                             x-kubernetes-validations:
-                            - message: 'a factor has to make it larger: write more
-                                than 100'
+                            - message: each factor must be greater than 100, so that
+                                the limit increases
                               rule: self.all(f, f > 100)
                           repeatWithin:
-                            description: 'RepeatWithin: kills further apart than this
-                              count as first ones (default 30m).'
+                            description: |-
+                              RepeatWithin is the longest gap between OOM kills that count as consecutive. An older kill triggers no scale-up.
+                              Defaults to 30m.
                             type: string
                             x-kubernetes-validations:
-                            - message: write a duration from 0s to 8760h, such as
-                                90s, 15m or 6h
+                            - message: must be a duration between 0s and 8760h, such
+                                as 90s, 15m or 6h
                               rule: duration(self) >= duration('0s') && duration(self)
                                 <= duration('8760h')
                         type: object
                       profile:
-                        description: ProfileEstimator takes the recommendation of
-                          the component's WorkloadProfile. It alone proposes less.
+                        description: Profile applies the recommendation of the component's
+                          WorkloadProfile. Scale-down of CPU and memory requires it.
                         properties:
                           enabled:
-                            description: Enabled is true if left out.
+                            description: Enabled turns this estimator on. Defaults
+                              to true.
                             type: boolean
                         type: object
                       size:
-                        description: |-
-                          SizeEstimator knows what tenants of this scale (nodes, pods, objects, bytes, requests) need: by a table, which is a floor, and by the fleet's other
-                          tenants. It raises what has no profile yet, and lowers nothing.
+                        description: Size proposes a minimum size from the scale of
+                          the tenant's cluster.
                         properties:
                           enabled:
-                            description: Enabled is true if left out.
+                            description: Enabled turns this estimator on. Defaults
+                              to true.
                             type: boolean
                         type: object
                       utilization:
-                        description: UtilizationEstimator brings utilisation back
-                          to its target.
+                        description: Utilization raises the size so that usage returns
+                          to a target percentage.
                         properties:
                           cpuTargetPercent:
-                            description: CPUTargetPercent of the request is what should
-                              be used (default 60).
+                            description: CPUTargetPercent is the target usage as a
+                              percentage of the CPU request. Defaults to 60.
                             format: int32
                             type: integer
                             x-kubernetes-validations:
-                            - message: write percent, a number from 1 to 1000
+                            - message: must be a percentage between 1 and 1000
                               rule: self >= 1 && self <= 1000
                           enabled:
-                            description: Enabled is true if left out.
+                            description: Enabled turns this estimator on. Defaults
+                              to true.
                             type: boolean
                           maxStepPercent:
-                            description: MaxStepPercent of the present size is the
-                              largest step up (default 200).
+                            description: |-
+                              MaxStepPercent is the largest size after one scale-up, as a percentage of the current size. Must be above 100;
+                              defaults to 200.
                             format: int32
                             type: integer
                             x-kubernetes-validations:
-                            - message: 'a step up has to make it larger: write more
-                                than 100'
+                            - message: must be greater than 100, so that a scale-up
+                                increases the size
                               rule: self > 100
-                            - message: write percent, a number from 1 to 1000
+                            - message: must be a percentage between 1 and 1000
                               rule: self >= 1 && self <= 1000
                           memoryTargetPercent:
-                            description: MemoryTargetPercent of the limit is what
-                              should be used (default 70).
+                            description: MemoryTargetPercent is the target usage as
+                              a percentage of the memory limit. Defaults to 70.
                             format: int32
                             type: integer
                             x-kubernetes-validations:
-                            - message: write percent, a number from 1 to 1000
+                            - message: must be a percentage between 1 and 1000
                               rule: self >= 1 && self <= 1000
                         type: object
                     type: object
                   follow:
-                    description: Follow lets requests be what the next hours need,
-                      in place, and limits have room to spare.
+                    description: Follow configures in-place adjustment of requests
+                      to the daily load pattern. Disabled by default.
                     properties:
                       belowPercent:
-                        description: 'BelowPercent: a request of which less than this
-                          share is needed is lowered to that (default 85).'
+                        description: |-
+                          BelowPercent lowers a request to the needed amount when that is below this percentage of the request. Must be
+                          below 100; defaults to 85.
                         format: int32
                         type: integer
                         x-kubernetes-validations:
-                        - message: 'what needs all that it has is not too large: write
-                            less than 100'
+                        - message: must be less than 100, because a fully used component
+                            is not oversized
                           rule: self < 100
-                        - message: write percent, a number from 1 to 1000
+                        - message: must be a percentage between 1 and 1000
                           rule: self >= 1 && self <= 1000
                       enabled:
-                        description: Enabled is false if left out. It acts where mode.down
-                          is Auto.
+                        description: Enabled turns the adjustment on. It changes sizes
+                          only where mode.down is Auto. Defaults to false.
                         type: boolean
                       listRoomPercent:
-                        description: ListRoomPercent of what is recommended is the
-                          least memory limit of who answers lists, etcd and kube-apiserver
-                          (default 400).
+                        description: |-
+                          ListRoomPercent is the minimum memory limit of etcd and kube-apiserver, as a percentage of the recommendation. It
+                          leaves headroom for bursts of LIST requests. At least 100; defaults to 400.
                         format: int32
                         type: integer
                         x-kubernetes-validations:
-                        - message: 'a limit below what is recommended kills: write
-                            at least 100'
+                        - message: must be at least 100, because a limit below the
+                            recommendation causes OOM kills
                           rule: self >= 100
-                        - message: write percent, a number from 1 to 1000
+                        - message: must be a percentage between 1 and 1000
                           rule: self >= 1 && self <= 1000
                       window:
-                        description: Window in which that has to be so of CPU, and
-                          since the component has grown (default 5m).
+                        description: |-
+                          Window is how long CPU usage must stay low, and how long ago the last scale-up must be, before a request is
+                          lowered. Defaults to 5m.
                         type: string
                         x-kubernetes-validations:
-                        - message: write a duration from 0s to 8760h, such as 90s,
-                            15m or 6h
+                        - message: must be a duration between 0s and 8760h, such as
+                            90s, 15m or 6h
                           rule: duration(self) >= duration('0s') && duration(self)
                             <= duration('8760h')
                     type: object
                   outcome:
-                    description: Outcome says when the effect of a change is checked.
+                    description: Outcome configures when the result of a change is
+                      checked.
                     properties:
                       early:
-                        description: Early check (default 15m).
+                        description: Early is the delay of the first check. Defaults
+                          to 15m.
                         type: string
                         x-kubernetes-validations:
-                        - message: write a duration from 0s to 8760h, such as 90s,
-                            15m or 6h
+                        - message: must be a duration between 0s and 8760h, such as
+                            90s, 15m or 6h
                           rule: duration(self) >= duration('0s') && duration(self)
                             <= duration('8760h')
                       late:
-                        description: Late check (default 24h).
+                        description: Late is the delay of the final check. Defaults
+                          to 24h.
                         type: string
                         x-kubernetes-validations:
-                        - message: write a duration from 0s to 8760h, such as 90s,
-                            15m or 6h
+                        - message: must be a duration between 0s and 8760h, such as
+                            90s, 15m or 6h
                           rule: duration(self) >= duration('0s') && duration(self)
                             <= duration('8760h')
                     type: object
                   replicas:
-                    description: Replicas is how many API servers there may be. Their
-                      number is decided only where it is written, of kube-apiserver
-                      of a TenantCluster.
+                    description: |-
+                      Replicas enables horizontal scaling of API servers within a range. Valid only for the kube-apiserver component of
+                      a TenantCluster. If unset, the replica count is not autoscaled.
                     properties:
                       max:
-                        description: Max that are decided. More that spec.replicas
-                          of the TenantCluster asks for stay.
+                        description: |-
+                          Max is the maximum number of API servers, from 1 to 9. A higher spec.replicas of the TenantCluster takes
+                          precedence.
                         format: int32
                         type: integer
                         x-kubernetes-validations:
-                        - message: write a number of API servers from 1 to 9
+                        - message: the number of API servers must be between 1 and
+                            9
                           rule: self >= 1 && self <= 9
                       min:
-                        description: 'Min: where there are fewer, they are added,
-                          one by one. With 1 a tenant may be left with a single one.'
+                        description: Min is the minimum number of API servers, from
+                          1 to 9. Missing ones are added one at a time.
                         format: int32
                         type: integer
                         x-kubernetes-validations:
-                        - message: write a number of API servers from 1 to 9
+                        - message: the number of API servers must be between 1 and
+                            9
                           rule: self >= 1 && self <= 9
                     required:
                     - max
@@ -876,251 +942,265 @@ spec:
                     - message: replicas.min must not be above replicas.max
                       rule: self.min <= self.max
                   restarts:
-                    description: Restarts says when what needs a restart to profit
-                      from its new size is restarted.
+                    description: Restarts configures restarts of pods that need one
+                      to make full use of a new size.
                     properties:
                       quietFor:
-                        description: |-
-                          QuietFor: without an OOM or a change of size for so long, pods that need a restart to profit from their size are replaced, one after
-                          the other, the new one first (default 15m).
+                        description: QuietFor is how long there must be no OOM kill
+                          and no resize before the rolling restart begins. Defaults
+                          to 15m.
                         type: string
                         x-kubernetes-validations:
-                        - message: write a duration from 0s to 8760h, such as 90s,
-                            15m or 6h
+                        - message: must be a duration between 0s and 8760h, such as
+                            90s, 15m or 6h
                           rule: duration(self) >= duration('0s') && duration(self)
                             <= duration('8760h')
                     type: object
                   scaleDown:
-                    description: ScaleDown says when and by how much a component shrinks.
+                    description: ScaleDown configures when and by how much an oversized
+                      component is scaled down.
                     properties:
                       belowPercent:
-                        description: 'BelowPercent: less than this share of the size
-                          is recommended and used, all through the window (default
-                          40).'
+                        description: |-
+                          BelowPercent is the percentage of the current size that both recommendation and usage must stay below for the
+                          whole window. Must be below 100; defaults to 40.
                         format: int32
                         type: integer
                         x-kubernetes-validations:
-                        - message: 'what needs all that it has is not too large: write
-                            less than 100'
+                        - message: must be less than 100, because a fully used component
+                            is not oversized
                           rule: self < 100
-                        - message: write percent, a number from 1 to 1000
+                        - message: must be a percentage between 1 and 1000
                           rule: self >= 1 && self <= 1000
                       history:
-                        description: History is how far back a profile has to know
-                          its workload before anything is taken from it (default 24h).
+                        description: History is the minimum usage history that the
+                          WorkloadProfile needs before a scale-down. Defaults to 24h.
                         type: string
                         x-kubernetes-validations:
-                        - message: write a duration from 0s to 8760h, such as 90s,
-                            15m or 6h
+                        - message: must be a duration between 0s and 8760h, such as
+                            90s, 15m or 6h
                           rule: duration(self) >= duration('0s') && duration(self)
                             <= duration('8760h')
                       maxStepPercent:
-                        description: MaxStepPercent of the size is the largest step
-                          down (default 25).
+                        description: |-
+                          MaxStepPercent is the largest reduction in one scale-down, as a percentage of the current size. Must be below
+                          100; defaults to 25.
                         format: int32
                         type: integer
                         x-kubernetes-validations:
-                        - message: 'a step down has to leave something: write less
-                            than 100'
+                        - message: must be less than 100, because a scale-down cannot
+                            remove the whole size
                           rule: self < 100
-                        - message: write percent, a number from 1 to 1000
+                        - message: must be a percentage between 1 and 1000
                           rule: self >= 1 && self <= 1000
                       watch:
-                        description: Watch is for how long after a step an OOM kill
-                          or use above its threshold takes it back, and no other step
-                          is made (default 1h).
+                        description: |-
+                          Watch is the observation period after a scale-down. During it, further scale-downs are blocked, and an OOM kill,
+                          usage above the scale-up threshold, an unready pod or a newly failing probe causes a rollback. Defaults to 1h.
                         type: string
                         x-kubernetes-validations:
-                        - message: write a duration from 0s to 8760h, such as 90s,
-                            15m or 6h
+                        - message: must be a duration between 0s and 8760h, such as
+                            90s, 15m or 6h
                           rule: duration(self) >= duration('0s') && duration(self)
                             <= duration('8760h')
                       window:
-                        description: Window over which the highest recommendation
-                          counts (default 12h).
+                        description: |-
+                          Window is the stabilization window: how long a resource must be oversized before a scale-down. The highest
+                          recommendation in the window is used. Defaults to 12h.
                         type: string
                         x-kubernetes-validations:
-                        - message: write a duration from 0s to 8760h, such as 90s,
-                            15m or 6h
+                        - message: must be a duration between 0s and 8760h, such as
+                            90s, 15m or 6h
                           rule: duration(self) >= duration('0s') && duration(self)
                             <= duration('8760h')
                     type: object
                   sources:
-                    description: Sources of what calls for another size.
+                    description: Sources configures the signals that trigger a resize.
                     properties:
                       cpu:
-                        description: UtilizationSource sees CPU used, relative to
-                          the request.
+                        description: CPU triggers a scale-up on high CPU usage relative
+                          to the request.
                         properties:
                           abovePercent:
-                            description: AbovePercent of the request calls for more
-                              (default 80).
+                            description: |-
+                              AbovePercent is the usage, as a percentage of the CPU request, above which a scale-up is triggered. Defaults to
+                              80.
                             format: int32
                             type: integer
                             x-kubernetes-validations:
-                            - message: write percent, a number from 1 to 1000
+                            - message: must be a percentage between 1 and 1000
                               rule: self >= 1 && self <= 1000
                           enabled:
-                            description: Enabled is true if left out.
+                            description: Enabled turns this source on. Defaults to
+                              true.
                             type: boolean
                           for:
-                            description: For how long it has to be above (default
-                              60s).
+                            description: For is how long usage must stay above the
+                              threshold. Defaults to 60s.
                             type: string
                             x-kubernetes-validations:
-                            - message: write a duration from 0s to 8760h, such as
-                                90s, 15m or 6h
+                            - message: must be a duration between 0s and 8760h, such
+                                as 90s, 15m or 6h
                               rule: duration(self) >= duration('0s') && duration(self)
                                 <= duration('8760h')
                         type: object
                       memory:
-                        description: MemorySource sees memory used, relative to the
-                          limit.
+                        description: Memory triggers a scale-up on high memory usage
+                          relative to the limit.
                         properties:
                           abovePercent:
-                            description: AbovePercent of the limit calls for more
-                              (default 85).
+                            description: |-
+                              AbovePercent is the usage, as a percentage of the memory limit, above which a scale-up is triggered. Defaults to
+                              85.
                             format: int32
                             type: integer
                             x-kubernetes-validations:
-                            - message: write percent, a number from 1 to 1000
+                            - message: must be a percentage between 1 and 1000
                               rule: self >= 1 && self <= 1000
                           enabled:
-                            description: Enabled is true if left out.
+                            description: Enabled turns this source on. Defaults to
+                              true.
                             type: boolean
                           for:
-                            description: For how long it has to be above (default
-                              60s).
+                            description: For is how long usage must stay above the
+                              threshold. Defaults to 60s.
                             type: string
                             x-kubernetes-validations:
-                            - message: write a duration from 0s to 8760h, such as
-                                90s, 15m or 6h
+                            - message: must be a duration between 0s and 8760h, such
+                                as 90s, 15m or 6h
                               rule: duration(self) >= duration('0s') && duration(self)
                                 <= duration('8760h')
                           projection:
-                            description: 'Projection: growth that would reach the
-                              limit within this time calls for more, too (default
-                              15m; 0s for none).'
+                            description: |-
+                              Projection also triggers a scale-up if usage is projected to reach the limit within this time. Defaults to 15m;
+                              0s disables the projection.
                             type: string
                             x-kubernetes-validations:
-                            - message: write a duration from 0s to 8760h, such as
-                                90s, 15m or 6h
+                            - message: must be a duration between 0s and 8760h, such
+                                as 90s, 15m or 6h
                               rule: duration(self) >= duration('0s') && duration(self)
                                 <= duration('8760h')
                         type: object
                       oom:
-                        description: OOMSource sees containers that were killed for
-                          want of memory.
+                        description: OOM triggers an emergency scale-up after an OOM
+                          kill.
                         properties:
                           enabled:
-                            description: Enabled is true if left out.
+                            description: Enabled turns this source on. Defaults to
+                              true.
                             type: boolean
                         type: object
                       pressure:
-                        description: |-
-                          PressureSource rescues containers that run out of memory without an OOM kill: near the limit and thrashing, unready
-                          or terminated, or evicted for memory.
+                        description: Pressure triggers an emergency scale-up for a
+                          container that runs out of memory without an OOM kill.
                         properties:
                           abovePercent:
-                            description: AbovePercent of the memory limit is the working
-                              set from which a container is near its limit (default
-                              90).
+                            description: |-
+                              AbovePercent is the working set, as a percentage of the memory limit, from which a container counts as near its
+                              limit. From 50 to 99; defaults to 90.
                             format: int32
                             type: integer
                             x-kubernetes-validations:
-                            - message: must be from 50 to 99
+                            - message: must be between 50 and 99
                               rule: self >= 50 && self < 100
-                            - message: write percent, a number from 1 to 1000
+                            - message: must be a percentage between 1 and 1000
                               rule: self >= 1 && self <= 1000
                           enabled:
-                            description: Enabled is true if left out.
+                            description: Enabled turns this source on. Defaults to
+                              true.
                             type: boolean
                           factorPercent:
-                            description: FactorPercent of its limit is what a container
-                              under pressure gets (default 200).
+                            description: FactorPercent is the new memory limit as
+                              a percentage of the current one. Must be above 100;
+                              defaults to 200.
                             format: int32
                             type: integer
                             x-kubernetes-validations:
-                            - message: must be more than 100
+                            - message: must be greater than 100
                               rule: self > 100
-                            - message: write percent, a number from 1 to 1000
+                            - message: must be a percentage between 1 and 1000
                               rule: self >= 1 && self <= 1000
                         type: object
                       probe:
-                        description: ProbeSource asks the tenant from outside, as
-                          its users do. While it fails, or nobody knows, the component
-                          does not shrink.
+                        description: Probe blocks scale-down while the tenant's API
+                          probe fails or has no result.
                         properties:
                           enabled:
-                            description: Enabled is true if left out.
+                            description: Enabled makes decisions depend on the probe.
+                              Defaults to true.
                             type: boolean
                         type: object
                       throttling:
-                        description: ThrottlingSource sees containers that their CPU
-                          limit keeps from running.
+                        description: Throttling triggers a scale-up when a container
+                          is throttled by its CPU limit.
                         properties:
                           abovePercent:
-                            description: AbovePercent of the scheduler's periods in
-                              which the limit was used up calls for more (default
-                              10).
+                            description: |-
+                              AbovePercent is the percentage of throttled CFS periods above which a scale-up is triggered. Must be below 100;
+                              defaults to 10.
                             format: int32
                             type: integer
                             x-kubernetes-validations:
-                            - message: 'no container can be throttled more than all
-                                the time: write less than 100'
+                            - message: must be less than 100, because throttling cannot
+                                exceed 100% of CFS periods
                               rule: self < 100
-                            - message: write percent, a number from 1 to 1000
+                            - message: must be a percentage between 1 and 1000
                               rule: self >= 1 && self <= 1000
                           enabled:
-                            description: Enabled is true if left out.
+                            description: Enabled turns this source on. Defaults to
+                              true.
                             type: boolean
                           for:
-                            description: For how long it has to be above (default
-                              60s).
+                            description: For is how long throttling must stay above
+                              the threshold. Defaults to 60s.
                             type: string
                             x-kubernetes-validations:
-                            - message: write a duration from 0s to 8760h, such as
-                                90s, 15m or 6h
+                            - message: must be a duration between 0s and 8760h, such
+                                as 90s, 15m or 6h
                               rule: duration(self) >= duration('0s') && duration(self)
                                 <= duration('8760h')
                         type: object
                     type: object
                   tolerancePercent:
-                    description: TolerancePercent is the least change worth making,
-                      relative to the size (default 10). An OOM knows no tolerance.
+                    description: |-
+                      TolerancePercent is the smallest change worth making, as a percentage of the current size. Emergency scale-ups
+                      and rollbacks ignore it. Defaults to 10.
                     format: int32
                     type: integer
                     x-kubernetes-validations:
-                    - message: write percent, a number from 1 to 1000
+                    - message: must be a percentage between 1 and 1000
                       rule: self >= 1 && self <= 1000
                 type: object
                 x-kubernetes-validations:
-                - message: 'the number of pods is decided of API servers alone: write
-                    replicas in components, below the name kube-apiserver'
+                - message: replicas is not allowed in defaults; set it in the components
+                    entry for kube-apiserver
                   rule: '!has(self.replicas)'
               maintenance:
-                description: Maintenance windows, in which memory of etcd may shrink;
-                  without one it never does. A StatefulSet with etcd in its name is
-                  one.
+                description: |-
+                  Maintenance lists the windows in which etcd's memory may be scaled down. If unset, it is inherited from
+                  ScalingPolicies; without any window etcd's memory is never scaled down. A StatefulSet in workloads counts as etcd
+                  if its name or its container's name contains "etcd".
                 items:
-                  description: MaintenanceWindow is a time that comes again.
+                  description: MaintenanceWindow is a recurring period in which etcd's
+                    memory may be scaled down.
                   properties:
                     duration:
-                      description: Duration that it is open.
+                      description: Duration is the length of the window, from 1m to
+                        168h.
                       type: string
                       x-kubernetes-validations:
-                      - message: write a duration from 1m to 168h, such as 2h
+                      - message: must be a duration between 1m and 168h, such as 2h
                         rule: duration(self) >= duration('1m') && duration(self) <=
                           duration('168h')
                     schedule:
-                      description: 'Schedule is when it opens: minute, hour, day of
-                        month, month, day of week, as in cron.'
+                      description: 'Schedule is the start of the window in cron format:
+                        minute, hour, day of month, month, day of week.'
                       maxLength: 64
                       minLength: 9
                       type: string
                     timeZone:
-                      description: TimeZone of the schedule, by its IANA name (default
-                        UTC).
+                      description: TimeZone is the IANA time zone of the schedule.
+                        Defaults to UTC.
                       maxLength: 64
                       type: string
                   required:
@@ -1131,68 +1211,74 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               mode:
-                description: Mode of every component that has none of its own. What
-                  is left out is as ScalingPolicies say, and else up Auto and down
-                  DryRun.
+                description: |-
+                  Mode applies to components that have no mode of their own. An unset direction is inherited from ScalingPolicies,
+                  and otherwise defaults to Auto for up and DryRun for down.
                 properties:
                   down:
-                    description: Down is what is done with a decision to shrink.
+                    description: |-
+                      Down is the mode for scale-downs: Auto (apply), DryRun (record only) or "Off" (show as blocked). The stricter of
+                      up and down applies, because a scale-down must be able to roll back.
                     maxLength: 16
                     type: string
                     x-kubernetes-validations:
-                    - message: write Off (decide nothing), DryRun (decide and record,
-                        change nothing) or Auto
+                    - message: must be Auto (apply changes), DryRun (only record them)
+                        or Off (show them as blocked)
                       rule: self in ['Off', 'DryRun', 'Auto']
                   up:
-                    description: Up is what is done with a decision to grow.
+                    description: |-
+                      Up is the mode for scale-ups, restarts, reverts and rollbacks: Auto (apply), DryRun (record only) or "Off" (show
+                      as blocked). Quote "Off" in YAML.
                     maxLength: 16
                     type: string
                     x-kubernetes-validations:
-                    - message: write Off (decide nothing), DryRun (decide and record,
-                        change nothing) or Auto
+                    - message: must be Auto (apply changes), DryRun (only record them)
+                        or Off (show them as blocked)
                       rule: self in ['Off', 'DryRun', 'Auto']
                 type: object
               overrides:
                 description: |-
-                  Overrides are manual floors for sizes; metapilot override sets and clears them. Leave the field out of manifests
-                  in Git, so that applying them does not remove an override.
+                  Overrides are manual minimum sizes, set and cleared by "metapilot override". Omit this field from manifests in
+                  Git, so that applying them does not remove an override.
                 items:
                   description: |-
-                    SizeOverride is a manual floor for the size of one component. It is applied at once, whatever mode, pause, freeze and
-                    bounds say, and is trimmed to what nodes and admission allow. Automatic growth continues above it.
+                    SizeOverride is a manual minimum for the size of one component. It applies immediately, regardless of mode, pause,
+                    freezes and bounds, but is limited by node capacity and admission. Automatic scale-up continues above it.
                   properties:
                     cpu:
                       anyOf:
                       - type: integer
                       - type: string
-                      description: CPU is the lowest CPU request.
+                      description: CPU is the minimum CPU request, from 10m to 10k
+                        cores.
                       pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                       x-kubernetes-int-or-string: true
                     memory:
                       anyOf:
                       - type: integer
                       - type: string
-                      description: Memory is the lowest memory limit, or the lowest
-                        request of a container without a limit.
+                      description: Memory is the minimum memory limit, from 32Mi to
+                        1Pi. For a container without a limit it is the minimum request.
                       pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                       x-kubernetes-int-or-string: true
                     name:
-                      description: Name of the component.
+                      description: Name is the name of the component.
                       maxLength: 253
                       minLength: 1
                       type: string
                     reason:
-                      description: Reason is shown in records and in the status.
+                      description: Reason is shown in ScalingRecords and in the status.
                       maxLength: 256
                       minLength: 1
                       type: string
                     until:
-                      description: Until is when the override expires; never if left
-                        out. The size then stays until a scale-down lowers it.
+                      description: |-
+                        Until is when the override expires. If unset, it never expires. After expiry the size stays until a scale-down
+                        lowers it.
                       format: date-time
                       type: string
                       x-kubernetes-validations:
-                      - message: write a time such as 2026-12-01T08:00:00Z
+                      - message: must be an RFC 3339 timestamp, such as 2026-12-01T08:00:00Z
                         rule: self > timestamp('1970-01-01T00:00:00Z')
                   required:
                   - name
@@ -1201,11 +1287,11 @@ spec:
                   x-kubernetes-validations:
                   - message: set cpu, memory or both
                     rule: has(self.cpu) || has(self.memory)
-                  - message: 'cpu: write from 10m to 10k cores'
+                  - message: cpu must be between 10m and 10k cores
                     rule: '!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity(''10m''))
                       >= 0 && quantity(string(self.cpu)).compareTo(quantity(''10k''))
                       <= 0'
-                  - message: 'memory: write from 32Mi to 1Pi'
+                  - message: memory must be between 32Mi and 1Pi
                     rule: '!has(self.memory) || quantity(string(self.memory)).compareTo(quantity(''32Mi''))
                       >= 0 && quantity(string(self.memory)).compareTo(quantity(''1Pi''))
                       <= 0'
@@ -1215,52 +1301,59 @@ spec:
                 - name
                 x-kubernetes-list-type: map
               pause:
-                description: Pause holds every change. Decisions go on being made
-                  and shown.
+                description: |-
+                  Pause blocks every automatic change, including emergency scale-ups. Decisions are still made and shown as
+                  blocked.
                 properties:
                   reason:
-                    description: Reason is shown wherever a change is held for it.
+                    description: Reason is shown with each change that the pause blocks.
                     maxLength: 256
                     minLength: 1
                     type: string
                   until:
-                    description: Until when; for ever if left out.
+                    description: Until is when the pause expires. If unset, it never
+                      expires.
                     format: date-time
                     type: string
                     x-kubernetes-validations:
-                    - message: write a time such as 2026-12-01T08:00:00Z
+                    - message: must be an RFC 3339 timestamp, such as 2026-12-01T08:00:00Z
                       rule: self > timestamp('1970-01-01T00:00:00Z')
                 required:
                 - reason
                 type: object
               records:
                 default: {}
-                description: Records says how long ScalingRecords are kept.
+                description: Records configures the retention of ScalingRecords.
                 properties:
                   keep:
                     default: 50
-                    description: Keep is the number of records of each component.
+                    description: |-
+                      Keep is the number of records to keep per component, from 1 to 1000. In a large fleet the cluster-scaler's
+                      --fleet-records flag lowers it. Defaults to 50.
                     format: int32
                     type: integer
                     x-kubernetes-validations:
-                    - message: write how many records of each component to keep, from
-                        1 to 1000
+                    - message: the number of records per component must be between
+                        1 and 1000
                       rule: self >= 1 && self <= 1000
                   maxAge:
                     default: 720h
-                    description: MaxAge of a record.
+                    description: MaxAge is the age at which a record is deleted. Defaults
+                      to 720h.
                     type: string
                     x-kubernetes-validations:
-                    - message: write a duration from 0s to 8760h, such as 90s, 15m
-                        or 6h
+                    - message: must be a duration between 0s and 8760h, such as 90s,
+                        15m or 6h
                       rule: duration(self) >= duration('0s') && duration(self) <=
                         duration('8760h')
                 type: object
               tenantCluster:
-                description: TenantCluster whose components are scaled; the one of
-                  the ClusterScaler's own name if neither it nor workloads is written.
+                description: |-
+                  TenantCluster is the target. If neither it nor workloads is set, the target is the TenantCluster with the
+                  ClusterScaler's name. Immutable.
                 properties:
                   name:
+                    description: Name is the name of the TenantCluster.
                     maxLength: 50
                     minLength: 1
                     type: string
@@ -1268,19 +1361,19 @@ spec:
                 - name
                 type: object
                 x-kubernetes-validations:
-                - message: 'the target cannot be changed, because records are about
-                    it: create another ClusterScaler'
+                - message: the target is immutable, because ScalingRecords refer to
+                    it; create a new ClusterScaler
                   rule: self == oldSelf
               workloads:
-                description: 'Workloads that are scaled instead: those of a control
-                  plane that Metapilot does not run, in the ClusterScaler''s namespace.'
+                description: |-
+                  Workloads are Deployments or StatefulSets in the ClusterScaler's namespace to scale instead of a TenantCluster,
+                  for a control plane that Metapilot does not run.
                 items:
-                  description: WorkloadRef names a workload in the same namespace.
-                    Its name is the name of the component.
+                  description: WorkloadRef refers to a workload in the same namespace.
                   properties:
                     container:
-                      description: Container that is scaled, which may be a native
-                        sidecar; the first one of the pod if left out.
+                      description: Container is the container or native sidecar to
+                        scale. Defaults to the first container of the pod.
                       maxLength: 63
                       type: string
                     kind:
@@ -1288,9 +1381,11 @@ spec:
                       maxLength: 32
                       type: string
                       x-kubernetes-validations:
-                      - message: write Deployment or StatefulSet
+                      - message: must be Deployment or StatefulSet
                         rule: self in ['Deployment', 'StatefulSet']
                     name:
+                      description: Name is the name of the workload, and also its
+                        component name.
                       maxLength: 253
                       minLength: 1
                       type: string
@@ -1306,61 +1401,68 @@ spec:
                 x-kubernetes-list-type: map
             type: object
             x-kubernetes-validations:
-            - message: 'write either tenantCluster or workloads: one ClusterScaler
-                looks after one kind of target'
+            - message: tenantCluster and workloads are mutually exclusive
               rule: '!has(self.tenantCluster) || !has(self.workloads)'
-            - message: 'the target cannot be changed, because records are about it:
-                create another ClusterScaler'
+            - message: the target is immutable, because ScalingRecords refer to it;
+                create a new ClusterScaler
               rule: has(self.tenantCluster) == has(oldSelf.tenantCluster) && has(self.workloads)
                 == has(oldSelf.workloads)
-            - message: 'the number of a workload''s pods is not decided: leave replicas
-                out of components, or scale the workload yourself'
+            - message: replicas of plain workloads are not autoscaled; remove replicas
+                from components
               rule: '!has(self.workloads) || !has(self.components) || self.components.all(c,
                 !has(c.replicas))'
           status:
-            description: ClusterScalerStatus is what the autopilot sees and does.
+            description: Status is the observed state.
             properties:
               components:
+                description: Components reports the size, pending changes and recent
+                  history of each component.
                 items:
-                  description: ScaledComponent is what is known and decided of one
-                    component.
+                  description: ScaledComponent is the scaling state of one component.
                   properties:
                     autoscaler:
-                      description: Autoscaler says which requests are not changed
-                        because a HorizontalPodAutoscaler scales on their utilization.
+                      description: |-
+                        Autoscaler names the requests that are left unchanged because a HorizontalPodAutoscaler scales on their
+                        utilization.
                       type: string
                     causes:
-                      description: Causes of its trouble, the surest first.
+                      description: Causes lists the diagnosed root causes of degradation,
+                        highest confidence first.
                       items:
-                        description: Cause of a component's trouble.
+                        description: Cause is a diagnosed root cause of a component's
+                          degradation.
                         properties:
                           confidencePercent:
-                            description: ConfidencePercent is how sure that is.
+                            description: ConfidencePercent is the confidence in the
+                              diagnosis, from 0 to 100.
                             format: int32
                             type: integer
                           evidence:
-                            description: Evidence with its numbers; in records only.
+                            description: Evidence lists the supporting measurements.
+                              Set only in ScalingRecords.
                             items:
                               type: string
                             type: array
                             x-kubernetes-list-type: atomic
                           helps:
-                            description: 'Helps: what would help.'
+                            description: Helps describes the recommended remedy.
                             type: string
                           mends:
-                            description: 'Mends: the scaler itself does what would
-                              help, if it may.'
+                            description: Mends is true if the cluster-scaler applies
+                              the remedy itself, subject to its mode and guards.
                             type: boolean
                           says:
-                            description: Says what was seen.
+                            description: Says describes the observed symptoms.
                             type: string
                           since:
-                            description: Since when it is seen; in the status only.
+                            description: Since is when the cause was first observed.
+                              Set only in the status of a ClusterScaler.
                             format: date-time
                             type: string
                           type:
-                            description: 'Type: CPUBound, SeatsFull, ListStorm, SlowDisk,
-                              SlowWebhook, Leak, TooSmallFromBirth or QuotaNear.'
+                            description: |-
+                              Type is CPUBound, SeatsFull, ListStorm, SlowDisk, SlowWebhook, Leak, TooSmallFromBirth (undersized since
+                              creation) or QuotaNear.
                             type: string
                         required:
                         - confidencePercent
@@ -1373,70 +1475,75 @@ spec:
                       - type
                       x-kubernetes-list-type: map
                     crowded:
-                      description: Crowded is since when more requests come than all
-                        API servers take at once, where their number is decided.
+                      description: |-
+                        Crowded is when the API servers began to queue or reject requests because all API Priority and Fairness seats
+                        were in use. Set only if replicas are autoscaled.
                       format: date-time
                       type: string
                     grown:
-                      description: Grown is when it last grew.
+                      description: Grown is the time of the last scale-up.
                       format: date-time
                       type: string
                     held:
-                      description: Held is a change that is wanted and not made.
+                      description: Held is a change that a guard is blocking.
                       properties:
                         guard:
-                          description: Guard that holds it.
+                          description: Guard is the name of the guard.
                           type: string
                         reason:
-                          description: Reason in words.
+                          description: Reason explains why the change is blocked.
                           type: string
                         since:
-                          description: Since when it is held by this guard.
+                          description: Since is when this guard began to block the
+                            change.
                           format: date-time
                           type: string
                         until:
-                          description: Until when at the earliest, if that is known.
+                          description: Until is the earliest time at which the guard
+                            may allow the change. Unset if unknown.
                           format: date-time
                           type: string
                         wants:
-                          description: Wants is the size that it would get.
+                          description: Wants is the size that the change would set.
                           properties:
                             limits:
-                              description: Quantities are CPU and memory; what is
-                                left out is none.
+                              description: Limits are the resource limits.
                               properties:
                                 cpu:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: CPU is in cores, such as 500m.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                                 memory:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: Memory is in bytes, such as 512Mi.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                               type: object
                             replicas:
-                              description: Replicas is how many pods have it; left
-                                out where their number is not decided.
+                              description: Replicas is the number of pods. Unset if
+                                the replica count is not autoscaled.
                               format: int32
                               type: integer
                             requests:
-                              description: Quantities are CPU and memory; what is
-                                left out is none.
+                              description: Requests are the resource requests.
                               properties:
                                 cpu:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: CPU is in cores, such as 500m.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                                 memory:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: Memory is in bytes, such as 512Mi.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                               type: object
@@ -1447,31 +1554,32 @@ spec:
                       - since
                       type: object
                     idle:
-                      description: Idle is what is known of its being too large.
+                      description: Idle tracks how long each resource has been oversized.
                       properties:
                         cpu:
-                          description: IdleResource is for how long one resource was
-                            too large.
+                          description: CPU tracks the CPU request.
                           properties:
                             highest:
                               anyOf:
                               - type: integer
                               - type: string
-                              description: Highest is the most that was recommended
-                                since, or used in a week, and a fifth more of that.
+                              description: 'Highest is the highest need during the
+                                period: the greater of the recommendation and 120%
+                                of a week''s usage.'
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
                             seen:
-                              description: 'Seen is when it was looked at last, to
-                                some minutes: it is not written at each look.'
+                              description: Seen is the time of the last observation,
+                                accurate to a few minutes.
                               format: date-time
                               type: string
                             since:
+                              description: Since is the start of the period.
                               format: date-time
                               type: string
                             unknown:
-                              description: 'Unknown since when: nobody knows what
-                                it needs, or its tenant does not answer.'
+                              description: Unknown is when usage data became unavailable
+                                or the tenant's probe began to fail. Unset otherwise.
                               format: date-time
                               type: string
                           required:
@@ -1480,28 +1588,29 @@ spec:
                           - since
                           type: object
                         memory:
-                          description: IdleResource is for how long one resource was
-                            too large.
+                          description: Memory tracks the memory limit.
                           properties:
                             highest:
                               anyOf:
                               - type: integer
                               - type: string
-                              description: Highest is the most that was recommended
-                                since, or used in a week, and a fifth more of that.
+                              description: 'Highest is the highest need during the
+                                period: the greater of the recommendation and 120%
+                                of a week''s usage.'
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
                             seen:
-                              description: 'Seen is when it was looked at last, to
-                                some minutes: it is not written at each look.'
+                              description: Seen is the time of the last observation,
+                                accurate to a few minutes.
                               format: date-time
                               type: string
                             since:
+                              description: Since is the start of the period.
                               format: date-time
                               type: string
                             unknown:
-                              description: 'Unknown since when: nobody knows what
-                                it needs, or its tenant does not answer.'
+                              description: Unknown is when usage data became unavailable
+                                or the tenant's probe began to fail. Unset otherwise.
                               format: date-time
                               type: string
                           required:
@@ -1510,28 +1619,31 @@ spec:
                           - since
                           type: object
                         replicas:
-                          description: 'Replicas: for how long there were more API
-                            servers than would have been enough, and how many would.'
+                          description: Replicas tracks surplus API servers. Its field
+                            highest is the number of API servers that would have been
+                            enough.
                           properties:
                             highest:
                               anyOf:
                               - type: integer
                               - type: string
-                              description: Highest is the most that was recommended
-                                since, or used in a week, and a fifth more of that.
+                              description: 'Highest is the highest need during the
+                                period: the greater of the recommendation and 120%
+                                of a week''s usage.'
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
                             seen:
-                              description: 'Seen is when it was looked at last, to
-                                some minutes: it is not written at each look.'
+                              description: Seen is the time of the last observation,
+                                accurate to a few minutes.
                               format: date-time
                               type: string
                             since:
+                              description: Since is the start of the period.
                               format: date-time
                               type: string
                             unknown:
-                              description: 'Unknown since when: nobody knows what
-                                it needs, or its tenant does not answer.'
+                              description: Unknown is when usage data became unavailable
+                                or the tenant's probe began to fail. Unset otherwise.
                               format: date-time
                               type: string
                           required:
@@ -1541,36 +1653,38 @@ spec:
                           type: object
                       type: object
                     kills:
-                      description: Kills are the last OOM kills, oldest first.
+                      description: Kills lists the most recent OOM kills, oldest first.
                       items:
-                        description: OOMKill is one container killed for want of memory.
+                        description: OOMKill is one termination of a container for
+                          lack of memory.
                         properties:
                           cause:
                             description: |-
-                              Cause is empty for an OOM kill at the container's own limit. ExitAtLimit is any other exit near the limit, such as
-                              after a failed liveness probe; Evicted is an eviction for node memory pressure; NodeOOM is an OOM kill far below the
-                              limit on a node that ran out of memory.
+                              Cause is empty for an OOM kill at the container's own limit, ExitAtLimit for any other exit near the limit (such
+                              as after a failed liveness probe), Evicted for an eviction under node memory pressure, or NodeOOM for an OOM kill
+                              far below the limit on a node that ran out of memory.
                             type: string
                           container:
-                            description: Container is the id of the container, by
-                              which kills are told apart.
+                            description: Container is the container ID, which identifies
+                              the kill.
                             type: string
                           limit:
-                            description: Limit of memory in bytes at which it was
-                              killed.
+                            description: Limit is the memory limit at that time, in
+                              bytes.
                             format: int64
                             type: integer
                           pod:
+                            description: Pod is the name of the pod.
                             type: string
                           time:
-                            description: Time of the kill, in whole seconds, as the
-                              kubelet tells it.
+                            description: Time is when the container terminated, in
+                              whole seconds, as reported by the kubelet.
                             format: date-time
                             type: string
                           used:
-                            description: Used is the working set in bytes that the
-                              container was last seen with, where the cause rests
-                              on it.
+                            description: Used is the container's last observed working
+                              set in bytes. Set only if the cause was derived from
+                              it.
                             format: int64
                             type: integer
                         required:
@@ -1583,132 +1697,142 @@ spec:
                       type: array
                       x-kubernetes-list-type: atomic
                     lastRecord:
-                      description: LastRecord names the ScalingRecord of the last
-                        decision.
+                      description: LastRecord is the name of the ScalingRecord of
+                        the latest decision.
                       type: string
                     name:
+                      description: Name is the name of the component.
                       type: string
                     needed:
-                      description: Needed is when as many API servers as there are
-                        were needed last, to some hours, where their number is decided.
+                      description: |-
+                        Needed is when the current number of API servers was last needed, accurate to a few hours. Set only if replicas
+                        are autoscaled.
                       format: date-time
                       type: string
                     replicas:
-                      description: Replicas is how many pods it should have; left
-                        out if that is not known.
+                      description: Replicas is the desired number of pods. Unset if
+                        unknown.
                       format: int32
                       type: integer
                     restartDebt:
-                      description: RestartDebt says what a restart would bring, if
-                        it would bring anything.
+                      description: RestartDebt explains why the pods need a restart
+                        to make full use of their size. Unset if they do not.
                       type: string
                     says:
-                      description: Says is why it has this size and no other.
+                      description: Says explains the current size.
                       type: string
                     shrunk:
-                      description: Shrunk is when it last shrank.
+                      description: Shrunk is the time of the last scale-down.
                       format: date-time
                       type: string
                     size:
-                      description: Size that its containers should have.
+                      description: Size is the desired size of each container.
                       properties:
                         limits:
-                          description: Quantities are CPU and memory; what is left
-                            out is none.
+                          description: Limits are the resource limits.
                           properties:
                             cpu:
                               anyOf:
                               - type: integer
                               - type: string
+                              description: CPU is in cores, such as 500m.
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
                             memory:
                               anyOf:
                               - type: integer
                               - type: string
+                              description: Memory is in bytes, such as 512Mi.
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
                           type: object
                         replicas:
-                          description: Replicas is how many pods have it; left out
-                            where their number is not decided.
+                          description: Replicas is the number of pods. Unset if the
+                            replica count is not autoscaled.
                           format: int32
                           type: integer
                         requests:
-                          description: Quantities are CPU and memory; what is left
-                            out is none.
+                          description: Requests are the resource requests.
                           properties:
                             cpu:
                               anyOf:
                               - type: integer
                               - type: string
+                              description: CPU is in cores, such as 500m.
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
                             memory:
                               anyOf:
                               - type: integer
                               - type: string
+                              description: Memory is in bytes, such as 512Mi.
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
                           type: object
                       type: object
                     targetUID:
-                      description: TargetUID is that of the TenantCluster that all
-                        this is about; or that of the workload, a slash, and its container.
+                      description: TargetUID is the UID of the TenantCluster, or "<workload
+                        UID>/<container>" for a plain workload.
                       type: string
                     turn:
-                      description: Turn is a step down that waits for nothing but
-                        its turn among those of the fleet; the mode may be DryRun.
+                      description: Turn is set while a scale-down waits only for its
+                        place in the fleet's scale-down queue, also in DryRun mode.
                       properties:
                         dryRun:
-                          description: 'DryRun: it would only be told.'
+                          description: DryRun is true if the scale-down would only
+                            be recorded, not applied.
                           type: boolean
                         risk:
-                          description: Risk in points, and what they come from.
+                          description: Risk is the risk score in points. Lower scores
+                            go first.
                           format: int32
                           type: integer
                         risks:
+                          description: Risks lists the factors of the risk score.
                           items:
                             type: string
                           type: array
                           x-kubernetes-list-type: atomic
                         saving:
-                          description: Saving of it, over all pods.
+                          description: Saving is the total over all pods.
                           properties:
                             limits:
-                              description: Quantities are CPU and memory; what is
-                                left out is none.
+                              description: Limits is the total reduction of limits.
                               properties:
                                 cpu:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: CPU is in cores, such as 500m.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                                 memory:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: Memory is in bytes, such as 512Mi.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                               type: object
                             pods:
+                              description: Pods is the number of affected pods.
                               format: int32
                               type: integer
                             requests:
-                              description: Quantities are CPU and memory; what is
-                                left out is none.
+                              description: Requests is the total reduction of requests.
                               properties:
                                 cpu:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: CPU is in cores, such as 500m.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                                 memory:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: Memory is in bytes, such as 512Mi.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                               type: object
@@ -1716,48 +1840,50 @@ spec:
                           - pods
                           type: object
                         since:
-                          description: Since when it waits.
+                          description: Since is when the scale-down entered the queue.
                           format: date-time
                           type: string
                         to:
-                          description: To is the size that it would have.
+                          description: To is the size after the scale-down.
                           properties:
                             limits:
-                              description: Quantities are CPU and memory; what is
-                                left out is none.
+                              description: Limits are the resource limits.
                               properties:
                                 cpu:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: CPU is in cores, such as 500m.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                                 memory:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: Memory is in bytes, such as 512Mi.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                               type: object
                             replicas:
-                              description: Replicas is how many pods have it; left
-                                out where their number is not decided.
+                              description: Replicas is the number of pods. Unset if
+                                the replica count is not autoscaled.
                               format: int32
                               type: integer
                             requests:
-                              description: Quantities are CPU and memory; what is
-                                left out is none.
+                              description: Requests are the resource requests.
                               properties:
                                 cpu:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: CPU is in cores, such as 500m.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                                 memory:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: Memory is in bytes, such as 512Mi.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                               type: object
@@ -1769,67 +1895,71 @@ spec:
                       - to
                       type: object
                     usageUnknown:
-                      description: UsageUnknown says why it is not known what its
-                        pods use; until then only OOM kills make it grow.
+                      description: |-
+                        UsageUnknown explains why usage metrics are unavailable. While it is set, there is no scale-up for utilization
+                        and no scale-down; OOM kills still trigger a scale-up.
                       type: string
                     waits:
-                      description: Waits says which pod does not run with this size
-                        yet, and why.
+                      description: Waits names a pod that does not have the desired
+                        size yet, and gives the reason.
                       type: string
                     whyNotSmaller:
-                      description: WhyNotSmaller is what keeps it from shrinking.
+                      description: WhyNotSmaller explains what prevents a scale-down,
+                        or what one would save.
                       type: string
                     would:
-                      description: Would is what would be done with it if every mode
-                        were DryRun, or is held; left out if nothing is called for.
+                      description: |-
+                        Would previews the next change as if every mode were DryRun, including a blocked one. Unset if no change is
+                        needed.
                       properties:
                         decision:
-                          description: 'Decision: Up, Down, Follow, Revert or Restart,
-                            or Hold for what a guard would hold.'
+                          description: Decision is Up, Down, Follow, Revert or Restart,
+                            or Hold if a guard would block the change.
                           type: string
                         guard:
-                          description: Guard that holds it.
+                          description: Guard is the guard that would block the change.
                           type: string
                         to:
-                          description: To is the size that it would get, one step
-                            on.
+                          description: To is the size after the next step.
                           properties:
                             limits:
-                              description: Quantities are CPU and memory; what is
-                                left out is none.
+                              description: Limits are the resource limits.
                               properties:
                                 cpu:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: CPU is in cores, such as 500m.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                                 memory:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: Memory is in bytes, such as 512Mi.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                               type: object
                             replicas:
-                              description: Replicas is how many pods have it; left
-                                out where their number is not decided.
+                              description: Replicas is the number of pods. Unset if
+                                the replica count is not autoscaled.
                               format: int32
                               type: integer
                             requests:
-                              description: Quantities are CPU and memory; what is
-                                left out is none.
+                              description: Requests are the resource requests.
                               properties:
                                 cpu:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: CPU is in cores, such as 500m.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                                 memory:
                                   anyOf:
                                   - type: integer
                                   - type: string
+                                  description: Memory is in bytes, such as 512Mi.
                                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                   x-kubernetes-int-or-string: true
                               type: object
@@ -1838,8 +1968,9 @@ spec:
                       - decision
                       type: object
                     yields:
-                      description: Yields is until when a size that somebody else
-                        has given a plain workload is left alone, or was.
+                      description: |-
+                        Yields is the end of the period in which the cluster-scaler keeps a size that another field manager set on a
+                        plain workload. It may be in the past.
                       format: date-time
                       type: string
                   required:
@@ -1850,6 +1981,9 @@ spec:
                 - name
                 x-kubernetes-list-type: map
               conditions:
+                description: |-
+                  Conditions are Ready, Reconciling, Stalled, UsageKnown and NodesFit. Reconciling and Stalled are present only
+                  while true.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -1908,49 +2042,62 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              lastHandledReconcileAt:
+                description: |-
+                  LastHandledReconcileAt is the last value of the reconcile.fluxcd.io/requestedAt annotation that the controller
+                  has handled. Change the annotation to request a reconcile.
+                type: string
               mode:
-                description: Mode of every component that has none of its own, all
-                  layers merged.
+                description: Mode is the effective mode of components that have no
+                  mode of their own.
                 properties:
                   down:
-                    description: Down is what is done with a decision to shrink.
+                    description: |-
+                      Down is the mode for scale-downs: Auto (apply), DryRun (record only) or "Off" (show as blocked). The stricter of
+                      up and down applies, because a scale-down must be able to roll back.
                     maxLength: 16
                     type: string
                     x-kubernetes-validations:
-                    - message: write Off (decide nothing), DryRun (decide and record,
-                        change nothing) or Auto
+                    - message: must be Auto (apply changes), DryRun (only record them)
+                        or Off (show them as blocked)
                       rule: self in ['Off', 'DryRun', 'Auto']
                   up:
-                    description: Up is what is done with a decision to grow.
+                    description: |-
+                      Up is the mode for scale-ups, restarts, reverts and rollbacks: Auto (apply), DryRun (record only) or "Off" (show
+                      as blocked). Quote "Off" in YAML.
                     maxLength: 16
                     type: string
                     x-kubernetes-validations:
-                    - message: write Off (decide nothing), DryRun (decide and record,
-                        change nothing) or Auto
+                    - message: must be Auto (apply changes), DryRun (only record them)
+                        or Off (show them as blocked)
                       rule: self in ['Off', 'DryRun', 'Auto']
                 type: object
               observedGeneration:
+                description: ObservedGeneration is the metadata.generation that this
+                  status describes.
                 format: int64
                 type: integer
               policy:
-                description: Policy is all that somebody has said about how is scaled,
-                  all layers merged, and who has. What is not there is as Metapilot's
-                  defaults are.
+                description: |-
+                  Policy lists each explicitly set field of the effective policy and the object that set it. Fields not listed use
+                  the built-in defaults.
                 items:
-                  description: PolicyValue is one field of the policy that holds.
+                  description: PolicyValue is one field of the effective policy.
                   properties:
                     component:
-                      description: Component that it is about; every one of which
-                        nothing else is said if left out.
+                      description: |-
+                        Component is the component that the value applies to. If unset, it applies to all components without a value of
+                        their own.
                       type: string
                     field:
-                      description: Field as it is written in a ScalingPolicy, such
-                        as scaleDown.belowPercent.
+                      description: Field is the path of the field, such as scaleDown.belowPercent.
                       type: string
                     from:
-                      description: From whom it is, such as ScalingPolicy metapilot-system/fleet.
+                      description: From is the object that set the value, such as
+                        "ScalingPolicy metapilot-system/fleet".
                       type: string
                     value:
+                      description: Value is the effective value.
                       type: string
                   required:
                   - field
@@ -1961,61 +2108,70 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               probe:
-                description: Probe is what asking the TenantCluster from outside shows;
-                  nothing for workloads.
+                description: Probe is the result of probing the tenant's API. Unset
+                  for plain workloads.
                 properties:
                   outage:
-                    description: Outage is the last time in which it failed.
+                    description: Outage is the most recent period in which the probe
+                      failed.
                     properties:
                       since:
+                        description: Since is when the probe began to fail.
                         format: date-time
                         type: string
                       until:
-                        description: Until is when it was seen to answer again; left
-                          out before.
+                        description: Until is when the probe succeeded again. Unset
+                          while the outage lasts.
                         format: date-time
                         type: string
                     required:
                     - since
                     type: object
                   says:
-                    description: Says what fails, or why it is not known.
+                    description: Says describes the failure, or why there is no result.
                     type: string
                   since:
-                    description: Since when; left out if that is not known.
+                    description: Since is when this state began. Unset if unknown.
                     format: date-time
                     type: string
                   state:
-                    description: State is Answers, Failing, Unknown or Off.
+                    description: |-
+                      State is Answers (healthy), Failing, Unknown (no recent result) or Off (probing is disabled). Failing and Unknown
+                      block scale-down.
                     type: string
                 required:
                 - state
                 type: object
               scale:
-                description: Scale of the tenant's cluster, as its programs told last.
+                description: Scale is the size of the tenant's cluster, as last scraped
+                  from its API servers and etcd.
                 properties:
                   at:
+                    description: At is the time of the measurement.
                     format: date-time
                     type: string
                   bytes:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: Bytes of the database that are in use.
+                    description: Bytes is the size of the etcd database in use.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                   nodes:
+                    description: Nodes is the number of nodes.
                     format: int64
                     type: integer
                   objects:
+                    description: Objects is the number of stored API objects.
                     format: int64
                     type: integer
                   pods:
+                    description: Pods is the number of pods.
                     format: int64
                     type: integer
                   requests:
-                    description: Requests answered in a second, without watches and
-                      what was turned away.
+                    description: Requests is the number of API requests served per
+                      second, excluding watches and rejected requests.
                     format: int64
                     type: integer
                 required:
@@ -2029,8 +2185,8 @@ spec:
             type: object
         type: object
         x-kubernetes-validations:
-        - message: 'metadata.name becomes part of its records'' names: write at most
-            50 characters and no dot'
+        - message: metadata.name must have at most 50 characters and no dots, because
+            it is part of ScalingRecord names
           rule: self.metadata.name.size() <= 50 && !self.metadata.name.contains('.')
     served: true
     storage: true
