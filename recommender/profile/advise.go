@@ -28,14 +28,11 @@ func (h *history) advise(now time.Time, p *v1alpha1.WorkloadProfile, c choice) (
 		h.published = published(&p.Status)
 	}
 	for _, name := range h.names() {
-		a := advised{container: name}
-		known, bounds := h.containers[name], boundsOf(&p.Spec, name)
+		var previous [model.Resources]estimator.Published
 		for r := range model.Resources {
-			before := estimator.Published{Target: h.published[name][r], Doubt: c.unknown}
-			a.limited[r] = estimator.Limit(known, r, now, before, bounds.of[r], c.algorithm.Recommend(known, r))
+			previous[r] = estimator.Published{Target: h.published[name][r], Doubt: c.unknown}
 		}
-		bounds.proportion.Keep(&a.limited[model.CPU], &a.limited[model.Memory], bounds.of[model.CPU], bounds.of[model.Memory])
-		all = append(all, a)
+		all = append(all, advised{name, estimator.Advise(h.containers[name], c.algorithm, &p.Spec, name, now, previous)})
 	}
 	return all
 }
@@ -67,29 +64,6 @@ func (h *history) differs(advice []advised) bool {
 		}
 	}
 	return false
-}
-
-// bounds of one container.
-type bounds struct {
-	of         [model.Resources]estimator.Bounds
-	proportion estimator.Proportion
-}
-
-// boundsOf a container are its own, or those of the name *.
-func boundsOf(spec *v1alpha1.WorkloadProfileSpec, name string) (b bounds) {
-	var rule *v1alpha1.ContainerBounds
-	for i := range spec.Containers {
-		if c := &spec.Containers[i]; c.Name == name || c.Name == "*" && rule == nil {
-			rule = c
-		}
-	}
-	if rule == nil {
-		return b
-	}
-	b.of[model.CPU] = estimator.Bounds{Min: number(model.CPU, rule.Min.CPU), Max: number(model.CPU, rule.Max.CPU)}
-	b.of[model.Memory] = estimator.Bounds{Min: number(model.Memory, rule.Min.Memory), Max: number(model.Memory, rule.Max.Memory)}
-	b.proportion = estimator.Proportion{Min: number(model.Memory, rule.MemoryPerCore.Min), Max: number(model.Memory, rule.MemoryPerCore.Max)}
-	return b
 }
 
 // number is a quantity in the model's unit; 0 if there is none.
