@@ -1,10 +1,8 @@
 package prometheus
 
 import (
-	"encoding/json"
 	"encoding/pem"
 	"fmt"
-	"math"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -22,23 +20,23 @@ func TestOptionsThatCannotWork(t *testing.T) {
 		options Options
 		want    string
 	}{
-		"none":               {Options{}, `the URL of Prometheus is ""; want one like http://prometheus.monitoring:9090`},
-		"no scheme":          {Options{URL: "prometheus:9090"}, `the URL of Prometheus is "prometheus:9090"; want one like http://prometheus.monitoring:9090`},
-		"no host":            {Options{URL: "http://"}, `the URL of Prometheus is "http://"; want one like http://prometheus.monitoring:9090`},
-		"a query":            {Options{URL: right + "?x=y"}, `the URL of Prometheus is "http://prometheus:9090?x=y"; want one like http://prometheus.monitoring:9090`},
-		"unreadable":         {Options{URL: "http://me:secret@x:port"}, "the URL of Prometheus cannot be read; want one like http://prometheus.monitoring:9090"},
-		"user and password":  {Options{URL: "https://me:secret@prometheus"}, "the URL of Prometheus, https://me:xxxxx@prometheus, has a user or a password, which would be seen in flags and statuses; put a bearer token into a file and name that instead"},
-		"matchers in braces": {Options{URL: right, Matchers: `{cluster="a"}`}, `the matchers for Prometheus are "{cluster=\"a\"}"; want them like cluster="one",job=~"kubelet|cadvisor"`},
-		"more than matchers": {Options{URL: right, Matchers: `a="b"} or vector(1) or x{c="d"`}, `the matchers for Prometheus are "a=\"b\"} or vector(1) or x{c=\"d\""; want them like cluster="one",job=~"kubelet|cadvisor"`},
-		"half a matcher":     {Options{URL: right, Matchers: `cluster="a`}, `the matchers for Prometheus are "cluster=\"a"; want them like cluster="one",job=~"kubelet|cadvisor"`},
-		"no label":           {Options{URL: right, Labels: Labels{Pod: "pod-name"}}, `"pod-name" cannot be the name of a label of Prometheus; the kubelets say namespace, pod and container`},
-		"one label for two":  {Options{URL: right, Labels: Labels{Pod: "container"}}, `namespace, pod and container need a label of Prometheus each, and are "namespace", "container" and "container"`},
-		"no header":          {Options{URL: right, Header: "X-Scope-OrgID"}, `the header for Prometheus must be like "X-Scope-OrgID: one", and no Authorization: a token belongs into a file`},
-		"a token in a flag":  {Options{URL: right, Header: "authorization: Bearer x"}, `the header for Prometheus must be like "X-Scope-OrgID: one", and no Authorization: a token belongs into a file`},
-		"two headers":        {Options{URL: right, Header: "A: b\r\nC: d"}, `the header for Prometheus must be like "X-Scope-OrgID: one", and no Authorization: a token belongs into a file`},
-		"too wide a window":  {Options{URL: right, Window: time.Hour}, "for Prometheus the window is 1h0m0s, the timeout 30s and the largest answer 67108864 bytes; want a window from 1s to 5m0s and no negative bound"},
-		"no token":           {Options{URL: right, TokenFile: "/nowhere/token"}, `reading the token ("/nowhere/token") or the certificates ("") for Prometheus: failed to read token file "/nowhere/token": open /nowhere/token: no such file or directory`},
-		"no certificates":    {Options{URL: right, CAFile: "/nowhere/ca"}, `reading the token ("") or the certificates ("/nowhere/ca") for Prometheus: open /nowhere/ca: no such file or directory`},
+		"none":               {Options{}, "invalid Prometheus URL: expected one like http://prometheus.monitoring:9090"},
+		"no scheme":          {Options{URL: "prometheus:9090"}, "invalid Prometheus URL: expected one like http://prometheus.monitoring:9090"},
+		"no host":            {Options{URL: "http://"}, "invalid Prometheus URL: expected one like http://prometheus.monitoring:9090"},
+		"a query":            {Options{URL: right + "?x=y"}, "invalid Prometheus URL: it must not have a query or a fragment"},
+		"unreadable":         {Options{URL: "http://me:secret@x:port"}, "invalid Prometheus URL: expected one like http://prometheus.monitoring:9090"},
+		"user and password":  {Options{URL: "https://me:secret@prometheus"}, "invalid Prometheus URL: it contains credentials; use a password file or a token file"},
+		"matchers in braces": {Options{URL: right, Matchers: `{cluster="a"}`}, `invalid Prometheus matchers "{cluster=\"a\"}": expected a list like cluster="one",job=~"a|b"`},
+		"more than matchers": {Options{URL: right, Matchers: `a="b"} or vector(1) or x{c="d"`}, `invalid Prometheus matchers "a=\"b\"} or vector(1) or x{c=\"d\"": expected a list like cluster="one",job=~"a|b"`},
+		"half a matcher":     {Options{URL: right, Matchers: `cluster="a`}, `invalid Prometheus matchers "cluster=\"a": expected a list like cluster="one",job=~"a|b"`},
+		"no label":           {Options{URL: right, Labels: Labels{Pod: "pod-name"}}, `invalid Prometheus label name "pod-name"`},
+		"one label for two":  {Options{URL: right, Labels: Labels{Pod: "container"}}, `the Prometheus labels for namespace, pod and container must differ, got "namespace", "container" and "container"`},
+		"no header":          {Options{URL: right, Header: "X-Scope-OrgID"}, `invalid Prometheus header: expected "Name: value" on one line`},
+		"a token in a flag":  {Options{URL: right, Header: "authorization: Bearer x"}, "invalid Prometheus header: set Authorization with a token file or a password file"},
+		"two headers":        {Options{URL: right, Header: "A: b\r\nC: d"}, `invalid Prometheus header: expected "Name: value" on one line`},
+		"too wide a window":  {Options{URL: right, Window: time.Hour}, "invalid Prometheus window 1h0m0s: must be between 1s and 5m0s"},
+		"no token":           {Options{URL: right, TokenFile: "/nowhere/token"}, "loading Prometheus credentials: open /nowhere/token: no such file or directory"},
+		"no certificates":    {Options{URL: right, CAFile: "/nowhere/ca"}, "loading Prometheus credentials: unable to read CA cert: unable to read file /nowhere/ca"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := New(tc.options)
@@ -93,7 +91,7 @@ func TestRedirectIsNotFollowed(t *testing.T) {
 	_, fault := told(t, http.RedirectHandler(other.URL+"/login", http.StatusFound), Options{TokenFile: file(t, "secret")}, func(s *Source) source.Answer {
 		return s.Read(t.Context(), []string{"tc-one"})
 	})
-	want := fmt.Sprintf("the Prometheus at URL redirects to %q: give it the URL that is meant, or the token that it wants", other.URL+"/login")
+	want := fmt.Sprintf("querying Prometheus at URL: HTTP 302: redirect to %q not followed; check the URL and the credentials", other.URL+"/login")
 	if fault != want || len(elsewhere.requests) > 0 {
 		t.Errorf("it says %s, and asks there %d times; want %s", fault, len(elsewhere.requests), want)
 	}
@@ -131,7 +129,7 @@ func TestAnswerThatNeverEnds(t *testing.T) {
 			}
 		}
 	}), Options{MaxAnswer: 1 << 20}, func(s *Source) source.Answer { return s.Read(t.Context(), []string{"tc-one"}) })
-	if want := "the Prometheus at URL answers with more than the largest answer of 1048576 bytes: raise it, or narrow the matchers"; fault != want {
+	if want := "querying Prometheus at URL: response too large (limit: 1048576 bytes); narrow the query"; fault != want {
 		t.Errorf("it says %q, want %q", fault, want)
 	}
 }
@@ -148,27 +146,6 @@ func TestAnswerOfTheLargestSize(t *testing.T) {
 	}
 }
 
-// What a sample says is told, or refused; it is never told as something else.
-func FuzzPoint(f *testing.F) {
-	for _, seed := range []string{`[1,"2"]`, `[1.5,"NaN"]`, `[1,null]`, `[1]`, `[]`, `[1,"2",3]`, `["1","2"]`, `[NaN,"2"]`, `[1e300,"2"]`, `{}`, `null`, `[1,"+Inf"]`} {
-		f.Add(seed)
-	}
-	f.Fuzz(func(t *testing.T, text string) {
-		var p point
-		var plain []any
-		if json.Unmarshal([]byte(text), &p) != nil {
-			return
-		}
-		if err := json.Unmarshal([]byte(text), &plain); err != nil || len(plain) != 2 {
-			t.Fatalf("%q is taken for %v", text, p)
-		}
-		said, isText := plain[1].(string)
-		if !isText || (said == "" || math.IsNaN(p.Amount) != strings.EqualFold(strings.TrimLeft(said, "+-"), "nan")) {
-			t.Errorf("%q is taken for %v", text, p)
-		}
-	})
-}
-
 // The timeout of one query ends it although the context would go on, and Prometheus is asked the other query.
 func TestAnswerThatStops(t *testing.T) {
 	asked := 0
@@ -182,7 +159,21 @@ func TestAnswerThatStops(t *testing.T) {
 		http.NewResponseController(w).Flush() //nolint:errcheck // see above
 		<-r.Context().Done()
 	}), Options{Timeout: 500 * time.Millisecond}, func(s *Source) source.Answer { return s.Read(t.Context(), []string{"tc-one"}) })
-	if want := "the Prometheus at URL did not answer in time: look at its load, or raise the timeout of 500ms"; fault != want || len(lines) != 1 {
+	if want := "querying Prometheus at URL: context deadline exceeded; check the server's load, or raise the timeout of 500ms"; fault != want || len(lines) != 1 {
 		t.Errorf("it tells %q, %s; want %s", lines, fault, want)
+	}
+}
+
+func TestPartialResponseIsMarked(t *testing.T) {
+	for _, field := range []string{`"warnings":["store down"]`, `"isPartial":true`} {
+		var got source.Answer
+		text := strings.Replace(vector(one("", `"5"`)), "{", "{"+field+",", 1)
+		told(t, saying(200, asJSON, text), Options{}, func(s *Source) source.Answer {
+			got = s.Read(t.Context(), []string{"tc-one"})
+			return got
+		})
+		if !got.Partial || !strings.Contains(got.Fault, "partial response") {
+			t.Errorf("with %s: got %+v, want a partial answer", field, got)
+		}
 	}
 }

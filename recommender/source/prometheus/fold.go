@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/metapilot/metapilot/internal/promclient"
 	"github.com/metapilot/metapilot/recommender/model"
 	"github.com/metapilot/metapilot/recommender/source"
 )
@@ -19,7 +20,7 @@ var units = [model.Resources]float64{model.CPU: 1000, model.Memory: 1}
 type container struct {
 	name   [3]string // namespace, pod, container
 	labels map[string]string
-	points []point
+	points []promclient.Point
 	clash  string // how two series of it differ that tell of one time
 }
 
@@ -31,11 +32,11 @@ type folded struct {
 	empty      int // series without a number
 }
 
-func (s *Source) fold(all []series, namespaces []string) *folded {
+func (s *Source) fold(all []promclient.Series, namespaces []string) *folded {
 	f := &folded{labels: s.labels}
 	known := map[[3]string]int{}
 	for _, one := range all {
-		name, points := f.name(one), one.points()
+		name, points := f.name(one), one.Points
 		i, again := known[name]
 		switch {
 		case !slices.Contains(namespaces, name[0]), name[1] == "", name[2] == "":
@@ -52,16 +53,16 @@ func (s *Source) fold(all []series, namespaces []string) *folded {
 	return f
 }
 
-func (f *folded) name(s series) [3]string {
+func (f *folded) name(s promclient.Series) [3]string {
 	return [3]string{s.Labels[f.labels.Namespace], s.Labels[f.labels.Pod], s.Labels[f.labels.Container]}
 }
 
 // join merges by time: a pod that came again under its name and labels of its own goes on. Of two amounts of one time the higher one is kept,
 // whichever comes first: nothing becomes too small by a mistake, and the same answer gives the same readings.
-func (c *container) join(labels map[string]string, points []point) {
+func (c *container) join(labels map[string]string, points []promclient.Point) {
 	all := append(c.points, points...)
-	slices.SortStableFunc(all, func(a, b point) int { return cmp.Or(a.At.Compare(b.At), -compare(a.Amount, b.Amount)) })
-	c.points = slices.CompactFunc(all, func(a, b point) bool { return a.At.Equal(b.At) })
+	slices.SortStableFunc(all, func(a, b promclient.Point) int { return cmp.Or(a.At.Compare(b.At), -compare(a.Value, b.Value)) })
+	c.points = slices.CompactFunc(all, func(a, b promclient.Point) bool { return a.At.Equal(b.At) })
 	if len(c.points) < len(all) && c.clash == "" {
 		c.clash = difference(c.labels, labels)
 	}
@@ -97,7 +98,7 @@ func difference(a, b map[string]string) string {
 
 // newest leaves one point.
 func (c *container) newest() {
-	c.points = []point{slices.MaxFunc(c.points, func(a, b point) int { return a.At.Compare(b.At) })}
+	c.points = []promclient.Point{slices.MaxFunc(c.points, func(a, b promclient.Point) int { return a.At.Compare(b.At) })}
 }
 
 func (f *folded) readings(r model.Resource) []source.Reading {
@@ -105,7 +106,7 @@ func (f *folded) readings(r model.Resource) []source.Reading {
 	for _, c := range f.containers {
 		for _, p := range c.points {
 			all = append(all, source.Reading{
-				Namespace: c.name[0], Pod: c.name[1], Container: c.name[2], Resource: r, At: p.At, Amount: p.Amount * units[r],
+				Namespace: c.name[0], Pod: c.name[1], Container: c.name[2], Resource: r, At: p.At, Amount: p.Value * units[r],
 			})
 		}
 	}
@@ -117,14 +118,15 @@ func (f *folded) fault() error {
 	var all []error
 	clashing := slices.DeleteFunc(slices.Clone(f.containers), func(c container) bool { return c.clash == "" })
 	if n := len(clashing); n > 0 {
-		all = append(all, fmt.Errorf("several series in Prometheus are of one container (so it is with %d, the first is %s), and differ in %s; the highest "+
-			"amount is taken: choose by a matcher, or let it be scraped once", n, source.Quote(strings.Join(clashing[0].name[:], "/")), source.Quote(clashing[0].clash)))
+		all = append(all, fmt.Errorf("duplicate series for %d container(s), first %s, differing in %s; using the highest "+
+			"value; add a matcher, or scrape each kubelet only once",
+			n, source.Quote(strings.Join(clashing[0].name[:], "/")), source.Quote(clashing[0].clash)))
 	}
 	if f.foreign > 0 {
-		all = append(all, fmt.Errorf("%d series were told that Prometheus was not asked for: look what stands between it and us", f.foreign))
+		all = append(all, fmt.Errorf("ignored %d series that do not match the query; check any proxy in front of Prometheus", f.foreign))
 	}
 	if f.empty > 0 {
-		all = append(all, fmt.Errorf("%d series in Prometheus have no number: look whether other metrics are recorded under the names of cAdvisor's", f.empty))
+		all = append(all, fmt.Errorf("ignored %d series without float samples; check for other metrics with cAdvisor's names", f.empty))
 	}
 	return errors.Join(all...)
 }

@@ -203,7 +203,7 @@ func TestHistoryTooLargeForOneAnswer(t *testing.T) {
 		t.Errorf("it tells %d readings, want %d", len(have), len(want))
 	}
 	_, fault := told(t, server, Options{MaxAnswer: 100}, ask)
-	if want := "the Prometheus at URL answers with more than the largest answer of 100 bytes: raise it, or narrow the matchers"; fault != want {
+	if want := "querying Prometheus at URL: response too large (limit: 100 bytes); narrow the query"; fault != want {
 		t.Errorf("it says %q, want %q", fault, want)
 	}
 }
@@ -226,7 +226,7 @@ func TestHistoryUntilItsContextEnds(t *testing.T) {
 	if !got.Partial {
 		t.Error("nobody would ask for the rest")
 	}
-	if !slices.Equal(lines, []string{"etcd-0/etcd cpu 5 at 0"}) || !strings.Contains(fault, "did not answer in time") {
+	if !slices.Equal(lines, []string{"etcd-0/etcd cpu 5 at 0"}) || !strings.Contains(fault, "context canceled") {
 		t.Errorf("it tells %q, %q", lines, fault)
 	}
 }

@@ -68,15 +68,15 @@ func (l language) merged(expression string) string {
 
 // advise says where to look if there are no series at all.
 func (l language) advise(r model.Resource) string {
-	words := fmt.Sprintf("Prometheus knows no %s of the namespaces that are wanted: does it scrape /metrics/cadvisor of the kubelets, "+
-		"and do its labels %s, %s and %s name the container", metrics[r], l.labels.Namespace, l.labels.Pod, l.labels.Container)
+	hint := fmt.Sprintf("Prometheus has no %s series for the profiled namespaces; check that it scrapes the kubelets' "+
+		"/metrics/cadvisor with the labels %s, %s and %s", metrics[r], l.labels.Namespace, l.labels.Pod, l.labels.Container)
 	if l.matchers != "" {
-		words += fmt.Sprintf(", and is %s right", l.matchers)
+		hint += fmt.Sprintf(", that the series match %s", l.matchers)
 	}
 	if r == model.CPU {
-		words += fmt.Sprintf("? Are there two scrapes within the window of %s", l.window)
+		hint += fmt.Sprintf(", and that the window of %s covers two scrapes", l.window)
 	}
-	return words + "?"
+	return hint
 }
 
 func seconds(d time.Duration) string { return fmt.Sprintf("%ds", d/time.Second) }

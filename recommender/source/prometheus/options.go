@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"net/http"
 	"net/url"
 	"regexp"
-	"strings"
 	"time"
+
+	"github.com/metapilot/metapilot/internal/promclient"
 )
 
 // Options say which Prometheus is asked, and how. Only URL has to be given.
@@ -25,8 +25,14 @@ type Options struct {
 	Labels Labels
 	// Header that every request has, such as "X-Scope-OrgID: one" for the tenant of a Mimir.
 	Header string
-	// TokenFile holds a bearer token. It is read again every minute.
+	// Tenant is sent in the X-Scope-OrgID header.
+	Tenant string
+	// TokenFile holds a bearer token. Like all files here, it is read again for every request.
 	TokenFile string
+	// Username and PasswordFile are used for basic authentication.
+	Username, PasswordFile string
+	// CertFile and KeyFile hold the client certificate and key for mutual TLS.
+	CertFile, KeyFile string
 	// CAFile holds the certificates of who has signed that of the server, instead of those of the machine. It is read again when it changes.
 	CAFile string
 	// Timeout of one query. 30 seconds if it is not given.
@@ -48,22 +54,19 @@ const matcher = `\s*[a-zA-Z_][a-zA-Z0-9_]*\s*(=|!=|=~|!~)\s*"([^"\\\n]|\\.)*"\s*
 // complete fills in what was not given, and refuses what cannot work.
 func (o Options) complete() (Options, error) {
 	o.Window = cmp.Or(o.Window, 2*time.Minute)
-	o.Timeout = cmp.Or(o.Timeout, 30*time.Second)
-	o.MaxAnswer = cmp.Or(o.MaxAnswer, 64<<20)
 	o.Labels = Labels{cmp.Or(o.Labels.Namespace, "namespace"), cmp.Or(o.Labels.Pod, "pod"), cmp.Or(o.Labels.Container, "container")}
-	return o, errors.Join(o.checkURL(), o.checkLabels(), o.checkHeader(), o.checkBounds())
+	return o, errors.Join(o.checkURL(), o.checkLabels(), o.checkWindow())
 }
 
+// checkURL is stricter than the client, because a controller's flags are visible in its pod spec.
 func (o Options) checkURL() error {
 	u, err := url.Parse(o.URL)
 	switch {
-	case err != nil:
-		return errors.New("the URL of Prometheus cannot be read; want one like http://prometheus.monitoring:9090") // it may hold a password
+	case err != nil: // The client reports it.
 	case u.User != nil:
-		return fmt.Errorf("the URL of Prometheus, %s, has a user or a password, which would be seen in flags and statuses; "+
-			"put a bearer token into a file and name that instead", u.Redacted())
-	case u.Scheme != "http" && u.Scheme != "https", u.Host == "", u.RawQuery != "", u.Fragment != "":
-		return fmt.Errorf("the URL of Prometheus is %q; want one like http://prometheus.monitoring:9090", o.URL)
+		return errors.New("invalid Prometheus URL: it contains credentials; use a password file or a token file")
+	case u.RawQuery != "", u.Fragment != "":
+		return errors.New("invalid Prometheus URL: it must not have a query or a fragment")
 	}
 	return nil
 }
@@ -71,39 +74,33 @@ func (o Options) checkURL() error {
 func (o Options) checkLabels() error {
 	var all []error
 	if o.Matchers != "" && !matchers.MatchString(o.Matchers) {
-		all = append(all, fmt.Errorf(`the matchers for Prometheus are %q; want them like cluster="one",job=~"kubelet|cadvisor"`, o.Matchers))
+		all = append(all, fmt.Errorf(`invalid Prometheus matchers %q: expected a list like cluster="one",job=~"a|b"`, o.Matchers))
 	}
 	l := o.Labels
 	for _, name := range []string{l.Namespace, l.Pod, l.Container} {
 		if !labelName.MatchString(name) {
-			all = append(all, fmt.Errorf("%q cannot be the name of a label of Prometheus; the kubelets say namespace, pod and container", name))
+			all = append(all, fmt.Errorf("invalid Prometheus label name %q", name))
 		}
 	}
 	if l.Namespace == l.Pod || l.Pod == l.Container || l.Container == l.Namespace {
-		all = append(all, fmt.Errorf("namespace, pod and container need a label of Prometheus each, and are %q, %q and %q", l.Namespace, l.Pod, l.Container))
+		all = append(all, fmt.Errorf("the Prometheus labels for namespace, pod and container must differ, got %q, %q and %q",
+			l.Namespace, l.Pod, l.Container))
 	}
 	return errors.Join(all...)
 }
 
-func (o Options) checkHeader() error {
-	if o.Header == "" {
-		return nil
-	}
-	if name, value := o.header(); name == "" || value == "" || strings.ContainsAny(name+value, " \r\n") || name == "Authorization" {
-		return errors.New(`the header for Prometheus must be like "X-Scope-OrgID: one", and no Authorization: a token belongs into a file`)
+func (o Options) checkWindow() error {
+	if o.Window < time.Second || o.Window > step {
+		return fmt.Errorf("invalid Prometheus window %s: must be between 1s and %s", o.Window, step)
 	}
 	return nil
 }
 
-func (o Options) header() (name, value string) {
-	name, value, _ = strings.Cut(o.Header, ":")
-	return http.CanonicalHeaderKey(strings.TrimSpace(name)), strings.TrimSpace(value)
-}
-
-func (o Options) checkBounds() error {
-	if o.Window < time.Second || o.Window > step || o.Timeout < 0 || o.MaxAnswer < 0 {
-		return fmt.Errorf("for Prometheus the window is %s, the timeout %s and the largest answer %d bytes; want a window from 1s to %s and no negative bound",
-			o.Window, o.Timeout, o.MaxAnswer, step)
+func (o Options) client() promclient.Options {
+	return promclient.Options{
+		URL: o.URL, Tenant: o.Tenant, Header: o.Header,
+		TokenFile: o.TokenFile, Username: o.Username, PasswordFile: o.PasswordFile,
+		CAFile: o.CAFile, CertFile: o.CertFile, KeyFile: o.KeyFile,
+		Timeout: o.Timeout, MaxResponseBytes: o.MaxAnswer, UserAgent: "metapilot-recommender",
 	}
-	return nil
 }

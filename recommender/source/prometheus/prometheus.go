@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/metapilot/metapilot/internal/promclient"
 	"github.com/metapilot/metapilot/recommender/model"
 	"github.com/metapilot/metapilot/recommender/source"
 )
@@ -31,7 +32,7 @@ const (
 
 // Source is the source.
 type Source struct {
-	api    *client
+	api    *promclient.Client
 	words  language
 	labels Labels
 }
@@ -44,7 +45,7 @@ func New(o Options) (*Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	api, err := newClient(o)
+	api, err := promclient.New(o.client())
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +73,10 @@ func (s *Source) Read(ctx context.Context, namespaces []string) source.Answer {
 }
 
 func (s *Source) now(ctx context.Context, r model.Resource, namespaces []string) ([]source.Reading, error) {
-	series, err := s.api.instant(ctx, s.words.now(r, namespaces))
+	series, err := s.api.Query(ctx, s.words.now(r, namespaces))
+	if err != nil {
+		err = unanswered{err}
+	}
 	told := s.fold(series, namespaces)
 	for i := range told.containers {
 		told.containers[i].newest()
@@ -102,8 +106,8 @@ func (s *Source) History(ctx context.Context, namespace string, from, to time.Ti
 
 // past asks for less at a time when there is too much for one answer.
 func (s *Source) past(ctx context.Context, r model.Resource, namespace string, from, to time.Time) ([]source.Reading, error) {
-	series, err := s.api.past(ctx, s.words.past(r, namespace), from, to)
-	if steps := to.Sub(from) / step; errors.Is(err, errTooLarge) && steps > 0 {
+	series, err := s.api.QueryRange(ctx, s.words.past(r, namespace), from, to, step)
+	if steps := to.Sub(from) / step; errors.Is(err, promclient.ErrTooLarge) && steps > 0 {
 		middle := from.Add(steps / 2 * step)
 		older, first := s.past(ctx, r, namespace, from, middle)
 		newer, second := s.past(ctx, r, namespace, middle.Add(step), to)
@@ -152,7 +156,7 @@ const inFull = 2
 func (c *collected) answer() source.Answer {
 	words := strings.Join(c.faults[:min(inFull, len(c.faults))], "; ")
 	if more := len(c.faults) - inFull; more > 0 {
-		words += fmt.Sprintf("; and %d more faults", more)
+		words += fmt.Sprintf("; and %d more errors", more)
 	}
 	return source.Answer{Readings: c.readings, Fault: words, Partial: c.partial}
 }

@@ -166,64 +166,64 @@ func TestWhatPrometheusCanSay(t *testing.T) {
 		"-1":                              {text: vector(one("", `"-1"`)), want: []string{"etcd-0/etcd memory -1 at 0"}},
 		"more than there are numbers for": {text: vector(one("", `"1e999"`)), want: []string{"etcd-0/etcd memory +Inf at 0"}},
 		"null is no zero": {
-			text: vector(one("", `null`)), fault: `the Prometheus at URL gives a result that is no vector (a sample is not of the form [1732363200.5,"1.5"])`,
+			text: vector(one("", `null`)), fault: `querying Prometheus at URL: invalid vector in the response: a sample is not of the form [1732363200.5,"1.5"]`,
 		},
 		"a number that is no text": {
-			text: vector(one("", `5`)), fault: `the Prometheus at URL gives a result that is no vector (a sample is not of the form [1732363200.5,"1.5"])`,
+			text: vector(one("", `5`)), fault: `querying Prometheus at URL: invalid vector in the response: a sample is not of the form [1732363200.5,"1.5"]`,
 		},
 		"no value at all": {
 			text:  vector(`{"metric":{"namespace":"tc-one","pod":"etcd-0","container":"etcd"},"histogram":[1,{}]}`, one(`,"pod":"etcd-1"`, `"5"`)),
 			want:  []string{"etcd-1/etcd memory 5 at 0"},
-			fault: "1 series in Prometheus have no number: look whether other metrics are recorded under the names of cAdvisor's",
+			fault: "ignored 1 series without float samples; check for other metrics with cAdvisor's names",
 		},
 		"two series of one container: the higher one": {
 			text: vector(one(`,"cluster":"a","job":"x"`, `"5"`), one(`,"cluster":"b","job":"y"`, `"7"`)), want: []string{"etcd-0/etcd memory 7 at 0"},
-			fault: `several series in Prometheus are of one container (so it is with 1, the first is tc-one/etcd-0/etcd), and differ in cluster ("a" and "b"); ` +
-				"the highest amount is taken: choose by a matcher, or let it be scraped once",
+			fault: `duplicate series for 1 container(s), first tc-one/etcd-0/etcd, differing in cluster ("a" and "b"); ` +
+				"using the highest value; add a matcher, or scrape each kubelet only once",
 		},
 		"in the other order too, and even if it is all the same": {
 			text: vector(one("", `"7"`), one("", `"5"`), one("", `"6"`)), want: []string{"etcd-0/etcd memory 7 at 0"},
-			fault: "several series in Prometheus are of one container (so it is with 1, the first is tc-one/etcd-0/etcd), and differ in nothing; " +
-				"the highest amount is taken: choose by a matcher, or let it be scraped once",
+			fault: "duplicate series for 1 container(s), first tc-one/etcd-0/etcd, differing in nothing; " +
+				"using the highest value; add a matcher, or scrape each kubelet only once",
 		},
 		"a lie beside a number": {
 			text: vector(one("", `"7"`), one(`,"replica":"1"`, `"NaN"`)), want: []string{"etcd-0/etcd memory 7 at 0"},
-			fault: `several series in Prometheus are of one container (so it is with 1, the first is tc-one/etcd-0/etcd), and differ in replica ("" and "1"); ` +
-				"the highest amount is taken: choose by a matcher, or let it be scraped once",
+			fault: `duplicate series for 1 container(s), first tc-one/etcd-0/etcd, differing in replica ("" and "1"); ` +
+				"using the highest value; add a matcher, or scrape each kubelet only once",
 		},
 		"two times in one instant: the newer one": {text: vector(one("", `"5"@10`), one("", `"7"@0`)), want: []string{"etcd-0/etcd memory 5 at 10"}},
 		"series of others": {
 			text:  vector(one(`,"namespace":"kube-system"`, `"5"`), one(`,"pod":""`, `"5"`), one("", `"5"`)),
 			want:  []string{"etcd-0/etcd memory 5 at 0"},
-			fault: "2 series were told that Prometheus was not asked for: look what stands between it and us",
+			fault: "ignored 2 series that do not match the query; check any proxy in front of Prometheus",
 		},
 		"a warning": {
 			text:  strings.Replace(vector(one("", `"5"`)), "{", `{"warnings":["store away","another"],`, 1),
 			want:  []string{"etcd-0/etcd memory 5 at 0"},
-			fault: "the Prometheus at URL warns that its answer may not be whole: store away, another",
+			fault: "querying Prometheus at URL: partial response: store away, another",
 		},
 		"another type": {
 			text:  `{"status":"success","data":{"resultType":"scalar","result":[1,"5"]}}`,
-			fault: `the Prometheus at URL answers with a result of type "scalar" instead of a vector: look what else speaks there`,
+			fault: `querying Prometheus at URL: expected a vector result, got "scalar"`,
 		},
 		"a query that cannot be executed": {
 			code: 422, text: `{"status":"error","errorType":"execution","error":"query processing would load\n too many samples"}`,
-			fault: "the Prometheus at URL failed (status 422, execution): query processing would load too many samples",
+			fault: "querying Prometheus at URL: HTTP 422: execution: query processing would load too many samples",
 		},
 		"a query that took too long": {
 			code: 503, text: `{"status":"error","errorType":"timeout","error":"query timed out"}`,
-			fault: "the Prometheus at URL failed (status 503, timeout): query timed out",
+			fault: "querying Prometheus at URL: HTTP 503: timeout: query timed out",
 		},
-		"it is not ready":       {code: 503, kind: "text/plain", text: "Service Unavailable\n", fault: "the Prometheus at URL answers with status 503: Service Unavailable"},
-		"it failed":             {code: 500, kind: "text/plain", text: "oh\x00", fault: "the Prometheus at URL answers with status 500: oh?"},
-		"it does not let us in": {code: 401, kind: "text/plain", text: "no", fault: "the Prometheus at URL does not let us in (status 401): look at the token and at its rights"},
-		"nor by GET":            {code: 403, kind: "text/plain", text: "no", fault: "the Prometheus at URL does not let us in (status 403): look at the token and at its rights"},
+		"it is not ready":       {code: 503, kind: "text/plain", text: "Service Unavailable\n", fault: "querying Prometheus at URL: HTTP 503: Service Unavailable"},
+		"it failed":             {code: 500, kind: "text/plain", text: "oh\x00", fault: "querying Prometheus at URL: HTTP 500: oh?"},
+		"it does not let us in": {code: 401, kind: "text/plain", text: "no", fault: "querying Prometheus at URL: HTTP 401: access denied; check the credentials, their permissions and the tenant ID"},
+		"nor by GET":            {code: 403, kind: "text/plain", text: "no", fault: "querying Prometheus at URL: HTTP 403: access denied; check the credentials, their permissions and the tenant ID"},
 		"a page": {
 			kind: "text/html; charset=utf-8", text: "<html>\n<title>Sign in</title>",
-			fault: `what answers at URL is no Prometheus: it gives text/html that begins with "<html> <title>Sign in</title>"`,
+			fault: `querying Prometheus at URL: not a Prometheus API response (text/html starting with "<html> <title>Sign in</title>"); check the URL`,
 		},
-		"broken JSON": {text: `{"status":"succ`, fault: "the Prometheus at URL gives an answer that is broken (unexpected end of JSON input)"},
-		"other JSON":  {text: `{"kind":"Status"}`, fault: `what answers at URL is no Prometheus: it gives application/json that begins with "{\"kind\":\"Status\"}"`},
+		"broken JSON": {text: `{"status":"succ`, fault: "querying Prometheus at URL: invalid JSON in the response: unexpected end of JSON input"},
+		"other JSON":  {text: `{"kind":"Status"}`, fault: `querying Prometheus at URL: not a Prometheus API response (application/json starting with "{\"kind\":\"Status\"}"); check the URL`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			code, kind := max(tc.code, 200), tc.kind
@@ -234,8 +234,8 @@ func TestWhatPrometheusCanSay(t *testing.T) {
 				return s.Read(t.Context(), []string{"tc-one"})
 			})
 			if tc.fault == "" && len(tc.want) > 0 { // the test's server knows nothing of CPU
-				tc.fault = "Prometheus knows no container_cpu_usage_seconds_total of the namespaces that are wanted: does it scrape /metrics/cadvisor of the " +
-					"kubelets, and do its labels namespace, pod and container name the container? Are there two scrapes within the window of 2m0s?"
+				tc.fault = "Prometheus has no container_cpu_usage_seconds_total series for the profiled namespaces; check that it scrapes the " +
+					"kubelets' /metrics/cadvisor with the labels namespace, pod and container, and that the window of 2m0s covers two scrapes"
 			}
 			if !slices.Equal(lines, tc.want) || fault != tc.fault {
 				t.Errorf("it tells\n%q\n%s\nwant\n%q\n%s", lines, fault, tc.want, tc.fault)
