@@ -2,18 +2,27 @@ package plan
 
 import "github.com/metapilot/metapilot/scaler/model"
 
-// guard holds a drafted decision, trims it, or lets it pass.
-//
-// How to add one: write guard_<name>.go with a function that looks at a draft, and nothing else; add its line to guards, and its name where
-// TestGuardsAskInThisOrder has it; show in testdata/scenarios a decision that it holds, and one that it lets pass; add its row to
-// docs/reference/clusterscaler.md. Its words say what is held, and until when if that is known. What is urgent passes unless acting would be wrong.
+// guard blocks a drafted decision, reduces it, or lets it pass.
 type guard struct {
 	name  string
 	judge func(*draft) model.Verdict
 }
 
-// guards in their order: first what people said, then what is known, then what would be worth it, then what is allowed, then what is possible, and
-// at the very end whose turn it is: so whoever waits for a turn can use it.
+// guards run in this order: user settings, missing data, whether the change is worthwhile, whether it is allowed,
+// whether it is feasible, and last the scale-down queue, so that everything in the queue can be applied at once.
+//
+// To add a guard:
+//
+//  1. Write guard_<name>.go with a pure function of the draft. Let urgent drafts (emergency scale-ups and rollbacks)
+//     pass unless acting would be wrong, and wrap the function in unlessManual if overrides are exempt from it.
+//  2. In the message, give the reason and the field or action that lifts the block, and set Verdict.Until if the end
+//     is known. Callers add what is blocked and by which guard. The message is stored in the status, so it must not
+//     contain values that change at every reconcile.
+//  3. Add it to this list and to TestGuardsAskInThisOrder. The name must not change after a release.
+//  4. If it reads Observed.Nodes, Moves or GroupMoves, extend NeedsFleetState in fleetstate.go. The controller fills
+//     in those fields only when that function asks for them.
+//  5. Add a scenario to testdata/scenarios with one decision that it blocks and one that it lets pass.
+//  6. Document it in docs/reference/clusterscaler.md.
 var guards = []guard{
 	{"mode", unlessManual(guardMode)},
 	{"pause", unlessManual(guardPause)},
