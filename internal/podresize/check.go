@@ -97,7 +97,7 @@ func dryRun(ctx context.Context, c client.Client, pod *corev1.Pod) (verdict, err
 	if message := refusalMessage(err); message != "" {
 		return verdict{refusal: message}, nil
 	} else if err != nil {
-		return verdict{}, fmt.Errorf("checking by a dry run whether a new pod would be admitted in namespace %s: %w", pod.Namespace, err)
+		return verdict{}, fmt.Errorf("creating a pod in namespace %s as a dry run to check admission: %w", pod.Namespace, err)
 	}
 	return verdict{admitted: admitted}, nil
 }
@@ -112,7 +112,7 @@ func (r Replacement) newPod() (*corev1.Pod, error) {
 		pod = fromTemplate(w, "StatefulSet", &w.Spec.Template)
 		addClaims(pod, w.Spec.VolumeClaimTemplates)
 	default:
-		return nil, fmt.Errorf("cannot tell what pods a %T creates", r.Owner)
+		return nil, fmt.Errorf("unsupported pod owner %T", r.Owner)
 	}
 	if Container(pod, r.Container) == nil {
 		return nil, fmt.Errorf("the pod template of %s has no container %q", client.ObjectKeyFromObject(r.Owner), r.Container)

@@ -62,13 +62,13 @@ func hopeless(pod *corev1.Pod, status *corev1.ContainerStatus, kill *Kill, diffe
 	waits := status != nil && status.State.Waiting != nil && status.State.Waiting.Reason == backOff
 	switch {
 	case kill != nil && waits:
-		return fmt.Sprintf("it was OOM-killed at %d MiB and waits in back-off", kill.Limit>>20)
+		return fmt.Sprintf("it was OOM-killed at %d MiB and is in CrashLoopBackOff", kill.Limit>>20)
 	case differs && waits:
-		return "it waits in back-off with its old size"
+		return "it is in CrashLoopBackOff with its old size"
 	case kill != nil && doubtful(pod, kill):
-		return "it was OOM-killed again before it had got its new limit, which its cgroup may never get"
+		return "it was OOM-killed again during the resize, so its cgroup may never get the new limit"
 	case missed(pod, status):
-		return "it is started with its new limit, which its cgroup may never get"
+		return "it restarted during the resize, so its cgroup may never get the new limit"
 	}
 	return ""
 }
@@ -86,7 +86,7 @@ func killedInBackOff(pod *corev1.Pod, container string, want corev1.ResourceRequ
 		return ""
 	}
 	if at := LimitAt(pod, container, end); at > 0 && at < want.Limits.Memory().Value() {
-		return fmt.Sprintf("it was killed (exit code 137) at %d MiB and waits in back-off", at>>20)
+		return fmt.Sprintf("it was killed (exit code 137) at %d MiB and is in CrashLoopBackOff", at>>20)
 	}
 	return ""
 }
@@ -127,11 +127,11 @@ func missed(pod *corev1.Pod, status *corev1.ContainerStatus) bool {
 func resizable(pod *corev1.Pod, c *corev1.Container, status *corev1.ContainerStatus, want corev1.ResourceRequirements) (Step, string) {
 	switch why := notInPlace(c.Resources, want); {
 	case pod.Spec.NodeName == "":
-		return Recreate, "it was never placed with its old size"
+		return Recreate, "it was never scheduled with its old size"
 	case why != "":
-		return Held, why + "; it comes with the next pod"
+		return Held, why + "; the new size applies when the pod is replaced"
 	case status == nil || status.State.Running == nil && !startsAsItWas(pod, status):
-		return Held, "its container is being started"
+		return Held, "waiting for the container to start"
 	}
 	return InPlace, ""
 }
@@ -158,7 +158,7 @@ func startsAsItWas(pod *corev1.Pod, status *corev1.ContainerStatus) bool {
 // notInPlace is why a container cannot get a size where it is; empty if it can. Kubernetes keeps a pod's QoS class.
 func notInPlace(have, want corev1.ResourceRequirements) string {
 	if guaranteed(have) != guaranteed(want) || bestEffort(have) != bestEffort(want) {
-		return "it would change the pod's QoS class"
+		return "an in-place resize would change the pod's QoS class"
 	}
 	return ""
 }
@@ -185,7 +185,7 @@ func equal(a, b corev1.ResourceList) bool {
 func pending(pod *corev1.Pod) (Step, string) {
 	for _, c := range pod.Status.Conditions {
 		if c.Type == corev1.PodResizePending && c.Status == corev1.ConditionTrue {
-			return Held, c.Reason + ": " + c.Message
+			return Held, "the kubelet reports the resize as " + c.Reason + ": " + c.Message
 		}
 	}
 	return Done, ""

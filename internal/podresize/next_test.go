@@ -27,31 +27,31 @@ func TestNextStepOfAPod(t *testing.T) {
 		"it was killed at its old size and runs":              {running(state(started(), killed("a", noon))), large, InPlace, ""},
 		"it asks for what the API server makes of a fraction": {running(has(size("51m", "96Mi", "", "512Mi"))), size("50.5m", "96Mi", "", "512Mi"), Done, ""},
 		"it was killed a moment ago, and before: nobody tells when": {
-			running(state(killed("b", noon), none), func(p *corev1.Pod) { Status(p, "etcd").RestartCount = 3 }), large, Held, "its container is being started",
+			running(state(killed("b", noon), none), func(p *corev1.Pod) { Status(p, "etcd").RestartCount = 3 }), large, Held, "waiting for the container to start",
 		},
 		"it has the size that somebody else gave it, and a note of another one": {
 			running(resized(noon, large), has(size("50m", "96Mi", "", "1Gi")), runsWith(size("50m", "96Mi", "", "1Gi"))), size("50m", "96Mi", "", "1Gi"), Done, "",
 		},
 		"it was dead already when it was resized, and nobody knew": {
 			running(resized(noon.Add(1500*time.Millisecond), large), state(started(), killed("a", noon))),
-			large, Recreate, "it was OOM-killed again before it had got its new limit, which its cgroup may never get",
+			large, Recreate, "it was OOM-killed again during the resize, so its cgroup may never get the new limit",
 		},
 		"it was resized when it was killed, and the kubelet has not looked at it since": {
 			running(state(killed("a", noon), none), resized(noon, large), seen(6)), large, Done, "",
 		},
 		"it was resized when it was killed, and the kubelet finds it not running": {
-			running(state(killed("a", noon), none), resized(noon, large), seen(7)), large, Recreate, "it is started with its new limit, which its cgroup may never get",
+			running(state(killed("a", noon), none), resized(noon, large), seen(7)), large, Recreate, "it restarted during the resize, so its cgroup may never get the new limit",
 		},
 		"it was resized when it was killed, and runs, and the kubelet has not told that it has the size": {
 			running(state(killed("a", noon), none), resized(noon, large), seen(7), state(started(), killed("a", noon))), large, Done, "",
 		},
 		"it was resized when it was killed, and the kubelet puts that off": {
-			running(state(killed("a", noon), none), resized(noon, large), seen(7), waitsFor("Deferred", "node is full")), large, Held, "Deferred: node is full",
+			running(state(killed("a", noon), none), resized(noon, large), seen(7), waitsFor("Deferred", "node is full")), large, Held, "the kubelet reports the resize as Deferred: node is full",
 		},
 		"it was killed a moment ago":         {running(state(killed("a", noon), none)), large, InPlace, ""},
-		"it has ended otherwise just before": {running(state(ended("Error", "a", noon), none)), large, Held, "its container is being started"},
+		"it has ended otherwise just before": {running(state(ended("Error", "a", noon), none)), large, Held, "waiting for the container to start"},
 		"it was killed a moment ago, and before at the same size": {
-			running(state(killed("b", noon.Add(time.Minute)), ended("Error", "a", noon))), large, Held, "its container is being started",
+			running(state(killed("b", noon.Add(time.Minute)), ended("Error", "a", noon))), large, Held, "waiting for the container to start",
 		},
 		"it was killed a moment ago, and long before at the same size": {
 			running(state(killed("b", noon.Add(time.Hour)), killed("a", noon))), large, InPlace, "",
@@ -61,14 +61,14 @@ func TestNextStepOfAPod(t *testing.T) {
 			size("50m", "96Mi", "", "1Gi"), InPlace, "",
 		},
 		"the kubelet has not told of its container": {
-			running(func(p *corev1.Pod) { p.Status.ContainerStatuses = nil }), large, Held, "its container is being started",
+			running(func(p *corev1.Pod) { p.Status.ContainerStatuses = nil }), large, Held, "waiting for the container to start",
 		},
-		"its image is being fetched": {running(state(waits("ContainerCreating"), none)), large, Held, "its container is being started"},
+		"its image is being fetched": {running(state(waits("ContainerCreating"), none)), large, Held, "waiting for the container to start"},
 		"it was killed at its old size and waits in back-off": {
-			running(state(backsOff, killed("a", noon))), large, Recreate, "it was OOM-killed at 512 MiB and waits in back-off",
+			running(state(backsOff, killed("a", noon))), large, Recreate, "it was OOM-killed at 512 MiB and is in CrashLoopBackOff",
 		},
 		"it has ended otherwise and waits in back-off with its old size": {
-			running(state(backsOff, ended("Error", "a", noon))), large, Recreate, "it waits in back-off with its old size",
+			running(state(backsOff, ended("Error", "a", noon))), large, Recreate, "it is in CrashLoopBackOff with its old size",
 		},
 		"it has ended otherwise and waits in back-off with its size": {
 			running(state(backsOff, ended("Error", "a", noon))), small, Done, "",
@@ -78,18 +78,18 @@ func TestNextStepOfAPod(t *testing.T) {
 		},
 		"it was resized after it was killed, and waits in back-off": {
 			running(state(none, killed("a", noon)), resized(noon.Add(time.Second), large), state(backsOff, killed("a", noon))),
-			large, Recreate, "it was OOM-killed at 512 MiB and waits in back-off",
+			large, Recreate, "it was OOM-killed at 512 MiB and is in CrashLoopBackOff",
 		},
 		"it was resized after it was killed, and runs": {
 			running(state(started(), killed("a", noon)), resized(noon.Add(time.Second), large)), large, Done, "",
 		},
 		"it was killed again while it was resized": {
 			running(state(started(), killed("a", noon)), resized(noon.Add(time.Second), large), state(started(), killed("b", noon.Add(2*time.Second)))),
-			large, Recreate, "it was OOM-killed again before it had got its new limit, which its cgroup may never get",
+			large, Recreate, "it was OOM-killed again during the resize, so its cgroup may never get the new limit",
 		},
 		"it was killed for the first time while it was resized": {
 			running(resized(noon, large), state(killed("a", noon), none)),
-			large, Recreate, "it was OOM-killed again before it had got its new limit, which its cgroup may never get",
+			large, Recreate, "it was OOM-killed again during the resize, so its cgroup may never get the new limit",
 		},
 		"a running container has got the resize": {
 			running(state(started(), killed("a", noon)), resized(noon.Add(time.Second), large), runsWith(large)), large, Settle, "",
@@ -103,7 +103,7 @@ func TestNextStepOfAPod(t *testing.T) {
 		"it was killed soon after a running container had got the resize": {
 			running(resized(noon, large), hasSettled, state(started(), killed("a", noon.Add(time.Second))), runsWith(large)), large, Done, "",
 		},
-		"its node can never have the size": {running(wasRefused(large)), large, Held, "Infeasible: the node is too small"},
+		"its node can never have the size": {running(wasRefused(large)), large, Held, "admission rejected the new size: the node is too small"},
 		"its node can never have another size": {
 			running(wasRefused(large)), size("50m", "96Mi", "", "600Mi"), InPlace, "",
 		},
@@ -113,11 +113,11 @@ func TestNextStepOfAPod(t *testing.T) {
 		},
 		"it was killed while it was resized, and a larger one is decided by now": {
 			running(state(started(), killed("a", noon)), resized(noon.Add(time.Second), large), state(started(), killed("b", noon.Add(2*time.Second)))),
-			size("50m", "96Mi", "", "1Gi"), Recreate, "it was OOM-killed again before it had got its new limit, which its cgroup may never get",
+			size("50m", "96Mi", "", "1Gi"), Recreate, "it was OOM-killed again during the resize, so its cgroup may never get the new limit",
 		},
 		"it was killed a minute after a resize that the kubelet has put off": {
 			running(resized(noon, large), waitsFor("Deferred", "node is full"), state(started(), killed("b", noon.Add(time.Minute)))),
-			large, Recreate, "it was OOM-killed again before it had got its new limit, which its cgroup may never get",
+			large, Recreate, "it was OOM-killed again during the resize, so its cgroup may never get the new limit",
 		},
 		"it was killed while the kubelet puts off a resize of its CPU alone": {
 			running(resized(noon, size("500m", "96Mi", "", "512Mi")), waitsFor("Deferred", "node is full"), state(started(), killed("b", noon.Add(time.Minute)))),
@@ -127,23 +127,23 @@ func TestNextStepOfAPod(t *testing.T) {
 			running(func(p *corev1.Pod) { Status(p, "neighbour").State = backsOff }), large, InPlace, "",
 		},
 		"no node was found for it": {
-			running(func(p *corev1.Pod) { p.Spec.NodeName, p.Status.ContainerStatuses = "", nil }), large, Recreate, "it was never placed with its old size",
+			running(func(p *corev1.Pod) { p.Spec.NodeName, p.Status.ContainerStatuses = "", nil }), large, Recreate, "it was never scheduled with its old size",
 		},
 		"no node was found for it with its size": {
 			running(func(p *corev1.Pod) { p.Spec.NodeName, p.Status.ContainerStatuses = "", nil }), small, Done, "",
 		},
 		"its requests would become its limits": {
-			running(), size("50m", "512Mi", "50m", "512Mi"), Held, "it would change the pod's QoS class; it comes with the next pod",
+			running(), size("50m", "512Mi", "50m", "512Mi"), Held, "an in-place resize would change the pod's QoS class; the new size applies when the pod is replaced",
 		},
 		"its requests would no longer be its limits": {
 			running(has(size("50m", "512Mi", "50m", "512Mi"))), size("50m", "512Mi", "50m", "768Mi"), Held,
-			"it would change the pod's QoS class; it comes with the next pod",
+			"an in-place resize would change the pod's QoS class; the new size applies when the pod is replaced",
 		},
 		"requests and limits stay the same as each other": {
 			running(has(size("50m", "512Mi", "50m", "512Mi"))), size("50m", "768Mi", "50m", "768Mi"), InPlace, "",
 		},
 		"nothing of it asks for anything so far": {
-			running(has(size("", "", "", "")), func(p *corev1.Pod) { Container(p, "neighbour").Resources = size("", "", "", "") }), large, Held, "it would change the pod's QoS class; it comes with the next pod",
+			running(has(size("", "", "", "")), func(p *corev1.Pod) { Container(p, "neighbour").Resources = size("", "", "", "") }), large, Held, "an in-place resize would change the pod's QoS class; the new size applies when the pod is replaced",
 		},
 		"it has a memory limit that the size does not set": {
 			running(), size("50m", "96Mi", "", ""), Done, "",
@@ -157,13 +157,13 @@ func TestNextStepOfAPod(t *testing.T) {
 		},
 		"it was resized after exit code 137 without an OOM kill, and waits in back-off": {
 			running(state(none, ended("Error", "a", noon)), resized(noon.Add(time.Second), large), state(backsOff, ended("Error", "a", noon))),
-			large, Recreate, "it was killed (exit code 137) at 512 MiB and waits in back-off",
+			large, Recreate, "it was killed (exit code 137) at 512 MiB and is in CrashLoopBackOff",
 		},
 		"the kubelet has no room for it now": {
-			running(waitsFor("Deferred", "node is full")), small, Held, "Deferred: node is full",
+			running(waitsFor("Deferred", "node is full")), small, Held, "the kubelet reports the resize as Deferred: node is full",
 		},
 		"the kubelet can never do it": {
-			running(waitsFor("Infeasible", "node is too small")), small, Held, "Infeasible: node is too small",
+			running(waitsFor("Infeasible", "node is too small")), small, Held, "the kubelet reports the resize as Infeasible: node is too small",
 		},
 		"a smaller one is decided, because the kubelet can never do the other": {
 			running(has(size("50m", "96Mi", "", "99Gi")), waitsFor("Infeasible", "node is too small")), small, InPlace, "",

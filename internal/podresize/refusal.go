@@ -51,10 +51,13 @@ func (r *refusal) blocks(step Step) bool {
 }
 
 func (r *refusal) reason() string {
-	if r.Kind == notResizable {
-		return r.Message + "; it comes with the next pod"
+	switch {
+	case r.Kind == notResizable:
+		return r.Message + "; the new size applies when the pod is replaced"
+	case ExceedsNode(r.Message):
+		return "the new size does not fit on the node: " + r.Message
 	}
-	return "Infeasible: " + r.Message
+	return "admission rejected the new size: " + r.Message
 }
 
 // reported is the message that callers act on; empty for no refusal.

@@ -41,7 +41,7 @@ func (c *Calendar) At(w v1alpha1.MaintenanceWindow, now time.Time) State {
 func (c *Calendar) Maintenance(l *policy.Layers, now time.Time) (m model.Maintenance, wrong string) {
 	all, by := l.Maintenance()
 	if len(all) == 0 {
-		return model.Maintenance{Says: "spec.maintenance has none"}, ""
+		return model.Maintenance{Says: "no window is configured; add one to spec.maintenance"}, ""
 	}
 	for i := range all {
 		s := c.At(all[i], now)
@@ -73,11 +73,13 @@ func (c *Calendar) Freeze(l *policy.Layers, now time.Time) (f model.Freeze) {
 			one := &p.Spec.Freezes[i]
 			switch s := c.At(Window(one), now); {
 			case s.Unread:
-				f.Doubt = fmt.Sprintf("%s has a freeze (%s) of which nobody can tell when it is: %s", policy.Name(p), one.Reason, s.Wrong)
+				f.Doubt = fmt.Sprintf("%s has an invalid freeze (%s), which blocks scale-downs and restarts: %s",
+					policy.Name(p), one.Reason, s.Wrong)
 			case s.Open:
-				wait := model.Wait{Says: fmt.Sprintf("frozen: %s (%s)", one.Reason, policy.Name(p)), Until: s.Until}
+				wait := model.Wait{Says: fmt.Sprintf("change freeze: %s (spec.freezes of %s)", one.Reason, policy.Name(p)),
+					Until: s.Until}
 				if s.Endless {
-					wait.Says += ", for ever"
+					wait.Says += "; it never ends"
 				}
 				f.Choices = f.Choices.Longer(wait)
 				if one.Rescues != nil && !*one.Rescues {

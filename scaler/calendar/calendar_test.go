@@ -84,14 +84,14 @@ func TestFreezes(t *testing.T) {
 	}{
 		"none":                {"2026-11-27T13:00:00Z", nil, "", "", ""},
 		"before":              {"2026-11-26T23:59:59Z", []v1alpha1.Freeze{shop, strict}, "", "", ""},
-		"in one":              {"2026-11-28T13:00:00Z", []v1alpha1.Freeze{shop, strict}, "2026-12-01T00:00:00Z frozen: Black Friday (ScalingPolicy x/shop)", "", ""},
-		"in two":              {"2026-11-27T13:00:00Z", []v1alpha1.Freeze{strict, shop}, "2026-12-01T00:00:00Z frozen: Black Friday (ScalingPolicy x/shop)", "2026-11-27T14:00:00Z frozen: the sale (ScalingPolicy x/shop)", ""},
-		"in overlapping":      {"2026-11-27T13:00:00Z", []v1alpha1.Freeze{{Schedule: "0 0 * 11 *", Duration: lasting("", "24h", "").Duration, Reason: "November"}}, "2026-12-01T00:00:00Z frozen: November (ScalingPolicy x/shop)", "", ""},
-		"for ever":            {"2026-11-27T13:00:00Z", []v1alpha1.Freeze{shop, {Schedule: "* * * * *", Duration: lasting("", "168h", "").Duration, Reason: "never again"}}, "0001-01-01T00:00:00Z frozen: never again (ScalingPolicy x/shop), for ever", "", ""},
-		"each day, in Berlin": {"2026-11-27T13:00:00Z", []v1alpha1.Freeze{{Schedule: "0 0 * * *", TimeZone: "Europe/Berlin", Duration: lasting("", "24h", "").Duration, Reason: "a day"}}, "0001-01-01T00:00:00Z frozen: a day (ScalingPolicy x/shop), for ever", "", ""},
-		"for 11 months":       {"2026-11-27T13:00:00Z", []v1alpha1.Freeze{{Schedule: "0 0 1 8 *", Duration: lasting("", "8000h", "").Duration, Reason: "long"}}, "2027-06-30T08:00:00Z frozen: long (ScalingPolicy x/shop)", "", ""},
+		"in one":              {"2026-11-28T13:00:00Z", []v1alpha1.Freeze{shop, strict}, "2026-12-01T00:00:00Z change freeze: Black Friday (spec.freezes of ScalingPolicy x/shop)", "", ""},
+		"in two":              {"2026-11-27T13:00:00Z", []v1alpha1.Freeze{strict, shop}, "2026-12-01T00:00:00Z change freeze: Black Friday (spec.freezes of ScalingPolicy x/shop)", "2026-11-27T14:00:00Z change freeze: the sale (spec.freezes of ScalingPolicy x/shop)", ""},
+		"in overlapping":      {"2026-11-27T13:00:00Z", []v1alpha1.Freeze{{Schedule: "0 0 * 11 *", Duration: lasting("", "24h", "").Duration, Reason: "November"}}, "2026-12-01T00:00:00Z change freeze: November (spec.freezes of ScalingPolicy x/shop)", "", ""},
+		"for ever":            {"2026-11-27T13:00:00Z", []v1alpha1.Freeze{shop, {Schedule: "* * * * *", Duration: lasting("", "168h", "").Duration, Reason: "never again"}}, "0001-01-01T00:00:00Z change freeze: never again (spec.freezes of ScalingPolicy x/shop); it never ends", "", ""},
+		"each day, in Berlin": {"2026-11-27T13:00:00Z", []v1alpha1.Freeze{{Schedule: "0 0 * * *", TimeZone: "Europe/Berlin", Duration: lasting("", "24h", "").Duration, Reason: "a day"}}, "0001-01-01T00:00:00Z change freeze: a day (spec.freezes of ScalingPolicy x/shop); it never ends", "", ""},
+		"for 11 months":       {"2026-11-27T13:00:00Z", []v1alpha1.Freeze{{Schedule: "0 0 1 8 *", Duration: lasting("", "8000h", "").Duration, Reason: "long"}}, "2027-06-30T08:00:00Z change freeze: long (spec.freezes of ScalingPolicy x/shop)", "", ""},
 		"never":               {"2026-11-27T13:00:00Z", []v1alpha1.Freeze{{Schedule: "0 0 30 2 *", Duration: shop.Duration, Reason: "no day"}}, "", "", ""},
-		"unreadable":          {"2026-11-27T13:00:00Z", []v1alpha1.Freeze{{Schedule: "0 0 * * *", TimeZone: "Berlin", Duration: shop.Duration, Reason: "a typo"}}, "", "", `there is no time zone "Berlin"`},
+		"unreadable":          {"2026-11-27T13:00:00Z", []v1alpha1.Freeze{{Schedule: "0 0 * * *", TimeZone: "Berlin", Duration: shop.Duration, Reason: "a typo"}}, "", "", `unknown time zone "Berlin"`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := v1alpha1.ScalingPolicy{Spec: v1alpha1.ScalingPolicySpec{Freezes: tc.freezes}}

@@ -58,17 +58,19 @@ func change(t time.Time) time.Time {
 func read(w *v1alpha1.MaintenanceWindow) (schedule, error) {
 	zone, err := time.LoadLocation(w.TimeZone)
 	if err != nil || w.TimeZone == "Local" {
-		return schedule{}, fmt.Errorf("there is no time zone %q: write a name such as Europe/Berlin, or leave it out for UTC", w.TimeZone)
+		return schedule{}, fmt.Errorf("unknown time zone %q: use an IANA name such as Europe/Berlin, or omit it for UTC",
+			w.TimeZone)
 	}
 	if strings.Contains(w.Schedule, "=") { // the parser takes a time zone there, too
-		return schedule{}, fmt.Errorf("the schedule %q has a time zone: write that in timeZone", w.Schedule)
+		return schedule{}, fmt.Errorf("schedule %q contains a time zone: set timeZone instead", w.Schedule)
 	}
 	parsed, err := fields.Parse(w.Schedule)
 	if err == nil && slices.ContainsFunc(strings.Fields(w.Schedule), func(f string) bool { return strings.Trim(f, ",") == "" }) {
 		err = errors.New("a field is empty") // which the parser takes for never
 	}
 	if err != nil {
-		return schedule{}, fmt.Errorf("the schedule %q cannot be read (%w): write minute, hour, day of month, month and day of week, such as 0 3 * * 0", w.Schedule, err)
+		return schedule{}, fmt.Errorf("invalid schedule %q (%w): use five cron fields (minute, hour, day of month, "+
+			"month, day of week), such as 0 3 * * 0", w.Schedule, err)
 	}
 	return schedule{parsed.(*cron.SpecSchedule), zone}, nil // it makes others of words such as @every alone, which are refused
 }
@@ -80,7 +82,7 @@ func Parse(text, zone string) (cron.Schedule, error) {
 		return nil, err
 	}
 	if s.Next(time.Unix(0, 0)).IsZero() {
-		return nil, fmt.Errorf("the schedule %q never comes: write a day that there is", text)
+		return nil, fmt.Errorf("schedule %q never fires: use a date that exists", text)
 	}
 	return s, nil
 }

@@ -41,7 +41,7 @@ func newWindow(w *v1alpha1.MaintenanceWindow) *window {
 		return &window{never: State{Wrong: err.Error(), Unread: true}}
 	}
 	if s.Next(some).IsZero() {
-		return &window{never: State{Wrong: fmt.Sprintf("the schedule %q never comes: write a day that there is", w.Schedule)}}
+		return &window{never: State{Wrong: fmt.Sprintf("schedule %q never fires: use a date that exists", w.Schedule)}}
 	}
 	last, gap := s.day()
 	out := &window{schedule: s, lasts: w.Duration.Duration, last: last, joined: time.Duration(gap)*time.Minute <= w.Duration.Duration}

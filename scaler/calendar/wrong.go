@@ -18,7 +18,9 @@ func (c *Calendar) Wrong(p *v1alpha1.ScalingPolicy, now time.Time) string {
 		case state.Wrong != "":
 			all = append(all, fmt.Sprintf("spec.freezes[%d]: %s", i, state.Wrong))
 		case state.Endless:
-			all = append(all, fmt.Sprintf("spec.freezes[%d]: it never ends, for %q comes again before %s are over: write a shorter duration, or a pause", i, f.Schedule, policy.Short(f.Duration.Duration)))
+			all = append(all, fmt.Sprintf("spec.freezes[%d]: the freeze never ends, "+
+				"because %q fires again within its duration of %s; shorten the duration, or use spec.pause",
+				i, f.Schedule, policy.Short(f.Duration.Duration)))
 		}
 	}
 	return strings.Join(append(all, c.Unread(p.Spec.Maintenance, now)...), "; ")

@@ -9,7 +9,8 @@ import (
 // cpuBound: a pod uses nearly all the CPU that it has asked for, for as long as the policy wants that, or its limit holds it back.
 func cpuBound(s *sight) model.Cause {
 	c := model.Cause{
-		Says: "it uses the CPU that it has asked for, or is held back by its CPU limit", Helps: "more CPU", CPU: model.Helps,
+		Says: "the container is using up its CPU request or is throttled at its CPU limit", Helps: "more CPU",
+		CPU: model.Helps,
 	}
 	for i := range s.o.Pods {
 		pod := &s.o.Pods[i]
@@ -25,7 +26,7 @@ func cpuBound(s *sight) model.Cause {
 			c.Evidence = append(c.Evidence, fmt.Sprintf("%s uses %d%% to %d%% of its request of %s", pod.Name, used.least, used.most, model.Short(model.CPU, pod.Actual.Requests.CPU)))
 		}
 		if held {
-			c.Evidence = append(c.Evidence, fmt.Sprintf("%s is throttled in %d%% of the scheduler's periods", pod.Name, pod.Throttled))
+			c.Evidence = append(c.Evidence, fmt.Sprintf("%s is throttled in %d%% of CFS periods", pod.Name, pod.Throttled))
 		}
 	}
 	if c.Confidence == 0 {

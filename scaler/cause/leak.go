@@ -53,10 +53,12 @@ func (s *sight) rises(peaks []model.Sample) model.Cause {
 	}
 	return model.Cause{
 		Memory: model.Delays,
-		Says:   "its memory rises along a line for hours, and nothing of it is given back: a leak, or data that only grows",
-		Helps:  "find what it keeps (a heap profile, the number of objects), or restart it now and then; more memory lasts for a while only",
-		Evidence: []string{fmt.Sprintf("from %s to %s in %s, along a line (coefficient of determination %.2f)",
-			model.Short(model.Memory, first.Memory), model.Short(model.Memory, last.Memory), last.At.Sub(first.At), fit)},
+		Says:   "memory usage has grown linearly for hours without being released: a leak, or steadily growing data",
+		Helps: "check a heap profile and the object counts, or restart the component periodically; " +
+			"more memory only delays the OOM kill",
+		Evidence: []string{fmt.Sprintf("grew from %s to %s in %s (linear fit, R-squared %.2f)",
+			model.Short(model.Memory, first.Memory), model.Short(model.Memory, last.Memory),
+			model.ShortDuration(last.At.Sub(first.At)), fit)},
 	}
 }
 

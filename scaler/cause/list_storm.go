@@ -40,19 +40,20 @@ func listStorm(s *sight) model.Cause {
 	}
 	c := model.Cause{
 		Confidence: likely - 5, CPU: model.CannotHelp, Replicas: model.CannotHelp,
-		Says: fmt.Sprintf("most of the API server's work comes through flow schema %s (priority level %s), in requests as wide as lists of many or large objects", short(top.Schema), short(top.Level)),
-		Helps: "find the client in the audit log by that flow schema; let it watch instead of listing again, or list by pages; until then give it " +
-			"a priority level of its own with few seats",
-		Evidence: []string{fmt.Sprintf("%s asks for %.1f of %.1f seats in a second with %.1f requests: %.1f seats each",
+		Says: fmt.Sprintf("most API server load comes from FlowSchema %s (priority level %s), "+
+			"in requests as expensive as large LISTs", short(top.Schema), short(top.Level)),
+		Helps: "find the client of that FlowSchema in the audit log and make it watch or paginate; meanwhile give it " +
+			"its own priority level with few seats",
+		Evidence: []string{fmt.Sprintf("%s uses %.1f of %.1f seats/s with %.1f requests/s (%.1f seats per request)",
 			top.Schema, top.Work, total, asked, top.Work/asked)},
 	}
 	if strained {
 		c.Confidence = sure
 	}
 	if s.goesOn() {
-		c.CPU, c.Helps = "", c.Helps+". It has gone on for hours, so that CPU is not held back any longer: others need it, too"
+		c.CPU, c.Helps = "", c.Helps+". The load has lasted for hours, so CPU scale-up is no longer blocked"
 	} else {
-		c.Helps += ". More CPU would only be used up by it"
+		c.Helps += ". The client would consume any additional CPU"
 	}
 	return c
 }

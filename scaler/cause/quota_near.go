@@ -17,8 +17,8 @@ const (
 // quotaNear: the database of etcd is about to reach its quota, at which etcd takes no changes any more.
 func quotaNear(s *sight) model.Cause {
 	c := model.Cause{
-		Memory: model.CannotHelp, Says: "the database of etcd is close to its quota, at which it takes no changes any more",
-		Helps: "delete or compact what is stored, or raise the quota (--quota-backend-bytes)",
+		Memory: model.CannotHelp, Says: "the etcd database is close to its quota, at which etcd rejects writes",
+		Helps: "delete objects or compact etcd, or raise the quota (--quota-backend-bytes)",
 	}
 	for i := range s.o.Pods {
 		pod := &s.o.Pods[i]
@@ -27,10 +27,10 @@ func quotaNear(s *sight) model.Cause {
 			continue
 		}
 		if e.Used > 0 && float64(e.Used)*100 < float64(e.Size)*loose {
-			c.Helps = "defragment etcd, most of whose database is free, or raise the quota (--quota-backend-bytes)"
+			c.Helps = "defragment etcd (most of the database is free space), or raise the quota (--quota-backend-bytes)"
 		}
 		c.Confidence = sure + 5
-		c.Evidence = append(c.Evidence, fmt.Sprintf("%s: %s of a quota of %s%s",
+		c.Evidence = append(c.Evidence, fmt.Sprintf("%s: database size %s, quota %s%s",
 			pod.Name, model.Short(model.Memory, e.Size), model.Short(model.Memory, e.Quota), inUse(e)))
 	}
 	if c.Confidence == 0 {
@@ -44,5 +44,5 @@ func inUse(e *model.Etcd) string {
 	if e.Used <= 0 {
 		return ""
 	}
-	return ", of which " + model.Short(model.Memory, e.Used) + " are in use"
+	return ", in use " + model.Short(model.Memory, e.Used)
 }

@@ -37,10 +37,11 @@ func seatsFull(s *sight) model.Cause {
 	if c.Confidence == 0 {
 		return none
 	}
-	c.Says = "requests wait for a seat or are turned away: of " + named(full)
-	c.Helps = "raise the priority level's nominalConcurrencyShares, the API server's requests in flight or its replicas, or slow the client down"
+	c.Says = "requests are queued or rejected with 429 because of the concurrency limit of " + named(full)
+	c.Helps = "raise the priority level's nominalConcurrencyShares, the API server's in-flight request limits or its " +
+		"replicas, or rate-limit the client"
 	if c.CPU == model.CannotHelp {
-		c.Says, c.Helps = c.Says+"; it has CPU to spare meanwhile", c.Helps+"; more CPU cannot"
+		c.Says, c.Helps = c.Says+"; CPU is not the bottleneck", c.Helps+"; more CPU will not help"
 	}
 	c.Evidence = lines(c.Evidence)
 	return c
@@ -60,8 +61,9 @@ func (s *sight) sureOfSeats(pod *model.Pod, rejects bool) int64 {
 // fullLevels are those of one API server, with the flow schema that most of what was turned away came through.
 func (s *sight) fullLevels(pod *model.Pod, a *model.APIServer, c *model.Cause) (full []string, rejects bool) {
 	if len(a.Levels) == 0 && s.over(a.Rejected, turnedAway) {
-		c.Evidence = append(c.Evidence, fmt.Sprintf("%s turns away %.1f of %.1f requests in a second", pod.Name, a.Rejected, a.Requests))
-		return []string{"all that it takes at once"}, true
+		c.Evidence = append(c.Evidence, fmt.Sprintf("%s rejects %.1f of %.1f requests/s with 429",
+			pod.Name, a.Rejected, a.Requests))
+		return []string{"the API server"}, true
 	}
 	for i := range a.Levels {
 		l := &a.Levels[i]
@@ -72,10 +74,11 @@ func (s *sight) fullLevels(pod *model.Pod, a *model.APIServer, c *model.Cause) (
 		rejects = rejects || away
 		name, through := "priority level "+short(l.Name), schemaOf(a.Flows, l.Name)
 		if through != "" {
-			name += " (flow schema " + short(through) + ")"
+			name += " (FlowSchema " + short(through) + ")"
 		}
 		full = append(full, name)
-		c.Evidence = append(c.Evidence, fmt.Sprintf("%s: %s has %.0f seats, %.0f are taken, %.0f requests wait, %.1f in a second are turned away%s",
+		c.Evidence = append(c.Evidence, fmt.Sprintf("%s: %s has %.0f seats, %.0f in use, %.0f requests queued, "+
+			"%.1f/s rejected%s",
 			pod.Name, name, l.Seats, l.Executing, l.Queued, l.Rejected, because(l.Reason)))
 	}
 	return full, rejects

@@ -18,8 +18,8 @@ const (
 // slowDisk: etcd waits for its disk. Of an API server it is told when that waits for such an etcd.
 func slowDisk(s *sight) model.Cause {
 	c := model.Cause{
-		Says:  "etcd waits for its disk",
-		Helps: "a faster disk for etcd, or one that it shares with nobody",
+		Says:  "etcd disk latency is high",
+		Helps: "give etcd a faster or dedicated disk",
 	}
 	if etcd := s.o.Beside["etcd"]; etcd != nil {
 		return s.behindSlowDisk(etcd, c)
@@ -55,7 +55,8 @@ func (s *sight) disk(pod *model.Pod, c *model.Cause) {
 	if c.Confidence = max(c.Confidence, likely); fsync && commit {
 		c.Confidence = sure
 	}
-	c.Evidence = append(c.Evidence, fmt.Sprintf("%s: p99 of fsync is %s (%.0f in a second; 10ms is good), of commits %s (%.0f in a second; 25ms is good)",
+	c.Evidence = append(c.Evidence, fmt.Sprintf("%s: WAL fsync p99 %s (%.0f/s; should be below 10ms), "+
+		"backend commit p99 %s (%.0f/s; should be below 25ms)",
 		pod.Name, ms(r.Etcd.Fsync.P99), r.Etcd.Fsync.Count, ms(r.Etcd.Commit.P99), r.Etcd.Commit.Count))
 }
 
@@ -75,7 +76,7 @@ func (s *sight) storageBeside() (all []string) {
 }
 
 func storageWords(pod *model.Pod, l *model.Latency) string {
-	return fmt.Sprintf("%s waits for etcd: p99 %s, mean %s (%.0f in a second)", pod.Name, ms(l.P99), ms(l.Mean), l.Count)
+	return fmt.Sprintf("%s: etcd request latency p99 %s, mean %s (%.0f/s)", pod.Name, ms(l.P99), ms(l.Mean), l.Count)
 }
 
 // behindSlowDisk is what etcd's disk does to an API server: nothing unless that is answered slowly.
@@ -93,7 +94,7 @@ func (s *sight) behindSlowDisk(etcd []model.Pod, c model.Cause) model.Cause {
 		return none
 	}
 	c.Confidence -= 10 // there are other reasons for slow answers
-	c.Says, c.CPU, c.Memory = "it waits for etcd, which waits for its disk", model.CannotHelp, model.CannotHelp
+	c.Says, c.CPU, c.Memory = "the API server is slowed down by high etcd disk latency", model.CannotHelp, model.CannotHelp
 	c.Evidence = lines(c.Evidence)
 	return c
 }

@@ -34,7 +34,7 @@ func slowWebhook(s *sight) model.Cause {
 				c.Confidence = max(c.Confidence, likely+5)
 			}
 			c.Confidence = max(c.Confidence, maybe+5)
-			c.Evidence = append(c.Evidence, fmt.Sprintf("%s asks %s %.1f times in a second: mean %s, p99 %s, %.1f failed or refused",
+			c.Evidence = append(c.Evidence, fmt.Sprintf("%s calls %s %.1f times/s: mean %s, p99 %s, %.1f/s failed or denied",
 				pod.Name, short(w.Name), w.Calls, ms(w.Latency.Mean), ms(w.Latency.P99), w.Rejected))
 		}
 		for i := range r.APIServer.Levels {
@@ -47,8 +47,9 @@ func slowWebhook(s *sight) model.Cause {
 	if c.Confidence == 0 {
 		return none
 	}
-	c.Says = "changes wait for admission webhook " + named(slow)
-	c.Helps = "repair the webhook or what it asks, lower its timeoutSeconds, or narrow its rules and selectors; nothing that the API server gets makes it faster"
+	c.Says = "writes are slowed down by admission webhook " + named(slow)
+	c.Helps = "fix the webhook or its backend, lower its timeoutSeconds, or narrow its rules and selectors; " +
+		"scaling the API server will not help"
 	c.Evidence = lines(c.Evidence)
 	return c
 }

@@ -17,17 +17,18 @@ func tooSmallFromBirth(s *sight) model.Cause {
 		return none
 	}
 	c := model.Cause{
-		Says:  "it was too small from the beginning: it had trouble within an hour of its birth, and had never been larger",
-		Helps: "a larger preset, or bounds.min, for the next one of its kind; this one grows",
+		Says:  "the initial size was too small: the component was OOM-killed or throttled within an hour of its creation",
+		Helps: "use a larger preset or bounds.min for similar tenants; the autoscaler scales this one up",
 	}
 	if k := o.Kills; killedYoung(o, s.p) {
 		c.Confidence, c.Memory = sure, model.Helps
-		c.Evidence = append(c.Evidence, fmt.Sprintf("%s was killed at %s, %s after its birth", k[0].Pod, model.Short(model.Memory, k[0].Limit), k[0].At.Sub(o.Born).Round(time.Second)))
+		c.Evidence = append(c.Evidence, fmt.Sprintf("%s was killed at %s, %s after creation",
+			k[0].Pod, model.Short(model.Memory, k[0].Limit), model.ShortDuration(k[0].At.Sub(o.Born).Round(time.Second))))
 	}
 	for i := range o.Pods {
 		if pod := &o.Pods[i]; throttledYoung(o, pod) {
 			c.Confidence, c.CPU = max(c.Confidence, likely), model.Helps
-			c.Evidence = append(c.Evidence, fmt.Sprintf("%s is throttled in %d%% of the scheduler's periods", pod.Name, pod.Throttled))
+			c.Evidence = append(c.Evidence, fmt.Sprintf("%s is throttled in %d%% of CFS periods", pod.Name, pod.Throttled))
 		}
 	}
 	if c.Confidence == 0 {

@@ -16,6 +16,14 @@ func Follows(o *model.Observed, p *model.Policy) bool {
 	return p.Follow && p.Profile && p.Estimate && p.CPU.Enabled && !o.Replaced && o.Size.Limits.CPU == 0
 }
 
+// followDisabled names the field that disables an estimator which needs both follow and the profile.
+func followDisabled(p *model.Policy) string {
+	if !p.Follow {
+		return disabled("follow")
+	}
+	return disabled("estimators.profile")
+}
+
 // followTarget is what share of a CPU request that follows is used after it was too little, in percent.
 const followTarget = 90
 
@@ -107,19 +115,21 @@ func MemoryRequest(o *model.Observed, p *model.Policy) model.Proposal {
 	}
 	switch {
 	case !p.Follow || !p.Profile:
-		return abstain(model.MemoryRequest, "it is switched off")
+		return abstain(model.MemoryRequest, followDisabled(p))
 	case o.Replaced:
-		return abstain(model.MemoryRequest, "another size would replace its pods")
+		return abstain(model.MemoryRequest, "changing the request would replace the pods")
 	case have == 0:
-		return abstain(model.MemoryRequest, "there is no request below a limit")
+		return abstain(model.MemoryRequest, "the container has no memory request below its limit")
 	case need == 0 || o.Profile.Doubt(o.Now) != "":
 		return abstain(model.MemoryRequest, nothing(o, model.Memory))
 	case need*100 >= have*p.FollowBelow && need*100 < have*(100+p.Tolerance):
-		return abstain(model.MemoryRequest, fmt.Sprintf("%d%% of it is needed: it follows below %d%%, and from %d%% on", need*100/have, p.FollowBelow, 100+p.Tolerance))
+		return abstain(model.MemoryRequest, fmt.Sprintf("%d%% of the request is needed; "+
+			"it is adjusted below %d%% (follow.belowPercent) or from %d%%", need*100/have, p.FollowBelow, 100+p.Tolerance))
 	}
 	proposal := model.Proposal{
 		Resource: model.MemoryRequest, Value: need, Less: need < have, Source: "profile",
-		Says: fmt.Sprintf("%s are needed at least, says WorkloadProfile %s, and %s are requested", model.Short(model.Memory, need), o.Profile.Name, model.Short(model.Memory, have)),
+		Says: fmt.Sprintf("at least %s is needed according to WorkloadProfile %s; the request is %s",
+			model.Short(model.Memory, need), o.Profile.Name, model.Short(model.Memory, have)),
 	}
 	if need > have {
 		proposal.Signal = o.Profile.LastSample

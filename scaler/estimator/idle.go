@@ -94,7 +94,7 @@ func contradicted(o *model.Observed, was *model.Idle, r model.Resource) bool {
 // Blind is why nobody knows what all pods use and need now; empty if that is known.
 func Blind(o *model.Observed) string {
 	if o.Metrics != "" {
-		return "usage is not known: " + o.Metrics
+		return "usage metrics are unavailable: " + o.Metrics
 	}
 	live := 0
 	for i := range o.Pods {
@@ -102,12 +102,12 @@ func Blind(o *model.Observed) string {
 		case pod.Terminating:
 			continue
 		case len(pod.Usage) == 0:
-			return "usage of " + pod.Name + " is not known"
+			return "no usage metrics for pod " + pod.Name
 		}
 		live++
 	}
 	if live == 0 {
-		return "it has no pods"
+		return "the component has no pods"
 	}
 	return o.Profile.Doubt(o.Now)
 }
@@ -117,19 +117,20 @@ func busy(o *model.Observed, p *model.Policy, r model.Resource) string {
 	have, s := o.Size.Steered(r), Shrinks(o, p, r)
 	switch {
 	case have == 0:
-		return "the container has neither request nor limit of it"
+		return "the container has no request or limit for this resource"
 	case o.Profile.Of(r).Target == 0:
 		return nothing(o, r)
 	case s.Needs*100 >= have*s.Below:
-		return fmt.Sprintf("%d%% of it may be needed, says WorkloadProfile %s, and it shrinks below %d%%", s.Needs*100/have, o.Profile.Name, s.Below)
+		return fmt.Sprintf("up to %d%% of the current size is needed according to WorkloadProfile %s; "+
+			"scale-down starts below %d%%", s.Needs*100/have, o.Profile.Name, s.Below)
 	case peak(o.Pods, r)*100 >= have*s.Below:
-		return fmt.Sprintf("more than %d%% of it was used a moment ago", s.Below)
+		return fmt.Sprintf("recent usage reached %d%% of the current size or more", s.Below)
 	}
 	return ""
 }
 
 func nothing(o *model.Observed, r model.Resource) string {
-	why := "WorkloadProfile " + o.Profile.Name + " recommends nothing of it"
+	why := "WorkloadProfile " + o.Profile.Name + " has no recommendation for this resource"
 	if says := o.Profile.Of(r).Says; says != "" {
 		why += ": " + says
 	}

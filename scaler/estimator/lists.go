@@ -13,16 +13,18 @@ func ListRoom(o *model.Observed, p *model.Policy) model.Proposal {
 	target, limit := o.Profile.Memory.Target, o.Size.Limits.Memory
 	switch {
 	case !p.Follow || !p.Profile:
-		return abstain(model.Memory, "it is switched off")
+		return abstain(model.Memory, followDisabled(p))
 	case !answersLists[o.Component]:
-		return abstain(model.Memory, o.Component+" answers no lists")
+		return abstain(model.Memory, o.Component+" does not serve LIST requests")
 	case limit == 0 || limit <= o.Size.Requests.Memory:
-		return abstain(model.Memory, "room for lists would be reserved, for the request is the limit")
+		return abstain(model.Memory, "the request equals the limit, so headroom for LIST requests would be reserved on "+
+			"the node")
 	case target == 0 || o.Profile.Doubt(o.Now) != "" || o.Now.Sub(o.Profile.Memory.Since) < starting:
-		return abstain(model.Memory, "it is not known yet what it needs without them")
+		return abstain(model.Memory, "there is no established memory recommendation to add LIST headroom to")
 	}
 	room := target * p.ListRoom / 100
-	says := fmt.Sprintf("room for lists: %d%% of the %s that WorkloadProfile %s recommends", p.ListRoom, model.Short(model.Memory, target), o.Profile.Name)
+	says := fmt.Sprintf("headroom for LIST requests: %d%% of the %s that WorkloadProfile %s recommends",
+		p.ListRoom, model.Short(model.Memory, target), o.Profile.Name)
 	if limit*100 >= room*nearly {
 		return model.Proposal{Resource: model.Memory, Value: min(room, limit), Floor: true, Says: says, Source: "profile"}
 	}

@@ -16,30 +16,30 @@ func OOM(o *model.Observed, p *model.Policy) model.Proposal {
 	kills := limitKills(o, p)
 	switch {
 	case len(kills) == 0 && !p.OOM:
-		return abstain(model.Memory, "its source is switched off")
+		return abstain(model.Memory, disabled("sources.oom"))
 	case killedByNode(o) && newest(kills, o.Size.Limits.Memory) < 0:
 		return abstain(model.Memory, "the node ran out of memory, so a larger limit would not help")
 	case len(kills) == 0:
-		return abstain(model.Memory, "no OOM kill is known")
+		return abstain(model.Memory, "no OOM kill was observed")
 	}
 	limit := o.Size.Limits.Memory
 	if limit == 0 {
-		return abstain(model.Memory, "the container has no memory limit, so another one would not help")
+		return abstain(model.Memory, "the container has no memory limit to raise")
 	}
 	at := newest(kills, limit)
 	if at < 0 {
-		return abstain(model.Memory, "no container was killed at the decided limit")
+		return abstain(model.Memory, "no OOM kill at the current limit")
 	}
 	last := kills[at]
 	if o.Now.Sub(last.At) > p.RepeatWithin {
-		return abstain(model.Memory, "the last OOM kill is too long ago")
+		return abstain(model.Memory, "the last OOM kill is older than estimators.oom.repeatWithin")
 	}
 	base := max(last.Limit, peak(o.Pods, model.Memory))
 	level := escalations(kills[:at+1], p.RepeatWithin)
 	factor := p.Factors[min(level, len(p.Factors))-1]
 	return model.Proposal{
 		Resource: model.Memory, Value: base / 100 * factor, Proven: base, Urgent: true, Source: sourceOf(&last), Signal: last.At, Pod: last.Pod,
-		Says: fmt.Sprintf("%s %s (kill %d of the row): %d%% of %s",
+		Says: fmt.Sprintf("%s %s (escalation step %d): scaling to %d%% of %s",
 			last.Pod, last.Describe(), level, factor, model.Short(model.Memory, base)),
 	}
 }

@@ -14,11 +14,12 @@ func MemoryPressure(o *model.Observed, p *model.Policy) model.Proposal {
 	limit := o.Size.Limits.Memory
 	switch {
 	case !p.Pressure.Enabled:
-		return abstain(model.Memory, "sources.pressure is disabled")
+		return abstain(model.Memory, disabled("sources.pressure"))
 	case limit == 0:
 		return abstain(model.Memory, "the container has no memory limit")
 	case len(o.PressureRescues) >= model.MaxPressureRescues && o.Now.Sub(o.PressureRescues[0]) < p.RepeatWithin:
-		return abstain(model.Memory, fmt.Sprintf("memory pressure has raised it %d times within %s", len(o.PressureRescues), p.RepeatWithin))
+		return abstain(model.Memory, fmt.Sprintf("the limit was already raised %d times for memory pressure within %s",
+			len(o.PressureRescues), model.ShortDuration(p.RepeatWithin)))
 	}
 	for i := range o.Pods {
 		pod := &o.Pods[i]
@@ -29,7 +30,7 @@ func MemoryPressure(o *model.Observed, p *model.Policy) model.Proposal {
 			return model.Proposal{
 				Resource: model.Memory, Value: limit / 100 * p.Pressure.Factor, Proven: limit, Urgent: true,
 				Source: model.PressureSource, Signal: at, Pod: pod.Name,
-				Says: fmt.Sprintf("%s: %d%% of %s", symptom, p.Pressure.Factor, model.Short(model.Memory, limit)),
+				Says: fmt.Sprintf("%s: scaling to %d%% of %s", symptom, p.Pressure.Factor, model.Short(model.Memory, limit)),
 			}
 		}
 	}
@@ -79,9 +80,9 @@ func symptomOf(o *model.Observed, p *model.Policy, pod *model.Pod) string {
 		return "is not ready"
 	case !p.Probe || !servesRequests:
 	case o.Probe.Failing:
-		return "the tenant's probe fails"
+		return "the tenant's API probe is failing"
 	case o.Probe.Slow:
-		return "the tenant answers slowly"
+		return "the tenant's API latency is high"
 	}
 	return ""
 }
@@ -90,7 +91,7 @@ func symptomOf(o *model.Observed, p *model.Policy, pod *model.Pod) string {
 // their request first, and the scheduler places pods by it. The limit grows only if the request would not fit below it.
 func Eviction(o *model.Observed, p *model.Policy) model.Proposal {
 	if !p.Pressure.Enabled {
-		return abstain(model.Memory, "sources.pressure is disabled")
+		return abstain(model.Memory, disabled("sources.pressure"))
 	}
 	for _, k := range slices.Backward(o.Kills) {
 		if k.Cause != model.Evicted || o.Now.Sub(k.At) > p.RepeatWithin || k.Used <= o.Size.Requests.Memory {
@@ -100,7 +101,7 @@ func Eviction(o *model.Observed, p *model.Policy) model.Proposal {
 		proposal := model.Proposal{
 			Resource: model.MemoryRequest, Value: request, Proven: request, Urgent: true,
 			Source: model.PressureSource, Signal: k.At, Pod: k.Pod,
-			Says: fmt.Sprintf("%s %s: a request of %d%% of that", k.Pod, k.Describe(), model.Spare),
+			Says: fmt.Sprintf("%s %s: raising the request to %d%% of that", k.Pod, k.Describe(), model.Spare),
 		}
 		switch limit := o.Size.Limits.Memory; {
 		case limit == 0:

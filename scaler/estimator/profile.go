@@ -22,9 +22,9 @@ func byProfile(o *model.Observed, p *model.Policy, r model.Resource) model.Propo
 	have, known, target := o.Size.Steered(r), o.Profile.Of(r), wanted(o, p, r)
 	switch {
 	case !p.Profile:
-		return abstain(r, "it is switched off")
+		return abstain(r, disabled("estimators.profile"))
 	case have == 0:
-		return abstain(r, "the container has neither request nor limit of it")
+		return abstain(r, "the container has no request or limit for this resource")
 	case o.Profile.Unknown != "":
 		return abstain(r, o.Profile.Unknown)
 	case known.Target == 0:
@@ -34,7 +34,8 @@ func byProfile(o *model.Observed, p *model.Policy, r model.Resource) model.Propo
 	case target > have && o.Profile.Doubt(o.Now) == "":
 		return model.Proposal{
 			Resource: r, Value: target, Proven: peak(o.Pods, r), Source: "profile", Signal: o.Profile.LastSample,
-			Says: fmt.Sprintf("WorkloadProfile %s %s %s, and it has %s", o.Profile.Name, calls(o, p, r), model.Short(r, target), model.Short(r, have)),
+			Says: fmt.Sprintf("WorkloadProfile %s %s %s; the current size is %s",
+				o.Profile.Name, calls(o, p, r), model.Short(r, target), model.Short(r, have)),
 		}
 	}
 	return less(o, p, r)
@@ -44,9 +45,10 @@ func byProfile(o *model.Observed, p *model.Policy, r model.Resource) model.Propo
 func premature(o *model.Observed, r model.Resource) string {
 	switch known := o.Profile.Of(r); {
 	case o.Now.Sub(known.Since) < starting:
-		return fmt.Sprintf("WorkloadProfile %s knows it for less than %s, and programs that start use more than they need", o.Profile.Name, starting)
+		return fmt.Sprintf("WorkloadProfile %s has less than %s of history, and startup usage is not representative",
+			o.Profile.Name, model.ShortDuration(starting))
 	case r == model.Memory && killedByNode(o) && known.Peak*model.Spare/100 <= o.Size.Steered(r):
-		return fmt.Sprintf("WorkloadProfile %s counts an OOM kill that the node caused, and usage needs no more", o.Profile.Name)
+		return fmt.Sprintf("WorkloadProfile %s includes an OOM kill caused by the node; actual usage fits the current size", o.Profile.Name)
 	}
 	return ""
 }
@@ -54,7 +56,7 @@ func premature(o *model.Observed, r model.Resource) string {
 // calls is what a profile does when it calls for more.
 func calls(o *model.Observed, p *model.Policy, r model.Resource) string {
 	if r == model.CPU && Follows(o, p) {
-		return "has seen that the next hours need"
+		return "expects the next hours to need"
 	}
 	return "recommends"
 }
@@ -74,17 +76,27 @@ func less(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal {
 	case spell.Since.IsZero():
 		return abstain(r, busy(o, p, r))
 	case o.Now.Sub(spell.Since) < s.Window:
-		return abstain(r, fmt.Sprintf("less than %d%% of it is needed since %s, and it shrinks when that was so for %s", s.Below, since, s.Window))
+		return abstain(r, fmt.Sprintf("less than %d%% of the current size has been needed since %s; "+
+			"scale-down starts after %s (%s)", s.Below, since, model.ShortDuration(s.Window), windowField(o, p, r)))
 	}
 	value := Enough(o, p, r, &spell)
 	if value >= have {
-		return abstain(r, "not less than it has is needed")
+		return abstain(r, "the current size is needed")
 	}
 	return model.Proposal{
 		Resource: r, Value: value, Proven: spell.Highest, Less: true, Source: "profile",
-		Says: fmt.Sprintf("by WorkloadProfile %s at most %s is needed since %s, %d%% of %s", o.Profile.Name, model.Short(r, spell.Highest), since,
+		Says: fmt.Sprintf("WorkloadProfile %s shows that at most %s has been needed since %s (%d%% of %s)",
+			o.Profile.Name, model.Short(r, spell.Highest), since,
 			spell.Highest*100/have, model.Short(r, have)),
 	}
+}
+
+// windowField names the policy field that sets the stabilization window of a resource.
+func windowField(o *model.Observed, p *model.Policy, r model.Resource) string {
+	if r == model.CPU && Follows(o, p) {
+		return "follow.window"
+	}
+	return "scaleDown.window"
 }
 
 // Enough is what a resource is lowered to after a spell in which it was too large: no less than was recommended in it, and than is used now.

@@ -39,27 +39,27 @@ func TestProfileProposesTheHighestOfItsWindow(t *testing.T) {
 		want   int64 // MiB; 0 if it abstains
 		says   string
 	}{
-		"it has recommended less for longer than the window": {func(*model.Observed) {}, 100, "at most 100Mi is needed since 2026-11-22 14:00:00, 9% of 1024Mi"},
+		"it has recommended less for longer than the window": {func(*model.Observed) {}, 100, "at most 100Mi has been needed since 2026-11-22 14:00:00 (9% of 1024Mi)"},
 		"the highest counts, not the last":                   {func(o *model.Observed) { o.Idle.Memory.Highest = 300 * mi }, 300, "at most 300Mi"},
 		"what is used is let through":                        {func(o *model.Observed) { uses(o, 300*mi) }, 428, "at most 100Mi"},
-		"not for so long":                                    {func(o *model.Observed) { o.Idle.Memory.Since = now.Add(-11 * time.Hour) }, 0, "since 2026-11-22 16:00:00, and it shrinks when that was so for 12h0m0s"},
-		"what may be needed is too much of the size":         {func(o *model.Observed) { o.Profile.Memory.Upper = 410 * mi }, 0, "40% of it may be needed"},
-		"so much was used once in a week":                    {func(o *model.Observed) { o.Profile.Memory.Peak = 350 * mi }, 0, "41% of it may be needed"},
+		"not for so long":                                    {func(o *model.Observed) { o.Idle.Memory.Since = now.Add(-11 * time.Hour) }, 0, "since 2026-11-22 16:00:00; scale-down starts after 12h (scaleDown.window)"},
+		"what may be needed is too much of the size":         {func(o *model.Observed) { o.Profile.Memory.Upper = 410 * mi }, 0, "40% of the current size is needed"},
+		"so much was used once in a week":                    {func(o *model.Observed) { o.Profile.Memory.Peak = 350 * mi }, 0, "41% of the current size is needed"},
 		"half so much was, and is let through, with a fifth": {func(o *model.Observed) { o.Profile.Memory.Peak = 205 * mi }, 246, "at most 246Mi"},
-		"the profile's own policy caps what it recommends":   {func(o *model.Observed) { o.Profile.Memory.Uncapped = 600 * mi }, 0, "58% of it may be needed"},
-		"more than that was used":                            {func(o *model.Observed) { uses(o, 410*mi) }, 0, "more than 40% of it was used a moment ago"},
-		"nothing is recommended":                             {func(o *model.Observed) { o.Profile.Memory = model.Recommendation{Says: "no sample"} }, 0, "recommends nothing of it: no sample"},
+		"the profile's own policy caps what it recommends":   {func(o *model.Observed) { o.Profile.Memory.Uncapped = 600 * mi }, 0, "58% of the current size is needed"},
+		"more than that was used":                            {func(o *model.Observed) { uses(o, 410*mi) }, 0, "recent usage reached 40%"},
+		"nothing is recommended":                             {func(o *model.Observed) { o.Profile.Memory = model.Recommendation{Says: "no sample"} }, 0, "has no recommendation for this resource: no sample"},
 		"there is no profile":                                {func(o *model.Observed) { o.Profile = model.Profile{Unknown: "there is none"} }, 0, "there is none"},
-		"more is recommended":                                {func(o *model.Observed) { o.Profile.Memory.Target = 2048 * mi }, 2048, "recommends 2048Mi, and it has 1024Mi"},
+		"more is recommended":                                {func(o *model.Observed) { o.Profile.Memory.Target = 2048 * mi }, 2048, "recommends 2048Mi; the current size is 1024Mi"},
 		"more is recommended of a program that starts": {func(o *model.Observed) {
 			o.Profile.Memory.Target, o.Profile.Memory.Since = 2048*mi, now.Add(-59*time.Minute)
-		}, 0, "for less than 1h0m0s"},
+		}, 0, "less than 1h of history"},
 		"more was recommended long ago": {func(o *model.Observed) {
 			o.Profile.Memory.Target, o.Profile.LastSample, o.Idle = 2048*mi, now.Add(-time.Hour), model.Spells{}
-		}, 0, "no sample for more than 30m0s"},
+		}, 0, "no sample for more than 30m"},
 		"it was killed a moment ago": {func(o *model.Observed) {
 			o.Kills = []model.Kill{{At: now.Add(-20 * time.Minute), Limit: 600 * mi}}
-		}, 0, "it shrinks when that was so"},
+		}, 0, "scale-down starts after"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			p := MemoryProfile(idle(tc.change), policy())
@@ -165,11 +165,11 @@ func TestRegretComesWithTheFirstSign(t *testing.T) {
 		says   string // empty if there is none
 	}{
 		"all is well": {func(*model.Observed) {}, ""},
-		"a kill":      {func(o *model.Observed) { o.Kills = []model.Kill{{Pod: "a", At: now, Limit: 384 * mi}} }, "regret: a was OOM-killed at 384Mi, after it was made smaller at 02:30:00"},
+		"a kill":      {func(o *model.Observed) { o.Kills = []model.Kill{{Pod: "a", At: now, Limit: 384 * mi}} }, "rollback: a was OOM-killed at 384Mi, after the scale-down at 02:30:00"},
 		"a kill before": {func(o *model.Observed) {
 			o.Kills = []model.Kill{{Pod: "a", At: now.Add(-31 * time.Minute), Limit: 512 * mi}}
 		}, ""},
-		"use above the threshold": {func(o *model.Observed) { uses(o, 380*mi) }, "regret: a uses 380Mi since"},
+		"use above the threshold": {func(o *model.Observed) { uses(o, 380*mi) }, "rollback: a uses 380Mi (above the threshold since"},
 		"use of memory after a step of CPU": {func(o *model.Observed) {
 			o.Lowered.From, o.Lowered.To = o.Size.With(model.CPU, 2*o.Size.Requests.CPU, 0), o.Size
 			uses(o, 380*mi)
@@ -178,7 +178,7 @@ func TestRegretComesWithTheFirstSign(t *testing.T) {
 			}
 		}, ""},
 		"use, while it is unknown": {func(o *model.Observed) { uses(o, 380*mi); o.Metrics = "no answer" }, ""},
-		"not ready for a minute":   {func(o *model.Observed) { o.Pods[0].Ready, o.Pods[0].Turned = false, now.Add(-time.Minute) }, "regret: a is not ready since 02:59:00"},
+		"not ready for a minute":   {func(o *model.Observed) { o.Pods[0].Ready, o.Pods[0].Turned = false, now.Add(-time.Minute) }, "rollback: a has not been ready since 02:59:00"},
 		"not ready for a moment":   {func(o *model.Observed) { o.Pods[0].Ready, o.Pods[0].Turned = false, now.Add(-time.Second) }, ""},
 		"not ready, where pods are being replaced": {func(o *model.Observed) {
 			o.Pods[0].Ready, o.Pods[0].Turned, o.Replaced = false, now.Add(-5*time.Minute), true
@@ -193,7 +193,7 @@ func TestRegretComesWithTheFirstSign(t *testing.T) {
 		"a kill before its pods have it": {func(o *model.Observed) {
 			o.Lowered.Had = time.Time{}
 			o.Kills = []model.Kill{{Pod: "a", At: now, Limit: 512 * mi}}
-		}, "regret: a was OOM-killed at 512Mi"},
+		}, "rollback: a was OOM-killed at 512Mi"},
 		"a kill long after somebody else has changed one of both": {func(o *model.Observed) {
 			o.Size.Requests.CPU++
 			o.Lowered.Had = time.Time{}
@@ -209,7 +209,7 @@ func TestRegretComesWithTheFirstSign(t *testing.T) {
 		"use that was high before, and is told now": {func(o *model.Observed) {
 			uses(o, 380*mi)
 			o.Lowered.At = o.Pods[0].Usage[1].At
-		}, "regret: a uses 380Mi since"},
+		}, "rollback: a uses 380Mi (above the threshold since"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			all := Regret(lowered(tc.change), policy(), &model.Spells{})

@@ -24,7 +24,7 @@ func Regret(o *model.Observed, p *model.Policy, now *model.Spells) (all []model.
 			all = append(all, model.Proposal{
 				Estimator: "regret", Resource: r, Value: value, Proven: before.Requests.Of(r), Urgent: true, Back: true,
 				Source: s.source, Signal: s.at, Pod: s.pod,
-				Says: fmt.Sprintf("regret: %s, after it was made smaller at %s", s.says, o.Lowered.At.UTC().Format(time.TimeOnly)),
+				Says: fmt.Sprintf("rollback: %s, after the scale-down at %s", s.says, o.Lowered.At.UTC().Format(time.TimeOnly)),
 			})
 		}
 	}
@@ -95,7 +95,8 @@ func unseated(o *model.Observed, p *model.Policy, now *model.Spells) sign {
 	if now.Crowded.IsZero() || !o.Lowered.Took(model.Replicas, o.Size) || o.Now.Sub(since) < p.CPU.For {
 		return sign{}
 	}
-	return sign{"requests wait for a seat or are turned away since " + since.UTC().Format(time.TimeOnly), Seats, "", since}
+	return sign{"requests have been queued or rejected with 429 since " + since.UTC().Format(time.TimeOnly), Seats, "",
+		since}
 }
 
 // strained: a pod has begun to use so much that the source calls for more. CPU counts after a step of memory, too: a collector of garbage with less
@@ -115,7 +116,8 @@ func strained(o *model.Observed, r model.Resource, source model.Utilization) sig
 	if pod.Usage[len(pod.Usage)-1].At.Sub(need.since) < source.For && need.projected == 0 {
 		return sign{}
 	}
-	return sign{fmt.Sprintf("%s %s, and has %s", pod.Name, need.says(r), model.Short(r, have)), string(r), pod.Name, need.since}
+	return sign{fmt.Sprintf("%s %s with a size of %s", pod.Name, need.says(r), model.Short(r, have)), string(r),
+		pod.Name, need.since}
 }
 
 // choked: a pod is throttled by its smaller limit so that the source calls for more.
@@ -124,7 +126,7 @@ func choked(o *model.Observed, p *model.Policy) sign {
 	if pod == nil || !p.Throttling.Enabled || o.Size.Limits.CPU == 0 || since.Before(o.Lowered.At) {
 		return sign{}
 	}
-	return sign{fmt.Sprintf("%s is kept from running by its CPU limit in %d%% of the time", pod.Name, percent), "throttling", pod.Name, since}
+	return sign{fmt.Sprintf("%s is CPU-throttled %d%% of the time", pod.Name, percent), "throttling", pod.Name, since}
 }
 
 const (
@@ -147,7 +149,7 @@ func unwell(o *model.Observed) sign {
 			since = o.Lowered.At
 		}
 		if !pod.Ready && !pod.Terminating && o.Now.Sub(since) >= wait {
-			return sign{pod.Name + " is not ready since " + since.UTC().Format(time.TimeOnly), "ready", pod.Name, since}
+			return sign{pod.Name + " has not been ready since " + since.UTC().Format(time.TimeOnly), "ready", pod.Name, since}
 		}
 	}
 	return sign{}
@@ -161,7 +163,8 @@ func unanswered(o *model.Observed) sign {
 	if !begun || probe.At.Sub(probe.Since) < patience {
 		return sign{}
 	}
-	return sign{"the tenant's probe fails since " + probe.Since.UTC().Format(time.TimeOnly) + ": " + probe.Says, "probe", "", probe.Since}
+	return sign{"the tenant's API probe has been failing since " + probe.Since.UTC().Format(time.TimeOnly) +
+		": " + probe.Says, "probe", "", probe.Since}
 }
 
 func later(a, b time.Time) time.Time {

@@ -19,7 +19,8 @@ const Seats = "seats"
 func Replicas(o *model.Observed, p *model.Policy, now *model.Spells, others []model.Proposal) model.Proposal {
 	called := byNeed(o, p, now, others)
 	if have := o.Size.Replicas; have < p.Replicas.Min && called.Value <= have {
-		return another(o, "", time.Time{}, fmt.Sprintf("it has %d, and replicas.min asks for %d", have, p.Replicas.Min))
+		return another(o, "", time.Time{}, fmt.Sprintf("the replica count is %d, but replicas.min is %d",
+			have, p.Replicas.Min))
 	}
 	return called
 }
@@ -33,7 +34,7 @@ func byNeed(o *model.Observed, p *model.Policy, now *model.Spells, others []mode
 	}
 	for i := range others {
 		if one := &others[i]; one.Value > o.Size.Steered(one.Resource) {
-			return abstain(model.Replicas, "more "+string(one.Resource)+" is called for, and without one of them the others would want more still")
+			return abstain(model.Replicas, "a "+string(one.Resource)+" scale-up is proposed, so no replica is removed")
 		}
 	}
 	return fewer(o, p, now)
@@ -74,9 +75,11 @@ func AddedForSeats(p *model.Plan) bool {
 // byCrowd: a burst is over before a server has started.
 func byCrowd(o *model.Observed, p *model.Policy, since time.Time) model.Proposal {
 	if o.Now.Sub(since) < p.CPU.For {
-		return abstain(model.Replicas, fmt.Sprintf("requests wait for a seat or are turned away for less than %s", p.CPU.For))
+		return abstain(model.Replicas, fmt.Sprintf("requests have been queued or rejected with 429 for less than %s "+
+			"(sources.cpu.for)", model.ShortDuration(p.CPU.For)))
 	}
-	return another(o, Seats, since, fmt.Sprintf("requests wait for a seat or are turned away since %s, and more CPU cannot help: another API server has seats of its own",
+	return another(o, Seats, since, fmt.Sprintf("requests have been queued or rejected with 429 since %s and more CPU "+
+		"would not help; another API server adds APF seats",
 		since.UTC().Format(time.TimeOnly)))
 }
 
@@ -97,17 +100,18 @@ func byCPU(o *model.Observed, p *model.Policy, calls *model.Proposal, others []m
 	most, byNode := ceiling(o, p, drafted(others))
 	switch {
 	case most == "":
-		return abstain(model.Replicas, "more CPU is called for, which a server can still get")
+		return abstain(model.Replicas, "the existing API servers can still get the CPU that they need")
 	case byNode && peak(o.Pods, model.CPU) < worth && (o.Size.Limits.CPU == 0 || o.Size.Limits.CPU > worth):
-		return abstain(model.Replicas, fmt.Sprintf("%s, and calls for more, but uses so little that another one would cost more than it gives", most))
+		return abstain(model.Replicas, fmt.Sprintf("%s and needs more, but its usage is too low to justify another replica", most))
 	case calls.Source == string(model.CPU) && o.Now.Sub(calls.Signal) < p.CPU.For:
-		return abstain(model.Replicas, fmt.Sprintf("%s, and calls for more for less than %s", most, p.CPU.For))
+		return abstain(model.Replicas, fmt.Sprintf("%s and has needed more for less than %s (sources.cpu.for)",
+			most, model.ShortDuration(p.CPU.For)))
 	}
 	if share := together(o); share < p.CPUTarget {
-		return abstain(model.Replicas, fmt.Sprintf("%s, and calls for more, but all of them together use %d%% of their CPU: clients keep their connections, "+
-			"unless goaway-chance in spec.apiServer.extraArgs moves them", most, share))
+		return abstain(model.Replicas, fmt.Sprintf("%s and needs more, but all replicas together use only %d%% of their "+
+			"CPU requests; set goaway-chance in spec.apiServer.extraArgs to rebalance client connections", most, share))
 	}
-	return another(o, calls.Source, calls.Signal, most+", and calls for more: "+calls.Says)
+	return another(o, calls.Source, calls.Signal, most+" and needs more: "+calls.Says)
 }
 
 // drafted is the CPU that all proposals come to, whoever called for more: it is given as a whole, or not at all.
@@ -130,7 +134,7 @@ func ceiling(o *model.Observed, p *model.Policy, called int64) (why string, byNo
 	next := up(min(called, have*p.MaxStep/100), coarsest) * coarsest
 	if most := p.Max.CPU; most > 0 {
 		if have >= most {
-			return "a server has all the CPU that bounds.max leaves it", false
+			return "an API server has reached bounds.max.cpu", false
 		}
 		next = min(next, most)
 	}
@@ -143,7 +147,7 @@ func ceiling(o *model.Observed, p *model.Policy, called int64) (why string, byNo
 				continue
 			}
 			if free -= max(min(next, n.Allocatable.CPU)-pod.Size.Requests.CPU, coarsest); free < 0 {
-				return "a server has all the CPU that its node " + n.Name + " leaves it", true
+				return "an API server has reached the free CPU capacity of node " + n.Name, true
 			}
 		}
 	}
@@ -175,24 +179,26 @@ func fewer(o *model.Observed, p *model.Policy, now *model.Spells) model.Proposal
 	why, have, spell := "", o.Size.Replicas, &now.Replicas
 	switch {
 	case have <= p.Replicas.Min:
-		why = fmt.Sprintf("replicas.min asks for %d", p.Replicas.Min)
+		why = fmt.Sprintf("replicas.min is %d", p.Replicas.Min)
 	case have <= int64(o.Asked):
-		why = fmt.Sprintf("spec.replicas of the TenantCluster asks for %d: write fewer there, or leave it out", o.Asked)
+		why = fmt.Sprintf("spec.replicas of the TenantCluster is %d; lower or remove it to allow fewer", o.Asked)
 	case !p.Profile:
-		why = "without a profile nothing shrinks, and it is switched off"
+		why = disabled("estimators.profile")
 	case spell.Since.IsZero():
 		why = busyAll(o, p)
 	case o.Now.Sub(spell.Since) < p.DownWindow:
-		why = fmt.Sprintf("%d would be enough since %s, and one goes when that was so for %s", spell.Highest, spell.Since.UTC().Format(time.DateTime), p.DownWindow)
+		why = fmt.Sprintf("a replica count of %d has been sufficient since %s; one is removed after %s (scaleDown.window)",
+			spell.Highest, spell.Since.UTC().Format(time.DateTime), model.ShortDuration(p.DownWindow))
 	case o.Now.Sub(now.Needed) < round:
-		why = fmt.Sprintf("all of them were needed at %s, and what comes once a week may come again", now.Needed.UTC().Format(time.DateTime))
+		why = fmt.Sprintf("all replicas were needed at %s; they are kept for 8 days in case the peak is weekly",
+			now.Needed.UTC().Format(time.DateTime))
 	}
 	if why != "" {
 		return abstain(model.Replicas, why)
 	}
 	return model.Proposal{
 		Resource: model.Replicas, Value: have - 1, Less: true, Source: "profile",
-		Says: fmt.Sprintf("%d would have been enough for all that was used together and for the seats that were taken since %s",
+		Says: fmt.Sprintf("a replica count of %d would have covered the combined usage and APF seats since %s",
 			spell.Highest, spell.Since.UTC().Format(time.DateTime)),
 	}
 }
@@ -208,9 +214,10 @@ func busyAll(o *model.Observed, p *model.Policy) string {
 		return o.Probe.Doubt()
 	}
 	if !carries(o, p, o.Size.Replicas-1) {
-		return fmt.Sprintf("the others would use more than %d%% of their memory limit with the clients of one more", p.Memory.Above)
+		return fmt.Sprintf("with one replica fewer, the others would use more than %d%% of their memory limit",
+			p.Memory.Above)
 	}
-	return "one fewer would not be enough for what all of them use together and for the seats that are taken"
+	return "one replica fewer would not cover the combined usage and APF seats"
 }
 
 // NextServers notes what this look tells of their number: since when requests find no seat, when all servers were needed last, and for how long one fewer
@@ -345,7 +352,7 @@ func Unseated(o *model.Observed) string {
 	for i := range o.Pods {
 		pod := &o.Pods[i]
 		if r := pod.Told(o.Now); !pod.Terminating && (r == nil || r.APIServer == nil || len(r.APIServer.Levels) == 0) {
-			return "the seats that are taken in " + pod.Name + " are not known"
+			return "no APF seat metrics for pod " + pod.Name
 		}
 	}
 	return ""

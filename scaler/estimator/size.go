@@ -23,22 +23,24 @@ func bySize(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal
 	have, floor := o.Size.Steered(r), o.BySize.Floor.Of(r)
 	switch {
 	case !p.BySize:
-		return abstain(r, "it is switched off")
+		return abstain(r, disabled("estimators.size"))
 	case have == 0:
-		return abstain(r, "the container has neither request nor limit of it")
+		return abstain(r, "the container has no request or limit for this resource")
 	case o.BySize.Unknown != "":
 		return abstain(r, o.BySize.Unknown)
 	case floor == 0:
-		return abstain(r, "the size table does not know it")
+		return abstain(r, "the size table has no entry for this component and resource")
 	}
-	says := fmt.Sprintf("with %s it needs at least %s (size table, %s)", o.Scale.Says(), model.Short(r, floor), o.BySize.Row)
+	says := fmt.Sprintf("a cluster with %s needs at least %s (size table, %s)",
+		o.Scale.Says(), model.Short(r, floor), o.BySize.Row)
 	if !unmeasured(o, p, r) {
 		return model.Proposal{Resource: r, Value: floor, Floor: true, Says: says, Source: "size"}
 	}
 	value := floor
 	if e := o.BySize.Fleet.Of(r); e.Amount > floor && e.Error <= trusted {
 		value = e.Amount
-		says = fmt.Sprintf("with %s it needs %s, as %d others of the fleet do, nine of ten of them within %d%%", o.Scale.Says(), model.Short(r, value), e.Tenants, e.Error)
+		says = fmt.Sprintf("a cluster with %s needs %s, estimated from %d tenants (p90 error %d%%)",
+			o.Scale.Says(), model.Short(r, value), e.Tenants, e.Error)
 	}
 	if value <= have {
 		return model.Proposal{Resource: r, Value: floor, Floor: true, Says: says, Source: "size"}

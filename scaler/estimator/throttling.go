@@ -17,22 +17,22 @@ func Throttling(o *model.Observed, p *model.Policy) model.Proposal {
 	have := o.Size.Requests.CPU
 	switch {
 	case !p.Throttling.Enabled:
-		return abstain(model.CPU, "its source is switched off")
+		return abstain(model.CPU, disabled("sources.throttling"))
 	case o.Size.Limits.CPU == 0:
-		return abstain(model.CPU, "the container has no CPU limit, so nothing throttles it")
+		return abstain(model.CPU, "the container has no CPU limit, so it cannot be throttled")
 	case have == 0:
-		return abstain(model.CPU, "the container has no CPU request, so that its limit would not grow with it")
+		return abstain(model.CPU, "the container has no CPU request to scale its limit with")
 	}
 	pod, percent, since := mostThrottled(o, p)
 	if i := slices.IndexFunc(o.Pods, func(pod model.Pod) bool { return pod.Running && pod.Throttled < 0 }); pod == nil && i >= 0 {
-		return abstain(model.CPU, "how much "+o.Pods[i].Name+" is throttled is not known: its kubelet has not told")
+		return abstain(model.CPU, "the kubelet has reported no throttling metrics for "+o.Pods[i].Name)
 	}
 	if pod == nil {
-		return abstain(model.CPU, "no pod is throttled so much for long enough")
+		return abstain(model.CPU, "no pod is throttled above sources.throttling.abovePercent for long enough")
 	}
 	return model.Proposal{
 		Resource: model.CPU, Value: have * (100 + max(percent, leastGain)) / 100, Source: "throttling", Signal: since, Pod: pod.Name,
-		Says: fmt.Sprintf("%s is kept from running by its CPU limit of %s in %d%% of the time since %s",
+		Says: fmt.Sprintf("%s has been throttled at its CPU limit of %s for %d%% of the time since %s",
 			pod.Name, model.Short(model.CPU, o.Size.Limits.CPU), percent, since.UTC().Format(time.TimeOnly)),
 	}
 }

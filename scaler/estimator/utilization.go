@@ -34,20 +34,23 @@ func Bears(o *model.Observed, p *model.Policy) model.Amounts {
 func byUtilization(o *model.Observed, p *model.Policy, r model.Resource, source model.Utilization, target int64) model.Proposal {
 	have := o.Size.Steered(r)
 	switch {
-	case !p.Estimate || !source.Enabled:
-		return abstain(r, "it is switched off")
+	case !p.Estimate:
+		return abstain(r, disabled("estimators.utilization"))
+	case !source.Enabled:
+		return abstain(r, disabled("sources."+string(r)))
 	case have == 0:
-		return abstain(r, "the container has neither request nor limit of it")
+		return abstain(r, "the container has no request or limit for this resource")
 	case o.Metrics != "":
-		return abstain(r, "usage is not known")
+		return abstain(r, "usage metrics are unavailable")
 	}
 	pod, need := hungriest(o, r, source, have)
 	if need.used == 0 {
-		return abstain(r, "no pod uses too much for long enough")
+		return abstain(r, "no pod is above the utilization threshold for long enough")
 	}
 	return model.Proposal{
 		Resource: r, Value: need.used * 100 / target, Proven: need.now, Source: string(r), Signal: need.since, Pod: pod.Name,
-		Says: fmt.Sprintf("%s %s, %d%% of %s: to %d%%", pod.Name, need.says(r), need.used*100/have, model.Short(r, have), target),
+		Says: fmt.Sprintf("%s %s, %d%% of %s: scaling to %d%% utilization", pod.Name, need.says(r), need.used*100/have,
+			model.Short(r, have), target),
 	}
 }
 
@@ -61,9 +64,11 @@ type demand struct {
 
 func (d demand) says(r model.Resource) string {
 	if d.projected > 0 {
-		return fmt.Sprintf("uses %s and would use %s in %s", model.Short(r, d.now), model.Short(r, d.used), d.projected)
+		return fmt.Sprintf("uses %s and is projected to use %s in %s", model.Short(r, d.now), model.Short(r, d.used),
+			model.ShortDuration(d.projected))
 	}
-	return fmt.Sprintf("uses %s since %s", model.Short(r, d.used), d.since.UTC().Format(time.TimeOnly))
+	return fmt.Sprintf("uses %s (above the threshold since %s)",
+		model.Short(r, d.used), d.since.UTC().Format(time.TimeOnly))
 }
 
 // hungriest is the pod with the largest demand: a size that suits the mean is too small for the one that all clients found.

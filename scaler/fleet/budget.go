@@ -87,6 +87,14 @@ func (l *line) spent(now time.Time) *Budget {
 	return nil
 }
 
+// origin tells the user which field a spent budget comes from. A wave is derived from that field, not set by it.
+func (l *line) origin(b *Budget, field string) string {
+	if b == &l.budgets[0] {
+		return " (" + field + ")"
+	}
+	return " (burst limit of " + field + ")"
+}
+
 // goes: somebody's turn has come.
 func (l *line) goes(now time.Time) { l.times = append(l.times, now) }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/model"
 )
 
 // Policy is how much may happen at the same time.
@@ -26,7 +27,9 @@ type Budget struct {
 	Within time.Duration
 }
 
-func (b Budget) String() string { return fmt.Sprintf("%d within %s", b.Count, b.Within) }
+func (b Budget) String() string {
+	return fmt.Sprintf("%d per %s", b.Count, model.ShortDuration(b.Within))
+}
 
 // Defaults are the budgets where nobody has said anything (docs/concepts/policies-and-budgets.md says where each number is from).
 func Defaults() Policy {

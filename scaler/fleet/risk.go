@@ -26,15 +26,15 @@ type factor struct {
 
 // factors of risk, the gravest first. A new one is a function below and a line here, and a line in testdata/risk.txt; docs/concepts/policies-and-budgets.md lists them.
 var factors = []factor{
-	{"a container was killed within a week", killed},
-	{"a step down was taken back within a week", regretted},
-	{"it is a member of a quorum", quorum},
-	{"memory shrinks, of which too little kills", memory},
-	{"a pod goes, and its clients to the others", fewer},
-	{"it has a single pod", single},
-	{"its history is short", young},
-	{"its use comes in bursts", bursty},
-	{"it is large, so many depend on it", large},
+	{"OOM kill in the last week", killed},
+	{"rollback in the last week", regretted},
+	{"quorum member", quorum},
+	{"reduces memory", memory},
+	{"removes a replica", fewer},
+	{"single replica", single},
+	{"less than a week of history", young},
+	{"bursty usage", bursty},
+	{"large component", large},
 }
 
 // RiskOf a step down.

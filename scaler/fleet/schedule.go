@@ -113,8 +113,18 @@ func (b Budget) stop(times []time.Time, now time.Time, s Stop) []Stop {
 		return nil
 	}
 	s.Since, s.Until = recent[b.Count], recent[over-1].Add(b.Within)
-	s.Says = fmt.Sprintf("nothing shrinks in %s: %s taken back within %s, and it may have %d", s.About(), counted(len(recent), "step down was", "steps down were"), b.Within, b.Count)
+	s.Says = fmt.Sprintf("scale-down is suspended for %s: %s in the last %s, over the budget of %d (%s)",
+		s.About(), counted(len(recent), "rollback", "rollbacks"), model.ShortDuration(b.Within), b.Count,
+		budgetField("regrets", s.Fleet))
 	return []Stop{s}
+}
+
+// budgetField names the ScalingPolicy field that sets a budget of the fleet or of a group.
+func budgetField(budget string, fleet bool) string {
+	if fleet {
+		return "spec.fleet." + budget
+	}
+	return budget + " in spec.fleet.perGroup or spec.fleet.groups"
 }
 
 func groupsOf(events []Event) (names []string) {
@@ -189,7 +199,8 @@ func (q *queue) letGo(c *Candidate) (turn model.Turn, stopped bool) {
 		}
 	}
 	if again := c.Missed.Add(rested); !c.Missed.IsZero() && q.now.Before(again) {
-		return model.Turn{Says: "it did not use its turn, and has another one later", Until: again}, false
+		return model.Turn{Says: "requeued because the scale-down was not applied when it reached the front of the queue",
+			Until: again}, false
 	}
 	lines := q.lines(c.Group)
 	for _, l := range lines {
@@ -208,7 +219,9 @@ func (q *queue) wait(p *Place) (turn model.Turn) {
 	never := false
 	for i, l := range q.lines(p.Group) {
 		if b := l.spent(q.now); b != nil && turn.Says == "" {
-			turn.Says = fmt.Sprintf("%s may have %s within %s", about(p.Group, i == 0), counted(b.Count, "step down", "steps down"), b.Within)
+			turn.Says = fmt.Sprintf("%s may have %s per %s%s",
+				about(p.Group, i == 0), counted(b.Count, "scale-down", "scale-downs"), model.ShortDuration(b.Within),
+				l.origin(b, budgetField("downs", i == 0)))
 		}
 		at := l.waits(q.now)
 		never, turn.Until = never || at.IsZero(), latest(turn.Until, at)
@@ -220,7 +233,7 @@ func (q *queue) wait(p *Place) (turn model.Turn) {
 	if p.Of > named {
 		roughly = "about "
 	}
-	turn.Says += fmt.Sprintf("; it is %s%s of %d", roughly, ordinal(rounded(p.Number)), rounded(p.Of))
+	turn.Says += fmt.Sprintf("; %s%s of %d in the scale-down queue", roughly, ordinal(rounded(p.Number)), rounded(p.Of))
 	return turn
 }
 

@@ -53,10 +53,11 @@ func (f *Fleet) Stopped() string {
 	case !f.Asked:
 		return ""
 	case f.Outage:
-		return fmt.Sprintf("many tenants of the fleet fail their probe (%s): nothing is made smaller anywhere until fewer than %d%% have failed for %s",
-			f.Began, outageUntil, CalmFor)
+		return fmt.Sprintf("API probes are failing across the fleet (%s); scale-down resumes once fewer than %d%% of "+
+			"tenants have been failing for %s",
+			f.Began, outageUntil, ShortDuration(CalmFor))
 	case f.blind():
-		return "of most tenants of the fleet nobody knows whether they answer"
+		return "more than half of all tenants have no API probe result"
 	}
 	return ""
 }

@@ -19,9 +19,9 @@ type Probe struct {
 func (p *Probe) Doubt() string {
 	switch {
 	case p.Unknown != "":
-		return "whether the tenant answers is not known: " + p.Unknown
+		return "the tenant has no API probe result: " + p.Unknown
 	case p.Failing:
-		return "the tenant's probe fails: " + p.Says
+		return "the tenant's API probe is failing: " + p.Says
 	}
 	return ""
 }

@@ -59,9 +59,9 @@ func (p *Profile) Doubt(now time.Time) string {
 	case p.Frozen != "":
 		return fmt.Sprintf("WorkloadProfile %s is out of date: %s", p.Name, p.Frozen)
 	case p.LastSample.Sub(now) > staleProfile:
-		return fmt.Sprintf("WorkloadProfile %s has samples of a time that is yet to come", p.Name)
+		return fmt.Sprintf("WorkloadProfile %s has samples dated in the future; check the clocks", p.Name)
 	case now.Sub(p.LastSample) > staleProfile:
-		return fmt.Sprintf("WorkloadProfile %s has had no sample for more than %s", p.Name, staleProfile)
+		return fmt.Sprintf("WorkloadProfile %s has had no sample for more than %s", p.Name, ShortDuration(staleProfile))
 	}
 	return ""
 }
@@ -70,9 +70,11 @@ func (p *Profile) Doubt(now time.Time) string {
 func (p *Profile) Thin(r Resource, now time.Time, least time.Duration) string {
 	switch known := p.Of(r); {
 	case known.Since.IsZero() || now.Sub(known.Since) < least:
-		return fmt.Sprintf("WorkloadProfile %s knows its %s for less than %s", p.Name, r, least)
+		return fmt.Sprintf("WorkloadProfile %s has less than %s of %s history (scaleDown.history)",
+			p.Name, ShortDuration(least), r)
 	case known.Gaps > mostGaps:
-		return fmt.Sprintf("WorkloadProfile %s has not seen %d%% of its %s", p.Name, known.Gaps, r)
+		return fmt.Sprintf("WorkloadProfile %s is missing %d%% of its %s history; at most %d%% may be missing",
+			p.Name, known.Gaps, r, mostGaps)
 	}
 	return ""
 }

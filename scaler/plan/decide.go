@@ -110,7 +110,7 @@ func (c *conclusion) end() {
 	case p.Held != nil:
 		p.Decision, p.Reason = model.Hold, p.Held.Says
 	default:
-		p.Reason = "nothing calls for another size"
+		p.Reason = "no resize is needed"
 		return
 	}
 	p.News = (p.Decision != model.Hold || !c.queued()) && news(c.o, p)

@@ -14,7 +14,7 @@ func restore(o *model.Observed) *draft {
 	}
 	return &draft{
 		decision: model.Revert, back: o.Drift.Restore, urgent: true, source: model.SourceRestore,
-		reason: "resources were removed from the template: restoring the decided size",
+		reason: "resources were removed from the pod template; restoring the last autoscaled size",
 	}
 }
 
@@ -28,7 +28,7 @@ func regrow(o *model.Observed, proposals []model.Proposal) []model.Proposal {
 	}
 	again := proposals[i]
 	again.Estimator, again.Value, again.Proven, again.Back = "regrow", before.Limits.Memory, before.Requests.Memory, true
-	again.Says += "; back to " + model.Short(model.Memory, again.Value) + ", which it had before " + o.Foreign + " reset it"
+	again.Says += "; restoring " + model.Short(model.Memory, again.Value) + ", the limit before " + o.Foreign + " reset it"
 	return []model.Proposal{again}
 }
 
@@ -42,6 +42,6 @@ func (d *draft) yield() model.Verdict {
 			return passed
 		}
 	}
-	return model.Verdict{Held: true, Until: until, Says: o.Foreign + " has set another size after the ClusterScaler: " +
-		"remove the container's resources from what " + o.Foreign + " applies, and the decided size is restored"}
+	return model.Verdict{Held: true, Until: until, Says: o.Foreign + " overwrote the size set by the ClusterScaler; " +
+		"remove the container's resources from the manifest that " + o.Foreign + " applies to restore the autoscaled size"}
 }

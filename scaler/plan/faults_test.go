@@ -370,7 +370,7 @@ func TestReasonSaysThatTheStepWasTrimmed(t *testing.T) {
 	uses(&o.Pods[0], 500, 200<<20, 200<<20)
 	plan := Decide(o, p)
 	for _, v := range plan.Verdicts {
-		if v.Guard == "step" && strings.Contains(v.Says, "trimmed") {
+		if v.Guard == "step" && strings.Contains(v.Says, "limited") {
 			return
 		}
 	}

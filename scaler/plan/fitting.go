@@ -141,7 +141,8 @@ func (f fitting) explain(c *model.Constraint, size model.Size) string {
 		}
 		return model.Short(c.Resource, amount)
 	}
-	text := fmt.Sprintf("%s sets %s to %s, and the size would come to %s", c.Source, c.Field, show(c.Amount), show(need))
+	text := fmt.Sprintf("%s sets %s to %s, but the new size would come to %s",
+		c.Source, c.Field, show(c.Amount), show(need))
 	if c.Quota && f.headroom(c, 1) > 0 {
 		text += " including the surge pod of a rolling update"
 	}

@@ -85,9 +85,10 @@ func (d *draft) fitConstraints(f fitting) model.Verdict {
 		return hold(why + remedy(rule))
 	}
 	if value == wanted {
-		return model.Verdict{Says: fmt.Sprintf("the request is %s: %s", model.Short(model.Memory, d.size(d.on).Requests.Memory), why)}
+		return model.Verdict{Says: fmt.Sprintf("request adjusted to %s: %s",
+			model.Short(model.Memory, d.size(d.on).Requests.Memory), why)}
 	}
-	return model.Verdict{Says: fmt.Sprintf("%s trimmed from %s to %s: %s",
+	return model.Verdict{Says: fmt.Sprintf("%s capped from %s to %s: %s",
 		d.resource, model.Short(d.resource, wanted), model.Short(d.resource, value), why)}
 }
 
@@ -108,11 +109,11 @@ func (d *draft) fitRequest(f fitting) {
 func remedy(c *model.Constraint) string {
 	switch {
 	case c.Quota:
-		return ": raise the quota, or free some of it"
+		return "; raise the quota or free some of it"
 	case c.Kind == model.MinRequest:
-		return ": lower that minimum"
+		return "; lower that minimum"
 	}
-	return ": raise that maximum"
+	return "; raise that maximum"
 }
 
 // avoidRefusals keeps the draft from asking again for what was refused a short while ago.
@@ -125,9 +126,9 @@ func (d *draft) avoidRefusals() (v model.Verdict) {
 		switch granted, from := r.Granted.Steered(d.resource), d.on.Steered(d.resource); {
 		case d.decision == model.Up && from < granted && granted < r.To.Steered(d.resource):
 			d.value = min(d.value, granted)
-			v.Says = fmt.Sprintf("%s trimmed to %s: %s", d.resource, model.Short(d.resource, d.value), r.Message)
+			v.Says = fmt.Sprintf("%s capped at %s: %s", d.resource, model.Short(d.resource, d.value), r.Message)
 		case d.decision == model.Up && d.resource == model.Memory && !d.tight() && r.To.Requests.Memory > r.From.Requests.Memory:
-			d.most, v.Says = d.on.Requests.Memory, "the request stays, and the limit grows alone: "+r.Message
+			d.most, v.Says = d.on.Requests.Memory, "only the limit is raised, not the request: "+r.Message
 		default:
 			return model.Verdict{Held: true, Until: r.Until, Says: r.Message + "; relax that quota or policy for this namespace"}
 		}
@@ -170,12 +171,12 @@ func (c *conclusion) noteStalled(d *draft, last *model.Verdict) {
 	case last.Held && last.Guard == admission && (d.urgent || d.source == string(model.Memory)):
 		c.plan.Stalled = last.Says
 	case last.Held && d.urgent && d.resource == model.Memory && capacityRemedy[last.Guard] != "":
-		c.plan.Blocked = d.reason + "; but " + last.Says + ": " + capacityRemedy[last.Guard]
+		c.plan.Blocked = d.reason + "; the emergency scale-up is blocked: " + last.Says + "; " + capacityRemedy[last.Guard]
 	}
 }
 
 // capacityRemedy is what unblocks a rescue that a guard holds, by the guard's name.
 var capacityRemedy = map[string]string{
-	Bounds:          "raise bounds.max.memory, or reduce the load",
-	"node-capacity": "free memory on the node, or move the pod to a larger one",
+	Bounds:          "raise bounds.max.memory or reduce the load",
+	"node-capacity": "free memory on the node or move the pod to a larger node",
 }

@@ -47,14 +47,18 @@ func (d *draft) bound() model.Verdict {
 	if d.value == wanted {
 		return passed
 	}
-	return model.Verdict{Held: d.value == from, Says: fmt.Sprintf("%s wants %s, and bounds.%s leaves %s",
-		d.resource, model.Short(d.resource, wanted), which, model.Short(d.resource, d.value))}
+	rule := fmt.Sprintf("bounds.%s.%s", which, d.resource)
+	if which == "min" && d.p.Min.Of(d.resource) < least {
+		rule = "the built-in minimum"
+	}
+	return model.Verdict{Held: d.value == from, Says: fmt.Sprintf("the proposed %s is %s, but %s keeps it at %s",
+		d.resource, model.Short(d.resource, wanted), rule, model.Short(d.resource, d.value))}
 }
 
 // countable: no policy's number of API servers is passed. What asks for fewer knows how many there have to be (estimator.Replicas).
 func (d *draft) countable() model.Verdict {
 	if most := d.p.Replicas.Max; d.decision == model.Up && d.value > most {
-		return hold(fmt.Sprintf("another API server is called for, and replicas.max leaves %d", most))
+		return hold(fmt.Sprintf("another API server is needed, but replicas.max is %d; raise it to allow more", most))
 	}
 	return passed
 }

@@ -20,7 +20,7 @@ func guardCause(d *draft) model.Verdict {
 	for i := range d.causes {
 		switch c := &d.causes[i]; c.Of(d.resource) {
 		case model.CannotHelp:
-			return hold(fmt.Sprintf("%s would not help (%s): %s. What would help: %s", more, c.Type, c.Says, c.Helps))
+			return hold(fmt.Sprintf("%s would not help (%s): %s. Remedy: %s", more, c.Type, c.Says, c.Helps))
 		case model.Helps, model.Delays:
 			if d.resource == model.CPU {
 				return passed

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/metapilot/metapilot/scaler/estimator"
@@ -15,20 +16,22 @@ func guardCooldown(d *draft) model.Verdict {
 	if v := d.added(); v.Held {
 		return v
 	}
-	wait, why := d.p.UpCooldown, "it grew a moment ago"
+	wait, why := d.p.UpCooldown, "the last scale-up was less than %s ago (cooldown.up)"
 	switch {
 	case d.refused():
-		wait, why = dayLater, "as little was tried and not given by the kubelet"
+		wait, why = dayLater, "an earlier scale-down to this size or a larger one was reverted because the kubelet did "+
+			"not apply it; the retry waits %s"
 	case d.decision == model.Down:
-		wait, why = d.p.DownCooldown, "it grew, was killed or was taken back to a larger size not long ago"
+		wait, why = d.p.DownCooldown, "the last scale-up, OOM kill or rollback was less than %s ago (cooldown.down)"
 	case d.decision == model.Follow:
-		wait, why = d.p.FollowWindow, "it has followed, grew or was killed a while ago"
+		wait, why = d.p.FollowWindow, "the last request change, scale-up, OOM kill or rollback was less than %s ago "+
+			"(follow.window)"
 	case d.decision == model.Restart:
-		wait, why = d.p.QuietBeforeDebts, "a restart waits until the component is quiet"
+		wait, why = d.p.QuietBeforeDebts, "the last resize, OOM kill or restart was less than %s ago (restarts.quietFor)"
 	}
 	since := d.since()
 	if end := since.Add(wait); !since.IsZero() && d.o.Now.Before(end) {
-		return model.Verdict{Held: true, Says: why, Until: end}
+		return model.Verdict{Held: true, Says: fmt.Sprintf(why, model.ShortDuration(wait)), Until: end}
 	}
 	return passed
 }
@@ -70,11 +73,13 @@ func (d *draft) added() model.Verdict {
 	case last.At.IsZero() || !d.o.Now.Before(end) || last.Checked && (last.Good || d.source != estimator.Seats):
 		return passed
 	case last.Checked:
-		return model.Verdict{Held: true, Until: end, Says: "the API server that was added at " + last.At.UTC().Format(time.DateTime) + " has not helped, so another one is not tried for now"}
+		return model.Verdict{Held: true, Until: end, Says: "the API server added at " +
+			last.At.UTC().Format(time.DateTime) + " did not help, so no other is added until outcome.late has passed"}
 	case d.o.Now.Before(checked):
-		return model.Verdict{Held: true, Until: checked, Says: "the API server that was added last is given time to show whether it helps"}
+		return model.Verdict{Held: true, Until: checked, Says: "waiting to see whether the last added API server helps " +
+			"(outcome.early)"}
 	}
-	return hold("it is not known yet whether the API server that was added last helps")
+	return hold("waiting for the outcome check of the last added API server")
 }
 
 // useless: one that was added for requests without a seat did not help and was taken back. Another one is not tried for as long as outcomes are looked at, nor
@@ -86,7 +91,8 @@ func (d *draft) useless() model.Verdict {
 	if back.IsZero() || d.source != estimator.Seats || over && (crowd.IsZero() || crowd.After(back)) {
 		return passed
 	}
-	v := hold("the API server that was added for them did not help and was taken back at " + back.UTC().Format(time.DateTime) + ", so another one is not tried for now")
+	v := hold("the API server added for queued or rejected requests did not help and was removed at " +
+		back.UTC().Format(time.DateTime) + "; no other is added until outcome.late has passed and this overload has ended")
 	if !over {
 		v.Until = end
 	}

@@ -23,11 +23,11 @@ func guardFleetBudget(d *draft) model.Verdict {
 	}
 	of := fleet.Budget{Count: d.p.FleetMoves, Within: d.p.FleetWithin}
 	if until, spent := of.Spent(d.o.Moves, d.o.Now); spent {
-		return outOfMoves("the fleet", of, until)
+		return outOfMoves("the fleet", "spec.fleet.moves", of, until)
 	}
 	of = fleet.Budget{Count: d.p.GroupMoves, Within: d.p.GroupWithin}
 	if until, spent := of.Spent(d.o.GroupMoves, d.o.Now); spent && of.Within > 0 {
-		return outOfMoves("its group "+d.o.Group, of, until)
+		return outOfMoves("group "+d.o.Group, "moves in spec.fleet.perGroup or spec.fleet.groups", of, until)
 	}
 	return passed
 }
@@ -35,6 +35,8 @@ func guardFleetBudget(d *draft) model.Verdict {
 // alone: nothing but the policy's least number asks for another API server.
 func (d *draft) alone() bool { return d.owed() && d.source == "" }
 
-func outOfMoves(who string, b fleet.Budget, until time.Time) model.Verdict {
-	return model.Verdict{Held: true, Until: until, Says: fmt.Sprintf("%s has had its %d disruptive moves within %s", who, b.Count, b.Within)}
+func outOfMoves(who, field string, b fleet.Budget, until time.Time) model.Verdict {
+	return model.Verdict{Held: true, Until: until, Says: fmt.Sprintf(
+		"%s has used its disruption budget of %d per %s (%s of the ScalingPolicy)",
+		who, b.Count, model.ShortDuration(b.Within), field)}
 }

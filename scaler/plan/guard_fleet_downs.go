@@ -13,7 +13,7 @@ func guardFleetDowns(d *draft) model.Verdict {
 	case d.decision != model.Down || turn.Open:
 		return passed
 	case turn.Says == "":
-		return hold("its turn among the steps down of the fleet is not known yet")
+		return hold("waiting for a position in the scale-down queue")
 	}
 	return model.Verdict{Held: true, Says: turn.Says, Until: turn.Until}
 }

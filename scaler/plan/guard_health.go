@@ -22,7 +22,8 @@ func guardHealth(d *draft) model.Verdict {
 		return hold(why)
 	}
 	d.most = d.o.Size.Requests.Memory
-	return model.Verdict{Says: fmt.Sprintf("%s: the request stays at %s, and the limit grows all the same", why, model.Short(model.Memory, d.most))}
+	return model.Verdict{Says: fmt.Sprintf("%s: only the limit is raised, and the request stays at %s",
+		why, model.Short(model.Memory, d.most))}
 }
 
 // unwell is which pod is not there or not ready; empty if all are.
@@ -33,7 +34,7 @@ func (d *draft) unwell() string {
 		}
 	}
 	if n := len(d.o.Pods); n < d.o.Replicas {
-		return fmt.Sprintf("it has %d of %d pods", n, d.o.Replicas)
+		return fmt.Sprintf("only %d of %d pods exist", n, d.o.Replicas)
 	}
 	return ""
 }

@@ -16,7 +16,7 @@ func guardHPA(d *draft) model.Verdict {
 	why := fmt.Sprintf("HorizontalPodAutoscaler %s scales on the utilization of the %s request", hpa, d.resource)
 	if d.decision == model.Up && d.resource == model.Memory && !d.tight() {
 		d.most = d.o.Size.Requests.Memory
-		return model.Verdict{Says: why + ": the request stays, and the limit grows alone"}
+		return model.Verdict{Says: why + ", so only the limit is raised"}
 	}
-	return hold(why + ", so it is not changed; give the autoscaler an AverageValue target to have both")
+	return hold(why + ", so the request is not changed; give the HPA an AverageValue target to use both autoscalers")
 }

@@ -6,11 +6,12 @@ import "github.com/metapilot/metapilot/scaler/model"
 // election, and all of them may be killed at once.
 func guardMaintenance(d *draft) model.Verdict {
 	w := &d.o.Windows
+	rule := d.o.Component + " memory is only scaled down in a maintenance window"
 	switch {
 	case d.decision != model.Down || !d.o.Quorum || d.resource != model.Memory || w.Open:
 		return passed
 	case w.Says != "":
-		return hold("memory of " + d.o.Component + " shrinks in maintenance windows only: " + w.Says)
+		return hold(rule + ": " + w.Says)
 	}
-	return model.Verdict{Held: true, Says: "memory of " + d.o.Component + " shrinks in maintenance windows only", Until: w.Next}
+	return model.Verdict{Held: true, Says: rule + " (spec.maintenance)", Until: w.Next}
 }

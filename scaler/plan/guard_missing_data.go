@@ -11,7 +11,7 @@ func guardMissingData(d *draft) model.Verdict {
 	why := ""
 	switch {
 	case d.decision == model.Restart && d.o.Metrics != "":
-		why = "usage is not known: " + d.o.Metrics
+		why = "usage metrics are unavailable: " + d.o.Metrics
 	case d.lowers():
 		rests := d.resource
 		if why = estimator.Blind(d.o); why == "" && rests == model.Replicas {

@@ -8,9 +8,9 @@ func guardMode(d *draft) model.Verdict {
 	case d.mode() != model.Off:
 		return passed
 	case !d.lowers():
-		return hold("the mode is Off")
+		return hold("mode.up is Off; set it to Auto to allow scale-ups and restarts")
 	case d.p.Down == model.Off:
-		return hold("mode.down is Off")
+		return hold("mode.down is Off; set it to Auto to allow scale-downs")
 	}
-	return hold("mode.up is Off, and what may not grow again does not shrink")
+	return hold("mode.up is Off, so a scale-down could not be rolled back; set mode.up to Auto")
 }

@@ -31,7 +31,7 @@ func guardNodeCapacity(d *draft) model.Verdict {
 		}
 	}
 	if most := largestOf(d.o.Nodes, d.resource); !placed && len(d.o.Nodes) > 0 && d.value > most {
-		return hold(fmt.Sprintf("no node has room for %s of %s", model.Short(d.resource, d.value), d.resource))
+		return hold(fmt.Sprintf("no schedulable node has %s of allocatable %s", model.Short(d.resource, d.value), d.resource))
 	}
 	return v
 }
@@ -42,9 +42,9 @@ func (d *draft) tried() (v model.Verdict) {
 	switch {
 	case says == "":
 	case d.resource == model.Memory && d.limitKept():
-		d.most, v.Says = d.o.Size.Requests.Memory, says+": the request stays; the limit grows all the same"
+		d.most, v.Says = d.o.Size.Requests.Memory, says+"; only the limit is raised"
 	case d.tight() && d.settles((d.o.Size.Steered(model.Memory)+d.o.Reverted.From.Steered(model.Memory))/2):
-		v.Says = says + ": half of what was added then is tried"
+		v.Says = says + "; trying half of that increase"
 	default:
 		v = model.Verdict{Held: true, Says: says, Until: end}
 	}
@@ -73,7 +73,8 @@ func (d *draft) wasInfeasible() (says string, end time.Time) {
 		func(s model.Size) int64 { return s.Steered(d.resource) },
 	} {
 		if was := amount(tried.From); amount(next) >= was && was > amount(tried.To) {
-			return fmt.Sprintf("%s of %s was tried at %s and is infeasible", model.Short(d.resource, was), d.resource, tried.At.UTC().Format("15:04")), tried.At.Add(sameAgain)
+			return fmt.Sprintf("a resize to %s of %s was reverted at %s because the kubelet or the scheduler rejected it",
+				model.Short(d.resource, was), d.resource, tried.At.UTC().Format("15:04")), tried.At.Add(sameAgain)
 		}
 	}
 	return "", time.Time{}
@@ -84,10 +85,12 @@ func (d *draft) fit(pod *model.Pod, node *model.Node, v *model.Verdict) {
 	from, end := d.o.Size.Steered(d.resource), d.end(node)
 	if all := end.Allocatable.Of(d.resource) / grain(d.resource) * grain(d.resource); d.value > all {
 		if all <= from {
-			*v = hold(fmt.Sprintf("%s of %s is more than %s has (%s)", model.Short(d.resource, d.value), d.resource, end.Name, model.Short(d.resource, all)))
+			*v = hold(fmt.Sprintf("%s of %s exceeds the allocatable capacity of node %s (%s)",
+				model.Short(d.resource, d.value), d.resource, end.Name, model.Short(d.resource, all)))
 			return
 		}
-		v.Says = joined(v.Says, fmt.Sprintf("trimmed from %s to all that %s has", model.Short(d.resource, d.value), end.Name))
+		v.Says = joined(v.Says, fmt.Sprintf("capped from %s to the allocatable capacity of node %s",
+			model.Short(d.resource, d.value), end.Name))
 		d.value = all
 	}
 	have, want := pod.Size.Requests.Of(d.resource), d.size(d.o.Size).Requests.Of(d.resource)
@@ -99,11 +102,14 @@ func (d *draft) fit(pod *model.Pod, node *model.Node, v *model.Verdict) {
 		if d.most == 0 || most < d.most {
 			d.most = most
 		}
-		v.Says = joined(v.Says, fmt.Sprintf("the request stays at %s, for %s has no room for more; the limit grows all the same", model.Short(d.resource, d.most), node.Name))
+		v.Says = joined(v.Says, fmt.Sprintf("the limit is raised, but the request is capped at %s by the free capacity "+
+			"of node %s", model.Short(d.resource, d.most), node.Name))
 	case d.settles(room):
-		v.Says = joined(v.Says, fmt.Sprintf("trimmed from %s to what %s has room for", model.Short(d.resource, want), node.Name))
+		v.Says = joined(v.Says, fmt.Sprintf("capped from %s to the free capacity of node %s",
+			model.Short(d.resource, want), node.Name))
 	default:
-		*v = hold(fmt.Sprintf("%s has no room for %s of %s on %s", node.Name, model.Short(d.resource, want), d.resource, pod.Name))
+		*v = hold(fmt.Sprintf("node %s has too little free capacity for a request of %s %s for pod %s",
+			node.Name, model.Short(d.resource, want), d.resource, pod.Name))
 	}
 }
 

@@ -10,8 +10,9 @@ func guardOwner(d *draft) model.Verdict {
 	case d.o.Foreign != "" && !d.o.Yields.IsZero():
 		return d.yield()
 	case d.o.Foreign != "":
-		return hold(d.o.Foreign + " writes this component's sizing, which belongs to the ClusterScaler: remove it there (kubectl patch --type=json " +
-			"with op remove gives it back), and leave it out of what " + d.o.Foreign + " applies; to set a size by hand, use metapilot override")
+		return hold(d.o.Foreign + " manages this component's spec.sizing, which disables its autoscaling, " +
+			"including OOM recovery; remove the field from the manifest and from the TenantCluster " +
+			"(kubectl patch --type=json, op remove), and use metapilot override to set a size manually")
 	}
 	return passed
 }

@@ -7,5 +7,6 @@ func guardPause(d *draft) model.Verdict {
 	if d.p.Paused == "" || !d.p.PausedUntil.IsZero() && !d.o.Now.Before(d.p.PausedUntil) {
 		return passed
 	}
-	return model.Verdict{Held: true, Says: "paused: " + d.p.Paused, Until: d.p.PausedUntil}
+	return model.Verdict{Held: true, Until: d.p.PausedUntil,
+		Says: "autoscaling is paused: " + d.p.Paused + "; remove spec.pause to resume"}
 }

@@ -21,10 +21,11 @@ func guardStep(d *draft) model.Verdict {
 	}
 	switch {
 	case d.lowers() && d.value >= from:
-		return hold(fmt.Sprintf("a step of %d%% of %s is less than sizes are rounded to", d.step, model.Short(d.resource, from)))
+		return hold(fmt.Sprintf("a step of %d%% of %s is lost in rounding; raise scaleDown.maxStepPercent",
+			d.step, model.Short(d.resource, from)))
 	case d.value == wanted:
 		return passed
 	}
-	return model.Verdict{Says: fmt.Sprintf("%s trimmed from %s to %s, a step of %d%%",
+	return model.Verdict{Says: fmt.Sprintf("%s change limited from %s to %s by the maximum step of %d%%",
 		d.resource, model.Short(d.resource, wanted), model.Short(d.resource, d.value), d.step)}
 }

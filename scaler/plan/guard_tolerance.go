@@ -12,5 +12,5 @@ func guardTolerance(d *draft) model.Verdict {
 	if d.urgent || d.decision == model.Restart || d.resource == model.Replicas || max(d.value-from, from-d.value)*100 >= from*d.p.Tolerance {
 		return passed
 	}
-	return hold(fmt.Sprintf("the change of %s is less than %d%%", d.resource, d.p.Tolerance))
+	return hold(fmt.Sprintf("the %s change is smaller than %d%% (tolerancePercent)", d.resource, d.p.Tolerance))
 }

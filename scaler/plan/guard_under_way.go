@@ -16,7 +16,7 @@ func guardUnderWay(d *draft) (v model.Verdict) {
 	case d.urgent:
 		return passed
 	case d.o.Restarting:
-		return hold("its pods are being replaced")
+		return hold("waiting for the rolling restart to finish")
 	}
 	for i := range d.o.Pods {
 		pod := &d.o.Pods[i]
@@ -26,7 +26,8 @@ func guardUnderWay(d *draft) (v model.Verdict) {
 			return hold(why)
 		case !d.tight():
 			d.most = d.o.Size.Requests.Memory
-			v.Says = fmt.Sprintf("the request stays at %s, for no node takes %s; the limit grows all the same", model.Short(model.Memory, d.most), pod.Name)
+			v.Says = fmt.Sprintf("only the limit is raised, and the request stays at %s because %s is unschedulable",
+				model.Short(model.Memory, d.most), pod.Name)
 		}
 	}
 	return v
@@ -43,13 +44,13 @@ func (d *draft) independentOf(pod *model.Pod) bool {
 func awaits(pod *model.Pod, each model.Size) string {
 	switch {
 	case !pod.Placed && pod.Pending != "":
-		return fmt.Sprintf("no node takes %s: %s", pod.Name, pod.Says)
+		return fmt.Sprintf("%s is unschedulable: %s", pod.Name, pod.Says)
 	case pod.Pending != "":
 		return fmt.Sprintf("the resize of %s is %s: %s", pod.Name, pod.Pending, pod.Says)
 	case pod.Terminating, pod.Size == each && pod.Actual == each:
 		return ""
 	}
-	return pod.Name + " has not got its present size yet"
+	return "waiting for the last resize to be applied to " + pod.Name
 }
 
 // spares: it is memory for pods that run, in place, and waiting for one that no node takes would end in a kill. Where requests are limits and grow with them,

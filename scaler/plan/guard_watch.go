@@ -17,5 +17,6 @@ func guardWatch(d *draft) model.Verdict {
 	if !watched {
 		return passed
 	}
-	return model.Verdict{Held: true, Says: "the last step down is being watched", Until: until}
+	return model.Verdict{Held: true, Until: until, Says: "the previous scale-down is still in its " +
+		model.ShortDuration(d.p.Watch) + " observation period (scaleDown.watch)"}
 }

@@ -166,7 +166,7 @@ func TestFirstHoldOfShrinkingWins(t *testing.T) {
 		{"maintenance", func(o *model.Observed, _ *model.Policy) { o.Windows.Open = true }},
 		{"fleet-budget", func(o *model.Observed, _ *model.Policy) { o.Moves = o.Moves[:4] }},
 		{"fleet-downs", func(o *model.Observed, _ *model.Policy) {
-			o.Turn.Says = "the fleet may have 2 steps down within 1h0m0s"
+			o.Turn.Says = "the fleet may have 2 scale-downs per 1h"
 		}},
 		{"fleet-downs", func(o *model.Observed, _ *model.Policy) { o.Turn.Open = true }},
 	}, model.Down)

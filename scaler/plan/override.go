@@ -24,7 +24,8 @@ func floors(o *model.Observed) (all []model.Proposal) {
 		if floor := o.Override.Of(r); floor > 0 {
 			all = append(all, model.Proposal{
 				Estimator: "override", Resource: r, Value: floor, Floor: true, Source: model.SourceOverride,
-				Says: fmt.Sprintf("a manual override keeps it at %s or more: %s", model.Short(r, floor), o.Override.Reason),
+				Says: fmt.Sprintf("a manual override (spec.overrides) sets a minimum of %s: %s",
+					model.Short(r, floor), o.Override.Reason),
 			})
 		}
 	}

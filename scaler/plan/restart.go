@@ -19,7 +19,8 @@ func Debt(o *model.Observed, p *model.Policy) string {
 	for i := range o.Pods {
 		pod := &o.Pods[i]
 		if pod.GoMemLimit > 0 && pod.Running && !pod.Terminating && pod.Size.Limits.Memory > 0 && misled(pod, p) {
-			return pod.Name + " collects garbage as its old limit asked for (GOMEMLIMIT " + model.Short(model.Memory, pod.GoMemLimit) + "); a restart tells it the new one"
+			return pod.Name + " still runs with GOMEMLIMIT " + model.Short(model.Memory, pod.GoMemLimit) +
+				" from its old memory limit; a restart updates it"
 		}
 	}
 	return ""

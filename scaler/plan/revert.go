@@ -26,7 +26,8 @@ func wayBack(o *model.Observed, p *model.Policy, causes []model.Cause, proposals
 	back.Replicas--
 	return &draft{
 		decision: model.Revert, back: back,
-		reason: fmt.Sprintf("the API server that was added at %s has not helped: about as many requests wait for a seat or are turned away as before", o.Added.At.UTC().Format(time.DateTime)),
+		reason: fmt.Sprintf("the API server added at %s did not help: about as many requests are queued or rejected "+
+			"with 429 as before", o.Added.At.UTC().Format(time.DateTime)),
 	}
 }
 
@@ -79,7 +80,7 @@ func lighten(o *model.Observed, pod *model.Pod) *draft {
 	}
 	return &draft{
 		decision: model.Revert, back: back, urgent: true,
-		reason: "no node takes " + pod.Name + " with its new requests: " + pod.Says,
+		reason: pod.Name + " is unschedulable with its new requests: " + pod.Says,
 	}
 }
 
@@ -92,7 +93,8 @@ func crowdedOut(o *model.Observed) *draft {
 	back, why := o.Size, ""
 	for i := range o.Pods {
 		if pod := &o.Pods[i]; pod.Pending == "Deferred" && !pod.Terminating {
-			back, why = lighter(back, pod.Actual), pod.Node+" has no room for the new requests of "+pod.Name+": "+pod.Says
+			back, why = lighter(back, pod.Actual), "node "+pod.Node+" has too little free capacity for the new requests of "+
+				pod.Name+": "+pod.Says
 		}
 	}
 	if o.Replaced || back == o.Size {
@@ -141,7 +143,7 @@ func withdraw(o *model.Observed, pod *model.Pod) *draft {
 	back.Replicas = last.From.Replicas
 	return &draft{
 		decision: model.Revert, back: back, urgent: true,
-		reason: fmt.Sprintf("no node takes %s, which was added at %s: %s", pod.Name, last.At.UTC().Format(time.TimeOnly), pod.Says),
+		reason: fmt.Sprintf("%s, added at %s, is unschedulable: %s", pod.Name, last.At.UTC().Format(time.TimeOnly), pod.Says),
 	}
 }
 
@@ -160,7 +162,8 @@ func unable(o *model.Observed) *draft {
 		}
 		return &draft{
 			decision: model.Revert, back: back, urgent: true,
-			reason: fmt.Sprintf("%s does not get its smaller size: the resize is %s: %s", pod.Name, pod.Pending, pod.Says),
+			reason: fmt.Sprintf("the kubelet did not apply the scale-down of %s: the resize is %s: %s",
+				pod.Name, pod.Pending, pod.Says),
 		}
 	}
 	return nil

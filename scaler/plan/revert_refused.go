@@ -30,13 +30,13 @@ func infeasible(o *model.Observed) *draft {
 		}
 		d := &draft{
 			decision: model.Revert, back: pod.Actual.As(o.Size), urgent: true,
-			reason: pod.Name + " cannot get its size on " + pod.Node + ": " + pod.Says,
+			reason: pod.Name + " cannot be resized on node " + pod.Node + ": " + pod.Says,
 		}
 		if pod.Refused {
-			d.source, d.reason = model.SourceAdmission, "admission refuses the new size of "+pod.Name+": "+pod.Says
+			d.source, d.reason = model.SourceAdmission, "admission rejected the new size of "+pod.Name+": "+pod.Says
 		}
 		if alone, possible := limitAlone(o, pod); possible {
-			d.back, d.reason = alone, d.reason+"; trying the memory limit alone"
+			d.back, d.reason = alone, d.reason+"; retrying with only the memory limit raised"
 		}
 		return d
 	}
@@ -106,10 +106,10 @@ func keepLimit(o *model.Observed) *draft {
 	if i < 0 {
 		return nil
 	}
-	back, kept := o.Size, "the lower request stays"
+	back, kept := o.Size, "and the lower request is kept"
 	back.Limits.Memory = down.From.Limits.Memory
 	if guaranteed(o.Size) {
-		back.Requests.Memory, kept = back.Limits.Memory, "the request follows it to keep the Guaranteed QoS class"
+		back.Requests.Memory, kept = back.Limits.Memory, "and so is the request, to keep the Guaranteed QoS class"
 	}
 	return &draft{
 		decision: model.Revert, back: back, urgent: true, source: model.SourcePageCache,

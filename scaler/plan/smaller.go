@@ -24,7 +24,7 @@ func (c *conclusion) lessens(d *draft, last *model.Verdict) {
 	step := fmt.Sprintf("%s -> %s saves %s", model.Short(d.resource, d.o.Size.Steered(d.resource)), model.Short(d.resource, next.Steered(d.resource)),
 		SavingOf(c.o, c.o.Size, next))
 	if last.Held {
-		c.less[d.resource] = fmt.Sprintf("%s, and waits (%s): %s", step, last.Guard, last.Says)
+		c.less[d.resource] = fmt.Sprintf("%s, but is blocked by the %s guard: %s", step, last.Guard, last.Says)
 		return
 	}
 	c.less[d.resource] = step + ": " + d.reason
@@ -57,9 +57,9 @@ func (c *conclusion) whyNot(r model.Resource) string {
 		case one.Floor && one.Value >= c.o.Size.Steered(r):
 			return one.Says
 		case one.Value > c.o.Size.Steered(r):
-			return "more of it is called for"
+			return "a scale-up is proposed"
 		case one.Less:
-			says = "something else is done first"
+			says = "another change takes priority"
 		case strings.HasSuffix(one.Estimator, "-profile"), r == model.Replicas:
 			says = one.Says
 		}

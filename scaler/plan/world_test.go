@@ -48,7 +48,7 @@ func (w *world) build(name string, pods int, quorum bool, size model.Size) {
 	w.o = model.Observed{Now: w.o.Now, Component: name, Quorum: quorum, Size: size, Nodes: w.o.Nodes}
 	w.o.Profile.Unknown, w.replicas = "there is no WorkloadProfile of it", 0
 	w.o.BySize.Unknown = "its API servers have not told yet what they store"
-	w.o.Windows.Says = "spec.maintenance has none"
+	w.o.Windows.Says = "no window is configured; add one to spec.maintenance"
 	w.o.Turn.Open = true
 	for i := range pods {
 		w.o.Pods = append(w.o.Pods, model.Pod{

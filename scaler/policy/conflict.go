@@ -33,7 +33,8 @@ func (e *Effective) bounds(r model.Resource) []Conflict {
 	if high := e.Max.Of(r); high == 0 || e.Min.Of(r) <= high {
 		return nil
 	}
-	return e.conflict("%s is above %s, which counts: write a min of at most "+model.Short(r, e.Max.Of(r))+", or a larger max", least, most)
+	return e.conflict("%s is above %s, which takes precedence; set the minimum to at most "+model.Short(r, e.Max.Of(r))+
+		", or raise the maximum", least, most)
 }
 
 // loops are thresholds of which one undoes the other.
@@ -44,13 +45,16 @@ func (e *Effective) loops(r model.Resource) (all []Conflict) {
 		source, target, aboveField, targetField = e.Memory, e.MemoryTarget, memoryAbove, memoryTarget
 	}
 	if grows := source.Enabled && e.Estimate; grows && target > source.Above {
-		all = e.conflict(fmt.Sprintf("%%s is above %%s: what has grown to its target calls for more at once; write a target of at most %d", source.Above), targetField, aboveField)
+		all = e.conflict(fmt.Sprintf("%%s is above %%s, so every scale-up would trigger another; "+
+			"set the target to at most %d", source.Above), targetField, aboveField)
 	} else if grows && e.Profile && target < e.Below {
-		all = e.conflict(fmt.Sprintf("%%s is less than %%s: what has grown to its target is too large at once; write a target of at least %d", e.Below), targetField, below)
+		all = e.conflict(fmt.Sprintf("%%s is below %%s, so every scale-up would trigger a scale-down; "+
+			"set the target to at least %d", e.Below), targetField, below)
 	}
 	// What is used of a size is a larger share of the next one.
 	if left := 100 - e.DownStep; source.Enabled && e.Profile && e.Below*100 > source.Above*left {
-		all = append(all, e.conflict(fmt.Sprintf("%%s, after a step of %%s, is %d%%%% of what is left, above %%s: what has shrunk grows at once; write a belowPercent of at most %d",
+		all = append(all, e.conflict(fmt.Sprintf("%%s with a step of %%s leaves %d%%%% utilization, above %%s, "+
+			"so a scale-down would trigger a scale-up; set belowPercent to at most %d",
 			e.Below*100/left, source.Above*left/100), below, downStep, aboveField)...)
 	}
 	return all
@@ -98,7 +102,8 @@ func differences(a, b *voice) (all []Conflict) {
 }
 
 func tie(a, b *v1alpha1.ScalingPolicy, what string) Conflict {
-	return Conflict{By: []*v1alpha1.ScalingPolicy{a, b}, Says: fmt.Sprintf("%s and %s say different things of %s with the same priority %d, and the first by name counts: give one of them a higher priority, or take it out of one",
+	return Conflict{By: []*v1alpha1.ScalingPolicy{a, b}, Says: fmt.Sprintf("%s and %s set different values for %s at "+
+		"the same priority %d, so the first by name wins; raise the priority of one, or remove the field from one",
 		Name(a), Name(b), what, a.Spec.Priority)}
 }
 

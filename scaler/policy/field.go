@@ -64,7 +64,7 @@ var fields = []field{
 
 	{"replicas", takeReplicas, func(p *model.Policy) string {
 		if p.Replicas == (model.Count{}) {
-			return "not decided"
+			return "not autoscaled"
 		}
 		return fmt.Sprintf("%d to %d", p.Replicas.Min, p.Replicas.Max)
 	}},
@@ -182,12 +182,5 @@ func takeReplicas(p *model.Policy, s *said) bool {
 
 // Short is a duration as people write it: 12h and not 12h0m0s.
 func Short(d time.Duration) string {
-	text := d.String()
-	if strings.HasSuffix(text, "m0s") {
-		text = strings.TrimSuffix(text, "0s")
-	}
-	if strings.HasSuffix(text, "h0m") {
-		text = strings.TrimSuffix(text, "0m")
-	}
-	return text
+	return model.ShortDuration(d)
 }

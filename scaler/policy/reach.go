@@ -18,10 +18,11 @@ func Reaches(p *v1alpha1.ScalingPolicy, cs *v1alpha1.ClusterScaler) bool {
 // Unheard says why nobody hears a ScalingPolicy or a part of it, as the reason of a condition and in words; nothing if all of it is heard.
 func Unheard(p *v1alpha1.ScalingPolicy) (reason, says string) {
 	if _, err := metav1.LabelSelectorAsSelector(p.Spec.Selector); err != nil {
-		return "BadSelector", fmt.Sprintf("spec.selector cannot be read, so that it reaches nobody: %v", err)
+		return "BadSelector", fmt.Sprintf("spec.selector is invalid, so the policy matches nothing: %v", err)
 	}
 	if p.Spec.Fleet != nil && (p.Namespace != v1alpha1.SystemNamespace || p.Spec.Selector != nil) {
-		return "FleetNotHeard", "spec.fleet is about all tenants: write it into a ScalingPolicy without a selector in namespace " + v1alpha1.SystemNamespace
+		return "FleetNotHeard", "spec.fleet is ignored here; move it to a ScalingPolicy without a selector in namespace " +
+			v1alpha1.SystemNamespace
 	}
 	return "", ""
 }
