@@ -1,0 +1,3 @@
+// Package doccheck tests that the manual is consistent: links and anchors resolve, pages that source files name exist,
+// the index is complete, and every guard and estimator is documented.
+package doccheck
