@@ -6,9 +6,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/clock"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/packed"
 	"github.com/metapilot/metapilot/scaler/actuator"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/source"
@@ -21,7 +21,14 @@ func (w *wiring) prober() (source.Source, error) {
 		return nil, nil
 	}
 	tenants := func(ctx context.Context, take func(*v1alpha1.TenantCluster)) error {
-		return packed.Each(ctx, w.cluster.GetCache(), take)
+		var list v1alpha1.TenantClusterList
+		if err := w.cluster.GetCache().List(ctx, &list, client.UnsafeDisableDeepCopy); err != nil {
+			return err
+		}
+		for i := range list.Items {
+			take(&list.Items[i])
+		}
+		return nil
 	}
 	return probes.New(tenants, w.cluster.GetAPIReader(), clock.RealClock{}, w.probes, w.outage(w.recorder)), nil
 }

@@ -85,11 +85,18 @@ func (hanging) Get(ctx context.Context, _ client.ObjectKey, _ client.Object, _ .
 // oneTenant has the one that the component belongs to.
 type oneTenant struct{ cache.Cache }
 
-func (oneTenant) GetInformer(context.Context, client.Object, ...cache.InformerGetOption) (cache.Informer, error) {
-	tc := &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "one"}}
-	tc.Spec.ControlPlaneEndpoint, tc.Status.Initialization.ControlPlaneInitialized = &v1alpha1.Endpoint{Host: "127.0.0.1", Port: 1}, true
-	informer := toolscache.NewSharedIndexInformer(&toolscache.ListWatch{}, tc, 0, nil)
-	return informer, informer.GetStore().Add(tc)
+func (oneTenant) List(_ context.Context, list client.ObjectList, _ ...client.ListOption) error {
+	tc := v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "one"}}
+	tc.Spec.ControlPlaneEndpoint = &v1alpha1.Endpoint{Host: "127.0.0.1", Port: 1}
+	tc.Status.Initialization.ControlPlaneInitialized = true
+	if tenants, ok := list.(*v1alpha1.TenantClusterList); ok {
+		tenants.Items = []v1alpha1.TenantCluster{tc}
+	}
+	return nil
+}
+
+func (oneTenant) GetInformer(_ context.Context, obj client.Object, _ ...cache.InformerGetOption) (cache.Informer, error) {
+	return toolscache.NewSharedIndexInformer(&toolscache.ListWatch{}, obj, 0, nil), nil
 }
 
 func TestFlagsTurnSourcesOff(t *testing.T) {
