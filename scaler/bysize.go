@@ -2,7 +2,6 @@ package scaler
 
 import (
 	"context"
-	"errors"
 	"sync/atomic"
 	"time"
 
@@ -12,7 +11,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/packed"
 	"github.com/metapilot/metapilot/scaler/fit"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
@@ -96,13 +94,13 @@ func (r *Reconciler) learn(ctx context.Context) error {
 // measured are the tenants whose scale is known, with what their profiles say after a history that is long enough.
 func (r *Reconciler) measured(ctx context.Context) (map[fitted][]fit.Tenant, error) {
 	tenants := map[fitted][]fit.Tenant{}
-	var problem error
-	err := packed.EachIn(r.names, func(cs *v1alpha1.ClusterScaler) {
-		if cs.Status.Scale != nil && problem == nil {
-			problem = r.measure(ctx, cs, tenants)
+	all, err := r.names.all()
+	for i := 0; i < len(all) && err == nil; i++ {
+		if all[i].Status.Scale != nil {
+			err = r.measure(ctx, &all[i], tenants)
 		}
-	})
-	return tenants, errors.Join(err, problem)
+	}
+	return tenants, err
 }
 
 // measure adds one tenant.

@@ -2,44 +2,97 @@ package scaler
 
 import (
 	"bytes"
-	"reflect"
+	"context"
 	"slices"
 	"strings"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	autoscalingv2 "k8s.io/api/autoscaling/v2"
 	corev1 "k8s.io/api/core/v1"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/selection"
+	toolscache "k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/packed"
 	"github.com/metapilot/metapilot/scaler/internal/admission"
 	"github.com/metapilot/metapilot/scaler/internal/hpa"
 )
 
-// Cached keeps of each object what decisions need: of the meta cluster's pods, which may be a hundred thousand, a small part; of Deployments and
-// StatefulSets those that people may name, and not the four of each tenant, which the master-operator sizes.
+// Cached returns the cache options of the cluster-scaler. Objects are trimmed to the fields that decisions read, and
+// the workloads of tenants are not cached at all.
 func Cached() cache.Options {
-	k := keeper{newShared()}
 	return cache.Options{
-		NewInformer:      packed.Informers(&corev1.Pod{}, &v1alpha1.TenantCluster{}, &v1alpha1.ClusterScaler{}, &v1alpha1.WorkloadProfile{}, &v1alpha1.ScalingRecord{}),
-		DefaultTransform: k.other,
+		NewInformer:      newInformer,
+		DefaultTransform: trim,
 		ByObject: map[client.Object]cache.ByObject{
-			&corev1.Pod{}:             {Transform: k.slim},
-			&corev1.Node{}:            {Transform: host},
-			&appsv1.Deployment{}:      {Transform: managers, Label: plain()},
-			&appsv1.StatefulSet{}:     {Transform: managers, Label: plain()},
-			&v1alpha1.TenantCluster{}: {Transform: k.tenant},
-
-			&corev1.ResourceQuota{}:                  {Transform: admission.Trim},
-			&corev1.LimitRange{}:                     {Transform: admission.Trim},
-			&autoscalingv2.HorizontalPodAutoscaler{}: {Transform: hpa.Trim},
+			&appsv1.Deployment{}:  {Label: plain()},
+			&appsv1.StatefulSet{}: {Label: plain()},
 		},
 	}
+}
+
+// trim is the cache transform of all kinds. It is idempotent, as client-go requires.
+func trim(obj any) (any, error) {
+	switch o := obj.(type) {
+	case *corev1.Pod:
+		return slim(o), nil
+	case *corev1.Node:
+		return host(o)
+	case *appsv1.Deployment, *appsv1.StatefulSet:
+		return managers(o)
+	case *v1alpha1.TenantCluster:
+		return tenant(o), nil
+	case *corev1.ResourceQuota, *corev1.LimitRange:
+		return admission.Trim(o)
+	case *autoscalingv2.HorizontalPodAutoscaler:
+		return hpa.Trim(o)
+	case *v1alpha1.WorkloadProfile:
+		brief(o)
+	case *v1alpha1.ScalingRecord:
+		gist(o)
+	}
+	return cache.TransformStripManagedFields()(obj)
+}
+
+// newInformer returns a standard informer that also trims each page of a list as it arrives. client-go transforms a
+// list only once it is complete, so without streaming lists all untrimmed objects would be in memory at startup.
+func newInformer(
+	source toolscache.ListerWatcher, kind runtime.Object, resync time.Duration, indexers toolscache.Indexers,
+) toolscache.SharedIndexInformer {
+	if original, ok := source.(*toolscache.ListWatch); ok && original.ListWithContextFunc != nil {
+		trimming := *original
+		trimming.ListWithContextFunc = func(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
+			page, err := original.ListWithContextFunc(ctx, options)
+			if err != nil {
+				return nil, err
+			}
+			return page, trimPage(page)
+		}
+		source = &trimming
+	}
+	return toolscache.NewSharedIndexInformer(source, kind, resync, indexers)
+}
+
+// trimPage replaces the items of a list with their trimmed versions.
+func trimPage(page runtime.Object) error {
+	items, err := apimeta.ExtractList(page)
+	if err != nil {
+		return err
+	}
+	for i := range items {
+		trimmed, err := trim(items[i])
+		if err != nil {
+			return err
+		}
+		items[i] = trimmed.(runtime.Object)
+	}
+	return apimeta.SetList(page, items)
 }
 
 // plain workloads belong to no TenantCluster.
@@ -65,58 +118,23 @@ func host(o any) (any, error) {
 	}, nil
 }
 
-// keeper of what the cache has.
-type keeper struct{ *shared }
-
-// other kinds, which are not named above because they may not be installed.
-func (k keeper) other(o any) (any, error) {
-	switch of := o.(type) {
-	case *v1alpha1.WorkloadProfile:
-		brief(of)
-		k.ours(of)
-	case *v1alpha1.ScalingRecord:
-		gist(of)
-		k.ours(of)
-	case *v1alpha1.ClusterScaler:
-		k.ours(of)
-	}
-	return cache.TransformStripManagedFields()(o)
-}
-
-// ours is an object of our kinds.
-func (k keeper) ours(o client.Object) {
-	v := reflect.ValueOf(o).Elem()
-	k.meta(v.FieldByName("ObjectMeta").Addr().Interface().(*metav1.ObjectMeta))
-	k.all(v.FieldByName("Spec"))
-	k.all(v.FieldByName("Status"))
-}
-
 // tenant keeps who writes spec.sizing, which its managed fields tell.
-func (k keeper) tenant(o any) (any, error) {
-	tc, ok := o.(*v1alpha1.TenantCluster)
-	if !ok {
-		return o, nil // a tombstone
-	}
+func tenant(tc *v1alpha1.TenantCluster) *v1alpha1.TenantCluster {
 	tc.ManagedFields = slices.Clip(slices.DeleteFunc(tc.ManagedFields, func(entry metav1.ManagedFieldsEntry) bool {
 		return entry.FieldsV1 == nil || !bytes.Contains(entry.FieldsV1.GetRawBytes(), []byte(`"f:sizing"`))
 	}))
-	k.ours(tc)
-	return tc, nil
+	return tc
 }
 
 // gist takes from a record what no later decision rests on: people read it from the API server.
 func gist(r *v1alpha1.ScalingRecord) {
 	r.Labels, r.OwnerReferences = nil, nil
 	r.Spec.Evidence, r.Spec.Proposals, r.Spec.Saving = nil, nil, nil
-	r.Spec.Guards = slices.DeleteFunc(r.Spec.Guards, func(g v1alpha1.GuardVerdict) bool { return !g.Held })
+	r.Spec.Guards = append([]v1alpha1.GuardVerdict(nil), slices.DeleteFunc(r.Spec.Guards, func(g v1alpha1.GuardVerdict) bool { return !g.Held })...)
 }
 
 // slim takes from a pod what no decision rests on.
-func (k keeper) slim(o any) (any, error) {
-	pod, ok := o.(*corev1.Pod)
-	if !ok {
-		return o, nil // a tombstone
-	}
+func slim(pod *corev1.Pod) *corev1.Pod {
 	kept := &corev1.Pod{
 		TypeMeta: pod.TypeMeta,
 		ObjectMeta: metav1.ObjectMeta{
@@ -125,32 +143,29 @@ func (k keeper) slim(o any) (any, error) {
 			DeletionGracePeriodSeconds: pod.DeletionGracePeriodSeconds,
 		},
 		Spec: corev1.PodSpec{
-			NodeName: text(pod.Spec.NodeName), Containers: make([]corev1.Container, 0, len(pod.Spec.Containers)), Overhead: pod.Spec.Overhead, Resources: pod.Spec.Resources,
-			PriorityClassName: text(pod.Spec.PriorityClassName), ActiveDeadlineSeconds: pod.Spec.ActiveDeadlineSeconds, // scopes of quotas
+			NodeName: pod.Spec.NodeName, Containers: make([]corev1.Container, 0, len(pod.Spec.Containers)), Overhead: pod.Spec.Overhead, Resources: pod.Spec.Resources,
+			PriorityClassName: pod.Spec.PriorityClassName, ActiveDeadlineSeconds: pod.Spec.ActiveDeadlineSeconds, // scopes of quotas
 		},
 		Status: corev1.PodStatus{
-			Phase: pod.Status.Phase, ObservedGeneration: pod.Status.ObservedGeneration, Conditions: k.conditions(pod.Status.Conditions),
-			ContainerStatuses: k.statuses(pod.Status.ContainerStatuses), PodIP: pod.Status.PodIP,
+			Phase: pod.Status.Phase, ObservedGeneration: pod.Status.ObservedGeneration, Conditions: podConditions(pod.Status.Conditions),
+			ContainerStatuses: statuses(pod.Status.ContainerStatuses), PodIP: pod.Status.PodIP,
 		},
 	}
-	k.meta(&kept.ObjectMeta)
 	for _, c := range pod.Spec.Containers {
-		k.requirements(&c.Resources)
-		kept.Spec.Containers = append(kept.Spec.Containers, corev1.Container{Name: text(c.Name), Resources: c.Resources, Env: limitOf(c.Env)})
+		kept.Spec.Containers = append(kept.Spec.Containers, corev1.Container{Name: c.Name, Resources: c.Resources, Env: limitOf(c.Env)})
 	}
 	if admission.CrossNamespace(pod.Spec.Affinity) {
 		kept.Spec.Affinity = pod.Spec.Affinity
 	}
 	if slices.ContainsFunc(pod.Spec.InitContainers, func(c corev1.Container) bool { return admission.IsSidecar(&c) }) {
-		kept.Status.InitContainerStatuses = k.statuses(pod.Status.InitContainerStatuses)
+		kept.Status.InitContainerStatuses = statuses(pod.Status.InitContainerStatuses)
 	}
 	for _, c := range pod.Spec.InitContainers {
 		if len(c.Resources.Requests) > 0 || admission.IsSidecar(&c) { // which take room on the node, or may be scaled
-			k.requirements(&c.Resources)
-			kept.Spec.InitContainers = append(kept.Spec.InitContainers, corev1.Container{Name: text(c.Name), Resources: c.Resources, RestartPolicy: c.RestartPolicy})
+			kept.Spec.InitContainers = append(kept.Spec.InitContainers, corev1.Container{Name: c.Name, Resources: c.Resources, RestartPolicy: c.RestartPolicy})
 		}
 	}
-	return kept, nil
+	return kept
 }
 
 // notes on a pod about restarts and resizes.
@@ -168,14 +183,14 @@ func notes(all map[string]string) map[string]string {
 func limitOf(env []corev1.EnvVar) []corev1.EnvVar {
 	for _, e := range env {
 		if e.Name == goMemory {
-			return []corev1.EnvVar{{Name: goMemory, Value: text(e.Value)}}
+			return []corev1.EnvVar{{Name: goMemory, Value: e.Value}}
 		}
 	}
 	return nil
 }
 
 // conditions of a pod, without those that say that it is as it should be and are never asked for.
-func (k keeper) conditions(all []corev1.PodCondition) (kept []corev1.PodCondition) {
+func podConditions(all []corev1.PodCondition) (kept []corev1.PodCondition) {
 	for _, c := range all {
 		switch c.Type {
 		case corev1.PodInitialized, corev1.ContainersReady, corev1.PodReadyToStartContainers:
@@ -186,23 +201,19 @@ func (k keeper) conditions(all []corev1.PodCondition) (kept []corev1.PodConditio
 			}
 		default:
 		}
-		c.Reason, c.Message = text(c.Reason), text(c.Message)
 		kept = append(kept, c)
 	}
 	return slices.Clip(kept)
 }
 
 // statuses of containers, without what images they are of and how they are mounted.
-func (k keeper) statuses(all []corev1.ContainerStatus) []corev1.ContainerStatus {
+func statuses(all []corev1.ContainerStatus) []corev1.ContainerStatus {
 	kept := make([]corev1.ContainerStatus, len(all))
 	for i := range all {
 		s := &all[i]
 		kept[i] = corev1.ContainerStatus{
-			Name: text(s.Name), State: s.State, LastTerminationState: s.LastTerminationState, Ready: s.Ready, RestartCount: s.RestartCount,
+			Name: s.Name, State: s.State, LastTerminationState: s.LastTerminationState, Ready: s.Ready, RestartCount: s.RestartCount,
 			ContainerID: s.ContainerID, Started: s.Started, Resources: s.Resources,
-		}
-		if s.Resources != nil {
-			k.requirements(kept[i].Resources)
 		}
 	}
 	return kept
@@ -211,12 +222,12 @@ func (k keeper) statuses(all []corev1.ContainerStatus) []corev1.ContainerStatus 
 // brief takes from a profile what no decision rests on, which is most of it.
 func brief(p *v1alpha1.WorkloadProfile) {
 	p.Status.Sources = nil
-	p.Status.Conditions = slices.DeleteFunc(p.Status.Conditions, well)
+	p.Status.Conditions = append([]metav1.Condition(nil), slices.DeleteFunc(p.Status.Conditions, well)...)
 	for i := range p.Status.Containers {
 		c := &p.Status.Containers[i]
 		c.OOMFloor, c.BadSamples, c.Recommended = nil, nil, v1alpha1.Size{}
 		for _, r := range [...]*v1alpha1.ResourceProfile{&c.CPU, &c.Memory} {
-			r.Usage = slices.DeleteFunc(r.Usage, func(u v1alpha1.UsageWindow) bool { return u.Window != week })
+			r.Usage = slices.Clone(slices.DeleteFunc(r.Usage, func(u v1alpha1.UsageWindow) bool { return u.Window != week }))
 			r.GrowthPerHour, r.Algorithms = nil, nil
 		}
 	}

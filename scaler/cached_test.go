@@ -8,7 +8,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
-	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	resourcehelper "k8s.io/component-helpers/resource"
@@ -63,14 +62,13 @@ func read(t *testing.T, text string, into any) {
 	}
 }
 
-// All that is read of pods is read of what the cache keeps of them, and pods of one size share it.
+// All that is read of pods is read of what the cache keeps of them.
 func TestCacheKeepsOfAPodWhatIsRead(t *testing.T) {
-	k := keeper{newShared()}
 	var kept [2]*corev1.Pod
 	for i := range kept {
 		pod := &corev1.Pod{}
 		read(t, cachedPod, pod)
-		out, err := k.slim(pod)
+		out, err := trim(pod)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -99,20 +97,9 @@ func keepsOfAPod(t *testing.T, kept [2]*corev1.Pod, whole *corev1.Pod) {
 	if got, want := kept[0].ObjectMeta, whole.ObjectMeta; got.ManagedFields != nil || !reflect.DeepEqual(got.Annotations, want.Annotations) || !reflect.DeepEqual(got.Labels, want.Labels) {
 		t.Errorf("kept is %+v", got)
 	}
-	sharesOfAPod(t, kept)
 	s := kept[0].Status.ContainerStatuses[0]
 	if s.Image != "" || s.AllocatedResources != nil || kept[0].Spec.Volumes != nil || kept[0].Spec.Containers[0].Image != "" || len(kept[0].Status.Conditions) != 2 || s.RestartCount != 2 {
 		t.Errorf("kept is %+v", kept[0])
-	}
-}
-
-func sharesOfAPod(t *testing.T, kept [2]*corev1.Pod) {
-	t.Helper()
-	s := kept[0].Status.ContainerStatuses[0]
-	for _, l := range []corev1.ResourceList{s.Resources.Requests, kept[1].Spec.Containers[0].Resources.Requests} {
-		if reflect.ValueOf(l).Pointer() != reflect.ValueOf(kept[0].Spec.Containers[0].Resources.Requests).Pointer() {
-			t.Error("the same amounts are kept twice")
-		}
 	}
 }
 
@@ -159,31 +146,9 @@ func TestCacheLeavesOutWorkloadsOfTenants(t *testing.T) {
 // A pod that waits for a node says why in a condition that is otherwise dropped.
 func TestCacheKeepsWhyAPodIsNotPlaced(t *testing.T) {
 	pod := &corev1.Pod{Status: corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: "Unschedulable"}}}}
-	out, err := keeper{newShared()}.slim(pod)
+	out, err := trim(pod)
 	if err != nil || len(out.(*corev1.Pod).Status.Conditions) != 1 {
 		t.Errorf("kept is %+v, %v", out, err)
-	}
-}
-
-func TestAmountsOfOtherResourcesStay(t *testing.T) {
-	s := newShared()
-	both := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("1"), corev1.ResourceMemory: resource.MustParse("1Gi")}
-	storage := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("1"), corev1.ResourceEphemeralStorage: resource.MustParse("1Gi")}
-	for _, l := range []corev1.ResourceList{both, storage, {corev1.ResourceCPU: resource.MustParse("1")}, {corev1.ResourceMemory: resource.MustParse("1")}, {corev1.ResourceMemory: resource.MustParse("0")}, {}, nil} {
-		if got := s.list(l.DeepCopy()); !equality.Semantic.DeepEqual(got, l) || len(got) != len(l) {
-			t.Errorf("%v became %v", l, got)
-		}
-	}
-}
-
-func TestSharedAmountsAreForgotten(t *testing.T) {
-	s := newShared()
-	for i := range int64(mostShared + 10) {
-		s.amount(resource.NewQuantity(i, resource.BinarySI))
-		s.list(corev1.ResourceList{corev1.ResourceMemory: *resource.NewQuantity(i, resource.BinarySI)})
-	}
-	if len(s.amounts) > mostShared || len(s.lists) > mostShared {
-		t.Errorf("%d amounts and %d lists are remembered", len(s.amounts), len(s.lists))
 	}
 }
 
@@ -212,7 +177,7 @@ func TestCacheKeepsOfARecordWhatIsRecalled(t *testing.T) {
 	kept, whole := &v1alpha1.ScalingRecord{}, &v1alpha1.ScalingRecord{}
 	read(t, cachedRecord, kept)
 	read(t, cachedRecord, whole)
-	if _, err := (keeper{newShared()}).other(kept); err != nil {
+	if _, err := trim(kept); err != nil {
 		t.Fatal(err)
 	}
 	if got, want := decidedIn(kept), decidedIn(whole); want.Guard != "pause" || !reflect.DeepEqual(got, want) {
@@ -250,9 +215,8 @@ func TestCacheKeepsOfAProfileWhatItTells(t *testing.T) {
 	kept, whole := &v1alpha1.WorkloadProfile{}, &v1alpha1.WorkloadProfile{}
 	read(t, cachedProfile, kept)
 	read(t, cachedProfile, whole)
-	k := keeper{newShared()}
 	for range 2 {
-		if _, err := k.other(kept); err != nil {
+		if _, err := trim(kept); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -264,9 +228,6 @@ func TestCacheKeepsOfAProfileWhatItTells(t *testing.T) {
 	if len(kept.Status.Conditions) != 1 || len(c.CPU.Usage) != 1 || cap(c.CPU.Usage) != 1 || c.Memory.Algorithms != nil || kept.Status.Sources != nil {
 		t.Errorf("kept is %+v", kept)
 	}
-	if c.Memory.Target != c.Memory.Uncapped || c.CPU.Target == c.CPU.Lower {
-		t.Error("the same amounts are kept twice, or different ones once")
-	}
 }
 
 // Who writes sizing is told by managed fields, and by nothing else of them.
@@ -277,7 +238,7 @@ func TestCacheKeepsWhoWritesSizing(t *testing.T) {
 	tc := &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Name: "one", ManagedFields: []metav1.ManagedFieldsEntry{
 		entry("kubectl", `{"f:spec":{"f:version":{}}}`), entry("somebody", `{"f:spec":{"f:sizing":{"f:etcd":{}}}}`), {Manager: "nobody"},
 	}}}
-	if _, err := (keeper{newShared()}).tenant(tc); err != nil || len(tc.ManagedFields) != 1 || tc.ManagedFields[0].Manager != "somebody" {
+	if _, err := trim(tc); err != nil || len(tc.ManagedFields) != 1 || tc.ManagedFields[0].Manager != "somebody" {
 		t.Errorf("kept are %v, %v", tc.ManagedFields, err)
 	}
 }

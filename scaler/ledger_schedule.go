@@ -176,7 +176,6 @@ func turnsOf(s *fleet.Schedule) (turns map[fleet.Key]model.Turn, admitted []*fle
 	turns = make(map[fleet.Key]model.Turn, len(s.Places))
 	for i := range s.Places {
 		p := &s.Places[i]
-		p.Turn.Says = text(p.Turn.Says)
 		if turns[p.Key] = p.Turn; p.Turn.Open {
 			admitted = append(admitted, p)
 		}

@@ -74,10 +74,10 @@ func handlers(sees, gone func(client.Object)) toolscache.ResourceEventHandlerFun
 func (l *ledger) seesScaler(cs *v1alpha1.ClusterScaler) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	key := keptName(cs)
-	before, now := l.scalers[key].waiting, member{tenant: text(TenantOf(cs)), labels: texts(cs.Labels)}
+	key := client.ObjectKeyFromObject(cs)
+	before, now := l.scalers[key].waiting, member{tenant: TenantOf(cs), labels: cs.Labels}
 	for i := range cs.Status.Components {
-		k := fleet.Key{Namespace: key.Namespace, Name: key.Name, Component: text(cs.Status.Components[i].Name)}
+		k := fleet.Key{Namespace: key.Namespace, Name: key.Name, Component: cs.Status.Components[i].Name}
 		next, waits := candidateOf(k, &cs.Status.Components[i])
 		if !waits {
 			continue
@@ -96,11 +96,6 @@ func (l *ledger) seesScaler(cs *v1alpha1.ClusterScaler) {
 	l.scalers[key] = now
 }
 
-// keptName outlives the object: a part of its own text would hold all of it in memory.
-func keptName(o client.Object) types.NamespacedName {
-	return types.NamespacedName{Namespace: text(o.GetNamespace()), Name: text(o.GetName())}
-}
-
 // candidateOf a component's status; there is none if nothing waits for its turn.
 func candidateOf(k fleet.Key, c *v1alpha1.ScaledComponent) (candidate, bool) {
 	if c.Turn == nil {
@@ -116,7 +111,7 @@ func candidateOf(k fleet.Key, c *v1alpha1.ScaledComponent) (candidate, bool) {
 func (l *ledger) forgetScaler(o client.Object, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	key := keptName(o)
+	key := client.ObjectKeyFromObject(o)
 	m, known := l.scalers[key]
 	if !known {
 		return
@@ -153,24 +148,24 @@ func (l *ledger) choose() {
 func (l *ledger) seesTenant(o client.Object) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	key := keptName(o)
+	key := client.ObjectKeyFromObject(o)
 	l.dirty = l.dirty || l.tenants[key].labels[l.policy.GroupBy] != o.GetLabels()[l.policy.GroupBy]
-	l.tenants[key] = home{labels: texts(o.GetLabels())}
+	l.tenants[key] = home{labels: o.GetLabels()}
 }
 
 // forgetTenant as forgetScaler does.
 func (l *ledger) forgetTenant(o client.Object, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if h, known := l.tenants[keptName(o)]; known {
+	if h, known := l.tenants[client.ObjectKeyFromObject(o)]; known {
 		h.gone = now
-		l.tenants[keptName(o)] = h
+		l.tenants[client.ObjectKeyFromObject(o)] = h
 	}
 }
 
 // seesRecord takes from it what counts for budgets, and ends what was taken until it was seen.
 func (l *ledger) seesRecord(r *v1alpha1.ScalingRecord, now time.Time) {
-	d, name := deedOf(r), keptName(r)
+	d, name := deedOf(r), client.ObjectKeyFromObject(r)
 	if !d.down && !d.move && !d.server || now.Sub(d.at) > counted && now.Sub(d.regret) > counted {
 		return
 	}
@@ -222,7 +217,7 @@ func (l *ledger) hears(d deed, from model.Size) {
 func deedOf(r *v1alpha1.ScalingRecord) deed {
 	s := &r.Spec
 	d := deed{
-		key: fleet.Key{Namespace: text(r.Namespace), Name: text(s.Scaler), Component: text(s.Component)}, at: s.DecidedAt.Time,
+		key: fleet.Key{Namespace: r.Namespace, Name: s.Scaler, Component: s.Component}, at: s.DecidedAt.Time,
 		down: s.Decision == v1alpha1.DecisionDown, dry: s.DryRun, move: byChoice(s.Disruptive, s.Source), server: decidedIn(r).AddsPod(), regret: decidedIn(r).Regret,
 	}
 	if applied := r.Status.AppliedAt; applied != nil && applied.After(d.at) { // a scaler that died has left it to the next one

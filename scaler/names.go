@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"hash/crc32"
+	"slices"
 	"strconv"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -13,7 +14,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/packed"
 )
 
 // names finds ClusterScalers without reading them. Most who look for one want to know no more than whom to look at, and the cache makes an object anew each
@@ -55,9 +55,17 @@ func namesIn(m ctrl.Manager) (names, error) {
 	return names{shared.GetIndexer()}, shared.AddIndexers(toolscache.Indexers{byName: called})
 }
 
-// all ClusterScalers without their statuses: those of ten thousand take more memory than the program has to spare.
+// all returns shallow copies of all ClusterScalers.
 func (n names) all() ([]v1alpha1.ClusterScaler, error) {
-	return packed.WithoutStatus[v1alpha1.ClusterScaler](n.Indexer)
+	objects := n.List()
+	all := make([]v1alpha1.ClusterScaler, len(objects))
+	for i, o := range objects {
+		all[i] = *o.(*v1alpha1.ClusterScaler)
+	}
+	slices.SortFunc(all, func(a, b v1alpha1.ClusterScaler) int {
+		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
+	})
+	return all, nil
 }
 
 func nameOf(key string) types.NamespacedName {

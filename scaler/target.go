@@ -262,7 +262,7 @@ func (r *Reconciler) findWorkload(ctx context.Context, namespace string, ref v1a
 	}
 	c.selector = chosen
 	var pods corev1.PodList
-	if err := r.Client.List(ctx, &pods, client.InNamespace(namespace), client.MatchingLabelsSelector{Selector: chosen}, client.UnsafeDisableDeepCopy); err != nil {
+	if err := r.Client.List(ctx, &pods, client.InNamespace(namespace), client.MatchingLabelsSelector{Selector: chosen}); err != nil {
 		return c, err
 	}
 	for i := range pods.Items {

@@ -16,6 +16,9 @@ func TestEachDecisionHasANumberOfItsOwn(t *testing.T) {
 	}
 	has := map[int]string{}
 	for _, path := range files {
+		if filepath.Base(path) == "README.md" { // the index
+			continue
+		}
 		text, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)

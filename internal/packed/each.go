@@ -1,3 +1,4 @@
+// Package packed iterates over the objects of a cache.
 package packed
 
 import (
@@ -40,38 +41,4 @@ func EachIn[T client.Object](store toolscache.Store, take func(T)) error {
 		}
 	}
 	return nil
-}
-
-// WithoutStatus gives all objects of a store in the order of their keys, without their last field, Status: that is most of an object, and is not even unpacked.
-func WithoutStatus[T any](from toolscache.Store) ([]T, error) {
-	s, packed := from.(store)
-	if packed {
-		from = s.Indexer
-	}
-	kind := reflect.TypeFor[T]()
-	status := kind.NumField() - 1
-	if last := kind.Field(status).Name; last != "Status" {
-		return nil, fmt.Errorf("reading each %s without its status: its last field is %s", kind, last)
-	}
-	keys := from.ListKeys()
-	slices.Sort(keys)
-	all, n := make([]T, len(keys)), 0
-	for _, key := range keys {
-		o, _, err := from.GetByKey(key)
-		if err != nil {
-			return nil, err
-		}
-		into := reflect.ValueOf(&all[n]).Elem()
-		switch o := o.(type) {
-		case *object:
-			s.codec.plans[o.kind].readFields(&reader{codec: s.codec, data: o.data}, into, status)
-		case *T:
-			all[n] = *o
-			into.Field(status).SetZero()
-		default: // it is gone meanwhile
-			continue
-		}
-		n++
-	}
-	return all[:n], nil
 }

@@ -126,7 +126,7 @@ func TestReadingIsOfItsPod(t *testing.T) {
 }
 
 func TestAimsAreAboutTheSizeThatWasPromised(t *testing.T) {
-	f := figures{tenants: aimed, rss: 513, cores: 0.3, sweeps: []float64{31}, waits: []float64{1, 0.2}, rest: map[string]float64{"list pods": 1, "update leases": 0.5}}
+	f := figures{tenants: aimed, rss: aimMiB + 1, cores: 0.3, sweeps: []float64{31}, waits: []float64{1, 0.2}, rest: map[string]float64{"list pods": 1, "update leases": 0.5}}
 	held := map[string]bool{}
 	for _, row := range f.rows() {
 		if row.Holds != nil {
@@ -146,11 +146,11 @@ func TestAimsAreAboutTheSizeThatWasPromised(t *testing.T) {
 }
 
 func TestLimitsAreExtrapolated(t *testing.T) {
-	some := figures{tenants: 1000, rss: 112, cores: 0.1, sweeps: []float64{1}, waits: []float64{0.5}}
-	more := figures{tenants: 2000, rss: 212, cores: 0.1, sweeps: []float64{2}, waits: []float64{0.4}}
+	some := figures{tenants: 1000, rss: 136, cores: 0.1, sweeps: []float64{1}, waits: []float64{0.5}}
+	more := figures{tenants: 2000, rss: 236, cores: 0.1, sweeps: []float64{2}, waits: []float64{0.4}}
 	for _, row := range limits(sizesOf(append(some.rows(), more.rows()...))) {
 		switch {
-		case row.Metric == "tenants_until_rss" && (row.Ours == nil || *row.Ours != 5000),
+		case row.Metric == "tenants_until_rss" && (row.Ours == nil || *row.Ours != 15_000),
 			row.Metric == "tenants_until_sweep" && (row.Ours == nil || *row.Ours != 30_000),
 			row.Metric == "tenants_until_cores" && row.Ours != nil,
 			row.Metric == "tenants_until_oom" && row.Ours != nil:
@@ -163,7 +163,7 @@ func TestPictureHasEveryFigure(t *testing.T) {
 	few, many := figures{tenants: 100, rss: 88, sweeps: []float64{1}, waits: []float64{0.5}}, figures{tenants: 1000, rss: 123, sweeps: []float64{2}, waits: []float64{0.75}}
 	all := sizesOf(append(others(append(few.rows(), many.rows()...), []int{1000}), many.rows()...)) // the larger one is measured again
 	got := picture(all)
-	for _, part := range []string{">88<", ">123<", ">0.75<", "aim 512", ">1000<", "s from kill to size"} {
+	for _, part := range []string{">88<", ">123<", ">0.75<", "aim 1536", ">1000<", "s from kill to size"} {
 		if !strings.Contains(got, part) {
 			t.Errorf("the picture lacks %s", part)
 		}

@@ -17,7 +17,7 @@ import (
 // Aims, at aimed tenants.
 const (
 	aimed        = 10_000
-	aimMiB       = 512
+	aimMiB       = 1536
 	aimCores     = 0.3
 	aimSweep     = 30
 	aimOOM       = 1
