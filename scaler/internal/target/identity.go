@@ -1,0 +1,81 @@
+package target
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// Names of the tenant components that get special treatment.
+const (
+	Etcd      = "etcd"
+	APIServer = "kube-apiserver"
+)
+
+const (
+	kindDeployment  = "Deployment"
+	kindStatefulSet = "StatefulSet"
+)
+
+// Components lists the components of a tenant in display order.
+var Components = []string{Etcd, APIServer, "kube-controller-manager", "kube-scheduler"}
+
+// TenantOf returns the name of the TenantCluster that a ClusterScaler manages, or "" if it manages plain workloads.
+func TenantOf(cs *v1alpha1.ClusterScaler) string {
+	switch {
+	case len(cs.Spec.Workloads) > 0:
+		return ""
+	case cs.Spec.TenantCluster != nil:
+		return cs.Spec.TenantCluster.Name
+	}
+	return cs.Name
+}
+
+// Older reports whether a was created before b, with the name as tie-breaker. Of two ClusterScalers with the same
+// target, the older one is active.
+func Older(a, b *v1alpha1.ClusterScaler) bool {
+	if x, y := a.CreationTimestamp.Time, b.CreationTimestamp.Time; !x.Equal(y) {
+		return x.Before(y)
+	}
+	return a.Name < b.Name
+}
+
+// Part holds the static properties of a component, for tools that evaluate decisions outside the controller.
+type Part struct {
+	Kind      string // kind of the workload, which has the component's name
+	Container string // the scaled container; empty means the first one
+	Quorum    bool   // its pods form a quorum
+	Replaced  bool   // changing its size replaces its pods
+	Told      bool   // its memory limit is passed to the process at startup (GOMEMLIMIT)
+}
+
+// PartOf returns the static properties of one component of a ClusterScaler.
+func PartOf(cs *v1alpha1.ClusterScaler, component string) Part {
+	if TenantOf(cs) != "" {
+		return Part{
+			Kind: WorkloadKind(component), Container: component, Quorum: component == Etcd, Told: component == APIServer,
+		}
+	}
+	part := Part{Replaced: true}
+	named := func(w v1alpha1.WorkloadRef) bool { return w.Name == component }
+	if i := slices.IndexFunc(cs.Spec.Workloads, named); i >= 0 {
+		part.Kind, part.Container = cs.Spec.Workloads[i].Kind, cs.Spec.Workloads[i].Container
+	}
+	part.Quorum = part.Kind == kindStatefulSet && isEtcd(component, part.Container)
+	return part
+}
+
+// WorkloadKind returns the kind of workload that the master-operator creates for a tenant component.
+func WorkloadKind(component string) string {
+	if component == Etcd {
+		return kindStatefulSet
+	}
+	return kindDeployment
+}
+
+// isEtcd guesses from workload and container names whether a workload is etcd. A false positive only makes it wait for
+// maintenance windows, whereas a false negative could cost its quorum.
+func isEtcd(names ...string) bool {
+	return slices.ContainsFunc(names, func(name string) bool { return strings.Contains(name, Etcd) })
+}
