@@ -30,7 +30,7 @@ const Root = "/metapilot"
 func Hierarchies() ([]string, error) {
 	f, err := os.Open("/proc/self/mountinfo")
 	if err != nil {
-		return nil, fmt.Errorf("looking for cgroup hierarchies: %w", err)
+		return nil, fmt.Errorf("listing cgroup hierarchies: %w", err)
 	}
 	defer f.Close()
 	var found []string
@@ -59,7 +59,7 @@ func Make(path string) error {
 			return err
 		}
 		if err := os.MkdirAll(filepath.Join(h, Root, path), 0o755); err != nil {
-			return fmt.Errorf("making cgroup: %w", err)
+			return fmt.Errorf("creating cgroup: %w", err)
 		}
 	}
 	return nil
@@ -69,7 +69,7 @@ func Make(path string) error {
 func makeRoot(hierarchy string) error {
 	root := filepath.Join(hierarchy, Root)
 	if err := os.Mkdir(root, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
-		return fmt.Errorf("making cgroup: %w", err)
+		return fmt.Errorf("creating cgroup: %w", err)
 	}
 	for _, name := range []string{"cpuset.cpus", "cpuset.mems"} {
 		inherited, err := os.ReadFile(filepath.Join(hierarchy, name))
@@ -80,11 +80,11 @@ func makeRoot(hierarchy string) error {
 			err = os.WriteFile(filepath.Join(root, name), inherited, 0o644)
 		}
 		if err != nil {
-			return fmt.Errorf("handing on %s: %w", name, err)
+			return fmt.Errorf("propagating %s to the child cgroup: %w", name, err)
 		}
 	}
 	if err := os.WriteFile(filepath.Join(root, "cgroup.clone_children"), []byte("1"), 0o644); err != nil {
-		return fmt.Errorf("handing on the cpuset: %w", err)
+		return fmt.Errorf("propagating the cpuset to the child cgroup: %w", err)
 	}
 	return nil
 }
@@ -156,7 +156,8 @@ func Kill(path string, within time.Duration) error {
 		return len(left) == 0, endAll(left)
 	})
 	if wait.Interrupted(err) {
-		return fmt.Errorf("processes %v of cgroup %s are still there %s after SIGKILL; see their state with: ps -o pid,stat,wchan,cmd -p %d",
+		return fmt.Errorf("processes %v of cgroup %s still exist %s after SIGKILL; inspect them with: "+
+			"ps -o pid,stat,wchan,cmd -p %d",
 			left, path, within, left[0])
 	}
 	return err
@@ -165,7 +166,7 @@ func Kill(path string, within time.Duration) error {
 func endAll(pids []int) error {
 	for _, pid := range pids {
 		if err := unix.Kill(pid, unix.SIGKILL); err != nil && !errors.Is(err, unix.ESRCH) {
-			return fmt.Errorf("ending process %d: %w", pid, err)
+			return fmt.Errorf("killing process %d: %w", pid, err)
 		}
 	}
 	return nil

@@ -60,7 +60,7 @@ func makeV2(path string) error {
 		}
 		dir = filepath.Join(dir, name)
 		if err := os.Mkdir(dir, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
-			return fmt.Errorf("making cgroup: %w", err)
+			return fmt.Errorf("creating cgroup: %w", err)
 		}
 	}
 	return nil

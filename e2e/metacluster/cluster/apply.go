@@ -37,7 +37,7 @@ func (c *Cluster) image(component string) (string, error) {
 	if image := c.Images[component]; image != "" {
 		return image, nil
 	}
-	return "", fmt.Errorf("there is no image of a component %q", component)
+	return "", fmt.Errorf("no image for component %q", component)
 }
 
 // Apply applies manifests by server-side apply; what names no namespace goes into the given one.

@@ -46,7 +46,7 @@ func Open() (*Cluster, error) {
 	}
 	run := readRun(state)
 	if run == nil {
-		return nil, fmt.Errorf("there is no meta cluster in %s: bring one up with make up", state)
+		return nil, fmt.Errorf("no meta cluster in %s: start one with make up", state)
 	}
 	return newCluster(state, *run), nil
 }
@@ -55,7 +55,8 @@ func Open() (*Cluster, error) {
 func OpenOwn() (*Cluster, error) {
 	c, err := Open()
 	if err == nil && !c.Own() {
-		err = fmt.Errorf("%s names %s, whose parts are not ours to look at or to stop: use kubectl, or unset %s for the meta cluster of this machine",
+		err = fmt.Errorf("%s points to the external cluster %s, which metacluster cannot inspect or stop: use kubectl, "+
+			"or unset %s to use the local meta cluster",
 			existingVariable, c.kubeconfig, existingVariable)
 	}
 	return c, err
@@ -125,7 +126,7 @@ func (c *Cluster) inNode(ctx context.Context, node string, argv ...string) (*exe
 			return exec.CommandContext(ctx, program(), args...), nil
 		}
 	}
-	return nil, fmt.Errorf("node %s does not run", node)
+	return nil, fmt.Errorf("node %s is not running", node)
 }
 
 // Logs is the folder with the log of every part.
@@ -152,7 +153,7 @@ func (c *Cluster) setHeld(name string, held bool) error {
 		}
 	}
 	if !found {
-		return fmt.Errorf("there is no part or node %q; metacluster status lists them", name)
+		return fmt.Errorf("unknown part or node %q; metacluster status lists them", name)
 	}
 	return c.files.WriteParts(parts)
 }
@@ -165,7 +166,7 @@ func (c *Cluster) Start(name string) error { return c.setHeld(name, false) }
 
 // Poll calls ready every few milliseconds until it says true or the context ends; then it reports what was missing last.
 func Poll(ctx context.Context, ready func(context.Context) (bool, string)) error {
-	missing := "nothing tried"
+	missing := "no check has run yet"
 	for {
 		ok, why := ready(ctx)
 		if ok {
@@ -176,7 +177,7 @@ func Poll(ctx context.Context, ready func(context.Context) (bool, string)) error
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("%w; missing: %s", context.Cause(ctx), missing)
+			return fmt.Errorf("%w; last check: %s", context.Cause(ctx), missing)
 		case <-time.After(timeout.Scale(100 * time.Millisecond)):
 		}
 	}

@@ -27,7 +27,8 @@ var (
 // taken down only by force.
 func Down(force bool, r *progress.Reporter) error {
 	if os.Geteuid() != 0 {
-		return fmt.Errorf("this needs root (processes, cgroups and files of root are removed) and runs as user %d: start it with sudo", os.Geteuid())
+		return fmt.Errorf("root is required to remove processes, cgroups and files, but this is user %d: run it with sudo",
+			os.Geteuid())
 	}
 	state, err := StateFolder()
 	if err != nil {
@@ -57,7 +58,8 @@ func mayEnd(running *live, force bool) error {
 		return err
 	}
 	if running.run.Checkout != checkout && !force {
-		return fmt.Errorf("%s, not for this checkout: run make down there, or here: metacluster down --force", running)
+		return fmt.Errorf("%s; it belongs to another checkout: run make down there, or metacluster down --force here",
+			running)
 	}
 	return nil
 }
@@ -69,13 +71,14 @@ func clean(state string, r *progress.Reporter) error {
 		return err
 	}
 	if len(mounts) > 0 {
-		return fmt.Errorf("something not ours is mounted in the state folder: %s; unmount it first, so that nothing of it is deleted",
+		return fmt.Errorf("the state directory contains foreign mounts: %s; unmount them first so that their contents "+
+			"are not deleted",
 			strings.Join(mounts, ", "))
 	}
 	if err := ownState(state); err != nil {
 		return err
 	}
-	return r.Step("taking everything down", "", func() (string, error) {
+	return r.Step("removing the meta cluster", "", func() (string, error) {
 		if err := cgroup.Kill(supervisor.Cgroup, killLimit); err != nil { // first, or it starts again what is ended
 			return "", err
 		}
@@ -85,7 +88,7 @@ func clean(state string, r *progress.Reporter) error {
 		if err := errors.Join(network.RemoveHostLink(), cgroup.Remove("", removeLimit)); err != nil {
 			return "", err
 		}
-		return "nothing is left", removeState(state)
+		return "removed", removeState(state)
 	})
 }
 

@@ -21,11 +21,11 @@ func openExisting() (*Cluster, error) {
 		return nil, nil
 	}
 	if _, err := os.Stat(kubeconfig); err != nil {
-		return nil, fmt.Errorf("%s: %w; give the whole path of a kubeconfig file", existingVariable, err)
+		return nil, fmt.Errorf("%s: %w; set it to the absolute path of a kubeconfig file", existingVariable, err)
 	}
 	kubectl, err := exec.LookPath("kubectl")
 	if err != nil {
-		return nil, fmt.Errorf("%s is set, and there is no kubectl to reach that cluster with: %w; install kubectl", existingVariable, err)
+		return nil, fmt.Errorf("%s is set, but kubectl was not found: %w; install kubectl", existingVariable, err)
 	}
 	image, err := sampleImage()
 	return &Cluster{
@@ -65,7 +65,8 @@ func existing(ctx context.Context, r *progress.Reporter) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.Say("  using the cluster of %s; its nodes need the image %s:\n  load it from %s", c.kubeconfig, c.Images[component.Workload], image)
+	r.Say("  using the cluster in %s; its nodes need the image %s:\n  load it from %s",
+		c.kubeconfig, c.Images[component.Workload], image)
 	return c, r.Step("API server", "", func() (string, error) {
 		ctx, cancel := context.WithTimeout(ctx, startLimit)
 		defer cancel()

@@ -28,7 +28,7 @@ func (u *upping) loadImages(ctx context.Context) error {
 		}
 	}
 	load = append(load, u.tenantImages()...)
-	return u.r.Step("images into the nodes", "", func() (string, error) {
+	return u.r.Step("loading images into the nodes", "", func() (string, error) {
 		loaded := 0
 		for _, node := range u.config.Nodes {
 			n, err := u.cluster.load(ctx, node.Name, load)
@@ -48,7 +48,7 @@ func (c *Cluster) Load(ctx context.Context, r *progress.Reporter, image componen
 		r.Say("  the nodes of %s need the image %s:\n  load it from %s", c.kubeconfig, image.ImageRef(), path)
 		return err
 	}
-	return r.Step("image of "+image.Name+" into the nodes", "", func() (string, error) {
+	return r.Step("loading the "+image.Name+" image", "", func() (string, error) {
 		loaded := 0
 		for _, node := range c.Nodes {
 			n, err := c.load(ctx, node.Name, []component.Built{image})
@@ -67,7 +67,7 @@ func (c *Cluster) load(ctx context.Context, node string, images []component.Buil
 	err := Poll(ctx, func(ctx context.Context) (bool, string) {
 		out, err := c.nodeOutput(ctx, node, append(ctr, "images", "list", "--quiet")...)
 		have = out
-		return err == nil, fmt.Sprintf("an answer of containerd: %v", err)
+		return err == nil, fmt.Sprintf("containerd is not responding: %v", err)
 	})
 	if err != nil {
 		return 0, err

@@ -58,7 +58,7 @@ func ensureAuthority(c part.Config, name string, now time.Time) (*pki.Authority,
 	}
 	authority, err := pki.NewAuthority("metapilot "+name, now, part.AuthorityValidity)
 	if err != nil {
-		return nil, fmt.Errorf("making %s: %w", name, err)
+		return nil, fmt.Errorf("generating %s: %w", name, err)
 	}
 	return authority, writePair(c, name, authority.Pair)
 }
@@ -69,7 +69,7 @@ func writeIdentity(c part.Config, id part.Identity, authorities map[string]*pki.
 	pair, err := readPair(c, id.Name)
 	if err != nil || authority.Check(pair.Cert, now) != nil {
 		if pair, err = authority.Issue(id.Request, now); err != nil {
-			return fmt.Errorf("making %s: %w", id.Name, err)
+			return fmt.Errorf("generating %s: %w", id.Name, err)
 		}
 		if err := writePair(c, id.Name, pair); err != nil {
 			return err

@@ -41,10 +41,10 @@ type check struct {
 
 func (c *Cluster) checks() []check {
 	return []check{
-		{"controllers and scheduler at work", c.leadersFresh},
+		{"controllers and scheduler running", c.leadersFresh},
 		{"nodes Ready", c.nodesReady},
 		{"DNS and volumes Ready", c.podsReady},
-		{"metrics of all nodes", c.metricsReady},
+		{"node metrics available", c.metricsReady},
 	}
 }
 
@@ -65,7 +65,7 @@ func (c *Cluster) leadersFresh(ctx context.Context, client *kubernetes.Clientset
 		}
 		renewed := lease.Spec.RenewTime.Time
 		if age := time.Since(renewed); age > leaseFresh*time.Duration(c.timeoutFactor) || renewed.Before(started[name]) {
-			return false, fmt.Sprintf("the leader of %s last said that it lives %s ago", name, age.Round(time.Second))
+			return false, fmt.Sprintf("the leader of %s last renewed its lease %s ago", name, age.Round(time.Second))
 		}
 	}
 	return true, ""
@@ -132,7 +132,8 @@ func (c *Cluster) podsReady(ctx context.Context, client *kubernetes.Clientset) (
 	}
 	for _, p := range pods.Items {
 		if since := started[p.Spec.NodeName]; !startedSince(p, since) {
-			return false, fmt.Sprintf("pod %s has not started since its node did, at %s", p.Name, since.Format(time.TimeOnly))
+			return false, fmt.Sprintf("pod %s has not started since its node started at %s",
+				p.Name, since.Format(time.TimeOnly))
 		}
 	}
 	return true, ""
@@ -171,5 +172,5 @@ func (c *Cluster) metricsReady(ctx context.Context, client *kubernetes.Clientset
 		return false, err.Error()
 	}
 	got := strings.Count(string(raw), `"usage"`)
-	return got == len(c.Nodes), fmt.Sprintf("metrics of %d of %d nodes", got, len(c.Nodes))
+	return got == len(c.Nodes), fmt.Sprintf("%d of %d nodes report metrics", got, len(c.Nodes))
 }

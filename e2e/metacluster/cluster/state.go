@@ -76,8 +76,9 @@ func ownState(state string) error {
 	// A marker that was being written when its writer was killed has more letters before and after.
 	isMarker := func(entry fs.DirEntry) bool { return strings.Contains(entry.Name(), marker) }
 	if len(entries) > 0 && !slices.ContainsFunc(entries, isMarker) {
-		return fmt.Errorf("%s holds something and is not a state folder of metacluster (it has no %s), so nothing in it is touched: "+
-			"name a folder of its own in METAPILOT_STATE", state, marker)
+		return fmt.Errorf("%s is not empty and is not a metacluster state directory (it has no %s), "+
+			"so it is left untouched: "+
+			"set METAPILOT_STATE to a dedicated directory", state, marker)
 	}
 	return nil
 }
@@ -165,12 +166,12 @@ func argument(args []string, name string) string {
 }
 
 func (l *live) String() string {
-	return fmt.Sprintf("a meta cluster of %s is running since %s (supervisor: process %d, state: %s)",
+	return fmt.Sprintf("a meta cluster from checkout %s has been running since %s (supervisor PID: %d, state: %s)",
 		l.run.Checkout, l.run.StartedAt.Format(time.DateTime), l.pid, l.state)
 }
 
 // ErrBusy means that somebody else brings a meta cluster up or down.
-var ErrBusy = errors.New("another metacluster up or down is at work on this machine: wait until it has ended, or end it")
+var ErrBusy = errors.New("another metacluster up or down is running on this machine: wait for it to finish, or stop it")
 
 // lock keeps a second up or down away, of any checkout. It locks a folder that every machine has, so that no file is left behind.
 func lock() (*os.File, error) {

@@ -61,7 +61,8 @@ func (c *Cluster) Status(ctx context.Context) (Status, error) {
 		return s, err
 	}
 	if running == nil {
-		s.Unready = append(s.Unready, fmt.Sprintf("the supervisor is dead and all parts with it; its log is %s; make up goes on", c.Log("supervisor")))
+		s.Unready = append(s.Unready, fmt.Sprintf("the supervisor and all its parts have exited; its log is %s; "+
+			"run make up to resume", c.Log("supervisor")))
 	} else {
 		s.Supervisor = running.pid
 	}

@@ -46,7 +46,7 @@ func (r *Refusal) Error() string { return strings.Join(r.Reasons, "\n") }
 // Up brings the meta cluster up, from whatever state an earlier Up was left in, and returns when nodes, DNS and metrics are ready.
 func Up(ctx context.Context, o Options, r *progress.Reporter) (*Cluster, error) {
 	if o.Nodes < 0 || o.Nodes > network.MaxNodes {
-		return nil, fmt.Errorf("--nodes is %d; give a number from 1 to %d", o.Nodes, network.MaxNodes)
+		return nil, fmt.Errorf("--nodes is %d; it must be between 1 and %d", o.Nodes, network.MaxNodes)
 	}
 	if err := timeout.Check(); err != nil {
 		return nil, err
@@ -129,7 +129,8 @@ func judgeMachine(state string) error {
 func visible(variable, folder string, hidden ...string) error {
 	for _, h := range hidden {
 		if strings.HasPrefix(folder+"/", h) {
-			return fmt.Errorf("%s is %s, but the parts have a %s of their own and could not see it; choose another place", variable, folder, h)
+			return fmt.Errorf("%s is %s, but the parts mount a private %s and could not see it; choose another directory",
+				variable, folder, h)
 		}
 	}
 	return nil
@@ -153,11 +154,12 @@ func (u *upping) refuse() error {
 	}
 	switch {
 	case running.run.Checkout != u.checkout:
-		return &Refusal{[]string{fmt.Sprintf("%s: take it down there with make down, or here with: metacluster down --force.", running), machine.Existing}}
+		return &Refusal{[]string{fmt.Sprintf("%s: run make down in that checkout, or metacluster down --force here.",
+			running), machine.Existing}}
 	case running.state != u.state:
-		return fmt.Errorf("%s, and METAPILOT_STATE names %s: use the same, or take it down first", running, u.state)
+		return fmt.Errorf("%s, but METAPILOT_STATE is %s: use the same directory, or run make down first", running, u.state)
 	case running.run.Nodes != u.Nodes:
-		return fmt.Errorf("%s with %d nodes, and %d were asked for: take it down first with make down", running, running.run.Nodes, u.Nodes)
+		return fmt.Errorf("%s with %d nodes, but %d were requested: run make down first", running, running.run.Nodes, u.Nodes)
 	}
 	return nil
 }
@@ -166,7 +168,7 @@ func (u *upping) install(context.Context) error {
 	return u.r.Step("Debian packages", "", func() (string, error) {
 		missing := machine.MissingPackages()
 		if len(missing) == 0 {
-			return "installed already", nil
+			return "already installed", nil
 		}
 		return "installed", machine.InstallPackages(missing, filepath.Join(u.store.Root, "logs", "apt.log"))
 	})
@@ -182,7 +184,8 @@ func (u *upping) claim(context.Context) error {
 		return nil // refuse has seen that it is ours
 	}
 	if run := readRun(u.state); run != nil && run.Checkout == u.checkout && run.Nodes == u.Nodes && keysAreWhole(u.state) {
-		u.r.Say("  going on with the meta cluster of %s, which has died or was not finished", run.StartedAt.Format(time.DateTime))
+		u.r.Say("  resuming the meta cluster created at %s, which crashed or did not finish starting",
+			run.StartedAt.Format(time.DateTime))
 		return cgroup.Kill("", killLimit)
 	}
 	found, err := leftovers(u.state)
@@ -190,7 +193,7 @@ func (u *upping) claim(context.Context) error {
 		return err
 	}
 	if found != "" {
-		u.r.Say("  a dead meta cluster left %s", found)
+		u.r.Say("  found leftovers of a previous meta cluster: %s", found)
 		if err := clean(u.state, u.r); err != nil {
 			return err
 		}
@@ -228,7 +231,8 @@ func (u *upping) prepare(context.Context) error {
 func (u *upping) describe() error {
 	run := readRun(u.state)
 	if run == nil {
-		return fmt.Errorf("the record of the meta cluster, %s, is gone; take the rest down with: metacluster down --force", runFile(u.state))
+		return fmt.Errorf("the meta cluster's state file %s is missing; clean up with: metacluster down --force",
+			runFile(u.state))
 	}
 	run.Tools, run.Images = u.built[component.Kubernetes].Dir, TenantImages(run.Images)
 	for name, b := range u.built {
@@ -276,13 +280,13 @@ func (u *upping) writeFiles() error {
 
 // start has the supervisor run the parts. Kubelets that do not run yet wait for their images (see furnish).
 func (u *upping) start(ctx context.Context) error {
-	return u.r.Step("starting the parts", "", func() (string, error) {
+	return u.r.Step("starting processes", "", func() (string, error) {
 		running, err := findLive()
 		if err != nil {
 			return "", err
 		}
 		if running != nil {
-			return "running already", u.cluster.files.WriteParts(u.parts)
+			return "already running", u.cluster.files.WriteParts(u.parts)
 		}
 		if err := u.cluster.files.WriteParts(u.firstParts()); err != nil {
 			return "", err
@@ -336,7 +340,7 @@ func (u *upping) awaitSupervisor(ctx context.Context, ended <-chan string) error
 			return ctx.Err()
 		case how := <-ended:
 			log := u.cluster.Log("supervisor")
-			return fmt.Errorf("the supervisor ended at once (%s); the end of its log, %s:\n%s", how, log, logtail.Last(log))
+			return fmt.Errorf("the supervisor exited immediately (%s); last lines of %s:\n%s", how, log, logtail.Last(log))
 		case <-time.After(20 * time.Millisecond):
 			if running, err := findLive(); running != nil || err != nil {
 				return err
@@ -347,7 +351,8 @@ func (u *upping) awaitSupervisor(ctx context.Context, ended <-chan string) error
 
 // furnish brings images into the nodes and addons into the API, side by side.
 func (u *upping) furnish(ctx context.Context) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, startLimit, fmt.Errorf("not there after %s; see metacluster status and the logs in %s", startLimit, u.cluster.Logs()))
+	ctx, cancel := context.WithTimeoutCause(ctx, startLimit, fmt.Errorf("not started after %s; "+
+		"see metacluster status and the logs in %s", startLimit, u.cluster.Logs()))
 	defer cancel()
 	work, ctx := errgroup.WithContext(ctx)
 	if u.slow() {

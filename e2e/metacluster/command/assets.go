@@ -16,7 +16,7 @@ import (
 func assets() *cobra.Command {
 	return &cobra.Command{
 		Use:   "assets FOLDER",
-		Short: "Build etcd and the Kubernetes control plane for integration tests, and link them into a folder",
+		Short: "Build etcd and the Kubernetes control plane for integration tests, and link them into a directory",
 		Args:  cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			store, err := component.NewStore()

@@ -26,7 +26,7 @@ func Execute(ctx context.Context, args []string) bool {
 func New() *cobra.Command {
 	root := &cobra.Command{
 		Use:           "metacluster",
-		Short:         "A real Kubernetes on this machine: control plane, nodes, DNS, metrics, volumes",
+		Short:         "Run a local Kubernetes cluster with control plane, nodes, DNS, metrics and volumes",
 		SilenceUsage:  true,
 		SilenceErrors: true,
 		Args:          cobra.NoArgs,

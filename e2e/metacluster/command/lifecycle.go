@@ -18,7 +18,7 @@ func up() *cobra.Command {
 	var o cluster.Options
 	cmd := &cobra.Command{
 		Use:   "up",
-		Short: "Bring the meta cluster up, or go on where an earlier up was stopped",
+		Short: "Start the meta cluster, or resume an interrupted start",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			r := reporter()
@@ -26,7 +26,7 @@ func up() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			r.Say("\nThe meta cluster is up after %s. Go on with:", r.Total().Round(100*time.Millisecond))
+			r.Say("\nThe meta cluster is up after %s. Next steps:", r.Total().Round(100*time.Millisecond))
 			r.Say("  bin/metacluster status\n  bin/metacluster kubectl get nodes\n  export KUBECONFIG=%s", c.Kubeconfig())
 			return nil
 		},
@@ -36,16 +36,16 @@ func up() *cobra.Command {
 }
 
 func upFlags(cmd *cobra.Command, o *cluster.Options) {
-	cmd.Flags().IntVar(&o.Nodes, "nodes", 0, "number of nodes (default: those of the meta cluster that is there, or 2)")
+	cmd.Flags().IntVar(&o.Nodes, "nodes", 0, "number of nodes (default: as many as the existing meta cluster has, or 2)")
 	cmd.Flags().StringArrayVar(&o.TenantVersions, "tenant-version", nil,
-		"Kubernetes version whose image tenants will use, such as v1.35.4; may be repeated; built when asked for")
+		"Kubernetes version to build a tenant image for, such as v1.35.4; may be repeated")
 }
 
 func showDemo() *cobra.Command {
 	var o cluster.Options
 	cmd := &cobra.Command{
 		Use:   "demo",
-		Short: "Bring the meta cluster up, install Metapilot, run a tenant, and show it",
+		Short: "Start the meta cluster, install Metapilot and demonstrate it on a tenant",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			r := reporter()
@@ -66,7 +66,7 @@ func showDemo() *cobra.Command {
 func installAll() *cobra.Command {
 	return &cobra.Command{
 		Use:   "install",
-		Short: "Build Metapilot and install it into the meta cluster; again after a change of the code",
+		Short: "Build Metapilot and install it into the meta cluster; rerun after changing the code",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := cluster.Open()
@@ -82,19 +82,19 @@ func down() *cobra.Command {
 	var force bool
 	cmd := &cobra.Command{
 		Use:   "down",
-		Short: "Take the meta cluster down and leave nothing of it",
+		Short: "Stop the meta cluster and delete all its state",
 		Args:  cobra.NoArgs,
 		RunE:  func(*cobra.Command, []string) error { return cluster.Down(force, reporter()) },
 	}
-	cmd.Flags().BoolVar(&force, "force", false, "also if it was brought up from another checkout")
+	cmd.Flags().BoolVar(&force, "force", false, "remove the meta cluster even if another checkout started it")
 	return cmd
 }
 
 // hold is the stop and the start command.
 func hold(verb string) *cobra.Command {
 	what := map[string]string{
-		"stop":  "Stop a part, or a whole node as if its power failed, until it is started again",
-		"start": "Start what stop has stopped",
+		"stop":  "Stop a part (one process), or a whole node to simulate a power failure",
+		"start": "Start a stopped part or node",
 	}
 	return &cobra.Command{
 		Use:   verb + " PART|NODE",
@@ -117,7 +117,7 @@ func build() *cobra.Command {
 	var version string
 	cmd := &cobra.Command{
 		Use:   "build COMPONENT...",
-		Short: "Build components and their images without starting anything, and print the files of the images",
+		Short: "Build components and their images without starting anything, and print the image paths",
 		Args:  cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			store, err := component.NewStore()
@@ -129,7 +129,7 @@ func build() *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&version, "version", "", "version; the default one if empty")
+	cmd.Flags().StringVar(&version, "version", "", "version to build (default: the pinned version)")
 	return cmd
 }
 

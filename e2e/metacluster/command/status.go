@@ -18,7 +18,7 @@ import (
 func status() *cobra.Command {
 	return &cobra.Command{
 		Use:   "status",
-		Short: "Show every part: does it run, since when, how often did it die and why, how much memory",
+		Short: "Show the state, age, restarts, memory and last exit of every part (process)",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c, err := cluster.OpenOwn()
@@ -39,7 +39,7 @@ func status() *cobra.Command {
 }
 
 func printStatus(out io.Writer, s cluster.Status, now time.Time) {
-	fmt.Fprintf(out, "meta cluster of %s, %d nodes, state in %s\n\n", s.Run.Checkout, s.Run.Nodes, s.State)
+	fmt.Fprintf(out, "meta cluster from checkout %s, %d nodes, state in %s\n\n", s.Run.Checkout, s.Run.Nodes, s.State)
 	w := tabwriter.NewWriter(out, 0, 4, 2, ' ', 0)
 	fmt.Fprintln(w, "PART\tSTATE\tPID\tAGE\tRESTARTS\tRSS\tLAST EXIT")
 	var total int64
@@ -82,11 +82,11 @@ func logs() *cobra.Command {
 	var follow bool
 	cmd := &cobra.Command{
 		Use:   "logs PART",
-		Short: "Print the log of a part; metacluster status names the parts",
+		Short: "Print the log of a part; metacluster status lists the parts",
 		Args:  cobra.ExactArgs(1),
 		RunE:  func(_ *cobra.Command, args []string) error { return tail(args[0], follow) },
 	}
-	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "go on with what is written from now on")
+	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "stream new log lines")
 	return cmd
 }
 
@@ -98,7 +98,7 @@ func tail(part string, follow bool) error {
 	}
 	path := c.Log(part)
 	if _, err := os.Stat(path); err != nil {
-		return fmt.Errorf("there is no log of a part %q; metacluster status names the parts, and their logs are in %s", part, c.Logs())
+		return fmt.Errorf("no log for part %q; metacluster status lists the parts, and their logs are in %s", part, c.Logs())
 	}
 	program, err := exec.LookPath("tail")
 	if err != nil {

@@ -24,7 +24,7 @@ func TestStatusTable(t *testing.T) {
 			part(supervisor.PartStatus{Name: "node-1/pods", PID: -1}, 70),
 		},
 	}, now)
-	want := `meta cluster of /src, 1 nodes, state in /state
+	want := `meta cluster from checkout /src, 1 nodes, state in /state
 
 PART               STATE    PID  AGE   RESTARTS  RSS      LAST EXIT
 etcd               running  12   1m0s  0         50 MiB   

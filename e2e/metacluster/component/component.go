@@ -147,5 +147,5 @@ func Find(name, version string) (Component, error) {
 		asked += "@" + version
 	}
 	slices.Sort(known)
-	return Component{}, fmt.Errorf("there is no component %s; there are: %s", asked, strings.Join(known, ", "))
+	return Component{}, fmt.Errorf("unknown component %s; known components: %s", asked, strings.Join(known, ", "))
 }

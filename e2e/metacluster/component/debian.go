@@ -34,7 +34,7 @@ for package in *.deb; do dpkg-deb --extract "$package" tree || exit 1; done`
 		return err
 	}
 	if err != nil {
-		return fmt.Errorf("fetching %s from Debian: %w; the end of its log, %s:\n%s", c.Name, err, log, logtail.Last(log))
+		return fmt.Errorf("fetching %s from Debian: %w; last lines of %s:\n%s", c.Name, err, log, logtail.Last(log))
 	}
 	root := filepath.Join(folder, rootFolder)
 	problem := errors.Join(os.Rename(filepath.Join(tree, "usr", "bin", c.Name), filepath.Join(folder, c.Name)), os.Mkdir(root, 0o755))

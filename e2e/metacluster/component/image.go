@@ -47,7 +47,7 @@ func (b Built) Image() (string, error) {
 	}
 	image, err := b.image()
 	if err != nil {
-		return "", fmt.Errorf("making the image of %s: %w", b.Name, err)
+		return "", fmt.Errorf("building the image of %s: %w", b.Name, err)
 	}
 	unfinished := fmt.Sprintf("%s.%d", path, os.Getpid())
 	defer os.Remove(unfinished)

@@ -48,7 +48,7 @@ func DefaultRoot() (string, error) {
 	}
 	cache, err := os.UserCacheDir()
 	if err != nil {
-		return "", fmt.Errorf("finding a folder for built components: %w; name one in METAPILOT_CACHE", err)
+		return "", fmt.Errorf("finding a build cache directory: %w; set METAPILOT_CACHE", err)
 	}
 	return filepath.Join(cache, "metapilot"), nil
 }
@@ -82,7 +82,7 @@ func Checkout() (string, error) {
 			}
 		}
 	}
-	return "", fmt.Errorf("no checkout of metapilot at or above %s; change into one", strings.Join(starts, " or "))
+	return "", fmt.Errorf("no metapilot checkout at or above %s; run this from a checkout", strings.Join(starts, " or "))
 }
 
 // Locate says where the component is or would be in the store, and whether it is there.
@@ -197,10 +197,11 @@ func enoughDisk(folder string) error {
 	}
 	var stat unix.Statfs_t
 	if err := unix.Statfs(folder, &stat); err != nil {
-		return fmt.Errorf("looking at the disk of %s: %w", folder, err)
+		return fmt.Errorf("checking free disk space in %s: %w", folder, err)
 	}
 	if free := int64(stat.Bavail) * stat.Bsize; free < buildDisk {
-		return fmt.Errorf("%s has only %.1f GiB free and building needs %d GiB: free some, or put the builds elsewhere with METAPILOT_CACHE=<folder>",
+		return fmt.Errorf("%s has only %.1f GiB free and building needs %d GiB: free some space, "+
+			"or set METAPILOT_CACHE to another directory",
 			folder, float64(free)/(1<<30), buildDisk>>30)
 	}
 	return nil
@@ -245,7 +246,7 @@ func (s Store) compile(ctx context.Context, c Component, output, log string) err
 	defer runtime.UnlockOSThread()
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if err := cmd.Run(); err != nil {
-		return fmt.Errorf("building %s %s: %w; the end of its log, %s:\n%s", c.Name, c.Version, err, log, logtail.Last(log))
+		return fmt.Errorf("building %s %s: %w; last lines of %s:\n%s", c.Name, c.Version, err, log, logtail.Last(log))
 	}
 	return nil
 }

@@ -39,7 +39,8 @@ func Run(whole context.Context, c *cluster.Cluster, r *progress.Reporter) error 
 		return err
 	}
 	limit := timeout.Scale(limit)
-	ctx, cancel := context.WithTimeoutCause(whole, limit, fmt.Errorf("the demo of tenant %s was not over after %s; see bin/metapilot status -n %s %s", tenant, limit, fleet, tenant))
+	ctx, cancel := context.WithTimeoutCause(whole, limit, fmt.Errorf("the demo with tenant %s timed out after %s; "+
+		"see bin/metapilot status -n %s %s", tenant, limit, fleet, tenant))
 	defer cancel()
 	checkout, err := component.Checkout()
 	if err != nil {
@@ -52,10 +53,10 @@ func Run(whole context.Context, c *cluster.Cluster, r *progress.Reporter) error 
 	}{
 		{"tenant " + tenant + " created", d.create},
 		{"tenant " + tenant + " usable", d.await},
-		{"a Deployment in the tenant makes pods", d.use},
-		{"usage of the tenant", d.usage},
-		{"a list storm, until the tenant survives it", d.storm},
-		{"what could be smaller, as a dry run", d.shrink},
+		{"tenant Deployment creates pods", d.use},
+		{"tenant usage metrics", d.usage},
+		{"OOM recovery under a LIST storm", d.storm},
+		{"scale-down dry run", d.shrink},
 	}
 	for _, step := range steps {
 		if err := r.Step(step.name, "", func() (string, error) { return step.do(ctx) }); err != nil {
@@ -141,7 +142,7 @@ func (d *demonstration) show(ctx context.Context) error {
 	}
 	out, err := d.inTenant(ctx, "get", "deployments,pods").CombinedOutput()
 	if err != nil {
-		return fmt.Errorf("looking into the tenant: %w: %s", err, out)
+		return fmt.Errorf("listing the tenant's workloads: %w: %s", err, out)
 	}
 	d.r.Say("\n$ kubectl --kubeconfig %s get deployments,pods   # inside the tenant; it has no nodes yet\n%s", d.kubeconfig, strings.TrimSpace(string(out)))
 	d.r.Say("%s", d.next())
@@ -154,16 +155,16 @@ func (d *demonstration) next() string {
 Try next:
   export KUBECONFIG=%s
   bin/metapilot status -A                               every tenant: version, readiness, size, usage
-  bin/metapilot -n %s explain %s                     why each component has its size, and what is held
-  bin/metapilot -n %s records %s                     every decision: how fast, and what came of it
+  bin/metapilot -n %s explain %s                     why each component has its size, and what is blocked
+  bin/metapilot -n %s records %s                     scaling decisions, their latency and outcome
   kubectl --kubeconfig %s get pods -A
-  kubectl -n %s scale tenantcluster %s --replicas=2      a second API server
-  kubectl -n %s delete tenantcluster %s                  leaves nothing of it`, d.c.Kubeconfig(), fleet, tenant, fleet, tenant, d.kubeconfig, fleet, tenant, fleet, tenant)
+  kubectl -n %s scale tenantcluster %s --replicas=2      add a second API server
+  kubectl -n %s delete tenantcluster %s                  delete the tenant`, d.c.Kubeconfig(), fleet, tenant, fleet, tenant, d.kubeconfig, fleet, tenant, fleet, tenant)
 	if d.c.Own() {
 		try += `
-  bin/metacluster stop node-2                           a node's power fails; start node-2 brings it back
-  make e2e                                              all scenarios
-  make down                                             leaves nothing on the machine`
+  bin/metacluster stop node-2                           simulate a node failure; undo with start node-2
+  make e2e                                              run all end-to-end tests
+  make down                                             remove the meta cluster`
 	}
 	return try
 }

@@ -26,7 +26,8 @@ func (d *demonstration) scrape(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("tenant %s was not scraped after %s; the status page says why: %s", tenant, limit, s.Address))
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("tenant %s was not scraped within %s; "+
+		"see the status page: %s", tenant, limit, s.Address))
 	defer cancel()
 	var targets []shards.Target
 	if err := d.r.Step("control plane of tenant "+tenant+" scraped", "", func() (string, error) {
@@ -93,16 +94,17 @@ func (d *demonstration) showShards(s *shards.Shards, targets []shards.Target) er
 	}
 	var table strings.Builder
 	w := tabwriter.NewWriter(&table, 0, 0, 3, ' ', 0)
-	fmt.Fprintln(w, "PROGRAM\tPOD\tSHARD\tUP\tSERIES")
+	fmt.Fprintln(w, "JOB\tPOD\tSHARD\tUP\tSERIES")
 	for _, t := range targets {
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%d\n", t.Labels["job"], t.Labels["pod"], t.Shard, t.Health, t.Series)
 	}
 	_ = w.Flush() // a strings.Builder takes everything
-	d.r.Say("\nWho scrapes the control plane of tenant %s, as of %s:\n%s", tenant, time.Now().Format(time.TimeOnly), table.String())
+	d.r.Say("\nScrape targets of tenant %s's control plane at %s:\n%s", tenant, time.Now().Format(time.TimeOnly),
+		table.String())
 	d.r.Say(`Try next:
-  bin/kvass explain --coordinator %s --access.token-file bin/kvass.token etcd-0     why a target is where it is
-  open %s in a browser                                  status page; any name, and as password what is in bin/kvass.token
+  bin/kvass explain --coordinator %s --access.token-file bin/kvass.token etcd-0     why a target is on its shard
+  open %s in a browser                                  status page; any user name, password in bin/kvass.token
   kubectl -n %s port-forward service/query 9090       all shards as one Prometheus, for queries
-  kubectl delete namespace %s                         leaves no shard`, s.Address, s.Address, monitoring, monitoring)
+  kubectl delete namespace %s                         remove the shards`, s.Address, s.Address, monitoring, monitoring)
 	return nil
 }

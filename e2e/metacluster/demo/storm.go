@@ -35,7 +35,7 @@ type outage struct{ from, to time.Time }
 // storm lists everything through the tenant's API until what dies of it has grown enough. A tenant that has been through one is left in peace.
 func (d *demonstration) storm(ctx context.Context) (string, error) {
 	if before, err := d.records(ctx); err != nil || slices.ContainsFunc(before, isRescue) {
-		return "it went through one before", err
+		return "skipped: already done for this tenant", err
 	}
 	config, err := clientcmd.BuildConfigFromFlags("", d.kubeconfig)
 	if err != nil {
@@ -84,7 +84,8 @@ func (d *demonstration) endure(ctx context.Context, told *load.Told) (said int, 
 		}
 		pause(ctx, time.Second)
 	}
-	return said, fmt.Errorf("the tenant has not recovered from the storm in time, or needed no rescue; see bin/metapilot -n %s explain %s", fleet, tenant)
+	return said, fmt.Errorf("the tenant did not recover from the LIST storm in time, "+
+		"or no emergency scale-up happened; see bin/metapilot -n %s explain %s", fleet, tenant)
 }
 
 func pause(ctx context.Context, d time.Duration) {
@@ -142,7 +143,7 @@ func (d *demonstration) shrink(ctx context.Context) (said string, err error) {
 				return true, ""
 			}
 		}
-		return false, fmt.Sprintf("%d decisions, none to shrink; %v", len(all), err)
+		return false, fmt.Sprintf("no scale-down among %d decisions; %v", len(all), err)
 	})
 	return said, err
 }
@@ -164,20 +165,21 @@ func (d *demonstration) timeline(ctx context.Context) error {
 		moments = append(moments, momentsOf(&all[i])...)
 	}
 	for _, o := range d.outages {
-		moments = append(moments, moment{o.from, "a client", "gets no answer"})
+		moments = append(moments, moment{o.from, "client", "API unavailable"})
 		if !o.to.IsZero() {
-			moments = append(moments, moment{o.to, "a client", fmt.Sprintf("is served again, after %.1f s", o.to.Sub(o.from).Seconds())})
+			moments = append(moments, moment{o.to, "client", fmt.Sprintf("API available again after %.1f s",
+				o.to.Sub(o.from).Seconds())})
 		}
 	}
 	slices.SortStableFunc(moments, func(a, b moment) int { return a.at.Compare(b.at) })
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 4, 2, ' ', 0)
-	fmt.Fprintln(w, "TIME\tWHO\tWHAT")
+	fmt.Fprintln(w, "TIME\tCOMPONENT\tEVENT")
 	for _, m := range moments {
 		fmt.Fprintf(w, "%s\t%s\t%s\n", m.at.Format("15:04:05.0"), m.who, m.what)
 	}
 	w.Flush()
-	d.r.Say("\nThe storm, from the ScalingRecords (kills are known to the second):\n%s", b.String())
+	d.r.Say("\nTimeline of the LIST storm, from the ScalingRecords (OOM kill times have 1 s resolution):\n%s", b.String())
 	return nil
 }
 
@@ -186,19 +188,19 @@ func momentsOf(r *v1alpha1.ScalingRecord) []moment {
 	who := r.Spec.Component
 	for _, e := range r.Spec.Evidence {
 		if e.Source == "oom" && e.At != nil && r.Spec.SignalAt != nil && e.At.Time.Equal(r.Spec.SignalAt.Time) {
-			all = append(all, moment{e.At.Time, who, e.Pod + " was OOM-" + e.Says})
+			all = append(all, moment{e.At.Time, who, "OOM kill of " + e.Pod + ": " + e.Says})
 		}
 	}
 	decided := "decided: "
 	if r.Spec.DryRun {
-		decided = "would be decided, if this were no dry run: "
+		decided = "decided (dry run): "
 	}
 	all = append(all, moment{r.Spec.DecidedAt.Time, who, decided + r.Spec.Reason})
 	if at := r.Status.AppliedAt; at != nil {
-		all = append(all, moment{at.Time, who, "stored where pods get it"})
+		all = append(all, moment{at.Time, who, "new size written"})
 	}
 	if at := r.Status.EffectiveAt; at != nil {
-		all = append(all, moment{at.Time, who, "its containers run with it"})
+		all = append(all, moment{at.Time, who, "containers run with the new size"})
 	}
 	return all
 }

@@ -37,7 +37,7 @@ func Run(ctx context.Context, c *cluster.Cluster, r *progress.Reporter) error {
 	if err := Load(ctx, c, r); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("metapilot was not installed after %s", limit))
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("installing Metapilot timed out after %s", limit))
 	defer cancel()
 	return r.Step("Metapilot installed", "", func() (string, error) {
 		if err := c.Apply(ctx, Namespace, NamespaceManifest); err != nil {
@@ -96,10 +96,10 @@ func Values(images map[string]string) map[string]any {
 func policy(ctx context.Context, c *cluster.Cluster) (string, error) {
 	out, err := c.Kubectl(ctx, "get", "--raw", "/apis/admissionregistration.k8s.io/v1").Output()
 	if err != nil {
-		return "", fmt.Errorf("asking for the kinds of admissionregistration.k8s.io/v1: %w", err)
+		return "", fmt.Errorf("discovering admissionregistration.k8s.io/v1: %w", err)
 	}
 	if strings.Contains(string(out), `"mutatingadmissionpolicies"`) {
 		return "", nil
 	}
-	return "no MutatingAdmissionPolicy v1 here (Kubernetes 1.36 has it): a new size restarts pods", nil
+	return "MutatingAdmissionPolicy v1 is unavailable (needs Kubernetes 1.36), so resizes restart pods", nil
 }

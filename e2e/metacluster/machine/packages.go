@@ -51,7 +51,7 @@ func InstallPackages(missing []Package, log string) error {
 		cmd.Env = append(os.Environ(), "DEBIAN_FRONTEND=noninteractive")
 		cmd.Stdout, cmd.Stderr = out, out
 		if err := cmd.Run(); err != nil {
-			return fmt.Errorf("%s: %w; the end of its log, %s:\n%s", strings.Join(args, " "), err, log, logtail.Last(log))
+			return fmt.Errorf("%s: %w; last lines of %s:\n%s", strings.Join(args, " "), err, log, logtail.Last(log))
 		}
 	}
 	return nil

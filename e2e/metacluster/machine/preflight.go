@@ -53,12 +53,13 @@ func Check(f Facts) []string {
 			problems = append(problems, fmt.Sprintf(format, args...))
 		}
 	}
-	no(f.UserID != 0, "This needs root (namespaces, mounts and cgroups are made) and runs as user %d: start it with sudo.", f.UserID)
+	no(f.UserID != 0, "Root is required to create namespaces, mounts and cgroups, but this is user %d: run it with sudo.", f.UserID)
 	if f.CgroupV2Only {
 		missing := without(neededV2, f.Controllers)
 		no(len(missing) > 0, "These cgroup v2 controllers are not in /sys/fs/cgroup/cgroup.controllers: %s; "+
 			"enable them on the kernel command line, or run on the machine itself instead of in a container.", strings.Join(missing, ", "))
-		no(f.CgroupTopBusy, "/sys/fs/cgroup is a container's cgroup and holds processes, so cgroup v2 allows no controllers below it: "+
+		no(f.CgroupTopBusy, "/sys/fs/cgroup is a container's cgroup and contains processes, "+
+			"so cgroup v2 allows no controllers below it: "+
 			"move them into a child cgroup, or run on the machine itself.")
 	} else {
 		missing := without(needed, f.Controllers)
@@ -67,16 +68,20 @@ func Check(f Facts) []string {
 	}
 	no(f.CgroupReadOnly, "The cgroups below /sys/fs/cgroup are mounted read-only: remount them read-write, or run on the machine itself instead of in a container.")
 	no(!f.Overlay, "The kernel has no overlayfs (it is not in /proc/filesystems), which containers need: run modprobe overlay.")
-	no(f.DiskFree < minDiskBytes, "%s has only %s free and %s are needed: free some, or put the state elsewhere with METAPILOT_STATE=<folder>.",
+	no(f.DiskFree < minDiskBytes, "%s has only %s free and %s are needed: free some space, "+
+		"or set METAPILOT_STATE to another directory.",
 		f.DiskPath, gib(f.DiskFree), gib(minDiskBytes))
 	no(f.Memory < minMemoryBytes, "The machine has %s of memory and %s are needed.", gib(f.Memory), gib(minMemoryBytes))
 	no(f.Containerd != "" && !knownContainerd(f.Containerd),
-		"/usr/bin/containerd is version %s and only 1.6, 1.7 and 2.x accept our configuration: install Debian's containerd package instead.", f.Containerd)
-	no(f.SubnetTakenBy != "", "The subnet of the nodes, %s, is taken: the machine reaches part of it through %s; take that link down.",
+		"/usr/bin/containerd is version %s, but only 1.6, 1.7 and 2.x are supported: "+
+			"install Debian's containerd package instead.", f.Containerd)
+	no(f.SubnetTakenBy != "", "The node subnet %s overlaps a route through %s: take that link down.",
 		f.Subnet, f.SubnetTakenBy)
-	no(len(f.MountsInState) > 0, "Something not ours is mounted inside the state folder %s: %s; unmount it, so that nothing of it is deleted.",
+	no(len(f.MountsInState) > 0, "The state directory %s contains foreign mounts: %s; "+
+		"unmount them so that their contents are not deleted.",
 		f.State, strings.Join(f.MountsInState, ", "))
-	no(len(f.Missing) > 0 && !f.PackageManager, "These programs are missing and there is no apt-get to install them: %s; install them by hand.",
+	no(len(f.Missing) > 0 && !f.PackageManager,
+		"These programs are missing and apt-get is not available: %s; install them manually.",
 		strings.Join(f.Missing, ", "))
 	return problems
 }

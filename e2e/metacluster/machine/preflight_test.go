@@ -44,11 +44,11 @@ func TestEachFaultHasOneSentence(t *testing.T) {
 		wrong string
 		help  string
 	}{
-		"not root": {func(f *machine.Facts) { f.UserID = 1000 }, "needs root", "sudo"},
+		"not root": {func(f *machine.Facts) { f.UserID = 1000 }, "Root is required", "sudo"},
 		"cgroup v2 without memory": {func(f *machine.Facts) {
 			f.CgroupV2Only, f.Controllers = true, []string{"cpuset", "cpu", "io", "pids"}
 		}, "cgroup.controllers: memory;", "kernel command line"},
-		"cgroup v2 in a container": {func(f *machine.Facts) { f.CgroupV2Only, f.CgroupTopBusy = true, true }, "holds processes", "child cgroup"},
+		"cgroup v2 in a container": {func(f *machine.Facts) { f.CgroupV2Only, f.CgroupTopBusy = true, true }, "contains processes", "child cgroup"},
 		"no memory cgroup": {func(f *machine.Facts) {
 			f.Controllers = []string{"cpu", "cpuacct", "cpuset", "pids", "devices", "freezer"}
 		}, "not mounted below /sys/fs/cgroup: memory", "mount them"},
@@ -59,8 +59,8 @@ func TestEachFaultHasOneSentence(t *testing.T) {
 		"little memory":     {func(f *machine.Facts) { f.Memory = 1 << 30 }, "1.0 GiB of memory", "4.0 GiB are needed"},
 		"other containerd":  {func(f *machine.Facts) { f.Containerd = "1.4.13" }, "version 1.4.13", "Debian's containerd package"},
 		"subnet taken":      {func(f *machine.Facts) { f.SubnetTakenBy = "tun0" }, "through tun0", "take that link down"},
-		"mount in state":    {func(f *machine.Facts) { f.MountsInState = []string{"/var/lib/metapilot/x"} }, "/var/lib/metapilot/x", "unmount it"},
-		"no package source": {func(f *machine.Facts) { f.PackageManager, f.Missing = false, []string{"nft"} }, "no apt-get to install them: nft", "by hand"},
+		"mount in state":    {func(f *machine.Facts) { f.MountsInState = []string{"/var/lib/metapilot/x"} }, "/var/lib/metapilot/x", "unmount them"},
+		"no package source": {func(f *machine.Facts) { f.PackageManager, f.Missing = false, []string{"nft"} }, "apt-get is not available: nft", "manually"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			facts := good()

@@ -146,7 +146,7 @@ func Conflict() (string, error) {
 		}
 		link, err := netlink.LinkByIndex(r.LinkIndex)
 		if err != nil {
-			return "", fmt.Errorf("naming the link of route %s: %w", r.Dst, err)
+			return "", fmt.Errorf("looking up the link of route %s: %w", r.Dst, err)
 		}
 		if name := link.Attrs().Name; name != HostLink {
 			return name, nil
@@ -187,7 +187,7 @@ func address(h *netlink.Handle, name string, ip netip.Addr) error {
 		err = h.AddrAdd(link, &netlink.Addr{IPNet: ipNet(netip.PrefixFrom(ip, NodeSubnet.Bits()))})
 	}
 	if err != nil {
-		return fmt.Errorf("giving %s the address %s: %w", name, ip, err)
+		return fmt.Errorf("configuring %s with address %s: %w", name, ip, err)
 	}
 	return nil
 }

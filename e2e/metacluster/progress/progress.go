@@ -59,7 +59,7 @@ func (r *Reporter) sayStill(name, usually string, begun time.Time, done <-chan s
 		case <-done:
 			return
 		case <-tick.C:
-			r.line("…", name, begun, "still at it")
+			r.line("…", name, begun, "still running")
 		}
 	}
 }

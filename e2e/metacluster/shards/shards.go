@@ -202,7 +202,7 @@ func (s *Shards) Targets(ctx context.Context, tenant string) ([]Target, error) {
 		} `json:"data"`
 	}
 	if err := json.Unmarshal(raw, &answer); err != nil || response.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("the coordinator answers %s: %.200s", response.Status, raw)
+		return nil, fmt.Errorf("the coordinator returned %s: %.200s", response.Status, raw)
 	}
 	var theirs []Target
 	for _, t := range answer.Data.Active {

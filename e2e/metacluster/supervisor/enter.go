@@ -48,7 +48,7 @@ func Enter(group string, holder int, argv []string) error {
 func enterNamespaces(holder int) error {
 	// A thread may change its mount namespace only while it shares root and working directory with no other: setns(2).
 	if err := unix.Unshare(unix.CLONE_FS); err != nil {
-		return fmt.Errorf("leaving the shared working directory: %w", err)
+		return fmt.Errorf("unsharing filesystem attributes: %w", err)
 	}
 	var files []*os.File // all opened first: after the first setns the paths may be others
 	for _, n := range namespaces {

@@ -35,7 +35,7 @@ func furnish(h Holder) error {
 		return fmt.Errorf("setting host name: %w", err)
 	}
 	if err := os.WriteFile("/proc/sys/net/ipv4/ip_forward", []byte("1"), 0o644); err != nil {
-		return fmt.Errorf("switching on forwarding: %w", err)
+		return fmt.Errorf("enabling IP forwarding: %w", err)
 	}
 	if err := isolateMounts(); err != nil {
 		return err

@@ -152,7 +152,7 @@ func (s *Supervisor) awaitHolder(part Part, pid int, ready *os.File) error {
 		return fmt.Errorf("waiting for its namespaces: %w", err)
 	}
 	if string(said) != "ready" {
-		return fmt.Errorf("its namespaces could not be made; see %s", s.files.Log(part.Name))
+		return fmt.Errorf("creating its namespaces failed; see %s", s.files.Log(part.Name))
 	}
 	if part.Holder.Node == nil {
 		return network.WireControl(pid, part.Holder.Nodes)

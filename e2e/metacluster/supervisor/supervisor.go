@@ -24,7 +24,7 @@ const Cgroup = "supervisor"
 const InheritedLock = 3
 
 // ErrRunning means that another supervisor has the lock.
-var ErrRunning = errors.New("a supervisor is running already")
+var ErrRunning = errors.New("a supervisor is already running")
 
 // Supervisor is the loop: look, think, act, tell.
 type Supervisor struct {
@@ -100,7 +100,7 @@ func (s *Supervisor) pass() plan.Plan {
 		p := plan.Decide(s.observed())
 		s.act(p)
 		if err := s.tell(); err != nil {
-			s.log.Error("Status is not writable", "error", err)
+			s.log.Error("Writing the status failed", "error", err)
 		}
 		if len(p.Start) == 0 {
 			return p
@@ -111,7 +111,7 @@ func (s *Supervisor) pass() plan.Plan {
 func (s *Supervisor) observe() {
 	wanted, err := s.files.ReadParts()
 	if err != nil { // what runs goes on: a damaged file or a full disk is no reason to end everything
-		s.log.Error("Wanted parts are not readable", "error", err)
+		s.log.Error("Reading the desired parts failed", "error", err)
 		return
 	}
 	s.wanted = wanted
@@ -163,7 +163,7 @@ func (s *Supervisor) wait(ctx context.Context, watcher *fsnotify.Watcher, rechec
 				return nil
 			}
 		case err := <-watcher.Errors: // events may be lost, so look
-			s.log.Error("Watching the wanted parts failed", "error", err)
+			s.log.Error("Watching the desired parts failed", "error", err)
 			return nil
 		}
 	}
@@ -172,10 +172,10 @@ func (s *Supervisor) wait(ctx context.Context, watcher *fsnotify.Watcher, rechec
 func (s *Supervisor) ended(e exit) {
 	process := s.running[e.name]
 	delete(s.running, e.name)
-	s.log.Info("Part ended", "part", e.name, "exit", e.text, "asked", process.Stopping)
+	s.log.Info("Part exited", "part", e.name, "exit", e.text, "asked", process.Stopping)
 	if holder := process.part.Holder; holder != nil {
 		if err := cgroup.Kill(holder.Cgroup, cgroupLimit); err != nil {
-			s.log.Error("Something is left of the part", "part", e.name, "error", err)
+			s.log.Error("Cleaning up after the part failed", "part", e.name, "error", err)
 		}
 	}
 	if process.Stopping {
