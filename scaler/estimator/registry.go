@@ -20,7 +20,7 @@ type Estimator struct {
 //  3. Add a switch to model.Policy and v1alpha1.EstimatorsPolicy, its default to plan.Defaults, and the field to the
 //     list in scaler/policy/field.go.
 //  4. Add a scenario to scaler/plan/testdata/scenarios that shows one proposal and one abstention.
-//  5. Document it in docs/reference/clusterscaler.md.
+//  5. Document it in docs/reference/estimators.md.
 var All = []Estimator{
 	{"oom", OOM},
 	{"memory-pressure", MemoryPressure},

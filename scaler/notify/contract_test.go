@@ -28,7 +28,7 @@ spec:
 	hold = `
 metadata: {namespace: fleet, name: demo-77aa01c4e2-etcd}
 spec:
-  {scaler: demo, component: etcd, decision: Hold, source: oom, pods: 3, reason: "paused: moving to new nodes", guards: [{guard: mode}, {guard: pause, held: true}],
+  {scaler: demo, component: etcd, decision: Hold, source: oom, pods: 3, reason: "autoscaling is paused: moving to new nodes; remove spec.pause to resume", guards: [{guard: mode}, {guard: pause, held: true}],
    signalAt: "2026-12-01T03:00:00.000000Z", seenAt: "2026-12-01T03:00:01.000000Z", decidedAt: "2026-12-01T03:00:01.000000Z",
    from: {requests: {cpu: 50m, memory: 96Mi}, limits: {memory: 512Mi}}, to: {requests: {cpu: 50m, memory: 512Mi}, limits: {memory: 768Mi}}}
 status: {phase: Held}
@@ -39,13 +39,13 @@ spec: {scaler: demo, component: kube-apiserver, decision: Down, reason: idle, de
 status:
   phase: Regretted
   appliedAt: "2026-12-01T03:10:00.000000Z"
-  outcomes: [{check: watch, at: "2026-12-01T04:10:00Z", good: false, oomKills: 1, says: "it was taken back at 04:09:59: the record of that says why"}]
+  outcomes: [{check: watch, at: "2026-12-01T04:10:00Z", good: false, oomKills: 1, says: "rolled back at 04:09:59"}]
 `
 	applied = `, appliedAt: "2026-12-01T03:00:01.250000Z"`
 	flood   = `
 metadata: {namespace: fleet, name: demo}
 status: {components: [{name: kube-apiserver, causes: [
-  {type: SeatsFull, confidencePercent: 90, says: "requests wait for a seat: of priority level tenants", helps: slow the client down, since: "2026-12-01T03:05:00Z"}]}]}
+  {type: SeatsFull, confidencePercent: 90, says: "requests are queued or rejected with 429 because of the concurrency limit of priority level tenants", helps: rate-limit the client, since: "2026-12-01T03:05:00Z"}]}]}
 `
 	failing = `
 metadata: {namespace: fleet, name: demo}
@@ -60,16 +60,16 @@ status: {probe: {state: Answers, since: "2026-12-01T03:07:30Z", outage: {since: 
 var examples = map[Type]func(*testing.T) []Event{
 	Done:         recorded(up + "status: {phase: Applied" + applied + "}"),
 	Held:         recorded(hold),
-	Failed:       recorded(up + `status: {phase: Failed, message: "it was not carried out"}`),
-	Escalated:    recorded(up + "status: {phase: Escalated" + applied + `, outcomes: [{check: early, at: "2026-12-01T03:04:00Z", oomKills: 1, says: "1 OOM kills at this size"}]}`),
+	Failed:       recorded(up + `status: {phase: Failed, message: "the change was not applied"}`),
+	Escalated:    recorded(up + "status: {phase: Escalated" + applied + `, outcomes: [{check: early, at: "2026-12-01T03:04:00Z", oomKills: 1, says: "1 OOM kill at this size"}]}`),
 	Degraded:     recorded(up + "status: {phase: Degraded" + applied + `, outcomes: [{check: early, at: "2026-12-01T03:15:02Z", says: "no OOM kill at this size; etcd-1 is not ready"}]}`),
 	Regretted:    recorded(down),
 	CauseSeen:    stands(flood),
 	ProbeFailing: stands(failing),
 	ProbeOver:    stands(answers),
-	FleetStopped: heard("FleetStopped", "many tenants of the fleet fail their probe"),
-	FleetGoesOn:  heard("FleetGoesOn", "3 of 100 tenants fail their probe: what is too large is made smaller again"),
-	DownsStopped: heard("DownsStopped", "nothing shrinks in group prod: 1 step down was taken back within 6h0m0s, and it may have 0, until 2026-12-01 08:00"),
+	FleetStopped: heard("FleetStopped", "API probes are failing across the fleet"),
+	FleetGoesOn:  heard("FleetGoesOn", "scale-down has resumed: 3 of 100 tenants fail their API probe"),
+	DownsStopped: heard("DownsStopped", "scale-down is suspended for group prod: 1 rollback in the last 6h, over the budget of 0, until 2026-12-01 08:00"),
 }
 
 func recorded(text string) func(*testing.T) []Event {

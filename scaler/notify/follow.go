@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/scaler"
+	"github.com/metapilot/metapilot/scaler/internal/target"
 )
 
 // Follower tells a sender of all that objects say to have happened. It is run by the scaler that leads, and by no other.
@@ -50,7 +50,7 @@ func (f Follower) Start(ctx context.Context) error {
 	if !toolscache.WaitForCacheSync(ctx.Done(), synced...) { // so that what is sent again has its order
 		return nil
 	}
-	f.Sender.log.Info("Sending events", "host", f.Sender.host(), "again", len(past.all))
+	f.Sender.log.Info("Sending CloudEvents", "host", f.Sender.host(), "again", len(past.all))
 	var again sync.WaitGroup
 	again.Go(func() { f.replay(ctx, past) })
 	f.Sender.Run(ctx)
@@ -129,7 +129,7 @@ func (f Follower) tell(ctx context.Context, e Event) {
 	if e.Data.Tenant == "" {
 		var cs v1alpha1.ClusterScaler
 		if err := f.Cache.Get(ctx, client.ObjectKey{Namespace: e.Data.Namespace, Name: e.Data.Scaler}, &cs, client.UnsafeDisableDeepCopy); err == nil {
-			e.Data.Tenant = scaler.TenantOf(&cs)
+			e.Data.Tenant = target.TenantOf(&cs)
 		}
 	}
 	f.Sender.Tell(e)

@@ -8,9 +8,11 @@ import (
 // What is measured of events for an operations centre.
 var (
 	told = prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "metapilot_scaler_events_total", Help: "Events for the operations centre, by what came of them; retried counts tries.",
+		Name: "metapilot_scaler_events_total", Help: "CloudEvents by delivery result. The result retried counts " +
+			"attempts, not events.",
 	}, []string{"result"})
-	waiting = prometheus.NewGauge(prometheus.GaugeOpts{Name: "metapilot_scaler_events_waiting", Help: "Events that wait to be delivered."})
+	waiting = prometheus.NewGauge(prometheus.GaugeOpts{Name: "metapilot_scaler_events_waiting",
+		Help: "Number of CloudEvents queued for delivery."})
 )
 
 // Results of events.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/scaler"
+	"github.com/metapilot/metapilot/scaler/internal/target"
 )
 
 // ofRecord is all that a record tells to have happened, whatever has been told of it before: the same record has the same events after a restart.
@@ -73,7 +73,7 @@ func decisionOf(r *v1alpha1.ScalingRecord) *Decision {
 
 // ofScaler is what the status of a ClusterScaler tells to have happened: causes that came, and the last time in which the tenant failed its probe.
 func ofScaler(cs *v1alpha1.ClusterScaler) (all []Event) {
-	about := Data{Severity: Warning, Namespace: cs.Namespace, Scaler: cs.Name, Tenant: scaler.TenantOf(cs)}
+	about := Data{Severity: Warning, Namespace: cs.Namespace, Scaler: cs.Name, Tenant: target.TenantOf(cs)}
 	for i := range cs.Status.Components {
 		c := &cs.Status.Components[i]
 		for j := range c.Causes {
@@ -104,13 +104,13 @@ func ofCause(about Data, component string, c *v1alpha1.Cause) Event {
 func ofOutage(about Data, p *v1alpha1.ProbeStatus) []Event {
 	subject := about.Namespace + "/" + about.Scaler
 	id := fmt.Sprintf("%s/probe/%d/", subject, p.Outage.Since.Unix())
-	about.Says, about.Outage = "the tenant fails its probe", &v1alpha1.Outage{Since: p.Outage.Since}
+	about.Says, about.Outage = "the tenant's API probe is failing", &v1alpha1.Outage{Since: p.Outage.Since}
 	if p.State == v1alpha1.ProbeFailing {
 		about.Says += ": " + p.Says
 	}
 	all := []Event{{ID: id + "failing", Type: ProbeFailing, Subject: subject, Time: p.Outage.Since.Time, Data: about}}
 	if until := p.Outage.Until; until != nil {
-		about.Severity, about.Says, about.Outage = Info, "the tenant answers its probe again", p.Outage
+		about.Severity, about.Says, about.Outage = Info, "the tenant's API probe has recovered", p.Outage
 		all = append(all, Event{ID: id + "over", Type: ProbeOver, Subject: subject, Time: until.Time, Data: about})
 	}
 	return all

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"k8s.io/client-go/transport"
+
+	"github.com/metapilot/metapilot/scaler/model"
 )
 
 // Options say where events go, and how.
@@ -28,20 +30,22 @@ const mostReplay = 24 * time.Hour
 func (o *Options) Check() error {
 	if o.URL == "" {
 		if o.TokenFile+o.CAFile+o.CertificateFile+o.KeyFile != "" {
-			return errors.New("--events-token-file, -ca-file, -certificate-file and -key-file are for a receiver: give its --events-url")
+			return errors.New("--events-token-file, --events-ca-file, --events-certificate-file and --events-key-file " +
+				"require --events-url")
 		}
 		return nil
 	}
 	if _, err := url.Parse(o.Source); err != nil || o.Source == "" {
-		return fmt.Errorf("--events-source %q: give a URI or a path of one, such as /metapilot/eu-1", o.Source)
+		return fmt.Errorf("--events-source %q: must be a URI or URI path, such as /metapilot/eu-1", o.Source)
 	}
 	switch {
 	case o.Timeout < 100*time.Millisecond || o.Timeout > time.Minute:
-		return fmt.Errorf("--events-timeout %s: give a time from 100ms to 1m", o.Timeout)
+		return fmt.Errorf("--events-timeout %s: must be between 100ms and 1m", model.ShortDuration(o.Timeout))
 	case o.Replay < 0 || o.Replay > mostReplay:
-		return fmt.Errorf("--events-replay %s: give a time up to %s, or 0 to send nothing again", o.Replay, mostReplay)
+		return fmt.Errorf("--events-replay %s: must be between 0 (no replay) and %s",
+			model.ShortDuration(o.Replay), model.ShortDuration(mostReplay))
 	case (o.CertificateFile == "") != (o.KeyFile == ""):
-		return errors.New("--events-certificate-file and --events-key-file belong together: give both, or neither")
+		return errors.New("--events-certificate-file and --events-key-file must be set together")
 	}
 	return o.checkURL()
 }
@@ -51,13 +55,15 @@ func (o *Options) checkURL() error {
 	u, err := url.Parse(o.URL)
 	switch {
 	case err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http":
-		return errors.New("--events-url is no address of a receiver: give one such as https://events.example.org/metapilot")
+		return errors.New("--events-url is not a valid URL: use one such as https://events.example.org/metapilot")
 	case u.User != nil:
-		return errors.New("--events-url has a user: give a token by --events-token-file, or a certificate by --events-certificate-file")
+		return errors.New("--events-url must not contain credentials: use --events-token-file or --events-certificate-file")
 	case u.Scheme == "http" && o.TokenFile+o.CertificateFile != "":
-		return errors.New("--events-url is http, where everybody on the way could read the token, and no certificate is shown: give an https address")
+		return errors.New("--events-url uses http, which would expose the token and cannot present a client " +
+			"certificate: use https")
 	case u.Scheme == "http" && !o.PlainHTTP:
-		return errors.New("--events-url is http, where everybody on the way can read and change events: give an https address, or --events-plain-http if that is meant")
+		return errors.New("--events-url uses http, so events can be read and modified in transit: use https, " +
+			"or set --events-plain-http")
 	}
 	return nil
 }

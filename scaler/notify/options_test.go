@@ -20,18 +20,18 @@ func TestOptionsThatMakeNoSense(t *testing.T) {
 		change func(*Options)
 		want   string
 	}{
-		"no receiver for a token":    {func(o *Options) { o.URL, o.TokenFile = "", "token" }, "give its --events-url"},
-		"no address":                 {func(o *Options) { o.URL = "events.example.org" }, "give one such as https://"},
-		"another protocol":           {func(o *Options) { o.URL = "ftp://secret.example.org" }, "give one such as https://"},
-		"an address with a user":     {func(o *Options) { o.URL = "https://me:secret@example.org" }, "give a token by --events-token-file"},
-		"http by mistake":            {func(o *Options) { o.URL = "http://example.org/?key=secret" }, "or --events-plain-http"},
-		"a token over http":          {func(o *Options) { o.URL, o.PlainHTTP, o.TokenFile = "http://example.org", true, "token" }, "give an https address"},
-		"a certificate without key":  {func(o *Options) { o.CertificateFile = "certificate" }, "give both, or neither"},
+		"no receiver for a token":    {func(o *Options) { o.URL, o.TokenFile = "", "token" }, "require --events-url"},
+		"no address":                 {func(o *Options) { o.URL = "events.example.org" }, "use one such as https://"},
+		"another protocol":           {func(o *Options) { o.URL = "ftp://secret.example.org" }, "use one such as https://"},
+		"an address with a user":     {func(o *Options) { o.URL = "https://me:secret@example.org" }, "use --events-token-file"},
+		"http by mistake":            {func(o *Options) { o.URL = "http://example.org/?key=secret" }, "or set --events-plain-http"},
+		"a token over http":          {func(o *Options) { o.URL, o.PlainHTTP, o.TokenFile = "http://example.org", true, "token" }, "use https"},
+		"a certificate without key":  {func(o *Options) { o.CertificateFile = "certificate" }, "must be set together"},
 		"no source":                  {func(o *Options) { o.Source = "" }, "--events-source"},
 		"a source that is no URI":    {func(o *Options) { o.Source = "%" }, "--events-source"},
-		"no patience":                {func(o *Options) { o.Timeout = time.Millisecond }, "--events-timeout 1ms: give a time from 100ms"},
+		"no patience":                {func(o *Options) { o.Timeout = time.Millisecond }, "--events-timeout 1ms: must be between 100ms"},
 		"too much patience":          {func(o *Options) { o.Timeout = time.Hour }, "--events-timeout"},
-		"more than is worth sending": {func(o *Options) { o.Replay = 48 * time.Hour }, "--events-replay 48h0m0s: give a time up to 24h0m0s"},
+		"more than is worth sending": {func(o *Options) { o.Replay = 48 * time.Hour }, "--events-replay 48h: must be between 0 (no replay) and 24h"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := Options{URL: "https://example.org", Source: "/metapilot", Timeout: time.Second}

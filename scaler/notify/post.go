@@ -28,7 +28,7 @@ type answer struct {
 func (s *Sender) post(ctx context.Context, l *letter) answer {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, s.options.URL, bytes.NewReader(l.body))
 	if err != nil {
-		return answer{result: refused, says: "the address cannot be used"}
+		return answer{result: refused, says: "invalid receiver URL"}
 	}
 	request.Header.Set("Content-Type", "application/cloudevents+json; charset=utf-8")
 	response, err := s.http.Do(request)

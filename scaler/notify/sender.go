@@ -55,7 +55,7 @@ func (s *Sender) Tell(e Event) {
 	e.SpecVersion, e.Source, e.DataContentType, e.Time = "1.0", s.options.Source, "application/json", e.Time.UTC()
 	body, err := json.Marshal(e)
 	if err != nil {
-		s.log.Error(err, "Leaving out an event that cannot be written as JSON", "id", e.ID)
+		s.log.Error(err, "Dropping a CloudEvent that cannot be encoded as JSON", "id", e.ID)
 		return
 	}
 	fresh, full := s.queue.add(&letter{id: e.ID, subject: e.Subject, at: e.Time, body: body, queued: s.clock.Now(), backoff: patience})
@@ -84,7 +84,7 @@ func (s *Sender) leave() {
 	lost := s.queue.count(func(l *letter) bool { return l.subject == fleetSubject || s.clock.Since(l.at) >= s.options.Replay })
 	told.WithLabelValues(dropped).Add(float64(lost))
 	if n := s.queue.size(); n > 0 {
-		s.log.Info("Ending with events that were not delivered", "sentAgain", n-lost, "lost", lost)
+		s.log.Info("Shutting down with undelivered CloudEvents", "sentAgain", n-lost, "lost", lost)
 	}
 }
 
@@ -136,7 +136,7 @@ func (s *Sender) settle(l *letter, a answer) {
 	switch {
 	case a.result == retried && s.clock.Since(l.queued) < tooOld:
 		if (l.next.IsZero() || a.pause > 0) && s.gate.fail(a.pause) { // what fails again may be to blame itself
-			s.log.Info("The receiver of events is in trouble: they wait", "answer", a.says)
+			s.log.Info("CloudEvents receiver is unavailable; queuing events", "answer", a.says)
 		}
 		told.WithLabelValues(retried).Inc()
 		l.next = s.clock.Now().Add(l.backoff.Step())
@@ -146,14 +146,14 @@ func (s *Sender) settle(l *letter, a answer) {
 	case a.pause > 0:
 		s.gate.fail(a.pause)
 	case s.gate.open():
-		s.log.Info("The receiver of events answers again")
+		s.log.Info("CloudEvents receiver has recovered")
 		for _, subject := range s.queue.waits() {
 			s.turns.Add(subject)
 		}
 	}
 	if a.result == refused {
 		s.refuses.Do(func() {
-			s.log.Info("The receiver refuses an event, which is not sent again", "id", l.id, "answer", a.says)
+			s.log.Info("CloudEvents receiver rejected an event; it will not be retried", "id", l.id, "answer", a.says)
 		})
 	}
 	if s.queue.remove(l) {

@@ -22,7 +22,7 @@ type guard struct {
 //  4. If it reads Observed.Nodes, Moves or GroupMoves, extend NeedsFleetState in fleetstate.go. The controller fills
 //     in those fields only when that function asks for them.
 //  5. Add a scenario to testdata/scenarios with one decision that it blocks and one that it lets pass.
-//  6. Document it in docs/reference/clusterscaler.md.
+//  6. Document it in docs/reference/guards.md.
 var guards = []guard{
 	{"mode", unlessManual(guardMode)},
 	{"pause", unlessManual(guardPause)},

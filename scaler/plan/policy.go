@@ -6,7 +6,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// Defaults is the policy of a component that nobody has said anything about (docs/reference/clusterscaler.md says where each number is from).
+// Defaults is the policy of a component that nobody has said anything about (docs/reference/defaults.md says where each number is from).
 // Package policy merges what people say over it.
 func Defaults() model.Policy {
 	return model.Policy{

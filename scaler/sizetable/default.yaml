@@ -1,13 +1,14 @@
-# The least that each component of a control plane needs, by the scale of its cluster. A cluster belongs to the first row whose upTo it does not pass in
-# anything; the last row has none. cpu is a container's request, memory its limit.
+# The minimum size of each control-plane component, by cluster scale. A cluster matches the first row whose upTo it
+# does not exceed in any dimension; the last row has no upTo. cpu is the container's request, memory its limit.
 #
-# Each row is the smallest of what its sources say, for it is a floor: the published numbers for 100 nodes alone go from 0.8 to 32 GiB.
+# These are floors, so each row uses the lowest figure among its sources. Published figures for 100 nodes alone range
+# from 0.8 to 32 GiB.
 version: 1
 components:
   kube-apiserver:
   - upTo: {nodes: 10, pods: 100, objects: 3000, bytes: 50Mi, requests: 20}
     floor: {cpu: 20m, memory: 256Mi}
-    source: "an idle tenant was measured at 194 MiB, and a fifth more (bench/README.md, tenant)"
+    source: "measured on an idle tenant: 194 MiB, plus 20% headroom (bench/README.md, tenant)"
   - upTo: {nodes: 100, pods: 3000, objects: 30000, bytes: 300Mi, requests: 200}
     floor: {cpu: 250m, memory: 640Mi}
     source: "Kubermatic 2.15, 'resource usage' at 100 nodes and 500 pods: 260 to 510m and 640 to 783 MiB each; Gardener starts with 250m and 500 MiB"
@@ -22,7 +23,7 @@ components:
   etcd:
   - upTo: {nodes: 10, pods: 100, objects: 3000, bytes: 50Mi, requests: 20}
     floor: {cpu: 20m, memory: 64Mi}
-    source: "an idle tenant's was measured at 20 MiB; the database is mapped into memory (bench/README.md, tenant)"
+    source: "measured on an idle tenant: 20 MiB; the database is mapped into memory (bench/README.md, tenant)"
   - upTo: {nodes: 100, pods: 3000, objects: 30000, bytes: 300Mi, requests: 200}
     floor: {cpu: 60m, memory: 288Mi}
     source: "Kubermatic 2.15, 'resource usage' at 100 nodes and 500 pods: 63 to 86m and 285 to 351 MiB each"
@@ -37,7 +38,7 @@ components:
   kube-controller-manager:
   - upTo: {nodes: 100, pods: 3000, objects: 30000}
     floor: {cpu: 10m, memory: 64Mi}
-    source: "an idle tenant's was measured (bench/README.md, tenant)"
+    source: "measured on an idle tenant (bench/README.md, tenant)"
   - upTo: {nodes: 500, pods: 15000, objects: 150000}
     floor: {cpu: 100m, memory: 256Mi}
     source: "kubernetes/perf-tests, density with 100 nodes: at most 1.1 cores and 300 MB"
@@ -46,7 +47,7 @@ components:
   kube-scheduler:
   - upTo: {nodes: 100, pods: 3000}
     floor: {cpu: 10m, memory: 48Mi}
-    source: "an idle tenant's was measured (bench/README.md, tenant)"
+    source: "measured on an idle tenant (bench/README.md, tenant)"
   - upTo: {nodes: 500, pods: 15000}
     floor: {cpu: 50m, memory: 128Mi}
     source: "kubernetes/perf-tests, density with 100 nodes: at most 0.35 cores and 120 MB"

@@ -54,13 +54,13 @@ const version = 1
 func Parse(text []byte) (Table, error) {
 	var t Table
 	if err := yaml.UnmarshalStrict(text, &t); err != nil {
-		return Table{}, fmt.Errorf("a size table cannot be read: %w", err)
+		return Table{}, fmt.Errorf("parsing the size table: %w", err)
 	}
 	if t.Version != version {
-		return Table{}, fmt.Errorf("version %d of a size table is not known: write version: %d", t.Version, version)
+		return Table{}, fmt.Errorf("unsupported size table version %d: set version: %d", t.Version, version)
 	}
 	if len(t.Components) == 0 {
-		return Table{}, errors.New("the size table has no components: write rows for at least one, such as kube-apiserver")
+		return Table{}, errors.New("the size table has no components: add rows for at least one, such as kube-apiserver")
 	}
 	for _, name := range names(t.Components) {
 		if err := check(t.Components[name]); err != nil {
@@ -93,7 +93,7 @@ func check(rows []Row) error {
 		}
 	}
 	if len(rows) == 0 {
-		return errors.New(" has no rows: write at least one, or leave it out")
+		return errors.New(" has no rows: add at least one, or remove the component")
 	}
 	return nil
 }
@@ -102,13 +102,13 @@ func check(rows []Row) error {
 func alone(row *Row, last bool) error {
 	switch {
 	case strings.TrimSpace(row.Source) == "":
-		return errors.New(".source is empty: write where its numbers come from")
+		return errors.New(".source is empty: state where the numbers come from")
 	case row.UpTo == nil && !last:
-		return errors.New(" has no upTo, so that the rows after it hold for nothing: write it last")
+		return errors.New(" has no upTo, so later rows are unreachable: move it to the end")
 	case row.UpTo != nil && last:
-		return errors.New(" is the last row and has an upTo, so that larger clusters have none: leave it out")
+		return errors.New(" is the last row but has upTo, so larger clusters match no row: remove upTo")
 	case row.UpTo != nil && *row.UpTo == Most{}:
-		return errors.New(".upTo is empty: write nodes, pods, objects, bytes or requests")
+		return errors.New(".upTo is empty: set nodes, pods, objects, bytes or requests")
 	}
 	if why := unfit(row.Floor); why != "" {
 		return fmt.Errorf(".floor.%s", why)
@@ -125,9 +125,9 @@ var (
 func unfit(a Amount) string {
 	switch {
 	case a.CPU.Cmp(least.CPU) < 0 || a.CPU.Cmp(most.CPU) > 0:
-		return fmt.Sprintf("cpu is %s: write from 10m to 1k", a.CPU.String())
+		return fmt.Sprintf("cpu is %s: must be between 10m and 1k", a.CPU.String())
 	case a.Memory.Cmp(least.Memory) < 0 || a.Memory.Cmp(most.Memory) > 0:
-		return fmt.Sprintf("memory is %s: write from 32Mi to 4Ti", a.Memory.String())
+		return fmt.Sprintf("memory is %s: must be between 32Mi and 4Ti", a.Memory.String())
 	}
 	return ""
 }
@@ -135,7 +135,7 @@ func unfit(a Amount) string {
 // rises: a row is for no smaller scale than the one before it in anything, and its floor is no lower.
 func rises(before, row *Row) error {
 	if before.Floor.CPU.Cmp(row.Floor.CPU) > 0 || before.Floor.Memory.Cmp(row.Floor.Memory) > 0 {
-		return errors.New("floor is below that of the row before it: larger clusters need no less")
+		return errors.New("floor is below that of the previous row: floors must not decrease")
 	}
 	if row.UpTo == nil {
 		return nil
@@ -149,15 +149,15 @@ func widens(before, row *Row) error {
 	for i, of := range before.UpTo.limits() {
 		switch has := row.UpTo.limits()[i]; {
 		case has.known && !of.known:
-			return fmt.Errorf("upTo.%s is not in the row before it: write it there, too, or leave it out", of.name)
+			return fmt.Errorf("upTo.%s is missing from the previous row: add it there, or remove it here", of.name)
 		case has.known && has.most < of.most:
-			return fmt.Errorf("upTo.%s is below that of the row before it: write rows from small to large", of.name)
+			return fmt.Errorf("upTo.%s is below that of the previous row: order rows from small to large", of.name)
 		case !has.known && of.known || has.most > of.most:
 			larger = true
 		}
 	}
 	if !larger {
-		return errors.New("upTo is that of the row before it: write rows from small to large")
+		return errors.New("upTo equals that of the previous row: order rows from small to large")
 	}
 	return nil
 }
@@ -201,7 +201,7 @@ func (t *Table) Floor(component string, s *model.Scale) (model.Amounts, string) 
 		if beyond == "" {
 			return model.Amounts{CPU: row.Floor.CPU.MilliValue(), Memory: row.Floor.Memory.Value()}, fmt.Sprintf("row %d of %d%s", i+1, len(rows), passed)
 		}
-		passed = ", for it has " + beyond
+		passed = ", because it has " + beyond
 	}
 	return model.Amounts{}, ""
 }

@@ -16,7 +16,7 @@
 //   - questions to strangers: package exposition, or bounds like its own on bytes, time and how many at a time; what came of questions is counted there;
 //   - rights, and none more than it needs, in charts/metapilot/templates/cluster-scaler.yaml.
 //
-// Users read of it in docs/reference/clusterscaler.md and docs/reference/sources.md.
+// Users read of it in docs/reference/sources.md and docs/reference/sources.md.
 package source
 
 import (

@@ -8,6 +8,8 @@ import (
 	"sort"
 	"time"
 	"unique"
+
+	"github.com/metapilot/metapilot/scaler/model"
 )
 
 // Answer is the sums of what was wanted. It is small, for one is kept of each program of a fleet: labels are shared with all other answers.
@@ -65,7 +67,7 @@ func (a *Answer) Past(now time.Time) bool { return now.Sub(a.At) > furthest }
 
 // Apart is why two answers that are so far apart cannot be compared.
 func Apart(over time.Duration) error {
-	return fmt.Errorf("its metrics were told at times that are %s apart", over.Round(time.Second))
+	return fmt.Errorf("cannot compute rates from scrapes that are %s apart", model.ShortDuration(over.Round(time.Second)))
 }
 
 // Compare is what has happened between two answers of one program: the newer one with its counters as rates a second. It fails if the program was
@@ -114,4 +116,4 @@ func (f *Family) since(was, is float64, over time.Duration) (value float64, ok b
 // lost: it was counted before, and is not any more.
 func (w Wanted) lost(s sum) bool { return w[s.key.Value().family].Kind != Gauge }
 
-var errRestarted = fmt.Errorf("it was restarted since its metrics were told before")
+var errRestarted = fmt.Errorf("the process restarted since the previous scrape")

@@ -109,13 +109,13 @@ func (q *Question) send(ctx context.Context) (*http.Response, error) {
 func unfit(r *http.Response) error {
 	switch {
 	case r.StatusCode == http.StatusTooManyRequests:
-		return faultf(Refused, "it turned away our own question for its metrics, too (HTTP 429)")
+		return faultf(Refused, "metrics scrape was rejected with HTTP 429")
 	case r.StatusCode != http.StatusOK:
-		return faultf(Refused, "it answers the question for its metrics with HTTP %d", r.StatusCode)
+		return faultf(Refused, "metrics scrape returned HTTP %d", r.StatusCode)
 	case r.Header.Get("Content-Encoding") != "":
-		return faultf(Unreadable, "its metrics are compressed, which was not asked for")
+		return faultf(Unreadable, "metrics response is compressed, although compression was not requested")
 	case r.ContentLength > mostBytes:
-		return faultf(TooLarge, "its metrics are larger than %d MiB", mostBytes>>20)
+		return faultf(TooLarge, "metrics response is larger than %d MiB", mostBytes>>20)
 	}
 	return nil
 }
@@ -129,9 +129,9 @@ func (q *Question) explain(ctx context.Context, err error) error {
 	case errors.As(err, &fault):
 		return fault
 	case errors.As(err, &certificate):
-		return faultf(Untrusted, "the certificate for its metrics is another one: %s", short(certificate.Err.Error()))
+		return faultf(Untrusted, "metrics scrape failed TLS verification: %s", short(certificate.Err.Error()))
 	case errors.Is(ctx.Err(), context.DeadlineExceeded), errors.As(err, &network) && network.Timeout():
-		return faultf(Late, "its metrics were not told within %s", q.Within)
+		return faultf(Late, "metrics scrape timed out after %s", q.Within)
 	}
-	return faultf(Unreachable, "its metrics cannot be asked: %s", short(err.Error()))
+	return faultf(Unreachable, "metrics scrape failed: %s", short(err.Error()))
 }

@@ -102,21 +102,21 @@ func TestStrangersCostWhatTheyMayAndNoMore(t *testing.T) {
 					return
 				}
 			}
-		}, TooLarge, "its metrics are larger than 32 MiB"},
+		}, TooLarge, "metrics response is larger than 32 MiB"},
 		"200 MB, as it says": {func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Length", "209715200")
-		}, TooLarge, "its metrics are larger than 32 MiB"},
-		"for ever":          {forEver(filler), TooLarge, "its metrics are larger than 32 MiB"},
-		"one line for ever": {forEver("xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"), TooLarge, "its metrics are larger than 32 MiB"},
+		}, TooLarge, "metrics response is larger than 32 MiB"},
+		"for ever":          {forEver(filler), TooLarge, "metrics response is larger than 32 MiB"},
+		"one line for ever": {forEver("xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"), TooLarge, "metrics response is larger than 32 MiB"},
 		"one wanted line for ever": {func(w http.ResponseWriter, r *http.Request) {
 			fmt.Fprint(w, "asked_total{code=\"")
 			forEver("xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx")(w, r)
 		}, Unreadable, "a line of asked_total is longer than 64 KiB"},
-		"too many samples": {numbered(200_001, one), TooLarge, "its metrics have more than 200000 samples of what is looked at"},
-		"too many sums":    {numbered(4097, func(i int) string { return fmt.Sprintf("asked_total{code=\"%d\"} 1\n", i) }), TooLarge, "its metrics have more than 4096 different values of what is looked at, or 256 KiB of labels"},
+		"too many samples": {numbered(200_001, one), TooLarge, "metrics response has more than 200000 relevant samples"},
+		"too many sums":    {numbered(4097, func(i int) string { return fmt.Sprintf("asked_total{code=\"%d\"} 1\n", i) }), TooLarge, "metrics response has more than 4096 relevant series or 256 KiB of labels"},
 		"long labels": {numbered(30, func(i int) string {
 			return fmt.Sprintf("asked_total{code=\"%d%s\"} 1\n", i, strings.Repeat("x", 10_000))
-		}), TooLarge, "its metrics have more than 4096 different values of what is looked at, or 256 KiB of labels"},
+		}), TooLarge, "metrics response has more than 4096 relevant series or 256 KiB of labels"},
 		"a bomb": {func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Encoding", "gzip")
 			z := gzip.NewWriter(w)
@@ -124,28 +124,28 @@ func TestStrangersCostWhatTheyMayAndNoMore(t *testing.T) {
 				fmt.Fprint(z, filler)
 			}
 			z.Close()
-		}, Unreadable, "its metrics are compressed, which was not asked for"},
+		}, Unreadable, "metrics response is compressed, although compression was not requested"},
 		"half of it": {func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Length", "100")
 			fmt.Fprint(w, "held 1\n")
-		}, Unreachable, `its metrics cannot be asked: "unexpected EOF"`},
-		"half a line":        {says("held 1\nasked_total{code=\"200\"} 1"), Unreadable, "its metrics end in the middle of a line"},
-		"not a number":       {says("held NaN\n"), Unreadable, "its metrics say NaN of held"},
-		"endless":            {says("held +Inf\n"), Unreadable, "its metrics say +Inf of held"},
-		"endless together":   {says("held{x=\"1\"} 1e308\nheld{x=\"2\"} 1e308\n"), Unreadable, "its metrics say 1e+308 of held"},
-		"less than none":     {says("asked_total{code=\"200\"} -1\n"), Unreadable, "its metrics say -1 of asked_total"},
-		"born before time":   {says("born -1\n"), Unreadable, "its metrics say -1 of born"},
-		"twice":              {says("held 1\nheld 2\n"), Unreadable, "its metrics tell a sample of held twice"},
-		"twice with labels":  {says("held{level=\"a\"} 1\nheld{level=\"a\"} 1 17\n"), Unreadable, "its metrics tell a sample of held twice"},
-		"another tongue":     {says("held{level=\"a\" 1\n"), Unreadable, "its metrics cannot be read: "},
-		"a page":             {func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNotFound) }, Refused, "it answers the question for its metrics with HTTP 404"},
-		"too many questions": {func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusTooManyRequests) }, Refused, "it turned away our own question for its metrics, too (HTTP 429)"},
+		}, Unreachable, `metrics scrape failed: "unexpected EOF"`},
+		"half a line":        {says("held 1\nasked_total{code=\"200\"} 1"), Unreadable, "metrics response ends in the middle of a line"},
+		"not a number":       {says("held NaN\n"), Unreadable, "metrics response has the invalid value NaN for held"},
+		"endless":            {says("held +Inf\n"), Unreadable, "metrics response has the invalid value +Inf for held"},
+		"endless together":   {says("held{x=\"1\"} 1e308\nheld{x=\"2\"} 1e308\n"), Unreadable, "metrics response has the invalid value 1e+308 for held"},
+		"less than none":     {says("asked_total{code=\"200\"} -1\n"), Unreadable, "metrics response has the invalid value -1 for asked_total"},
+		"born before time":   {says("born -1\n"), Unreadable, "metrics response has the invalid value -1 for born"},
+		"twice":              {says("held 1\nheld 2\n"), Unreadable, "metrics response has a duplicate sample of held"},
+		"twice with labels":  {says("held{level=\"a\"} 1\nheld{level=\"a\"} 1 17\n"), Unreadable, "metrics response has a duplicate sample of held"},
+		"another tongue":     {says("held{level=\"a\" 1\n"), Unreadable, "cannot parse metrics: "},
+		"a page":             {func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNotFound) }, Refused, "metrics scrape returned HTTP 404"},
+		"too many questions": {func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusTooManyRequests) }, Refused, "metrics scrape was rejected with HTTP 429"},
 		"somebody else": {func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Path != "/elsewhere" {
 				http.Redirect(w, r, "/elsewhere", http.StatusFound)
 			}
-		}, Refused, "it answers the question for its metrics with HTTP 302"},
-		"hung up": {func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }, Unreachable, "its metrics cannot be asked: "},
+		}, Refused, "metrics scrape returned HTTP 302"},
+		"hung up": {func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }, Unreachable, "metrics scrape failed: "},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, size, err := ask(t, stranger(t, tc.serve))
@@ -176,7 +176,7 @@ func TestSlowStrangersAreLeftInTime(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			q := Question{URL: stranger(t, serve), Within: 300 * time.Millisecond}
-			if _, _, err := some.Ask(t.Context(), q, time.Now); ResultOf(err) != Late || err.Error() != "its metrics were not told within 300ms" {
+			if _, _, err := some.Ask(t.Context(), q, time.Now); ResultOf(err) != Late || err.Error() != "metrics scrape timed out after 300ms" {
 				t.Errorf("got %v (%s)", err, ResultOf(err))
 			}
 		})
@@ -196,7 +196,7 @@ func TestAnotherCertificateIsNotTrusted(t *testing.T) {
 	t.Cleanup(s.Close)
 	s.Config.ErrorLog = nil
 	_, _, err := some.Ask(t.Context(), Question{URL: s.URL, Trust: &tls.Config{MinVersion: tls.VersionTLS12}}, time.Now)
-	if ResultOf(err) != Untrusted || !strings.HasPrefix(err.Error(), "the certificate for its metrics is another one: ") {
+	if ResultOf(err) != Untrusted || !strings.HasPrefix(err.Error(), "metrics scrape failed TLS verification: ") {
 		t.Errorf("got %v (%s)", err, ResultOf(err))
 	}
 	trust := s.Client().Transport.(*http.Transport).TLSClientConfig

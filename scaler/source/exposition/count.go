@@ -6,7 +6,8 @@ import (
 )
 
 var questions = prometheus.NewCounterVec(prometheus.CounterOpts{
-	Name: "metapilot_scaler_questions_total", Help: "Questions for metrics that sources asked, by what came of them.",
+	Name: "metapilot_scaler_questions_total", Help: "Metrics scrapes of kubelets, API servers and etcd members, " +
+		"by source and result.",
 }, []string{"source", "result"})
 
 func init() {

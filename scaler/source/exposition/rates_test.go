@@ -46,7 +46,7 @@ func TestRatesComeFromTwoAnswers(t *testing.T) {
 }
 
 func TestAnswersThatCannotBeCompared(t *testing.T) {
-	restarted := "it was restarted since its metrics were told before"
+	restarted := "the process restarted since the previous scrape"
 	for name, tc := range map[string]struct {
 		older, newer string
 		after        time.Duration
@@ -58,9 +58,9 @@ func TestAnswersThatCannotBeCompared(t *testing.T) {
 		"a counter at the start is gone": {"asked_total{code=\"1\"} 5\nheld 1\n", "asked_total{code=\"2\"} 5\nheld 1\n", time.Minute, restarted},
 		"it was born again":              {"born 5\nasked_total 1\n", "born 6\nasked_total 9\n", time.Minute, restarted},
 		"it was not born before":         {"asked_total 1\n", "born 6\nasked_total 9\n", time.Minute, restarted},
-		"too soon":                       {"held 1\n", "held 1\n", 2 * time.Second, "its metrics were told at times that are 2s apart"},
-		"too late":                       {"held 1\n", "held 1\n", 15*time.Minute + time.Second, "its metrics were told at times that are 15m1s apart"},
-		"before":                         {"held 1\n", "held 1\n", -time.Minute, "its metrics were told at times that are -1m0s apart"},
+		"too soon":                       {"held 1\n", "held 1\n", 2 * time.Second, "cannot compute rates from scrapes that are 2s apart"},
+		"too late":                       {"held 1\n", "held 1\n", 15*time.Minute + time.Second, "cannot compute rates from scrapes that are 15m1s apart"},
+		"before":                         {"held 1\n", "held 1\n", -time.Minute, "cannot compute rates from scrapes that are -1m apart"},
 		"gauges come and go":             {"held{level=\"a\"} 5\nheld{level=\"c\"} 1\n", "held{level=\"b\"} 1\n", 15 * time.Minute, ""},
 		"three seconds":                  {"asked_total 5\n", "asked_total 5\n", 3 * time.Second, ""},
 	} {

@@ -58,7 +58,7 @@ type counted struct {
 
 func (c *counted) Read(p []byte) (int, error) {
 	if c.n > mostBytes {
-		return 0, faultf(TooLarge, "its metrics are larger than %d MiB", mostBytes>>20)
+		return 0, faultf(TooLarge, "metrics response is larger than %d MiB", mostBytes>>20)
 	}
 	n, err := c.from.Read(p)
 	c.n += int64(n)
@@ -80,7 +80,7 @@ func (w Wanted) sum(from io.Reader) (*reading, error) {
 		case errors.Is(err, io.EOF) && len(line) == 0:
 			return r, nil
 		case errors.Is(err, io.EOF):
-			err = faultf(Unreadable, "its metrics end in the middle of a line")
+			err = faultf(Unreadable, "metrics response ends in the middle of a line")
 		}
 		if err != nil {
 			return nil, err
@@ -108,10 +108,10 @@ func (r *reading) line(line []byte) error {
 	}
 	sum := maphash.Bytes(seed, seriesOf(line))
 	if _, twice := r.samples[sum]; twice {
-		return faultf(Unreadable, "its metrics tell a sample of %s twice", family.Name)
+		return faultf(Unreadable, "metrics response has a duplicate sample of %s", family.Name)
 	}
 	if r.samples[sum] = struct{}{}; len(r.samples) > mostSamples {
-		return faultf(TooLarge, "its metrics have more than %d samples of what is looked at", mostSamples)
+		return faultf(TooLarge, "metrics response has more than %d relevant samples", mostSamples)
 	}
 	r.seen |= family.bit
 	s, value, err := r.sample(family, sum, line)
@@ -148,14 +148,15 @@ func (r *reading) add(f *Family, s *series, value float64) error {
 	have, known := r.sums[k]
 	switch total := have + value; {
 	case math.IsNaN(total), math.IsInf(total, 0), f.Kind != Gauge && value < 0:
-		return faultf(Unreadable, "its metrics say %g of %s", value, f.Name)
+		return faultf(Unreadable, "metrics response has the invalid value %g for %s", value, f.Name)
 	case known:
 		r.sums[k] = total
 		return nil
 	}
 	r.sums[k], r.kept = value, r.kept+k.size()
 	if len(r.sums) > mostSums || r.kept > mostKept {
-		return faultf(TooLarge, "its metrics have more than %d different values of what is looked at, or %d KiB of labels", mostSums, mostKept>>10)
+		return faultf(TooLarge, "metrics response has more than %d relevant series or %d KiB of labels",
+			mostSums, mostKept>>10)
 	}
 	return nil
 }

@@ -42,7 +42,8 @@ func Want(families ...Family) Wanted {
 	for i := range families {
 		f := &families[i]
 		if w[f.Name] != nil || len(f.By) > mostLabels || i > 63 {
-			panic(fmt.Sprintf("family %s is wanted twice, or by more than %d labels, or is one too many", f.Name, mostLabels))
+			panic(fmt.Sprintf("metric family %s is requested twice, has more than %d labels, "+
+				"or exceeds the number of families", f.Name, mostLabels))
 		}
 		f.bit, f.cache = 1<<i, cache
 		w[f.Name] = f

@@ -151,7 +151,7 @@ func (s *Source) question(ctx context.Context, name string) (q exposition.Questi
 	}
 	address := addressOf(&node)
 	if address == "" {
-		return q, exposition.Faultf(exposition.Unequipped, "Node %s has no internal address", name)
+		return q, exposition.Faultf(exposition.Unequipped, "Node %s has no InternalIP address", name)
 	}
 	if q.Bearer, err = s.token.get(ctx, s.clock.Now()); err != nil {
 		return q, exposition.Faultf(exposition.Unequipped, "%v", err)

@@ -188,8 +188,8 @@ func TestWhatStandsBetweenUsAndAKubeletIsSaid(t *testing.T) {
 		want  string
 	}{
 		"no node":    {nil, &Token{text: "t", at: noon}, "reading Node node-1: there is none"},
-		"no address": {&corev1.Node{}, &Token{text: "t", at: noon}, "Node node-1 has no internal address"},
-		"no token":   {at("10.0.0.1", 0), &Token{client: refusing{}, account: types.NamespacedName{Namespace: "a", Name: "b"}}, "asking for a token of ServiceAccount a/b: no"},
+		"no address": {&corev1.Node{}, &Token{text: "t", at: noon}, "Node node-1 has no InternalIP address"},
+		"no token":   {at("10.0.0.1", 0), &Token{client: refusing{}, account: types.NamespacedName{Namespace: "a", Name: "b"}}, "requesting a token for ServiceAccount a/b: no"},
 	} {
 		s := &Source{nodes: fixed{node: tc.node}, token: tc.token, clock: clock.RealClock{}}
 		tc.token.at = time.Now()
@@ -263,7 +263,7 @@ func TestAccounts(t *testing.T) {
 		t.Errorf("got %v, %v", got, err)
 	}
 	for _, bad := range []string{"cluster-scaler", "a/", "/b", "A/b", "a/b/c", "a/B"} {
-		if _, err := Account(bad); err == nil || err.Error() != fmt.Sprintf("%q is no ServiceAccount: write NAMESPACE/NAME", bad) {
+		if _, err := Account(bad); err == nil || err.Error() != fmt.Sprintf("%q is no ServiceAccount: use NAMESPACE/NAME", bad) {
 			t.Errorf("%s: got %v", bad, err)
 		}
 	}
@@ -288,7 +288,7 @@ func TestTrust(t *testing.T) {
 		"a file of its own":      {file, cluster("", ""), ""},
 		"that of the cluster":    {"", cluster(file, ""), ""},
 		"that of the kubeconfig": {"", cluster("", ca), ""},
-		"none":                   {"", cluster("", ""), "there is no certificate of an authority by which kubelets could be trusted"},
+		"none":                   {"", cluster("", ""), "no CA certificate found to verify kubelets with"},
 		"no file":                {file + "x", cluster(file, ca), "open " + file + "x: no such file or directory"},
 	} {
 		trust, err := Trust(tc.file, tc.cluster)

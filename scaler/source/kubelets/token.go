@@ -53,7 +53,7 @@ func (t *Token) get(ctx context.Context, now time.Time) (string, error) {
 	account := &corev1.ServiceAccount{}
 	account.Namespace, account.Name = t.account.Namespace, t.account.Name
 	if err := t.client.SubResource("token").Create(ctx, account, request); err != nil {
-		return "", fmt.Errorf("asking for a token of ServiceAccount %s: %w", t.account, err)
+		return "", fmt.Errorf("requesting a token for ServiceAccount %s: %w", t.account, err)
 	}
 	t.text, t.at = request.Status.Token, now
 	return t.text, nil
@@ -63,7 +63,7 @@ func (t *Token) get(ctx context.Context, now time.Time) (string, error) {
 func Account(text string) (types.NamespacedName, error) {
 	namespace, name, both := strings.Cut(text, "/")
 	if !both || len(validation.IsDNS1123Label(namespace)) > 0 || len(validation.IsDNS1123Subdomain(name)) > 0 {
-		return types.NamespacedName{}, fmt.Errorf("%q is no ServiceAccount: write NAMESPACE/NAME", text)
+		return types.NamespacedName{}, fmt.Errorf("invalid ServiceAccount %q: use NAMESPACE/NAME", text)
 	}
 	return types.NamespacedName{Namespace: namespace, Name: name}, nil
 }
@@ -84,7 +84,7 @@ func Trust(file string, cluster *rest.Config) (*tls.Config, error) {
 	}
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM(authorities) {
-		return nil, errors.New("there is no certificate of an authority by which kubelets could be trusted")
+		return nil, errors.New("no CA certificate found to verify kubelets with")
 	}
 	return &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: roots}, nil
 }

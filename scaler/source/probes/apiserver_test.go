@@ -135,11 +135,11 @@ func (w *world) asks(t *testing.T, address string) answer {
 
 func notLetIn(t *testing.T, w *world) {
 	a := w.asks(t, w.address)
-	if !strings.HasPrefix(a.unknown, `its probe is not let in: list: HTTP 403: configmaps is forbidden: User "metapilot:cluster-scaler-probes"`) || a.failed != "" {
+	if !strings.HasPrefix(a.unknown, `the probe request was rejected: list: HTTP 403: configmaps is forbidden: User "metapilot:cluster-scaler-probes"`) || a.failed != "" {
 		t.Errorf("%+v", a)
 	}
 	nobody := &world{trust: &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: w.trust.RootCAs}}
-	if a := nobody.asks(t, w.address); !strings.HasPrefix(a.unknown, "its probe is not let in: list: HTTP 40") {
+	if a := nobody.asks(t, w.address); !strings.HasPrefix(a.unknown, "the probe request was rejected: list: HTTP 40") {
 		t.Errorf("without a certificate: %+v", a)
 	}
 }
@@ -201,7 +201,7 @@ func silentWatches(t *testing.T, w *world) {
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 		a := interview(ctx, at, w.trust)
 		cancel()
-		if a.failed != "watch" || a.says != "watch: no answer within 10s" {
+		if a.failed != "watch" || a.says != "watch: timed out after 10s" {
 			t.Errorf("of a watch that tells %q and no more: %+v", tells, a)
 		}
 	}
@@ -229,8 +229,8 @@ func oddServers(t *testing.T, w *world) {
 	}
 	for at, want := range map[string]answer{
 		"127.0.0.1:1":  {failed: "readyz", says: "readyz: dial: connect: connection refused"},
-		deaf:           {failed: "readyz", says: "readyz: no answer within 10s"},
-		endlessly(200): {failed: "list", says: "list: the answer has more than 1 MiB"},
+		deaf:           {failed: "readyz", says: "readyz: timed out after 10s"},
+		endlessly(200): {failed: "list", says: "list: response is larger than 1 MiB"},
 		endlessly(500): {failed: "list", says: "list: HTTP 500"},
 	} {
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
@@ -344,7 +344,7 @@ func tells(t *testing.T, w *world) {
 		"well":    "{Asked:true Unknown: Failing:false Says:}",
 		"shut":    "{Asked:true Unknown: Failing:true Says:readyz: dial: connect: connection refused}",
 		"keyless": `{Asked:true Unknown:reading Secret tc-keyless/cluster-scaler-probes: secrets "cluster-scaler-probes" not found Failing:false Says:}`,
-		"young":   "{Asked:true Unknown:it was not asked yet Failing:false Says:}",
+		"young":   "{Asked:true Unknown:not probed yet Failing:false Says:}",
 	} {
 		eventually(t, func() string {
 			o := model.Observed{Now: time.Now()}

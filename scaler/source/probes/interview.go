@@ -23,7 +23,7 @@ import (
 // question is one that a tenant is asked.
 //
 // How to add one: write it into this list. It is asked on the connection of the one before it, so the one whose answer does not end is the last. Give
-// ProbesUser the rights that it takes (operators/tenantcluster/prober.go), and tell of it in docs/reference/clusterscaler.md.
+// ProbesUser the rights that it takes (operators/tenantcluster/prober.go), and tell of it in docs/reference/sources.md.
 type question struct {
 	name, method, path, body string
 	heard                    func(io.Reader) error
@@ -79,7 +79,7 @@ func interview(ctx context.Context, address string, trust *tls.Config) answer {
 		}
 		switch {
 		case errors.As(err, new(refusal)):
-			return answer{unknown: "its probe is not let in: " + q.name + ": " + words(err)}
+			return answer{unknown: "the probe request was rejected: " + q.name + ": " + words(err)}
 		case err != nil:
 			return answer{failed: q.name, says: q.name + ": " + words(err)}
 		}
@@ -129,7 +129,7 @@ func said(body io.Reader) string {
 func ended(body io.Reader) error {
 	n, err := io.Copy(io.Discard, body)
 	if err == nil && n == most {
-		return errors.New("the answer has more than 1 MiB")
+		return errors.New("response is larger than 1 MiB")
 	}
 	return err
 }
@@ -146,11 +146,11 @@ func delivered(body io.Reader) error {
 		}
 		switch err := events.Decode(&event); {
 		case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-			return errors.New("it has ended before it had told what there is")
+			return errors.New("closed before the initial events were delivered")
 		case err != nil:
 			return err
 		case event.Type == "ERROR":
-			return fmt.Errorf("it has failed: %s", event.Object.Message)
+			return fmt.Errorf("received an error event: %s", event.Object.Message)
 		case event.Type == "BOOKMARK" && event.Object.Annotations[metav1.InitialEventsAnnotationKey] == "true":
 			return nil
 		}
@@ -194,7 +194,7 @@ func words(err error) string {
 	var of *url.Error
 	switch {
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded):
-		return fmt.Sprintf("no answer within %s", limit)
+		return fmt.Sprintf("timed out after %s", limit)
 	case errors.As(err, &op):
 		return op.Op + ": " + op.Err.Error()
 	case errors.As(err, &of):

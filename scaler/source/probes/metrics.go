@@ -10,15 +10,18 @@ import (
 // What is measured of probes.
 var (
 	asked = prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "metapilot_scaler_probes_total", Help: "Tenants that were asked from outside, by what came of it.",
+		Name: "metapilot_scaler_probes_total", Help: "API probes of tenants, by result.",
 	}, []string{"result"})
-	tenants = prometheus.NewGauge(prometheus.GaugeOpts{Name: "metapilot_scaler_probe_tenants", Help: "Tenants that are asked from outside."})
-	failing = prometheus.NewGauge(prometheus.GaugeOpts{Name: "metapilot_scaler_probe_failing", Help: "Tenants that fail their probe now."})
+	tenants = prometheus.NewGauge(prometheus.GaugeOpts{Name: "metapilot_scaler_probe_tenants",
+		Help: "Number of tenants whose API is probed."})
+	failing = prometheus.NewGauge(prometheus.GaugeOpts{Name: "metapilot_scaler_probe_failing",
+		Help: "Number of tenants whose API probe is failing."})
 	unknown = prometheus.NewGauge(prometheus.GaugeOpts{
-		Name: "metapilot_scaler_probe_unknown", Help: "Tenants of which nobody knows now whether they answer.",
+		Name: "metapilot_scaler_probe_unknown", Help: "Number of tenants without a current API probe result.",
 	})
 	stopped = prometheus.NewGauge(prometheus.GaugeOpts{
-		Name: "metapilot_scaler_fleet_stopped", Help: "1 while nothing is made smaller in the whole fleet, because many tenants fail their probe or of most nobody knows.",
+		Name: "metapilot_scaler_fleet_stopped", Help: "1 while scale-down is suspended fleet-wide because many tenants " +
+			"fail their API probe or more than half have no probe result, otherwise 0.",
 	})
 )
 

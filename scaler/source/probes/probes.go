@@ -44,9 +44,9 @@ type Config struct {
 func (c Config) Check() error {
 	switch {
 	case c.Period != 0 && c.Period < time.Second:
-		return fmt.Errorf("--probe-period %s: give at least 1s, or 0 for never", c.Period)
+		return fmt.Errorf("--probe-period %s: must be at least 1s, or 0 to disable probes", c.Period)
 	case c.Rate < 1 || c.Rate > mostRate:
-		return fmt.Errorf("--probe-rate %d: give a number from 1 to %d", c.Rate, mostRate)
+		return fmt.Errorf("--probe-rate %d: must be between 1 and %d", c.Rate, mostRate)
 	}
 	return nil
 }
@@ -209,7 +209,7 @@ func (s *Source) answer(ctx context.Context, t *tenant) answer {
 }
 
 // unasked is what is known of a tenant at first.
-var unasked = model.Probe{Asked: true, Unknown: "it was not asked yet", New: true}
+var unasked = model.Probe{Asked: true, Unknown: "not probed yet", New: true}
 
 // Look adds what is known of the component's tenant and of the fleet.
 func (s *Source) Look(c source.Component, o *model.Observed) {

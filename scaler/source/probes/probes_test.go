@@ -144,7 +144,7 @@ func TestTenantsComeAndGo(t *testing.T) {
 		t.Errorf("of %d tenants the wrong ones are the same", len(s.order))
 	}
 	for i := 1; i < 4; i++ {
-		if p := s.known[key(i)].probe; p.Unknown != "it was not asked yet" {
+		if p := s.known[key(i)].probe; p.Unknown != "not probed yet" {
 			t.Errorf("tenant %d has %+v", i, p)
 		}
 	}
@@ -180,8 +180,8 @@ func TestFlags(t *testing.T) {
 		"off ":                {Rate: 40},
 		"--probe-period 10ms": {Period: 10 * time.Millisecond, Rate: 40},
 		"--probe-period -1s":  {Period: -time.Second, Rate: 40},
-		"--probe-rate 0: give a number from 1 to 1000":    {Period: time.Second},
-		"--probe-rate 1001: give a number from 1 to 1000": {Period: time.Second, Rate: 1001},
+		"--probe-rate 0: must be between 1 and 1000":    {Period: time.Second},
+		"--probe-rate 1001: must be between 1 and 1000": {Period: time.Second, Rate: 1001},
 	} {
 		switch err := c.Check(); {
 		case err == nil && want != "" && want != "off ", err != nil && (want == "" || !strings.Contains(err.Error(), want)):

@@ -105,7 +105,7 @@ func (t *tenant) note(at time.Time, a answer) {
 // now is what is known of it, if that is not too old.
 func (t *tenant) now(now time.Time, stale time.Duration) model.Probe {
 	if p := &t.probe; p.Unknown == "" && now.Sub(p.At) > stale {
-		return model.Probe{Asked: true, Unknown: "it was asked last at " + p.At.UTC().Format(time.DateTime)}
+		return model.Probe{Asked: true, Unknown: "last probed at " + p.At.UTC().Format(time.DateTime)}
 	}
 	return t.probe
 }
@@ -123,7 +123,8 @@ func (t *tenant) trusted(ctx context.Context, secrets client.Reader, now time.Ti
 	roots := x509.NewCertPool()
 	if err != nil || !roots.AppendCertsFromPEM(t.papers.ca) {
 		t.papers = papers{}
-		return nil, fmt.Sprintf("Secret %s/%s holds no certificate with its key and authority", t.namespace, v1alpha1.ProbesSecret)
+		return nil, fmt.Sprintf("Secret %s/%s does not contain a valid certificate, key and CA",
+			t.namespace, v1alpha1.ProbesSecret)
 	}
 	return &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: roots, Certificates: []tls.Certificate{pair}}, ""
 }

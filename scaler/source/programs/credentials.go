@@ -47,13 +47,13 @@ func (c *credentials) of(ctx context.Context, t target) (*tls.Config, error) {
 	var secret corev1.Secret
 	key := client.ObjectKey{Namespace: t.home, Name: secretName}
 	if err := c.reader.Get(ctx, key, &secret); apierrors.IsNotFound(err) {
-		return nil, exposition.Faultf(exposition.Unequipped, "there is no Secret %s yet, with which its metrics are read", key)
+		return nil, exposition.Faultf(exposition.Unequipped, "Secret %s with the scrape credentials does not exist yet", key)
 	} else if err != nil {
 		return nil, exposition.Faultf(exposition.Unequipped, "reading Secret %s: %v", key, err)
 	}
 	trust, err := trustOf(&secret)
 	if err != nil {
-		return nil, exposition.Faultf(exposition.Unequipped, "Secret %s cannot be used: %v", key, err)
+		return nil, exposition.Faultf(exposition.Unequipped, "Secret %s is invalid: %v", key, err)
 	}
 	trust.ServerName = c.name(t)
 	c.kept.Add(t.home, trust, keptCredentials)
@@ -69,7 +69,8 @@ func trustOf(s *corev1.Secret) (*tls.Config, error) {
 	}
 	roots := x509.NewCertPool()
 	if !roots.AppendCertsFromPEM(s.Data[corev1.ServiceAccountRootCAKey]) {
-		return nil, exposition.Faultf(exposition.Unequipped, "it has no %s", corev1.ServiceAccountRootCAKey)
+		return nil, exposition.Faultf(exposition.Unequipped, "%s is missing or holds no CA certificate",
+			corev1.ServiceAccountRootCAKey)
 	}
 	return &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: roots, Certificates: []tls.Certificate{pair}}, nil
 }

@@ -156,7 +156,7 @@ func (s *Source) keep(t target, answer *exposition.Answer, err error) {
 	r.rest = told(t.component, answer, nil)
 	switch {
 	case last.IsZero():
-		r.said.Unknown = "its metrics were told once, and rates need two answers"
+		r.said.Unknown = "scraped only once so far; rates need two scrapes"
 		return
 	case before == nil:
 		r.said.Unknown = exposition.Apart(answer.At.Sub(last)).Error()
@@ -193,11 +193,11 @@ func (s *Source) Look(c source.Component, o *model.Observed) {
 	for i, pod := range c.Pods {
 		switch {
 		case c.Tenant.Name == "":
-			o.Pods[i].Reading.Unknown = "metrics are read of what belongs to a TenantCluster"
+			o.Pods[i].Reading.Unknown = "metrics are only scraped for TenantCluster components"
 		case !known:
-			o.Pods[i].Reading.Unknown = "metrics are read of kube-apiserver and etcd"
+			o.Pods[i].Reading.Unknown = "metrics are only scraped from kube-apiserver and etcd"
 		case !o.Pods[i].Running || pod.Status.PodIP == "":
-			o.Pods[i].Reading.Unknown = "it does not run"
+			o.Pods[i].Reading.Unknown = "the container is not running"
 		default:
 			o.Pods[i].Reading = s.look(target{pod.UID, c.Name, c.Home, pod.Status.PodIP}, &c, o)
 		}
@@ -227,7 +227,7 @@ func crowded(a *model.APIServer) bool {
 // now is what is known at a time.
 func (r *reading) now(now time.Time) model.Reading {
 	if r.at.IsZero() {
-		return model.Reading{Unknown: orElse(r.fault, "its metrics were not asked yet")}
+		return model.Reading{Unknown: orElse(r.fault, "not scraped yet")}
 	}
 	age := now.Sub(r.at)
 	if age <= fresh && r.said.Unknown == "" {
@@ -239,7 +239,7 @@ func (r *reading) now(now time.Time) model.Reading {
 	}
 	said.Unknown = orElse(r.fault, r.said.Unknown)
 	if said.Unknown == "" {
-		said.Unknown = fmt.Sprintf("its metrics were told %s ago", age.Round(time.Second))
+		said.Unknown = fmt.Sprintf("last scraped %s ago", model.ShortDuration(age.Round(time.Second)))
 	}
 	return said
 }

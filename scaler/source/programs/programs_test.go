@@ -96,12 +96,12 @@ func TestTheTenantsCertificateIsUsedAndChecked(t *testing.T) {
 		want           string
 	}{
 		"its own":                  {leaf(t, ours, "kube-apiserver", name), clientOfOurs, nil, exposition.Answered, ""},
-		"of another authority":     {leaf(t, theirs, "kube-apiserver", name), clientOfOurs, nil, exposition.Untrusted, "the certificate for its metrics is another one: "},
-		"of another tenant's name": {leaf(t, ours, "kube-apiserver", "kube-apiserver.tc-other.svc"), clientOfOurs, nil, exposition.Untrusted, "the certificate for its metrics is another one: "},
-		"none":                     {clientOfOurs, nil, nil, exposition.Unequipped, "there is no Secret tc-demo/cluster-scaler yet, with which its metrics are read"},
+		"of another authority":     {leaf(t, theirs, "kube-apiserver", name), clientOfOurs, nil, exposition.Untrusted, "metrics scrape failed TLS verification: "},
+		"of another tenant's name": {leaf(t, ours, "kube-apiserver", "kube-apiserver.tc-other.svc"), clientOfOurs, nil, exposition.Untrusted, "metrics scrape failed TLS verification: "},
+		"none":                     {clientOfOurs, nil, nil, exposition.Unequipped, "Secret tc-demo/cluster-scaler with the scrape credentials does not exist yet"},
 		"forbidden":                {clientOfOurs, nil, errors.New("forbidden"), exposition.Unequipped, "reading Secret tc-demo/cluster-scaler: forbidden"},
-		"empty":                    {clientOfOurs, &corev1.Secret{}, nil, exposition.Unequipped, "Secret tc-demo/cluster-scaler cannot be used: tls: "},
-		"half":                     {clientOfOurs, without(clientOfOurs, "ca.crt"), nil, exposition.Unequipped, "Secret tc-demo/cluster-scaler cannot be used: it has no ca.crt"},
+		"empty":                    {clientOfOurs, &corev1.Secret{}, nil, exposition.Unequipped, "Secret tc-demo/cluster-scaler is invalid: tls: "},
+		"half":                     {clientOfOurs, without(clientOfOurs, "ca.crt"), nil, exposition.Unequipped, "Secret tc-demo/cluster-scaler is invalid: ca.crt is missing or holds no CA certificate"},
 	} {
 		s := New(&secrets{all: map[string]*corev1.Secret{"tc-demo": tc.client}, away: tc.away}, clock.RealClock{}, exposition.NewPurse(1<<30))
 		s.programs = map[string]program{"kube-apiserver": {apiServer, serve(t, tc.server), true}}
@@ -151,11 +151,11 @@ func TestWhatIsNotAsked(t *testing.T) {
 		running               bool
 		want                  string
 	}{
-		"a plain workload":    {"etcd", "", "10.0.0.1", true, "metrics are read of what belongs to a TenantCluster"},
-		"another component":   {"kube-scheduler", "demo", "10.0.0.1", true, "metrics are read of kube-apiserver and etcd"},
-		"one without address": {"etcd", "demo", "", true, "it does not run"},
-		"one that crashed":    {"etcd", "demo", "10.0.0.1", false, "it does not run"},
-		"a new one":           {"etcd", "demo", "10.0.0.1", true, "its metrics were not asked yet"},
+		"a plain workload":    {"etcd", "", "10.0.0.1", true, "metrics are only scraped for TenantCluster components"},
+		"another component":   {"kube-scheduler", "demo", "10.0.0.1", true, "metrics are only scraped from kube-apiserver and etcd"},
+		"one without address": {"etcd", "demo", "", true, "the container is not running"},
+		"one that crashed":    {"etcd", "demo", "10.0.0.1", false, "the container is not running"},
+		"a new one":           {"etcd", "demo", "10.0.0.1", true, "not scraped yet"},
 	} {
 		o := model.Observed{Now: time.Now(), Pods: []model.Pod{{Running: tc.running}}}
 		pod := &corev1.Pod{Status: corev1.PodStatus{PodIP: tc.ip}}
@@ -268,11 +268,11 @@ func TestAnswerIsKeptNoLongerThanItIsOfUse(t *testing.T) {
 			return nil
 		})
 	}
-	if got := st.look("kube-apiserver"); got.APIServer == nil || got.APIServer.Objects["nodes"] != 5 || got.Unknown != "its metrics were told once, and rates need two answers" {
+	if got := st.look("kube-apiserver"); got.APIServer == nil || got.APIServer.Objects["nodes"] != 5 || got.Unknown != "scraped only once so far; rates need two scrapes" {
 		t.Errorf("it tells %+v", got)
 	}
 	ask()
-	if got := st.look("kube-apiserver"); got.Unknown != "its metrics were told at times that are 20m0s apart" {
+	if got := st.look("kube-apiserver"); got.Unknown != "cannot compute rates from scrapes that are 20m apart" {
 		t.Errorf("it tells %+v", got)
 	}
 	cancel()

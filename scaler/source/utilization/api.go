@@ -112,7 +112,7 @@ func each(list *jsontext.Decoder, take func(*Reading)) error {
 }
 
 func stray(token jsontext.Token, want jsontext.Kind) error {
-	return fmt.Errorf("its answer is no list: it has %v where %v belongs", token, want)
+	return fmt.Errorf("response is not a list: got %v, expected %v", token, want)
 }
 
 // cut: an answer that ends where none ends was cut off.

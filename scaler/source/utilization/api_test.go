@@ -118,8 +118,8 @@ func TestAnswerThatIsNotWholeIsAnError(t *testing.T) {
 
 func TestBadAnswersAreExplained(t *testing.T) {
 	for answer, want := range map[string]string{
-		`[]`:            "its answer is no list: it has [ where { belongs",
-		`{"items":{}}`:  "its answer is no list: it has { where [ belongs",
+		`[]`:            "response is not a list: got [, expected {",
+		`{"items":{}}`:  "response is not a list: got {, expected [",
 		`{"items":[1]}`: "unmarshal JSON number",
 		`{"items":[{"containers":[{"usage":{"cpu":"much"}}]}]}`: "quantities must match",
 	} {

@@ -48,7 +48,8 @@ var (
 
 // New makes the source.
 func New(api API, clock clock.WithTicker, period time.Duration) *Source {
-	return &Source{api: api, clock: clock, period: period, known: map[key]*history{}, fault: "the metrics API was not asked yet"}
+	return &Source{api: api, clock: clock, period: period, known: map[key]*history{}, fault: "the metrics API has not " +
+		"been queried yet"}
 }
 
 // Start asks until the context ends. An unanswered question is told by Look and asked again.
@@ -82,8 +83,8 @@ func (s *Source) ask(ctx context.Context) {
 	defer s.mu.Unlock()
 	s.forget(s.clock.Now().Add(-time.Duration(kept) * s.period)) // answers that are cut off bring new containers, too
 	if err != nil {
-		s.fault = fmt.Sprintf("the metrics API does not answer: %v", err)
-		ctrl.LoggerFrom(ctx).Info("Metrics API does not answer", "error", err.Error())
+		s.fault = fmt.Sprintf("the metrics API request failed: %v", err)
+		ctrl.LoggerFrom(ctx).Info("Metrics API request failed", "error", err.Error())
 		return
 	}
 	s.fault, s.whole = "", s.clock.Now()
@@ -145,7 +146,7 @@ func (s *Source) Look(c source.Component, o *model.Observed) {
 	case s.fault != "" && o.Now.Sub(s.whole) > missable*s.period:
 		o.Metrics = s.fault
 	case !fresh:
-		o.Metrics = "the metrics API has no reading of its pods yet"
+		o.Metrics = "the metrics API has no samples for these pods yet"
 	}
 }
 

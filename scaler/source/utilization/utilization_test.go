@@ -82,7 +82,7 @@ func TestQuestionThatHangsIsGivenUp(t *testing.T) {
 	<-woken
 	o := &model.Observed{Now: noon}
 	s.Look(source.Component{Container: "etcd"}, o)
-	if !strings.Contains(o.Metrics, "does not answer") {
+	if !strings.Contains(o.Metrics, "request failed") {
 		t.Errorf("it says %q", o.Metrics)
 	}
 	clock.Step(10 * time.Millisecond)
