@@ -31,7 +31,7 @@ import (
 func coordinatorCommand() *cobra.Command {
 	o := &options{}
 	c := &cobra.Command{
-		Use: "coordinator", Short: "Decide which shard scrapes what, and tell them", Args: cobra.NoArgs,
+		Use: "coordinator", Short: "Discover targets and assign them to shards", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := o.check(); err != nil {
 				return err
@@ -48,7 +48,7 @@ func run(ctx context.Context, o *options) error {
 	klog.SetSlogLogger(log)
 	// Garbage is collected harder before the container's limit is met. It is read again, as containers are resized in place.
 	if _, err := memlimit.Set(memlimit.WithRefreshInterval(ctx, time.Minute)); err != nil {
-		log.Info("Runs without a soft limit of its memory", "reason", err)
+		log.Info("Running without a soft memory limit", "reason", err)
 	}
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
@@ -97,7 +97,7 @@ func campaign(ctx context.Context, candidate lead.Candidate, c *coordinator.Coor
 		select {
 		case <-ctx.Done():
 		case <-time.After(pause):
-			log.Info("Standing for leadership again")
+			log.Info("Rejoining leader election")
 		}
 	}
 	return nil
@@ -109,7 +109,7 @@ func (o *options) surroundings(log *slog.Logger) (shards.Provider, lead.Candidat
 	if len(o.sets) > 0 || o.leaderLease != "" {
 		c, err := clientcmd.BuildConfigFromFlags("", o.kubeconfig)
 		if err != nil {
-			return nil, nil, fmt.Errorf("reaching the Kubernetes API: %w", err)
+			return nil, nil, fmt.Errorf("loading the kubeconfig: %w", err)
 		}
 		if client, err = kubernetes.NewForConfig(c); err != nil {
 			return nil, nil, err
@@ -140,7 +140,7 @@ func (o *options) candidate(client kubernetes.Interface) (lead.Candidate, error)
 	}
 	namespace, name, ok := strings.Cut(o.leaderLease, "/")
 	if !ok {
-		return nil, fmt.Errorf("--leader.lease %q: write namespace/name", o.leaderLease)
+		return nil, fmt.Errorf("invalid --leader.lease %q: expected namespace/name", o.leaderLease)
 	}
 	host, err := os.Hostname()
 	return lead.Lease{Client: client, Namespace: namespace, Name: name, Identity: host + "_" + uuid.NewString()}, err

@@ -20,10 +20,10 @@ func explainCommand() *cobra.Command {
 	var address string
 	var access wire.Access
 	c := &cobra.Command{
-		Use: "explain <target>", Short: "Say where a target is scraped, and why there",
+		Use: "explain <target>", Short: "Show which shard scrapes a target, and why",
 		Args: func(c *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return fmt.Errorf("%d targets were given: write %s", len(args), c.UseLine())
+				return fmt.Errorf("expected one target, got %d; usage: %s", len(args), c.UseLine())
 			}
 			return nil
 		},
@@ -34,10 +34,10 @@ func explainCommand() *cobra.Command {
 				return err
 			}
 			if found.Waits != "" {
-				return fmt.Errorf("nothing is planned yet: %s", found.Waits)
+				return fmt.Errorf("no assignment yet: %s", found.Waits)
 			}
 			if len(found.Targets) == 0 {
-				return fmt.Errorf("no target has %q in its URL or labels; look whether the job's relabel_configs drop it", args[0])
+				return fmt.Errorf("no target has %q in its URL or labels; check whether the job's relabel_configs drop it", args[0])
 			}
 			for i := range found.Targets {
 				show(c.OutOrStdout(), &found.Targets[i])
@@ -45,7 +45,7 @@ func explainCommand() *cobra.Command {
 			return nil
 		},
 	}
-	c.Flags().StringVar(&address, "coordinator", "http://127.0.0.1:9096", "address of a coordinator")
+	c.Flags().StringVar(&address, "coordinator", "http://127.0.0.1:9096", "URL of a coordinator.")
 	accessFlags(c.Flags(), &access)
 	return c
 }
@@ -61,12 +61,12 @@ func ask(ctx context.Context, access *wire.Access, address, target string) (*web
 	}
 	response, err := client.Do(request)
 	if err != nil {
-		return nil, fmt.Errorf("%w; --coordinator says where one listens", err)
+		return nil, fmt.Errorf("%w; set --coordinator to the URL of a coordinator", err)
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
 		said, _ := io.ReadAll(io.LimitReader(response.Body, 1000)) // as much as there is
-		return nil, fmt.Errorf("%s answers %s: %s", address, response.Status, strings.TrimSpace(string(said)))
+		return nil, fmt.Errorf("%s returned %s: %s", address, response.Status, strings.TrimSpace(string(said)))
 	}
 	found := &web.Explanations{}
 	return found, json.NewDecoder(response.Body).Decode(found)
@@ -75,15 +75,15 @@ func ask(ctx context.Context, access *wire.Access, address, target string) (*web
 func show(w io.Writer, e *web.Explanation) {
 	fmt.Fprintf(w, "%s\n  job %s, key %s\n", e.Target, e.Job, e.Key)
 	if e.Shard == "" {
-		fmt.Fprintf(w, "  no shard has room for it\n")
+		fmt.Fprintf(w, "  not scraped: no shard has free capacity\n")
 	} else {
 		fmt.Fprintf(w, "  on shard %s, which is %.0f%% full: %s\n", e.Shard, 100*e.Full, e.Stage)
 	}
-	fmt.Fprintf(w, "  %.0f series, known by %s\n", e.Series, e.Estimate)
+	fmt.Fprintf(w, "  %.0f series (source: %s)\n", e.Series, e.Estimate)
 	if s := e.Status; s != nil {
-		fmt.Fprintf(w, "  %s since it was given there at %s", s.Health, s.Since.Format(time.RFC3339))
+		fmt.Fprintf(w, "  health %s, assigned at %s", s.Health, s.Since.Format(time.RFC3339))
 		if !s.Scraped.IsZero() {
-			fmt.Fprintf(w, ", scraped last at %s", s.Scraped.Format(time.RFC3339))
+			fmt.Fprintf(w, ", last scraped at %s", s.Scraped.Format(time.RFC3339))
 		}
 		if s.Error != "" {
 			fmt.Fprintf(w, ": %s", s.Error)

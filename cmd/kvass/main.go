@@ -17,14 +17,18 @@ import (
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	root := &cobra.Command{
-		Use: "kvass", Short: "Prometheus sharded by real load", SilenceUsage: true, SilenceErrors: true,
-		Version: version.String(),
-	}
-	root.AddCommand(coordinatorCommand(), sidecarCommand(), tenantsCommand(), explainCommand())
-	if err := root.ExecuteContext(ctx); err != nil {
+	if err := rootCommand().ExecuteContext(ctx); err != nil {
 		fmt.Fprintln(os.Stderr, "kvass:", err)
 		stop()
 		os.Exit(1)
 	}
+}
+
+func rootCommand() *cobra.Command {
+	root := &cobra.Command{
+		Use: "kvass", Short: "Shard Prometheus by measured target load", SilenceUsage: true, SilenceErrors: true,
+		Version: version.String(),
+	}
+	root.AddCommand(coordinatorCommand(), sidecarCommand(), tenantsCommand(), explainCommand())
+	return root
 }

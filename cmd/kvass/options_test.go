@@ -9,14 +9,14 @@ import (
 // TestFlagsThatContradictEachOther say what to write instead.
 func TestFlagsThatContradictEachOther(t *testing.T) {
 	for flags, want := range map[string]string{
-		"": "in one way: --shards.file, --shards.statefulset or --shards.command",
-		"--shards.command=run --shards.file=shards.yml":                "in one way",
-		"--shards.command=run":                                         "as --shards.max=4 does",
+		"": "exactly one of --shards.file, --shards.statefulset or --shards.command",
+		"--shards.command=run --shards.file=shards.yml":                "exactly one of",
+		"--shards.command=run":                                         "such as --shards.max=4",
 		"--shards.command=run --shards.max=4 --leader.lease=a/b":       "use --leader.file",
 		"--shards.command=run --shards.max=1 --shards.min=2":           "--shards.max 1 is less than --shards.min 2",
-		"--shards.file=shards.yml --leader.file=a --leader.lease=a/b":  "in one way: --leader.file or --leader.lease",
+		"--shards.file=shards.yml --leader.file=a --leader.lease=a/b":  "--leader.file and --leader.lease are mutually exclusive",
 		"--shards.file=shards.yml --web.listen-address=10.0.0.1:9096":  "or listen on 127.0.0.1",
-		"--shards.file=shards.yml --load.high=80 --shards.interval=1s": "write a share",
+		"--shards.file=shards.yml --load.high=80 --shards.interval=1s": "invalid --load.high 80: expected a ratio",
 	} {
 		c := coordinatorCommand()
 		c.SetArgs(strings.Fields(flags))

@@ -17,7 +17,7 @@ func sidecarCommand() *cobra.Command {
 	var access wire.Access
 	var listen string
 	c := &cobra.Command{
-		Use: "sidecar", Short: "Make the Prometheus, agent or vmagent beside it a shard", Args: cobra.NoArgs,
+		Use: "sidecar", Short: "Run next to Prometheus, Prometheus Agent or vmagent to make it a shard", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := access.Check(listen); err != nil {
 				return err
@@ -27,12 +27,17 @@ func sidecarCommand() *cobra.Command {
 	}
 	host, _ := os.Hostname() // a shard without a name is told apart by its address
 	f := c.Flags()
-	f.StringVar(&o.Name, "name", host, "name of the shard")
-	f.StringVar(&o.Config, "config.file", "prometheus.yml", "the configuration, the same as the coordinator's; edits are followed")
-	f.StringVar(&o.Folder, "folder", "shard", "what is written for Prometheus; start it with --config.file=<folder>/prometheus.yml --web.enable-lifecycle")
-	f.StringVar(&o.Server, "server", "http://127.0.0.1:9090", "where Prometheus, its agent or vmagent answers")
-	f.StringVar(&o.Data, "data", "", "Prometheus's data folder, if Thanos's sidecar uploads its blocks: the shard stays until all are uploaded")
-	f.StringVar(&listen, "web.listen-address", "127.0.0.1:9095", "address for the coordinator; others than 127.0.0.1 need a token or certificates")
+	f.StringVar(&o.Name, "name", host, "Name of the shard; the host name if unset.")
+	f.StringVar(&o.Config, "config.file", "prometheus.yml",
+		"Prometheus configuration file, the same as the coordinator's. Reloaded on change.")
+	f.StringVar(&o.Folder, "output-dir", "shard", "Directory for the generated configuration, target files and state. "+
+		"Start Prometheus with --config.file=<dir>/prometheus.yml --web.enable-lifecycle.")
+	f.StringVar(&o.Server, "prometheus.url", "http://127.0.0.1:9090", "URL of Prometheus, Prometheus Agent or vmagent.")
+	f.StringVar(&o.Data, "tsdb.path", "", "Data directory of Prometheus. Set it if a Thanos sidecar uploads blocks: "+
+		"the shard is then not removed until all are uploaded.")
+	f.StringVar(&listen, "web.listen-address", "127.0.0.1:9095",
+		"Address of the sidecar API. A non-loopback address requires a token or mTLS.")
+	addAliases(f, map[string]string{"folder": "output-dir", "server": "prometheus.url", "data": "tsdb.path"})
 	accessFlags(f, &access)
 	return c
 }

@@ -16,7 +16,7 @@ func tenantsCommand() *cobra.Command {
 	var folder, kubeconfig string
 	var once bool
 	c := &cobra.Command{
-		Use: "tenants", Short: "Keep scrape configurations of all tenants' control planes in a folder, for scrape_config_files", Args: cobra.NoArgs,
+		Use: "tenants", Short: "Generate scrape_config_files for the control planes of all tenants", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			log := slog.New(slog.NewTextHandler(os.Stderr, nil))
 			klog.SetSlogLogger(log)
@@ -31,8 +31,9 @@ func tenantsCommand() *cobra.Command {
 			return (&tenants.Folder{Path: folder, Log: log}).Follow(c.Context(), client, once)
 		},
 	}
-	c.Flags().StringVar(&folder, "folder", "tenants", "where each tenant has a file; nothing else may be there")
-	c.Flags().StringVar(&kubeconfig, "kubeconfig", "", "how the Kubernetes API is reached; empty in a pod")
-	c.Flags().BoolVar(&once, "once", false, "end when all tenants are written, for an init container")
+	c.Flags().StringVar(&folder, "output-dir", "tenants", "Dedicated directory for the generated files, one per tenant.")
+	c.Flags().StringVar(&kubeconfig, "kubeconfig", "", "Path to a kubeconfig. Leave empty to use the in-cluster configuration.")
+	c.Flags().BoolVar(&once, "once", false, "Exit after writing all files, for use in an init container.")
+	addAliases(c.Flags(), map[string]string{"folder": "output-dir"})
 	return c
 }

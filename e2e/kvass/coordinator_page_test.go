@@ -62,5 +62,5 @@ func TestStatusPage(t *testing.T) {
 		}
 		return err
 	})
-	shows(browse(t, "lost", "http://"+f.address+"/"), "Shard shard-0 does not answer", "Latest moves")
+	shows(browse(t, "lost", "http://"+f.address+"/"), "Shard shard-0 is unreachable", "Latest moves")
 }

@@ -170,7 +170,7 @@ func (l *life) flap() {
 	write(l.t, l.folder, "targets.json", "[]")
 	eventually(l.t, time.Minute, func() error {
 		page, err := text(l.t, "http://"+l.address+"/")
-		if err == nil && !strings.Contains(page, "are gone at once") {
+		if err == nil && !strings.Contains(page, "disappeared at once") {
 			err = errors.New("the page does not say that targets are gone")
 		}
 		return err

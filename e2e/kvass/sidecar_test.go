@@ -177,7 +177,7 @@ func (s *station) edits() {
 	first := s.state("the configuration is used", settled).Config.Hash
 	for what, text := range map[string]string{
 		"user.yml:5: ":                     strings.Replace(user, "job_name: load", "job_name: [load", 1),
-		"it refuses its configuration":     user + "teleport: {}\n",
+		"the server rejected the configuration":     user + "teleport: {}\n",
 		"user.yml:2: not a valid duration": strings.Replace(user, "1s", "soon", 1),
 	} {
 		write(s.t, filepath.Dir(s.config), "user.yml", "%s", text)

@@ -13,13 +13,15 @@ func (d *decision) tell() {
 		} else if d.kinds[i] == own {
 			load := d.f.Targets[i].Load
 			d.note(Note{Why: Oversized, Shard: on, Target: i, Says: fmt.Sprintf(
-				"one target alone has %s series, %s samples/s and %s bytes/s, more than a shard's cap: it has a shard of its own; drop metrics that nobody needs, or raise the cap",
+				"target exceeds the capacity of a shard (%s series, %s samples/s, %s bytes/s) and has a dedicated shard; "+
+					"drop unused metrics or raise the capacity (--cap.*)",
 				count(load.Series), count(load.Samples), count(load.Bytes))})
 		}
 	}
 	if waiting > 0 {
 		d.note(Note{Why: Waiting, Shard: None, Target: None, Says: fmt.Sprintf(
-			"%d targets are not scraped: no shard that answers has room for them; they go to the next ones that start", waiting)})
+			"%d targets are not scraped: no reachable shard has free capacity; "+
+				"they will be assigned when more shards start", waiting)})
 	}
 }
 

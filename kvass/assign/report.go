@@ -74,7 +74,8 @@ func Locate(f *Fleet, reports [][]Report) (*Holdings, []Note) {
 	for i := range f.Targets {
 		if failed := h.find(f, i); failed != None {
 			notes = append(notes, Note{Why: MoveFailed, Shard: failed, Target: i, Says: fmt.Sprintf(
-				"shard %s was given a target and has not scraped it as well as shard %s, which goes on with it: look at the network from there to the target",
+				"move failed: shard %s did not scrape the target successfully in time, so it stays on shard %s; "+
+					"check the network from the new shard to the target",
 				f.Shards[failed].Name, f.Shards[f.Targets[i].On].Name)})
 		}
 	}

@@ -171,7 +171,8 @@ func (d *decision) grow() {
 	}
 	if need > d.Max && need > n {
 		d.note(Note{Why: MaxShards, Shard: None, Target: None, Says: fmt.Sprintf(
-			"%d shards are needed, and there may be %d: shards are over their caps; raise the number or the caps, or drop metrics that nobody needs", need, d.Max)})
+			"shards are over capacity: %d are needed but the maximum is %d; "+
+				"add shards (--shards.max), raise the capacity (--cap.*) or drop unused metrics", need, d.Max)})
 	}
 	if d.victim == None || len(d.left) > 0 {
 		d.plan.Shards = max(min(need, d.Max), d.Min, n)

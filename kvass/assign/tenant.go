@@ -206,6 +206,7 @@ func (d *decision) beyond(all []item, series float64) []item {
 func (d *decision) noteBudget(s surplus) {
 	name := d.tenants.names[s.tenant]
 	d.note(Note{Why: OverBudget, Shard: None, Target: None, Tenant: name, Says: fmt.Sprintf(
-		"tenant %s has %s series, and its budget is %s: what is beyond is scraped by shards of its own; drop metrics that nobody needs, or raise the budget",
+		"tenant %s has %s series, over its budget of %s, so the excess is scraped by quarantine shards; "+
+			"drop unused metrics or raise --tenant.series",
 		name, count(s.series), count(d.Budget))})
 }

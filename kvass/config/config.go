@@ -88,8 +88,9 @@ func (f *File) parse(others func(*config.Config) error) error {
 		return err
 	}
 	if len(c.RuleFiles) > 0 {
-		f.Warnings = append(f.Warnings, f.Path+": rule_files: each shard evaluates these rules on its own part of the series, so that sums are too low and absent() is true: "+
-			"have them evaluated over all shards, by Thanos Ruler for example, and take them out here")
+		f.Warnings = append(f.Warnings, f.Path+": rule_files: each shard evaluates these rules on its own series only, "+
+			"so sums are too low and absent() fires; "+
+			"move them to a global evaluator such as Thanos Ruler")
 	}
 	f.Hash = f.hash()
 	return f.unique()
@@ -98,7 +99,8 @@ func (f *File) parse(others func(*config.Config) error) error {
 // strange makes an error of what nobody foresaw: YAML can be written in more ways than people and programs do, and a shard must not end by one.
 func strange(path string, err *error) {
 	if recover() != nil {
-		*err = fmt.Errorf("%s is written in a way that kvass cannot follow; write it in the plain way of Prometheus's documentation", path)
+		*err = fmt.Errorf("%s uses YAML syntax that kvass does not support; "+
+			"use the block style of the Prometheus documentation", path)
 	}
 }
 
@@ -135,7 +137,7 @@ func (f *File) load() (c *config.Config, err error) {
 	read := func(text []byte) (err error) {
 		defer func() {
 			if recover() != nil { // Prometheus 3.14 panics at lists with nothing in them (alertmanagers: [null])
-				err = errors.New("a list has an empty item: take it out, or write what belongs there")
+				err = errors.New("a list has an empty item: remove it or give it a value")
 			}
 		}()
 		c, err = config.Load(string(text), slog.New(slog.DiscardHandler))
@@ -149,7 +151,8 @@ func (f *File) load() (c *config.Config, err error) {
 	if err != nil || f.understand(f.Path, scraping, read) != nil {
 		return nil, problem
 	}
-	f.Warnings = append(f.Warnings, fmt.Sprintf("%v (passed on as it is: it is not about scraping, and Prometheus may know it)", problem))
+	f.Warnings = append(f.Warnings, fmt.Sprintf(
+		"%v (passed through unchanged: it does not affect scraping, and your Prometheus may accept it)", problem))
 	return c, nil
 }
 
@@ -159,7 +162,7 @@ func (f *File) readParts(c *config.Config) error {
 	for _, pattern := range f.patterns {
 		paths, err := filepath.Glob(pattern)
 		if err != nil {
-			return fmt.Errorf("%s: scrape_config_files: %q is no pattern: %w", f.Path, pattern, err)
+			return fmt.Errorf("%s: scrape_config_files: invalid glob pattern %q: %w", f.Path, pattern, err)
 		}
 		for _, path := range paths {
 			raw, err := f.read(path)
@@ -205,8 +208,10 @@ func (f *File) add(path string, raw []byte, global config.GlobalConfig) error {
 func (f *File) warnLocal(path string, jobs []*config.ScrapeConfig) {
 	for _, job := range jobs {
 		if address := local(job); address != "" && !Names(job, model.AddressLabel) {
-			f.Warnings = append(f.Warnings, fmt.Sprintf("%s: job %q: %s is another program beside each shard, unless all run on one machine, and one shard alone scrapes its own: "+
-				"write the addresses of all instead, as dns_sd_configs find them by the name of the shards' headless service", path, job.JobName, address))
+			f.Warnings = append(f.Warnings, fmt.Sprintf(
+				"%s: job %q: %s is a loopback address, so only the instance next to one shard is scraped; "+
+					"list every instance, for example with dns_sd_configs on the shards' headless Service",
+				path, job.JobName, address))
 		}
 	}
 }
@@ -238,7 +243,8 @@ func (f *File) unique() error {
 	seen := map[string]bool{}
 	for _, job := range f.Jobs {
 		if seen[job.JobName] {
-			return fmt.Errorf("%s: job %q is there twice, counting those of scrape_config_files: give one of them another job_name", f.Path, job.JobName)
+			return fmt.Errorf("%s: duplicate job_name %q (including scrape_config_files): rename one of the jobs",
+				f.Path, job.JobName)
 		}
 		seen[job.JobName] = true
 	}

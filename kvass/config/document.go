@@ -18,7 +18,7 @@ type document struct {
 
 func parse(raw []byte) (*document, error) {
 	if len(raw) > 1 && (raw[0] == 0xFE && raw[1] == 0xFF || raw[0] == 0xFF && raw[1] == 0xFE) {
-		return nil, errors.New("the file is written in UTF-16: save it as UTF-8")
+		return nil, errors.New("the file is encoded as UTF-16: save it as UTF-8")
 	}
 	d := &document{raw: raw, lines: []int{len(raw) - len(bytes.TrimPrefix(raw, []byte("\uFEFF")))}}
 	for i := 0; i < len(raw); {

@@ -131,7 +131,7 @@ const limit = "target_limit"
 func (e *edit) jobs(p Part, list *yaml.Node, folder string) error {
 	for i, job := range list.Content {
 		if job.Kind != yaml.MappingNode || i >= len(p.jobs) {
-			return fmt.Errorf("%s:%d: a job is written as an alias: write its fields out, or merge them by <<", p.Path, job.Line)
+			return fmt.Errorf("%s:%d: a job cannot be a YAML alias: list its fields or merge them with <<", p.Path, job.Line)
 		}
 		e.job(job, p.jobs[i], folder)
 	}
@@ -196,7 +196,8 @@ func (f *File) check(parts []Part, folder string) error {
 	for _, part := range parts {
 		found, err := jobsOf(part)
 		if err != nil {
-			return fmt.Errorf("%s cannot be rewritten for a shard; write its jobs in the plain way of Prometheus's documentation: %w", f.Path, err)
+			return fmt.Errorf("%s cannot be rewritten for a shard; "+
+				"use the block style of the Prometheus documentation: %w", f.Path, err)
 		}
 		jobs = append(jobs, found...)
 	}
@@ -206,11 +207,13 @@ func (f *File) check(parts []Part, folder string) error {
 	}
 	for _, job := range jobs {
 		if len(job.RelabelConfigs) != has[job.JobName] || !fromFile(job, TargetsFile(folder, job.JobName)) {
-			return fmt.Errorf("%s: job %q cannot be rewritten for a shard; write it in the plain way of Prometheus's documentation", f.Path, job.JobName)
+			return fmt.Errorf("%s: job %q cannot be rewritten for a shard; "+
+				"use the block style of the Prometheus documentation", f.Path, job.JobName)
 		}
 	}
 	if len(jobs) != len(f.Jobs) {
-		return fmt.Errorf("%s has %d jobs, and rewritten for a shard %d; write them in the plain way of Prometheus's documentation", f.Path, len(f.Jobs), len(jobs))
+		return fmt.Errorf("%s has %d jobs, but %d after rewriting for a shard; "+
+			"use the block style of the Prometheus documentation", f.Path, len(f.Jobs), len(jobs))
 	}
 	return nil
 }

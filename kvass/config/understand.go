@@ -49,7 +49,7 @@ func (e *edit) without(path string, line int, name string) (warning string, blin
 	if !found {
 		return "", false
 	}
-	what := "it is passed on to Prometheus as it is"
+	what := "passed through to Prometheus unchanged"
 	if blind = strings.HasSuffix(name, "_sd_configs") && section != "alerting"; blind {
 		what = unfound
 	}
@@ -57,8 +57,8 @@ func (e *edit) without(path string, line int, name string) (warning string, blin
 }
 
 // unfound is what an unknown service discovery means in a job: shards get none at all.
-const unfound = "nobody scrapes what it would find; have that written to a file for file_sd_configs, or served for http_sd_configs. " +
-	"static_configs, dns_sd_configs, kubernetes_sd_configs and consul_sd_configs are known, too"
+const unfound = "its targets are not scraped; export them for file_sd_configs or http_sd_configs, or use " +
+	"static_configs, dns_sd_configs, kubernetes_sd_configs or consul_sd_configs"
 
 var (
 	unknown  = regexp.MustCompile(`line (\d+): field (.+) not found in type`)
@@ -135,17 +135,17 @@ func syntax(path string, raw []byte, err error) error {
 
 // advices for the errors of the YAML library.
 var advices = map[string]string{
-	"cannot start any token":             "indent by spaces, not by tabs, and quote texts that begin with @, ` or %",
-	"did not find expected key":          "compare how far this line and those before it are indented",
-	"mapping values are not allowed":     "compare how far this line is indented, or quote the text if it has a colon",
+	"cannot start any token":             "indent with spaces, not tabs, and quote strings that begin with @, ` or %",
+	"did not find expected key":          "check the indentation of this line and the preceding ones",
+	"mapping values are not allowed":     "check the indentation, or quote the string if it contains a colon",
 	"did not find expected '-'":          "begin each item of the list with - in the same column",
-	"found unexpected end of stream":     "close the quotation",
-	"unknown anchor":                     "define it with & before it is used, or quote the text if it begins with *",
+	"found unexpected end of stream":     "add the closing quote",
+	"unknown anchor":                     "define it with & before it is used, or quote the string if it begins with *",
 	"did not find expected ',' or ']'":   "close the list with ]",
 	"did not find expected ',' or '}'":   "close the mapping with }",
 	"did not find expected hexdecimal":   "write \\\\ for a backslash, or use single quotes",
 	"found unknown escape character":     "write \\\\ for a backslash, or use single quotes",
-	"control characters are not allowed": "remove the bytes that are no text",
+	"control characters are not allowed": "remove the non-printable characters",
 }
 
 // fault is an error of what the YAML says. Values are left out: they may be secrets.
@@ -171,7 +171,8 @@ func fault(path string, d *document, err error, read func([]byte) error) error {
 // Redact takes out of an error of Prometheus what may be a secret: values that it quotes, and users and passwords in URLs. Of what is no URL, nobody knows which part they are.
 func Redact(text string) string {
 	if at := noURL.FindStringIndex(text); at != nil {
-		text = text[:at[0]] + "this is no URL; write %2F for a / in a password, and so on for other characters: " + quotes.ReplaceAllString(text[at[1]:], "")
+		text = text[:at[0]] + "invalid URL (percent-encode special characters in passwords, such as %2F for /): " +
+			quotes.ReplaceAllString(text[at[1]:], "")
 	}
 	return quoted.ReplaceAllString(userinfo.ReplaceAllString(text, "://"), "$1")
 }
@@ -182,23 +183,23 @@ func wanted(d *document, line int, text string) string {
 	if found == nil {
 		return text
 	}
-	want := "a mapping of fields"
+	want := "a mapping"
 	switch kind := strings.TrimPrefix(found[2], "*"); {
 	case strings.HasPrefix(kind, "[]"):
-		want = "a list, each item after a -"
+		want = "a list"
 	case strings.HasPrefix(kind, "int"), strings.HasPrefix(kind, "uint"), strings.HasPrefix(kind, "float"):
 		want = "a number"
 	case kind == "bool":
 		want = "true or false"
 	case kind == "string", kind == "config.Secret", found[1] == "map":
-		want = "a text, in quotes if it has special characters"
+		want = "a string, quoted if it contains special characters"
 	}
-	return fmt.Sprintf("%s has to be %s", keyAt(d.root, line), want)
+	return fmt.Sprintf("%s must be %s", keyAt(d.root, line), want)
 }
 
 // keyAt is the last key that begins in the line or before it. What stands under that of a secret is a part of it: {{ password }} is a mapping.
 func keyAt(n *yaml.Node, line int) string {
-	key := "this"
+	key := "the value"
 	if n.Kind == yaml.MappingNode {
 		for i := 0; i < len(n.Content) && n.Content[i].Line <= line; i += 2 {
 			key = n.Content[i].Value
@@ -208,7 +209,7 @@ func keyAt(n *yaml.Node, line int) string {
 		return key
 	}
 	for _, child := range n.Content {
-		if inner := keyAt(child, line); child.Line <= line && inner != "this" {
+		if inner := keyAt(child, line); child.Line <= line && inner != "the value" {
 			key = inner
 		}
 	}

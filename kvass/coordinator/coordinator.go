@@ -99,7 +99,7 @@ func New(o Options, d Deps) *Coordinator {
 		Options: o, Deps: d, peers: newPeers(d.HTTP), metrics: newMetrics(d.Registry), passed: make(chan struct{}, 1),
 		placed: map[wire.Key]placed{}, known: map[wire.Key]bool{}, pulled: map[string]*pulled{}, churns: map[string]*churn{},
 	}
-	c.view.Store(&View{Set: &discovery.Set{}, Waits: "it has just begun"})
+	c.view.Store(&View{Set: &discovery.Set{}, Waits: "the coordinator is starting"})
 	c.scaled.Store(new(string))
 	c.told.Store(&configured{File: &config.File{}})
 	return c
@@ -120,12 +120,12 @@ type tenure struct {
 func (c *Coordinator) Lead(ctx context.Context, term *lead.Term) {
 	ctx, end := context.WithCancel(ctx)
 	defer end()
-	c.Log.Info("Leading", "epoch", term.Epoch())
+	c.Log.Info("Started leading", "epoch", term.Epoch())
 	c.term.Store(&tenure{Term: term, end: end, answered: time.Now()})
 	c.peers.tell()
 	<-ctx.Done()
 	c.term.Store(nil)
-	c.Log.Info("Leading no more", "epoch", term.Epoch())
+	c.Log.Info("Stopped leading", "epoch", term.Epoch())
 }
 
 // Changes are collected after a plan for three times as long as it took, so that a large fleet leaves time for others, and within these bounds: on a busy machine
@@ -223,13 +223,13 @@ func (c *Coordinator) waits(l *look) string {
 	}
 	switch {
 	case l.roster == nil:
-		return "the shards are not listed yet"
+		return "the shards have not been listed yet"
 	case len(l.roster.shards) == 0 && l.roster.problem != "":
 		return l.roster.problem
 	case c.told.Load().Path == "":
-		return "the configuration is not read yet"
+		return "the configuration has not been loaded yet"
 	case l.set.Silent() && l.now.Sub(c.began) < c.Patience:
-		return "some service discoveries have not answered yet"
+		return "service discovery has not returned results for all jobs yet"
 	}
 	return l.unheard()
 }

@@ -42,7 +42,8 @@ type edited struct {
 func (c *Coordinator) Follow(ctx context.Context, path string) error {
 	e := &edited{path: path, good: c.recall(path)}
 	if err := e.read(); err != nil && e.good == nil {
-		return fmt.Errorf("%w; mend it, for no earlier configuration is kept that could be used meanwhile: --config.kept says where to keep one", err)
+		return fmt.Errorf("%w; fix the file: there is no saved configuration to fall back to "+
+			"(set --config.last-good-file to save one)", err)
 	}
 	if e.good == nil {
 		c.trust(e)
@@ -95,21 +96,21 @@ func (c *Coordinator) reload(e *edited) {
 		}
 		next.File, err = e.choose(&v), v.problem
 		if next.refused = err != nil && next.Hash == e.now.Hash; next.refused {
-			said = "no earlier configuration is known here, and shards keep the targets that they have: "
+			said = "no last good configuration is available, so shards keep their current targets: "
 		}
 	}
 	if next.Hash != before.Hash {
 		if failed := c.Discovery.Apply(next.Jobs); failed != nil {
 			next.File, err = before.File, failed
 		} else {
-			c.Log.Info("The configuration has changed", "file", e.path, "jobs", len(next.Jobs))
+			c.Log.Info("Configuration reloaded", "file", e.path, "jobs", len(next.Jobs))
 		}
 	}
 	if err != nil {
 		next.problem = said + err.Error()
 	}
 	if err != nil && next.problem != before.problem {
-		c.Log.Error("The configuration cannot be used", "error", next.problem)
+		c.Log.Error("Failed to apply the configuration", "error", next.problem)
 	}
 	c.told.Store(next)
 }
@@ -203,7 +204,8 @@ func (c *Coordinator) trust(e *edited) {
 		err = renameio.WriteFile(c.Kept, raw, 0o600) // it may hold secrets
 	}
 	if err != nil {
-		c.Log.Error("The configuration cannot be kept: with a broken edit, the coordinator does not start again", "error", err)
+		c.Log.Error("Failed to save the last good configuration; a restart with an invalid file may fail",
+			"error", err)
 	}
 }
 
@@ -223,6 +225,6 @@ func (c *Coordinator) recall(path string) *config.File {
 			return f
 		}
 	}
-	c.Log.Error("The configuration that was kept cannot be used", "file", c.Kept, "error", err)
+	c.Log.Error("Failed to load the last good configuration", "file", c.Kept, "error", err)
 	return nil
 }

@@ -154,7 +154,7 @@ func TestStartWithABrokenConfiguration(t *testing.T) {
 		}
 
 		c = New(Options{}, Deps{HTTP: http.DefaultClient, Log: slog.New(slog.DiscardHandler), Registry: prometheus.NewRegistry()})
-		if err := c.Follow(t.Context(), filepath.Join(w.folder, "prometheus.yml")); err == nil || !strings.Contains(err.Error(), "prometheus.yml:1") || !strings.Contains(err.Error(), "--config.kept") {
+		if err := c.Follow(t.Context(), filepath.Join(w.folder, "prometheus.yml")); err == nil || !strings.Contains(err.Error(), "prometheus.yml:1") || !strings.Contains(err.Error(), "--config.last-good-file") {
 			t.Errorf("without one that was kept: %v", err)
 		}
 	})

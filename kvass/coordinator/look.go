@@ -228,7 +228,7 @@ func (l *look) unheard() string {
 	for i, replicas := range l.said {
 		for _, r := range replicas {
 			if r.heard.IsZero() && l.now.Sub(r.there) < assign.Patience {
-				return "shard " + l.roster.shards[i].Name + " is not ready yet: " + cmp.Or(r.problem, "it was just asked")
+				return "shard " + l.roster.shards[i].Name + " is not ready yet: " + cmp.Or(r.problem, "waiting for its first response")
 			}
 		}
 	}

@@ -25,22 +25,25 @@ func newMetrics(r prometheus.Registerer) *metrics {
 		return prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: "metapilot_kvass", Name: name, Help: help}, labels)
 	}
 	m := &metrics{
-		targets: gauge("targets", "Targets by stage: uncovered, planned, ordered, confirmed (scraped by the shard that they are planned for).", "stage"),
-		seconds: counter("target_seconds_total", "Seconds that targets were in a stage, added up over targets.", "stage"),
+		targets: gauge("targets", "Number of targets by stage: uncovered (no shard has capacity), "+
+			"planned (assignment not yet accepted), ordered (accepted, not yet scraped), confirmed (scraped).", "stage"),
+		seconds: counter("target_seconds_total", "Time that targets spent in each stage, summed over targets.", "stage"),
 		duplicate: prometheus.NewCounter(prometheus.CounterOpts{
-			Namespace: "metapilot_kvass", Name: "duplicate_target_seconds_total", Help: "Seconds that targets had more than one shard, added up over targets.",
+			Namespace: "metapilot_kvass", Name: "duplicate_target_seconds_total",
+			Help: "Time that targets were assigned to more than one shard, summed over targets.",
 		}),
-		moves:  counter("moves_total", "Targets that were given to another shard, by reason.", "reason"),
-		shards: gauge("shards", "Shards by state: present, wanted, lost.", "state"),
-		load:   gauge("shard_load_ratio", "Largest share of a shard's caps that is used.", "shard"),
-		series: gauge("shard_series", "Series of the targets that a shard has.", "shard"),
-		debt:   gauge("shard_debt_series", "Series in a shard's memory that its targets do not have any more.", "shard"),
+		moves:  counter("moves_total", "Number of targets moved to another shard, by reason.", "reason"),
+		shards: gauge("shards", "Number of shards by state: present, wanted (desired), lost (unreachable).", "state"),
+		load:   gauge("shard_load_ratio", "Utilization of a shard's capacity: the highest of series, samples and bytes.", "shard"),
+		series: gauge("shard_series", "Number of series of the targets assigned to a shard.", "shard"),
+		debt:   gauge("shard_debt_series", "Number of stale series still in a shard's head block.", "shard"),
 		took: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Namespace: "metapilot_kvass", Name: "plan_duration_seconds", Help: "From the look at shards and targets to the orders.",
+			Namespace: "metapilot_kvass", Name: "plan_duration_seconds",
+			Help:    "Time taken to compute the target assignment.",
 			Buckets: prometheus.ExponentialBuckets(0.001, 4, 8),
 		}),
-		leads: prometheus.NewGauge(prometheus.GaugeOpts{Namespace: "metapilot_kvass", Name: "leader", Help: "1 if this coordinator gives the orders."}),
-		notes: prometheus.NewGauge(prometheus.GaugeOpts{Namespace: "metapilot_kvass", Name: "notes", Help: "Things that people should know; the status page says which."}),
+		leads: prometheus.NewGauge(prometheus.GaugeOpts{Namespace: "metapilot_kvass", Name: "leader", Help: "1 if this coordinator is the leader, 0 otherwise."}),
+		notes: prometheus.NewGauge(prometheus.GaugeOpts{Namespace: "metapilot_kvass", Name: "notes", Help: "Number of warnings on the status page."}),
 	}
 	r.MustRegister(m.targets, m.seconds, m.duplicate, m.moves, m.shards, m.load, m.series, m.debt, m.took, m.leads, m.notes)
 	return m

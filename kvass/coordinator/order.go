@@ -20,7 +20,7 @@ func (c *Coordinator) assert(ctx context.Context, term *tenure, l *look) bool {
 		term.answered = l.now
 	}
 	if l.now.Sub(term.answered) >= isolated {
-		c.Log.Error("No sidecar has answered for a minute: look at the network from here; another coordinator may lead, if it reaches them")
+		c.Log.Error("Giving up leadership: no sidecar has responded for a minute; check the network to the shards")
 		term.end()
 		return false
 	}
@@ -33,7 +33,7 @@ func (c *Coordinator) assert(ctx context.Context, term *tenure, l *look) bool {
 				continue
 			}
 			if err := term.Above(ctx, r.state.Epoch); err != nil {
-				c.Log.Error("Cannot lead", "error", err)
+				c.Log.Error("Giving up leadership: failed to advance the epoch", "error", err)
 				term.end()
 				return false
 			}
@@ -139,7 +139,8 @@ func (c *Coordinator) answered(term *tenure, one *peer, err error) {
 	case err == nil:
 		term.followed.Store(true)
 	case wire.Refused(err, wire.OldEpoch) && term.followed.Load():
-		c.Log.Error("Shards follow another coordinator; if both run for long, give them the same --leader.file or --leader.lease", "shard", one.client.URL, "error", err)
+		c.Log.Error("Shard follows another leader; if this persists, "+
+			"give all coordinators the same --leader.file or --leader.lease", "shard", one.client.URL, "error", err)
 		term.end()
 	}
 }
@@ -156,7 +157,7 @@ func (c *Coordinator) scale(ctx context.Context, l *look, n int) {
 		return
 	}
 	if c.asked != n {
-		c.Log.Info("Changing the number of shards", "from", len(l.roster.shards), "to", n)
+		c.Log.Info("Scaling shards", "from", len(l.roster.shards), "to", n)
 		c.asked = n
 	}
 	go func() {

@@ -92,7 +92,7 @@ func (s *Sidecar) adopt(f *config.File, err error) {
 	}
 	if err != nil {
 		if text := err.Error(); text != s.config.Problem {
-			s.log.Error("The configuration cannot be used", "error", err)
+			s.log.Error("Failed to apply the configuration", "error", err)
 			s.config.Problem = text
 		}
 		return
@@ -132,7 +132,7 @@ func (s *Sidecar) install(f *config.File) error {
 	if err := s.restore(changed); err != nil {
 		return err
 	}
-	s.log.Info("Using the configuration", "file", f.Path, "jobs", len(f.Jobs))
+	s.log.Info("Wrote the shard configuration", "file", f.Path, "jobs", len(f.Jobs))
 	s.unread, s.trial.Hash, s.trial.Text = errUnread, f.Hash, f.Raw
 	s.config.Hash, s.config.Problem = f.Hash, ""
 	s.jobs, s.names, s.parts = jobsOf(f), f.Names, nil
@@ -173,7 +173,7 @@ func jobsOf(f *config.File) map[string]bool {
 func (s *Sidecar) reloaded(err error) {
 	if err == nil {
 		s.unread, s.trial.Good = nil, nil
-		s.log.Info("The server has read its configuration")
+		s.log.Info("Prometheus loaded the configuration")
 		if s.parts != nil {
 			s.config.Jobs, s.config.Refused = s.names, false
 			s.tidy()
@@ -191,22 +191,22 @@ func (s *Sidecar) reloaded(err error) {
 	}
 	if said := fmt.Errorf("%w: %w", errUnread, err); said.Error() != s.unread.Error() {
 		s.unread = said
-		s.log.Warn("The server has not read its configuration yet", "error", err)
+		s.log.Warn("Prometheus has not loaded the configuration yet", "error", err)
 	}
 }
 
 // giveUp what was written, and put the last good configuration back.
 func (s *Sidecar) giveUp(err error) {
 	if !errors.Is(err, errRefused) {
-		err = fmt.Errorf("the server does not run with it, and its log says why: %w", err)
+		err = fmt.Errorf("the server does not start with this configuration; see its log: %w", err)
 	}
-	s.log.Error("The server refuses the configuration: the last good one is put back", "error", err)
+	s.log.Error("Prometheus rejected the configuration; restoring the last good one", "error", err)
 	s.trial.Last.Problem, s.trial.Last.Refused = fmt.Sprintf("%s: %v", s.Config, err), true
 	if err := s.save(triedFile, s.trial); err != nil {
-		s.log.Error("The refusal cannot be kept: the server may not start again", "error", err)
+		s.log.Error("Failed to record the rejection; Prometheus may fail on its next start", "error", err)
 	}
 	if err := s.restore(s.trial.Good); err != nil {
-		s.log.Error("The last good configuration cannot be put back", "error", err)
+		s.log.Error("Failed to restore the last good configuration", "error", err)
 		return
 	}
 	s.config, s.jobs, s.parts, s.refused = s.trial.Last, s.trial.Jobs, nil, time.Now()
@@ -250,7 +250,7 @@ func (s *Sidecar) tidy() {
 		err = errors.Join(err, gone)
 	}
 	if err != nil {
-		s.log.Error("Files that are not needed any more cannot be removed", "error", err)
+		s.log.Error("Failed to remove obsolete files", "error", err)
 	}
 }
 
@@ -272,7 +272,7 @@ func (s *Sidecar) place() {
 	}
 	s.places, s.stale = places, s.put(wanted)
 	if s.stale != nil {
-		s.log.Error("Targets cannot be written", "error", s.stale)
+		s.log.Error("Failed to write the target files", "error", s.stale)
 	}
 }
 

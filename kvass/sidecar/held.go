@@ -47,7 +47,7 @@ func load[T any](path string) (*T, error) {
 		err = json.Unmarshal(raw, kept)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("reading what was kept from before: %w; remove %s to start without it", err, path)
+		return nil, fmt.Errorf("reading saved state: %w; remove %s to start without it", err, path)
 	}
 	return kept, nil
 }
@@ -87,17 +87,17 @@ func (h *held) follow(o *wire.Order, now time.Time) (*held, *wire.Problem) {
 func (h *held) refuse(o *wire.Order) *wire.Problem {
 	switch {
 	case o.Epoch < h.Epoch:
-		return &wire.Problem{Reason: wire.OldEpoch, Message: fmt.Sprintf("epoch %d is over: this shard follows the leader of epoch %d", o.Epoch, h.Epoch)}
+		return &wire.Problem{Reason: wire.OldEpoch, Message: fmt.Sprintf("stale epoch %d: this shard follows the leader of epoch %d", o.Epoch, h.Epoch)}
 	case o.Epoch == h.Epoch && o.Leader != h.Leader:
 		return &wire.Problem{Reason: wire.OldEpoch, Message: fmt.Sprintf("this shard follows another leader of epoch %d", h.Epoch)}
 	case o.Epoch < 1 || o.Generation < 1:
-		return &wire.Problem{Reason: wire.Invalid, Message: "epochs and generations begin at 1"}
+		return &wire.Problem{Reason: wire.Invalid, Message: "epoch and generation must be at least 1"}
 	case !h.continues(o):
-		return &wire.Problem{Reason: wire.OtherBase, Message: fmt.Sprintf("this shard has generation %d of epoch %d: send a whole order", h.Generation, h.Epoch)}
+		return &wire.Problem{Reason: wire.OtherBase, Message: fmt.Sprintf("this shard has generation %d of epoch %d: send the full assignment", h.Generation, h.Epoch)}
 	}
 	for _, t := range o.Add {
 		if t.Job == "" || t.Labels["__address__"] == "" {
-			return &wire.Problem{Reason: wire.Invalid, Message: fmt.Sprintf("target %s has no job or no label __address__", t.Key)}
+			return &wire.Problem{Reason: wire.Invalid, Message: fmt.Sprintf("target %s has no job or no __address__ label", t.Key)}
 		}
 	}
 	return nil

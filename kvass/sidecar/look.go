@@ -39,7 +39,7 @@ func (s *Sidecar) look(ctx context.Context) {
 	defer s.lock.Unlock()
 	if err != nil && ctx.Err() == nil {
 		if s.seen.server.Problem == "" {
-			s.log.Warn("The server does not answer as it should", "error", err)
+			s.log.Warn("Failed to read the state of Prometheus", "error", err)
 		}
 		next.server.Ready, next.server.Problem = false, err.Error()
 	}
@@ -48,7 +48,7 @@ func (s *Sidecar) look(ctx context.Context) {
 	}
 	other := next.old() != s.seen.old()
 	if !next.server.Started.Equal(s.seen.server.Started) && !s.seen.server.Started.IsZero() {
-		s.log.Info("The server was started again", "version", next.server.Version)
+		s.log.Info("Prometheus restarted", "version", next.server.Version)
 	}
 	s.seen = next
 	if other {
@@ -78,7 +78,7 @@ func (r *reading) read(ctx context.Context, s *server) error {
 	if now, err := s.samples(ctx); err == nil {
 		r.samples = now
 	} else if ctx.Err() == nil { // it scrapes on: queries wait behind those of people
-		r.server.Problem = cmp.Or(r.server.Problem, "the sizes of targets are not known: "+err.Error())
+		r.server.Problem = cmp.Or(r.server.Problem, "failed to query target sizes: "+err.Error())
 	}
 	return nil
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/url"
 	"strings"
 	"time"
 
@@ -15,6 +14,7 @@ import (
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 
+	"github.com/metapilot/metapilot/internal/promclient"
 	"github.com/metapilot/metapilot/kvass/config"
 	"github.com/metapilot/metapilot/kvass/wire"
 )
@@ -30,8 +30,19 @@ const (
 
 // server is the API of the Prometheus, agent or vmagent beside the sidecar.
 type server struct {
-	url  string
-	http *http.Client
+	url   string
+	http  *http.Client
+	query *promclient.Client
+}
+
+func newServer(url string) (*server, error) {
+	query, err := promclient.New(promclient.Options{
+		URL: url, Timeout: patience, MaxResponseBytes: longest, UserAgent: "kvass",
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &server{url: url, http: &http.Client{}, query: query}, nil
 }
 
 // active target as /api/v1/targets shows it.
@@ -64,28 +75,29 @@ type samples struct{ scraped, kept int64 }
 // samples of all targets by their labels' fingerprint. A scrape that failed has none, and tells nothing of the target's size.
 func (s *server) samples(ctx context.Context) (map[model.Fingerprint]samples, error) {
 	const up, scraped, kept = "up", "scrape_samples_scraped", "scrape_samples_post_metric_relabeling"
-	var answer struct {
-		Data struct {
-			Result model.Vector `json:"result"`
-		} `json:"data"`
+	result, err := s.query.Query(ctx, `{__name__=~"`+up+"|"+scraped+"|"+kept+`"}`)
+	// Warnings come from remote_read, and the series of the last scrapes are local.
+	if err != nil && !errors.Is(err, promclient.ErrPartial) {
+		return nil, err
 	}
-	query := url.Values{"query": {`{__name__=~"` + up + "|" + scraped + "|" + kept + `"}`}}
-	err := s.get(ctx, "/api/v1/query?"+query.Encode(), func(r io.Reader) error { return json.NewDecoder(r).Decode(&answer) })
 	all, failed := map[model.Fingerprint]samples{}, []model.Fingerprint{}
-	for _, one := range answer.Data.Result {
-		name := one.Metric[model.MetricNameLabel]
-		delete(one.Metric, model.MetricNameLabel)
-		id := one.Metric.Fingerprint()
+	for _, one := range result {
+		if len(one.Points) == 0 {
+			continue
+		}
+		name, value := one.Labels[model.MetricNameLabel], one.Points[0].Value
+		delete(one.Labels, model.MetricNameLabel)
+		id := model.Fingerprint(model.LabelsToSignature(one.Labels))
 		of, there := all[id]
 		if !there {
 			of = samples{-1, -1}
 		}
 		switch {
 		case name == kept:
-			of.kept = int64(one.Value)
+			of.kept = int64(value)
 		case name == scraped:
-			of.scraped = int64(one.Value)
-		case one.Value == 0:
+			of.scraped = int64(value)
+		case value == 0:
 			failed = append(failed, id)
 		}
 		all[id] = of
@@ -93,7 +105,7 @@ func (s *server) samples(ctx context.Context) (map[model.Fingerprint]samples, er
 	for _, id := range failed {
 		all[id] = samples{-1, -1}
 	}
-	return all, err
+	return all, nil
 }
 
 // runs says whether the server is ready now, as one is that was there before its sidecar.
@@ -126,7 +138,8 @@ func (s *server) state(ctx context.Context) (wire.Server, error) {
 }
 
 // unwatched is what a Prometheus says by a counter alone. It gives up a file of targets for good if it cannot watch it: a reload does not mend that.
-const unwatched = "it does not follow all files of targets, for want of inotify instances: raise fs.inotify.max_user_instances on the machine, and start Prometheus again"
+const unwatched = "some target files are not watched because inotify instances ran out; " +
+	"raise fs.inotify.max_user_instances on the host and restart Prometheus"
 
 // describe a server by its metrics.
 func describe(families map[string]*dto.MetricFamily) wire.Server {
@@ -170,7 +183,7 @@ func label(f *dto.MetricFamily, name string) string {
 }
 
 // errRefused is a reload that the server answered, and did not do.
-var errRefused = errors.New("it refuses its configuration")
+var errRefused = errors.New("the server rejected the configuration")
 
 // reload asks the server to read its configuration again.
 func (s *server) reload(ctx context.Context) error {
@@ -187,7 +200,7 @@ func (s *server) reload(ctx context.Context) error {
 	}
 	switch code.code {
 	case http.StatusForbidden, http.StatusMethodNotAllowed, http.StatusNotFound:
-		return errors.New("it does not reload when it is asked to: start it with --web.enable-lifecycle")
+		return errors.New("the reload endpoint is disabled; start Prometheus with --web.enable-lifecycle")
 	case http.StatusInternalServerError:
 		return fmt.Errorf("%w: %s", errRefused, config.Redact(code.text))
 	}
@@ -214,7 +227,8 @@ func (s *server) outcome(ctx context.Context, before map[string]*dto.MetricFamil
 		case err != nil:
 			return err
 		case sum(now[refused]) > sum(before[refused]):
-			return fmt.Errorf("%w: its log says why; start it with -promscrape.config.strictParse=false if that is about fields that it does not know", errRefused)
+			return fmt.Errorf("%w: see the vmagent log; if it reports unknown fields, "+
+				"start vmagent with -promscrape.config.strictParse=false", errRefused)
 		case sum(now[taken]) > sum(before[taken]):
 			return nil
 		}
@@ -253,7 +267,7 @@ func (s *server) ask(ctx context.Context, method, path string, read func(io.Read
 		return &status{response.StatusCode, strings.TrimSpace(string(text))}
 	}
 	if err := read(io.LimitReader(response.Body, longest)); err != nil {
-		return fmt.Errorf("reading what %s answers: %w", path, err)
+		return fmt.Errorf("reading the response of %s: %w", path, err)
 	}
 	return nil
 }

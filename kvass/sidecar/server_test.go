@@ -10,6 +10,36 @@ import (
 	"github.com/prometheus/common/model"
 )
 
+func serverAt(t *testing.T, url string) *server {
+	t.Helper()
+	s, err := newServer(url)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func TestSizesAreReadDespiteWarnings(t *testing.T) {
+	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `{"status": "success", "warnings": ["remote_read: connection refused"],
+			"data": {"resultType": "vector", "result": [
+				{"metric": {"__name__": "scrape_samples_scraped", "job": "j", "instance": "a"}, "value": [1, "20"]}]}}`)
+	}))
+	defer api.Close()
+	all, err := serverAt(t, api.URL).samples(t.Context())
+	got, want := all[model.LabelSet{"job": "j", "instance": "a"}.Fingerprint()], samples{20, -1}
+	if err != nil || got != want {
+		t.Errorf("got %+v, %v; want %+v", got, err, want)
+	}
+}
+
+func TestInvalidServerURLIsRejected(t *testing.T) {
+	_, err := New(Options{Folder: t.TempDir(), Server: "localhost:9090"}, nil)
+	if err == nil || !strings.Contains(err.Error(), "invalid Prometheus URL") {
+		t.Errorf("got %v", err)
+	}
+}
+
 // TestFailedScrapeTellsNoSize: it has no samples, and the target is as large as before. Taken for small, it would draw others to its shard.
 func TestFailedScrapeTellsNoSize(t *testing.T) {
 	for name, tc := range map[string]struct {
@@ -30,7 +60,7 @@ func TestFailedScrapeTellsNoSize(t *testing.T) {
 				fmt.Fprintf(w, `{"status": "success", "data": {"resultType": "vector", "result": [%s]}}`, result)
 			}))
 			defer api.Close()
-			all, err := (&server{url: api.URL, http: http.DefaultClient}).samples(t.Context())
+			all, err := serverAt(t, api.URL).samples(t.Context())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -48,7 +78,7 @@ func TestFilesThatNobodyWatches(t *testing.T) {
 			fmt.Fprintf(w, "# TYPE prometheus_sd_file_watcher_errors_total counter\nprometheus_sd_file_watcher_errors_total %d\n", failed)
 		}))
 		defer api.Close()
-		state, err := (&server{url: api.URL, http: http.DefaultClient}).state(t.Context())
+		state, err := serverAt(t, api.URL).state(t.Context())
 		if err != nil || strings.Contains(state.Problem, "fs.inotify.max_user_instances") != want {
 			t.Errorf("%d failed: %+v, %v", failed, state, err)
 		}

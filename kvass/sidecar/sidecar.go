@@ -13,7 +13,6 @@ import (
 	"encoding/json"
 	"errors"
 	"log/slog"
-	"net/http"
 	"os"
 	"path/filepath"
 	"sync"
@@ -62,6 +61,10 @@ type Sidecar struct {
 
 // New sidecar that goes on with the order that was followed last.
 func New(o Options, log *slog.Logger) (*Sidecar, error) {
+	server, err := newServer(o.Server)
+	if err != nil {
+		return nil, err
+	}
 	folder, err := filepath.Abs(o.Folder)
 	if err != nil {
 		return nil, err
@@ -79,7 +82,7 @@ func New(o Options, log *slog.Logger) (*Sidecar, error) {
 		return nil, err
 	}
 	s := &Sidecar{
-		Options: o, log: log, server: &server{url: o.Server, http: &http.Client{}}, started: time.Now().UTC(), held: h, left: leaving{}, unread: errUnread,
+		Options: o, log: log, server: server, started: time.Now().UTC(), held: h, left: leaving{}, unread: errUnread,
 		seen: reading{server: wire.Server{Head: -1}}, refused: time.Now(),
 	}
 	if err := s.recall(last); err != nil {
@@ -97,7 +100,7 @@ func New(o Options, log *slog.Logger) (*Sidecar, error) {
 const unled = 2 * time.Minute
 
 // errUnread is what a server is told to do, and has not answered.
-var errUnread = errors.New("the server has not read its configuration yet")
+var errUnread = errors.New("the server has not loaded the configuration yet")
 
 // orderFile is the order that was followed last, and triedFile the last good configuration, until the server has read a later one.
 const (
@@ -151,7 +154,8 @@ func (s *Sidecar) Order(o *wire.Order) (*wire.State, *wire.Problem) {
 		if err := s.save(orderFile, next); err != nil {
 			return nil, &wire.Problem{Reason: wire.Failed, Message: err.Error(), Epoch: s.held.Epoch, Generation: s.held.Generation}
 		}
-		s.log.Info("Following an order", "epoch", o.Epoch, "generation", o.Generation, "added", len(o.Add), "removed", len(o.Remove), "targets", len(next.Targets))
+		s.log.Info("Applying target assignment", "epoch", o.Epoch, "generation", o.Generation,
+			"added", len(o.Add), "removed", len(o.Remove), "targets", len(next.Targets))
 		s.left.note(s.places, s.held, next, time.Now())
 		s.held = next
 		s.place()

@@ -29,10 +29,11 @@ func jobs(s *corev1.Secret) ([]byte, error) {
 	ca, cert, key := s.Data[corev1.ServiceAccountRootCAKey], s.Data[corev1.TLSCertKey], s.Data[corev1.TLSPrivateKeyKey]
 	_, err := tls.X509KeyPair(cert, key)
 	if err == nil && !x509.NewCertPool().AppendCertsFromPEM(ca) {
-		err = errors.New("ca.crt has no certificate")
+		err = errors.New("ca.crt contains no certificate")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("the certificate in Secret %s/%s cannot be used; delete the Secret, and the master-operator makes it anew: %w", s.Namespace, s.Name, err)
+		return nil, fmt.Errorf("invalid certificate in Secret %s/%s; "+
+			"delete the Secret so that the master-operator recreates it: %w", s.Namespace, s.Name, err)
 	}
 	var out bytes.Buffer
 	err = jobsTemplate.Execute(&out, map[string]string{

@@ -89,7 +89,8 @@ func (f *Folder) own() error {
 	for _, path := range there {
 		raw, problem := os.ReadFile(path)
 		if err = errors.Join(err, problem); problem == nil && !bytes.HasPrefix(raw, []byte(mark)) {
-			return fmt.Errorf("%s was not written by kvass tenants, which removes what belongs to no tenant: give it a folder of its own by --folder", path)
+			return fmt.Errorf("%s was not written by kvass tenants, which deletes files that belong to no tenant; "+
+				"set --output-dir to a dedicated directory", path)
 		}
 	}
 	return err
@@ -113,7 +114,7 @@ func (f *Folder) write(secrets []any) error {
 		if err != nil {
 			faults[s.Namespace] = err.Error()
 			if f.faults[s.Namespace] != err.Error() {
-				f.Log.Error("A tenant is not scraped as it should be", "error", err)
+				f.Log.Error("Failed to update the scrape configuration of a tenant", "error", err)
 			}
 			continue
 		}
@@ -127,7 +128,7 @@ func (f *Folder) write(secrets []any) error {
 			return err
 		}
 	}
-	f.Log.Info("Tenants are written", "folder", f.Path, "tenants", len(secrets), "gone", len(gone))
+	f.Log.Info("Updated tenant scrape configurations", "folder", f.Path, "tenants", len(secrets), "gone", len(gone))
 	return nil
 }
 

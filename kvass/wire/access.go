@@ -26,10 +26,11 @@ type Access struct {
 // Check that the files can be used, and that a server at the address is not open to everybody.
 func (a Access) Check(address string) error {
 	if (a.CertFile == "") != (a.KeyFile == "") {
-		return errors.New("a certificate needs its key: name the files of both, or of neither")
+		return errors.New("--access.cert-file and --access.key-file must be set together")
 	}
 	if a.TokenFile == "" && (a.CertFile == "" || a.CAFile == "") && !local(address) {
-		return fmt.Errorf("everybody who reaches %s could give orders: name a token's file, or those of a certificate, its key and the clients' CA; "+
+		return fmt.Errorf("refusing to listen on %s without authentication: set --access.token-file, "+
+			"or --access.cert-file, --access.key-file and --access.ca-file, "+
 			"or listen on 127.0.0.1", address)
 	}
 	if _, err := a.token(); a.TokenFile != "" && err != nil {
@@ -77,7 +78,7 @@ func (a Access) server(*tls.ClientHelloInfo) (*tls.Config, error) {
 	}
 	c.ClientCAs, c.ClientAuth = x509.NewCertPool(), tls.RequireAndVerifyClientCert
 	if !c.ClientCAs.AppendCertsFromPEM(pem) {
-		return nil, fmt.Errorf("%s has no certificate: it has to be the CA of the clients, as PEM", a.CAFile)
+		return nil, fmt.Errorf("%s contains no certificate: expected the client CA in PEM format", a.CAFile)
 	}
 	return c, nil
 }
@@ -89,7 +90,7 @@ func (a Access) token() (string, error) {
 	}
 	token := strings.TrimSpace(string(raw))
 	if token == "" {
-		return "", fmt.Errorf("%s is empty: it has to hold the token that both sides know", a.TokenFile)
+		return "", fmt.Errorf("%s is empty: expected the shared bearer token", a.TokenFile)
 	}
 	return token, nil
 }
@@ -102,8 +103,9 @@ func (a Access) Guard(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		token, err := a.token()
 		if given := r.Header.Get("Authorization"); err != nil || subtle.ConstantTimeCompare([]byte(given), []byte("Bearer "+token)) != 1 {
-			answer(w, nil, &Problem{Reason: Unauthorized, Message: "the token is missing or another one: give both sides the same file by --access.token-file; " +
-				"a Secret that was just replaced needs up to two minutes to be in all pods"})
+			answer(w, nil, &Problem{Reason: Unauthorized, Message: "missing or invalid bearer token: " +
+				"use the same --access.token-file on both sides; " +
+				"an updated Secret takes up to two minutes to reach all pods"})
 			return
 		}
 		next.ServeHTTP(w, r)

@@ -48,13 +48,13 @@ func (c *Client) ask(ctx context.Context, method, path string, body []byte) (*St
 	if response.StatusCode == http.StatusOK {
 		state := &State{}
 		if err := in.Decode(state); err != nil {
-			return nil, fmt.Errorf("reading what %s%s answers: %w", c.URL, path, err)
+			return nil, fmt.Errorf("reading the response of %s%s: %w", c.URL, path, err)
 		}
 		return state, nil
 	}
 	problem := &Problem{}
 	if err := in.Decode(problem); err != nil || problem.Reason == "" {
-		return nil, fmt.Errorf("%s%s answers %s, which no sidecar says: look whether it is one", c.URL, path, response.Status)
+		return nil, fmt.Errorf("%s%s returned %s; check that this is a kvass sidecar", c.URL, path, response.Status)
 	}
 	return nil, problem
 }

@@ -75,7 +75,7 @@ func (k Key) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
 func (k *Key) UnmarshalText(text []byte) error {
 	n, err := strconv.ParseUint(string(text), 16, 64)
 	if err != nil || len(text) != 16 {
-		return fmt.Errorf("key %q: write 16 hexadecimal digits", text)
+		return fmt.Errorf("invalid key %q: expected 16 hexadecimal digits", text)
 	}
 	*k = Key(n)
 	return nil

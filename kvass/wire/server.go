@@ -24,7 +24,7 @@ func Handler(s Shard) http.Handler {
 	mux.HandleFunc("PUT /v1/order", func(w http.ResponseWriter, r *http.Request) {
 		o := &Order{}
 		if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, longest)).Decode(o); err != nil {
-			answer(w, nil, &Problem{Reason: Invalid, Message: "reading the order: " + err.Error()})
+			answer(w, nil, &Problem{Reason: Invalid, Message: "decoding the target assignment: " + err.Error()})
 			return
 		}
 		state, problem := s.Order(o)

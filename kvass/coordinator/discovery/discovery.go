@@ -104,7 +104,7 @@ func New(ctx context.Context, log *slog.Logger, registry prometheus.Registerer, 
 	}
 	manager := discovery.NewManager(ctx, log, registry, metrics, discovery.Updatert(pace))
 	if manager == nil {
-		return nil, errors.New("service discovery does not start; its log says why")
+		return nil, errors.New("failed to start service discovery; see the log for the cause")
 	}
 	d := &Discovery{manager: manager, hold: hold, changed: make(chan struct{}, 1), jobs: map[string]*job{}, reader: newReader()}
 	d.set.Store(&Set{})

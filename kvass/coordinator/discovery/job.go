@@ -218,14 +218,17 @@ func (s *Set) Problems() []string {
 	var all []string
 	for _, j := range s.Jobs {
 		if j.Held > 0 && !j.Until.IsZero() {
-			all = append(all, fmt.Sprintf("job %s: %d targets are gone at once, and scraped on until %s; to give them up now, POST /v1/release?job=%s",
+			all = append(all, fmt.Sprintf("job %s: %d targets disappeared at once and are still scraped until %s; "+
+				"to remove them now, POST /v1/release?job=%s",
 				j.Name, j.Held, j.Until.UTC().Format(time.RFC3339), j.Name))
 		}
 		if j.Silent > 0 {
-			all = append(all, fmt.Sprintf("job %s: %d service discoveries have not answered yet; none of its targets is given up before", j.Name, j.Silent))
+			all = append(all, fmt.Sprintf("job %s: %d service discovery providers have not responded yet; "+
+				"no target is removed until they do", j.Name, j.Silent))
 		}
 		if j.Beyond > 0 {
-			all = append(all, fmt.Sprintf("job %s: %d targets are over its target_limit, and not scraped; raise it, or drop some in relabel_configs", j.Name, j.Beyond))
+			all = append(all, fmt.Sprintf("job %s: %d targets exceed its target_limit and are not scraped; "+
+				"raise the limit or drop targets in relabel_configs", j.Name, j.Beyond))
 		}
 		if j.Problem != "" {
 			all = append(all, fmt.Sprintf("job %s: %s", j.Name, j.Problem))

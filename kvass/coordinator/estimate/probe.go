@@ -63,7 +63,8 @@ func (p *prober) ask(t *discovery.Target, tell func(Load, bool)) {
 		defer func() { <-p.slots }()
 		load, err := p.probe(t)
 		if err != nil {
-			p.log.Info("A probe tells no size; the target is scraped all the same", "job", t.Job.JobName, "address", t.Labels.Get(model.AddressLabel), "error", bare(err))
+			p.log.Info("Size probe failed; assigning the target with an estimate",
+				"job", t.Job.JobName, "address", t.Labels.Get(model.AddressLabel), "error", bare(err))
 		}
 		tell(load, err == nil)
 	}()
@@ -121,7 +122,7 @@ func (p *prober) probe(t *discovery.Target) (Load, error) {
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		return Load{}, fmt.Errorf("answered %s", response.Status)
+		return Load{}, fmt.Errorf("server returned HTTP status %s", response.Status)
 	}
 	body, err := p.read(response)
 	if err != nil {

@@ -56,7 +56,7 @@ func next(file *os.File) (int64, error) {
 	if said := strings.TrimSpace(string(text[:n])); said != "" {
 		var err error
 		if last, err = strconv.ParseInt(said, 10, 64); err != nil {
-			return 0, fmt.Errorf("%s holds no epoch: %w; delete the file", file.Name(), err)
+			return 0, fmt.Errorf("%s does not contain a valid leader epoch: %w; delete the file", file.Name(), err)
 		}
 	}
 	return last + 1, write(file, last+1)

@@ -81,7 +81,7 @@ func (l Lease) raise(ctx context.Context, epoch int64) error {
 			return err
 		}
 		if held.Spec.HolderIdentity == nil || *held.Spec.HolderIdentity != l.Identity {
-			return fmt.Errorf("lease %s/%s is somebody else's by now", l.Namespace, l.Name)
+			return fmt.Errorf("lease %s/%s is now held by another coordinator", l.Namespace, l.Name)
 		}
 		transitions := int32(epoch - 1)
 		held.Spec.LeaseTransitions = &transitions

@@ -78,7 +78,7 @@ func (p *Processes) open() (*os.File, int, error) {
 	}
 	if err != nil && !errors.Is(err, io.EOF) { // a new file is empty
 		file.Close()
-		return nil, 0, fmt.Errorf("%s: %w; it has to hold the number of shards, and to be on a local disk", file.Name(), err)
+		return nil, 0, fmt.Errorf("%s: %w; the file must contain the number of shards and be on a local disk", file.Name(), err)
 	}
 	return file, n, nil
 }
@@ -123,12 +123,12 @@ func (p *Processes) start(i int) error {
 	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = output, output, &syscall.SysProcAttr{Setsid: true}
 	cmd.Env = append(os.Environ(), "KVASS_NUMBER="+strconv.Itoa(i), "KVASS_NAME="+nameOf(i), "KVASS_ADDRESS="+addressOf(i), mark+folder)
 	if err := cmd.Start(); err != nil {
-		return fmt.Errorf("starting %s: %w; --shards.command has to be a program that can be run", nameOf(i), err)
+		return fmt.Errorf("starting %s: %w; --shards.command must be an executable", nameOf(i), err)
 	}
-	p.Log.Info("A shard was started", "shard", nameOf(i), "output", path)
+	p.Log.Info("Started shard", "shard", nameOf(i), "output", path)
 	go func() {
 		_ = cmd.Wait() // what it returns is in the state, too
-		p.Log.Info("A shard's command has ended", "shard", nameOf(i), "how", cmd.ProcessState, "output", path)
+		p.Log.Info("Shard process exited", "shard", nameOf(i), "status", cmd.ProcessState, "output", path)
 	}()
 	return nil
 }
@@ -143,7 +143,7 @@ const (
 func (p *Processes) running() (map[int][]int, error) {
 	entries, err := os.ReadDir("/proc")
 	if err != nil {
-		return nil, fmt.Errorf("looking for processes of shards, which needs Linux: %w", err)
+		return nil, fmt.Errorf("listing shard processes (requires Linux): %w", err)
 	}
 	all := map[int][]int{}
 	for _, entry := range entries {

@@ -77,7 +77,8 @@ func (s *StatefulSet) zonesOf(ctx context.Context, set *appsv1.StatefulSet) map[
 	if err != nil {
 		if s.problem != err.Error() {
 			s.problem = err.Error()
-			s.Log.Warn("The zones of shards are not known; the coordinator needs the right to list pods", "statefulset", set.Name, "error", err)
+			s.Log.Warn("Failed to read the zones of shards; the coordinator needs RBAC permission to list pods",
+				"statefulset", set.Name, "error", err)
 		}
 		return last.of
 	}

@@ -30,21 +30,22 @@ func (s Static) List(context.Context) ([]Shard, error) {
 	}
 	var f file
 	if err := yaml.UnmarshalStrict(text, &f); err != nil {
-		return nil, fmt.Errorf("%s: %w; write shards: [{name: a, replicas: [\"http://10.0.0.1:9095\"]}]", s.Path, err)
+		return nil, fmt.Errorf("%s: %w; expected shards: [{name: a, replicas: [\"http://10.0.0.1:9095\"]}]", s.Path, err)
 	}
 	named, taken := map[string]bool{}, map[string]string{}
 	all := make([]Shard, len(f.Shards))
 	for i, one := range f.Shards {
 		if one.Name == "" || named[one.Name] {
-			return nil, fmt.Errorf("%s: shard %d: name %q is empty or taken; give each shard a name of its own", s.Path, i, one.Name)
+			return nil, fmt.Errorf("%s: shard %d: name %q is empty or duplicate; each shard needs a unique name", s.Path, i, one.Name)
 		}
 		named[one.Name] = true
 		for _, address := range one.Replicas {
 			if u, err := url.Parse(address); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-				return nil, fmt.Errorf("%s: shard %s: replica %q: write the sidecar's address as http://host:port", s.Path, one.Name, address)
+				return nil, fmt.Errorf("%s: shard %s: replica %q: expected a sidecar URL such as http://host:port", s.Path, one.Name, address)
 			}
 			if other, there := taken[address]; there {
-				return nil, fmt.Errorf("%s: shard %s: replica %q is one of shard %s already: give each replica an address of its own", s.Path, one.Name, address, other)
+				return nil, fmt.Errorf("%s: shard %s: replica %q is already listed for shard %s; each replica needs a unique URL",
+					s.Path, one.Name, address, other)
 			}
 			taken[address] = one.Name
 		}
@@ -57,7 +58,7 @@ func (s Static) List(context.Context) ([]Shard, error) {
 func (s Static) Scale(ctx context.Context, n int) error {
 	all, err := s.List(ctx)
 	if err == nil && n > len(all) {
-		err = fmt.Errorf("%d shards are needed, and %s has %d: add some there", n, s.Path, len(all))
+		err = fmt.Errorf("%d shards are needed but %s lists %d; add shards to the file", n, s.Path, len(all))
 	}
 	return err
 }

@@ -13,10 +13,10 @@ import (
 func TestFilesOfShards(t *testing.T) {
 	for text, want := range map[string]string{
 		`shards: [{name: a, replicas: ["http://a:1"]}, {name: b}]`:                           "",
-		`shards: [{name: a, replicas: ["http://a:1"]}, {name: b, replicas: ["http://a:1"]}]`: `shard b: replica "http://a:1" is one of shard a already`,
-		`shards: [{name: a, replicas: ["a:1"]}]`:                                             "write the sidecar's address as http://host:port",
-		`shards: [{name: a}, {name: a}]`:                                                     `name "a" is empty or taken`,
-		`shard: []`:                                                                          "write shards: [",
+		`shards: [{name: a, replicas: ["http://a:1"]}, {name: b, replicas: ["http://a:1"]}]`: `shard b: replica "http://a:1" is already listed for shard a`,
+		`shards: [{name: a, replicas: ["a:1"]}]`:                                             "expected a sidecar URL such as http://host:port",
+		`shards: [{name: a}, {name: a}]`:                                                     `name "a" is empty or duplicate`,
+		`shard: []`:                                                                          "expected shards: [",
 	} {
 		path := filepath.Join(t.TempDir(), "shards.yml")
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {

@@ -74,9 +74,9 @@ func (s *site) status(w http.ResponseWriter, r *http.Request) {
 func (status) Stale(r coordinator.Replica) string {
 	switch age := time.Since(r.Heard); {
 	case r.Heard.IsZero():
-		return "never heard"
+		return "never responded"
 	case age > 20*time.Second:
-		return "silent for " + age.Round(time.Second).String()
+		return "no response for " + age.Round(time.Second).String()
 	}
 	return ""
 }

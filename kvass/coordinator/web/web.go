@@ -11,6 +11,7 @@
 package web
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -67,7 +68,7 @@ func (s *site) ready(w http.ResponseWriter, _ *http.Request) {
 func (s *site) discover(w http.ResponseWriter, r *http.Request) {
 	v := s.View()
 	if v.Waits != "" || !v.Leads {
-		http.Error(w, "ask the coordinator that leads; here: "+v.Waits, http.StatusServiceUnavailable)
+		http.Error(w, cmp.Or(v.Waits, "this coordinator is a standby; query the leader"), http.StatusServiceUnavailable)
 		return
 	}
 	for i := range v.Shards {
@@ -76,7 +77,7 @@ func (s *site) discover(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	http.Error(w, fmt.Sprintf("there is no shard %q", r.PathValue("shard")), http.StatusNotFound)
+	http.Error(w, fmt.Sprintf("shard %q not found", r.PathValue("shard")), http.StatusNotFound)
 }
 
 // group of HTTP SD.
@@ -100,10 +101,10 @@ func groups(v *coordinator.View, s *coordinator.Shard, job string) []group {
 func (s *site) release(w http.ResponseWriter, r *http.Request) {
 	job := r.FormValue("job")
 	if !s.Discovery.Release(job) {
-		http.Error(w, fmt.Sprintf("there is no job %q", job), http.StatusNotFound)
+		http.Error(w, fmt.Sprintf("job %q not found", job), http.StatusNotFound)
 		return
 	}
-	s.Log.Info("Targets are released", "job", job)
+	s.Log.Info("Released retained targets", "job", job)
 	w.WriteHeader(http.StatusNoContent)
 }
 
@@ -137,7 +138,7 @@ const most = 50
 func (s *site) explain(w http.ResponseWriter, r *http.Request) {
 	text := r.FormValue("target")
 	if text == "" {
-		http.Error(w, "say which target: /v1/explain?target=<URL, key, or a part of its labels>", http.StatusBadRequest)
+		http.Error(w, "missing parameter: use /v1/explain?target=<URL, key, or a part of its labels>", http.StatusBadRequest)
 		return
 	}
 	v := s.View()
