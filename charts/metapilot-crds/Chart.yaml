@@ -1,6 +1,6 @@
 apiVersion: v2
 name: metapilot-crds
-description: The kinds of Metapilot. They and all their objects stay when the release is uninstalled
+description: Metapilot's CRDs. They and their custom resources are kept when the release is uninstalled
 type: application
 version: 0.1.0
 appVersion: 0.1.0

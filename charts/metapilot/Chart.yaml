@@ -1,6 +1,6 @@
 apiVersion: v2
 name: metapilot
-description: Runs control planes of tenants as pods, learns what they use, and sizes them
+description: Runs tenant Kubernetes control planes as pods and autoscales them
 type: application
 version: 0.1.0
 appVersion: 0.1.0

@@ -1,113 +1,172 @@
 images:
-  # Registry and folder of the images: `<repository>/<program>:<tag>`. Needed, unless each program has an `image`.
+  # Registry and path of the images, as in `<repository>/<component>:<tag>`. Required unless every enabled component
+  # sets `image`.
   repository: ""
-  # The chart's `appVersion` if empty.
+  # Image tag. Defaults to the chart's `appVersion`.
   tag: ""
+  # Image pull policy.
   pullPolicy: IfNotPresent
-  # Names of Secrets in the release's namespace.
+  # Names of image pull Secrets in the release namespace.
   pullSecrets: []
 
-# Of all programs.
+# Settings for the pods of all components.
 pods:
+  # Name of a PriorityClass.
   priorityClassName: ""
+  # Node selector.
   nodeSelector: {}
+  # Tolerations.
   tolerations: []
-  # Run these pods and those of tenants as user 65532. Set it to `false` on OpenShift, which assigns user and group IDs itself.
+  # Run Metapilot's pods and tenant pods as user 65532. Set it to `false` on OpenShift, which assigns user and group IDs
+  # itself.
   fixedUserIDs: true
 
+# Logging of the master-operator, the workload-recommender and the cluster-scaler.
+log:
+  # `trace`, `debug`, `info` or `error`. Empty means `info`.
+  level: ""
+  # `json` or `console`. Empty means `json`.
+  encoding: ""
+
 networkPolicy:
+  # Create a NetworkPolicy for each component that allows ingress only to its metrics or API port.
   enabled: true
-  # Who may reach metrics and kvass's API, as `from` of a NetworkPolicy; everybody in the cluster if empty.
+  # Peers that may reach those ports, in the format of `ingress.from`. Empty allows all sources.
   from: []
 
 monitoring:
-  # For the Prometheus operator, which has to be installed.
+  # Create ServiceMonitors. Requires the Prometheus Operator.
   serviceMonitors: false
-  # A PrometheusRule with the alerts of `alerts/`; docs/operations/runbooks.md says what to do about each.
+  # Create a PrometheusRule from `alerts/`. The runbooks are in docs/operations/runbooks.md.
   alerts: false
-  # ConfigMaps with the dashboards of `dashboards/`, where the sidecar of Grafana's chart finds them.
+  # Create ConfigMaps from `dashboards/`, labeled for the dashboard sidecar of Grafana's chart.
   dashboards: false
-  # Of ServiceMonitors and the PrometheusRule, for a Prometheus that selects them by labels.
+  # Extra labels on the ServiceMonitors and the PrometheusRule, to match your Prometheus's selectors.
   labels: {}
 
-# Runs tenants.
+# Runs the control planes of TenantClusters.
 masterOperator:
+  # Install the master-operator.
   enabled: true
-  # In the place of `images`.
+  # Full image reference. Overrides `images.repository` and `images.tag`.
   image: ""
-  # One works, the others take over.
+  # One replica is the leader; the others are standbys.
   replicas: 2
-  # More flags: `master-operator --help`.
+  # Extra flags; see `master-operator --help`.
   args: []
-  # 143 MiB were measured with 500 tenants.
+  # Measured memory usage: 143 MiB with 500 tenants.
   resources:
     requests: {cpu: 100m, memory: 160Mi}
     limits: {memory: 320Mi}
-  # More volumes of the pod, such as files that flags name.
+  # Extra volumes of the pod.
   volumes: []
+  # Extra volume mounts of the container.
   volumeMounts: []
-  # Whether to install the admission policy that lets tenants be resized in place: `enabled`, `disabled`, or `auto` for Kubernetes 1.36 and later.
+  # Whether to install the MutatingAdmissionPolicy for in-place resizing of tenants: `enabled`, `disabled`, or `auto`
+  # (on Kubernetes 1.36 and later).
   sizingPolicy: auto
-  # Of tenants' own programs.
+  # Images of tenant control planes.
   tenantImages:
-    # Where they come from; empty for none but `exact`.
+    # Registry of the images. If empty, only versions listed in `exact` can run.
     repository: registry.k8s.io
-    # Images of single versions, such as `kubernetes@v1.36.3: example.org/kubernetes:v1.36.3`. Keys start with `kubernetes`, `etcd` or one component, such as `kube-apiserver`.
+    # Images for specific versions, such as `kubernetes@v1.36.3: example.org/kubernetes:v1.36.3`. A key starts with
+    # `kubernetes`, `etcd` or a component name such as `kube-apiserver`.
     exact: {}
-    # Names of Secrets in the release's namespace. They are copied to the namespace of every tenant.
+    # Names of image pull Secrets in the release namespace. They are copied to every tenant's namespace.
     pullSecrets: []
 
-# Learns what workloads use.
+# Collects resource usage and writes recommendations to WorkloadProfiles.
 workloadRecommender:
+  # Install the workload-recommender.
   enabled: true
+  # Full image reference. Overrides `images.repository` and `images.tag`.
   image: ""
+  # One replica is the leader; the others are standbys.
   replicas: 2
-  # More flags: `workload-recommender --help`.
+  # Extra flags; see `workload-recommender --help`.
   args: []
-  # 391 MiB of heap were measured with 100,000 containers; a Go program may have twice its heap.
+  # Measured heap: 391 MiB with 100,000 containers. Allow twice the heap for garbage collection.
   resources:
     requests: {cpu: 100m, memory: 128Mi}
     limits: {memory: 1Gi}
+  # Extra volumes of the pod.
   volumes: []
+  # Extra volume mounts of the container.
   volumeMounts: []
+  # Prometheus as a usage source. Secrets must be in the release namespace; they are mounted as files, so they can be
+  # rotated.
+  prometheus:
+    # Base URL, such as `http://prometheus.monitoring:9090`. Adds Prometheus as a source after metrics-server, unless
+    # `args` sets `--source`.
+    url: ""
+    # Value of the `X-Scope-OrgID` header, for a multi-tenant backend such as Mimir or Cortex.
+    tenant: ""
+    # Timeout of one query, such as `1m`. Empty uses the flag's default.
+    timeout: ""
+    # User name for basic authentication. Requires `passwordSecret`.
+    username: ""
+    # Secret with the basic authentication password in the key `password`.
+    passwordSecret: ""
+    # Secret with a bearer token in the key `token`. Cannot be combined with basic authentication.
+    tokenSecret: ""
+    # Secret with the CA bundle for the server's certificate in the key `ca.crt`.
+    caSecret: ""
+    # Secret with a client certificate for mTLS in the keys `tls.crt` and `tls.key`.
+    clientCertSecret: ""
 
-# Sizes tenants. It does nothing without ClusterScalers.
+# Resizes control planes. It acts only on targets that have a ClusterScaler.
 clusterScaler:
+  # Install the cluster-scaler.
   enabled: true
+  # Full image reference. Overrides `images.repository` and `images.tag`.
   image: ""
+  # One replica is the leader; the others are standbys.
   replicas: 2
-  # More flags: `cluster-scaler --help`.
+  # Extra flags; see `cluster-scaler --help`.
   args: []
-  # Lets ClusterScalers name plain Deployments and StatefulSets in every namespace. Tenants do not need it, and a RoleBinding gives it in one namespace (docs/getting-started/install.md).
+  # Grant RBAC permissions to resize plain Deployments and StatefulSets in all namespaces. Not needed for
+  # TenantClusters. To grant them in one namespace, bind the ClusterRole `metapilot:cluster-scaler-workloads` with a
+  # RoleBinding instead.
   workloads: false
-  # 161 MiB and 0.28 cores were measured with 1,000 tenants.
+  # Memory usage grows with the fleet, up to 1.5 GiB for 10,000 tenants. Raise the request to match your fleet; see
+  # docs/operations/capacity.md.
   resources:
-    requests: {cpu: 200m, memory: 160Mi}
-    limits: {memory: 512Mi}
+    requests: {cpu: 200m, memory: 256Mi}
+    limits: {memory: 2Gi}
+  # Extra volumes of the pod.
   volumes: []
+  # Extra volume mounts of the container.
   volumeMounts: []
 
-# Coordinates the shards of a Prometheus. Your StatefulSets of Prometheus servers with sidecars have to be in the release's namespace.
+# Coordinator of a sharded Prometheus. The StatefulSets of the shards (Prometheus with the kvass sidecar) must be in the
+# release namespace.
 kvass:
+  # Install the kvass coordinator.
   enabled: false
+  # Full image reference. Overrides `images.repository` and `images.tag`.
   image: ""
+  # One replica is the leader; the others are standbys.
   replicas: 2
-  # More flags: `kvass coordinator --help`.
+  # Extra flags; see `kvass coordinator --help`.
   args: []
+  # Requests and limits of the coordinator.
   resources:
     requests: {cpu: 100m, memory: 128Mi}
     limits: {memory: 1Gi}
+  # Extra volumes of the pod.
   volumes: []
+  # Extra volume mounts of the container.
   volumeMounts: []
-  # ConfigMap with `prometheus.yml`. It is at `/etc/prometheus`.
+  # ConfigMap with `prometheus.yml`, mounted at `/etc/prometheus`. Required.
   configMap: ""
-  # Secret whose key `token` the sidecars know, too.
+  # Secret with the token shared with the sidecars, in the key `token`. Required.
   tokenSecret: ""
-  # StatefulSets whose pods are the shards; several are replicas of each other.
+  # StatefulSets whose pods are the shards. Several StatefulSets are replicas of each other. Required.
   statefulSets: []
-  # Up to so many shards are made; 0 leaves their number as it is.
+  # Maximum number of shards when autoscaling. 0 disables autoscaling of shards.
   maxShards: 0
-  # The right to look at what `kubernetes_sd_configs` find.
+  # Grant the RBAC permissions that `kubernetes_sd_configs` need.
   kubernetesDiscovery: false
-  # Know the control planes of all tenants. `prometheus.yml` has to say `scrape_config_files: [/tenants/*.yml]`.
+  # Generate scrape configurations for all tenant control planes. `prometheus.yml` must set `scrape_config_files:
+  # [/tenants/*.yml]`.
   tenants: false

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: region
-description: What one product gets in one region, namely tenants, their scalers, presets and policies
+description: The TenantClusters, ClusterScalers and ScalingPolicies of one product in one region
 type: application
 version: 0.1.0
 appVersion: 0.1.0

@@ -1,23 +1,27 @@
-# Of all objects: what ScalingPolicies and reports tell them apart by.
+# Labels on all objects, for ScalingPolicy selectors and report groupings.
 labels: {}
 
-# `tenants` installs tenants, and scalers that decide and do nothing yet. `autopilot` lets those of the same namespace act: a release of its own, to be installed when the first one is ready. `kvass` installs shards of a Prometheus that scrape all tenants of the meta cluster.
+# What to install. `tenants`: TenantClusters, and ClusterScalers in dry-run mode. `autopilot`: a ScalingPolicy that
+# activates the ClusterScalers of the namespace; install it as a second release once the tenants are ready. `kvass`:
+# Prometheus shards that scrape all tenants of the meta cluster.
 stage: tenants
 
-# Of each tenant that says nothing else. Flags (`extraArgs`) add up by their names, other lists are replaced as a whole.
+# Defaults for every tenant. `extraArgs` are merged by flag name; other lists are replaced.
 defaults:
-  # One of `presets`. It goes before `spec`, and what the tenant itself says before both.
+  # A key of `presets`. The preset overrides `defaults.spec`, and a tenant's own `spec` overrides both.
   preset: small
+  # Labels on each TenantCluster and ClusterScaler.
   labels: {}
-  # Of TenantClusters: docs/concepts/tenants.md.
+  # TenantCluster spec; see docs/reference/api.md.
   spec: {}
-  # Of ClusterScalers: docs/reference/clusterscaler.md.
+  # ClusterScaler spec; see docs/reference/api.md.
   scaler: {}
 
-# Specs of TenantClusters by the size that their clusters will have. Sizes of pods are not among them: those are decided. A tenant cannot go from one to another that has other
-# `etcd.members` or `etcd.storage`, which are for life: keep its preset, and write what else is to change into its `spec`.
+# TenantCluster specs by expected cluster size. They do not set pod resources, which the ClusterScaler decides.
+# `etcd.members` and `etcd.storage` are immutable, so a tenant cannot switch to a preset in which they differ: keep its
+# preset and set the other changes in its `spec`.
 presets:
-  # Up to 100 nodes: as TenantClusters are by themselves.
+  # Up to 100 nodes: the TenantCluster defaults.
   small: {}
   # Up to 500 nodes.
   medium:
@@ -67,35 +71,39 @@ presets:
       - {name: kube-api-qps, value: "300"}
       - {name: kube-api-burst, value: "300"}
 
-# By name, each with `preset`, `labels`, `spec` and `scaler` as `defaults` has them. One that is taken out stays in the cluster until somebody deletes it there.
+# Tenants by name, each with `preset`, `labels`, `spec` and `scaler` as in `defaults`. Removing an entry does not delete
+# the tenant.
 tenants: {}
 
-# Specs of ScalingPolicies of the namespace, by name: docs/reference/scalingpolicy.md.
+# ScalingPolicy specs for the namespace, by name; see docs/reference/api.md.
 policies: {}
 
-# What the stage `autopilot` installs.
+# Settings of the `autopilot` stage.
 autopilot:
+  # Scaling mode for the namespace.
   mode: {up: Auto, down: DryRun}
 
-# What the stage `kvass` installs.
+# Settings of the `kvass` stage.
 kvass:
-  # That of kvass; docs/getting-started/install.md says how to make it.
+  # The kvass image; see docs/getting-started/install.md. Required.
   image: ""
-  # Of Prometheus, from 3.0 on.
+  # The Prometheus image, version 3.0 or later.
   prometheus: quay.io/prometheus/prometheus:v3.14.0
-  # Names of Secrets in the release's namespace, for registries that need a login.
+  # Names of image pull Secrets in the release namespace.
   pullSecrets: []
   # Run the shards as user 65532. Set it to `false` on OpenShift, which assigns user and group IDs itself.
   fixedUserIDs: true
-  # 0 leaves their number to the coordinator: write that if the chart `metapilot` has `kvass.maxShards`, or each upgrade takes away what that has added.
+  # Number of shards. Set it to 0 if the `metapilot` chart sets `kvass.maxShards`; otherwise each upgrade removes the
+  # shards that the coordinator added.
   shards: 2
-  # Secret whose key `token` the coordinator knows, too.
+  # Secret with the token shared with the coordinator, in the key `token`.
   tokenSecret: kvass
-  # The prometheus.yml that one Prometheus would have. The label `shard` is for Thanos; if all shards write to one storage, write `external_labels: null`, and give the
-  # coordinator `--view=single` (`kvass.args` of the chart `metapilot`).
+  # The unsharded `prometheus.yml`. The external label `shard` is for Thanos. If all shards remote-write to one backend,
+  # set `external_labels: null` and add `--view=single` to `kvass.args` of the `metapilot` chart.
   config: {global: {scrape_interval: 30s, external_labels: {shard: "${POD_NAME}"}}, scrape_config_files: ["/tenants/*.yml"]}
-  # Of each shard; the default class if that is empty.
+  # Volume of each shard. An empty `class` uses the default StorageClass.
   storage: {class: "", size: 50Gi}
+  # Requests and limits of each Prometheus container.
   resources:
     requests: {cpu: 500m, memory: 2Gi}
     limits: {memory: 8Gi}

@@ -78,25 +78,49 @@ func TestAlertsFire(t *testing.T) {
 	}
 }
 
-// TestEachAlertHasItsRunbook, and no runbook is about an alert that is gone.
-func TestEachAlertHasItsRunbook(t *testing.T) {
-	raw, err := os.ReadFile("../../docs/operations/runbooks.md")
+// runbookPage returns a page of docs/ after checking that it has exactly one heading for each alert.
+func runbookPage(t *testing.T, name string) string {
+	t.Helper()
+	raw, err := os.ReadFile("../../docs/" + name)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var about, want []string
+	var headings, want []string
 	for _, found := range regexp.MustCompile(`(?m)^### (.+)$`).FindAllStringSubmatch(string(raw), -1) {
-		about = append(about, found[1])
+		headings = append(headings, found[1])
 	}
 	for _, a := range alerts(t) {
 		want = append(want, a.Alert)
-		if url := a.Annotations["runbook_url"]; !strings.HasSuffix(url, "/docs/operations/runbooks.md#"+strings.ToLower(a.Alert)) {
-			t.Errorf("%s has the runbook %q", a.Alert, url)
+	}
+	slices.Sort(headings)
+	slices.Sort(want)
+	if !slices.Equal(headings, want) {
+		t.Errorf("docs/%s has headings for\n%v\nbut the alerts are\n%v", name, headings, want)
+	}
+	return string(raw)
+}
+
+// Alerts that are already installed link to docs/runbooks.md, so both pages must resolve every alert.
+func TestEachAlertHasItsRunbook(t *testing.T) {
+	runbooks, index := runbookPage(t, "operations/runbooks.md"), runbookPage(t, "runbooks.md")
+	for _, a := range alerts(t) {
+		link := "operations/runbooks.md#" + strings.ToLower(a.Alert)
+		if url := a.Annotations["runbook_url"]; !strings.HasSuffix(url, "/docs/"+link) {
+			t.Errorf("%s has the runbook_url %q", a.Alert, url)
+		}
+		if !strings.Contains(section(index, a.Alert), "("+link+")") {
+			t.Errorf("docs/runbooks.md does not link %s to %s", a.Alert, link)
+		}
+		for _, part := range []string{"**Meaning.**", "**Impact.**", "**Diagnosis.**", "**Remedy.**"} {
+			if !strings.Contains(section(runbooks, a.Alert), part) {
+				t.Errorf("the runbook of %s lacks %s", a.Alert, part)
+			}
 		}
 	}
-	slices.Sort(about)
-	slices.Sort(want)
-	if !slices.Equal(about, want) {
-		t.Errorf("runbooks are about\n%v\nand alerts are\n%v", about, want)
-	}
+}
+
+func section(page, heading string) string {
+	_, text, _ := strings.Cut(page, "\n### "+heading+"\n")
+	text, _, _ = strings.Cut(text, "\n##")
+	return text
 }

@@ -45,12 +45,24 @@ func TestAPIServerTakesTheCharts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	prometheus, err := os.ReadFile("testdata/values/prometheus.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
 	everything := values(t, string(all))
 	delete(everything, "monitoring") // its kinds are the Prometheus operator's
 	for _, of := range []struct {
 		chart  string
 		values map[string]any
-	}{{Kinds, nil}, {Metapilot, values(t, "images: {repository: example.org}")}, {Metapilot, everything}, {Region, values(t, tenants)}, {Region, values(t, "stage: autopilot")}, {Region, values(t, "{stage: kvass, kvass: {image: example.org/kvass}}")}} {
+	}{
+		{Kinds, nil},
+		{Metapilot, values(t, "images: {repository: example.org}")},
+		{Metapilot, everything},
+		{Metapilot, values(t, string(prometheus))},
+		{Region, values(t, tenants)},
+		{Region, values(t, "stage: autopilot")},
+		{Region, values(t, "{stage: kvass, kvass: {image: example.org/kvass}}")},
+	} {
 		made, err := Render(of.chart, namespace, component.DefaultVersion, of.values)
 		if err != nil {
 			t.Fatal(err)

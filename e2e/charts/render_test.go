@@ -118,13 +118,13 @@ func TestUserIDsCanBeLeftToOpenShift(t *testing.T) {
 
 func TestWrongValuesAreSaid(t *testing.T) {
 	for given, want := range map[string]string{
-		`{}`: `set images.repository to the registry and folder that you have pushed the images to`,
+		`{}`: `set images.repository to the registry and path of the Metapilot images`,
 		`{images: {repository: a}, clusterscaler: {enabled: false}}`:      `at '': additional properties 'clusterscaler' not allowed`,
 		`{images: {repository: a}, clusterScaler: {replica: 1}}`:          `at '/clusterScaler': additional properties 'replica' not allowed`,
 		`{images: {repository: a}, masterOperator: {kvass: 1}}`:           `at '/masterOperator': additional properties 'kvass' not allowed`,
 		`{images: {repository: a/}}`:                                      `at '/images/repository': 'a/' does not match pattern '[^/]$|^$'`,
 		`{images: {repository: a}, masterOperator: {replicas: "2"}}`:      `at '/masterOperator/replicas': got string, want integer`,
-		`{images: {repository: a}, kvass: {enabled: true}}`:               `kvass.configMap: name the ConfigMap that has your prometheus.yml`,
+		`{images: {repository: a}, kvass: {enabled: true}}`:               `kvass.configMap is required: set it to the ConfigMap that contains prometheus.yml`,
 		`{images: {repository: a}, clusterScaler: {resources: {cpu: 1}}}`: `at '/clusterScaler/resources': additional properties 'cpu' not allowed`,
 	} {
 		_, err := Render(Metapilot, "metapilot-system", component.DefaultVersion, values(t, given))

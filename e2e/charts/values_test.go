@@ -38,7 +38,7 @@ func readmeHasEveryValue(t *testing.T, chart string) {
 		t.Fatalf("%s has no line %q", readme, begins)
 	}
 	table := &strings.Builder{}
-	table.WriteString("| value | default | |\n|---|---|---|\n")
+	table.WriteString("| Value | Default | Description |\n|---|---|---|\n")
 	rows(t, table, document.Content[0], "")
 	mustBe(t, readme, above+begins+table.String())
 }

@@ -7,7 +7,9 @@ groups:
     labels:
       severity: critical
     annotations:
-      summary: No cluster-scaler is scraped. A tenant that is OOM-killed stays at its size.
+      summary: The cluster-scaler is down or not being scraped.
+      description: >-
+        No cluster-scaler metrics for 5 minutes. While it is down, OOM-killed components are not scaled up.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotscalerdown
   - alert: MetapilotGrowthHeld
     expr: metapilot_scaler_held{guard!~"cause|tolerance|hpa"} == 1
@@ -15,7 +17,12 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: '{{ $labels.component }} of {{ $labels.namespace }}/{{ $labels.name }} needs more than it has, and guard {{ $labels.guard }} holds it.'
+      summary: >-
+        Scale-up of {{ $labels.component }} in {{ $labels.namespace }}/{{ $labels.name }} is blocked by guard
+        {{ $labels.guard }}.
+      description: >-
+        The scale-up has been blocked for 10 minutes. Run metapilot -n {{ $labels.namespace }} explain
+        {{ $labels.name }} for the reason.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotgrowthheld
   - alert: MetapilotOOMKillsRepeat
     expr: sum by (component) (increase(metapilot_scaler_oom_kills_total[30m])) > 5
@@ -23,7 +30,10 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: '{{ $labels.component }} was OOM-killed {{ $value | humanize }} times within half an hour.'
+      summary: >-
+        {{ $labels.component }} was OOM-killed {{ $value | humanize }} times in the last 30 minutes.
+      description: >-
+        The count covers all tenants. Either many tenants are affected, or one cannot be scaled up far enough.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotoomkillsrepeat
   - alert: MetapilotFleetStopped
     expr: metapilot_scaler_fleet_stopped == 1
@@ -31,7 +41,10 @@ groups:
     labels:
       severity: critical
     annotations:
-      summary: Many tenants fail their probe, or of most nobody knows. Nothing is made smaller.
+      summary: Scale-down is suspended fleet-wide because tenant API probes are failing or have no result.
+      description: >-
+        Probes failed for at least 10% of tenants (two or more), or over half have no probe result. Scale-up
+        continues.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotfleetstopped
   - alert: MetapilotFleetDownsStopped
     expr: metapilot_scaler_fleet_downs_stopped == 1
@@ -39,5 +52,7 @@ groups:
     labels:
       severity: info
     annotations:
-      summary: Nothing shrinks in group {{ $labels.group }}, because too many steps down were taken back.
+      summary: Scale-down is suspended in group {{ $labels.group }} after too many rollbacks.
+      description: >-
+        The rollback budget (regrets) has been exceeded for an hour. Group * is the whole fleet. Scale-up continues.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotfleetdownsstopped

@@ -9,7 +9,9 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: No coordinator of kvass leads. Shards scrape on, and new targets wait.
+      summary: No kvass coordinator is the leader.
+      description: >-
+        Shards keep scraping their targets, but new targets and those of a failed shard are not assigned.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassnoleader
   - alert: KvassTargetsUncovered
     expr: >-
@@ -19,7 +21,9 @@ groups:
     labels:
       severity: critical
     annotations:
-      summary: 'Targets that no shard scrapes: {{ $value }}.'
+      summary: >-
+        Targets not assigned to any shard: {{ $value }}.
+      description: Some targets have been unassigned for 5 minutes. Their metrics are not being collected.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvasstargetsuncovered
   - alert: KvassTargetsNotConfirmed
     expr: >-
@@ -29,7 +33,11 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: 'Targets that their shards have not scraped yet: {{ $value }}.'
+      summary: >-
+        Assigned targets that their shards have not scraped yet: {{ $value }}.
+      description: >-
+        Some assignments have been unconfirmed for 10 minutes. A moving target is still scraped by its old shard; a
+        new one is not scraped.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvasstargetsnotconfirmed
   - alert: KvassShardsLost
     expr: >-
@@ -39,5 +47,7 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: 'Shards that do not answer: {{ $value }}. Others scrape their targets.'
+      summary: >-
+        Shards that do not respond to the coordinator: {{ $value }}.
+      description: Their targets are reassigned to other shards, as far as capacity allows.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassshardslost

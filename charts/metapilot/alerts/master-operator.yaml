@@ -7,7 +7,10 @@ groups:
     labels:
       severity: critical
     annotations:
-      summary: No master-operator is scraped. Tenants run on, and nothing mends them.
+      summary: The master-operator is down or not being scraped.
+      description: >-
+        No master-operator metrics for 5 minutes. While it is down, tenants keep running but are not repaired or
+        resized, and certificates are not renewed.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotoperatordown
   - alert: MetapilotOperatorFailing
     expr: >-
@@ -17,7 +20,9 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: More than a fifth of what the master-operator does for {{ $labels.controller }} fails.
+      summary: More than 20% of the reconciles of controller {{ $labels.controller }} are failing.
+      description: >-
+        The master-operator has had this error rate for 15 minutes. Changes to the affected tenants are delayed.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotoperatorfailing
   - alert: MetapilotTenantNotReady
     expr: metapilot_tenant_ready == 0
@@ -25,7 +30,10 @@ groups:
     labels:
       severity: critical
     annotations:
-      summary: Tenant {{ $labels.namespace }}/{{ $labels.name }} cannot be used.
+      summary: Tenant {{ $labels.namespace }}/{{ $labels.name }} is not usable.
+      description: >-
+        Its control plane has failed health checks for 10 minutes. Run metapilot -n {{ $labels.namespace }} status
+        {{ $labels.name }} for the cause.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilottenantnotready
   - alert: MetapilotTenantCertificateEnds
     expr: metapilot_tenant_certificate_not_after_timestamp_seconds - time() < 2 * 86400
@@ -33,5 +41,8 @@ groups:
     labels:
       severity: critical
     annotations:
-      summary: A certificate of tenant {{ $labels.namespace }}/{{ $labels.name }} ends in {{ $value | humanizeDuration }}.
+      summary: >-
+        A certificate of tenant {{ $labels.namespace }}/{{ $labels.name }} expires in {{ $value | humanizeDuration }}.
+      description: >-
+        The master-operator has not renewed it. When it expires, the component that uses it can no longer connect.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilottenantcertificateends

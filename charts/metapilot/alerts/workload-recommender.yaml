@@ -9,7 +9,10 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: The workload-recommender has not looked at usage for ten minutes.
+      summary: The workload-recommender has not collected usage for 10 minutes.
+      description: >-
+        It is down, stuck or not being scraped. Stale WorkloadProfiles block scale-down; scale-up for OOM kills and
+        utilization continues.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotrecommendersilent
   - alert: MetapilotRecommenderBlind
     expr: >-
@@ -19,5 +22,6 @@ groups:
     labels:
       severity: warning
     annotations:
-      summary: The workload-recommender looks for usage and gets no sample that it can use.
+      summary: The workload-recommender is running but receives no valid usage samples.
+      description: Its sources return errors, no data or invalid data. Stale WorkloadProfiles block scale-down.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotrecommenderblind

@@ -1,6 +1,13 @@
 {{/*
-What every program has in common. The templates take a dictionary: root (the chart's context), name (of the program's objects), image (name of its image),
-values (its own), args (before those of its values), port (name and number of the one that serves metrics), healthPort (the one that probes ask); and if it has them: init (containers), volumes, mounts.
+Templates shared by all components. They take a dictionary:
+  root        the chart's context
+  name        the name of the component's objects
+  image       the name of its image
+  values      its section of the values
+  args        flags that precede values.args
+  port        name and number of the metrics port
+  healthPort  name of the port for probes
+  init, volumes, mounts (optional)  init containers, volumes and volume mounts
 */}}
 
 {{- define "metapilot.labels" -}}
@@ -19,7 +26,7 @@ labels:
 {{- else if $images.repository -}}
 {{ $images.repository }}/{{ .image }}:{{ $images.tag | default .root.Chart.AppVersion }}
 {{- else -}}
-{{ fail (printf "there is no image of %s: set images.repository to the registry and folder that you have pushed the images to" .image) }}
+{{ fail (printf "no image is configured for %s: set images.repository to the registry and path of the Metapilot images" .image) }}
 {{- end -}}
 {{- end }}
 
@@ -44,13 +51,13 @@ spec:
       app.kubernetes.io/name: {{ .name }}
   template:
     metadata:
-      labels: # and no version: with another one all pods would be replaced
+      labels: # no chart version, so that a chart upgrade alone replaces no pods
         app.kubernetes.io/name: {{ .name }}
         app.kubernetes.io/part-of: metapilot
     spec:
       {{- include "metapilot.pod" . | nindent 6 }}
 ---
-# One of several is always left, and one alone does not hold up a drain.
+# maxUnavailable keeps one of several replicas running, and does not block a drain with a single replica.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -146,7 +153,7 @@ topologySpreadConstraints:
       app.kubernetes.io/name: {{ .name }}
 {{- end }}
 
-{{/* Lets one of several work. */}}
+{{/* RBAC for leader election. */}}
 {{- define "metapilot.leader" }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -175,7 +182,7 @@ subjects:
   namespace: {{ .root.Release.Namespace }}
 {{- end }}
 
-{{/* Binds a cluster role of the program's name to it. */}}
+{{/* Binds the component's ClusterRole to its ServiceAccount. */}}
 {{- define "metapilot.binding" }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -192,7 +199,7 @@ subjects:
   namespace: {{ .root.Release.Namespace }}
 {{- end }}
 
-{{/* Who reaches the program, and how. */}}
+{{/* Service, NetworkPolicy and ServiceMonitor. */}}
 {{- define "metapilot.reached" }}
 apiVersion: v1
 kind: Service
@@ -209,7 +216,7 @@ spec:
     targetPort: {{ .port.name }}
 {{- if .root.Values.networkPolicy.enabled }}
 ---
-# Probes of the kubelet are always let through.
+# NetworkPolicies do not affect the kubelet's probes.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -247,12 +254,21 @@ spec:
       app.kubernetes.io/name: {{ .name }}
   endpoints:
   - port: {{ .port.name }}
-    honorLabels: true # metrics of tenants have a namespace of their own
+    honorLabels: true # keeps the tenant's namespace label
     {{- with .token }}
     authorization:
       credentials:
         name: {{ . }}
         key: token
     {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The logging flags of the three controllers, as a YAML list. Takes the chart's context. */}}
+{{- define "metapilot.logArgs" }}
+{{- range $name, $value := .Values.log }}
+{{- if $value }}
+- --log-{{ $name }}={{ $value }}
+{{- end }}
 {{- end }}
 {{- end }}

@@ -1,7 +1,8 @@
 {{- with .Values.clusterScaler }}
 {{- if .enabled }}
 {{- $account := printf "--kubelet-metrics-account=%s/cluster-scaler-kubelets" $.Release.Namespace }}
-{{- $program := dict "root" $ "name" "cluster-scaler" "image" "cluster-scaler" "values" . "args" (list $account)
+{{- $args := concat (list $account) (include "metapilot.logArgs" $ | fromYamlArray) }}
+{{- $program := dict "root" $ "name" "cluster-scaler" "image" "cluster-scaler" "values" . "args" $args
   "port" (dict "name" "metrics" "number" 8080) "healthPort" "health" }}
 {{- $kubelets := merge (dict "name" "cluster-scaler-kubelets") $program }}
 {{- include "metapilot.program" $program }}
@@ -26,15 +27,15 @@ rules:
 - {apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [list, watch]}
 - {apiGroups: [apps], resources: [deployments, statefulsets], verbs: [get, list, watch]}
 - {apiGroups: [metrics.k8s.io], resources: [pods], verbs: [get, list]}
-# The certificates by which tenants are probed and metrics of their API servers are read, and nothing else of them.
+# Only the client certificates for probing tenants and scraping their API servers.
 - {apiGroups: [""], resources: [secrets], resourceNames: [cluster-scaler-probes, cluster-scaler], verbs: [get]}
-# SystemOOM events of nodes tell a node-wide OOM from one at a container's limit.
+# SystemOOM events distinguish a node-wide OOM kill from one at a container's limit.
 - {apiGroups: [""], resources: [events], verbs: [list, watch]}
 - {apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch, update]}
 ---
 {{- include "metapilot.binding" $program }}
 ---
-# Sizes of tenants' pods are written by the master-operator, those of other workloads by whoever scales them. A RoleBinding gives this right in one namespace.
+# Needed only for plain workloads; the master-operator resizes tenant pods. A RoleBinding grants it in one namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -50,7 +51,7 @@ rules:
 {{- include "metapilot.binding" (merge (dict "name" "cluster-scaler-workloads" "account" "cluster-scaler") $program) }}
 {{- end }}
 ---
-# Kubelets are asked with tokens of an account that may do nothing else, so that whoever takes the place of a kubelet gets nothing.
+# Kubelets are scraped with tokens of this account, so a compromised kubelet gains only read access to node metrics.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -69,7 +70,7 @@ rules:
 ---
 {{- include "metapilot.binding" $kubelets }}
 ---
-# Tokens of that account are made here, and reports on the fleet are written here and nowhere else.
+# Token requests for that account and FleetReports are limited to the release namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

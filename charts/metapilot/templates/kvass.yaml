@@ -1,9 +1,9 @@
 {{- with .Values.kvass }}
 {{- if .enabled }}
-{{- $config := required "kvass.configMap: name the ConfigMap that has your prometheus.yml" .configMap }}
-{{- $token := required "kvass.tokenSecret: name the Secret that has the sidecars' token as its key \"token\"" .tokenSecret }}
+{{- $config := required "kvass.configMap is required: set it to the ConfigMap that contains prometheus.yml" .configMap }}
+{{- $token := required "kvass.tokenSecret is required: set it to the Secret with the sidecars' token in the key \"token\"" .tokenSecret }}
 {{- $sets := .statefulSets }}
-{{- if not $sets }}{{ fail "kvass.statefulSets: name the StatefulSets whose pods are the shards" }}{{ end }}
+{{- if not $sets }}{{ fail "kvass.statefulSets is required: list the StatefulSets whose pods are the shards" }}{{ end }}
 {{- $args := list "coordinator" "--config.file=/etc/prometheus/prometheus.yml" "--access.token-file=/etc/kvass/token" "--web.listen-address=:9096"
   (printf "--leader.lease=%s/kvass" $.Release.Namespace) (printf "--shards.namespace=%s" $.Release.Namespace) (printf "--shards.statefulset=%s" (join "," $sets)) }}
 {{- if .maxShards }}
@@ -55,7 +55,7 @@ subjects:
   namespace: {{ $.Release.Namespace }}
 {{- if .tenants }}
 ---
-# The certificates that may read metrics of tenants, and nothing else of them. Shards need this role, too.
+# Only the client certificates for scraping tenants. The shards need this role too.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -80,7 +80,7 @@ subjects:
 {{- end }}
 {{- if or .tenants .kubernetesDiscovery }}
 ---
-# What kubernetes_sd_configs look at.
+# For kubernetes_sd_configs.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -100,7 +100,10 @@ rules:
 {{- end }}
 {{- end }}
 
-{{/* Keep the scrape configurations of all tenants in /tenants. All are there before the coordinator starts: it would take those that are not for gone. */}}
+{{/*
+Init containers that maintain the tenants' scrape configurations in /tenants. The first writes all of them before the
+coordinator starts, which would otherwise treat missing tenants as deleted.
+*/}}
 {{- define "metapilot.tenants" }}
 {{- range $name, $args := dict "first-tenants" (list "tenants" "--folder=/tenants" "--once") "tenants" (list "tenants" "--folder=/tenants") }}
 - name: {{ $name }}

@@ -10,6 +10,7 @@
 {{- if not (dig "fixedUserIDs" true $.Values.pods) }}
 {{- $args = append $args "--fixed-user-ids=false" }}
 {{- end }}
+{{- $args = concat $args (include "metapilot.logArgs" $ | fromYamlArray) }}
 {{- $program := dict "root" $ "name" "master-operator" "image" "master-operator" "values" . "args" $args
   "port" (dict "name" "metrics" "number" 8080) "healthPort" "health" }}
 {{- include "metapilot.program" $program }}
@@ -29,7 +30,7 @@ rules:
 # For dry runs of replacement pods, and for the preflight pod that tries a new image of etcd.
 - {apiGroups: [""], resources: [pods], verbs: [create]}
 - {apiGroups: [""], resources: [resourcequotas, limitranges], verbs: [get, list, watch]}
-# A StatefulSet reports refused pods only in events.
+# A StatefulSet reports rejected pods only in events.
 - {apiGroups: [""], resources: [events], verbs: [list]}
 - {apiGroups: [""], resources: [pods/resize], verbs: [patch]}
 - {apiGroups: [""], resources: [persistentvolumes], verbs: [get, list]}

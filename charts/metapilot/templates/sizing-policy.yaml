@@ -1,13 +1,13 @@
 {{- /*
-"true" if the admission policy sizes tenants' pods, "false" if sizes are in their templates. The master-operator is told
-which. Changing it restarts resized tenants, so "auto" keeps what an installed master-operator was told.
+"true" if the admission policy sizes tenants' pods, "false" if sizes are in their templates. The master-operator gets
+the result as a flag. Changing it restarts resized tenants, so "auto" keeps the setting of an installed master-operator.
 */}}
 {{- define "metapilot.sizing" -}}
 {{- $served := semverCompare ">=1.36-0" .Capabilities.KubeVersion.Version -}}
 {{- $mode := .Values.masterOperator.sizingPolicy | default "auto" -}}
 {{- $use := and $served (ne $mode "disabled") -}}
 {{- if and (eq $mode "enabled") (not $served) -}}
-{{- fail (printf "masterOperator.sizingPolicy=enabled needs Kubernetes 1.36 or later, and this is %s: set it to auto or disabled" .Capabilities.KubeVersion.Version) -}}
+{{- fail (printf "masterOperator.sizingPolicy=enabled requires Kubernetes 1.36 or later, but the cluster runs %s: set it to auto or disabled" .Capabilities.KubeVersion.Version) -}}
 {{- else if eq $mode "auto" -}}
 {{- range lookup "apps/v1" "Deployment" .Release.Namespace "master-operator" | dig "spec" "template" "spec" "containers" list -}}
 {{- if has "--sizing-policy=false" (.args | default list) }}{{ $use = false }}{{ end -}}
@@ -22,8 +22,8 @@ An earlier release's policy read ConfigMap "sizing". Where it is installed, that
 that the new master-operator has not annotated yet, so that no pod gets the preset during the upgrade.
 */}}
 {{- $fallback := lookup "admissionregistration.k8s.io/v1" "MutatingAdmissionPolicy" "" "sizing.metapilot.io" | dig "spec" "paramKind" dict }}
-# Gives every pod of a tenant's component, at its creation, the size in the annotations of its namespace: whoever creates the pod,
-# and while no program of Metapilot runs. It stays when the release is uninstalled, because tenants do.
+# Sets the resources of each new tenant pod from the annotations of its namespace, even while Metapilot is down.
+# Like the tenants, it is kept when the release is uninstalled.
 # Sizes do not come from ConfigMap parameters: once the last policy that uses those is deleted, kube-apiserver serves
 # stale ones until it restarts (kubernetes/kubernetes#130887).
 apiVersion: admissionregistration.k8s.io/v1
@@ -62,7 +62,7 @@ spec:
   - {name: softLimit, expression: "variables.key + '.gomemlimit'"}
   mutations:
   - patchType: ApplyConfiguration
-    # Every size has requests of both and a limit of memory (plan/size.go). No optional entries in the maps: kube-apiserver 1.36.3 panics when
+    # Every size has both requests and a memory limit (plan/size.go). No optional entries in the maps: kube-apiserver 1.36.3 panics when
     # it validates a map literal whose entries are all optional (cel-go v0.26.0, homogeneousAggregateLiteralValidator).
     applyConfiguration:
       expression: >-
@@ -78,7 +78,7 @@ spec:
           }}
         )}}
   - patchType: ApplyConfiguration
-    # A Go program learns its soft limit at its start, so it goes with the size.
+    # GOMEMLIMIT is read at startup, so it is set together with the size.
     applyConfiguration:
       expression: >-
         Object{spec: Object.spec{containers: object.spec.containers.filter(c, c.name == variables.component && variables.softLimit in variables.sizes).map(c,

@@ -1,6 +1,9 @@
 {{- with .Values.workloadRecommender }}
 {{- if .enabled }}
-{{- $program := dict "root" $ "name" "workload-recommender" "image" "workload-recommender" "values" . "args" list
+{{- $prometheus := include "metapilot.prometheus" . | fromJson }}
+{{- $args := concat $prometheus.args (include "metapilot.logArgs" $ | fromYamlArray) }}
+{{- $program := dict "root" $ "name" "workload-recommender" "image" "workload-recommender" "values" . "args" $args
+  "volumes" $prometheus.volumes "mounts" $prometheus.mounts
   "port" (dict "name" "metrics" "number" 8080) "healthPort" "health" }}
 {{- include "metapilot.program" $program }}
 ---

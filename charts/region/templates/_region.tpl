@@ -1,14 +1,14 @@
-{{- /* Labels of an object: those of the release, of all tenants, and its own. */}}
+{{- /* An object's labels: the chart's labels value, its own, and the release's. */}}
 {{- define "region.labels" -}}
 {{- $own := dict "app.kubernetes.io/managed-by" .root.Release.Service "app.kubernetes.io/part-of" "metapilot-region" -}}
 {{- mergeOverwrite (dict) .root.Values.labels (.labels | default dict) $own | toYaml -}}
 {{- end }}
 
-{{- /* Spec of a tenant's TenantCluster: what all say, then its preset, then itself. Flags add up by their names. */}}
+{{- /* A TenantCluster spec: the defaults, then the preset, then the tenant's spec. extraArgs are merged by name. */}}
 {{- define "region.tenant" -}}
 {{- $preset := .tenant.preset | default .root.Values.defaults.preset -}}
 {{- if not (hasKey .root.Values.presets $preset) -}}
-{{- fail (printf "tenants.%s.preset: there is no preset %s: write one of %s" .name $preset (keys .root.Values.presets | sortAlpha | join ", ")) -}}
+{{- fail (printf "tenants.%s.preset: unknown preset %s: must be one of %s" .name $preset (keys .root.Values.presets | sortAlpha | join ", ")) -}}
 {{- end -}}
 {{- $layers := list .root.Values.defaults.spec (get .root.Values.presets $preset) (.tenant.spec | default dict) -}}
 {{- $spec := dict -}}

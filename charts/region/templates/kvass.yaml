@@ -1,6 +1,6 @@
 {{- if eq .Values.stage "kvass" }}
 {{- with .Values.kvass }}
-{{- $image := required "kvass.image: name the image of kvass that you have pushed" .image }}
+{{- $image := required "kvass.image is required: set it to the kvass image in your registry" .image }}
 {{- $labels := include "region.labels" (dict "root" $) }}
 {{- $select := "{app.kubernetes.io/name: prometheus, app.kubernetes.io/part-of: metapilot-region}" }}
 {{- $safe := "{allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}" }}
@@ -30,7 +30,7 @@ metadata:
   labels:
     {{- $labels | nindent 4 }}
 rules:
-# The certificates that may read metrics of tenants, and nothing else of them.
+# Only the client certificates for scraping tenants.
 - {apiGroups: [""], resources: [secrets], resourceNames: [cluster-scaler], verbs: [list, watch]}
 - {apiGroups: [""], resources: [pods], verbs: [get, list, watch]}
 ---
@@ -44,7 +44,7 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: metapilo
 subjects:
 - {kind: ServiceAccount, name: prometheus, namespace: {{ $.Release.Namespace }}}
 ---
-# Gives each shard the name by which the coordinator finds it, also while it starts.
+# Gives each shard a DNS name for the coordinator, even before the shard is ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -86,11 +86,11 @@ spec:
         {{- end }}
       {{- end }}
       securityContext: {runAsNonRoot: true, {{ if dig "fixedUserIDs" true . }}runAsUser: 65532, fsGroup: 65532, {{ end }}seccompProfile: {type: RuntimeDefault}}
-      # Linux counts the inotify instances of a user on a whole node, and all shards are the same one.
+      # Linux limits inotify instances per user and node, and all shards run as the same user.
       topologySpreadConstraints:
       - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {{ $select }}}}
       initContainers:
-      # Prometheus starts when all tenants are known: it would take those that are not for gone.
+      # Writes all tenants' scrape configurations before Prometheus starts.
       - name: first-tenants
         image: {{ $image }}
         args: [tenants, --folder=/tenants, --once]
@@ -102,7 +102,8 @@ spec:
         args: [tenants, --folder=/tenants]
         securityContext: {{ $safe }}
         volumeMounts: [{name: tenants, mountPath: /tenants}]
-      # What it writes is on the volume, so that a pod in the place of another starts with the last good configuration while the ConfigMap has one that Prometheus refuses.
+      # Writes to the persistent volume, so that a replacement pod starts with the last valid configuration even if
+      # the ConfigMap is invalid.
       - name: sidecar
         image: {{ $image }}
         restartPolicy: Always

@@ -1,11 +1,11 @@
 {{- if eq .Values.stage "tenants" }}
-# Holds until there is a policy with more to say: that of the stage autopilot, or one of the values.
+# Keeps the namespace in dry-run mode until a higher-priority policy, such as that of the autopilot stage, overrides it.
 apiVersion: metapilot.io/v1alpha1
 kind: ScalingPolicy
 metadata:
   name: bring-up
   namespace: {{ .Release.Namespace }}
-  # Tenants and their scalers stay when the release goes, and must not begin to act by that.
+  # Kept on uninstall, like the ClusterScalers, which would otherwise leave dry-run mode.
   annotations: {helm.sh/resource-policy: keep}
   labels:
     {{- include "region.labels" (dict "root" .) | nindent 4 }}

@@ -7,7 +7,7 @@ kind: TenantCluster
 metadata:
   name: {{ $name }}
   namespace: {{ $.Release.Namespace }}
-  # Whoever takes a tenant out of Git by mistake has not deleted it.
+  # Removing a tenant from Git by mistake must not delete it.
   annotations: {helm.sh/resource-policy: keep}
   labels:
     {{- $labels | nindent 4 }}

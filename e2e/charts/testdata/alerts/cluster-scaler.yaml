@@ -20,7 +20,9 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, namespace: fleet, name: full, component: etcd, guard: bounds}
       exp_annotations:
-        summary: etcd of fleet/full needs more than it has, and guard bounds holds it.
+        summary: Scale-up of etcd in fleet/full is blocked by guard bounds.
+        description: >-
+          The scale-up has been blocked for 10 minutes. Run metapilot -n fleet explain full for the reason.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotgrowthheld
   - {alertname: MetapilotOOMKillsRepeat, eval_time: 23m, exp_alerts: []}
   - alertname: MetapilotOOMKillsRepeat
@@ -28,7 +30,9 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, component: etcd}
       exp_annotations:
-        summary: etcd was OOM-killed 30 times within half an hour.
+        summary: etcd was OOM-killed 30 times in the last 30 minutes.
+        description: >-
+          The count covers all tenants. Either many tenants are affected, or one cannot be scaled up far enough.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotoomkillsrepeat
 - name: the fleet stands still, and then the scaler is gone
   interval: 1m
@@ -42,19 +46,26 @@ tests:
     exp_alerts:
     - exp_labels: {severity: critical}
       exp_annotations:
-        summary: Many tenants fail their probe, or of most nobody knows. Nothing is made smaller.
+        summary: Scale-down is suspended fleet-wide because tenant API probes are failing or have no result.
+        description: >-
+          Probes failed for at least 10% of tenants (two or more), or over half have no probe result. Scale-up
+          continues.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotfleetstopped
   - alertname: MetapilotFleetDownsStopped
     eval_time: 80m
     exp_alerts:
     - exp_labels: {severity: info, group: gold}
       exp_annotations:
-        summary: Nothing shrinks in group gold, because too many steps down were taken back.
+        summary: Scale-down is suspended in group gold after too many rollbacks.
+        description: >-
+          The rollback budget (regrets) has been exceeded for an hour. Group * is the whole fleet. Scale-up continues.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotfleetdownsstopped
   - alertname: MetapilotScalerDown
     eval_time: 100m
     exp_alerts:
     - exp_labels: {severity: critical, controller: clusterscaler}
       exp_annotations:
-        summary: No cluster-scaler is scraped. A tenant that is OOM-killed stays at its size.
+        summary: The cluster-scaler is down or not being scraped.
+        description: >-
+          No cluster-scaler metrics for 5 minutes. While it is down, OOM-killed components are not scaled up.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotscalerdown

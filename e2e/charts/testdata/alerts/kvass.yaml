@@ -21,7 +21,9 @@ tests:
     exp_alerts:
     - exp_labels: {severity: critical, instance: a, stage: uncovered}
       exp_annotations:
-        summary: 'Targets that no shard scrapes: 7.'
+        summary: >-
+          Targets not assigned to any shard: 7.
+        description: Some targets have been unassigned for 5 minutes. Their metrics are not being collected.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvasstargetsuncovered
   - {alertname: KvassTargetsNotConfirmed, eval_time: 20m, exp_alerts: []}
   - alertname: KvassTargetsNotConfirmed
@@ -29,14 +31,20 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, instance: a}
       exp_annotations:
-        summary: 'Targets that their shards have not scraped yet: 3.'
+        summary: >-
+          Assigned targets that their shards have not scraped yet: 3.
+        description: >-
+          Some assignments have been unconfirmed for 10 minutes. A moving target is still scraped by its old shard; a
+          new one is not scraped.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvasstargetsnotconfirmed
   - alertname: KvassShardsLost
     eval_time: 20m
     exp_alerts:
     - exp_labels: {severity: warning, instance: a, state: lost}
       exp_annotations:
-        summary: 'Shards that do not answer: 1. Others scrape their targets.'
+        summary: >-
+          Shards that do not respond to the coordinator: 1.
+        description: Their targets are reassigned to other shards, as far as capacity allows.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassshardslost
   - alertname: KvassNoLeader
     eval_time: 40m
@@ -44,7 +52,9 @@ tests:
     - &none
       exp_labels: {severity: warning}
       exp_annotations:
-        summary: No coordinator of kvass leads. Shards scrape on, and new targets wait.
+        summary: No kvass coordinator is the leader.
+        description: >-
+          Shards keep scraping their targets, but new targets and those of a failed shard are not assigned.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassnoleader
 - name: there is no coordinator
   interval: 1m

@@ -19,7 +19,9 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning, controller: tenantcluster}
       exp_annotations:
-        summary: More than a fifth of what the master-operator does for tenantcluster fails.
+        summary: More than 20% of the reconciles of controller tenantcluster are failing.
+        description: >-
+          The master-operator has had this error rate for 15 minutes. Changes to the affected tenants are delayed.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotoperatorfailing
   - {alertname: MetapilotTenantNotReady, eval_time: 15m, exp_alerts: []}
   - alertname: MetapilotTenantNotReady
@@ -27,7 +29,9 @@ tests:
     exp_alerts:
     - exp_labels: {severity: critical, namespace: fleet, name: ill}
       exp_annotations:
-        summary: Tenant fleet/ill cannot be used.
+        summary: Tenant fleet/ill is not usable.
+        description: >-
+          Its control plane has failed health checks for 10 minutes. Run metapilot -n fleet status ill for the cause.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilottenantnotready
 - name: the operator ends
   interval: 1m
@@ -40,7 +44,10 @@ tests:
     exp_alerts:
     - exp_labels: {severity: critical, controller: tenantcluster}
       exp_annotations:
-        summary: No master-operator is scraped. Tenants run on, and nothing mends them.
+        summary: The master-operator is down or not being scraped.
+        description: >-
+          No master-operator metrics for 5 minutes. While it is down, tenants keep running but are not repaired or
+          resized, and certificates are not renewed.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotoperatordown
 - name: a certificate that ends in three days, of which two hours later are less than two left
   interval: 4m
@@ -54,5 +61,7 @@ tests:
     exp_alerts:
     - exp_labels: {severity: critical, namespace: fleet, name: old}
       exp_annotations:
-        summary: A certificate of tenant fleet/old ends in 1d 22h 0m 0s.
+        summary: A certificate of tenant fleet/old expires in 1d 22h 0m 0s.
+        description: >-
+          The master-operator has not renewed it. When it expires, the component that uses it can no longer connect.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilottenantcertificateends

@@ -16,7 +16,8 @@ tests:
     exp_alerts:
     - exp_labels: {severity: warning}
       exp_annotations:
-        summary: The workload-recommender looks for usage and gets no sample that it can use.
+        summary: The workload-recommender is running but receives no valid usage samples.
+        description: Its sources return errors, no data or invalid data. Stale WorkloadProfiles block scale-down.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotrecommenderblind
   - {alertname: MetapilotRecommenderBlind, eval_time: 90m, exp_alerts: []}
   - alertname: MetapilotRecommenderSilent
@@ -25,7 +26,10 @@ tests:
     - &silent
       exp_labels: {severity: warning}
       exp_annotations:
-        summary: The workload-recommender has not looked at usage for ten minutes.
+        summary: The workload-recommender has not collected usage for 10 minutes.
+        description: >-
+          It is down, stuck or not being scraped. Stale WorkloadProfiles block scale-down; scale-up for OOM kills and
+          utilization continues.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotrecommendersilent
 - name: it is not there
   interval: 1m

@@ -1,5 +1,5 @@
 ---
-# Probes of the kubelet are always let through.
+# NetworkPolicies do not affect the kubelet's probes.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -25,7 +25,7 @@ spec:
           matchLabels:
             kubernetes.io/metadata.name: monitoring
 ---
-# Probes of the kubelet are always let through.
+# NetworkPolicies do not affect the kubelet's probes.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -51,7 +51,7 @@ spec:
           matchLabels:
             kubernetes.io/metadata.name: monitoring
 ---
-# Probes of the kubelet are always let through.
+# NetworkPolicies do not affect the kubelet's probes.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -77,7 +77,7 @@ spec:
           matchLabels:
             kubernetes.io/metadata.name: monitoring
 ---
-# Probes of the kubelet are always let through.
+# NetworkPolicies do not affect the kubelet's probes.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -103,7 +103,7 @@ spec:
           matchLabels:
             kubernetes.io/metadata.name: monitoring
 ---
-# One of several is always left, and one alone does not hold up a drain.
+# maxUnavailable keeps one of several replicas running, and does not block a drain with a single replica.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -121,7 +121,7 @@ spec:
     matchLabels:
       app.kubernetes.io/name: cluster-scaler
 ---
-# One of several is always left, and one alone does not hold up a drain.
+# maxUnavailable keeps one of several replicas running, and does not block a drain with a single replica.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -139,7 +139,7 @@ spec:
     matchLabels:
       app.kubernetes.io/name: kvass
 ---
-# One of several is always left, and one alone does not hold up a drain.
+# maxUnavailable keeps one of several replicas running, and does not block a drain with a single replica.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -157,7 +157,7 @@ spec:
     matchLabels:
       app.kubernetes.io/name: master-operator
 ---
-# One of several is always left, and one alone does not hold up a drain.
+# maxUnavailable keeps one of several replicas running, and does not block a drain with a single replica.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -187,7 +187,7 @@ metadata:
     app.kubernetes.io/part-of: metapilot
     helm.sh/chart: metapilot-0.1.0
 ---
-# Kubelets are asked with tokens of an account that may do nothing else, so that whoever takes the place of a kubelet gets nothing.
+# Kubelets are scraped with tokens of this account, so a compromised kubelet gains only read access to node metrics.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -251,7 +251,7 @@ metadata:
     grafana_dashboard: "1"
 data:
   cluster-scaler.json: |-
-    {"editable":true,"graphTooltip":1,"panels":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"In the range that is shown.","fieldConfig":{"defaults":{"decimals":0,"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"orange","value":1}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":4,"x":0,"y":0},"id":1,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(increase(metapilot_scaler_oom_kills_total[$__range])) or vector(0)","legendFormat":"","refId":"A"}],"title":"OOM kills","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"In the range that is shown; until the container runs with it.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"orange","value":4},{"color":"red","value":10}]},"unit":"s"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":4,"y":0},"id":2,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.99, sum by (le) (increase(metapilot_scaler_reaction_seconds_bucket{source=\"oom\", until=\"effect\"}[$__range])))","legendFormat":"","refId":"A"}],"title":"From a kill to more memory, 99 %","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"metapilot explain says what would end it.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"orange","value":1}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":9,"y":0},"id":3,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(metapilot_scaler_held) or vector(0)","legendFormat":"","refId":"A"}],"title":"Changes that a guard holds","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"red","value":1}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":14,"y":0},"id":4,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max(metapilot_scaler_probe_failing)","legendFormat":"","refId":"A"}],"title":"Tenants that fail their probe","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"0 while many tenants do not answer, or of most nobody knows.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"red","value":null},{"color":"green","value":1}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":19,"y":0},"id":5,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"1 - max(metapilot_scaler_fleet_stopped)","legendFormat":"","refId":"A"}],"title":"The fleet may shrink","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Each has a ScalingRecord: metapilot records.","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":4},"id":6,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (decision) (increase(metapilot_scaler_decisions_total{dry_run=\"false\", decision!=\"Hold\"}[$__rate_interval]))","legendFormat":"{{decision}}","refId":"A"}],"title":"Sizes that were changed","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":4},"id":7,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (component) (increase(metapilot_scaler_oom_kills_total[$__rate_interval]))","legendFormat":"{{component}}","refId":"A"}],"title":"OOM kills","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"decision: written down; effect: all containers run with it.","fieldConfig":{"defaults":{"min":0,"unit":"s"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":12},"id":8,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.99, sum by (le, source, until) (rate(metapilot_scaler_reaction_seconds_bucket[$__rate_interval])))","legendFormat":"{{source}}, {{until}}","refId":"A"}],"title":"From what was seen to the size, 99 %","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":12},"id":9,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (decision) (increase(metapilot_scaler_decisions_total{dry_run=\"true\", decision!=\"Hold\"}[$__rate_interval]))","legendFormat":"{{decision}}","refId":"A"}],"title":"What a dry run would have changed","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"docs/reference/causes.md says what helps.","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":20},"id":10,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (cause) (metapilot_scaler_causes)","legendFormat":"{{cause}}","refId":"A"}],"title":"Causes of trouble","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":20},"id":11,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (guard) (metapilot_scaler_held)","legendFormat":"{{guard}}","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (guard) (increase(metapilot_scaler_holds_total[$__rate_interval]))","legendFormat":"{{guard}}: new","refId":"B"}],"title":"Changes that are held, by guard","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":28},"id":12,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max(metapilot_scaler_probe_tenants)","legendFormat":"asked","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max(metapilot_scaler_probe_failing)","legendFormat":"failing","refId":"B"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max(metapilot_scaler_probe_unknown)","legendFormat":"unknown","refId":"C"}],"title":"Tenants, asked from outside","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"In a second.","fieldConfig":{"defaults":{"min":0,"unit":"reqps"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":28},"id":13,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (result) (rate(metapilot_scaler_probes_total[$__rate_interval]))","legendFormat":"{{result}}","refId":"A"}],"title":"Answers to probes","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"waiting for their turn, open, or stopped: metapilot downs.","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":36},"id":14,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (state) (metapilot_scaler_fleet_candidates)","legendFormat":"{{state}}","refId":"A"}],"title":"Components that could be smaller","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Too much was taken back there; * is the whole fleet.","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":36},"id":15,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max by (group) (metapilot_scaler_fleet_downs_stopped)","legendFormat":"{{group}}","refId":"A"}],"title":"Groups in which nothing shrinks","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Of tenants' programs and kubelets, in a second.","fieldConfig":{"defaults":{"min":0,"unit":"reqps"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":44},"id":16,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (source, result) (rate(metapilot_scaler_questions_total[$__rate_interval]))","legendFormat":"{{source}}: {{result}}","refId":"A"}],"title":"Questions for metrics","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":44},"id":17,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (result) (increase(metapilot_scaler_events_total[$__rate_interval]))","legendFormat":"{{result}}","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max(metapilot_scaler_events_waiting)","legendFormat":"waiting","refId":"B"}],"title":"Events for the operations centre","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"For nine of ten tenants it is less.","fieldConfig":{"defaults":{"min":0,"unit":"percent"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":52},"id":18,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max by (component, resource) (metapilot_scaler_fit_error_percent)","legendFormat":"{{component}}, {{resource}}","refId":"A"}],"title":"Error of what a cluster's scale tells","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":52},"id":19,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max by (component, resource) (metapilot_scaler_fit_tenants)","legendFormat":"{{component}}, {{resource}}","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (result) (increase(metapilot_scaler_reports_total[$__rate_interval]))","legendFormat":"FleetReports: {{result}}","refId":"B"}],"title":"Tenants that this rests on, and reports","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Only words are left out: sizes, kills and tenants that fail are written at once.","fieldConfig":{"defaults":{"min":0},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":60},"id":20,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(increase(metapilot_scaler_words_late_total[$__rate_interval]))","legendFormat":"left","refId":"A"}],"title":"Statuses left as they were, because words of too many are new","type":"timeseries"}],"refresh":"30s","schemaVersion":41,"tags":["metapilot"],"templating":{"list":[{"label":"Data source","name":"datasource","query":"prometheus","type":"datasource"}]},"time":{"from":"now-6h","to":"now"},"timezone":"browser","title":"Metapilot / scaling","uid":"metapilot-scaling"}
+    {"editable":true,"graphTooltip":1,"panels":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"In the selected time range.","fieldConfig":{"defaults":{"decimals":0,"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"orange","value":1}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":4,"x":0,"y":0},"id":1,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(increase(metapilot_scaler_oom_kills_total[$__range])) or vector(0)","legendFormat":"","refId":"A"}],"title":"OOM kills","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"From the OOM kill until the container runs with more memory, in the selected time range.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"orange","value":4},{"color":"red","value":10}]},"unit":"s"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":4,"y":0},"id":2,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.99, sum by (le) (increase(metapilot_scaler_reaction_seconds_bucket{source=\"oom\", until=\"effect\"}[$__range])))","legendFormat":"","refId":"A"}],"title":"OOM recovery latency, p99","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Run metapilot explain for the guard and the reason.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"orange","value":1}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":9,"y":0},"id":3,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(metapilot_scaler_held) or vector(0)","legendFormat":"","refId":"A"}],"title":"Blocked scale-ups","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"red","value":1}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":14,"y":0},"id":4,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max(metapilot_scaler_probe_failing)","legendFormat":"","refId":"A"}],"title":"Tenants failing the API probe","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"0 while scale-down is suspended fleet-wide because API probes fail or have no result.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"red","value":null},{"color":"green","value":1}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":19,"y":0},"id":5,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"1 - max(metapilot_scaler_fleet_stopped)","legendFormat":"","refId":"A"}],"title":"Scale-down allowed","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Each has a ScalingRecord; see metapilot records.","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":4},"id":6,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (decision) (increase(metapilot_scaler_decisions_total{dry_run=\"false\", decision!=\"Hold\"}[$__rate_interval]))","legendFormat":"{{decision}}","refId":"A"}],"title":"Applied changes, by decision","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":4},"id":7,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (component) (increase(metapilot_scaler_oom_kills_total[$__rate_interval]))","legendFormat":"{{component}}","refId":"A"}],"title":"OOM kills, by component","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"From the signal until the decision is recorded (decision), or until all containers have the new size (effect).","fieldConfig":{"defaults":{"min":0,"unit":"s"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":12},"id":8,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.99, sum by (le, source, until) (rate(metapilot_scaler_reaction_seconds_bucket[$__rate_interval])))","legendFormat":"{{source}}, {{until}}","refId":"A"}],"title":"Reaction latency, p99","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":12},"id":9,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (decision) (increase(metapilot_scaler_decisions_total{dry_run=\"true\", decision!=\"Hold\"}[$__rate_interval]))","legendFormat":"{{decision}}","refId":"A"}],"title":"Dry-run decisions","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"The remedies are in docs/reference/causes.md.","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":20},"id":10,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (cause) (metapilot_scaler_causes)","legendFormat":"{{cause}}","refId":"A"}],"title":"Diagnosed root causes","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Scale-ups that are blocked now, and newly recorded blocks.","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":20},"id":11,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (guard) (metapilot_scaler_held)","legendFormat":"{{guard}}","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (guard) (increase(metapilot_scaler_holds_total[$__rate_interval]))","legendFormat":"{{guard}}: new","refId":"B"}],"title":"Blocked changes, by guard","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":28},"id":12,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max(metapilot_scaler_probe_tenants)","legendFormat":"probed","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max(metapilot_scaler_probe_failing)","legendFormat":"failing","refId":"B"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max(metapilot_scaler_probe_unknown)","legendFormat":"unknown","refId":"C"}],"title":"Probed tenants","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Per second.","fieldConfig":{"defaults":{"min":0,"unit":"reqps"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":28},"id":13,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (result) (rate(metapilot_scaler_probes_total[$__rate_interval]))","legendFormat":"{{result}}","refId":"A"}],"title":"Probe results","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"open: may proceed; waiting: queued; stopped: suspended after rollbacks. See metapilot scale-downs.","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":36},"id":14,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (state) (metapilot_scaler_fleet_candidates)","legendFormat":"{{state}}","refId":"A"}],"title":"Scale-down queue","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"1 while the rollback budget is exceeded. * is the whole fleet.","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":36},"id":15,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max by (group) (metapilot_scaler_fleet_downs_stopped)","legendFormat":"{{group}}","refId":"A"}],"title":"Groups with scale-down suspended","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Scrapes of tenant components and kubelets, per second.","fieldConfig":{"defaults":{"min":0,"unit":"reqps"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":44},"id":16,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (source, result) (rate(metapilot_scaler_questions_total[$__rate_interval]))","legendFormat":"{{source}}: {{result}}","refId":"A"}],"title":"Metric scrapes","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":44},"id":17,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (result) (increase(metapilot_scaler_events_total[$__rate_interval]))","legendFormat":"{{result}}","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max(metapilot_scaler_events_waiting)","legendFormat":"waiting","refId":"B"}],"title":"CloudEvents delivery","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Error of the model that predicts resource needs from cluster scale.","fieldConfig":{"defaults":{"min":0,"unit":"percent"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":52},"id":18,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max by (component, resource) (metapilot_scaler_fit_error_percent)","legendFormat":"{{component}}, {{resource}}","refId":"A"}],"title":"Size model error, p90","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Tenants that the size model is fitted to, and scheduled FleetReports by result.","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":52},"id":19,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max by (component, resource) (metapilot_scaler_fit_tenants)","legendFormat":"{{component}}, {{resource}}","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (result) (increase(metapilot_scaler_reports_total[$__rate_interval]))","legendFormat":"FleetReports: {{result}}","refId":"B"}],"title":"Size model tenants, and FleetReports","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Only updates of informational fields are skipped. Sizes, OOM kills and probe failures are written immediately.","fieldConfig":{"defaults":{"min":0},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":60},"id":20,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(increase(metapilot_scaler_words_late_total[$__rate_interval]))","legendFormat":"skipped","refId":"A"}],"title":"Rate-limited status updates","type":"timeseries"}],"refresh":"30s","schemaVersion":41,"tags":["metapilot"],"templating":{"list":[{"label":"Data source","name":"datasource","query":"prometheus","type":"datasource"}]},"time":{"from":"now-6h","to":"now"},"timezone":"browser","title":"Metapilot / scaling","uid":"metapilot-scaling"}
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -267,7 +267,7 @@ metadata:
     grafana_dashboard: "1"
 data:
   kvass.json: |-
-    {"editable":true,"graphTooltip":1,"panels":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Nothing scrapes them; the status page says why.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"red","value":1}]}},"overrides":[]},"gridPos":{"h":4,"w":4,"x":0,"y":0},"id":1,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(metapilot_kvass_targets{stage=\"uncovered\"} and on (job, instance) metapilot_kvass_leader == 1)","legendFormat":"","refId":"A"}],"title":"Targets without a shard","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"They do not answer; others have their targets.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"red","value":1}]}},"overrides":[]},"gridPos":{"h":4,"w":4,"x":4,"y":0},"id":2,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(metapilot_kvass_shards{state=\"lost\"} and on (job, instance) metapilot_kvass_leader == 1)","legendFormat":"","refId":"A"}],"title":"Shards lost","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"The status page has the text.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"orange","value":1}]}},"overrides":[]},"gridPos":{"h":4,"w":4,"x":8,"y":0},"id":3,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(metapilot_kvass_notes and on (job, instance) metapilot_kvass_leader == 1)","legendFormat":"","refId":"A"}],"title":"Things to know","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"One has to.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"red","value":null},{"color":"green","value":1},{"color":"red","value":2}]}},"overrides":[]},"gridPos":{"h":4,"w":4,"x":12,"y":0},"id":4,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(metapilot_kvass_leader)","legendFormat":"","refId":"A"}],"title":"Coordinators that lead","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Of the time of all targets in the range that is shown.","fieldConfig":{"defaults":{"decimals":3,"thresholds":{"mode":"absolute","steps":[{"color":"red","value":null},{"color":"orange","value":0.99},{"color":"green","value":0.999}]},"unit":"percentunit"},"overrides":[]},"gridPos":{"h":4,"w":8,"x":16,"y":0},"id":5,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(increase(metapilot_kvass_target_seconds_total{stage=\"confirmed\"}[$__range])) / sum(increase(metapilot_kvass_target_seconds_total[$__range]))","legendFormat":"","refId":"A"}],"title":"Targets scraped where they should be","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Largest share of its caps; above 1 it is relieved.","fieldConfig":{"defaults":{"min":0,"unit":"percentunit"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":4},"id":6,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"metapilot_kvass_shard_load_ratio and on (job, instance) metapilot_kvass_leader == 1","legendFormat":"{{shard}}","refId":"A"}],"title":"Load of each shard","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"wanted is what the plan asks for.","fieldConfig":{"defaults":{"decimals":0,"min":0},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":4},"id":7,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (state) (metapilot_kvass_shards and on (job, instance) metapilot_kvass_leader == 1)","legendFormat":"{{state}}","refId":"A"}],"title":"Shards","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Of the targets that it has.","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":12},"id":8,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"metapilot_kvass_shard_series and on (job, instance) metapilot_kvass_leader == 1","legendFormat":"{{shard}}","refId":"A"}],"title":"Series of each shard","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"In a shard's memory until Prometheus truncates it.","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":12},"id":9,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"metapilot_kvass_shard_debt_series and on (job, instance) metapilot_kvass_leader == 1","legendFormat":"{{shard}}","refId":"A"}],"title":"Series that targets left behind","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"uncovered: no shard; planned: the order is not taken yet; ordered: not scraped yet.","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":20},"id":10,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (stage) (rate(metapilot_kvass_target_seconds_total{stage!=\"confirmed\"}[$__rate_interval]))","legendFormat":"{{stage}}","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(rate(metapilot_kvass_duplicate_target_seconds_total[$__rate_interval]))","legendFormat":"on two shards","refId":"B"}],"title":"Targets that are not scraped as planned","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Each time to another shard.","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":20},"id":11,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (reason) (increase(metapilot_kvass_moves_total[$__rate_interval]))","legendFormat":"{{reason}}","refId":"A"}],"title":"Targets that move, by reason","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"s"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":28},"id":12,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.5, sum by (le) (rate(metapilot_kvass_plan_duration_seconds_bucket[$__rate_interval])))","legendFormat":"median","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.99, sum by (le) (rate(metapilot_kvass_plan_duration_seconds_bucket[$__rate_interval])))","legendFormat":"99 %","refId":"B"}],"title":"From a look at the shards to the orders","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":28},"id":13,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (stage) (metapilot_kvass_targets and on (job, instance) metapilot_kvass_leader == 1)","legendFormat":"{{stage}}","refId":"A"}],"title":"Targets by stage","type":"timeseries"}],"refresh":"30s","schemaVersion":41,"tags":["metapilot","prometheus"],"templating":{"list":[{"label":"Data source","name":"datasource","query":"prometheus","type":"datasource"}]},"time":{"from":"now-3h","to":"now"},"timezone":"browser","title":"Metapilot / kvass","uid":"metapilot-kvass"}
+    {"editable":true,"graphTooltip":1,"panels":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Not scraped by any shard. The coordinator's status page gives the reason.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"red","value":1}]}},"overrides":[]},"gridPos":{"h":4,"w":4,"x":0,"y":0},"id":1,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(metapilot_kvass_targets{stage=\"uncovered\"} and on (job, instance) metapilot_kvass_leader == 1)","legendFormat":"","refId":"A"}],"title":"Unassigned targets","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Shards that do not respond. Their targets are reassigned.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"red","value":1}]}},"overrides":[]},"gridPos":{"h":4,"w":4,"x":4,"y":0},"id":2,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(metapilot_kvass_shards{state=\"lost\"} and on (job, instance) metapilot_kvass_leader == 1)","legendFormat":"","refId":"A"}],"title":"Lost shards","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"The coordinator's status page lists them.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"orange","value":1}]}},"overrides":[]},"gridPos":{"h":4,"w":4,"x":8,"y":0},"id":3,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(metapilot_kvass_notes and on (job, instance) metapilot_kvass_leader == 1)","legendFormat":"","refId":"A"}],"title":"Warnings","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Should be 1.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"red","value":null},{"color":"green","value":1},{"color":"red","value":2}]}},"overrides":[]},"gridPos":{"h":4,"w":4,"x":12,"y":0},"id":4,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(metapilot_kvass_leader)","legendFormat":"","refId":"A"}],"title":"Leading coordinators","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Share of target time in which targets were scraped by their assigned shard, in the selected time range.","fieldConfig":{"defaults":{"decimals":3,"thresholds":{"mode":"absolute","steps":[{"color":"red","value":null},{"color":"orange","value":0.99},{"color":"green","value":0.999}]},"unit":"percentunit"},"overrides":[]},"gridPos":{"h":4,"w":8,"x":16,"y":0},"id":5,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(increase(metapilot_kvass_target_seconds_total{stage=\"confirmed\"}[$__range])) / sum(increase(metapilot_kvass_target_seconds_total[$__range]))","legendFormat":"","refId":"A"}],"title":"Scrape coverage","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Highest usage ratio among the shard's caps. Above 1, targets are moved off the shard.","fieldConfig":{"defaults":{"min":0,"unit":"percentunit"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":4},"id":6,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"metapilot_kvass_shard_load_ratio and on (job, instance) metapilot_kvass_leader == 1","legendFormat":"{{shard}}","refId":"A"}],"title":"Shard load","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"wanted is the desired number of shards.","fieldConfig":{"defaults":{"decimals":0,"min":0},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":4},"id":7,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (state) (metapilot_kvass_shards and on (job, instance) metapilot_kvass_leader == 1)","legendFormat":"{{state}}","refId":"A"}],"title":"Shards","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Series of the shard's current targets.","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":12},"id":8,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"metapilot_kvass_shard_series and on (job, instance) metapilot_kvass_leader == 1","legendFormat":"{{shard}}","refId":"A"}],"title":"Series per shard","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Series that targets no longer expose on this shard. They use memory until Prometheus truncates its head block.","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":12},"id":9,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"metapilot_kvass_shard_debt_series and on (job, instance) metapilot_kvass_leader == 1","legendFormat":"{{shard}}","refId":"A"}],"title":"Stale series per shard","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"uncovered: no shard; planned: assignment not yet accepted; ordered: accepted but not yet scraped.","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":20},"id":10,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (stage) (rate(metapilot_kvass_target_seconds_total{stage!=\"confirmed\"}[$__rate_interval]))","legendFormat":"{{stage}}","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(rate(metapilot_kvass_duplicate_target_seconds_total[$__rate_interval]))","legendFormat":"duplicated","refId":"B"}],"title":"Targets not scraped as planned","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Reassignments to another shard.","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":20},"id":11,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (reason) (increase(metapilot_kvass_moves_total[$__rate_interval]))","legendFormat":"{{reason}}","refId":"A"}],"title":"Target moves, by reason","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"s"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":28},"id":12,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.5, sum by (le) (rate(metapilot_kvass_plan_duration_seconds_bucket[$__rate_interval])))","legendFormat":"p50","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.99, sum by (le) (rate(metapilot_kvass_plan_duration_seconds_bucket[$__rate_interval])))","legendFormat":"p99","refId":"B"}],"title":"Planning duration","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":28},"id":13,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (stage) (metapilot_kvass_targets and on (job, instance) metapilot_kvass_leader == 1)","legendFormat":"{{stage}}","refId":"A"}],"title":"Targets by stage","type":"timeseries"}],"refresh":"30s","schemaVersion":41,"tags":["metapilot","prometheus"],"templating":{"list":[{"label":"Data source","name":"datasource","query":"prometheus","type":"datasource"}]},"time":{"from":"now-3h","to":"now"},"timezone":"browser","title":"Metapilot / kvass","uid":"metapilot-kvass"}
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -283,7 +283,7 @@ metadata:
     grafana_dashboard: "1"
 data:
   master-operator.json: |-
-    {"editable":true,"graphTooltip":1,"panels":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":4,"x":0,"y":0},"id":1,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"count(metapilot_tenant_ready)","legendFormat":"","refId":"A"}],"title":"Tenants","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"metapilot status says why.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"red","value":1}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":4,"y":0},"id":2,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"count(metapilot_tenant_ready == 0) or vector(0)","legendFormat":"","refId":"A"}],"title":"Tenants that cannot be used","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Certificates are renewed when a third of their time is left.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"red","value":null},{"color":"orange","value":172800},{"color":"green","value":518400}]},"unit":"s"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":9,"y":0},"id":3,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"min(metapilot_tenant_certificate_not_after_timestamp_seconds) - time()","legendFormat":"","refId":"A"}],"title":"First certificate to end","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Its quota is 2 GiB, unless the tenant has another (spec.etcd.extraArgs).","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"orange","value":1610612736},{"color":"red","value":1932735283}]},"unit":"bytes"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":14,"y":0},"id":4,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max(metapilot_tenant_etcd_database_bytes)","legendFormat":"","refId":"A"}],"title":"Largest database of an etcd","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Through tenants' own endpoints.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"orange","value":1},{"color":"red","value":5}]},"unit":"s"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":19,"y":0},"id":5,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.99, sum by (le) (rate(metapilot_tenant_canary_seconds_bucket[$__range])))","legendFormat":"","refId":"A"}],"title":"Write, read and watch, 99 %","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":4},"id":6,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (namespace) (metapilot_tenant_ready == bool 0)","legendFormat":"{{namespace}}","refId":"A"}],"title":"Tenants that cannot be used","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"s"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":4},"id":7,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.5, sum by (le) (rate(metapilot_tenant_canary_seconds_bucket[$__rate_interval])))","legendFormat":"median","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.99, sum by (le) (rate(metapilot_tenant_canary_seconds_bucket[$__rate_interval])))","legendFormat":"99 %","refId":"B"}],"title":"Write, read and watch through tenants' own endpoints","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":9,"w":8,"x":0,"y":12},"id":8,"options":{"displayMode":"basic","orientation":"horizontal","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"metapilot_tenant_ready == 0","instant":true,"legendFormat":"{{namespace}}/{{name}}","refId":"A"}],"title":"Tenants that cannot be used now","type":"bargauge"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Of each tenant's largest etcd member.","fieldConfig":{"defaults":{"min":0,"unit":"bytes"},"overrides":[]},"gridPos":{"h":9,"w":8,"x":8,"y":12},"id":9,"options":{"displayMode":"basic","orientation":"horizontal","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"topk(10, metapilot_tenant_etcd_database_bytes)","instant":true,"legendFormat":"{{namespace}}/{{name}}","refId":"A"}],"title":"Largest databases","type":"bargauge"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"s"},"overrides":[]},"gridPos":{"h":9,"w":8,"x":16,"y":12},"id":10,"options":{"displayMode":"basic","orientation":"horizontal","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"bottomk(10, metapilot_tenant_certificate_not_after_timestamp_seconds - time())","instant":true,"legendFormat":"{{namespace}}/{{name}}","refId":"A"}],"title":"Certificates that end first","type":"bargauge"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"In a second.","fieldConfig":{"defaults":{"min":0,"unit":"reqps"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":21},"id":11,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (controller) (rate(controller_runtime_reconcile_total{controller=~\"tenantcluster.*\"}[$__rate_interval]))","legendFormat":"{{controller}}","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (controller) (rate(controller_runtime_reconcile_errors_total{controller=~\"tenantcluster.*\"}[$__rate_interval]))","legendFormat":"{{controller}}: failed","refId":"B"}],"title":"Looks of the master-operator at tenants","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":21},"id":12,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (controller) (workqueue_depth{controller=~\"tenantcluster.*\"})","legendFormat":"{{controller}}","refId":"A"}],"title":"Tenants that wait for a look","type":"timeseries"}],"refresh":"30s","schemaVersion":41,"tags":["metapilot"],"templating":{"list":[{"label":"Data source","name":"datasource","query":"prometheus","type":"datasource"}]},"time":{"from":"now-6h","to":"now"},"timezone":"browser","title":"Metapilot / tenants","uid":"metapilot-tenants"}
+    {"editable":true,"graphTooltip":1,"panels":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":4,"x":0,"y":0},"id":1,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"count(metapilot_tenant_ready)","legendFormat":"","refId":"A"}],"title":"Tenants","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Run metapilot status for the cause.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"red","value":1}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":4,"y":0},"id":2,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"count(metapilot_tenant_ready == 0) or vector(0)","legendFormat":"","refId":"A"}],"title":"Unusable tenants","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"By default, certificates are renewed when a third of their validity is left.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"red","value":null},{"color":"orange","value":172800},{"color":"green","value":518400}]},"unit":"s"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":9,"y":0},"id":3,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"min(metapilot_tenant_certificate_not_after_timestamp_seconds) - time()","legendFormat":"","refId":"A"}],"title":"Next certificate expiry","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"The quota is 2 GiB unless spec.etcd.extraArgs sets another.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"orange","value":1610612736},{"color":"red","value":1932735283}]},"unit":"bytes"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":14,"y":0},"id":4,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max(metapilot_tenant_etcd_database_bytes)","legendFormat":"","refId":"A"}],"title":"Largest etcd database","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Write, read and watch through each tenant's endpoint.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"orange","value":1},{"color":"red","value":5}]},"unit":"s"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":19,"y":0},"id":5,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.99, sum by (le) (rate(metapilot_tenant_canary_seconds_bucket[$__range])))","legendFormat":"","refId":"A"}],"title":"Canary latency, p99","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":4},"id":6,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (namespace) (metapilot_tenant_ready == bool 0)","legendFormat":"{{namespace}}","refId":"A"}],"title":"Unusable tenants, by namespace","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Write, read and watch through each tenant's endpoint.","fieldConfig":{"defaults":{"min":0,"unit":"s"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":4},"id":7,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.5, sum by (le) (rate(metapilot_tenant_canary_seconds_bucket[$__rate_interval])))","legendFormat":"p50","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.99, sum by (le) (rate(metapilot_tenant_canary_seconds_bucket[$__rate_interval])))","legendFormat":"p99","refId":"B"}],"title":"Canary latency","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":9,"w":8,"x":0,"y":12},"id":8,"options":{"displayMode":"basic","orientation":"horizontal","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"metapilot_tenant_ready == 0","instant":true,"legendFormat":"{{namespace}}/{{name}}","refId":"A"}],"title":"Currently unusable tenants","type":"bargauge"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"The largest member of each tenant.","fieldConfig":{"defaults":{"min":0,"unit":"bytes"},"overrides":[]},"gridPos":{"h":9,"w":8,"x":8,"y":12},"id":9,"options":{"displayMode":"basic","orientation":"horizontal","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"topk(10, metapilot_tenant_etcd_database_bytes)","instant":true,"legendFormat":"{{namespace}}/{{name}}","refId":"A"}],"title":"Largest etcd databases","type":"bargauge"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"s"},"overrides":[]},"gridPos":{"h":9,"w":8,"x":16,"y":12},"id":10,"options":{"displayMode":"basic","orientation":"horizontal","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"bottomk(10, metapilot_tenant_certificate_not_after_timestamp_seconds - time())","instant":true,"legendFormat":"{{namespace}}/{{name}}","refId":"A"}],"title":"Certificates expiring first","type":"bargauge"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Per second.","fieldConfig":{"defaults":{"min":0,"unit":"reqps"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":21},"id":11,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (controller) (rate(controller_runtime_reconcile_total{controller=~\"tenantcluster.*\"}[$__rate_interval]))","legendFormat":"{{controller}}","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (controller) (rate(controller_runtime_reconcile_errors_total{controller=~\"tenantcluster.*\"}[$__rate_interval]))","legendFormat":"{{controller}}: failed","refId":"B"}],"title":"Reconciles","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":21},"id":12,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (controller) (workqueue_depth{controller=~\"tenantcluster.*\"})","legendFormat":"{{controller}}","refId":"A"}],"title":"Work queue depth","type":"timeseries"}],"refresh":"30s","schemaVersion":41,"tags":["metapilot"],"templating":{"list":[{"label":"Data source","name":"datasource","query":"prometheus","type":"datasource"}]},"time":{"from":"now-6h","to":"now"},"timezone":"browser","title":"Metapilot / tenants","uid":"metapilot-tenants"}
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -299,7 +299,7 @@ metadata:
     grafana_dashboard: "1"
 data:
   workload-recommender.json: |-
-    {"editable":true,"graphTooltip":1,"panels":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":6,"x":0,"y":0},"id":1,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(metapilot_recommender_profiles)","legendFormat":"","refId":"A"}],"title":"Workloads with a profile","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"In the range that is shown; the others have a fault.","fieldConfig":{"defaults":{"decimals":1,"thresholds":{"mode":"absolute","steps":[{"color":"red","value":null},{"color":"orange","value":0.9},{"color":"green","value":0.99}]},"unit":"percentunit"},"overrides":[]},"gridPos":{"h":4,"w":6,"x":6,"y":0},"id":2,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(increase(metapilot_recommender_samples_total{fault=\"None\"}[$__range])) / sum(increase(metapilot_recommender_samples_total[$__range]))","legendFormat":"","refId":"A"}],"title":"Samples that count","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"In the range that is shown.","fieldConfig":{"defaults":{"decimals":0,"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":6,"x":12,"y":0},"id":3,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(increase(metapilot_recommender_ooms_total[$__range]))","legendFormat":"","refId":"A"}],"title":"Kills that were learned from","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"In the range that is shown. A restart forgets what is not written.","fieldConfig":{"defaults":{"decimals":0,"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"red","value":1}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":6,"x":18,"y":0},"id":4,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(increase(metapilot_recommender_checkpoint_saves_total{result!=\"saved\"}[$__range])) or vector(0)","legendFormat":"","refId":"A"}],"title":"Checkpoints that could not be written","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Asking the sources, and bringing all profiles up to date.","fieldConfig":{"defaults":{"min":0,"unit":"s"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":4},"id":5,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.5, sum by (le) (rate(metapilot_recommender_pass_seconds_bucket[$__rate_interval])))","legendFormat":"median","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.99, sum by (le) (rate(metapilot_recommender_pass_seconds_bucket[$__rate_interval])))","legendFormat":"99 %","refId":"B"}],"title":"Time of a pass","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"In a second.","fieldConfig":{"defaults":{"min":0,"unit":"cps"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":4},"id":6,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (source) (rate(metapilot_recommender_samples_total[$__rate_interval]))","legendFormat":"{{source}}","refId":"A"}],"title":"Samples by source","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"In a second.","fieldConfig":{"defaults":{"min":0,"unit":"cps"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":12},"id":7,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (source, fault) (rate(metapilot_recommender_samples_total{fault!=\"None\"}[$__rate_interval]))","legendFormat":"{{source}}: {{fault}}","refId":"A"}],"title":"Samples that do not count, by fault","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":12},"id":8,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (source) (increase(metapilot_recommender_source_faults_total[$__rate_interval]))","legendFormat":"{{source}}","refId":"A"}],"title":"Answers of sources that lacked something","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":20},"id":9,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (result) (increase(metapilot_recommender_checkpoint_saves_total[$__rate_interval]))","legendFormat":"{{result}}","refId":"A"}],"title":"Checkpoints","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":20},"id":10,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(increase(metapilot_recommender_ooms_total[$__rate_interval]))","legendFormat":"kills","refId":"A"}],"title":"Kills that were learned from","type":"timeseries"}],"refresh":"30s","schemaVersion":41,"tags":["metapilot"],"templating":{"list":[{"label":"Data source","name":"datasource","query":"prometheus","type":"datasource"}]},"time":{"from":"now-6h","to":"now"},"timezone":"browser","title":"Metapilot / recommender","uid":"metapilot-recommender"}
+    {"editable":true,"graphTooltip":1,"panels":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":6,"x":0,"y":0},"id":1,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(metapilot_recommender_profiles)","legendFormat":"","refId":"A"}],"title":"WorkloadProfiles","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Share of valid samples in the selected time range.","fieldConfig":{"defaults":{"decimals":1,"thresholds":{"mode":"absolute","steps":[{"color":"red","value":null},{"color":"orange","value":0.9},{"color":"green","value":0.99}]},"unit":"percentunit"},"overrides":[]},"gridPos":{"h":4,"w":6,"x":6,"y":0},"id":2,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(increase(metapilot_recommender_samples_total{fault=\"None\"}[$__range])) / sum(increase(metapilot_recommender_samples_total[$__range]))","legendFormat":"","refId":"A"}],"title":"Accepted samples","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"In the selected time range.","fieldConfig":{"defaults":{"decimals":0,"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":6,"x":12,"y":0},"id":3,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(increase(metapilot_recommender_ooms_total[$__range]))","legendFormat":"","refId":"A"}],"title":"OOM kills observed","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"In the selected time range. Unsaved history is lost on restart.","fieldConfig":{"defaults":{"decimals":0,"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"red","value":1}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":6,"x":18,"y":0},"id":4,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(increase(metapilot_recommender_checkpoint_saves_total{result!=\"saved\"}[$__range])) or vector(0)","legendFormat":"","refId":"A"}],"title":"Failed checkpoint writes","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Time to query the sources and update all WorkloadProfiles.","fieldConfig":{"defaults":{"min":0,"unit":"s"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":4},"id":5,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.5, sum by (le) (rate(metapilot_recommender_pass_seconds_bucket[$__rate_interval])))","legendFormat":"p50","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.99, sum by (le) (rate(metapilot_recommender_pass_seconds_bucket[$__rate_interval])))","legendFormat":"p99","refId":"B"}],"title":"Collection cycle duration","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Per second.","fieldConfig":{"defaults":{"min":0,"unit":"cps"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":4},"id":6,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (source) (rate(metapilot_recommender_samples_total[$__rate_interval]))","legendFormat":"{{source}}","refId":"A"}],"title":"Samples by source","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Per second.","fieldConfig":{"defaults":{"min":0,"unit":"cps"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":12},"id":7,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (source, fault) (rate(metapilot_recommender_samples_total{fault!=\"None\"}[$__rate_interval]))","legendFormat":"{{source}}: {{fault}}","refId":"A"}],"title":"Discarded samples, by fault","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":12},"id":8,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (source) (increase(metapilot_recommender_source_faults_total[$__rate_interval]))","legendFormat":"{{source}}","refId":"A"}],"title":"Failed or incomplete source responses","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":20},"id":9,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (result) (increase(metapilot_recommender_checkpoint_saves_total[$__rate_interval]))","legendFormat":"{{result}}","refId":"A"}],"title":"Checkpoint writes","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":20},"id":10,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(increase(metapilot_recommender_ooms_total[$__rate_interval]))","legendFormat":"OOM kills","refId":"A"}],"title":"OOM kills observed","type":"timeseries"}],"refresh":"30s","schemaVersion":41,"tags":["metapilot"],"templating":{"list":[{"label":"Data source","name":"datasource","query":"prometheus","type":"datasource"}]},"time":{"from":"now-6h","to":"now"},"timezone":"browser","title":"Metapilot / recommender","uid":"metapilot-recommender"}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -324,13 +324,13 @@ rules:
 - {apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [list, watch]}
 - {apiGroups: [apps], resources: [deployments, statefulsets], verbs: [get, list, watch]}
 - {apiGroups: [metrics.k8s.io], resources: [pods], verbs: [get, list]}
-# The certificates by which tenants are probed and metrics of their API servers are read, and nothing else of them.
+# Only the client certificates for probing tenants and scraping their API servers.
 - {apiGroups: [""], resources: [secrets], resourceNames: [cluster-scaler-probes, cluster-scaler], verbs: [get]}
-# SystemOOM events of nodes tell a node-wide OOM from one at a container's limit.
+# SystemOOM events distinguish a node-wide OOM kill from one at a container's limit.
 - {apiGroups: [""], resources: [events], verbs: [list, watch]}
 - {apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch, update]}
 ---
-# Sizes of tenants' pods are written by the master-operator, those of other workloads by whoever scales them. A RoleBinding gives this right in one namespace.
+# Needed only for plain workloads; the master-operator resizes tenant pods. A RoleBinding grants it in one namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -360,7 +360,7 @@ metadata:
 rules:
 - {apiGroups: [""], resources: [nodes/metrics], verbs: [get]}
 ---
-# The certificates that may read metrics of tenants, and nothing else of them. Shards need this role, too.
+# Only the client certificates for scraping tenants. The shards need this role too.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -374,7 +374,7 @@ metadata:
 rules:
 - {apiGroups: [""], resources: [secrets], resourceNames: [cluster-scaler], verbs: [list, watch]}
 ---
-# What kubernetes_sd_configs look at.
+# For kubernetes_sd_configs.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -408,7 +408,7 @@ rules:
 # For dry runs of replacement pods, and for the preflight pod that tries a new image of etcd.
 - {apiGroups: [""], resources: [pods], verbs: [create]}
 - {apiGroups: [""], resources: [resourcequotas, limitranges], verbs: [get, list, watch]}
-# A StatefulSet reports refused pods only in events.
+# A StatefulSet reports rejected pods only in events.
 - {apiGroups: [""], resources: [events], verbs: [list]}
 - {apiGroups: [""], resources: [pods/resize], verbs: [patch]}
 - {apiGroups: [""], resources: [persistentvolumes], verbs: [get, list]}
@@ -588,7 +588,7 @@ rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [cluster-scaler], verbs: [get, update, patch]}
 - {apiGroups: [""], resources: [events], verbs: [create, patch]}
 ---
-# Tokens of that account are made here, and reports on the fleet are written here and nowhere else.
+# Token requests for that account and FleetReports are limited to the release namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -848,7 +848,7 @@ spec:
       app.kubernetes.io/name: cluster-scaler
   template:
     metadata:
-      labels: # and no version: with another one all pods would be replaced
+      labels: # no chart version, so that a chart upgrade alone replaces no pods
         app.kubernetes.io/name: cluster-scaler
         app.kubernetes.io/part-of: metapilot
     spec:
@@ -881,10 +881,10 @@ spec:
           periodSeconds: 10
         resources:
           limits:
-            memory: 512Mi
+            memory: 2Gi
           requests:
             cpu: 200m
-            memory: 160Mi
+            memory: 256Mi
         securityContext:
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true
@@ -925,7 +925,7 @@ spec:
       app.kubernetes.io/name: kvass
   template:
     metadata:
-      labels: # and no version: with another one all pods would be replaced
+      labels: # no chart version, so that a chart upgrade alone replaces no pods
         app.kubernetes.io/name: kvass
         app.kubernetes.io/part-of: metapilot
     spec:
@@ -1067,7 +1067,7 @@ spec:
       app.kubernetes.io/name: master-operator
   template:
     metadata:
-      labels: # and no version: with another one all pods would be replaced
+      labels: # no chart version, so that a chart upgrade alone replaces no pods
         app.kubernetes.io/name: master-operator
         app.kubernetes.io/part-of: metapilot
     spec:
@@ -1148,7 +1148,7 @@ spec:
       app.kubernetes.io/name: workload-recommender
   template:
     metadata:
-      labels: # and no version: with another one all pods would be replaced
+      labels: # no chart version, so that a chart upgrade alone replaces no pods
         app.kubernetes.io/name: workload-recommender
         app.kubernetes.io/part-of: metapilot
     spec:
@@ -1217,8 +1217,8 @@ spec:
           matchLabels:
             app.kubernetes.io/name: workload-recommender
 ---
-# Gives every pod of a tenant's component, at its creation, the size in the annotations of its namespace: whoever creates the pod,
-# and while no program of Metapilot runs. It stays when the release is uninstalled, because tenants do.
+# Sets the resources of each new tenant pod from the annotations of its namespace, even while Metapilot is down.
+# Like the tenants, it is kept when the release is uninstalled.
 # Sizes do not come from ConfigMap parameters: once the last policy that uses those is deleted, kube-apiserver serves
 # stale ones until it restarts (kubernetes/kubernetes#130887).
 apiVersion: admissionregistration.k8s.io/v1
@@ -1253,7 +1253,7 @@ spec:
   - {name: softLimit, expression: "variables.key + '.gomemlimit'"}
   mutations:
   - patchType: ApplyConfiguration
-    # Every size has requests of both and a limit of memory (plan/size.go). No optional entries in the maps: kube-apiserver 1.36.3 panics when
+    # Every size has both requests and a memory limit (plan/size.go). No optional entries in the maps: kube-apiserver 1.36.3 panics when
     # it validates a map literal whose entries are all optional (cel-go v0.26.0, homogeneousAggregateLiteralValidator).
     applyConfiguration:
       expression: >-
@@ -1269,7 +1269,7 @@ spec:
           }}
         )}}
   - patchType: ApplyConfiguration
-    # A Go program learns its soft limit at its start, so it goes with the size.
+    # GOMEMLIMIT is read at startup, so it is set together with the size.
     applyConfiguration:
       expression: >-
         Object{spec: Object.spec{containers: object.spec.containers.filter(c, c.name == variables.component && variables.softLimit in variables.sizes).map(c,
@@ -1310,45 +1310,54 @@ spec:
     rules:
     - alert: MetapilotScalerDown
       annotations:
+        description: No cluster-scaler metrics for 5 minutes. While it is down, OOM-killed
+          components are not scaled up.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotscalerdown
-        summary: No cluster-scaler is scraped. A tenant that is OOM-killed stays at
-          its size.
+        summary: The cluster-scaler is down or not being scraped.
       expr: absent(controller_runtime_reconcile_total{controller="clusterscaler"})
       for: 5m
       labels:
         severity: critical
     - alert: MetapilotGrowthHeld
       annotations:
+        description: The scale-up has been blocked for 10 minutes. Run metapilot -n
+          {{ $labels.namespace }} explain {{ $labels.name }} for the reason.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotgrowthheld
-        summary: '{{ $labels.component }} of {{ $labels.namespace }}/{{ $labels.name
-          }} needs more than it has, and guard {{ $labels.guard }} holds it.'
+        summary: Scale-up of {{ $labels.component }} in {{ $labels.namespace }}/{{ $labels.name
+          }} is blocked by guard {{ $labels.guard }}.
       expr: metapilot_scaler_held{guard!~"cause|tolerance|hpa"} == 1
       for: 10m
       labels:
         severity: warning
     - alert: MetapilotOOMKillsRepeat
       annotations:
+        description: The count covers all tenants. Either many tenants are affected,
+          or one cannot be scaled up far enough.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotoomkillsrepeat
         summary: '{{ $labels.component }} was OOM-killed {{ $value | humanize }} times
-          within half an hour.'
+          in the last 30 minutes.'
       expr: sum by (component) (increase(metapilot_scaler_oom_kills_total[30m])) > 5
       for: 0m
       labels:
         severity: warning
     - alert: MetapilotFleetStopped
       annotations:
+        description: Probes failed for at least 10% of tenants (two or more), or over
+          half have no probe result. Scale-up continues.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotfleetstopped
-        summary: Many tenants fail their probe, or of most nobody knows. Nothing is
-          made smaller.
+        summary: Scale-down is suspended fleet-wide because tenant API probes are failing
+          or have no result.
       expr: metapilot_scaler_fleet_stopped == 1
       for: 10m
       labels:
         severity: critical
     - alert: MetapilotFleetDownsStopped
       annotations:
+        description: The rollback budget (regrets) has been exceeded for an hour. Group
+          * is the whole fleet. Scale-up continues.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotfleetdownsstopped
-        summary: Nothing shrinks in group {{ $labels.group }}, because too many steps
-          down were taken back.
+        summary: Scale-down is suspended in group {{ $labels.group }} after too many
+          rollbacks.
       expr: metapilot_scaler_fleet_downs_stopped == 1
       for: 1h
       labels:
@@ -1357,16 +1366,20 @@ spec:
     rules:
     - alert: KvassNoLeader
       annotations:
+        description: Shards keep scraping their targets, but new targets and those of
+          a failed shard are not assigned.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassnoleader
-        summary: No coordinator of kvass leads. Shards scrape on, and new targets wait.
+        summary: No kvass coordinator is the leader.
       expr: sum(metapilot_kvass_leader) == 0 or absent(metapilot_kvass_leader)
       for: 5m
       labels:
         severity: warning
     - alert: KvassTargetsUncovered
       annotations:
+        description: Some targets have been unassigned for 5 minutes. Their metrics
+          are not being collected.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvasstargetsuncovered
-        summary: 'Targets that no shard scrapes: {{ $value }}.'
+        summary: 'Targets not assigned to any shard: {{ $value }}.'
       expr: metapilot_kvass_targets{stage="uncovered"} > 0 and on (instance) metapilot_kvass_leader
         == 1
       for: 5m
@@ -1374,8 +1387,11 @@ spec:
         severity: critical
     - alert: KvassTargetsNotConfirmed
       annotations:
+        description: Some assignments have been unconfirmed for 10 minutes. A moving
+          target is still scraped by its old shard; a new one is not scraped.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvasstargetsnotconfirmed
-        summary: 'Targets that their shards have not scraped yet: {{ $value }}.'
+        summary: 'Assigned targets that their shards have not scraped yet: {{ $value
+          }}.'
       expr: sum by (instance) (metapilot_kvass_targets{stage=~"planned|ordered"}) >
         0 and on (instance) metapilot_kvass_leader == 1
       for: 10m
@@ -1383,8 +1399,10 @@ spec:
         severity: warning
     - alert: KvassShardsLost
       annotations:
+        description: Their targets are reassigned to other shards, as far as capacity
+          allows.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassshardslost
-        summary: 'Shards that do not answer: {{ $value }}. Others scrape their targets.'
+        summary: 'Shards that do not respond to the coordinator: {{ $value }}.'
       expr: metapilot_kvass_shards{state="lost"} > 0 and on (instance) metapilot_kvass_leader
         == 1
       for: 5m
@@ -1394,17 +1412,21 @@ spec:
     rules:
     - alert: MetapilotOperatorDown
       annotations:
+        description: No master-operator metrics for 5 minutes. While it is down, tenants
+          keep running but are not repaired or resized, and certificates are not renewed.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotoperatordown
-        summary: No master-operator is scraped. Tenants run on, and nothing mends them.
+        summary: The master-operator is down or not being scraped.
       expr: absent(controller_runtime_reconcile_total{controller="tenantcluster"})
       for: 5m
       labels:
         severity: critical
     - alert: MetapilotOperatorFailing
       annotations:
+        description: The master-operator has had this error rate for 15 minutes. Changes
+          to the affected tenants are delayed.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotoperatorfailing
-        summary: More than a fifth of what the master-operator does for {{ $labels.controller
-          }} fails.
+        summary: More than 20% of the reconciles of controller {{ $labels.controller
+          }} are failing.
       expr: sum by (controller) (rate(controller_runtime_reconcile_errors_total{controller=~"tenantcluster(-size)?"}[10m]))
         > 0.2 * sum by (controller) (rate(controller_runtime_reconcile_total{controller=~"tenantcluster(-size)?"}[10m]))
       for: 15m
@@ -1412,17 +1434,21 @@ spec:
         severity: warning
     - alert: MetapilotTenantNotReady
       annotations:
+        description: Its control plane has failed health checks for 10 minutes. Run
+          metapilot -n {{ $labels.namespace }} status {{ $labels.name }} for the cause.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilottenantnotready
-        summary: Tenant {{ $labels.namespace }}/{{ $labels.name }} cannot be used.
+        summary: Tenant {{ $labels.namespace }}/{{ $labels.name }} is not usable.
       expr: metapilot_tenant_ready == 0
       for: 10m
       labels:
         severity: critical
     - alert: MetapilotTenantCertificateEnds
       annotations:
+        description: The master-operator has not renewed it. When it expires, the component
+          that uses it can no longer connect.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilottenantcertificateends
         summary: A certificate of tenant {{ $labels.namespace }}/{{ $labels.name }}
-          ends in {{ $value | humanizeDuration }}.
+          expires in {{ $value | humanizeDuration }}.
       expr: metapilot_tenant_certificate_not_after_timestamp_seconds - time() < 2 *
         86400
       for: 1h
@@ -1432,17 +1458,20 @@ spec:
     rules:
     - alert: MetapilotRecommenderSilent
       annotations:
+        description: It is down, stuck or not being scraped. Stale WorkloadProfiles
+          block scale-down; scale-up for OOM kills and utilization continues.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotrecommendersilent
-        summary: The workload-recommender has not looked at usage for ten minutes.
+        summary: The workload-recommender has not collected usage for 10 minutes.
       expr: sum(increase(metapilot_recommender_pass_seconds_count[10m])) == 0 or absent(metapilot_recommender_pass_seconds_count)
       for: 5m
       labels:
         severity: warning
     - alert: MetapilotRecommenderBlind
       annotations:
+        description: Its sources return errors, no data or invalid data. Stale WorkloadProfiles
+          block scale-down.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotrecommenderblind
-        summary: The workload-recommender looks for usage and gets no sample that it
-          can use.
+        summary: The workload-recommender is running but receives no valid usage samples.
       expr: sum(increase(metapilot_recommender_pass_seconds_count[10m])) > 0 unless
         sum(increase(metapilot_recommender_samples_total{fault="None"}[10m])) > 0
       for: 10m
@@ -1467,7 +1496,7 @@ spec:
       app.kubernetes.io/name: cluster-scaler
   endpoints:
   - port: metrics
-    honorLabels: true # metrics of tenants have a namespace of their own
+    honorLabels: true # keeps the tenant's namespace label
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
@@ -1487,7 +1516,7 @@ spec:
       app.kubernetes.io/name: kvass
   endpoints:
   - port: web
-    honorLabels: true # metrics of tenants have a namespace of their own
+    honorLabels: true # keeps the tenant's namespace label
     authorization:
       credentials:
         name: kvass
@@ -1511,7 +1540,7 @@ spec:
       app.kubernetes.io/name: master-operator
   endpoints:
   - port: metrics
-    honorLabels: true # metrics of tenants have a namespace of their own
+    honorLabels: true # keeps the tenant's namespace label
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
@@ -1531,4 +1560,4 @@ spec:
       app.kubernetes.io/name: workload-recommender
   endpoints:
   - port: metrics
-    honorLabels: true # metrics of tenants have a namespace of their own
+    honorLabels: true # keeps the tenant's namespace label

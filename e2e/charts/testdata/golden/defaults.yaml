@@ -1,5 +1,5 @@
 ---
-# Probes of the kubelet are always let through.
+# NetworkPolicies do not affect the kubelet's probes.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -21,7 +21,7 @@ spec:
   - ports:
     - port: metrics
 ---
-# Probes of the kubelet are always let through.
+# NetworkPolicies do not affect the kubelet's probes.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -43,7 +43,7 @@ spec:
   - ports:
     - port: metrics
 ---
-# Probes of the kubelet are always let through.
+# NetworkPolicies do not affect the kubelet's probes.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -65,7 +65,7 @@ spec:
   - ports:
     - port: metrics
 ---
-# One of several is always left, and one alone does not hold up a drain.
+# maxUnavailable keeps one of several replicas running, and does not block a drain with a single replica.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -83,7 +83,7 @@ spec:
     matchLabels:
       app.kubernetes.io/name: cluster-scaler
 ---
-# One of several is always left, and one alone does not hold up a drain.
+# maxUnavailable keeps one of several replicas running, and does not block a drain with a single replica.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -101,7 +101,7 @@ spec:
     matchLabels:
       app.kubernetes.io/name: master-operator
 ---
-# One of several is always left, and one alone does not hold up a drain.
+# maxUnavailable keeps one of several replicas running, and does not block a drain with a single replica.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -131,7 +131,7 @@ metadata:
     app.kubernetes.io/part-of: metapilot
     helm.sh/chart: metapilot-0.1.0
 ---
-# Kubelets are asked with tokens of an account that may do nothing else, so that whoever takes the place of a kubelet gets nothing.
+# Kubelets are scraped with tokens of this account, so a compromised kubelet gains only read access to node metrics.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -192,13 +192,13 @@ rules:
 - {apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [list, watch]}
 - {apiGroups: [apps], resources: [deployments, statefulsets], verbs: [get, list, watch]}
 - {apiGroups: [metrics.k8s.io], resources: [pods], verbs: [get, list]}
-# The certificates by which tenants are probed and metrics of their API servers are read, and nothing else of them.
+# Only the client certificates for probing tenants and scraping their API servers.
 - {apiGroups: [""], resources: [secrets], resourceNames: [cluster-scaler-probes, cluster-scaler], verbs: [get]}
-# SystemOOM events of nodes tell a node-wide OOM from one at a container's limit.
+# SystemOOM events distinguish a node-wide OOM kill from one at a container's limit.
 - {apiGroups: [""], resources: [events], verbs: [list, watch]}
 - {apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch, update]}
 ---
-# Sizes of tenants' pods are written by the master-operator, those of other workloads by whoever scales them. A RoleBinding gives this right in one namespace.
+# Needed only for plain workloads; the master-operator resizes tenant pods. A RoleBinding grants it in one namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -246,7 +246,7 @@ rules:
 # For dry runs of replacement pods, and for the preflight pod that tries a new image of etcd.
 - {apiGroups: [""], resources: [pods], verbs: [create]}
 - {apiGroups: [""], resources: [resourcequotas, limitranges], verbs: [get, list, watch]}
-# A StatefulSet reports refused pods only in events.
+# A StatefulSet reports rejected pods only in events.
 - {apiGroups: [""], resources: [events], verbs: [list]}
 - {apiGroups: [""], resources: [pods/resize], verbs: [patch]}
 - {apiGroups: [""], resources: [persistentvolumes], verbs: [get, list]}
@@ -369,7 +369,7 @@ rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [cluster-scaler], verbs: [get, update, patch]}
 - {apiGroups: [""], resources: [events], verbs: [create, patch]}
 ---
-# Tokens of that account are made here, and reports on the fleet are written here and nowhere else.
+# Token requests for that account and FleetReports are limited to the release namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -573,7 +573,7 @@ spec:
       app.kubernetes.io/name: cluster-scaler
   template:
     metadata:
-      labels: # and no version: with another one all pods would be replaced
+      labels: # no chart version, so that a chart upgrade alone replaces no pods
         app.kubernetes.io/name: cluster-scaler
         app.kubernetes.io/part-of: metapilot
     spec:
@@ -606,10 +606,10 @@ spec:
           periodSeconds: 10
         resources:
           limits:
-            memory: 512Mi
+            memory: 2Gi
           requests:
             cpu: 200m
-            memory: 160Mi
+            memory: 256Mi
         securityContext:
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true
@@ -642,7 +642,7 @@ spec:
       app.kubernetes.io/name: master-operator
   template:
     metadata:
-      labels: # and no version: with another one all pods would be replaced
+      labels: # no chart version, so that a chart upgrade alone replaces no pods
         app.kubernetes.io/name: master-operator
         app.kubernetes.io/part-of: metapilot
     spec:
@@ -712,7 +712,7 @@ spec:
       app.kubernetes.io/name: workload-recommender
   template:
     metadata:
-      labels: # and no version: with another one all pods would be replaced
+      labels: # no chart version, so that a chart upgrade alone replaces no pods
         app.kubernetes.io/name: workload-recommender
         app.kubernetes.io/part-of: metapilot
     spec:
@@ -761,8 +761,8 @@ spec:
           matchLabels:
             app.kubernetes.io/name: workload-recommender
 ---
-# Gives every pod of a tenant's component, at its creation, the size in the annotations of its namespace: whoever creates the pod,
-# and while no program of Metapilot runs. It stays when the release is uninstalled, because tenants do.
+# Sets the resources of each new tenant pod from the annotations of its namespace, even while Metapilot is down.
+# Like the tenants, it is kept when the release is uninstalled.
 # Sizes do not come from ConfigMap parameters: once the last policy that uses those is deleted, kube-apiserver serves
 # stale ones until it restarts (kubernetes/kubernetes#130887).
 apiVersion: admissionregistration.k8s.io/v1
@@ -797,7 +797,7 @@ spec:
   - {name: softLimit, expression: "variables.key + '.gomemlimit'"}
   mutations:
   - patchType: ApplyConfiguration
-    # Every size has requests of both and a limit of memory (plan/size.go). No optional entries in the maps: kube-apiserver 1.36.3 panics when
+    # Every size has both requests and a memory limit (plan/size.go). No optional entries in the maps: kube-apiserver 1.36.3 panics when
     # it validates a map literal whose entries are all optional (cel-go v0.26.0, homogeneousAggregateLiteralValidator).
     applyConfiguration:
       expression: >-
@@ -813,7 +813,7 @@ spec:
           }}
         )}}
   - patchType: ApplyConfiguration
-    # A Go program learns its soft limit at its start, so it goes with the size.
+    # GOMEMLIMIT is read at startup, so it is set together with the size.
     applyConfiguration:
       expression: >-
         Object{spec: Object.spec{containers: object.spec.containers.filter(c, c.name == variables.component && variables.softLimit in variables.sizes).map(c,

@@ -1,5 +1,5 @@
 ---
-# One of several is always left, and one alone does not hold up a drain.
+# maxUnavailable keeps one of several replicas running, and does not block a drain with a single replica.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -29,7 +29,7 @@ metadata:
     app.kubernetes.io/part-of: metapilot
     helm.sh/chart: metapilot-0.1.0
 ---
-# The certificates that may read metrics of tenants, and nothing else of them. Shards need this role, too.
+# Only the client certificates for scraping tenants. The shards need this role too.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -43,7 +43,7 @@ metadata:
 rules:
 - {apiGroups: [""], resources: [secrets], resourceNames: [cluster-scaler], verbs: [list, watch]}
 ---
-# What kubernetes_sd_configs look at.
+# For kubernetes_sd_configs.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -168,7 +168,7 @@ spec:
       app.kubernetes.io/name: kvass
   template:
     metadata:
-      labels: # and no version: with another one all pods would be replaced
+      labels: # no chart version, so that a chart upgrade alone replaces no pods
         app.kubernetes.io/name: kvass
         app.kubernetes.io/part-of: metapilot
     spec:
@@ -300,16 +300,20 @@ spec:
     rules:
     - alert: KvassNoLeader
       annotations:
+        description: Shards keep scraping their targets, but new targets and those of
+          a failed shard are not assigned.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassnoleader
-        summary: No coordinator of kvass leads. Shards scrape on, and new targets wait.
+        summary: No kvass coordinator is the leader.
       expr: sum(metapilot_kvass_leader) == 0 or absent(metapilot_kvass_leader)
       for: 5m
       labels:
         severity: warning
     - alert: KvassTargetsUncovered
       annotations:
+        description: Some targets have been unassigned for 5 minutes. Their metrics
+          are not being collected.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvasstargetsuncovered
-        summary: 'Targets that no shard scrapes: {{ $value }}.'
+        summary: 'Targets not assigned to any shard: {{ $value }}.'
       expr: metapilot_kvass_targets{stage="uncovered"} > 0 and on (instance) metapilot_kvass_leader
         == 1
       for: 5m
@@ -317,8 +321,11 @@ spec:
         severity: critical
     - alert: KvassTargetsNotConfirmed
       annotations:
+        description: Some assignments have been unconfirmed for 10 minutes. A moving
+          target is still scraped by its old shard; a new one is not scraped.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvasstargetsnotconfirmed
-        summary: 'Targets that their shards have not scraped yet: {{ $value }}.'
+        summary: 'Assigned targets that their shards have not scraped yet: {{ $value
+          }}.'
       expr: sum by (instance) (metapilot_kvass_targets{stage=~"planned|ordered"}) >
         0 and on (instance) metapilot_kvass_leader == 1
       for: 10m
@@ -326,8 +333,10 @@ spec:
         severity: warning
     - alert: KvassShardsLost
       annotations:
+        description: Their targets are reassigned to other shards, as far as capacity
+          allows.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassshardslost
-        summary: 'Shards that do not answer: {{ $value }}. Others scrape their targets.'
+        summary: 'Shards that do not respond to the coordinator: {{ $value }}.'
       expr: metapilot_kvass_shards{state="lost"} > 0 and on (instance) metapilot_kvass_leader
         == 1
       for: 5m

@@ -1,0 +1,59 @@
+package charts
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/metapilot/metapilot/e2e/metacluster/component"
+)
+
+func renderRecommender(t *testing.T, given string) (string, error) {
+	t.Helper()
+	text := fmt.Sprintf("{images: {repository: a}, workloadRecommender: {%s}}", given)
+	return Render(Metapilot, "metapilot-system", component.DefaultVersion, values(t, text))
+}
+
+func TestPrometheusValuesBecomeFlags(t *testing.T) {
+	for _, tc := range []struct{ given, want, unwanted string }{
+		{`prometheus: null`, "name: workload-recommender", "--prometheus"},
+		{`prometheus: {url: "http://p"}`, "--source=metrics-server,prometheus\n", "secretName"},
+		{`prometheus: {url: "http://p"}, args: [--source=prometheus]`, "--prometheus-url=http://p\n", "metrics-server"},
+		{`prometheus: {url: "http://p", tenant: "a: $(b)"}`, `'--prometheus-tenant=a: $$(b)'`, "secretName"},
+		{
+			`prometheus: {tokenSecret: t}, args: [--source=prometheus, "--prometheus-url=http://p"]`,
+			"--prometheus-token-file=/etc/metapilot/prometheus-token-secret/token\n", "subPath",
+		},
+	} {
+		made, err := renderRecommender(t, tc.given)
+		if err != nil || !strings.Contains(made, tc.want) || strings.Contains(made, tc.unwanted) {
+			t.Errorf("%s: want manifests with %q and without %q; error: %v", tc.given, tc.want, tc.unwanted, err)
+		}
+	}
+}
+
+func TestInvalidPrometheusValuesAreRejected(t *testing.T) {
+	for given, want := range map[string]string{
+		`{tenant: a}`:                          "prometheus.url is required",
+		`{url: "p:9090"}`:                      "/workloadRecommender/prometheus/url",
+		`{url: "http://p", timeout: soon}`:     "/workloadRecommender/prometheus/timeout",
+		`{url: "http://p", username: a}`:       "must be set together",
+		`{url: "http://p", passwordSecret: a}`: "must be set together",
+		`{url: "http://p", username: a, passwordSecret: b, tokenSecret: c}`: "mutually exclusive",
+	} {
+		if _, err := renderRecommender(t, "prometheus: "+given); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got error %v, want %q", given, err, want)
+		}
+	}
+}
+
+func TestLogLevelReachesEveryController(t *testing.T) {
+	// "log: null" stands for helm upgrade --reuse-values from a chart that did not have the value.
+	for given, want := range map[string]int{"log: {level: debug}": 3, "log: {}": 0, "log: null": 0} {
+		text := "{images: {repository: a}, kvass: {enabled: true, configMap: a, tokenSecret: a, statefulSets: [a]}, " + given + "}"
+		made, err := Render(Metapilot, "metapilot-system", component.DefaultVersion, values(t, text))
+		if got := strings.Count(made, "- --log-"); err != nil || got != want {
+			t.Errorf("%s: got %d logging flags, want %d; error: %v", given, got, want, err)
+		}
+	}
+}
