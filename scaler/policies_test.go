@@ -3,8 +3,6 @@ package scaler_test
 import (
 	"context"
 	"fmt"
-	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -18,6 +16,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/doctest"
 	"github.com/metapilot/metapilot/internal/testenv"
 )
 
@@ -56,38 +55,30 @@ func (w *world) policyOf(t *testing.T, namespace, name, spec string) *v1alpha1.S
 	return p
 }
 
-const policyPage = "../docs/reference/scalingpolicy.md"
-
-// refusesPolicies: every row of the page is told to the user in its words.
+// refusesPolicies checks that every row of the ScalingPolicy table in the manual produces its message.
 func refusesPolicies(t *testing.T, w *world) {
-	page, err := os.ReadFile(policyPage)
-	must(t, err)
-	_, table, _ := strings.Cut(string(page), "\n## What is refused\n")
-	rows := regexp.MustCompile("(?m)^\\| `([^`]+)` \\| (create|ready|stalled) \\| ([^|]+) \\|$").FindAllStringSubmatch(table, -1)
-	if lines := strings.Count(table, "\n| `"); len(rows) < 20 || len(rows) != lines {
-		t.Fatalf("%d rows were read from %s, which has %d", len(rows), policyPage, lines)
-	}
+	rows := doctest.ValidationRows(t, "ScalingPolicy", 20, "create", "ready", "stalled")
 	first := w.policyOf(t, "default", "first", "{defaults: {tolerancePercent: 20, bounds: {max: {memory: 1Gi}}}}")
 	defer w.remove(t, first)
 	for i, row := range rows {
-		t.Run(row[1], func(t *testing.T) {
+		t.Run(row.Input, func(t *testing.T) {
 			o := object("ScalingPolicy", fmt.Sprintf("bad-%d", i))
 			var more map[string]any
-			must(t, yaml.Unmarshal([]byte(row[1]), &more))
+			must(t, yaml.Unmarshal([]byte(row.Input), &more))
 			overlay(o.Object, more)
 			err := w.Create(t.Context(), o)
-			if row[2] != "create" {
+			if row.When != "create" {
 				must(t, err)
 				defer w.remove(t, o)
-				w.awaitSaid(t, o.GetNamespace(), o.GetName(), row[2] == "ready", strings.TrimSpace(row[3]))
+				w.awaitSaid(t, o.GetNamespace(), o.GetName(), row.When == "ready", row.Message)
 				return
 			}
 			if err == nil {
 				w.remove(t, o)
 				t.Fatal("it was taken")
 			}
-			if !strings.Contains(err.Error(), strings.TrimSpace(row[3])) {
-				t.Errorf("the user sees\n%s\nwhich does not say\n%s", err, row[3])
+			if !strings.Contains(err.Error(), row.Message) {
+				t.Errorf("the user sees\n%s\nwhich does not say\n%s", err, row.Message)
 			}
 		})
 	}
@@ -115,15 +106,9 @@ func (w *world) awaitSaid(t *testing.T, namespace, name string, ready bool, says
 }
 
 func takesExamples(t *testing.T, w *world) {
-	page, err := os.ReadFile(policyPage)
-	must(t, err)
-	blocks := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(string(page), -1)
-	if len(blocks) != 2 {
-		t.Fatalf("%d examples were read", len(blocks))
-	}
-	for _, block := range blocks {
+	for _, example := range doctest.Manifests(t, "ScalingPolicy") {
 		o := &unstructured.Unstructured{}
-		must(t, yaml.Unmarshal([]byte(block[1]), &o.Object))
+		must(t, yaml.Unmarshal([]byte(example), &o.Object))
 		o.SetNamespace("default")
 		must(t, client.WithFieldValidation(w.Client, "Strict").Create(t.Context(), o))
 		w.awaitSaid(t, "default", o.GetName(), true, "ClusterScaler")
@@ -187,7 +172,7 @@ func holdsInAFreeze(t *testing.T, w *world) {
 
 	w.meter.uses(tc.apiServer, "90m", "400Mi")
 	held := w.awaitHeld(t, "frozen", "kube-apiserver", "freeze")
-	mustBe(t, "what is held", "frozen: Black Friday (ScalingPolicy default/shop)", held.Reason)
+	mustBe(t, "what is held", "change freeze: Black Friday (spec.freezes of ScalingPolicy default/shop)", held.Reason)
 	if end := begin.Add(26 * time.Hour); held.Until == nil || !held.Until.Time.Equal(end) {
 		t.Errorf("it is held until %v, want %s", held.Until, end)
 	}
@@ -204,7 +189,7 @@ func rescuesBetweenBounds(t *testing.T, w *world) {
 	tc := w.tenantOf(t, "narrow")
 	w.policyOf(t, v1alpha1.SystemNamespace, "floor", "{defaults: {bounds: {min: {memory: 2Gi}}}}")
 	w.scalerOf(t, "narrow", "{defaults: {bounds: {max: {memory: 1Gi}}}}")
-	w.awaitStalled(t, "narrow", "bounds.min.memory 2048Mi (ScalingPolicy metapilot-system/floor) is above bounds.max.memory 1024Mi (ClusterScaler default/narrow), which counts")
+	w.awaitStalled(t, "narrow", "bounds.min.memory 2048Mi (ScalingPolicy metapilot-system/floor) is above bounds.max.memory 1024Mi (ClusterScaler default/narrow), which takes precedence")
 	w.kill(t, tc.etcd)
 	w.awaitLimit(t, tc, "etcd", "1Gi")
 }

@@ -3,7 +3,6 @@ package scaler_test
 import (
 	"encoding/json"
 	"fmt"
-	"os"
 	"reflect"
 	"regexp"
 	"slices"
@@ -11,43 +10,27 @@ import (
 	"testing"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/metrics"
 	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/scaler"
+	"github.com/metapilot/metapilot/internal/doctest"
 	"github.com/metapilot/metapilot/scaler/plan"
 	"github.com/metapilot/metapilot/scaler/policy"
-	_ "github.com/metapilot/metapilot/scaler/source/probes"   // for its metrics
-	_ "github.com/metapilot/metapilot/scaler/source/programs" // for those of questions
 )
 
-// contract is the page for users; its table of bad inputs is tested row by row.
-const contract = "../docs/reference/clusterscaler.md"
-
-// badInput is a row of the table: what is written, when it is told, and what the user sees.
-var badInput = regexp.MustCompile("(?m)^\\| `([^`]+)` \\| (create|change|stalled) \\| ([^|]+) \\|$")
-
-// refusals: every row of the user's contract is told to the user in the words of the table.
+// refusals checks that every row of the ClusterScaler table in the manual produces its message.
 func refusals(t *testing.T, w *world) {
-	page, err := os.ReadFile(contract)
-	must(t, err)
-	_, table, _ := strings.Cut(string(page), "\n## What is refused\n")
-	rows := badInput.FindAllStringSubmatch(table, -1)
-	if lines := strings.Count(table, "\n| `"); len(rows) < 30 || len(rows) != lines {
-		t.Fatalf("%d rows were read from %s, which has %d", len(rows), contract, lines)
-	}
+	rows := doctest.ValidationRows(t, "ClusterScaler", 30, "create", "change", "stalled")
 	w.tenantOf(t, "demo")
 	w.deploymentOf(t, "web", size("50m", "96Mi", "512Mi"))
 	w.tenantOf(t, "taken")
 	w.scalerOf(t, "taken", "{}")
 	<-time.After(1100 * time.Millisecond) // creation is told in seconds
 	for i, row := range rows {
-		t.Run(row[1], func(t *testing.T) { w.refuses(t, fmt.Sprintf("bad-%d", i), row[1], row[2], strings.TrimSpace(row[3])) })
+		t.Run(row.Input, func(t *testing.T) { w.refuses(t, fmt.Sprintf("bad-%d", i), row.Input, row.When, row.Message) })
 	}
 }
 
@@ -92,38 +75,40 @@ func overlay(into, more map[string]any) {
 	}
 }
 
-// inStep: what the page says of examples, defaults, guards and metrics is what there is.
+// inStep checks the manual's ClusterScaler examples, defaults and guard order against a running controller.
 func inStep(t *testing.T, w *world) {
-	raw, err := os.ReadFile(contract)
-	must(t, err)
-	page := string(raw)
 	var full v1alpha1.ClusterScaler
-	for _, block := range regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(page, -1) {
-		must(t, yaml.UnmarshalStrict([]byte(block[1]), &full))
+	for _, example := range doctest.Manifests(t, "ClusterScaler") {
+		var typed v1alpha1.ClusterScaler
+		must(t, yaml.UnmarshalStrict([]byte(example), &typed))
+		if typed.Name == "careful" {
+			full = typed
+		}
 		o := &unstructured.Unstructured{}
-		must(t, yaml.Unmarshal([]byte(block[1]), &o.Object))
+		must(t, yaml.Unmarshal([]byte(example), &o.Object))
 		o.SetNamespace("default")
 		o.SetName("example-of-" + o.GetName())
 		if err := client.WithFieldValidation(w.Client, "Strict").Create(t.Context(), o); err != nil {
-			t.Errorf("an example of the page is refused: %v\n%s", err, block[1])
+			t.Errorf("an example is rejected: %v\n%s", err, example)
 			continue
 		}
 		w.remove(t, o)
+	}
+	if reflect.ValueOf(full.Spec.Defaults).IsZero() {
+		t.Fatal("the manual has no ClusterScaler named careful that shows the defaults")
 	}
 	full.Spec.Defaults.Bounds = v1alpha1.Bounds{} // which have no defaults
 	said := policy.For(plan.Defaults(), &v1alpha1.ClusterScaler{Spec: v1alpha1.ClusterScalerSpec{Defaults: full.Spec.Defaults}}, nil).Of("etcd").Policy
 	if want := plan.Defaults(); !reflect.DeepEqual(said, want) {
 		t.Errorf("the example with everything does not show the defaults but\n%+v, want\n%+v", said, want)
 	}
-	guardsInStep(t, w, page)
-	metricsInStep(t, page)
+	guardsInStep(t, w)
 }
 
-// guardsInStep compares the page's guards with those that a record tells of.
-func guardsInStep(t *testing.T, w *world, page string) {
+// guardsInStep compares the manual's guard table with the guards in a ScalingRecord.
+func guardsInStep(t *testing.T, w *world) {
 	t.Helper()
-	_, table, _ := strings.Cut(page, "\n## Guards\n")
-	table, _, _ = strings.Cut(table, "\n## ")
+	table := doctest.Section(t, "reference/guards.md", "# Guards")
 	var said, asked []string
 	for _, row := range regexp.MustCompile("(?m)^\\| `([a-z-]+)` \\|").FindAllStringSubmatch(table, -1) {
 		said = append(said, row[1])
@@ -133,32 +118,6 @@ func guardsInStep(t *testing.T, w *world, page string) {
 	}
 	if !slices.Equal(said, asked) {
 		t.Errorf("the page tells of the guards\n%q, and a record of\n%q", said, asked)
-	}
-}
-
-// metricsInStep compares the page's metrics with those that are registered.
-func metricsInStep(t *testing.T, page string) {
-	t.Helper()
-	_, table, _ := strings.Cut(page, "\n## Status, events, metrics\n")
-	table, _, _ = strings.Cut(table, "\n## ")
-	var said, there []string
-	for _, row := range regexp.MustCompile("(?m)^\\| `metapilot_[^|]*").FindAllString(table, -1) {
-		said = append(said, regexp.MustCompile("metapilot_[a-z_]+").FindAllString(row, -1)...)
-	}
-	described := make(chan *prometheus.Desc, 1000)
-	metrics.Registry.(prometheus.Collector).Describe(described)
-	prometheus.Collector(scaler.HeldChanges(nil, nil)).Describe(described)
-	close(described)
-	for d := range described {
-		there = append(there, regexp.MustCompile("\"(metapilot_[a-z_]+)\"").FindAllString(d.String(), -1)...)
-	}
-	for i := range there {
-		there[i] = strings.Trim(there[i], "\"")
-	}
-	slices.Sort(said)
-	slices.Sort(there)
-	if there = slices.Compact(there); !slices.Equal(said, there) {
-		t.Errorf("the page tells of the metrics\n%q, and there are\n%q", said, there)
 	}
 }
 

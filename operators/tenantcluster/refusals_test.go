@@ -3,8 +3,6 @@ package tenantcluster_test
 import (
 	"encoding/json"
 	"fmt"
-	"os"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -12,52 +10,43 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
+
+	"github.com/metapilot/metapilot/internal/doctest"
 )
 
-// contract is the page for users; its table of bad inputs is tested row by row.
-const contract = "../../docs/concepts/tenants.md"
-
-// badInput is a row of the table: what is written into a good TenantCluster, when, and what the user sees.
-var badInput = regexp.MustCompile("(?m)^\\| `([^`]+)` \\| (create|change) \\| ([^|]+) \\|$")
-
-// refusals: every row of the user's contract is refused by the API server in the words of the table.
+// refusals checks that the API server rejects every row of the TenantCluster table in the manual, with its message.
 func refusals(t *testing.T, c client.Client) {
-	page, err := os.ReadFile(contract)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var raw []byte
-	rows := badInput.FindAllStringSubmatch(string(page), -1)
-	if len(rows) < 20 {
-		t.Fatalf("only %d rows were read from %s", len(rows), contract)
-	}
+	rows := doctest.ValidationRows(t, "TenantCluster", 20, "create", "change")
 	for i, row := range rows {
-		t.Run(row[1], func(t *testing.T) {
-			tc := minimal(fmt.Sprintf("bad-%d", i))
-			var more map[string]any
-			if err := yaml.Unmarshal([]byte(row[1]), &more); err != nil {
-				t.Fatal(err)
-			}
-			if row[2] == "change" {
-				if err := c.Create(t.Context(), tc); err != nil {
-					t.Fatal(err)
-				}
-				raw, err = json.Marshal(more)
-				if err == nil {
-					err = c.Patch(t.Context(), tc, client.RawPatch(types.MergePatchType, raw))
-				}
-			} else {
-				overlay(tc.Object, more)
-				err = c.Create(t.Context(), tc)
-			}
-			if err == nil {
-				t.Fatal("it was taken")
-			}
-			if seen := strings.TrimSpace(row[3]); !strings.Contains(err.Error(), seen) {
-				t.Errorf("the user sees\n%s\nwhich does not say\n%s", err, seen)
+		t.Run(row.Input, func(t *testing.T) {
+			if err := submit(t, c, minimal(fmt.Sprintf("bad-%d", i)), row); err == nil {
+				t.Error("the API server accepted it")
+			} else if !strings.Contains(err.Error(), row.Message) {
+				t.Errorf("got the error\n%s\nwant\n%s", err, row.Message)
 			}
 		})
 	}
+}
+
+// submit creates the object with the row's input, or creates it unchanged and then patches it.
+func submit(t *testing.T, c client.Client, tc *unstructured.Unstructured, row doctest.Row) error {
+	t.Helper()
+	var input map[string]any
+	if err := yaml.Unmarshal([]byte(row.Input), &input); err != nil {
+		t.Fatal(err)
+	}
+	if row.When == "create" {
+		overlay(tc.Object, input)
+		return c.Create(t.Context(), tc)
+	}
+	if err := c.Create(t.Context(), tc); err != nil {
+		t.Fatal(err)
+	}
+	patch, err := json.Marshal(input)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c.Patch(t.Context(), tc, client.RawPatch(types.MergePatchType, patch))
 }
 
 // minimal is the shortest TenantCluster.
