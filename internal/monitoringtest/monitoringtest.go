@@ -17,6 +17,8 @@ import (
 	"github.com/prometheus/common/model"
 	"github.com/prometheus/prometheus/promql/parser"
 	"go.yaml.in/yaml/v3"
+
+	"github.com/metapilot/metapilot/internal/doctest"
 )
 
 // query is an expression, and the words that show its labels.
@@ -33,6 +35,29 @@ func Check(t *testing.T, program string, exported ...prometheus.Collector) {
 		if strings.HasPrefix(name, "metapilot_") && !asked[name] {
 			t.Errorf("no alert and no panel of %s shows %s", program, name)
 		}
+	}
+	checkReference(t, program, known)
+}
+
+// referenceRow captures the name and the labels in a row of the metrics reference.
+var referenceRow = regexp.MustCompile("(?m)^\\| `(\\w+)` \\|[^|]*\\|([^|]*)\\|")
+
+// checkReference compares the metrics reference, which is generated from the source, with what is registered.
+func checkReference(t *testing.T, program string, known map[string][]string) {
+	t.Helper()
+	var documented, registered []string
+	for _, row := range referenceRow.FindAllStringSubmatch(doctest.Section(t, "reference/metrics.md", "## "+program), -1) {
+		documented = append(documented, row[1]+"{"+strings.NewReplacer("`", "", " ", "").Replace(row[2])+"}")
+	}
+	for name, labels := range known {
+		if strings.HasPrefix(name, "metapilot_") {
+			registered = append(registered, name+"{"+strings.Join(labels, ",")+"}")
+		}
+	}
+	slices.Sort(documented)
+	slices.Sort(registered)
+	if !slices.Equal(documented, registered) {
+		t.Errorf("docs/reference/metrics.md lists\n%q\nbut %s exports\n%q\nrun make generate", documented, program, registered)
 	}
 }
 
@@ -60,7 +85,7 @@ func alerts(t *testing.T, program string) (all []query) {
 	read(t, "alerts", program+".yaml", yaml.Unmarshal, &file)
 	for _, g := range file.Groups {
 		for _, r := range g.Rules {
-			all = append(all, query{r.Alert, r.Expr, r.Annotations["summary"]})
+			all = append(all, query{r.Alert, r.Expr, r.Annotations["summary"] + r.Annotations["description"]})
 		}
 	}
 	return all
