@@ -131,7 +131,7 @@ clusterScaler:
   # Memory usage grows with the fleet, up to 1.5 GiB for 10,000 tenants. Raise the request to match your fleet; see
   # docs/operations/capacity.md.
   resources:
-    requests: {cpu: 200m, memory: 256Mi}
+    requests: {cpu: 200m, memory: 160Mi}
     limits: {memory: 2Gi}
   # Extra volumes of the pod.
   volumes: []

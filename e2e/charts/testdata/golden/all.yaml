@@ -884,7 +884,7 @@ spec:
             memory: 2Gi
           requests:
             cpu: 200m
-            memory: 256Mi
+            memory: 160Mi
         securityContext:
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true
