@@ -48,7 +48,8 @@ func premature(o *model.Observed, r model.Resource) string {
 		return fmt.Sprintf("WorkloadProfile %s has less than %s of history, and startup usage is not representative",
 			o.Profile.Name, model.ShortDuration(starting))
 	case r == model.Memory && killedByNode(o) && known.Peak*model.Spare/100 <= o.Size.Steered(r):
-		return fmt.Sprintf("WorkloadProfile %s includes an OOM kill caused by the node; actual usage fits the current size", o.Profile.Name)
+		return fmt.Sprintf("WorkloadProfile %s includes an OOM kill caused by the node; actual usage fits the current size",
+			o.Profile.Name)
 	}
 	return ""
 }

@@ -102,7 +102,8 @@ func byCPU(o *model.Observed, p *model.Policy, calls *model.Proposal, others []m
 	case most == "":
 		return abstain(model.Replicas, "the existing API servers can still get the CPU that they need")
 	case byNode && peak(o.Pods, model.CPU) < worth && (o.Size.Limits.CPU == 0 || o.Size.Limits.CPU > worth):
-		return abstain(model.Replicas, fmt.Sprintf("%s and needs more, but its usage is too low to justify another replica", most))
+		return abstain(model.Replicas, fmt.Sprintf("%s and needs more, but its usage is too low to justify another replica",
+			most))
 	case calls.Source == string(model.CPU) && o.Now.Sub(calls.Signal) < p.CPU.For:
 		return abstain(model.Replicas, fmt.Sprintf("%s and has needed more for less than %s (sources.cpu.for)",
 			most, model.ShortDuration(p.CPU.For)))

@@ -263,7 +263,7 @@ func TestAccounts(t *testing.T) {
 		t.Errorf("got %v, %v", got, err)
 	}
 	for _, bad := range []string{"cluster-scaler", "a/", "/b", "A/b", "a/b/c", "a/B"} {
-		if _, err := Account(bad); err == nil || err.Error() != fmt.Sprintf("%q is no ServiceAccount: use NAMESPACE/NAME", bad) {
+		if _, err := Account(bad); err == nil || err.Error() != fmt.Sprintf("invalid ServiceAccount %q: use NAMESPACE/NAME", bad) {
 			t.Errorf("%s: got %v", bad, err)
 		}
 	}
