@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"sync"
 
+	"github.com/fluxcd/pkg/runtime/jitter"
+	"github.com/fluxcd/pkg/runtime/predicates"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
@@ -54,7 +56,8 @@ type Reconciler struct {
 // SetupWithManager registers the controller.
 func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	b := ctrl.NewControllerManagedBy(m).Named("tenantcluster").
-		For(&v1alpha1.TenantCluster{}, builder.WithPredicates(predicate.GenerationChangedPredicate{})).
+		For(&v1alpha1.TenantCluster{}, builder.WithPredicates(
+			predicate.Or(predicate.GenerationChangedPredicate{}, predicates.ReconcileRequestedPredicate{}))).
 		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers})
 	for _, object := range Watched() {
 		b = b.Watches(object, handler.EnqueueRequestsFromMapFunc(tenantOf))
@@ -90,7 +93,7 @@ func tenantOf(_ context.Context, o client.Object) []reconcile.Request {
 	return []reconcile.Request{{NamespacedName: key}}
 }
 
-// Reconcile keeps one tenant running: look, think, act, tell.
+// Reconcile keeps one tenant running: observe, decide, act, report.
 func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 	tc := &v1alpha1.TenantCluster{}
 	if err := r.Client.Get(ctx, request.NamespacedName, tc); err != nil {
@@ -110,19 +113,19 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	p, checkErr := r.decide(ctx, obs)
 	changed, actErr := r.act(ctx, tc, vault, p)
 	actErr = errors.Join(checkErr, actErr)
-	tellErr := r.tell(ctx, tc, p, actErr)
+	reportErr := r.report(ctx, tc, p, actErr)
 	measure(tc, obs.Function)
 	if isRefusal(actErr) {
 		ctrl.LoggerFrom(ctx).Error(actErr, "Admission refused an object")
-		return reconcile.Result{RequeueAfter: refusalRetry}, ignoreConflict(tellErr)
+		return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(refusalRetry)}, ignoreConflict(reportErr)
 	}
-	if err := errors.Join(actErr, ignoreConflict(tellErr)); err != nil {
+	if err := errors.Join(actErr, ignoreConflict(reportErr)); err != nil {
 		return reconcile.Result{}, err
 	}
-	if changed || tellErr != nil { // what was made is seen by its watch; what needed it comes next
+	if changed || reportErr != nil { // what was made is seen by its watch; what needed it comes next
 		return reconcile.Result{RequeueAfter: settle}, nil
 	}
-	return reconcile.Result{RequeueAfter: p.Recheck}, nil
+	return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(p.Recheck)}, nil
 }
 
 // ignoreConflict: somebody was faster, and the next round sees what they wrote.

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
-	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -38,7 +37,7 @@ func init() {
 // measure publishes what was seen of a tenant.
 func measure(tc *v1alpha1.TenantCluster, f plan.Function) {
 	ready := 0.0
-	if apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.ReadyCondition) {
+	if plan.Serving(tc.Status.Conditions) {
 		ready = 1
 	}
 	tenantReady.WithLabelValues(tc.Namespace, tc.Name).Set(ready)

@@ -13,20 +13,22 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/conditions/conditionstest"
 )
 
 // awaitCondition waits for a condition of the tenant, written as "<status> <reason>: <message>", to contain all texts.
+// A missing condition is written as "absent". Every status seen on the way must pass Flux's checker.
 func awaitCondition(t *testing.T, c client.Client, tc *v1alpha1.TenantCluster, kind string, texts ...string) {
 	t.Helper()
 	eventually(t, func() string {
 		if err := c.Get(t.Context(), client.ObjectKeyFromObject(tc), tc); err != nil {
 			return err.Error()
 		}
-		condition := apimeta.FindStatusCondition(tc.Status.Conditions, kind)
-		if condition == nil {
-			return "there is no condition " + kind
+		conditionstest.Check(t, tc)
+		got := "absent"
+		if condition := apimeta.FindStatusCondition(tc.Status.Conditions, kind); condition != nil {
+			got = fmt.Sprintf("%s %s: %s", condition.Status, condition.Reason, condition.Message)
 		}
-		got := fmt.Sprintf("%s %s: %s", condition.Status, condition.Reason, condition.Message)
 		for _, text := range texts {
 			if !strings.Contains(got, text) {
 				return fmt.Sprintf("%s is %q, without %q", kind, got, text)
@@ -49,7 +51,7 @@ func pullSecretsAreCopied(t *testing.T, c client.Client) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	awaitCondition(t, c, tc, v1alpha1.StalledCondition, "False")
+	awaitCondition(t, c, tc, v1alpha1.StalledCondition, "absent")
 	etcd := &appsv1.StatefulSet{}
 	if err := c.Get(t.Context(), client.ObjectKey{Namespace: namespace, Name: "etcd"}, etcd); err != nil {
 		t.Fatal(err)
@@ -119,5 +121,19 @@ func refusedObjectsAreReported(t *testing.T, c client.Client) {
 	if err := c.Delete(t.Context(), quota); err != nil {
 		t.Fatal(err)
 	}
-	awaitCondition(t, c, tc, v1alpha1.StalledCondition, "False")
+	awaitCondition(t, c, tc, v1alpha1.StalledCondition, "absent")
+}
+
+func reconcileRequestIsHandled(t *testing.T, c client.Client) {
+	tc, _ := create(t, c)
+	awaitCondition(t, c, tc, v1alpha1.ReconcilingCondition, "True EtcdNotReady")
+	edit(t, c, tc.Namespace, tc.Name, tc, func() {
+		tc.Annotations = map[string]string{"reconcile.fluxcd.io/requestedAt": "now"}
+	})
+	eventually(t, func() string {
+		if err := c.Get(t.Context(), client.ObjectKeyFromObject(tc), tc); err != nil || tc.Status.LastHandledReconcileAt != "now" {
+			return fmt.Sprintf("lastHandledReconcileAt is %q: %v", tc.Status.LastHandledReconcileAt, err)
+		}
+		return ""
+	})
 }

@@ -4,7 +4,6 @@ import (
 	"regexp"
 	"time"
 
-	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -21,22 +20,11 @@ var refusalText = regexp.MustCompile(`denied the request|denied request|exceeded
 // isRefusal reports whether admission refused an object that the operator wrote.
 func isRefusal(err error) bool { return err != nil && refusalText.MatchString(err.Error()) }
 
-// stallOnRefusal overrides the plan's conditions, which could not know of the refusal. A condition that ends up with its
-// previous status keeps its transition time.
-func stallOnRefusal(s *v1alpha1.TenantClusterStatus, previous []metav1.Condition, refusal error, now metav1.Time) {
+// refusalConditions override the plan's conditions, which could not know of the refusal.
+func refusalConditions(refusal error) []metav1.Condition {
 	message := truncate(refusal.Error()) + "; change the admission webhook, policy or quota, or exempt the tenant's namespace"
-	all := []metav1.Condition{
+	return []metav1.Condition{
 		conditions.Is(v1alpha1.StalledCondition, v1alpha1.ObjectRefusedReason, message),
-		conditions.IsNot(v1alpha1.ReconcilingCondition, "Stalled", "waits for a user"),
-	}
-	if !apimeta.IsStatusConditionTrue(s.Conditions, v1alpha1.ReadyCondition) {
-		all = append(all, conditions.IsNot(v1alpha1.ReadyCondition, v1alpha1.ObjectRefusedReason, message))
-	}
-	for _, c := range all {
-		c.ObservedGeneration, c.LastTransitionTime = s.ObservedGeneration, now
-		setCondition(&s.Conditions, c)
-		if was := apimeta.FindStatusCondition(previous, c.Type); was != nil && was.Status == c.Status {
-			apimeta.FindStatusCondition(s.Conditions, c.Type).LastTransitionTime = was.LastTransitionTime
-		}
+		conditions.IsNot(v1alpha1.ReadyCondition, v1alpha1.ObjectRefusedReason, message),
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
@@ -32,7 +31,7 @@ func (r *Reconciler) remove(ctx context.Context, tc *v1alpha1.TenantCluster) (re
 		return reconcile.Result{}, fmt.Errorf("removing the tenant: %w", err)
 	}
 	if left != "" {
-		return reconcile.Result{RequeueAfter: removePeriod}, r.tellRemoving(ctx, tc, left)
+		return reconcile.Result{RequeueAfter: removePeriod}, r.reportDeleting(ctx, tc, left)
 	}
 	forget(tc)
 	r.writes.Forget(plan.Namespace(tc))
@@ -96,19 +95,4 @@ func (r *Reconciler) volumesLeft(ctx context.Context, namespace string) (string,
 		}
 		options = []client.ListOption{client.Limit(page), client.Continue(list.Continue)}
 	}
-}
-
-// tellRemoving says what is waited for.
-func (r *Reconciler) tellRemoving(ctx context.Context, tc *v1alpha1.TenantCluster, left string) error {
-	message := "being removed; left: " + left
-	return r.patchStatus(ctx, tc, func(s *v1alpha1.TenantClusterStatus) {
-		for kind, status := range map[string]metav1.ConditionStatus{
-			v1alpha1.ReadyCondition: metav1.ConditionFalse, v1alpha1.ReconcilingCondition: metav1.ConditionTrue,
-		} {
-			setCondition(&s.Conditions, metav1.Condition{
-				Type: kind, Status: status, Reason: "Deleting", Message: message, ObservedGeneration: tc.Generation,
-				LastTransitionTime: metav1.NewTime(r.Clock.Now()),
-			})
-		}
-	})
 }

@@ -2,6 +2,7 @@ package tenantcluster_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"testing"
 	"time"
@@ -33,6 +34,7 @@ func TestOnAPIServer(t *testing.T) {
 	t.Run("edited marks and lists", func(t *testing.T) { marksAndLists(t, c) })
 	t.Run("at rest nothing is written", func(t *testing.T) { rests(t, c) })
 	t.Run("a namespace that was deleted by hand is made anew", func(t *testing.T) { namespaceComesBack(t, c) })
+	t.Run("reconcile on request", func(t *testing.T) { reconcileRequestIsHandled(t, c) })
 	t.Run("pull secrets are copied", func(t *testing.T) { pullSecretsAreCopied(t, c) })
 	t.Run("refused pods are reported", func(t *testing.T) { refusedPodsAreReported(t, c) })
 	t.Run("refused objects are reported", func(t *testing.T) { refusedObjectsAreReported(t, c) })
@@ -50,6 +52,7 @@ func startOperator(t *testing.T, config *rest.Config) client.Client {
 	}
 	m, err := ctrl.NewManager(config, ctrl.Options{
 		Scheme: scheme, Metrics: metricsserver.Options{BindAddress: "0"}, Cache: cache.Options{ByObject: tenantcluster.Cached()},
+		GracefulShutdownTimeout: new(5 * time.Second),
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -69,7 +72,7 @@ func startOperator(t *testing.T, config *rest.Config) client.Client {
 	go func() { ended <- m.Start(ctx) }()
 	t.Cleanup(func() {
 		cancel()
-		if err := <-ended; err != nil {
+		if err := <-ended; err != nil && !errors.Is(err, context.DeadlineExceeded) { // as in program.Run
 			t.Error(err)
 		}
 	})

@@ -51,13 +51,13 @@ func Decide(o Observed, c Config) Plan {
 }
 
 // recheck: while nothing of the tenant can be asked, changes in the meta cluster wake the operator. Events, pull secrets
-// and the end of a grace period do not, so a tenant that is not Ready is polled as well.
+// and the end of a grace period do not, so a tenant that does not serve is polled as well.
 func recheck(o Observed, p Plan) time.Duration {
 	wait := nextRenewal(o)
 	if o.Function.Asked || len(o.Function.Members) > 0 {
 		wait = min(wait, askAgain(p.Status))
 	}
-	if !isTrue(p.Status.Conditions, v1alpha1.ReadyCondition) {
+	if !Serving(p.Status.Conditions) {
 		wait = min(wait, diagnosePeriod)
 	}
 	return wait
@@ -67,7 +67,8 @@ func askAgain(s v1alpha1.TenantClusterStatus) time.Duration {
 	switch {
 	case !s.Initialization.ControlPlaneInitialized:
 		return startPeriod
-	case !isTrue(s.Conditions, v1alpha1.ReadyCondition), !isTrue(s.Conditions, v1alpha1.EtcdClusterHealthyCondition), isTrue(s.Conditions, v1alpha1.RollingOutCondition):
+	case !Serving(s.Conditions), !isTrue(s.Conditions, v1alpha1.EtcdClusterHealthyCondition),
+		isTrue(s.Conditions, v1alpha1.RollingOutCondition):
 		return repairPeriod
 	}
 	return probePeriod
@@ -132,7 +133,10 @@ func member(o Observed, name string) rollout.Member {
 	return m
 }
 
-var isTrue = apimeta.IsStatusConditionTrue
+var (
+	isTrue        = apimeta.IsStatusConditionTrue
+	findCondition = apimeta.FindStatusCondition
+)
 
 // fault is why the tenant cannot become what its spec says until somebody changes something.
 type fault struct{ reason, message string }

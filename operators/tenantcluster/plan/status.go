@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
+	appsv1 "k8s.io/api/apps/v1"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/conditions"
 )
 
 // status says how the tenant is. It keeps nothing in mind: conditions keep their times as long as their status stays.
@@ -31,11 +31,15 @@ func status(o Observed, p Plan, wrong fault) v1alpha1.TenantClusterStatus {
 	if kubeconfigDone(o, p) {
 		s.KubeconfigSecretRef = &v1alpha1.SecretRef{Name: KubeconfigSecret(t.Name)}
 	}
-	for _, c := range conditionsOf(o, p, wrong) {
+	desired := conditionsOf(o, p, wrong)
+	s.Conditions = slices.DeleteFunc(s.Conditions, func(c metav1.Condition) bool {
+		return (c.Type == v1alpha1.StalledCondition || c.Type == v1alpha1.ReconcilingCondition) && !isTrue(desired, c.Type)
+	})
+	for _, c := range desired {
 		c.ObservedGeneration, c.LastTransitionTime = t.Generation, timeOf(o.Now)
 		apimeta.SetStatusCondition(&s.Conditions, c)
-		s.Initialization.ControlPlaneInitialized = s.Initialization.ControlPlaneInitialized || c.Type == v1alpha1.ReadyCondition && c.Status == metav1.ConditionTrue
 	}
+	s.Initialization.ControlPlaneInitialized = s.Initialization.ControlPlaneInitialized || Serving(desired)
 	return s
 }
 
@@ -56,22 +60,13 @@ func etcdStatus(o Observed) v1alpha1.EtcdStatus {
 	}
 }
 
-// conditionsOf a tenant, in the order in which they stand in Ready's way.
+// conditionsOf returns all conditions of a tenant. wrong is what stalls it, if anything.
 func conditionsOf(o Observed, p Plan, wrong fault) []metav1.Condition {
-	parts := []metav1.Condition{certificates(p), etcdHealthy(o), available(o), componentsHealthy(o), kubeconfigReady(o, p)}
-	ready := conditions.Is(v1alpha1.ReadyCondition, "Usable", fmt.Sprintf("a write, a read and a watch through %s went well", where(o)))
-	for _, c := range parts {
-		if c.Status != metav1.ConditionTrue && c.Type != v1alpha1.EtcdClusterHealthyCondition { // a member may be missing while the others serve
-			ready = conditions.IsNot(v1alpha1.ReadyCondition, c.Reason, c.Message)
-			break
-		}
+	parts := []metav1.Condition{
+		certificates(p), etcdHealthy(o), available(o), componentsHealthy(o), kubeconfigReady(o, p),
+		sizeApplied(o), rollingOut(o, p),
 	}
-	rolling := rollingOut(o, p)
-	parts = append(parts, sizeApplied(o), rolling, stalled(wrong))
-	if wrong.reason != "" && ready.Status != metav1.ConditionTrue {
-		ready = conditions.IsNot(v1alpha1.ReadyCondition, wrong.reason, wrong.message)
-	}
-	return append(append(parts, proberAdmitted(o)...), reconciling(ready, rolling, wrong), ready)
+	return slices.Concat(parts, proberAdmitted(o), summarize(o, parts, wrong))
 }
 
 func certificates(p Plan) metav1.Condition {
@@ -85,11 +80,11 @@ func certificates(p Plan) metav1.Condition {
 	}
 	switch {
 	case len(lacking) > 0:
-		return conditions.IsNot(v1alpha1.CertificatesAvailableCondition, "Issuing", "being made: "+strings.Join(lacking, ", "))
+		return conditionFalse(v1alpha1.CertificatesAvailableCondition, "Issuing", "being made: "+strings.Join(lacking, ", "))
 	case len(renewed) > 0:
-		return conditions.Is(v1alpha1.CertificatesAvailableCondition, "Renewing", "being renewed: "+strings.Join(renewed, ", "))
+		return conditionTrue(v1alpha1.CertificatesAvailableCondition, "Renewing", "being renewed: "+strings.Join(renewed, ", "))
 	}
-	return conditions.Is(v1alpha1.CertificatesAvailableCondition, "Issued", "all certificates hold")
+	return conditionTrue(v1alpha1.CertificatesAvailableCondition, "Issued", "all certificates hold")
 }
 
 func etcdHealthy(o Observed) metav1.Condition {
@@ -104,26 +99,26 @@ func etcdHealthy(o Observed) metav1.Condition {
 	}
 	switch {
 	case len(o.Function.Members) == 0:
-		return conditions.IsNot(v1alpha1.EtcdClusterHealthyCondition, "NotReady", notReady(o, Etcd))
+		return conditionFalse(v1alpha1.EtcdClusterHealthyCondition, "NotReady", notReady(o, Etcd))
 	case alarm != "":
-		return conditions.IsNot(v1alpha1.EtcdClusterHealthyCondition, "Alarm", "etcd raises "+alarm)
+		return conditionFalse(v1alpha1.EtcdClusterHealthyCondition, "Alarm", "etcd raises "+alarm)
 	case len(o.Function.Members)-len(ill) < wanted:
-		return conditions.IsNot(v1alpha1.EtcdClusterHealthyCondition, "MemberDown", fmt.Sprintf("%s members answer; not: %s", said, strings.Join(ill, ", ")))
+		return conditionFalse(v1alpha1.EtcdClusterHealthyCondition, "MemberDown", fmt.Sprintf("%s members answer; not: %s", said, strings.Join(ill, ", ")))
 	}
-	return conditions.Is(v1alpha1.EtcdClusterHealthyCondition, "Healthy", said+" members answer")
+	return conditionTrue(v1alpha1.EtcdClusterHealthyCondition, "Healthy", said+" members answer")
 }
 
 func available(o Observed) metav1.Condition {
 	failing := !o.Function.Asked || o.Function.Fault != ""
 	switch {
 	case failing && readyPods(o, Etcd) <= o.Tenant.Spec.Etcd.Members/2: // API servers cannot work without it
-		return conditions.IsNot(v1alpha1.AvailableCondition, "EtcdNotReady", notReady(o, Etcd))
+		return conditionFalse(v1alpha1.AvailableCondition, "EtcdNotReady", notReady(o, Etcd))
 	case !o.Function.Asked:
-		return conditions.IsNot(v1alpha1.AvailableCondition, "APIServerNotReady", notReady(o, APIServer))
+		return conditionFalse(v1alpha1.AvailableCondition, "APIServerNotReady", notReady(o, APIServer))
 	case o.Function.Fault != "":
-		return conditions.IsNot(v1alpha1.AvailableCondition, "CanaryFailed", o.Function.Fault)
+		return conditionFalse(v1alpha1.AvailableCondition, "CanaryFailed", o.Function.Fault)
 	}
-	return conditions.Is(v1alpha1.AvailableCondition, "CanaryPassed", "a write, a read and a watch went well")
+	return conditionTrue(v1alpha1.AvailableCondition, "CanaryPassed", "a write, a read and a watch went well")
 }
 
 func componentsHealthy(o Observed) metav1.Condition {
@@ -131,7 +126,7 @@ func componentsHealthy(o Observed) metav1.Condition {
 	maps.DeleteFunc(faults, func(_, why string) bool { return why == "" })
 	switch {
 	case !o.Function.Asked:
-		return conditions.IsNot(v1alpha1.ControlPlaneComponentsHealthyCondition, "NotAsked", "their leases are in the tenant's API, which is not ready")
+		return conditionFalse(v1alpha1.ControlPlaneComponentsHealthyCondition, "NotAsked", "their leases are in the tenant's API, which is not ready")
 	case len(faults) > 0:
 		var all []string
 		for _, component := range sortedKeys(faults) {
@@ -140,18 +135,18 @@ func componentsHealthy(o Observed) metav1.Condition {
 				all = append(all, notReady(o, component))
 			}
 		}
-		return conditions.IsNot(v1alpha1.ControlPlaneComponentsHealthyCondition, "LeaseNotFresh", strings.Join(all, "; "))
+		return conditionFalse(v1alpha1.ControlPlaneComponentsHealthyCondition, "LeaseNotFresh", strings.Join(all, "; "))
 	}
-	return conditions.Is(v1alpha1.ControlPlaneComponentsHealthyCondition, "LeasesFresh", "controller manager and scheduler are at work")
+	return conditionTrue(v1alpha1.ControlPlaneComponentsHealthyCondition, "LeasesFresh", "controller manager and scheduler are at work")
 }
 
 // proberAdmitted is told where it could not be done, and where it then could; a tenant that nobody could use says nothing about it.
 func proberAdmitted(o Observed) []metav1.Condition {
 	switch {
 	case o.Function.Prober != "":
-		return []metav1.Condition{conditions.IsNot(v1alpha1.ProberAdmittedCondition, "NotAdmitted", o.Function.Prober)}
+		return []metav1.Condition{conditionFalse(v1alpha1.ProberAdmittedCondition, "NotAdmitted", o.Function.Prober)}
 	case o.Function.Asked && o.Function.Fault == "" && apimeta.FindStatusCondition(o.Tenant.Status.Conditions, v1alpha1.ProberAdmittedCondition) != nil:
-		return []metav1.Condition{conditions.Is(v1alpha1.ProberAdmittedCondition, "Admitted", "the cluster-scaler's probe may ask the tenant")}
+		return []metav1.Condition{conditionTrue(v1alpha1.ProberAdmittedCondition, "Admitted", "the cluster-scaler's probe may ask the tenant")}
 	}
 	return nil
 }
@@ -163,15 +158,15 @@ func kubeconfigDone(o Observed, p Plan) bool {
 
 func kubeconfigReady(o Observed, p Plan) metav1.Condition {
 	if kubeconfigDone(o, p) {
-		return conditions.Is(v1alpha1.KubeconfigReadyCondition, "Written", "Secret "+KubeconfigSecret(o.Tenant.Name)+" holds it")
+		return conditionTrue(v1alpha1.KubeconfigReadyCondition, "Written", "Secret "+KubeconfigSecret(o.Tenant.Name)+" holds it")
 	}
-	return conditions.IsNot(v1alpha1.KubeconfigReadyCondition, "NoEndpoint", "waits for the address of the API servers")
+	return conditionFalse(v1alpha1.KubeconfigReadyCondition, "NoEndpoint", "waits for the address of the API servers")
 }
 
 // sizeApplied: what is missing is on its way, or says what it waits for.
 func sizeApplied(o Observed) metav1.Condition {
 	if f := o.Sizing.refusal(); f.reason != "" {
-		return conditions.IsNot(v1alpha1.SizeAppliedCondition, f.reason, f.message)
+		return conditionFalse(v1alpha1.SizeAppliedCondition, f.reason, f.message)
 	}
 	var missing []string
 	for _, pod := range o.Pods {
@@ -181,13 +176,13 @@ func sizeApplied(o Observed) metav1.Condition {
 	}
 	if absent := absentPods(o); len(absent) > 0 {
 		slices.Sort(missing)
-		return conditions.IsNot(v1alpha1.SizeAppliedCondition, "PodMissing", strings.Join(append(absent, missing...), "; "))
+		return conditionFalse(v1alpha1.SizeAppliedCondition, "PodMissing", strings.Join(append(absent, missing...), "; "))
 	}
 	if len(missing) == 0 {
-		return conditions.Is(v1alpha1.SizeAppliedCondition, "Applied", "every pod has the size that was decided")
+		return conditionTrue(v1alpha1.SizeAppliedCondition, "Applied", "every pod has the size that was decided")
 	}
 	slices.Sort(missing)
-	return conditions.IsNot(v1alpha1.SizeAppliedCondition, "Resizing", strings.Join(missing, "; "))
+	return conditionFalse(v1alpha1.SizeAppliedCondition, "Resizing", strings.Join(missing, "; "))
 }
 
 // absentPods describes the components that have fewer pods than they should.
@@ -205,42 +200,36 @@ func absentPods(o Observed) (all []string) {
 func rollingOut(o Observed, p Plan) metav1.Condition {
 	var rolling []string
 	for _, m := range members(o) {
-		if m.Outdated || m.Ending || p.Preflight != nil {
+		if m.Outdated || m.Ending || p.Preflight != nil || templatePending(o, p, Etcd) {
 			rolling = append(rolling, Etcd)
 			break
 		}
 	}
 	for _, component := range Components[1:] {
-		if !o.Deployments[component].rolled() {
+		if !o.Deployments[component].rolled() || templatePending(o, p, component) {
 			rolling = append(rolling, component)
 		}
 	}
 	if len(rolling) == 0 {
-		return conditions.IsNot(v1alpha1.RollingOutCondition, "Done", "all pods are of the newest template")
+		return conditionFalse(v1alpha1.RollingOutCondition, "Done", "all pods are of the newest template")
 	}
-	return conditions.Is(v1alpha1.RollingOutCondition, "RollingOut", strings.Join(rolling, ", "))
+	return conditionTrue(v1alpha1.RollingOutCondition, "RollingOut", strings.Join(rolling, ", "))
 }
 
-func stalled(wrong fault) metav1.Condition {
-	if wrong.reason == "" {
-		return conditions.IsNot(v1alpha1.StalledCondition, "NotStalled", "nothing needs a user")
+// templatePending reports whether the plan changes the pod template of a component's workload. Until that change has
+// been applied and observed, the workload's own status describes the previous template.
+func templatePending(o Observed, p Plan, component string) bool {
+	for _, object := range p.Objects {
+		switch w := object.(type) {
+		case *appsv1.StatefulSet:
+			if w.Name == component {
+				return o.EtcdHash != "" && o.EtcdHash != w.Spec.Template.Annotations[HashAnnotation]
+			}
+		case *appsv1.Deployment:
+			if d := o.Deployments[component]; w.Name == component {
+				return d.Hash != "" && d.Hash != w.Spec.Template.Annotations[HashAnnotation] || d.Replicas != *w.Spec.Replicas
+			}
+		}
 	}
-	return conditions.Is(v1alpha1.StalledCondition, wrong.reason, wrong.message)
-}
-
-func reconciling(ready, rolling metav1.Condition, wrong fault) metav1.Condition {
-	switch {
-	case wrong.reason != "":
-		return conditions.IsNot(v1alpha1.ReconcilingCondition, "Stalled", "waits for a user")
-	case ready.Status != metav1.ConditionTrue:
-		return conditions.Is(v1alpha1.ReconcilingCondition, ready.Reason, ready.Message)
-	case rolling.Status == metav1.ConditionTrue:
-		return conditions.Is(v1alpha1.ReconcilingCondition, rolling.Reason, rolling.Message)
-	}
-	return conditions.IsNot(v1alpha1.ReconcilingCondition, "Done", "the tenant is as its spec says")
-}
-
-func where(o Observed) string {
-	e := ServiceEndpoint(o.Tenant)
-	return fmt.Sprintf("%s:%d", e.Host, e.Port)
+	return false
 }

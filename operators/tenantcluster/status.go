@@ -1,0 +1,101 @@
+package tenantcluster
+
+import (
+	"context"
+	"slices"
+
+	fluxmeta "github.com/fluxcd/pkg/apis/meta"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/conditions"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
+)
+
+// report writes the plan's status, together with the error from executing the plan, if any.
+func (r *Reconciler) report(ctx context.Context, tc *v1alpha1.TenantCluster, p plan.Plan, actErr error) error {
+	desired := slices.Clone(p.Status.Conditions)
+	if actErr != nil {
+		desired = append(desired, conditions.Is(v1alpha1.ReconcilingCondition, "ActFailed", actErr.Error()))
+	}
+	if isRefusal(actErr) {
+		desired = append(desired, refusalConditions(actErr)...)
+	}
+	before := tc.DeepCopy()
+	stored := tc.Status
+	tc.Status = p.Status
+	tc.Status.Conditions, tc.Status.LastHandledReconcileAt = stored.Conditions, stored.LastHandledReconcileAt
+	conditions.Set(tc, r.Clock.Now(), desired...)
+	if stored.Initialization.ControlPlaneInitialized && isApplyingSpec(tc, actErr) {
+		// kubectl wait, kstatus and Flux take Ready=True at the current generation as the end of an update. A serving
+		// tenant stays Ready, so the generation advances only when the rollout has finished or stalled.
+		tc.Status.ObservedGeneration = stored.ObservedGeneration
+		conditions.KeepReadyGeneration(tc, stored.ObservedGeneration)
+	}
+	if request, ok := fluxmeta.ReconcileAnnotationValue(tc.Annotations); ok {
+		tc.Status.LastHandledReconcileAt = request
+	}
+	return r.patchStatus(ctx, before, tc)
+}
+
+// isApplyingSpec reports whether the spec has yet to reach all pods, and can do so without a user.
+func isApplyingSpec(tc *v1alpha1.TenantCluster, actErr error) bool {
+	if apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.StalledCondition) {
+		return false
+	}
+	return actErr != nil || apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.RollingOutCondition)
+}
+
+// reportDeleting writes what the deletion is waiting for.
+func (r *Reconciler) reportDeleting(ctx context.Context, tc *v1alpha1.TenantCluster, remaining string) error {
+	message := "waiting for " + remaining + " to be deleted"
+	before := tc.DeepCopy()
+	tc.Status.ObservedGeneration = tc.Generation
+	conditions.Set(tc, r.Clock.Now(),
+		conditions.IsNot(v1alpha1.ReadyCondition, "Deleting", message),
+		conditions.Is(v1alpha1.ReconcilingCondition, "Deleting", message))
+	return r.patchStatus(ctx, before, tc)
+}
+
+// patchStatus writes the status if it changed. The optimistic lock rejects a status computed from a stale cache, so
+// that no event is emitted twice. conditions.Patch would retry instead, and would advance the generation of Ready.
+func (r *Reconciler) patchStatus(ctx context.Context, before, after *v1alpha1.TenantCluster) error {
+	if equality.Semantic.DeepEqual(before.Status, after.Status) {
+		return nil
+	}
+	patch := client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})
+	if err := r.Client.Status().Patch(ctx, after, patch); err != nil {
+		return client.IgnoreNotFound(err)
+	}
+	r.emitReadyEvent(before, after)
+	r.emitStalledEvent(before, after)
+	return nil
+}
+
+func (r *Reconciler) emitReadyEvent(before, after *v1alpha1.TenantCluster) {
+	previous := apimeta.FindStatusCondition(before.Status.Conditions, v1alpha1.ReadyCondition)
+	ready := apimeta.FindStatusCondition(after.Status.Conditions, v1alpha1.ReadyCondition)
+	if ready == nil || previous != nil && previous.Status == ready.Status {
+		return
+	}
+	eventType := corev1.EventTypeNormal
+	if previous != nil && ready.Status != metav1.ConditionTrue { // A new tenant is expected not to be ready.
+		eventType = corev1.EventTypeWarning
+	}
+	r.Recorder.Eventf(after, nil, eventType, ready.Reason, ready.Type, "%s", ready.Message)
+}
+
+func (r *Reconciler) emitStalledEvent(before, after *v1alpha1.TenantCluster) {
+	wasStalled := apimeta.IsStatusConditionTrue(before.Status.Conditions, v1alpha1.StalledCondition)
+	switch stalled := apimeta.FindStatusCondition(after.Status.Conditions, v1alpha1.StalledCondition); {
+	case stalled != nil && !wasStalled:
+		r.Recorder.Eventf(after, nil, corev1.EventTypeWarning, stalled.Reason, stalled.Type, "%s", stalled.Message)
+	case stalled == nil && wasStalled && after.DeletionTimestamp.IsZero():
+		r.Recorder.Eventf(after, nil, corev1.EventTypeNormal, "NotStalled", v1alpha1.StalledCondition,
+			"the tenant is no longer stalled")
+	}
+}
