@@ -3,6 +3,7 @@ package conditions
 import (
 	"context"
 
+	fluxconditions "github.com/fluxcd/pkg/runtime/conditions"
 	"github.com/fluxcd/pkg/runtime/patch"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -17,6 +18,9 @@ import (
 // requests, and stamps each changed condition with the wall clock and the object's latest generation. A controller that
 // writes often, or whose readers rely on those two fields, sends one status patch of its own instead.
 func Patch(ctx context.Context, c client.Client, before, after Object, fieldManager string) error {
+	if fluxconditions.NewPatch(before, after).IsZero() {
+		after.SetConditions(before.GetConditions()) // The helper would not store a new order.
+	}
 	if equality.Semantic.DeepEqual(before, after) {
 		return nil
 	}

@@ -39,7 +39,7 @@ func (r *Recommender) pass(ctx context.Context) {
 	due, missing := r.attendAll(ctx, profiles, used, vpas)
 	problem = errors.Join(problem, missing, r.writeAll(ctx, due))
 	for _, p := range rivals {
-		problem = errors.Join(problem, r.refuse(ctx, p))
+		problem = errors.Join(problem, r.reportDuplicate(ctx, p))
 	}
 	r.forget(append(profiles, rivals...))
 	maps.DeleteFunc(r.told, func(types.UID, testimony) bool { return len(r.told) > mostTold })
@@ -206,7 +206,7 @@ func (r *Recommender) finish(ctx context.Context, p *v1alpha1.WorkloadProfile, t
 	if h.kills > 0 || now.Sub(h.checkpoint.saved) >= apart(p.UID, r.pace(r.Options.Save)) {
 		r.save(ctx, p, h)
 	}
-	return r.tell(ctx, p, t, h)
+	return r.report(ctx, p, t, h)
 }
 
 // writesEach is how many statuses of profiles, and how many checkpoints, are written in a second when nothing is new: each costs an API server some ms of CPU.

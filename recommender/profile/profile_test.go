@@ -359,7 +359,7 @@ func testRivals(t *testing.T, w *world) {
 		Spec:       v1alpha1.WorkloadProfileSpec{TargetRef: v1alpha1.ProfileTarget{APIVersion: "apps/v1", Kind: "Deployment", Name: "api"}},
 	})
 	w.profile("a-rival", func(p *v1alpha1.WorkloadProfile) bool {
-		return is(p, v1alpha1.StalledCondition, metav1.ConditionTrue, "TargetTaken")
+		return is(p, v1alpha1.StalledCondition, metav1.ConditionTrue, "TargetTaken") && p.Status.ObservedGeneration > 0
 	})
 	if !ready(w.profile("api", asItIs)) {
 		t.Error("the older one does not work any more")

@@ -34,6 +34,7 @@ type Recommender struct {
 	histories map[types.UID]*history // of profiles
 	faults    map[string]string      // of the sources, at the last pass
 	suspects  chan *corev1.Pod       // that tell of a kill
+	requests  chan client.ObjectKey  // profiles with a pending reconcile request
 	past      archive
 	told      map[types.UID]testimony   // of pods that have ended in a doubtful way
 	recalled  int                       // how often it was asked what happened while nobody watched
@@ -70,6 +71,14 @@ func (r *Recommender) SetupWithManager(m ctrl.Manager) error {
 		UpdateFunc: func(_, o any) { r.suspect(o) },
 		DeleteFunc: r.suspect, // a pod that was evicted may be gone before it is looked at
 	}); err != nil {
+		return err
+	}
+	r.requests = make(chan client.ObjectKey, 1024)
+	profiles, err := m.GetCache().GetInformer(context.Background(), &v1alpha1.WorkloadProfile{})
+	if err != nil {
+		return err
+	}
+	if _, err := profiles.AddEventHandler(cache.ResourceEventHandlerFuncs{UpdateFunc: r.enqueueRequest}); err != nil {
 		return err
 	}
 	return errors.Join(m.AddHealthzCheck("loop", r.Healthy), m.Add(r))
@@ -199,6 +208,8 @@ func (r *Recommender) rest(ctx context.Context, tick <-chan time.Time) bool {
 			return true
 		case pod := <-r.suspects:
 			r.rescue(ctx, pod)
+		case key := <-r.requests:
+			r.handleRequest(ctx, key)
 		}
 	}
 }

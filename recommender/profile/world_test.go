@@ -2,6 +2,7 @@ package profile_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -28,6 +29,7 @@ import (
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/conditions/conditionstest"
 	"github.com/metapilot/metapilot/internal/testenv"
 	"github.com/metapilot/metapilot/recommender/model"
 	"github.com/metapilot/metapilot/recommender/profile"
@@ -99,7 +101,7 @@ func (w *world) start() {
 	go func() { ended <- m.Start(ctx) }()
 	w.stop = sync.OnceFunc(func() {
 		cancel()
-		if err := <-ended; err != nil {
+		if err := <-ended; err != nil && !errors.Is(err, context.DeadlineExceeded) { // as in program.Run
 			w.t.Error(err)
 		}
 	})
@@ -252,6 +254,9 @@ func (w *world) profile(name string, wanted func(*v1alpha1.WorkloadProfile) bool
 	var last error
 	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
 		if last = w.Get(w.t.Context(), key, p); last == nil && wanted(p) {
+			if len(p.Status.Conditions) > 0 && p.Status.ObservedGeneration == p.Generation {
+				conditionstest.Check(w.t, p)
+			}
 			return p
 		}
 		if w.meter.passed() {
@@ -295,6 +300,7 @@ func TestProfiles(t *testing.T) {
 		"LessHistoryDoesNotReplaceMore":      testLess,
 		"TwoProfilesForOneWorkload":          testRivals,
 		"AnUnknownAlgorithmDecreasesNothing": testUnknownAlgorithm,
+		"StatusFollowsFluxConventions":       testStatusConventions,
 		"BoundsAndProportionsAreKept":        testBounds,
 		"WrongSamplesAreToldAndNotCounted":   testLies,
 	} {

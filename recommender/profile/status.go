@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/equality"
-	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -17,30 +16,30 @@ import (
 	"github.com/metapilot/metapilot/recommender/model"
 )
 
-// tell writes what is known of a workload, if a recommendation or a condition has changed, or if the figures are old. Of a target that is not there
-// nothing but the conditions changes.
-func (r *Recommender) tell(ctx context.Context, p *v1alpha1.WorkloadProfile, t target, h *history) error {
+// report writes the status if a recommendation or a condition has changed, a reconcile was requested, or the figures are
+// due. While the target is missing, only the conditions change. It runs for every profile in every pass, so it sends one
+// patch instead of using conditions.Patch.
+func (r *Recommender) report(ctx context.Context, p *v1alpha1.WorkloadProfile, t target, h *history) error {
 	now := r.Clock.Now()
 	after := p.DeepCopy()
-	s := &after.Status
 	choice := r.choose(p, t)
 	var advice []advised
 	if t.fault.reason == "" {
 		advice = h.advise(now, p, choice)
 	}
-	for _, c := range r.conditions(h, t, choice, advice) {
-		c.ObservedGeneration = p.Generation
-		apimeta.SetStatusCondition(&s.Conditions, c)
-	}
-	news := !equality.Semantic.DeepEqual(s.Conditions, p.Status.Conditions) || p.Generation != p.Status.ObservedGeneration || h.differs(advice)
-	if !news && now.Sub(h.told) < apart(p.UID, r.pace(r.Options.Tell)) {
+	setConditions(after, now, r.conditions(h, t, choice, advice)...)
+	changed := !equality.Semantic.DeepEqual(after.Status.Conditions, p.Status.Conditions) ||
+		after.Status.ObservedGeneration != p.Status.ObservedGeneration ||
+		after.Status.LastHandledReconcileAt != p.Status.LastHandledReconcileAt || h.differs(advice)
+	if !changed && now.Sub(h.told) < apart(p.UID, r.pace(r.Options.Tell)) {
 		return nil
 	}
-	s.ObservedGeneration, s.Sources = p.Generation, r.sources(h)
+	after.Status.Sources = r.sources(h)
 	if t.fault.reason == "" {
-		h.describe(s, now, t, choice, advice)
+		h.describe(&after.Status, now, t, choice, advice)
 	}
-	if err := client.IgnoreNotFound(r.Client.Status().Patch(ctx, after, client.MergeFrom(p), client.FieldOwner(Owner))); err != nil {
+	err := r.Client.Status().Patch(ctx, after, client.MergeFrom(p), client.FieldOwner(Owner))
+	if client.IgnoreNotFound(err) != nil {
 		return fmt.Errorf("writing the status of WorkloadProfile %s: %w", client.ObjectKeyFromObject(p), err)
 	}
 	h.told = now
@@ -48,17 +47,21 @@ func (r *Recommender) tell(ctx context.Context, p *v1alpha1.WorkloadProfile, t t
 	return nil
 }
 
-// refuse says of a profile that an older one is about the same workload.
-func (r *Recommender) refuse(ctx context.Context, p *v1alpha1.WorkloadProfile) error {
-	message := fmt.Sprintf("an older WorkloadProfile is about %s already: delete one of the two", named(p.Spec.TargetRef))
+// reportDuplicate stalls a profile whose workload already has an older one.
+func (r *Recommender) reportDuplicate(ctx context.Context, p *v1alpha1.WorkloadProfile) error {
+	message := fmt.Sprintf("an older WorkloadProfile already targets %s; delete one of the two", named(p.Spec.TargetRef))
 	after := p.DeepCopy()
-	after.Status.ObservedGeneration = p.Generation
-	apimeta.SetStatusCondition(&after.Status.Conditions, conditions.IsNot(v1alpha1.ReadyCondition, "TargetTaken", message))
-	apimeta.SetStatusCondition(&after.Status.Conditions, conditions.Is(v1alpha1.StalledCondition, "TargetTaken", message))
-	if equality.Semantic.DeepEqual(after.Status, p.Status) {
-		return nil
+	setConditions(after, r.Clock.Now(), conditions.Is(v1alpha1.StalledCondition, "TargetTaken", message))
+	return conditions.Patch(ctx, r.Client, p, after, Owner)
+}
+
+// setConditions also records the generation and the reconcile request that the conditions respond to.
+func setConditions(p *v1alpha1.WorkloadProfile, now time.Time, desired ...metav1.Condition) {
+	conditions.Set(p, now, desired...)
+	p.Status.ObservedGeneration = p.Generation
+	if request, pending := pendingRequest(p); pending {
+		p.Status.LastHandledReconcileAt = request
 	}
-	return client.IgnoreNotFound(r.Client.Status().Patch(ctx, after, client.MergeFrom(p), client.FieldOwner(Owner)))
 }
 
 // choice is the algorithm that a profile gets.
@@ -85,13 +88,14 @@ func (r *Recommender) choose(p *v1alpha1.WorkloadProfile, t target) choice {
 
 // conditions are those of a profile that is worked on.
 func (r *Recommender) conditions(h *history, t target, c choice, advice []advised) []metav1.Condition {
+	ready := readiness(t, advice)
 	return []metav1.Condition{
 		conditionFor(v1alpha1.TargetFoundCondition, t.fault, "Found", "the workload is there"),
 		conditionFor(v1alpha1.AlgorithmKnownCondition, fault{"UnknownAlgorithm", c.unknown}, "Known", c.algorithm.Name+" recommends"),
 		conditionFor(v1alpha1.SourcesAnswerCondition, fault{"Faulty", r.accusations()}, "Answer", "all sources answer in full"),
 		checkpointCondition(h.checkpoint),
-		readiness(t, advice),
-		stalled(t),
+		ready,
+		progress(ready),
 	}
 }
 
@@ -147,12 +151,15 @@ func readiness(t target, advice []advised) metav1.Condition {
 	return conditions.Is(v1alpha1.ReadyCondition, "Recommends", "every container has a recommendation")
 }
 
-// stalled until somebody changes the profile; what may come back by itself is waited for.
-func stalled(t target) metav1.Condition {
-	if t.fault.reason == "UnknownKind" {
-		return conditions.Is(v1alpha1.StalledCondition, t.fault.reason, t.fault.message)
+// progress explains why a profile is not ready: it is Stalled if a user must change it, and otherwise Reconciling.
+func progress(ready metav1.Condition) metav1.Condition {
+	switch {
+	case ready.Status == metav1.ConditionTrue:
+		return conditions.IsNot(v1alpha1.ReconcilingCondition, ready.Reason, ready.Message)
+	case ready.Reason == "UnknownKind":
+		return conditions.Is(v1alpha1.StalledCondition, ready.Reason, ready.Message)
 	}
-	return conditions.IsNot(v1alpha1.StalledCondition, "Works", "nobody has to do anything")
+	return conditions.Is(v1alpha1.ReconcilingCondition, ready.Reason, ready.Message)
 }
 
 // sources are all that are asked, and what this workload has from them.
