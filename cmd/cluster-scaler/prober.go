@@ -41,6 +41,7 @@ func (o *options) outage(recorder events.EventRecorder) func(model.Fleet) {
 			recorder.Eventf(lease, nil, corev1.EventTypeWarning, "FleetStopped", "Scale", "%s", f.Stopped())
 			return
 		}
-		recorder.Eventf(lease, nil, corev1.EventTypeNormal, "FleetGoesOn", "Scale", "%d of %d tenants fail their probe: what is too large is made smaller again", f.Failing, f.Tenants)
+		recorder.Eventf(lease, nil, corev1.EventTypeNormal, "FleetGoesOn", "Scale",
+			"scale-down resumed fleet-wide: API probes are failing for %d of %d tenants", f.Failing, f.Tenants)
 	}
 }

@@ -25,44 +25,59 @@ import (
 // options are the flags.
 type options struct {
 	program.Options
-	period  time.Duration
-	budget  scaler.Budget
-	sizes   string // file of a size table; empty for the default
-	records int
-	asking  asking
-	probes  probes.Config
-	events  notify.Options
-	report  fleetreport.ScheduleOptions
+	period   time.Duration
+	budget   scaler.Budget
+	sizes    string // file of a size table; empty for the default
+	records  int
+	scraping scraping
+	probes   probes.Config
+	events   notify.Options
+	report   fleetreport.ScheduleOptions
+}
+
+func (o *options) flagSet() *pflag.FlagSet {
+	defaults := plan.Defaults()
+	f := pflag.NewFlagSet("cluster-scaler", pflag.ContinueOnError)
+	f.DurationVar(&o.period, "metrics-period", 15*time.Second, "Interval at which the metrics API is polled.")
+	f.IntVar(&o.budget.Moves, "disruption-budget", defaults.FleetMoves,
+		"Maximum number of voluntary pod restarts across the fleet per --disruption-budget-window.")
+	f.DurationVar(&o.budget.Within, "disruption-budget-window", defaults.FleetWithin, "Time window of --disruption-budget.")
+	f.StringVar(&o.sizes, "size-table", "",
+		"File with minimum component sizes by cluster scale, in place of the built-in table (docs/reference/size-table.md).")
+	f.IntVar(&o.records, "max-scaling-records", 100_000,
+		"Approximate limit on ScalingRecords across the fleet, all of which are cached in memory. "+
+			"To stay within it, components keep fewer records than their ClusterScaler specifies.")
+	program.Alias(f, "fleet-moves", "disruption-budget")
+	program.Alias(f, "fleet-within", "disruption-budget-window")
+	program.Alias(f, "fleet-records", "max-scaling-records")
+	o.scraping.register(f)
+	f.DurationVar(&o.probes.Period, "probe-period", 30*time.Second,
+		"Interval between API probes of each tenant. Set to 0 to disable probes.")
+	f.IntVar(&o.probes.Rate, "probe-rate", 40,
+		"Maximum probe requests per second across all tenants. One probe makes 4 requests; "+
+			"at the limit, tenants are probed less often than --probe-period.")
+	registerEventFlags(f, &o.events)
+	registerReportFlags(f, &o.report)
+	o.Register(f, "ClusterScalers")
+	return f
 }
 
 func parse(args []string) (options, error) {
 	var o options
-	known := plan.Defaults()
-	f := pflag.NewFlagSet("cluster-scaler", pflag.ContinueOnError)
-	f.DurationVar(&o.period, "metrics-period", 15*time.Second, "how often the metrics API is asked")
-	f.IntVar(&o.budget.Moves, "fleet-moves", known.FleetMoves, "pods' restarts of choice in the whole fleet within --fleet-within")
-	f.DurationVar(&o.budget.Within, "fleet-within", known.FleetWithin, "time for --fleet-moves")
-	f.StringVar(&o.sizes, "size-table", "", "file of a table of what clusters of a scale need at least, in the place of the default (docs/reference/size-table.md)")
-	f.IntVar(&o.records, "fleet-records", 100_000, "ScalingRecords of the whole fleet, about; in a large one each component keeps fewer than its ClusterScaler says, for the program has all of them in memory")
-	o.asking.register(f)
-	f.DurationVar(&o.probes.Period, "probe-period", 30*time.Second, "how often each tenant is asked from outside; 0 for never")
-	f.IntVar(&o.probes.Rate, "probe-rate", 40, "questions in a second to the whole fleet, of which a tenant is asked 4; where that is too few, it is asked less often")
-	registerTelling(f, &o.events, &o.report)
-	o.Register(f, "ClusterScalers")
-	if err := f.Parse(args); err != nil {
+	if err := o.flagSet().Parse(args); err != nil {
 		return o, err
 	}
 	switch {
 	case o.period < time.Second:
-		return o, fmt.Errorf("--metrics-period %s: give at least 1s", o.period)
+		return o, fmt.Errorf("invalid --metrics-period %s: must be at least 1s", o.period)
 	case o.budget.Moves < 0:
-		return o, fmt.Errorf("--fleet-moves %d: give a number from 0, which allows none", o.budget.Moves)
+		return o, fmt.Errorf("invalid --disruption-budget %d: must not be negative", o.budget.Moves)
 	case o.records < 1:
-		return o, fmt.Errorf("--fleet-records %d: give a number from 1", o.records)
+		return o, fmt.Errorf("invalid --max-scaling-records %d: must be at least 1", o.records)
 	case o.budget.Within < time.Second:
-		return o, fmt.Errorf("--fleet-within %s: give at least 1s", o.budget.Within)
+		return o, fmt.Errorf("invalid --disruption-budget-window %s: must be at least 1s", o.budget.Within)
 	}
-	return o, errors.Join(o.probes.Check(), o.asking.check(), o.events.Check(), o.report.Check(), o.Check())
+	return o, errors.Join(o.probes.Check(), o.scraping.check(), o.events.Check(), o.report.Check(), o.Check())
 }
 
 func run(ctx context.Context, o options) error {
@@ -104,11 +119,11 @@ func sizeTable(file string) (sizetable.Table, error) {
 	}
 	text, err := os.ReadFile(file)
 	if err != nil {
-		return sizetable.Table{}, fmt.Errorf("--size-table: %w", err)
+		return sizetable.Table{}, fmt.Errorf("reading --size-table: %w", err)
 	}
 	table, err := sizetable.Parse(text)
 	if err != nil {
-		return table, fmt.Errorf("--size-table %s: %w", file, err)
+		return table, fmt.Errorf("invalid --size-table %s: %w", file, err)
 	}
 	return table, nil
 }

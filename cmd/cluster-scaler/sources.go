@@ -8,6 +8,7 @@ import (
 	"k8s.io/utils/clock"
 	"sigs.k8s.io/controller-runtime/pkg/cluster"
 
+	"github.com/metapilot/metapilot/internal/program"
 	"github.com/metapilot/metapilot/scaler/source"
 	"github.com/metapilot/metapilot/scaler/source/exposition"
 	"github.com/metapilot/metapilot/scaler/source/kubelets"
@@ -17,31 +18,37 @@ import (
 	"github.com/metapilot/metapilot/scaler/source/utilization"
 )
 
-// asking are the flags of sources that read metrics of programs.
-type asking struct {
-	bytes     int64  // a second; 0 to read none
-	account   string // by which kubelets are asked; empty to ask none
-	authority string // file with the authorities of kubelets' serving certificates
+// scraping are the flags of the sources that scrape tenant components and kubelets.
+type scraping struct {
+	bytes   int64  // per second; 0 disables scraping
+	account string // ServiceAccount for kubelets; empty disables kubelet scraping
+	caFile  string // verifies the kubelets' serving certificates
 }
 
-func (a *asking) register(f *pflag.FlagSet) {
-	f.Int64Var(&a.bytes, "metrics-bytes-per-second", 8<<20, "bytes that may come in a second of all metrics of tenants' programs and of kubelets; 0 to read none")
-	f.StringVar(&a.account, "kubelet-metrics-account", "metapilot-system/cluster-scaler-kubelets", "ServiceAccount that may read metrics of nodes and nothing else; empty to ask no kubelet")
-	f.StringVar(&a.authority, "kubelet-authority", "", "file with the authorities that sign kubelets' serving certificates; that of the cluster if empty")
+func (s *scraping) register(f *pflag.FlagSet) {
+	f.Int64Var(&s.bytes, "metrics-bytes-per-second", 8<<20,
+		"Bandwidth limit for scraping tenant components and kubelets, in total. Set to 0 to disable scraping.")
+	f.StringVar(&s.account, "kubelet-metrics-account", "metapilot-system/cluster-scaler-kubelets",
+		"ServiceAccount for scraping kubelets, as <namespace>/<name>. It needs access to nodes/metrics only. "+
+			"If empty, kubelets are not scraped.")
+	f.StringVar(&s.caFile, "kubelet-ca-file", "",
+		"CA bundle that verifies the kubelets' serving certificates. If empty, the cluster CA is used.")
+	program.Alias(f, "kubelet-authority", "kubelet-ca-file")
 }
 
-// leastBytes is what one API server's answer a minute takes, about.
-const leastBytes = 64 << 10
+// minBytesPerSecond allows about one scrape of one API server per minute.
+const minBytesPerSecond = 64 << 10
 
-func (a *asking) check() error {
-	if a.bytes < 0 || a.bytes > 0 && a.bytes < leastBytes {
-		return fmt.Errorf("--metrics-bytes-per-second %d: give at least %d, or 0 to read no metrics of programs", a.bytes, leastBytes)
+func (s *scraping) check() error {
+	if s.bytes < 0 || s.bytes > 0 && s.bytes < minBytesPerSecond {
+		return fmt.Errorf("invalid --metrics-bytes-per-second %d: must be at least %d, or 0 to disable scraping",
+			s.bytes, minBytesPerSecond)
 	}
-	if a.account == "" {
+	if s.account == "" {
 		return nil
 	}
-	if _, err := kubelets.Account(a.account); err != nil {
-		return fmt.Errorf("--kubelet-metrics-account: %w, or nothing to ask no kubelet", err)
+	if _, err := kubelets.Account(s.account); err != nil {
+		return fmt.Errorf("invalid --kubelet-metrics-account: %w; leave it empty to disable kubelet scraping", err)
 	}
 	return nil
 }
@@ -66,7 +73,7 @@ type wiring struct {
 
 // sources that are on, in their order.
 func (o *options) sources(c cluster.Cluster, recorder events.EventRecorder) (all []source.Source, _ error) {
-	w := &wiring{o, c, recorder, exposition.NewPurse(o.asking.bytes)}
+	w := &wiring{o, c, recorder, exposition.NewPurse(o.scraping.bytes)}
 	for _, build := range registry {
 		s, err := build(w)
 		if err != nil {
@@ -97,23 +104,23 @@ func (w *wiring) pressure() (source.Source, error) {
 
 // kubelets are asked about throttling and memory reclaim.
 func (w *wiring) kubelets() (source.Source, error) {
-	if w.asking.bytes == 0 || w.asking.account == "" {
+	if w.scraping.bytes == 0 || w.scraping.account == "" {
 		return nil, nil
 	}
-	account, err := kubelets.Account(w.asking.account)
+	account, err := kubelets.Account(w.scraping.account)
 	if err != nil {
 		return nil, err
 	}
-	trust, err := kubelets.Trust(w.asking.authority, w.cluster.GetConfig())
+	trust, err := kubelets.Trust(w.scraping.caFile, w.cluster.GetConfig())
 	if err != nil {
-		return nil, fmt.Errorf("--kubelet-authority %q: %w", w.asking.authority, err)
+		return nil, fmt.Errorf("loading --kubelet-ca-file %q: %w", w.scraping.caFile, err)
 	}
 	c := w.cluster.GetClient()
 	return kubelets.New(c, kubelets.TokenOf(c, account), trust, clock.RealClock{}, w.purse), nil
 }
 
 func (w *wiring) programs() (source.Source, error) {
-	if w.asking.bytes == 0 {
+	if w.scraping.bytes == 0 {
 		return nil, nil
 	}
 	return programs.New(w.cluster.GetAPIReader(), clock.RealClock{}, w.purse), nil

@@ -12,6 +12,9 @@ import (
 )
 
 func run(ctx context.Context, o options) error {
+	if err := o.jitter.Apply(); err != nil {
+		return err
+	}
 	m, err := o.Manager(tenantcluster.Owner, cache.Options{ByObject: tenantcluster.Cached(), DefaultTransform: cache.TransformStripManagedFields()})
 	if err != nil {
 		return err

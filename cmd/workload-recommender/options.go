@@ -12,6 +12,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/program"
+	"github.com/metapilot/metapilot/internal/promclient"
 	"github.com/metapilot/metapilot/recommender/estimator"
 	"github.com/metapilot/metapilot/recommender/profile"
 	"github.com/metapilot/metapilot/recommender/source/metricsserver"
@@ -23,55 +24,81 @@ type options struct {
 	program.Options
 	profile    profile.Options
 	sources    []string
-	prometheus prometheus.Options
+	prometheus promclient.Options
+	matchers   string
+	window     time.Duration
 	selector   string
 	others     []string
 }
 
+func (o *options) flagSet() *pflag.FlagSet {
+	f := pflag.NewFlagSet("workload-recommender", pflag.ContinueOnError)
+	f.StringVar(&o.profile.Algorithm, "algorithm", "auto",
+		"Algorithm for workloads that do not specify one: "+strings.Join(estimator.Names(), ", ")+".")
+	f.DurationVar(&o.profile.Period, "recommender-interval", time.Minute,
+		"Interval at which usage is sampled and recommendations are computed.")
+	f.DurationVar(&o.profile.Save, "checkpoint-interval", 5*time.Minute,
+		"Interval between checkpoints of a workload's history; extended in large fleets (by default, above 15,000 "+
+			"workloads). Checkpoints are also written after an OOM kill and on shutdown.")
+	f.DurationVar(&o.profile.Tell, "status-interval", 5*time.Minute,
+		"Interval between status updates of a WorkloadProfile whose recommendation is unchanged; extended in large "+
+			"fleets like --checkpoint-interval.")
+	f.StringSliceVar(&o.sources, "source", []string{metricsserver.Name},
+		"Sources of usage data, in order of precedence: "+metricsserver.Name+", "+prometheus.Name+".")
+	f.StringVar(&o.selector, "workload-selector", v1alpha1.TenantLabel,
+		"Label selector for the workloads that get a WorkloadProfile.")
+	f.StringSliceVar(&o.others, "extra-workload-kind", nil,
+		"Additional workload kinds to profile, as Kind.version.group. They must have a scale subresource.")
+	program.Alias(f, "period", "recommender-interval")
+	program.Alias(f, "save-period", "checkpoint-interval")
+	program.Alias(f, "status-period", "status-interval")
+	program.Alias(f, "other-kind", "extra-workload-kind")
+
+	f.StringVar(&o.prometheus.URL, "prometheus-url", "",
+		"URL of Prometheus, such as http://prometheus.monitoring:9090. Required for --source=prometheus.")
+	f.StringVar(&o.matchers, "prometheus-matchers", "", `Label matchers added to every query, such as cluster="one".`)
+	f.DurationVar(&o.window, "prometheus-window", 2*time.Minute,
+		"Range over which the CPU rate and the memory peak are computed. It must cover at least two kubelet scrapes.")
+	o.prometheus.BindFlags(f)
+	o.Register(f, "workloads")
+	return f
+}
+
 func parse(args []string) (options, error) {
 	var o options
-	f := pflag.NewFlagSet("workload-recommender", pflag.ContinueOnError)
-	f.StringVar(&o.profile.Algorithm, "algorithm", "auto", "of workloads that name none: one of "+strings.Join(estimator.Names(), ", "))
-	f.DurationVar(&o.profile.Period, "period", time.Minute, "how often usage is asked for")
-	f.DurationVar(&o.profile.Save, "save-period", 5*time.Minute, "how often the history of a workload is saved, with more than 15,000 workloads more seldom; kills and a regular end are saved at once")
-	f.DurationVar(&o.profile.Tell, "status-period", 5*time.Minute, "how often the figures of a profile are written, if its recommendation stays, with more than 15,000 workloads more seldom")
-	f.StringSliceVar(&o.sources, "source", []string{metricsserver.Name}, "of usage, the first one has precedence: "+metricsserver.Name+", "+prometheus.Name)
-	f.StringVar(&o.selector, "workload-selector", v1alpha1.TenantLabel, "label selector of the workloads that get a profile")
-	f.StringSliceVar(&o.others, "other-kind", nil, "of workloads that get a profile, too, with a scale subresource: ReplicaSet.v1.apps")
-	o.registerPrometheus(f)
-	o.Register(f, "workloads")
-	if err := f.Parse(args); err != nil {
+	if err := o.flagSet().Parse(args); err != nil {
 		return o, err
 	}
 	return o, o.check()
 }
 
-func (o *options) registerPrometheus(f *pflag.FlagSet) {
-	p := &o.prometheus
-	f.StringVar(&p.URL, "prometheus-url", "", "such as http://prometheus.monitoring:9090")
-	f.StringVar(&p.Matchers, "prometheus-matchers", "", `that every query has: cluster="one"`)
-	f.StringVar(&p.Header, "prometheus-header", "", `that every request has: "X-Scope-OrgID: one"`)
-	f.StringVar(&p.TokenFile, "prometheus-token-file", "", "file with a bearer token")
-	f.StringVar(&p.CAFile, "prometheus-ca-file", "", "file with the certificates of who has signed that of Prometheus")
-	f.DurationVar(&p.Window, "prometheus-window", 2*time.Minute, "over which CPU is a mean; two scrapes of the kubelets must lie within")
+func (o *options) prometheusOptions() prometheus.Options {
+	p := o.prometheus
+	return prometheus.Options{
+		URL: p.URL, Matchers: o.matchers, Window: o.window, Timeout: p.Timeout, Tenant: p.Tenant, Header: p.Header,
+		TokenFile: p.TokenFile, Username: p.Username, PasswordFile: p.PasswordFile,
+		CAFile: p.CAFile, CertFile: p.CertFile, KeyFile: p.KeyFile,
+	}
 }
 
 func (o *options) check() error {
 	if _, known := estimator.Named(o.profile.Algorithm); !known {
-		return fmt.Errorf("--algorithm %q: give one of %s", o.profile.Algorithm, strings.Join(estimator.Names(), ", "))
+		return fmt.Errorf("invalid --algorithm %q: must be one of %s", o.profile.Algorithm, strings.Join(estimator.Names(), ", "))
 	}
-	for flag, given := range map[string]time.Duration{"period": o.profile.Period, "save-period": o.profile.Save, "status-period": o.profile.Tell} {
+	for flag, given := range map[string]time.Duration{
+		"recommender-interval": o.profile.Period, "checkpoint-interval": o.profile.Save, "status-interval": o.profile.Tell,
+	} {
 		if given < time.Second {
-			return fmt.Errorf("--%s %s: give at least 1s", flag, given)
+			return fmt.Errorf("invalid --%s %s: must be at least 1s", flag, given)
 		}
 	}
 	for _, s := range o.sources {
 		if s != metricsserver.Name && s != prometheus.Name {
-			return fmt.Errorf("--source %q: give %s, %s or both", s, metricsserver.Name, prometheus.Name)
+			return fmt.Errorf("invalid --source %q: must be %s, %s or both", s, metricsserver.Name, prometheus.Name)
 		}
 	}
 	if given := o.prometheus.URL != ""; given != slices.Contains(o.sources, prometheus.Name) {
-		return fmt.Errorf("--prometheus-url %q: give it together with --source %s", o.prometheus.URL, prometheus.Name)
+		return fmt.Errorf("--prometheus-url and --source=%s must be set together", prometheus.Name)
 	}
 	return o.Check()
 }
@@ -80,13 +107,13 @@ func (o *options) check() error {
 func (o *options) kinds() ([]profile.Kind, labels.Selector, error) {
 	selector, err := labels.Parse(o.selector)
 	if err != nil {
-		return nil, nil, fmt.Errorf("--workload-selector %q: %w", o.selector, err)
+		return nil, nil, fmt.Errorf("invalid --workload-selector %q: %w", o.selector, err)
 	}
 	all := slices.Clone(profile.Kinds)
 	for _, other := range o.others {
 		kind, _ := schema.ParseKindArg(other)
 		if kind == nil {
-			return nil, nil, fmt.Errorf("--other-kind %q: give kind, version and group, as in ReplicaSet.v1.apps", other)
+			return nil, nil, fmt.Errorf("invalid --extra-workload-kind %q: expected Kind.version.group, such as ReplicaSet.v1.apps", other)
 		}
 		all = append(all, profile.Other(*kind))
 	}

@@ -50,7 +50,7 @@ func (o *options) open(m ctrl.Manager) (all []source.Source, err error) {
 		var s source.Source
 		switch name {
 		case prometheus.Name:
-			s, err = prometheus.New(o.prometheus)
+			s, err = prometheus.New(o.prometheusOptions())
 		default:
 			s, err = o.metricsServer(m)
 		}

@@ -1,18 +1,16 @@
-// Package program is what Metapilot's controllers have in common as programs: flags, the manager, its probes and its metrics.
-//
-// It owns how a program starts and knows no controller.
+// Package program holds the startup code that all controllers share: flags, logging, leader election, the manager, and
+// its health and metrics endpoints.
 package program
 
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"strings"
 	"time"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
-	"github.com/spf13/pflag"
+	"github.com/fluxcd/pkg/runtime/logger"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -22,47 +20,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	managerconfig "sigs.k8s.io/controller-runtime/pkg/config"
 	"sigs.k8s.io/controller-runtime/pkg/healthz"
-	"sigs.k8s.io/controller-runtime/pkg/log/zap"
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/jsonwatch"
 )
-
-// Options are the flags that every program has.
-type Options struct {
-	Workers        int
-	metricsAddress string
-	probeAddress   string
-	pprofAddress   string
-	leaderElection bool
-	namespace      string // of the leader's lease; the pod's own if empty
-	development    bool
-	version        bool
-}
-
-// Register adds the flags. What workers work on is told to the user.
-func (o *Options) Register(f *pflag.FlagSet, what string) {
-	f.StringVar(&o.metricsAddress, "metrics-address", ":8080", "where metrics are served; 0 for nowhere")
-	f.StringVar(&o.probeAddress, "health-address", ":8081", "where /healthz and /readyz are served; 0 for nowhere")
-	f.StringVar(&o.pprofAddress, "pprof-address", "", "where profiles of its own memory and CPU are served, such as 127.0.0.1:6060; empty for nowhere")
-	f.IntVar(&o.Workers, "workers", 32, what+" that are worked on at the same time")
-	f.BoolVar(&o.leaderElection, "leader-elect", true, "let only one of several of this program work")
-	f.StringVar(&o.namespace, "leader-namespace", "", "namespace of the leader's lease; that of the program's pod if empty")
-	f.BoolVar(&o.development, "development", false, "log for people instead of machines")
-	f.BoolVar(&o.version, "version", false, "print the version and exit")
-}
-
-// Check tells what is wrong with the flags. For --version it returns an error that ExitCode recognizes.
-func (o *Options) Check() error {
-	if o.version {
-		return errVersionRequested
-	}
-	if o.Workers < 1 {
-		return fmt.Errorf("--workers %d: give a number from 1", o.Workers)
-	}
-	return nil
-}
 
 // Lease is the one by which the program of the given name leads: events of the program as a whole are about it.
 func (o *Options) Lease(name string) *coordinationv1.Lease {
@@ -88,7 +50,7 @@ const reading = 30 * time.Minute
 // Manager makes the manager of a program that leads under the given name. The API server's priority and fairness limits its requests, and
 // knows why, so the client does not.
 func (o *Options) Manager(name string, narrowed cache.Options, add ...func(*runtime.Scheme) error) (ctrl.Manager, error) {
-	ctrl.SetLogger(zap.New(zap.UseDevMode(o.development)))
+	logger.SetLogger(logger.NewLogger(o.loggerOptions()))
 	config, err := ctrl.GetConfig()
 	if err != nil {
 		return nil, err
@@ -104,8 +66,10 @@ func (o *Options) Manager(name string, narrowed cache.Options, add ...func(*runt
 	m, err := ctrl.NewManager(config, ctrl.Options{
 		Scheme: scheme, Cache: narrowed, NewCache: jsonwatch.NewCache,
 		Metrics: metricsserver.Options{BindAddress: o.metricsAddress}, HealthProbeBindAddress: o.probeAddress, PprofBindAddress: o.pprofAddress,
-		LeaderElection: o.leaderElection, LeaderElectionID: name, LeaderElectionNamespace: o.namespace,
-		LeaderElectionReleaseOnCancel: true, GracefulShutdownTimeout: ptr.To(ending), Controller: managerconfig.Controller{CacheSyncTimeout: reading},
+		LeaderElection: o.election.Enable, LeaderElectionID: name, LeaderElectionNamespace: o.namespace,
+		LeaderElectionReleaseOnCancel: o.election.ReleaseOnCancel, LeaseDuration: &o.election.LeaseDuration,
+		RenewDeadline: &o.election.RenewDeadline, RetryPeriod: &o.election.RetryPeriod,
+		GracefulShutdownTimeout: ptr.To(ending), Controller: managerconfig.Controller{CacheSyncTimeout: reading},
 	})
 	if err != nil {
 		return nil, err
@@ -117,11 +81,11 @@ func (o *Options) Manager(name string, narrowed cache.Options, add ...func(*runt
 func Run(ctx context.Context, m ctrl.Manager) error {
 	// Garbage is collected harder before the container's limit is met. It is read again, as containers are resized in place.
 	if _, err := memlimit.Set(memlimit.WithRefreshInterval(ctx, time.Minute)); err != nil {
-		m.GetLogger().Info("Runs without a soft limit of its memory", "reason", err.Error())
+		m.GetLogger().Info("Running without a soft memory limit (GOMEMLIMIT)", "reason", err.Error())
 	}
 	err := m.Start(ctx)
 	if ctx.Err() != nil && errors.Is(err, context.DeadlineExceeded) {
-		m.GetLogger().Info("Ended without some of its workers", "reason", err.Error())
+		m.GetLogger().Info("Shutdown timed out waiting for workers", "reason", err.Error())
 		return nil
 	}
 	return err

@@ -1,0 +1,11 @@
+package main
+
+import (
+	"testing"
+
+	"github.com/metapilot/metapilot/internal/program/programtest"
+)
+
+func TestFlagReference(t *testing.T) {
+	programtest.CheckFlagReference(t, new(options).flagSet())
+}
