@@ -97,7 +97,7 @@ func (a Applier) overwrite(ctx context.Context, live map[string]any, want *unstr
 func (a Applier) live(ctx context.Context, wanted client.Object) (map[string]any, error) {
 	have, ok := wanted.DeepCopyObject().(client.Object)
 	if !ok {
-		return nil, fmt.Errorf("%T is no API object", wanted)
+		return nil, fmt.Errorf("%T is not an API object", wanted)
 	}
 	if err := a.Client.Get(ctx, client.ObjectKeyFromObject(wanted), have); err != nil {
 		return nil, client.IgnoreNotFound(err)

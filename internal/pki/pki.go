@@ -50,7 +50,7 @@ func NewAuthority(commonName string, now time.Time, validity time.Duration) (*Au
 	template.KeyUsage = x509.KeyUsageDigitalSignature | x509.KeyUsageCertSign
 	pair, err := sign(template, nil)
 	if err != nil {
-		return nil, fmt.Errorf("making authority %q: %w", commonName, err)
+		return nil, fmt.Errorf("creating CA %q: %w", commonName, err)
 	}
 	return ParseAuthority(pair)
 }
@@ -59,18 +59,18 @@ func NewAuthority(commonName string, now time.Time, validity time.Duration) (*Au
 func ParseAuthority(pair Pair) (*Authority, error) {
 	certs, err := cert.ParseCertsPEM(pair.Cert)
 	if err != nil {
-		return nil, fmt.Errorf("parsing authority certificate: %w", err)
+		return nil, fmt.Errorf("parsing CA certificate: %w", err)
 	}
 	if !certs[0].IsCA {
-		return nil, fmt.Errorf("certificate %q is not an authority", certs[0].Subject)
+		return nil, fmt.Errorf("certificate %q is not a CA", certs[0].Subject)
 	}
 	parsed, err := keyutil.ParsePrivateKeyPEM(pair.Key)
 	if err != nil {
-		return nil, fmt.Errorf("parsing authority key: %w", err)
+		return nil, fmt.Errorf("parsing CA key: %w", err)
 	}
 	key, ok := parsed.(crypto.Signer)
 	if !ok {
-		return nil, fmt.Errorf("authority key of type %T cannot sign", parsed)
+		return nil, fmt.Errorf("CA key of type %T cannot sign", parsed)
 	}
 	return &Authority{Pair: pair, cert: certs[0], key: key}, nil
 }
@@ -90,7 +90,7 @@ type Request struct {
 // Issue signs a certificate with a new key.
 func (a *Authority) Issue(r Request, now time.Time) (Pair, error) {
 	if len(r.Hosts) == 0 && !r.Client {
-		return Pair{}, fmt.Errorf("certificate %q is neither for a server (no hosts) nor for a client", r.CommonName)
+		return Pair{}, fmt.Errorf("certificate %q has no usage: it needs hosts or client authentication", r.CommonName)
 	}
 	template, err := newTemplate(pkix.Name{CommonName: r.CommonName, Organization: r.Organizations}, now, r.Validity)
 	if err != nil {
@@ -137,7 +137,7 @@ func (a *Authority) Check(certificate []byte, at time.Time) error {
 func NewSigningKey() (Pair, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return Pair{}, fmt.Errorf("making signing key: %w", err)
+		return Pair{}, fmt.Errorf("generating signing key: %w", err)
 	}
 	private, err := keyutil.MarshalPrivateKeyToPEM(key)
 	if err != nil {
@@ -152,12 +152,12 @@ func NewSigningKey() (Pair, error) {
 
 func newTemplate(subject pkix.Name, now time.Time, validity time.Duration) (*x509.Certificate, error) {
 	if validity <= 0 {
-		return nil, errors.New("a certificate needs a validity above zero")
+		return nil, errors.New("certificate validity must be positive")
 	}
 	// RFC 5280, 4.1.2.2: a serial number is positive, unique for its issuer and at most 20 octets long.
 	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127))
 	if err != nil {
-		return nil, fmt.Errorf("making serial number: %w", err)
+		return nil, fmt.Errorf("generating serial number: %w", err)
 	}
 	return &x509.Certificate{
 		SerialNumber: serial.Add(serial, big.NewInt(1)),

@@ -109,7 +109,7 @@ func (env *Env) startControllerManager(t testing.TB, folder string) {
 	t.Cleanup(func() {
 		select {
 		case how := <-ended:
-			t.Errorf("kube-controller-manager had ended by itself: %s", how)
+			t.Errorf("kube-controller-manager exited unexpectedly: %s", how)
 		default:
 			cmd.Process.Signal(syscall.SIGTERM)
 			<-ended

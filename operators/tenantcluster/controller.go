@@ -116,7 +116,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	reportErr := r.report(ctx, tc, p, actErr)
 	measure(tc, obs.Function)
 	if isRefusal(actErr) {
-		ctrl.LoggerFrom(ctx).Error(actErr, "Admission refused an object")
+		ctrl.LoggerFrom(ctx).Error(actErr, "Admission rejected an object")
 		return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(refusalRetry)}, ignoreConflict(reportErr)
 	}
 	if err := errors.Join(actErr, ignoreConflict(reportErr)); err != nil {

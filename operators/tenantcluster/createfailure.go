@@ -40,7 +40,7 @@ func (r *Reconciler) etcdCreateFailure(ctx context.Context, obs *plan.Observed, 
 	var events corev1.EventList
 	err := r.Direct.List(ctx, &events, client.InNamespace(s.Namespace), client.MatchingFields{"involvedObject.uid": string(s.UID)})
 	if err != nil { // a diagnosis must not hold up repairs
-		ctrl.LoggerFrom(ctx).Error(err, "Cannot list the events of etcd's StatefulSet")
+		ctrl.LoggerFrom(ctx).Error(err, "Failed to list the events of the etcd StatefulSet")
 	}
 	for _, pod := range slices.Sorted(maps.Keys(missing)) {
 		if e := lastCreateEvent(events.Items, pod); e.Reason == failedCreate {

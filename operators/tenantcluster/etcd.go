@@ -88,7 +88,7 @@ func (r *Reconciler) moveLeader(ctx context.Context, tc *v1alpha1.TenantCluster,
 	defer cancel()
 	members, err := c.MemberList(ctx)
 	if err != nil {
-		return fmt.Errorf("listing members: %w", err)
+		return fmt.Errorf("listing etcd members: %w", err)
 	}
 	for _, m := range members.Members {
 		if m.Name != pod && !m.IsLearner {
@@ -97,5 +97,5 @@ func (r *Reconciler) moveLeader(ctx context.Context, tc *v1alpha1.TenantCluster,
 			}
 		}
 	}
-	return fmt.Errorf("no other member could take over from %s: %w", pod, err)
+	return fmt.Errorf("moving etcd leadership away from %s: %w", pod, err)
 }

@@ -119,7 +119,7 @@ func bootstrap(ctx context.Context, root *tenant) error {
 			_, err = roles.ClusterRoleBindings().Update(ctx, b.binding(), update)
 		}
 		if err != nil {
-			return fmt.Errorf("binding %s: %w", b.role, err)
+			return fmt.Errorf("creating the binding for role %s: %w", b.role, err)
 		}
 	}
 	return nil

@@ -20,14 +20,15 @@ func (r *Reconciler) adopt(ctx context.Context, v *vault, wanted *corev1.Secret,
 		return err
 	}
 	if _, ours := have.Annotations[requestAnnotation]; !ours && request.Name == plan.Admin {
-		return fmt.Errorf("there is a Secret %s that Metapilot has not made: delete it, or give the TenantCluster another name", client.ObjectKeyFromObject(have))
+		return fmt.Errorf("the Secret %s already exists and is not managed by Metapilot; delete it, or rename the TenantCluster",
+			client.ObjectKeyFromObject(have))
 	}
 	if request.Kind == plan.Leaf {
 		have.Data = wanted.Data
 	}
 	identify(have, wanted)
 	if err := r.Client.Update(ctx, have, client.FieldOwner(Owner)); err != nil {
-		return fmt.Errorf("taking Secret %s back: %w", client.ObjectKeyFromObject(have), err)
+		return fmt.Errorf("adopting Secret %s: %w", client.ObjectKeyFromObject(have), err)
 	}
 	v.secrets[request.Name] = have
 	delete(v.authorities, request.Name) // the one that was just made for nothing
@@ -70,7 +71,7 @@ func (r *Reconciler) mark(ctx context.Context, tc *v1alpha1.TenantCluster, v *va
 			continue
 		}
 		if err := r.Client.Update(ctx, have, client.FieldOwner(Owner)); err != nil {
-			return changed, fmt.Errorf("marking Secret %s: %w", client.ObjectKeyFromObject(s), err)
+			return changed, fmt.Errorf("restoring the metadata of Secret %s: %w", client.ObjectKeyFromObject(s), err)
 		}
 		changed = true
 	}
@@ -106,7 +107,7 @@ func (r *Reconciler) rescue(ctx context.Context, _ *v1alpha1.TenantCluster, v *v
 			err = r.drop(ctx, s)
 		}
 		if changed = true; err != nil {
-			return changed, fmt.Errorf("bringing back Secret %s: %w", client.ObjectKeyFromObject(s), err)
+			return changed, fmt.Errorf("recreating Secret %s: %w", client.ObjectKeyFromObject(s), err)
 		}
 	}
 	return changed, nil
@@ -117,7 +118,7 @@ func (r *Reconciler) release(ctx context.Context, v *vault) error {
 	for _, s := range v.secrets {
 		if controllerutil.ContainsFinalizer(s, keepFinalizer) {
 			if err := r.drop(ctx, s); err != nil {
-				return fmt.Errorf("releasing Secret %s: %w", client.ObjectKeyFromObject(s), err)
+				return fmt.Errorf("removing the finalizer from Secret %s: %w", client.ObjectKeyFromObject(s), err)
 			}
 		}
 	}

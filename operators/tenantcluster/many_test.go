@@ -81,7 +81,7 @@ func runOperator(b *testing.B, kubeconfig []byte) (pid int) {
 	b.Cleanup(func() {
 		cmd.Process.Kill()
 		if err := cmd.Wait(); err == nil {
-			b.Error("the operator had ended by itself")
+			b.Error("the operator exited unexpectedly")
 		}
 	})
 	return cmd.Process.Pid

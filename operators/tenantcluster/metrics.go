@@ -16,16 +16,20 @@ var tenantLabels = []string{"namespace", "name"}
 // What is measured of each tenant.
 var (
 	tenantReady = prometheus.NewGaugeVec(prometheus.GaugeOpts{
-		Name: "metapilot_tenant_ready", Help: "1 if a user can use the tenant, or else 0.",
+		Name: "metapilot_tenant_ready",
+		Help: "1 if the tenant's control plane is serving, else 0. Unlike Ready, it stays 1 while a serving tenant is stalled.",
 	}, tenantLabels)
 	tenantNotAfter = prometheus.NewGaugeVec(prometheus.GaugeOpts{
-		Name: "metapilot_tenant_certificate_not_after_timestamp_seconds", Help: "When the first of the tenant's certificates ends, in Unix time.",
+		Name: "metapilot_tenant_certificate_not_after_timestamp_seconds",
+		Help: "Earliest expiry time of the tenant's leaf certificates, in Unix seconds.",
 	}, tenantLabels)
 	tenantDatabase = prometheus.NewGaugeVec(prometheus.GaugeOpts{
-		Name: "metapilot_tenant_etcd_database_bytes", Help: "Size of the largest database among the tenant's etcd members.",
+		Name: "metapilot_tenant_etcd_database_bytes",
+		Help: "Database size of the tenant's largest etcd member, in bytes.",
 	}, tenantLabels)
 	canarySeconds = prometheus.NewHistogram(prometheus.HistogramOpts{
-		Name: "metapilot_tenant_canary_seconds", Help: "How long a write, a read and a watch took through tenants' own endpoints.",
+		Name:    "metapilot_tenant_canary_seconds",
+		Help:    "Latency of successful canary probes (write, read and watch) through the tenants' Services, in seconds.",
 		Buckets: prometheus.ExponentialBuckets(0.005, 2, 11),
 	})
 )

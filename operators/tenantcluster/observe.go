@@ -126,9 +126,9 @@ func unsized(p *corev1.Pod, tc *v1alpha1.TenantCluster, component string) string
 	case podresize.Done, podresize.Settle:
 		return ""
 	case podresize.InPlace:
-		return "gets it in place"
+		return "resizing in place"
 	case podresize.Recreate:
-		return "is made anew, for " + why
+		return "will be recreated because " + why
 	default:
 		return why
 	}

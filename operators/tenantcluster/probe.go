@@ -81,7 +81,7 @@ func (r *Reconciler) sing(ctx context.Context, tc *v1alpha1.TenantCluster, v *va
 	}
 	defer root.Close()
 	if err := bootstrap(ctx, root); err != nil {
-		return fmt.Errorf("granting the administrator's and the operator's rights: %w", err)
+		return fmt.Errorf("creating RBAC bindings for the admin user and the operator: %w", err)
 	}
 	return canary(ctx, api, r.Clock.Now())
 }
@@ -114,17 +114,17 @@ func canary(ctx context.Context, api *tenant, now time.Time) error {
 }
 
 func wrapped(verb string, err error) error {
-	return fmt.Errorf("%s ConfigMap %s/%s of the tenant: %w", verb, system, canaryName, err)
+	return fmt.Errorf("%s canary ConfigMap %s/%s in the tenant: %w", verb, system, canaryName, err)
 }
 
 func hear(ctx context.Context, watcher watch.Interface, nonce string) error {
 	for {
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("a write of ConfigMap %s/%s was not seen by a watch within %s", system, canaryName, probeLimit)
+			return fmt.Errorf("the watch on ConfigMap %s/%s delivered no update within %s", system, canaryName, probeLimit)
 		case event, open := <-watcher.ResultChan():
 			if !open {
-				return fmt.Errorf("the watch of ConfigMap %s/%s was cut", system, canaryName)
+				return fmt.Errorf("the watch on ConfigMap %s/%s closed unexpectedly", system, canaryName)
 			}
 			if m, ok := event.Object.(*corev1.ConfigMap); ok && m.Data[canaryKey] == nonce {
 				return nil
@@ -142,10 +142,11 @@ func administratorMay(ctx context.Context, api *tenant) error {
 		},
 	}, metav1.CreateOptions{})
 	if err != nil {
-		return fmt.Errorf("asking what the administrator may: %w", err)
+		return fmt.Errorf("checking the admin user's permissions: %w", err)
 	}
 	if !review.Status.Allowed {
-		return apierrors.NewForbidden(corev1.Resource("clusterrolebindings"), adminBinding, fmt.Errorf("the administrator has no rights: %s", review.Status.Reason))
+		return apierrors.NewForbidden(corev1.Resource("clusterrolebindings"), adminBinding,
+			fmt.Errorf("the admin user lacks cluster-admin permissions: %s", review.Status.Reason))
 	}
 	return nil
 }
@@ -155,14 +156,14 @@ func lease(ctx context.Context, api *tenant, component string, now time.Time) st
 	l, err := api.CoordinationV1().Leases(system).Get(ctx, component, metav1.GetOptions{})
 	switch {
 	case apierrors.IsNotFound(err):
-		return "it has not become leader yet"
+		return "no leader has been elected yet"
 	case err != nil:
 		return err.Error()
 	case l.Spec.RenewTime == nil:
-		return "it has no leader"
+		return "its Lease has no leader"
 	}
 	if age := now.Sub(l.Spec.RenewTime.Time); age > leaseFresh {
-		return fmt.Sprintf("its leader last said %s ago that it lives", age.Round(time.Second))
+		return fmt.Sprintf("its leader Lease was last renewed %s ago", age.Round(time.Second))
 	}
 	return ""
 }

@@ -105,7 +105,7 @@ func admitProber(ctx context.Context, root kubernetes.Interface) error {
 	}
 	for _, step := range steps {
 		if err := step.apply(); err != nil {
-			return fmt.Errorf("letting the cluster-scaler's probe in: applying %s in the tenant: %w", step.what, err)
+			return fmt.Errorf("granting the cluster-scaler's probe access: applying %s in the tenant: %w", step.what, err)
 		}
 	}
 	return nil
@@ -115,7 +115,7 @@ func admitProber(ctx context.Context, root kubernetes.Interface) error {
 func dryRunOnly() *admission.ValidatingAdmissionPolicyApplyConfiguration {
 	prober := admission.MatchCondition().WithName("prober").WithExpression("request.userInfo.username == '" + v1alpha1.ProbesUser + "'")
 	refused := admission.Validation().WithExpression("request.dryRun").
-		WithMessage("the cluster-scaler's probe creates nothing: it may only try to (dryRun=All)")
+		WithMessage("the cluster-scaler's probe may only make dry-run requests (dryRun=All)")
 	creates := admission.NamedRuleWithOperations().WithAPIGroups("").WithAPIVersions("v1").WithResources("configmaps").WithOperations(admissionregistrationv1.Create)
 	there := meta.LabelSelector().WithMatchLabels(map[string]string{"kubernetes.io/metadata.name": v1alpha1.ProbesNamespace})
 	return admission.ValidatingAdmissionPolicy(proberPolicy).WithSpec(admission.ValidatingAdmissionPolicySpec().

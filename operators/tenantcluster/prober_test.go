@@ -62,7 +62,7 @@ func writesNothing(t *testing.T, root, prober *kubernetes.Clientset) {
 	maps := prober.CoreV1().ConfigMaps(v1alpha1.ProbesNamespace)
 	await(t, "the policy", func(ctx context.Context) bool { // policies are taken up a moment after they were written
 		_, err := maps.Create(ctx, try, metav1.CreateOptions{})
-		return err != nil && strings.Contains(err.Error(), "the cluster-scaler's probe creates nothing")
+		return err != nil && strings.Contains(err.Error(), "the cluster-scaler's probe may only make dry-run requests")
 	})
 	if _, err := maps.Create(t.Context(), try, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}}); err != nil {
 		t.Errorf("a dry run: %v", err)

@@ -28,7 +28,7 @@ func (r *Reconciler) remove(ctx context.Context, tc *v1alpha1.TenantCluster) (re
 	}
 	left, err := r.clear(ctx, tc)
 	if err != nil {
-		return reconcile.Result{}, fmt.Errorf("removing the tenant: %w", err)
+		return reconcile.Result{}, fmt.Errorf("deleting the tenant: %w", err)
 	}
 	if left != "" {
 		return reconcile.Result{RequeueAfter: removePeriod}, r.reportDeleting(ctx, tc, left)
@@ -87,7 +87,7 @@ func (r *Reconciler) volumesLeft(ctx context.Context, namespace string) (string,
 		}
 		for _, v := range list.Items {
 			if c := v.Spec.ClaimRef; c != nil && c.Namespace == namespace && v.Spec.PersistentVolumeReclaimPolicy == corev1.PersistentVolumeReclaimDelete {
-				return "volume " + v.Name, nil
+				return "PersistentVolume " + v.Name, nil
 			}
 		}
 		if list.Continue == "" {

@@ -44,7 +44,7 @@ func (s *Sizer) admit(ctx context.Context, c *sizedComponent) error {
 		return nil
 	}
 	if c.stored.Refusal == nil {
-		ctrl.LoggerFrom(ctx).Info("Admission refuses the decided size", "component", c.name, "refusal", refusal)
+		ctrl.LoggerFrom(ctx).Info("Admission rejected the new size", "component", c.name, "refusal", refusal)
 	}
 	c.stored.Refusal, c.stored.RefusedSize = &plan.SizeProblem{Message: refusal, Checked: now}, c.decided
 	return s.fallBack(ctx, c, now)
@@ -103,7 +103,7 @@ func (s *Sizer) fallBack(ctx context.Context, c *sizedComponent, now time.Time) 
 			return err
 		}
 		if refusal == "" {
-			ctrl.LoggerFrom(ctx).Info("Storing an earlier size, because admission refuses the stored one",
+			ctrl.LoggerFrom(ctx).Info("Storing an earlier size because admission rejects the current one",
 				"component", c.name, "size", podresize.Describe(size.Requirements()))
 			c.stored = c.stored.With(size, now)
 			return nil

@@ -26,7 +26,8 @@ func sizingState(ctx context.Context, c client.Reader, tc *v1alpha1.TenantCluste
 			state.Overrides = append(state.Overrides, component+": "+stored.Override.Message)
 		}
 		if refusal := stored.RefusalOf(decided); refusal != "" {
-			state.Refused = append(state.Refused, fmt.Sprintf("%s: Infeasible: %s (new pods get limits.memory=%s, requests.cpu=%s)",
+			state.Refused = append(state.Refused, fmt.Sprintf(
+				"%s: admission rejected the new size: %s (new pods get limits.memory=%s, requests.cpu=%s)",
 				component, refusal, &stored.Size.Limits.Memory, &stored.Size.Requests.CPU))
 			continue
 		}
@@ -43,7 +44,7 @@ func addPodRefusal(state *plan.SizingState, pod *corev1.Pod, component string, d
 	case hasSize(pod, component, decided):
 		state.Blocked = append(state.Blocked, pod.Name+": "+refusal)
 	default:
-		state.Refused = append(state.Refused, pod.Name+": Infeasible: "+refusal)
+		state.Refused = append(state.Refused, pod.Name+": admission rejected the new size: "+refusal)
 	}
 }
 

@@ -94,7 +94,7 @@ const kindLabel = "metapilot.io/credential"
 
 func judgeSigningKey(s *corev1.Secret) plan.Credential {
 	if _, err := keyutil.ParsePrivateKeyPEM(s.Data[privateKey]); err != nil {
-		return plan.Credential{Fault: fmt.Sprintf("its key cannot be read: %v", err)}
+		return plan.Credential{Fault: fmt.Sprintf("invalid private key: %v", err)}
 	}
 	return plan.Credential{Digest: digest(s.Data[publicKey])}
 }
@@ -115,19 +115,19 @@ func (v *vault) judgeLeaf(request plan.Request, s *corev1.Secret, now time.Time)
 	}
 	authority, err := v.authority(request.Signer)
 	if err != nil {
-		return plan.Credential{Fault: "its authority is gone"}
+		return plan.Credential{Fault: "its CA is missing or invalid"}
 	}
 	certs, err := cert.ParseCertsPEM(pair.Cert)
 	if err != nil {
-		return plan.Credential{Fault: fmt.Sprintf("it cannot be read: %v", err)}
+		return plan.Credential{Fault: fmt.Sprintf("invalid certificate: %v", err)}
 	}
 	c := plan.Credential{NotBefore: certs[0].NotBefore, NotAfter: certs[0].NotAfter, Digest: digest(pair.Cert)}
 	if _, err := tls.X509KeyPair(pair.Cert, pair.Key); err != nil {
-		c.Fault = fmt.Sprintf("its key does not fit: %v", err)
+		c.Fault = fmt.Sprintf("the private key does not match the certificate: %v", err)
 	} else if err := authority.Check(pair.Cert, now); err != nil {
 		c.Fault = err.Error()
 	} else if !bytes.Equal(ca, authority.Cert) {
-		c.Fault = "it stands with another authority than its own"
+		c.Fault = "its CA bundle does not match its issuer"
 	}
 	return c
 }
@@ -141,11 +141,11 @@ func leafOf(s *corev1.Secret) (pair pki.Pair, ca []byte, err error) {
 	}
 	config, err := clientcmd.Load(raw)
 	if err != nil {
-		return pair, nil, fmt.Errorf("the kubeconfig cannot be read: %w", err)
+		return pair, nil, fmt.Errorf("invalid kubeconfig: %w", err)
 	}
 	user, cluster := config.AuthInfos[kubeconfigUser], config.Clusters[kubeconfigCluster]
 	if user == nil || cluster == nil {
-		return pair, nil, errors.New("the kubeconfig lacks its user or its cluster")
+		return pair, nil, errors.New("invalid kubeconfig: the user or cluster entry is missing")
 	}
 	return pki.Pair{Cert: user.ClientCertificateData, Key: user.ClientKeyData}, cluster.CertificateAuthorityData, nil
 }
@@ -157,7 +157,7 @@ func (v *vault) authority(name string) (*pki.Authority, error) {
 	}
 	s := v.secrets[name]
 	if s == nil {
-		return nil, fmt.Errorf("there is no authority %s", name)
+		return nil, fmt.Errorf("CA Secret %s not found", name)
 	}
 	a, err := pki.ParseAuthority(pki.Pair{Cert: s.Data[certKey], Key: s.Data[keyKey]})
 	if err == nil {

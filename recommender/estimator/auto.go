@@ -35,16 +35,16 @@ func Auto(c *model.Container, r model.Resource) Recommendation {
 	}
 	a := All[l.Chosen]
 	got := a.Recommend(c, r)
-	got.Reason = a.Name + " does best here: " + got.Reason
+	got.Reason = a.Name + " scores best: " + got.Reason
 	if grown := growth(u, r); grown > got.Target { // what did best while nothing grew would be too late
-		got = around(grown, "the peak of the last hour, and the growth of three hours")
+		got = around(grown, "1h peak plus 3h of projected growth")
 	}
 	later := got.Later
 	got = atLeastNow(c, r, got.Target, got.Reason)
 	switch held := float64(l.Held); {
 	case got.Target >= held:
 	case l.Raised < rest[r]:
-		got = around(held, a.Name+" does best here: held, for more was needed within the hour")
+		got = around(held, a.Name+" scores best; not lowered because it was raised within the last hour")
 	case got.Target > held*keep[r]:
 		got = around(held, got.Reason)
 	}

@@ -50,7 +50,7 @@ func Names() []string {
 
 func abstain(why string) Recommendation { return Recommendation{Reason: why} }
 
-const nothingSeen = "nothing was seen yet"
+const nothingSeen = "no samples yet"
 
 // spare is how much more than a peak is recommended. Memory that is missing is a kill, so a fifth: what grows by a tenth in a minute is raised before
 // it is killed. CPU that is missing is waited for, and on traces of services four hundredths do better than a tenth in slack and no worse in what
@@ -75,7 +75,7 @@ func atLeastNow(c *model.Container, r model.Resource, target float64, reason str
 		peak = max(c.Lasting(), again(u.Recent(quick, room[:0])))
 	}
 	if peak *= nowSpare; peak > target {
-		return around(peak, "what was used in the last hour, and 5%")
+		return around(peak, "usage in the last hour plus 5%")
 	}
 	return around(target, reason)
 }

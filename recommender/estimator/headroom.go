@@ -16,8 +16,8 @@ func Headroom(c *model.Container, r model.Resource) Recommendation {
 		return abstain(nothingSeen)
 	}
 	if r == model.CPU {
-		return atLeastNow(c, r, u.Percentile(cpuHeadroom)*1000, "the 97th percentile of CPU")
+		return atLeastNow(c, r, u.Percentile(cpuHeadroom)*1000, "97th percentile of CPU usage")
 	}
 	var room [model.Week]float64
-	return atLeastNow(c, r, highest(u.Weekly(model.Week, room[:0]))*memoryHeadroom, "the peak of a week, and 15%")
+	return atLeastNow(c, r, highest(u.Weekly(model.Week, room[:0]))*memoryHeadroom, "7d peak plus 15%")
 }

@@ -45,10 +45,10 @@ func Limit(c *model.Container, r model.Resource, now time.Time, before Published
 		l.Usual = 0
 	}
 	if l.Target < got.Later && now.Unix()-c.Usage(r).End() > int64(silent/time.Second) {
-		l.raise(got.Later, "nothing was seen for ten minutes, and the low of the day may be over")
+		l.raise(got.Later, "no samples for 10m, and the daily low may have ended")
 	}
 	if floor := c.Floor().Need; r == model.Memory && l.Target < floor {
-		l.raise(floor, fmt.Sprintf("not below what %d OOM kills have taught", c.Floor().Kills))
+		l.raise(floor, fmt.Sprintf("raised to the floor learned from %d OOM kill(s)", c.Floor().Kills))
 	}
 	if why := cmp.Or(before.Doubt, unsure(c.Usage(r), now)); l.Target < before.Target && why != "" {
 		l.raise(before.Target, "not decreased: "+why)
@@ -81,10 +81,10 @@ func (p Proportion) Keep(cpu, memory *Limited, cpuBounds, memoryBounds Bounds) {
 	}
 	cores := cpu.Target / 1000
 	if least := p.Min * cores; memory.Target < least {
-		memory.lift(model.Memory, least, memoryBounds, "in proportion to CPU")
+		memory.lift(model.Memory, least, memoryBounds, "raised to meet memoryPerCore.min")
 	}
 	if p.Max > 0 && memory.Target > p.Max*cores {
-		cpu.lift(model.CPU, memory.Target/p.Max*1000, cpuBounds, "in proportion to memory")
+		cpu.lift(model.CPU, memory.Target/p.Max*1000, cpuBounds, "raised to meet memoryPerCore.max")
 	}
 }
 
@@ -102,9 +102,9 @@ func unsure(u *model.Usage, now time.Time) string {
 	case u.Samples() == 0:
 		return nothingSeen
 	case u.Span() < young:
-		return "less than 24 hours are known"
+		return "less than 24h of history"
 	case gaps > mostGaps:
-		return fmt.Sprintf("%.0f%% of the last 24 hours were not seen", gaps*100)
+		return fmt.Sprintf("no samples for %.0f%% of the last 24h", gaps*100)
 	}
 	return ""
 }

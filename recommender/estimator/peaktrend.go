@@ -21,9 +21,9 @@ func PeakTrend(c *model.Container, r model.Resource) Recommendation {
 	}
 	var room [twoDays]float64
 	peak := max(u.Peak(model.Day), highest(u.Weekly(twoDays, room[:0])))
-	target, reason := peak*spare[r], "the peak of two days"
+	target, reason := peak*spare[r], "based on the 2d peak"
 	if grown := growth(u, r); grown > target {
-		target, reason = grown, "the peak of the last hour, and the growth of three hours"
+		target, reason = grown, "1h peak plus 3h of projected growth"
 	}
 	return atLeastNow(c, r, target, reason)
 }

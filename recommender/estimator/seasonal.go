@@ -31,11 +31,11 @@ var lows = [...]float64{0.6, 0.5, 0.4, 0.3, 0.2}
 func Seasonal(c *model.Container, r model.Resource) Recommendation {
 	u := c.Usage(r)
 	if u.Span().Hours() < 24*enough {
-		return abstain("a season is known after two days")
+		return abstain("needs 2d of history")
 	}
 	var room [model.Week]float64
 	peak := highest(u.Weekly(remembered*aday+1, room[:0]))
-	all := atLeastNow(c, r, peak*seasonSpare[r], "the peak of three days")
+	all := atLeastNow(c, r, peak*seasonSpare[r], "based on the 3d peak")
 	if r == model.Memory {
 		return all
 	}
@@ -43,7 +43,7 @@ func Seasonal(c *model.Container, r model.Resource) Recommendation {
 	if most == 0 {
 		return all
 	}
-	now := atLeastNow(c, r, most*seasonSpare[r], "the most that is used in this part of the day")
+	now := atLeastNow(c, r, most*seasonSpare[r], "peak usage at this time of day")
 	now.Later = all.Target
 	return now
 }

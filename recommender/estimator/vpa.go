@@ -29,7 +29,7 @@ func VPA(c *model.Container, r model.Resource) Recommendation {
 		Target: vpaBase(u, r, vpaTarget),
 		Lower:  estimate(vpaLower, 0.001, -2),
 		Upper:  estimate(vpaUpper, 1, 1),
-		Reason: "the 90th percentile of all samples, and 15%",
+		Reason: "90th percentile of all samples plus 15%",
 	}
 }
 

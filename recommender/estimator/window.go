@@ -17,10 +17,10 @@ func Window(c *model.Container, r model.Resource) Recommendation {
 		return abstain(nothingSeen)
 	}
 	if r == model.Memory {
-		return atLeastNow(c, r, u.Peak(model.Day)*spare[r], "the peak of 24 hours")
+		return atLeastNow(c, r, u.Peak(model.Day)*spare[r], "based on the 24h peak")
 	}
 	var room [model.Day]float64
-	return atLeastNow(c, r, quantile(u.Recent(model.Day, room[:0]), covered)*spare[r], "99% of the peaks of 24 hours")
+	return atLeastNow(c, r, quantile(u.Recent(model.Day, room[:0]), covered)*spare[r], "based on the 99th percentile of peaks over 24h")
 }
 
 // quantile of what was seen. It is so close to the highest that only those above it are put in order: sorting a day was a third of a whole pass.

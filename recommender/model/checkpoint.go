@@ -15,7 +15,7 @@ const format = 2
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // ErrNewer is a checkpoint that a later version has written.
-var ErrNewer = errors.New("a later version of the recommender has written it")
+var ErrNewer = errors.New("checkpoint was written by a newer version of the recommender")
 
 // Save gives the container's compact form. What is saved is what the container goes on from, too: one that is restored from it recommends the same,
 // now and after any samples that both see.
@@ -41,13 +41,13 @@ func (w *writer) sealed() []byte {
 func Restore(state []byte) (*Container, error) {
 	switch n := len(state) - 4; {
 	case n < 1:
-		return nil, fmt.Errorf("%d bytes are no checkpoint", len(state))
+		return nil, fmt.Errorf("checkpoint is too short (%d bytes)", len(state))
 	case crc32.Checksum(state[:n], castagnoli) != binary.BigEndian.Uint32(state[n:]):
-		return nil, errors.New("its checksum is wrong: it was cut off, or is none of ours")
+		return nil, errors.New("checkpoint checksum mismatch: the data is truncated or corrupt")
 	case state[0] > format:
 		return nil, ErrNewer
 	case state[0] < format:
-		return nil, fmt.Errorf("it has the unknown format %d", state[0])
+		return nil, fmt.Errorf("unknown checkpoint format %d", state[0])
 	}
 	c := &Container{}
 	rd := reader{buffer: state[1 : len(state)-4]}
@@ -59,7 +59,7 @@ func Restore(state []byte) (*Container, error) {
 	rd.floor(&c.floor)
 	copy(c.faults[:], rd.bytes(len(c.faults)))
 	if rd.err == nil && len(rd.buffer) > 0 {
-		rd.fail("%d bytes too many", len(rd.buffer))
+		rd.fail("%d trailing bytes", len(rd.buffer))
 	}
 	return c, rd.err
 }
@@ -155,7 +155,7 @@ func (r *reader) fail(format string, args ...any) {
 func (r *reader) number(most uint64) uint64 {
 	n, size := binary.Uvarint(r.buffer)
 	if size <= 0 || n > most {
-		r.fail("a number is cut off or too large")
+		r.fail("truncated or oversized integer")
 		return 0
 	}
 	r.buffer = r.buffer[size:]
@@ -165,7 +165,7 @@ func (r *reader) number(most uint64) uint64 {
 func (r *reader) signed(least, most int64) int64 {
 	n, size := binary.Varint(r.buffer)
 	if size <= 0 || n < least || n > most {
-		r.fail("a number is cut off or too large")
+		r.fail("truncated or oversized integer")
 		return 0
 	}
 	r.buffer = r.buffer[size:]
@@ -174,7 +174,7 @@ func (r *reader) signed(least, most int64) int64 {
 
 func (r *reader) bytes(n int) []byte {
 	if len(r.buffer) < n {
-		r.fail("it ends too early")
+		r.fail("unexpected end of data")
 		return make([]byte, n)
 	}
 	got := r.buffer[:n]
@@ -186,7 +186,7 @@ func (r *reader) bytes(n int) []byte {
 func (r *reader) float() float64 {
 	f := math.Float64frombits(binary.BigEndian.Uint64(r.bytes(8)))
 	if !(f >= 0) || math.IsInf(f, 0) {
-		r.fail("an amount is %v", f)
+		r.fail("invalid value %v", f)
 		return 0
 	}
 	return f
@@ -195,7 +195,7 @@ func (r *reader) float() float64 {
 func (r *reader) single() float32 {
 	f := math.Float32frombits(binary.BigEndian.Uint32(r.bytes(4)))
 	if !(f >= 0) || math.IsInf(float64(f), 0) {
-		r.fail("an amount is %v", f)
+		r.fail("invalid value %v", f)
 		return 0
 	}
 	return f
@@ -252,7 +252,7 @@ func (r *reader) learned(l *Learned) {
 	l.Held = r.single()
 	rest := r.bytes(4)
 	if l.Slot, l.Raised, l.Chosen, l.Slots = rest[0], rest[1], rest[2], rest[3]; l.Chosen >= Candidates {
-		r.fail("algorithm %d is chosen, and there are %d", l.Chosen, Candidates)
+		r.fail("algorithm index %d is out of range (%d algorithms)", l.Chosen, Candidates)
 	}
 }
 
@@ -286,6 +286,6 @@ func (r *reader) floor(f *Floor) {
 	f.At, f.Slots = r.unix(), uint16(r.number(math.MaxUint16))
 	counts := r.bytes(2)
 	if f.Level, f.Kills = counts[0], counts[1]; int(f.Level) > len(bumps) || f.Level == 0 && f.Need > 0 {
-		r.fail("the floor has level %d", f.Level)
+		r.fail("invalid OOM floor level %d", f.Level)
 	}
 }

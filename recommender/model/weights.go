@@ -93,10 +93,10 @@ func assemble(all []layer, reference time.Time, r Resource) (util.Histogram, err
 			saved.TotalWeight += float64(b.weight) * l.unit
 		}
 		if math.IsNaN(saved.TotalWeight) || math.IsInf(saved.TotalWeight, 0) {
-			return nil, fmt.Errorf("weights of %v add up to %v", r, saved.TotalWeight)
+			return nil, fmt.Errorf("%v histogram has an invalid total weight of %v", r, saved.TotalWeight)
 		}
 		if err := h.LoadFromCheckpoint(saved); err != nil {
-			return nil, fmt.Errorf("weights of %v: %w", r, err)
+			return nil, fmt.Errorf("loading the %v histogram: %w", r, err)
 		}
 	}
 	return h, nil

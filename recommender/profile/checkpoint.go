@@ -89,13 +89,16 @@ func (c *checkpoint) damaged(broken error, aside string) {
 	switch {
 	case errors.Is(broken, model.ErrNewer):
 		c.locked = true
-		c.trouble = fault{"NewerCheckpoint", fmt.Sprintf("%v: run that version, or delete the WorkloadProfileCheckpoint to begin anew", broken)}
+		c.trouble = fault{"NewerCheckpoint", fmt.Sprintf(
+			"%v; run that version, or delete the WorkloadProfileCheckpoint to reset the history", broken)}
 	case aside == "":
 		c.locked = true
-		c.trouble = fault{"DamagedCheckpoint", fmt.Sprintf("%v; it could not be put aside, and is not written over: delete the WorkloadProfileCheckpoint to go on", broken)}
+		c.trouble = fault{"DamagedCheckpoint", fmt.Sprintf("%v; the checkpoint could not be backed up and will not be "+
+			"overwritten; delete the WorkloadProfileCheckpoint to resume saving", broken)}
 	default:
 		c.samples = 0
-		c.trouble = fault{"DamagedCheckpoint", fmt.Sprintf("%v; it was put aside as %s, and the history of that container began anew", broken, aside)}
+		c.trouble = fault{"DamagedCheckpoint", fmt.Sprintf(
+			"%v; the checkpoint was backed up as %s, and that container's history was reset", broken, aside)}
 	}
 }
 
@@ -122,7 +125,8 @@ func (r *Recommender) save(ctx context.Context, p *v1alpha1.WorkloadProfile, h *
 		return
 	}
 	if h.samples() < c.samples {
-		c.trouble = fault{"LessHistory", fmt.Sprintf("the WorkloadProfileCheckpoint rests on %d samples, and %d are known here: it is not written over; delete it if it is wrong", c.samples, h.samples())}
+		c.trouble = fault{"LessHistory", fmt.Sprintf("not overwriting the WorkloadProfileCheckpoint: it has %d samples, "+
+			"but only %d are in memory; delete it if it is wrong", c.samples, h.samples())}
 		return
 	}
 	o := checkpointOf(p, h, now)
@@ -137,7 +141,7 @@ func (r *Recommender) save(ctx context.Context, p *v1alpha1.WorkloadProfile, h *
 	case apierrors.IsConflict(err), apierrors.IsAlreadyExists(err), apierrors.IsNotFound(err):
 		c.trouble = r.reread(ctx, p, h, err)
 	default:
-		c.trouble = fault{"NotSaved", fmt.Sprintf("the history could not be saved: %v", err)}
+		c.trouble = fault{"NotSaved", fmt.Sprintf("failed to save the checkpoint: %v", err)}
 	}
 }
 
@@ -164,18 +168,19 @@ func (r *Recommender) reread(ctx context.Context, p *v1alpha1.WorkloadProfile, h
 	switch {
 	case apierrors.IsNotFound(err): // somebody has deleted it, so that a new one is made
 		c.version, c.samples = "", 0
-		return fault{"NotSaved", fmt.Sprintf("the history could not be saved: %v", refused)}
+		return fault{"NotSaved", fmt.Sprintf("failed to save the checkpoint: %v", refused)}
 	case err != nil:
-		return fault{"NotSaved", fmt.Sprintf("the history could not be saved: %v", err)}
+		return fault{"NotSaved", fmt.Sprintf("failed to save the checkpoint: %v", err)}
 	case profileOf(&there) != p.UID:
-		return fault{"ForeignCheckpoint", fmt.Sprintf("WorkloadProfileCheckpoint %s is not this profile's: delete it, or give it another name", p.Name)}
+		return fault{"ForeignCheckpoint", fmt.Sprintf(
+			"WorkloadProfileCheckpoint %s is not owned by this profile; delete or rename it", p.Name)}
 	}
 	if err := h.heed(&there); errors.Is(err, model.ErrNewer) {
 		c.damaged(err, "")
 		return c.trouble
 	}
 	c.version, c.samples = there.ResourceVersion, there.Spec.Samples
-	return fault{"NotSaved", "somebody else has written the checkpoint"}
+	return fault{"NotSaved", "the checkpoint was modified by another client"}
 }
 
 // heed takes over the kills that somebody else has learned from, who led for a moment, too. The error is of what cannot be read.

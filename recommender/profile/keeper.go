@@ -103,7 +103,7 @@ func (k *Keeper) Reconcile(ctx context.Context, request reconcile.Request) (reco
 		again, err = k.part(ctx, p)
 	}
 	if err != nil {
-		return reconcile.Result{}, fmt.Errorf("keeping the profile of %s %s: %w", k.Kind.Name, request.NamespacedName, err)
+		return reconcile.Result{}, fmt.Errorf("reconciling the WorkloadProfile of %s %s: %w", k.Kind.Name, request.NamespacedName, err)
 	}
 	return reconcile.Result{RequeueAfter: again}, nil
 }

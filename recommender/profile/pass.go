@@ -27,7 +27,7 @@ func (r *Recommender) pass(ctx context.Context) {
 	begun := r.Clock.Now()
 	profiles, rivals, err := r.profiles(ctx)
 	if err != nil {
-		ctrl.LoggerFrom(ctx).Error(err, "Reading profiles from the cache failed")
+		ctrl.LoggerFrom(ctx).Error(err, "Failed to list WorkloadProfiles")
 		return
 	}
 	r.profiled.Store(int64(len(profiles)))
@@ -44,7 +44,7 @@ func (r *Recommender) pass(ctx context.Context) {
 	r.forget(append(profiles, rivals...))
 	maps.DeleteFunc(r.told, func(types.UID, testimony) bool { return len(r.told) > mostTold })
 	if problem != nil && ctx.Err() == nil {
-		ctrl.LoggerFrom(ctx).Error(problem, "Some profiles could not be brought up to date; they are tried again in the next pass")
+		ctrl.LoggerFrom(ctx).Error(problem, "Failed to update some WorkloadProfiles; retrying in the next pass")
 	}
 	passSeconds.Observe(r.Clock.Since(begun).Seconds())
 	known.Set(float64(len(profiles)))
@@ -171,7 +171,7 @@ func (r *Recommender) attend(ctx context.Context, p *v1alpha1.WorkloadProfile, u
 	defer cancel()
 	t, err := r.find(bounded, p)
 	if err != nil {
-		t.fault = fault{"Unreadable", fmt.Sprintf("%v: nothing of this profile changes until it can be read", err)}
+		t.fault = fault{"Unreadable", fmt.Sprintf("%v; recommendations are frozen until the workload can be read", err)}
 	}
 	if t.fault.reason != "" {
 		return t, err
@@ -232,7 +232,8 @@ func (r *Recommender) learned(p *v1alpha1.WorkloadProfile, h *history, taught []
 	kills.Add(float64(len(taught)))
 	for _, name := range taught {
 		f := h.containers[name].Floor()
-		r.Recorder.Eventf(p, nil, corev1.EventTypeWarning, "OOMKilled", "Learn", "container %s of %s was killed for want of memory at %s: at least %s is recommended",
+		r.Recorder.Eventf(p, nil, corev1.EventTypeWarning, "OOMKilled", "Learn",
+			"container %s of %s was OOM-killed at %s; recommending at least %s",
 			name, named(p.Spec.TargetRef), amount(model.Memory, f.Limit), amount(model.Memory, f.Need))
 	}
 }

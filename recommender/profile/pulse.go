@@ -25,7 +25,7 @@ func (r *Recommender) Healthy(*http.Request) error {
 		return nil
 	}
 	if silent := r.Clock.Since(*last); silent > max(leastStuck, stuck*r.Options.Period) {
-		return fmt.Errorf("the loop that fills the WorkloadProfiles has hung for %s", silent.Round(time.Second))
+		return fmt.Errorf("the recommender loop has made no progress for %s", silent.Round(time.Second))
 	}
 	return nil
 }

@@ -22,7 +22,7 @@ func (r *Recommender) recall(ctx context.Context, profiles []*v1alpha1.WorkloadP
 	r.recalled++
 	told, err := r.evictions(ctx)
 	if err != nil {
-		ctrl.LoggerFrom(ctx).Error(err, "Evictions while this program was away are not known", "try", r.recalled, "of", tries)
+		ctrl.LoggerFrom(ctx).Error(err, "Failed to read evictions from before startup", "attempt", r.recalled, "maxAttempts", tries)
 		return
 	}
 	r.recalled, r.evicted = tries, map[types.UID][]oom.Kill{}
@@ -45,7 +45,7 @@ func (r *Recommender) evictions(ctx context.Context) (map[string][]oom.Kill, err
 		err := r.Live.List(bounded, &list, only, client.Limit(page), client.Continue(next))
 		cancel()
 		if err != nil {
-			return nil, fmt.Errorf("reading events of evictions: %w", err)
+			return nil, fmt.Errorf("listing eviction events: %w", err)
 		}
 		for i := range list.Items {
 			for _, k := range oom.OfEvent(&list.Items[i]) {

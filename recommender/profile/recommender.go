@@ -152,7 +152,7 @@ func (r *Recommender) question(ctx context.Context, pod *corev1.Pod) testimony {
 	said := testimony{version: pod.ResourceVersion, asked: true}
 	var list corev1.EventList
 	if err := r.Live.List(ctx, &list, client.InNamespace(pod.Namespace), client.MatchingFields{"involvedObject.uid": string(pod.UID)}, client.Limit(page)); err != nil {
-		ctrl.LoggerFrom(ctx).Error(err, "Events of a killed pod cannot be read, so its end is not judged", "pod", client.ObjectKeyFromObject(pod))
+		ctrl.LoggerFrom(ctx).Error(err, "Failed to list pod events; cannot determine whether it was OOM-killed", "pod", client.ObjectKeyFromObject(pod))
 		return testimony{} // of no version, so that it is asked again
 	}
 	for i := range list.Items {
@@ -176,7 +176,7 @@ func (r *Recommender) Start(ctx context.Context) error {
 		if err == nil {
 			break
 		}
-		ctrl.LoggerFrom(ctx).Error(err, "Histories cannot be restored; nothing is recommended until they are")
+		ctrl.LoggerFrom(ctx).Error(err, "Failed to restore checkpoints; recommendations are paused until this succeeds")
 		select {
 		case <-ctx.Done():
 			return nil
@@ -218,7 +218,7 @@ func (r *Recommender) rest(ctx context.Context, tick <-chan time.Time) bool {
 func (r *Recommender) rescue(ctx context.Context, pod *corev1.Pod) {
 	profiles, _, err := r.profiles(ctx, client.InNamespace(pod.Namespace))
 	if err != nil {
-		ctrl.LoggerFrom(ctx).Error(err, "Looking for the profile of a killed pod failed", "pod", client.ObjectKeyFromObject(pod))
+		ctrl.LoggerFrom(ctx).Error(err, "Failed to find the WorkloadProfile of a killed pod", "pod", client.ObjectKeyFromObject(pod))
 		return
 	}
 	for _, p := range profiles {
@@ -232,7 +232,7 @@ func (r *Recommender) rescue(ctx context.Context, pod *corev1.Pod) {
 			continue
 		}
 		if err := r.finish(ctx, p, t, h); err != nil {
-			ctrl.LoggerFrom(ctx).Error(err, "A kill is learned from and not told yet", "profile", client.ObjectKeyFromObject(p))
+			ctrl.LoggerFrom(ctx).Error(err, "Failed to update the WorkloadProfile after an OOM kill", "profile", client.ObjectKeyFromObject(p))
 		}
 	}
 }
@@ -259,7 +259,7 @@ func (r *Recommender) leave(ended context.Context) {
 	defer cancel()
 	profiles, _, err := r.profiles(ctx)
 	if err != nil {
-		ctrl.LoggerFrom(ctx).Error(err, "Histories were not saved at the end")
+		ctrl.LoggerFrom(ctx).Error(err, "Failed to save checkpoints on shutdown")
 	}
 	work := make(chan *v1alpha1.WorkloadProfile)
 	var all sync.WaitGroup

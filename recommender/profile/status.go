@@ -82,7 +82,8 @@ func (r *Recommender) choose(p *v1alpha1.WorkloadProfile, t target) choice {
 	if a, ok := estimator.Named(name); ok {
 		return choice{algorithm: a}
 	}
-	return choice{fallback, fmt.Sprintf("%s says %q, and there is no such algorithm: write one of %s; until then %s recommends, and nothing is decreased",
+	return choice{fallback, fmt.Sprintf("%s specifies unknown algorithm %q; use one of %s; "+
+		"until then, %s is used and recommendations are not decreased",
 		who, name, strings.Join(estimator.Names(), ", "), fallback.Name)}
 }
 
@@ -90,9 +91,9 @@ func (r *Recommender) choose(p *v1alpha1.WorkloadProfile, t target) choice {
 func (r *Recommender) conditions(h *history, t target, c choice, advice []advised) []metav1.Condition {
 	ready := readiness(t, advice)
 	return []metav1.Condition{
-		conditionFor(v1alpha1.TargetFoundCondition, t.fault, "Found", "the workload is there"),
-		conditionFor(v1alpha1.AlgorithmKnownCondition, fault{"UnknownAlgorithm", c.unknown}, "Known", c.algorithm.Name+" recommends"),
-		conditionFor(v1alpha1.SourcesAnswerCondition, fault{"Faulty", r.accusations()}, "Answer", "all sources answer in full"),
+		conditionFor(v1alpha1.TargetFoundCondition, t.fault, "Found", "the workload exists"),
+		conditionFor(v1alpha1.AlgorithmKnownCondition, fault{"UnknownAlgorithm", c.unknown}, "Known", "using algorithm "+c.algorithm.Name),
+		conditionFor(v1alpha1.SourcesAnswerCondition, fault{"Faulty", r.accusations()}, "Answer", "all sources returned complete data"),
 		checkpointCondition(h.checkpoint),
 		ready,
 		progress(ready),
@@ -125,9 +126,9 @@ func checkpointCondition(c checkpoint) metav1.Condition {
 	case c.trouble.reason != "":
 		return conditions.IsNot(v1alpha1.CheckpointSavedCondition, c.trouble.reason, c.trouble.message)
 	case c.saved.IsZero():
-		return conditions.IsNot(v1alpha1.CheckpointSavedCondition, "NotYet", "nothing was saved yet")
+		return conditions.IsNot(v1alpha1.CheckpointSavedCondition, "NotYet", "no checkpoint has been saved yet")
 	}
-	return conditions.Is(v1alpha1.CheckpointSavedCondition, "Saved", "a restart loses nothing that is older than the checkpoint")
+	return conditions.Is(v1alpha1.CheckpointSavedCondition, "Saved", "the history is saved in a checkpoint")
 }
 
 func readiness(t target, advice []advised) metav1.Condition {
@@ -144,9 +145,9 @@ func readiness(t target, advice []advised) metav1.Condition {
 	}
 	switch {
 	case len(advice) == 0:
-		return conditions.IsNot(v1alpha1.ReadyCondition, "NothingSeen", "no source has told of any of its pods yet")
+		return conditions.IsNot(v1alpha1.ReadyCondition, "NothingSeen", "no usage samples for its pods yet")
 	case len(missing) > 0:
-		return conditions.IsNot(v1alpha1.ReadyCondition, "NothingSeen", "no source has told yet of "+strings.Join(missing, ", "))
+		return conditions.IsNot(v1alpha1.ReadyCondition, "NothingSeen", "no usage samples yet for "+strings.Join(missing, ", "))
 	}
 	return conditions.Is(v1alpha1.ReadyCondition, "Recommends", "every container has a recommendation")
 }

@@ -51,10 +51,11 @@ func (r *Recommender) find(ctx context.Context, p *v1alpha1.WorkloadProfile) (ta
 	t, err := r.workload(ctx, p.Namespace, p.Spec.TargetRef)
 	switch {
 	case apierrors.IsNotFound(err):
-		t.fault = fault{"TargetNotFound", named(p.Spec.TargetRef) + " is not there: nothing of this profile changes until it comes back"}
+		t.fault = fault{"TargetNotFound", named(p.Spec.TargetRef) + " not found; recommendations are frozen until it exists again"}
 		return t, nil
 	case apimeta.IsNoMatchError(err):
-		t.fault = fault{"UnknownKind", fmt.Sprintf("the meta cluster knows no %s of %s with a scale subresource: create another profile with the right targetRef", p.Spec.TargetRef.Kind, p.Spec.TargetRef.APIVersion)}
+		t.fault = fault{"UnknownKind", fmt.Sprintf("the cluster has no kind %s in %s with a scale subresource; "+
+			"recreate the profile with a valid targetRef", p.Spec.TargetRef.Kind, p.Spec.TargetRef.APIVersion)}
 		return t, nil
 	case err != nil:
 		return t, fmt.Errorf("reading %s: %w", named(p.Spec.TargetRef), err)

@@ -190,7 +190,7 @@ func policyFor(p *vpav1.PodResourcePolicy, container string) (found vpav1.Contai
 func vpaConditions(t target, got *vpav1.RecommendedPodResources) []vpav1.VerticalPodAutoscalerCondition {
 	provided := vpav1.VerticalPodAutoscalerCondition{Type: vpav1.RecommendationProvided, Status: corev1.ConditionTrue}
 	if got == nil {
-		provided.Status, provided.Reason, provided.Message = corev1.ConditionFalse, "NothingSeen", "no source has told of any of its pods yet"
+		provided.Status, provided.Reason, provided.Message = corev1.ConditionFalse, "NothingSeen", "no usage samples for its pods yet"
 	}
 	unsupported := vpav1.VerticalPodAutoscalerCondition{Type: vpav1.ConfigUnsupported, Status: corev1.ConditionFalse}
 	if t.fault.reason != "" {

@@ -171,7 +171,7 @@ func toIssue(o Observed) []Request {
 	var all []Request
 	for _, r := range credentials(o) {
 		if r.Why, r.Renewal = whyIssue(o, r); r.Why == "" && renewed[r.Signer] {
-			r.Why = "its authority " + r.Signer + " is new"
+			r.Why = "its CA " + r.Signer + " is new"
 		}
 		r.Renewal = r.Renewal || r.Beside
 		if r.Why != "" {
@@ -192,10 +192,10 @@ func whyIssue(o Observed, r Request) (why string, renewal bool) {
 	case have.Fault != "":
 		return have.Fault, false
 	case have.Request != r.Key():
-		return "it was made for something else", true
+		return "its subject, hosts or validity changed", true
 	}
 	if left := have.NotAfter.Sub(o.Now); left <= renewBefore(o.Tenant, have) {
-		return fmt.Sprintf("it ends in %s", left.Round(time.Second)), true
+		return fmt.Sprintf("it expires in %s", left.Round(time.Second)), true
 	}
 	return "", false
 }
@@ -204,7 +204,8 @@ func whyIssue(o Observed, r Request) (why string, renewal bool) {
 func brokenAuthority(o Observed) fault {
 	for _, r := range credentials(o) {
 		if have, there := o.Credentials[r.Name]; there && r.Kind != Leaf && have.Fault != "" {
-			return fault{"AuthorityBroken", fmt.Sprintf("Secret %s in %s cannot be used (%s): restore it from a backup; or remove its finalizer and delete it, and every certificate, kubeconfig and token of the tenant is made anew",
+			return fault{"AuthorityBroken", fmt.Sprintf("Secret %s in %s is invalid (%s); restore it from a backup, "+
+				"or remove its finalizer and delete it to generate a new one, which invalidates everything that it signed",
 				r.Name, Namespace(o.Tenant), have.Fault)}
 		}
 	}

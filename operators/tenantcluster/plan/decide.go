@@ -33,7 +33,8 @@ func Decide(o Observed, c Config) Plan {
 	p := Plan{Namespace: Namespace(o.Tenant), Issue: toIssue(o), Endpoint: endpoint(o)}
 	if o.Terminating {
 		p.Issue, p.Release = nil, true
-		p.Status = status(o, p, fault{"NamespaceTerminating", "somebody removes the namespace " + p.Namespace + "; its tenant is made anew when it is gone"})
+		p.Status = status(o, p, fault{"NamespaceTerminating",
+			"namespace " + p.Namespace + " is being deleted; the tenant will be recreated once it is gone"})
 		p.Recheck = repairPeriod
 		return p
 	}
@@ -97,7 +98,7 @@ func restart(o Observed) *Restart {
 	if step.Restart == "" {
 		return nil
 	}
-	r := &Restart{Pod: step.Restart, MoveLeader: step.MoveLeader, Reason: "its template has changed"}
+	r := &Restart{Pod: step.Restart, MoveLeader: step.MoveLeader, Reason: "its pod template changed"}
 	for _, pod := range o.Pods {
 		if pod.Name == r.Pod {
 			r.UID = pod.UID
@@ -163,5 +164,5 @@ func notReady(o Observed, component string) string {
 	case pods == 0:
 		return component + " has no pod yet"
 	}
-	return fmt.Sprintf("%s has %d pods and has not been asked yet", component, pods)
+	return fmt.Sprintf("%s has %d pod(s) and has not been probed yet", component, pods)
 }

@@ -23,12 +23,15 @@ var tunable = map[string][]string{
 // dangerous are flags that no tenant survives.
 var dangerous = map[string]map[string]string{
 	Etcd: {
-		"force-new-cluster": "makes a member forget the others at every start", "wal-dir": "names a folder that is not on the volume",
-		"unsafe-no-fsync": "loses data when a node's power fails", "discovery-srv": "takes the place of the members that Metapilot names",
-		"listen-client-http-urls": "serves clients without their certificates being asked for",
+		"force-new-cluster":       "resets the cluster membership on every start",
+		"wal-dir":                 "moves the WAL off the persistent volume",
+		"unsafe-no-fsync":         "loses data on a power failure",
+		"discovery-srv":           "overrides the member list that Metapilot manages",
+		"listen-client-http-urls": "serves clients without certificate authentication",
 	},
 	APIServer: {
-		"etcd-prefix": "hides all that is stored", "etcd-servers-overrides": "names an etcd that does not belong to the tenant yet",
+		"etcd-prefix":            "hides all existing data",
+		"etcd-servers-overrides": "points to an etcd that Metapilot does not manage",
 	},
 }
 
@@ -49,13 +52,13 @@ func checkArgs(o Observed, component string) string {
 
 func checkArg(o Observed, component, version, name string, flagsOf []string) string {
 	if !slices.Contains(flagsOf, name) {
-		return fmt.Sprintf("%s %s knows no flag --%s%s", component, version, name, didYouMean(name, flagsOf))
+		return fmt.Sprintf("%s %s has no flag --%s%s", component, version, name, didYouMean(name, flagsOf))
 	}
 	if why, refused := dangerous[component][name]; refused {
-		return fmt.Sprintf("--%s %s: remove it", name, why)
+		return fmt.Sprintf("--%s is not allowed because it %s; remove it", name, why)
 	}
 	if _, set := ours(o, component)[name]; set && !slices.Contains(tunable[component], name) {
-		return fmt.Sprintf("--%s is set by Metapilot and ties %s to its tenant: remove it", name, component)
+		return fmt.Sprintf("--%s of %s is managed by Metapilot and cannot be overridden; remove it", name, component)
 	}
 	return ""
 }
@@ -71,7 +74,7 @@ func knownFlags(component, version string) ([]string, error) {
 	}
 	raw, err := known.ReadFile(fmt.Sprintf("known/%s-%s.txt", component, minor))
 	if err != nil {
-		return nil, fmt.Errorf("the flags of %s %s are not known: use a version of 1.35 or 1.36 (etcd: 3.6)", component, version)
+		return nil, fmt.Errorf("unsupported version: %s %s; use Kubernetes 1.35 or 1.36, and etcd 3.6", component, version)
 	}
 	return strings.Fields(string(raw)), nil
 }
@@ -85,9 +88,9 @@ func didYouMean(name string, flagsOf []string) string {
 		}
 	}
 	if best == "" {
-		return ": see its documentation, or remove it"
+		return "; check its documentation, or remove the flag"
 	}
-	return fmt.Sprintf(": did you mean --%s?", best)
+	return fmt.Sprintf("; did you mean --%s?", best)
 }
 
 // distance is Levenshtein's: how many letters have to be changed, added or removed.

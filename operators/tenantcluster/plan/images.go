@@ -53,7 +53,8 @@ func (i Images) find(program, version string) (string, error) {
 		return image, nil
 	}
 	if i.Repository == "" {
-		return "", fmt.Errorf("there is no image of %s %s: start the operator with --image %s@%s=<image> or with --image-repository", program, version, source, version)
+		return "", fmt.Errorf("no image is configured for %s %s; start master-operator with --image %s@%s=<image> "+
+			"or --image-repository", program, version, source, version)
 	}
 	if program == Etcd {
 		version = strings.TrimPrefix(version, "v") + "-0" // as registry.k8s.io tags it

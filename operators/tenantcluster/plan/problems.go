@@ -134,7 +134,7 @@ func podProblem(pod Pod, component string) (p problem, failing bool) {
 		p.remedy = "check the pod's events; outside OpenShift the operator needs --fixed-user-ids=true"
 	case "Unschedulable":
 		p.reason, p.capacity = v1alpha1.UnschedulableReason, true
-		p.remedy = "add node capacity, or provide the volume that the pod waits for"
+		p.remedy = "add node capacity, or provision the pod's volume"
 	default:
 		return crashProblem(pod, component, p)
 	}

@@ -63,10 +63,10 @@ func because(old, next Observed, component string) string {
 
 func imageChanges(before, after *v1alpha1.TenantCluster, component string) (parts []string) {
 	if imageOverride(before, component) != imageOverride(after, component) || before.Spec.ImageRepository != after.Spec.ImageRepository {
-		parts = append(parts, "another image")
+		parts = append(parts, "image changed")
 	}
 	if !slices.Equal(before.Spec.ImagePullSecrets, after.Spec.ImagePullSecrets) {
-		parts = append(parts, "other image pull secrets")
+		parts = append(parts, "image pull secrets changed")
 	}
 	return parts
 }

@@ -80,11 +80,11 @@ func certificates(p Plan) metav1.Condition {
 	}
 	switch {
 	case len(lacking) > 0:
-		return conditionFalse(v1alpha1.CertificatesAvailableCondition, "Issuing", "being made: "+strings.Join(lacking, ", "))
+		return conditionFalse(v1alpha1.CertificatesAvailableCondition, "Issuing", "issuing certificates: "+strings.Join(lacking, ", "))
 	case len(renewed) > 0:
-		return conditionTrue(v1alpha1.CertificatesAvailableCondition, "Renewing", "being renewed: "+strings.Join(renewed, ", "))
+		return conditionTrue(v1alpha1.CertificatesAvailableCondition, "Renewing", "renewing certificates: "+strings.Join(renewed, ", "))
 	}
-	return conditionTrue(v1alpha1.CertificatesAvailableCondition, "Issued", "all certificates hold")
+	return conditionTrue(v1alpha1.CertificatesAvailableCondition, "Issued", "all certificates are valid")
 }
 
 func etcdHealthy(o Observed) metav1.Condition {
@@ -101,11 +101,12 @@ func etcdHealthy(o Observed) metav1.Condition {
 	case len(o.Function.Members) == 0:
 		return conditionFalse(v1alpha1.EtcdClusterHealthyCondition, "NotReady", notReady(o, Etcd))
 	case alarm != "":
-		return conditionFalse(v1alpha1.EtcdClusterHealthyCondition, "Alarm", "etcd raises "+alarm)
+		return conditionFalse(v1alpha1.EtcdClusterHealthyCondition, "Alarm", "etcd has an active alarm: "+alarm)
 	case len(o.Function.Members)-len(ill) < wanted:
-		return conditionFalse(v1alpha1.EtcdClusterHealthyCondition, "MemberDown", fmt.Sprintf("%s members answer; not: %s", said, strings.Join(ill, ", ")))
+		return conditionFalse(v1alpha1.EtcdClusterHealthyCondition, "MemberDown",
+			fmt.Sprintf("%s members are healthy; unhealthy: %s", said, strings.Join(ill, ", ")))
 	}
-	return conditionTrue(v1alpha1.EtcdClusterHealthyCondition, "Healthy", said+" members answer")
+	return conditionTrue(v1alpha1.EtcdClusterHealthyCondition, "Healthy", said+" members are healthy")
 }
 
 func available(o Observed) metav1.Condition {
@@ -118,7 +119,7 @@ func available(o Observed) metav1.Condition {
 	case o.Function.Fault != "":
 		return conditionFalse(v1alpha1.AvailableCondition, "CanaryFailed", o.Function.Fault)
 	}
-	return conditionTrue(v1alpha1.AvailableCondition, "CanaryPassed", "a write, a read and a watch went well")
+	return conditionTrue(v1alpha1.AvailableCondition, "CanaryPassed", "the canary write, read and watch succeeded")
 }
 
 func componentsHealthy(o Observed) metav1.Condition {
@@ -126,7 +127,8 @@ func componentsHealthy(o Observed) metav1.Condition {
 	maps.DeleteFunc(faults, func(_, why string) bool { return why == "" })
 	switch {
 	case !o.Function.Asked:
-		return conditionFalse(v1alpha1.ControlPlaneComponentsHealthyCondition, "NotAsked", "their leases are in the tenant's API, which is not ready")
+		return conditionFalse(v1alpha1.ControlPlaneComponentsHealthyCondition, "NotAsked",
+			"cannot check the leader Leases because the tenant's API server is not ready")
 	case len(faults) > 0:
 		var all []string
 		for _, component := range sortedKeys(faults) {
@@ -137,7 +139,8 @@ func componentsHealthy(o Observed) metav1.Condition {
 		}
 		return conditionFalse(v1alpha1.ControlPlaneComponentsHealthyCondition, "LeaseNotFresh", strings.Join(all, "; "))
 	}
-	return conditionTrue(v1alpha1.ControlPlaneComponentsHealthyCondition, "LeasesFresh", "controller manager and scheduler are at work")
+	return conditionTrue(v1alpha1.ControlPlaneComponentsHealthyCondition, "LeasesFresh",
+		"kube-controller-manager and kube-scheduler are renewing their leader Leases")
 }
 
 // proberAdmitted is told where it could not be done, and where it then could; a tenant that nobody could use says nothing about it.
@@ -146,7 +149,8 @@ func proberAdmitted(o Observed) []metav1.Condition {
 	case o.Function.Prober != "":
 		return []metav1.Condition{conditionFalse(v1alpha1.ProberAdmittedCondition, "NotAdmitted", o.Function.Prober)}
 	case o.Function.Asked && o.Function.Fault == "" && apimeta.FindStatusCondition(o.Tenant.Status.Conditions, v1alpha1.ProberAdmittedCondition) != nil:
-		return []metav1.Condition{conditionTrue(v1alpha1.ProberAdmittedCondition, "Admitted", "the cluster-scaler's probe may ask the tenant")}
+		return []metav1.Condition{conditionTrue(v1alpha1.ProberAdmittedCondition, "Admitted",
+			"the cluster-scaler's probe has access to the tenant")}
 	}
 	return nil
 }
@@ -158,9 +162,10 @@ func kubeconfigDone(o Observed, p Plan) bool {
 
 func kubeconfigReady(o Observed, p Plan) metav1.Condition {
 	if kubeconfigDone(o, p) {
-		return conditionTrue(v1alpha1.KubeconfigReadyCondition, "Written", "Secret "+KubeconfigSecret(o.Tenant.Name)+" holds it")
+		return conditionTrue(v1alpha1.KubeconfigReadyCondition, "Written",
+			"the admin kubeconfig is in Secret "+KubeconfigSecret(o.Tenant.Name))
 	}
-	return conditionFalse(v1alpha1.KubeconfigReadyCondition, "NoEndpoint", "waits for the address of the API servers")
+	return conditionFalse(v1alpha1.KubeconfigReadyCondition, "NoEndpoint", "waiting for the API server endpoint")
 }
 
 // sizeApplied: what is missing is on its way, or says what it waits for.
@@ -179,7 +184,7 @@ func sizeApplied(o Observed) metav1.Condition {
 		return conditionFalse(v1alpha1.SizeAppliedCondition, "PodMissing", strings.Join(append(absent, missing...), "; "))
 	}
 	if len(missing) == 0 {
-		return conditionTrue(v1alpha1.SizeAppliedCondition, "Applied", "every pod has the size that was decided")
+		return conditionTrue(v1alpha1.SizeAppliedCondition, "Applied", "all pods have the desired size")
 	}
 	slices.Sort(missing)
 	return conditionFalse(v1alpha1.SizeAppliedCondition, "Resizing", strings.Join(missing, "; "))
@@ -211,9 +216,9 @@ func rollingOut(o Observed, p Plan) metav1.Condition {
 		}
 	}
 	if len(rolling) == 0 {
-		return conditionFalse(v1alpha1.RollingOutCondition, "Done", "all pods are of the newest template")
+		return conditionFalse(v1alpha1.RollingOutCondition, "Done", "all pods are up to date")
 	}
-	return conditionTrue(v1alpha1.RollingOutCondition, "RollingOut", strings.Join(rolling, ", "))
+	return conditionTrue(v1alpha1.RollingOutCondition, "RollingOut", "rolling out "+strings.Join(rolling, ", "))
 }
 
 // templatePending reports whether the plan changes the pod template of a component's workload. Until that change has

@@ -28,7 +28,7 @@ func TestThroughAPIServer(t *testing.T) {
 	env := testenv.Start(t, testenv.Options{})
 	s := ask(t, env.Config)
 	t.Run("it is not installed", func(t *testing.T) {
-		mustSay(t, s, "there is no metrics API (metrics.k8s.io/v1beta1): install metrics-server, or leave it out of the sources")
+		mustSay(t, s, "the metrics API (metrics.k8s.io/v1beta1) is not installed; install metrics-server, or remove it from --source")
 	})
 	many := make([]source.Reading, 0, 20_000)
 	for i := range 10_000 {
@@ -49,12 +49,12 @@ func TestThroughAPIServer(t *testing.T) {
 		server.Config.Handler = http.NotFoundHandler()
 		server.CloseClientConnections()
 		server.Close()
-		mustSay(t, s, "the metrics API is installed, but its server is unavailable: look at the pods of metrics-server")
+		mustSay(t, s, "the metrics API is registered but unavailable; check the metrics-server pods")
 	})
 	t.Run("it may not be read", func(t *testing.T) {
 		nobody := rest.CopyConfig(env.Config)
 		nobody.Impersonate = rest.ImpersonationConfig{UserName: "nobody"}
-		mustSay(t, ask(t, nobody), "the metrics API may not be read: allow list on pods of metrics.k8s.io")
+		mustSay(t, ask(t, nobody), "access to the metrics API was denied; grant RBAC permission to list pods.metrics.k8s.io")
 	})
 }
 

@@ -50,7 +50,7 @@ var _ source.Source = (*Source)(nil)
 // New makes a source of the pods that a label selector takes; an empty one takes all.
 func New(pods metricsclient.PodMetricsesGetter, selector string) (*Source, error) {
 	if _, err := labels.Parse(selector); err != nil {
-		return nil, fmt.Errorf("label selector %q of the pods whose metrics are read: %w", selector, err)
+		return nil, fmt.Errorf("invalid pod label selector %q: %w", selector, err)
 	}
 	return &Source{pods, selector}, nil
 }
@@ -115,12 +115,13 @@ func (a *answer) lack(what string) {
 func (a *answer) fault() string {
 	switch {
 	case a.lacking > 1:
-		return fmt.Sprintf("the metrics API does not tell %s and %d other amounts; look at the log of metrics-server", a.first, a.lacking-1)
+		return fmt.Sprintf("the metrics API returned no %s, and %d more values are missing; check the metrics-server logs",
+			a.first, a.lacking-1)
 	case a.lacking == 1:
-		return fmt.Sprintf("the metrics API does not tell %s; look at the log of metrics-server", a.first)
+		return fmt.Sprintf("the metrics API returned no %s; check the metrics-server logs", a.first)
 	case len(a.readings) == 0:
-		return "the metrics API tells of no pod that is wanted: metrics-server may have started just now; otherwise look at its log, and " +
-			"whether the pods have the label that the source selects"
+		return "the metrics API returned no matching pods; unless metrics-server has just started, check its logs and " +
+			"that the pods match the label selector"
 	}
 	return ""
 }
@@ -138,16 +139,16 @@ func advise(err error) string {
 	var broken net.Error
 	switch {
 	case apierrors.IsNotFound(err):
-		return "there is no metrics API (metrics.k8s.io/v1beta1): install metrics-server, or leave it out of the sources"
+		return "the metrics API (metrics.k8s.io/v1beta1) is not installed; install metrics-server, or remove it from --source"
 	case apierrors.IsServiceUnavailable(err):
-		return "the metrics API is installed, but its server is unavailable: look at the pods of metrics-server and at " +
+		return "the metrics API is registered but unavailable; check the metrics-server pods and " +
 			"kubectl get apiservice v1beta1.metrics.k8s.io"
 	case apierrors.IsForbidden(err), apierrors.IsUnauthorized(err):
-		return "the metrics API may not be read: allow list on pods of metrics.k8s.io"
+		return "access to the metrics API was denied; grant RBAC permission to list pods.metrics.k8s.io"
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled), apierrors.IsTimeout(err), apierrors.IsServerTimeout(err):
-		return "the metrics API did not answer in time: look at the load of metrics-server and of the API server"
+		return "the metrics API request timed out; check the load on metrics-server and the API server"
 	case errors.As(err, &broken):
-		return "the API server, through which the metrics API is asked, is out of reach"
+		return "cannot query the metrics API: the API server is unreachable"
 	}
-	return "the metrics API does not answer as it should: look at the log of metrics-server"
+	return "unexpected response from the metrics API; check the metrics-server logs"
 }

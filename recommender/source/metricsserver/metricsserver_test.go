@@ -98,7 +98,7 @@ func pods(readings []source.Reading) (all []metricsv1beta1.PodMetrics) {
 
 func TestSelectorThatCannotBeRead(t *testing.T) {
 	_, err := New(nil, "a in")
-	if want := `label selector "a in" of the pods whose metrics are read: `; err == nil || !strings.HasPrefix(err.Error(), want) {
+	if want := `invalid pod label selector "a in": `; err == nil || !strings.HasPrefix(err.Error(), want) {
 		t.Errorf("it says %v, want %s...", err, want)
 	}
 }
@@ -138,25 +138,25 @@ func TestWhatTheMetricsAPICanSay(t *testing.T) {
 	}{
 		"a pod":                       {texts: []string{list("", one("etcd-0", etcd))}, want: whole},
 		"a pod without containers":    {texts: []string{list("", one("etcd-0", etcd), one("etcd-1", ""))}, want: whole},
-		"a container without its CPU": {texts: []string{list("", one("etcd-0", etcd), one("etcd-1", `{"name":"etcd","usage":{"memory":"1Ki"}}`))}, want: append(slices.Clone(whole), "tc-one/etcd-1/etcd memory 1024.000 at 2026-11-23T11:59:58Z"), fault: "the metrics API does not tell cpu of tc-one/etcd-1/etcd; look at the log of metrics-server"},
-		"a container without usage":   {texts: []string{list("", one("etcd-0", etcd), one("etcd-1", `{"name":"etcd"}`))}, want: whole, fault: "the metrics API does not tell cpu of tc-one/etcd-1/etcd and 1 other amounts; look at the log of metrics-server"},
+		"a container without its CPU": {texts: []string{list("", one("etcd-0", etcd), one("etcd-1", `{"name":"etcd","usage":{"memory":"1Ki"}}`))}, want: append(slices.Clone(whole), "tc-one/etcd-1/etcd memory 1024.000 at 2026-11-23T11:59:58Z"), fault: "the metrics API returned no cpu of tc-one/etcd-1/etcd; check the metrics-server logs"},
+		"a container without usage":   {texts: []string{list("", one("etcd-0", etcd), one("etcd-1", `{"name":"etcd"}`))}, want: whole, fault: "the metrics API returned no cpu of tc-one/etcd-1/etcd, and 1 more values are missing; check the metrics-server logs"},
 		"pages, although it has none": {texts: []string{list(`"continue":"more"`), list("", one("etcd-0", etcd))}, want: whole},
-		"a page that cannot be read":  {texts: []string{list(`"continue":"more"`, one("etcd-0", etcd)), "broken"}, want: whole, fault: "the metrics API does not answer as it should: look at the log of metrics-server ("},
+		"a page that cannot be read":  {texts: []string{list(`"continue":"more"`, one("etcd-0", etcd)), "broken"}, want: whole, fault: "unexpected response from the metrics API; check the metrics-server logs ("},
 		"no such API": {
 			code: 404, texts: []string{"404 page not found"},
-			fault: "there is no metrics API (metrics.k8s.io/v1beta1): install metrics-server, or leave it out of the sources (the server could not find the requested resource",
+			fault: "the metrics API (metrics.k8s.io/v1beta1) is not installed; install metrics-server, or remove it from --source (the server could not find the requested resource",
 		},
 		"its server is away": {
 			code: 503, texts: []string{"service unavailable"},
-			fault: "the metrics API is installed, but its server is unavailable: look at the pods of metrics-server and at kubectl get apiservice v1beta1.metrics.k8s.io (",
+			fault: "the metrics API is registered but unavailable; check the metrics-server pods and kubectl get apiservice v1beta1.metrics.k8s.io (",
 		},
 		"may not be read": {
 			code: 403, texts: []string{`{"kind":"Status","apiVersion":"v1","status":"Failure","reason":"Forbidden","message":"pods.metrics.k8s.io is forbidden","code":403}`},
-			fault: "the metrics API may not be read: allow list on pods of metrics.k8s.io (pods.metrics.k8s.io is forbidden)",
+			fault: "access to the metrics API was denied; grant RBAC permission to list pods.metrics.k8s.io (pods.metrics.k8s.io is forbidden)",
 		},
 		"an amount that is none": {
 			texts: []string{list("", one("etcd-0", `{"name":"etcd","usage":{"cpu":"a lot"}}`))},
-			fault: "the metrics API does not answer as it should: look at the log of metrics-server (",
+			fault: "unexpected response from the metrics API; check the metrics-server logs (",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
