@@ -400,7 +400,7 @@ func testUnknownAlgorithm(t *testing.T, w *world) {
 		t.Errorf("nothing was decreased by one that is known, either: %v", got)
 	}
 	err := w.edit("api", func(p *v1alpha1.WorkloadProfile) { p.Spec.Algorithm = "best" })
-	if err == nil || !strings.Contains(err.Error(), "write auto, peak-trend") {
+	if err == nil || !strings.Contains(err.Error(), "must be auto, peak-trend") {
 		t.Errorf("an unknown algorithm in the spec: %v", err)
 	}
 }
