@@ -43,7 +43,7 @@ type ClusterScalerStatus struct {
 	// +optional
 	Scale *ClusterScale `json:"scale,omitempty"`
 	// Conditions are Ready, Reconciling, Stalled, UsageKnown and NodesFit. Reconciling and Stalled are present only
-	// while true.
+	// while true, and either makes Ready false.
 	//
 	// +optional
 	// +listType=map

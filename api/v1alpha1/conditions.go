@@ -10,8 +10,8 @@ const NodesFitCondition = "NodesFit"
 // Condition types. Ready, Reconciling and Stalled follow the kstatus conventions and are shared by all kinds with
 // conditions; the others belong to TenantCluster.
 const (
-	// ReadyCondition is true while the object is usable and not stalled. A TenantCluster that serves requests stays
-	// Ready during a rollout.
+	// ReadyCondition is true while the object is usable, and neither Reconciling nor Stalled. A TenantCluster that
+	// serves requests stays Ready during a rollout.
 	ReadyCondition = "Ready"
 	// ReconcilingCondition is true while the controller works toward the spec, and absent otherwise.
 	ReconcilingCondition = "Reconciling"

@@ -1983,7 +1983,7 @@ spec:
               conditions:
                 description: |-
                   Conditions are Ready, Reconciling, Stalled, UsageKnown and NodesFit. Reconciling and Stalled are present only
-                  while true.
+                  while true, and either makes Ready false.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.

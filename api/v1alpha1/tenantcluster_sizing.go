@@ -1,0 +1,95 @@
+package v1alpha1
+
+import (
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// Sizing holds the size that the ClusterScaler has decided for each component. Unset values come from the preset.
+type Sizing struct {
+	// Etcd is the size of etcd.
+	//
+	// +optional
+	Etcd *EtcdSizing `json:"etcd,omitempty"`
+	// APIServer is the size of kube-apiserver.
+	//
+	// +optional
+	APIServer *ComponentSizing `json:"apiServer,omitempty"`
+	// ControllerManager is the size of kube-controller-manager.
+	//
+	// +optional
+	ControllerManager *ComponentSizing `json:"controllerManager,omitempty"`
+	// Scheduler is the size of kube-scheduler.
+	//
+	// +optional
+	Scheduler *ComponentSizing `json:"scheduler,omitempty"`
+}
+
+// EtcdSizing is the size of each etcd member.
+type EtcdSizing struct {
+	// Resources are the requests and limits of each member.
+	//
+	// +optional
+	Resources Resources `json:"resources,omitempty"`
+}
+
+// ComponentSizing is the size of a stateless component.
+type ComponentSizing struct {
+	// Replicas is the number of pods, from 1 to 9.
+	//
+	// +optional
+	// +kubebuilder:validation:XValidation:rule="self >= 1 && self <= 9",message="must be between 1 and 9"
+	Replicas *int32 `json:"replicas,omitempty"`
+	// Resources are the requests and limits of each pod's main container.
+	//
+	// +optional
+	Resources Resources `json:"resources,omitempty"`
+	// RestartedAt triggers a rolling restart when it changes. Each old pod is removed only after its replacement is
+	// ready.
+	//
+	// +optional
+	// +kubebuilder:validation:XValidation:rule="self > timestamp('1970-01-01T00:00:00Z')",message="must be an RFC 3339 timestamp, such as 2026-12-01T08:00:00Z"
+	RestartedAt *metav1.Time `json:"restartedAt,omitempty"`
+}
+
+// Resources are the requests and limits of one container.
+//
+// +kubebuilder:validation:XValidation:rule="!has(self.requests) || !has(self.limits) || !has(self.requests.cpu) || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu))) <= 0",message="requests.cpu must not be above limits.cpu"
+// +kubebuilder:validation:XValidation:rule="!has(self.requests) || !has(self.limits) || !has(self.requests.memory) || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory))) <= 0",message="requests.memory must not be above limits.memory"
+type Resources struct {
+	// Requests are the resource requests. Unset values come from the preset.
+	//
+	// +optional
+	Requests Amounts `json:"requests,omitempty"`
+	// Limits are the resource limits. Unset values come from the preset.
+	//
+	// +optional
+	Limits Amounts `json:"limits,omitempty"`
+}
+
+// Amounts holds amounts of CPU and memory. Unset values come from the preset.
+//
+// +kubebuilder:validation:XValidation:rule="!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity('10m')) >= 0",message="cpu must be at least 10m"
+// +kubebuilder:validation:XValidation:rule="!has(self.memory) || quantity(string(self.memory)).compareTo(quantity('32Mi')) >= 0",message="memory must be at least 32Mi"
+type Amounts struct {
+	// CPU is in cores, such as 500m. At least 10m.
+	//
+	// +optional
+	CPU *resource.Quantity `json:"cpu,omitempty"`
+	// Memory is in bytes, such as 512Mi. At least 32Mi.
+	//
+	// +optional
+	Memory *resource.Quantity `json:"memory,omitempty"`
+}
+
+// APIServers returns the desired number of API servers: the greater of spec.replicas and the autoscaled count.
+func (t *TenantCluster) APIServers() int32 {
+	n := int32(1)
+	if t.Spec.Replicas != nil {
+		n = *t.Spec.Replicas
+	}
+	if s := t.Spec.Sizing.APIServer; s != nil && s.Replicas != nil {
+		n = max(n, *s.Replicas)
+	}
+	return n
+}
