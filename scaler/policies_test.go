@@ -109,10 +109,13 @@ func takesExamples(t *testing.T, w *world) {
 	for _, example := range doctest.Manifests(t, "ScalingPolicy") {
 		o := &unstructured.Unstructured{}
 		must(t, yaml.Unmarshal([]byte(example), &o.Object))
-		o.SetNamespace("default")
-		must(t, client.WithFieldValidation(w.Client, "Strict").Create(t.Context(), o))
-		w.awaitSaid(t, "default", o.GetName(), true, "ClusterScaler")
-		w.remove(t, o)
+		t.Run(o.GetName(), func(t *testing.T) {
+			namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: o.GetNamespace()}}
+			must(t, client.IgnoreAlreadyExists(w.Create(t.Context(), namespace)))
+			must(t, client.WithFieldValidation(w.Client, "Strict").Create(t.Context(), o))
+			defer w.remove(t, o)
+			w.awaitSaid(t, o.GetNamespace(), o.GetName(), true, "ClusterScaler")
+		})
 	}
 }
 
