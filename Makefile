@@ -18,7 +18,7 @@ MODULES := $(dir $(shell git ls-files '*go.mod'))
 # What make demo and make test build; these modules use the same version of every library that they share.
 ALIGNED := . e2e $(addprefix e2e/components/,kubernetes etcd coredns metrics-server volume-provisioner helm prometheus)
 # Linting a module type-checks all that it imports: for a main.go of a few lines on top of Kubernetes or CoreDNS that takes minutes.
-LINTED := . e2e $(addprefix e2e/components/,etcd pause volume-provisioner workload)
+LINTED := . e2e hack/codegen $(addprefix e2e/components/,etcd pause volume-provisioner workload)
 # What make test runs: the suites need a meta cluster, and e2e/kvass and hack/compat have targets of their own.
 UNITS = $$(go list ./... | grep -v '/hack/compat$$')
 E2E_UNITS = $$(go list ./... | grep -v -e /suites/ -e '/e2e/kvass$$')
@@ -26,8 +26,8 @@ GOTESTSUM := "$(CURDIR)/bin/gotestsum" --format pkgname --hide-summary skipped
 # Integration tests mostly wait for their API server, so more packages run at once than there are cores.
 TEST_FLAGS = -count=1 -p $(shell echo $$(($$(nproc) + 1))) -timeout 20m
 # Packages whose goroutines share state. The race detector needs a second compilation of everything that they import.
-RACE := ./scaler ./scaler/notify ./scaler/source/... ./operators/tenantcluster ./recommender/profile ./internal/packed \
-	./kvass/coordinator/... ./kvass/sidecar
+RACE := ./scaler ./scaler/internal/... ./scaler/actuator ./scaler/notify ./scaler/source/... ./operators/tenantcluster \
+	./recommender/profile ./recommender/source/... ./internal/apply ./internal/promclient ./kvass/coordinator/... ./kvass/sidecar
 # Single-threaded simulations and parsers, and long scenarios that run the same goroutines as each package's TestOnAPIServer.
 RACE_SKIP := ^Test(RatesOfLargeFleets|TheFleetHasItsBytes.*|StrangersCost.*|MemoryOfAnAnswer.*|.+OnAPIServer|BesideOtherControllers|SizerWithAdmission)$$
 
@@ -36,7 +36,7 @@ help: ## Show this help
 	@awk -F ':.*## ' '/^[a-z0-9%-]+:.*## / {printf "  make %-20s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 .PHONY: demo
-demo: bin/metacluster bin/metapilot ## Set everything up, run a meta cluster with a tenant in it, and show it
+demo: bin/metacluster bin/metapilot ## Start a local meta cluster and show a tenant being created, overloaded and rescued
 	bin/metacluster demo
 
 .PHONY: seed
@@ -47,6 +47,7 @@ seed:
 test: seed assets bin/gotestsum ## Unit, property and integration tests; SEED=<n> repeats a run
 	$(GOTESTSUM) --jsonfile bin/test.json -- $(TEST_FLAGS) $(UNITS)
 	cd e2e && $(GOTESTSUM) --jsonfile ../bin/test-e2e.json -- $(TEST_FLAGS) $(E2E_UNITS)
+	cd hack/codegen && $(GOTESTSUM) -- -count=1 ./...
 	@echo "slowest tests:"; cat bin/test.json bin/test-e2e.json | bin/gotestsum tool slowest --num 10
 
 .PHONY: test-race
@@ -79,15 +80,15 @@ e2e-cgroupv2: bin/metacluster bin/metapilot ## The meta cluster on cgroup v2 and
 	hack/e2e-cgroupv2
 
 .PHONY: up
-up: bin/metacluster ## Bring the meta cluster up, or go on with one that is half up; NODES=<n>
+up: bin/metacluster ## Start or resume the local meta cluster; NODES=<n>
 	bin/metacluster up $(if $(NODES),--nodes $(NODES))
 
 .PHONY: down
-down: bin/metacluster ## Take the meta cluster down and leave nothing of it
+down: bin/metacluster ## Stop the local meta cluster and delete its state
 	bin/metacluster down
 
 .PHONY: build
-build: bin/metacluster ## Compile everything of our own
+build: bin/metacluster ## Compile all packages
 	go build ./...
 	cd e2e && go build ./...
 
@@ -106,9 +107,12 @@ assets: bin/metacluster ## Build etcd and the Kubernetes control plane for integ
 KINDS := clusterscalers scalingpolicies tenantclusters # that are read from files, or rendered
 
 .PHONY: generate
-generate: bin/controller-gen ## Regenerate everything that is generated: kinds, deep copies, module files, formatting
+generate: bin/controller-gen bin/crd-ref-docs ## Regenerate CRDs, deep copies, the API and metrics references, module files and formatting
 	bin/controller-gen object crd paths=./api/... output:crd:dir=charts/metapilot-crds/templates
 	cp $(KINDS:%=charts/metapilot-crds/templates/metapilot.io_%.yaml) internal/manifest/kinds
+	bin/crd-ref-docs --log-level=error --source-path=api/v1alpha1 --config=hack/codegen/apidocs/config.yaml \
+		--templates-dir=hack/codegen/apidocs/templates --renderer=markdown --max-depth=20 --output-path=docs/reference/api.md
+	cd hack/codegen && go run ./metricsdoc ../..
 	@set -e; for module in $(MODULES); do echo "tidy $$module"; (cd $$module && go mod tidy); done
 	hack/align-modules $(ALIGNED)
 	git ls-files -z '*.go' | xargs -0 gofmt -w
@@ -125,42 +129,42 @@ verify: generate lint ## Regenerate and lint; fail if that changes a file
 		{ echo "$$changed"; echo "make verify: these files are not committed as they should be: run make generate and commit"; exit 1; }
 
 .PHONY: bench-metacluster
-bench-metacluster: assets ## How fast is a warm up, how much memory does each part use
+bench-metacluster: assets ## Start time and memory of the local meta cluster
 	cd e2e && go run ./bench/metacluster
 
 .PHONY: bench-tenant
-bench-tenant: assets ## How fast is a tenant usable, what does it cost idle, what does the operator cost
+bench-tenant: assets ## Tenant creation time, idle footprint and operator overhead
 	bin/metacluster up --tenant-version v1.36.3 && bin/metacluster install
 	cd e2e && go run ./bench/tenant
 
 .PHONY: bench-scaler
-bench-scaler: bin/metacluster ## How fast is a killed tenant mended, beside VPA under the same storm; what does a decision cost
+bench-scaler: bin/metacluster ## Recovery time after an OOM kill, compared with VPA, and the cost of a decision
 	bin/metacluster up --tenant-version v1.36.3 && bin/metacluster install
 	cd e2e && go run ./bench/scaler $(ARGS)
 
 .PHONY: bench-rescue
-bench-rescue: bin/metacluster ## Are ten seeded storms rescued, and how fast, beside the same storm with the pressure source off
+bench-rescue: bin/metacluster ## Recovery from ten seeded storms, compared with the pressure source turned off
 	bin/metacluster up --tenant-version v1.36.3 && bin/metacluster install
 	cd e2e && go run ./bench/rescue -out ../bench $(ARGS)
 
 .PHONY: bench-fleet
-bench-fleet: assets ## What does the cluster-scaler cost with 100, 1,000 and 10,000 tenants (an hour); SIZES=100,1000 picks some
+bench-fleet: assets ## cluster-scaler footprint and latency with 100, 1,000 and 10,000 tenants (an hour); SIZES=100,1000 picks some
 	cd e2e && go run ./bench/fleet -out ../bench $(if $(SIZES),-sizes $(SIZES)) $(ARGS)
 
 .PHONY: bench-year
-bench-year: ## What does a year of 1,000 tenants cost, and what is lacking, beside VPA, a size table and an oracle (45 minutes); ARGS="-tenants 100 -days 60" is short
+bench-year: ## Cost and shortfall of 1,000 tenants over a year, compared with VPA, a size table and an oracle (45 minutes); ARGS="-tenants 100 -days 60" is short
 	cd e2e && nice -n 19 go run ./bench/year -out ../bench $(ARGS)
 
 .PHONY: bench-kvass
-bench-kvass: ## What does a plan for 100,000 targets cost, how even are shards and how much moves, beside hash_mod, a hash ring and least-count
+bench-kvass: ## Planning time, balance and moves for 100,000 targets, compared with hashmod, a hash ring and least-count
 	cd e2e && go run ./bench/kvass -out ../bench $(ARGS)
 
 .PHONY: bench-gitops
-bench-gitops: bin/metapilot bin/helm ## What does a report on a pull request cost for 1,000 tenants in 40 cells, beside helm template of the same cells
+bench-gitops: bin/metapilot bin/helm ## Time and memory of a pull request report for 1,000 tenants, compared with helm template
 	cd e2e && go run ./bench/gitops -out ../bench $(ARGS)
 
 .PHONY: bench-recommender
-bench-recommender: ## How well do recommendations fit usage, beside VPA's own packages; TRACES=<folder> holds nab/*.csv and crane/*.csv
+bench-recommender: ## Accuracy of recommendations, compared with VPA; TRACES=<folder> holds nab/*.csv and crane/*.csv
 	cd e2e && go run ./bench/recommender -traces "$(abspath $(TRACES))" -out ../bench $(ARGS)
 
 .PHONY: bin/metacluster
@@ -181,5 +185,7 @@ bin/gotestsum bin/golangci-lint: hack/tools/go.mod
 bin/helm: e2e/components/helm/go.mod
 	cd e2e/components/helm && go build -o ../../../$@ helm.sh/helm/v4/cmd/helm
 
-bin/controller-gen: hack/codegen/go.mod
-	cd hack/codegen && go build -o ../../$@ sigs.k8s.io/controller-tools/cmd/controller-gen
+bin/controller-gen: PACKAGE := sigs.k8s.io/controller-tools/cmd/controller-gen
+bin/crd-ref-docs: PACKAGE := github.com/elastic/crd-ref-docs
+bin/controller-gen bin/crd-ref-docs: hack/codegen/go.mod
+	cd hack/codegen && go build -o ../../$@ $(PACKAGE)

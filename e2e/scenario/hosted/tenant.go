@@ -105,7 +105,7 @@ func (tc *Tenant) Get(jsonpath string) string {
 	return tc.Kubectl("get", "tenantcluster", tc.Name, "-o", "jsonpath="+jsonpath)
 }
 
-// AwaitReady waits until a user can use it.
+// AwaitReady waits until the tenant is usable and not Stalled. It does not wait for a rollout to finish.
 func (tc *Tenant) AwaitReady() {
 	tc.Helper()
 	tc.Eventually("tenant "+tc.Name+" is Ready", Usable, func(ctx context.Context) (bool, string) {

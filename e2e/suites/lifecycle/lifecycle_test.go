@@ -188,8 +188,8 @@ func TestUpGoesOnAfterAKillAndIsIdempotent(t *testing.T) {
 	if err := cgroup.Kill("", 10*time.Second); err != nil {
 		t.Fatal(err)
 	}
-	mustSay(t, refused(t, exec.Command(metacluster, "status")), "the supervisor is dead", "make up goes on")
-	mustSay(t, run(t, metacluster, "up"), "going on with the meta cluster")
+	mustSay(t, refused(t, exec.Command(metacluster, "status")), "the supervisor and all its parts have exited", "run make up to resume")
+	mustSay(t, run(t, metacluster, "up"), "resuming the meta cluster")
 	run(t, metacluster, "kubectl", "get", "configmap", "remember")
 }
 
@@ -233,15 +233,15 @@ func TestOtherCheckouts(t *testing.T) {
 	before := empty(t)
 	run(t, foreign, "up", "--nodes", "1")
 	home := filepath.Dir(filepath.Dir(foreign))
-	mustSay(t, refused(t, exec.Command(metacluster, "up")), "a meta cluster of "+home+" is running", "make down", "METAPILOT_KUBECONFIG")
-	mustSay(t, refused(t, exec.Command(metacluster, "down")), "a meta cluster of "+home+" is running", "--force")
-	mustSay(t, refused(t, exec.Command(foreign, "up", "--nodes", "2")), "with 1 nodes, and 2 were asked for", "make down")
+	mustSay(t, refused(t, exec.Command(metacluster, "up")), "a meta cluster from checkout "+home+" has been running", "make down", "METAPILOT_KUBECONFIG")
+	mustSay(t, refused(t, exec.Command(metacluster, "down")), "a meta cluster from checkout "+home+" has been running", "--force")
+	mustSay(t, refused(t, exec.Command(foreign, "up", "--nodes", "2")), "with 1 nodes, but 2 were requested", "make down")
 	// All processes are gone at once, and the checkout too.
 	if err := cgroup.Kill("", 10*time.Second); err != nil {
 		t.Fatal(err)
 	}
 	os.RemoveAll(home)
-	mustSay(t, run(t, metacluster, "up"), "a dead meta cluster left", "The meta cluster is up")
+	mustSay(t, run(t, metacluster, "up"), "found leftovers of a previous meta cluster", "The meta cluster is up")
 	run(t, metacluster, "down")
 	mustBeAsBefore(t, before)
 }
@@ -306,7 +306,7 @@ func TestForeignFolderIsNotTouched(t *testing.T) {
 	for _, command := range []string{"up", "down"} {
 		cmd := exec.Command(metacluster, command)
 		cmd.Env = append(os.Environ(), "METAPILOT_STATE="+folder)
-		mustSay(t, refused(t, cmd), folder+" holds something and is not a state folder", "METAPILOT_STATE")
+		mustSay(t, refused(t, cmd), folder+" is not empty and is not a metacluster state directory", "METAPILOT_STATE")
 		if _, err := os.Stat(precious); err != nil {
 			t.Fatalf("after %s: %v", command, err)
 		}
@@ -323,7 +323,7 @@ func TestRefusals(t *testing.T) {
 			cmd := exec.Command(reachable(t, metacluster), command)
 			cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65534, Gid: 65534}}
 			cmd.Dir = "/"
-			mustSay(t, refused(t, cmd), "needs root", "user 65534", "sudo")
+			mustSay(t, refused(t, cmd), "is required", "user 65534", "sudo")
 		}
 	})
 	t.Run("no room for the state", func(t *testing.T) {
@@ -337,15 +337,15 @@ func TestRefusals(t *testing.T) {
 		mustSay(t, refused(t, cmd), small+" has only 0.0 GiB free", "METAPILOT_STATE", "METAPILOT_KUBECONFIG")
 	})
 	t.Run("too many nodes", func(t *testing.T) {
-		mustSay(t, refused(t, exec.Command(metacluster, "up", "--nodes", "101")), "--nodes is 101", "1 to 100")
+		mustSay(t, refused(t, exec.Command(metacluster, "up", "--nodes", "101")), "--nodes is 101", "between 1 and 100")
 	})
 	t.Run("unknown tenant version", func(t *testing.T) {
-		mustSay(t, refused(t, exec.Command(metacluster, "up", "--tenant-version", "v1.12.0")), "no component kubernetes@v1.12.0", "kubernetes@v1.35.4")
+		mustSay(t, refused(t, exec.Command(metacluster, "up", "--tenant-version", "v1.12.0")), "unknown component kubernetes@v1.12.0", "kubernetes@v1.35.4")
 	})
 	t.Run("subnet taken", func(t *testing.T) {
 		run(t, metacluster, "down")
 		take(t, "172.30.0.77/28")
-		mustSay(t, refused(t, exec.Command(metacluster, "up")), "172.30.0.0/24, is taken", "through taken0")
+		mustSay(t, refused(t, exec.Command(metacluster, "up")), "172.30.0.0/24 overlaps a route", "through taken0")
 	})
 	t.Run("a cluster that is not ours", func(t *testing.T) {
 		folder := t.TempDir() // a kubeconfig and a kubectl have to be there; neither is used
@@ -356,7 +356,7 @@ func TestRefusals(t *testing.T) {
 		for _, args := range [][]string{{"status"}, {"stop", "node-1"}, {"logs", "etcd"}} {
 			cmd := exec.Command(metacluster, args...)
 			cmd.Env = append(os.Environ(), "METAPILOT_KUBECONFIG="+kubeconfig, "PATH="+folder+":"+os.Getenv("PATH"))
-			mustSay(t, refused(t, cmd), "names "+kubeconfig, "not ours", "unset METAPILOT_KUBECONFIG")
+			mustSay(t, refused(t, cmd), "external cluster "+kubeconfig, "cannot inspect or stop", "unset METAPILOT_KUBECONFIG")
 		}
 	})
 	t.Run("somebody else at work", func(t *testing.T) {
@@ -368,7 +368,7 @@ func TestRefusals(t *testing.T) {
 		if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
 			t.Fatal(err)
 		}
-		mustSay(t, refused(t, exec.Command(metacluster, "up")), "another metacluster up or down is at work")
+		mustSay(t, refused(t, exec.Command(metacluster, "up")), "another metacluster up or down is running")
 	})
 }
 

@@ -102,7 +102,7 @@ func (tc scaled) awaitStalled(text string) {
 		out, err := tc.TryKubectl(ctx, "get", "clusterscaler", tc.Name, "-o",
 			`jsonpath={range .status.conditions[?(@.type=="Stalled")]}{.status} {.message}{end}`)
 		stalled := strings.HasPrefix(out, "True") && strings.Contains(out, text)
-		return err == nil && (text == "" && strings.HasPrefix(out, "False") || text != "" && stalled), fmt.Sprint(out, err)
+		return err == nil && (text == "" && out == "" || text != "" && stalled), fmt.Sprint(out, err)
 	})
 }
 

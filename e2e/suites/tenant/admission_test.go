@@ -31,7 +31,7 @@ spec: {limits: [{type: Container, default: {cpu: "2"}}]}`)
 		t.Error("the pod was replaced instead of resized")
 	}
 	tc.awaitSizeCondition("SizeApplied", "True", "")
-	tc.awaitSizeCondition("Stalled", "False", "")
+	tc.AwaitReady()
 }
 
 // A size beyond the quota costs no pod, and a pod that is lost meanwhile comes back at the last admitted size.
@@ -63,7 +63,7 @@ spec: {hard: {limits.memory: `+hard+`}}`)
 
 	quota("5Gi")
 	tc.awaitEtcdLimit("2304Mi")
-	tc.awaitSizeCondition("Stalled", "False", "")
+	tc.AwaitReady()
 }
 
 func (tc tenant) setEtcdLimit(memory string) {

@@ -28,9 +28,10 @@ func TestOfficialImagesAndFailedRollouts(t *testing.T) {
 	tc.awaitCondition("Stalled", "True PreflightFailed", `invalid value "4Gi" for flag -quota-backend-bytes`)
 	tc.patch(`{"etcd": {"extraArgs": null}, "apiServer": {"extraArgs": [{"name": "event-ttl", "value": "soon"}]}}`)
 	tc.awaitCondition("Stalled", "True CrashLoop", "exit code 1", "--event-ttl")
-	tc.awaitCondition("Ready", "True")
+	tc.awaitCondition("Available", "True")
+	tc.awaitCondition("Ready", "False CrashLoop")
 	tc.patch(`{"apiServer": null}`)
-	tc.awaitCondition("Stalled", "False")
+	tc.AwaitReady()
 	tc.Eventually("only the first pods are left", hosted.Usable, func(context.Context) (bool, string) {
 		now := tc.Identities()
 		return now == pods, now + " instead of " + pods
@@ -76,7 +77,7 @@ spec: {limits: [{type: Container, max: {memory: 100Mi}}]}
 		etcd := tc.Pods(ctx, "etcd")
 		return len(etcd) == 1 && etcd[0].UID != old && scenario.Ready(&etcd[0]), tc.Identities()
 	})
-	tc.awaitCondition("Stalled", "False")
+	tc.AwaitReady()
 }
 
 func (tc tenant) patch(spec string) {
