@@ -35,7 +35,7 @@ type place struct {
 	downs, regrets []fleet.Event // since the fleet was told last
 }
 
-// weekly is when memory of etcd may shrink: a weekly maintenance window, at three in the night of a Sunday, for two hours.
+// weekly is the maintenance window in which etcd's memory may shrink: Sundays at 03:00, for two hours.
 func weekly(now time.Time) model.Maintenance {
 	midnight := now.Truncate(24 * time.Hour)
 	sunday := midnight.AddDate(0, 0, -int(midnight.Weekday())).Add(3 * time.Hour)
