@@ -1,6 +1,10 @@
 package report
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/metapilot/metapilot/internal/render"
+)
 
 // block is a part of a page whose rows may be left out from the last one on, and never cut.
 type block struct {
@@ -13,14 +17,14 @@ type block struct {
 
 // stub stands where there is no room for a block.
 func (b *block) stub() string {
-	return "\n**" + b.title + "**: " + number(len(b.rows), "line") + " left out for want of room.\n"
+	return "\n**" + b.title + "**: " + render.Count(len(b.rows), "line") + " omitted to fit the size limit.\n"
 }
 
 func (b *block) more(left int) string {
 	if left == 0 {
 		return ""
 	}
-	return "\nand " + thousands(int64(left)) + " more\n"
+	return "\n" + render.More(left) + "\n"
 }
 
 // within a room, as much of the block as there is place for.

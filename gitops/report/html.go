@@ -2,30 +2,22 @@ package report
 
 import (
 	_ "embed" // the page
-	"html/template"
 	"io"
 	"strings"
+
+	"github.com/metapilot/metapilot/internal/render"
 )
 
 //go:embed page.html
 var pageText string
 
-// page is escaped by where each text stands.
-var page = template.Must(template.New("page").Parse(pageText))
+var page = render.MustParsePage(pageText)
 
-// sheet is what the page shows.
-type sheet struct {
-	*Report
-	Flags    []string
-	Facts    []struct{ Name, Says string }
-	Sections []shown
-	Objects  []object
-}
-
-// shown is a section with as many rows as there should be.
-type shown struct {
-	section
-	More string
+// pageData is what the HTML template shows.
+type pageData struct {
+	*render.Document
+	Errors, Risks, Warnings []string
+	Objects                 []object
 }
 
 // object is a manifest whose lines know what they are.
@@ -36,17 +28,7 @@ type object struct {
 
 // HTML is one page that needs no network: no script, no font, no picture.
 func HTML(out io.Writer, r *Report, l Limits) error {
-	s := sheet{Report: r, Flags: r.flags()}
-	for _, f := range r.facts() {
-		s.Facts = append(s.Facts, struct{ Name, Says string }{f.name, f.says})
-	}
-	for _, one := range r.sections() {
-		few := shown{section: one}
-		if more := len(one.Rows) - l.Top; more > 0 {
-			few.Rows, few.More = one.Rows[:l.Top], "and "+thousands(int64(more))+" more"
-		}
-		s.Sections = append(s.Sections, few)
-	}
+	s := pageData{Document: r.document(l), Errors: r.Red, Risks: r.flags(), Warnings: r.Warnings}
 	for i := range r.Manifests {
 		s.Objects = append(s.Objects, objectOf(&r.Manifests[i]))
 	}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"io"
 	"strings"
+
+	"github.com/metapilot/metapilot/internal/render"
 )
 
 // Marker is the first line of the Markdown, by which a program finds the comment that it wrote before.
@@ -21,97 +23,72 @@ const Least = 8192
 // linesOfDiff of one object.
 const linesOfDiff = 80
 
-// Markdown is for a comment on a pull request. It has at most so many bytes, and no table, fence or fold is cut.
+// Markdown writes a pull request comment of at most l.Bytes. It omits whole rows, and never cuts one.
 func Markdown(out io.Writer, r *Report, l Limits) error {
-	head := r.markHead()
-	var blocks []block
-	for _, list := range [...]struct {
-		title string
-		says  []string
-	}{{"Red", r.Red}, {"Warnings", r.Warnings}} {
-		blocks = appendList(blocks, list.title, list.says, l.Top)
+	head := r.markdownHead()
+	blocks := appendList(nil, "Errors", r.Red, l.Top)
+	blocks = appendList(blocks, "Warnings", r.Warnings, l.Top)
+	for _, table := range r.tables() {
+		blocks = append(blocks, tableBlock(&table, l.Top))
 	}
-	for _, s := range r.sections() {
-		blocks = append(blocks, s.mark(l.Top))
-	}
-	blocks = appendList(blocks, "Not known", r.Unknown, l.Top)
+	blocks = appendList(blocks, render.NotesTitle, r.Unknown, l.Top)
 	if len(r.Manifests) > 0 {
-		blocks = append(blocks, markManifests(r.Manifests))
+		blocks = append(blocks, manifestBlock(r.Manifests))
 	}
 	_, err := io.WriteString(out, head+fit(blocks, l.Bytes-len(head)))
 	return err
 }
 
-// markHead is what nobody leaves out: whether it is red, what is risky, and the sums.
-func (r *Report) markHead() string {
+// markdownHead is the part that is never omitted: the number of errors, the risks and the summary.
+func (r *Report) markdownHead() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s\n## What this change does to tenants\n\n", Marker)
+	fmt.Fprintf(&b, "%s\n## Impact of this change on tenants\n\n", Marker)
 	if len(r.Red) > 0 {
-		fmt.Fprintf(&b, "> [!CAUTION]\n> **Red: %s. What is told here may not be all.**\n\n", number(len(r.Red), "fault"))
+		fmt.Fprintf(&b, "> [!CAUTION]\n> **%s. This report may be incomplete.**\n\n", render.Count(len(r.Red), "error"))
 	}
-	if flags := r.flags(); len(flags) > 0 {
-		b.WriteString("> [!WARNING]\n")
-		for _, flag := range flags {
-			fmt.Fprintf(&b, "> **%s**\\\n", escaped(short(flag)))
+	if risks := r.flags(); len(risks) > 0 {
+		for i, risk := range risks {
+			risks[i] = "> **" + render.EscapeMarkdown(truncate(risk)) + "**"
 		}
-		text := strings.TrimSuffix(b.String(), "\\\n")
-		b.Reset()
-		b.WriteString(text + "\n\n")
+		b.WriteString("> [!WARNING]\n" + strings.Join(risks, "\\\n") + "\n\n")
 	}
-	for _, f := range r.facts() {
-		fmt.Fprintf(&b, "- **%s**: %s\n", f.name, escaped(short(f.says)))
+	summary := r.summary()
+	for i := range summary {
+		summary[i].Value = truncate(summary[i].Value)
 	}
-	return b.String()
+	return b.String() + render.MarkdownFields(summary)
 }
 
-func appendList(blocks []block, title string, says []string, top int) []block {
-	if len(says) == 0 {
+func appendList(blocks []block, title string, items []string, top int) []block {
+	if len(items) == 0 {
 		return blocks
 	}
 	b := block{title: title, open: "\n### " + title + "\n\n", top: top}
-	for _, one := range says {
-		b.rows = append(b.rows, "- "+escaped(short(one))+"\n")
+	for _, item := range items {
+		b.rows = append(b.rows, render.MarkdownItem(truncate(item)))
 	}
 	return append(blocks, b)
 }
 
-func (s *section) mark(top int) block {
-	rule := make([]string, len(s.Head))
-	for i := range rule {
-		if rule[i] = "---"; s.Numbers[i] {
-			rule[i] = "---:"
-		}
-	}
-	b := block{title: s.Title, top: top, open: "\n### " + escaped(s.Title) + "\n\n"}
-	if s.Means != "" {
-		b.open += s.Means + "\n\n"
-	}
-	b.open += row(s.Head) + row(rule)
-	for _, cells := range s.Rows {
-		marked := make([]string, len(cells))
-		for i := range cells {
-			marked[i] = escaped(cells[i])
-		}
-		b.rows = append(b.rows, row(marked))
+func tableBlock(t *render.Table, top int) block {
+	b := block{title: t.Title, top: top, open: render.MarkdownTableHead("###", t)}
+	for _, cells := range t.Rows {
+		b.rows = append(b.rows, render.MarkdownRow(cells))
 	}
 	return b
 }
 
-func row(cells []string) string { return "| " + strings.Join(cells, " | ") + " |\n" }
-
-// markManifests folds away what most reviewers look at last.
-func markManifests(all []Manifest) block {
+// manifestBlock puts the diffs in a collapsed section.
+func manifestBlock(manifests []Manifest) block {
 	b := block{
-		title: "Manifests", top: len(all), close: "\n</details>\n",
-		open: fmt.Sprintf("\n<details><summary>Manifests: %s changed</summary>\n", number(len(all), "object")),
+		title: "Manifests", top: len(manifests), close: "\n</details>\n",
+		open: fmt.Sprintf("\n<details><summary>Manifests: %s changed</summary>\n", render.Count(len(manifests), "object")),
 	}
-	for i := range all {
-		m := &all[i]
-		diff, left := firstLines(m.Diff, linesOfDiff)
-		fence := fenceOf(diff)
-		text := fmt.Sprintf("\n%s: %s\n\n%sdiff\n%s%s\n", escaped(m.Cell), escaped(m.Object), fence, diff, fence)
-		if left > 0 {
-			text += fmt.Sprintf("\nand %s more of it\n", number(left, "line"))
+	for _, m := range manifests {
+		diff, omitted := firstLines(m.Diff, linesOfDiff)
+		text := "\n" + render.EscapeMarkdown(m.Cell+": "+m.Object) + "\n\n" + render.MarkdownCode("diff", diff)
+		if omitted > 0 {
+			text += "\nand " + render.Count(omitted, "more line") + "\n"
 		}
 		b.rows = append(b.rows, text)
 	}
@@ -126,13 +103,4 @@ func firstLines(text string, most int) (first string, left int) {
 		left, lines = len(lines)-most, lines[:most]
 	}
 	return strings.Join(lines, ""), left
-}
-
-// fenceOf a text is longer than any that is in it.
-func fenceOf(text string) string {
-	fence := "```"
-	for strings.Contains(text, fence) {
-		fence += "`"
-	}
-	return fence
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/metapilot/metapilot/internal/render"
 )
 
 // Report of one change.
@@ -75,17 +77,17 @@ func (r *Report) Risky() bool {
 // flags are what a reviewer has to know, if there is time for nothing else.
 func (r *Report) flags() (all []string) {
 	if deleted := r.of(Deleted); len(deleted) > 0 {
-		all = append(all, number(len(deleted), "tenant")+" deleted, with "+plural(len(deleted), "its", "their")+" data"+where(deleted))
+		all = append(all, render.Count(len(deleted), "tenant")+" will be deleted with "+render.Plural(len(deleted), "its", "their")+" data"+where(deleted))
 	}
 	restarted := r.of(Restarted)
-	for _, c := range [...]struct{ component, one, many string }{{"kube-apiserver", "API server", "API servers"}, {"etcd", "etcd member", "etcd members"}} {
+	for _, c := range [...]struct{ component, pod string }{{"kube-apiserver", "API server"}, {"etcd", "etcd member"}} {
 		some := slices.DeleteFunc(slices.Clone(restarted), func(e Effect) bool { return e.Component != c.component })
 		if pods := podsOf(some); pods > 0 {
-			all = append(all, fmt.Sprintf("%s %s of %s restart%s%s", thousands(int64(pods)), plural(pods, c.one, c.many), number(len(some), "tenant"), plural(pods, "s", ""), where(some)))
+			all = append(all, fmt.Sprintf("%s of %s will restart%s", render.Count(pods, c.pod), render.Count(len(some), "tenant"), where(some)))
 		}
 	}
 	if starved := r.of(Starved); len(starved) > 0 {
-		all = append(all, number(len(starved), "component")+" would have had too little"+where(starved))
+		all = append(all, render.Count(len(starved), "component")+" would be under-provisioned"+where(starved))
 	}
 	return all
 }
@@ -101,7 +103,7 @@ func podsOf(all []Effect) (pods int) {
 func where(all []Effect) string {
 	counted, names := map[string]int{}, []string{}
 	for i := range all {
-		region := cmp.Or(all[i].Region, "outside of Git")
+		region := cmp.Or(all[i].Region, "not in Git")
 		if counted[region]++; counted[region] == 1 {
 			names = append(names, region)
 		}
@@ -113,7 +115,7 @@ func where(all []Effect) string {
 		more, names = fmt.Sprintf(", and %d more regions", len(names)-most), names[:most]
 	}
 	for i, name := range names {
-		names[i] = fmt.Sprintf("%s: %s", name, thousands(int64(counted[name])))
+		names[i] = fmt.Sprintf("%s: %s", name, render.Thousands(counted[name]))
 	}
 	return " (" + strings.Join(names, ", ") + more + ")"
 }
@@ -126,23 +128,22 @@ func (f *Fleet) nodes(of Amounts) int64 {
 	return max((of.MilliCPU+f.Node.MilliCPU-1)/f.Node.MilliCPU, (of.Bytes+f.Node.Bytes-1)/f.Node.Bytes)
 }
 
-// fact is one line about the whole.
-type fact struct{ name, says string }
-
-func (r *Report) facts() []fact {
+// summary returns the fleet-wide totals.
+func (r *Report) summary() []render.Field {
 	adds := r.Adds()
-	facts := []fact{
-		{"revisions", r.Old.words() + " -> " + r.New.words()},
-		{"cells", fmt.Sprintf("%d of %d rendered, %s", r.Rendered, r.Expected, number(len(r.Manifests), "object")+" changed")},
-		{"components", r.counts()},
-		{"requests", signed(adds.MilliCPU, 1000) + " cores, " + signed(adds.Bytes, 1<<30) + " GiB"},
+	fields := []render.Field{
+		{Name: "Revisions", Value: r.Old.words() + " -> " + r.New.words()},
+		{Name: "Cells", Value: fmt.Sprintf("%d of %d rendered, %s changed", r.Rendered, r.Expected, render.Count(len(r.Manifests), "object"))},
+		{Name: "Components", Value: r.counts()},
+		{Name: "Requests", Value: signed(adds.MilliCPU, 1000) + " cores, " + signed(adds.Bytes, 1<<30) + " GiB"},
 	}
 	if f := &r.Fleet; f.Scalers > 0 && f.nodes(f.Requested) > 0 {
-		was, is := f.nodes(f.Requested), f.nodes(f.Requested.Plus(adds))
-		facts = append(facts, fact{"nodes", fmt.Sprintf("at least %s -> %s of %s cores and %s GiB, for %s of %s", thousands(was), thousands(is),
-			trimmed(f.Node.MilliCPU, 1000), trimmed(f.Node.Bytes, 1<<30), number(f.Pods, "pod"), number(f.Scalers, "ClusterScaler"))})
+		fields = append(fields, render.Field{Name: "Nodes", Value: fmt.Sprintf("at least %s -> %s (%s cores, %s GiB each) for %s of %s",
+			render.Thousands(f.nodes(f.Requested)), render.Thousands(f.nodes(f.Requested.Plus(adds))),
+			trimmed(f.Node.MilliCPU, 1000), trimmed(f.Node.Bytes, 1<<30),
+			render.Count(f.Pods, "pod"), render.Count(f.Scalers, "ClusterScaler"))})
 	}
-	return facts
+	return fields
 }
 
 func (r Revision) words() string {
@@ -162,13 +163,13 @@ func (r *Report) counts() string {
 	for _, k := range [...]struct {
 		kind Kind
 		what string
-	}{{Restarted, "restarted"}, {Starved, "with too little"}, {Held, "held"}, {Grown, "larger"}, {Shrunk, "smaller"}} {
+	}{{Restarted, "restarted"}, {Starved, "under-provisioned"}, {Held, "blocked"}, {Grown, "scaled up"}, {Shrunk, "scaled down"}} {
 		if n := len(r.of(k.kind)); n > 0 {
-			parts = append(parts, thousands(int64(n))+" "+k.what)
+			parts = append(parts, render.Thousands(n)+" "+k.what)
 		}
 	}
 	if len(parts) == 0 {
-		return "nothing becomes of them, as far as it is known"
+		return "no known impact"
 	}
 	return strings.Join(parts, ", ")
 }

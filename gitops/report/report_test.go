@@ -181,7 +181,7 @@ func TestReasonsOfOneComponentAreToldTogether(t *testing.T) {
 	if e.Kind, e.Pods, e.Says = Restarted, 2, "--event-ttl=30m"; len(r.Effects) != 1 || r.Effects[0] != e {
 		t.Errorf("got %+v, want %+v", r.Effects, e)
 	}
-	if flags := r.flags(); len(flags) != 1 || flags[0] != "2 API servers of 1 tenant restart (eu-1: 1)" {
+	if flags := r.flags(); len(flags) != 1 || flags[0] != "2 API servers of 1 tenant will restart (eu-1: 1)" {
 		t.Error(flags)
 	}
 }

@@ -1,88 +1,75 @@
 package report
 
 import (
-	"fmt"
 	"slices"
-	"strings"
+
+	"github.com/metapilot/metapilot/internal/render"
 )
 
-// section is a table of effects of one kind.
-type section struct {
-	Title   string
-	Means   string // of the kind, for who reads it the first time
-	Head    []string
-	Numbers []bool
-	Rows    [][]string
+// headings has the title and description of the table for each kind of effect.
+var headings = [kinds]struct{ title, description string }{
+	Deleted:   {"Deleted tenants", "Their control planes and data are deleted."},
+	Restarted: {"Restarted", "Pods are replaced one at a time, and clients reconnect."},
+	Starved:   {"Under-provisioned", "On recorded usage, the change causes more OOM kills, rollbacks or CPU shortage."},
+	Held:      {"Blocked", "The cluster-scaler wants a different size, but a guard blocks the change."},
+	Abandoned: {"No longer autoscaled", "Their sizes stay fixed, even after an OOM kill."},
+	Grown:     {"Scaled up", ""},
+	Shrunk:    {"Scaled down", ""},
+	Created:   {"New tenants", "Shown at their initial size."},
 }
 
-// titles of kinds, and what they mean.
-var titles = [kinds]struct{ title, means string }{
-	Deleted:   {"Deleted tenants", "Nothing keeps them: their control planes and their data go."},
-	Restarted: {"Restarted", "Pods are replaced one after the other; clients connect anew."},
-	Starved:   {"Too little", "By the usage of the past these would have been killed, taken back or short of CPU, and without the change they would not."},
-	Held:      {"Held", "The autopilot wants another size, and may not."},
-	Abandoned: {"No longer looked after", "Their sizes stay as they are, whatever happens."},
-	Grown:     {"Larger", ""},
-	Shrunk:    {"Smaller", ""},
-	Created:   {"New tenants", "At the size that they are born with."},
-}
-
-// columns of all sections. One in which no row has anything is left out.
+// columns are shared by all tables. A table omits those that are empty in all of its rows.
 var columns = [...]struct {
-	head   string
-	number bool
-	of     func(*Effect) string
+	render.Column
+	cell func(*Effect) string
 }{
-	{"Tenant", false, func(e *Effect) string { return e.Namespace + "/" + e.Name }},
-	{"Component", false, func(e *Effect) string { return e.Component }},
-	{"Pods", true, func(e *Effect) string { return some(int64(e.Pods), 1, thousands) }},
-	{"Without it", false, func(e *Effect) string { return e.Old }},
-	{"With it", false, func(e *Effect) string { return e.New }},
-	{"Cores", true, func(e *Effect) string {
-		return some(e.Adds.MilliCPU, 1, func(n int64) string { return signed(n, 1000) })
+	{render.Column{Name: "Tenant"}, func(e *Effect) string { return e.Namespace + "/" + e.Name }},
+	{render.Column{Name: "Component"}, func(e *Effect) string { return e.Component }},
+	{render.Column{Name: "Pods", Numeric: true}, func(e *Effect) string {
+		return unlessZero(int64(e.Pods), render.Thousands(e.Pods))
 	}},
-	{"GiB", true, func(e *Effect) string {
-		return some(e.Adds.Bytes, 1, func(n int64) string { return signed(n, 1<<30) })
+	{render.Column{Name: "Before", Layout: render.Below}, func(e *Effect) string { return e.Old }},
+	{render.Column{Name: "After", Layout: render.Below}, func(e *Effect) string { return e.New }},
+	{render.Column{Name: "Cores", Numeric: true}, func(e *Effect) string {
+		return unlessZero(e.Adds.MilliCPU, signed(e.Adds.MilliCPU, 1000))
 	}},
-	{"Why", false, func(e *Effect) string { return e.Says }},
+	{render.Column{Name: "GiB", Numeric: true}, func(e *Effect) string {
+		return unlessZero(e.Adds.Bytes, signed(e.Adds.Bytes, 1<<30))
+	}},
+	{render.Column{Name: "Reason", Layout: render.Below}, func(e *Effect) string { return e.Says }},
 }
 
-func some(n, least int64, words func(int64) string) string {
-	if size(n) < least {
+func unlessZero(n int64, text string) string {
+	if n == 0 {
 		return ""
 	}
-	return words(n)
+	return text
 }
 
-// sections that have anything in them.
-func (r *Report) sections() (all []section) {
-	for k := range kinds {
-		effects := r.of(k)
-		if len(effects) == 0 {
+// tables returns one table for each kind of effect that occurs.
+func (r *Report) tables() (tables []render.Table) {
+	for kind := range kinds {
+		if effects := r.of(kind); len(effects) > 0 {
+			tables = append(tables, effectTable(kind, effects))
+		}
+	}
+	return tables
+}
+
+func effectTable(kind Kind, effects []Effect) render.Table {
+	t := render.Table{
+		Title:       headings[kind].title + ": " + render.Thousands(len(effects)),
+		Description: headings[kind].description,
+		Rows:        make([][]string, len(effects)),
+	}
+	for _, c := range columns {
+		if !slices.ContainsFunc(effects, func(e Effect) bool { return c.cell(&e) != "" }) {
 			continue
 		}
-		s := section{Title: fmt.Sprintf("%s: %s", titles[k].title, thousands(int64(len(effects)))), Means: titles[k].means, Rows: make([][]string, len(effects))}
-		for _, c := range columns {
-			if !slices.ContainsFunc(effects, func(e Effect) bool { return c.of(&e) != "" }) {
-				continue
-			}
-			s.Head, s.Numbers = append(s.Head, c.head), append(s.Numbers, c.number)
-			for i := range effects {
-				s.Rows[i] = append(s.Rows[i], short(c.of(&effects[i])))
-			}
+		t.Columns = append(t.Columns, c.Column)
+		for i := range effects {
+			t.Rows[i] = append(t.Rows[i], truncate(c.cell(&effects[i])))
 		}
-		all = append(all, s)
 	}
-	return all
-}
-
-// longest text of a cell, or of a line.
-const longest = 400
-
-// short is a text that leaves room for others.
-func short(text string) string {
-	if letters := []rune(text); len(letters) > longest {
-		return strings.TrimSpace(string(letters[:longest])) + " …"
-	}
-	return text
+	return t
 }

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/render"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
 	"github.com/metapilot/metapilot/scaler/record"
@@ -71,7 +72,7 @@ func New(o Options) (*Builder, error) {
 		holds: map[string]*hold{}, reactions: map[string]*reaction{}, causes: map[string]*cause{},
 	}
 	if o.To.Before(o.From) {
-		return nil, errors.New("a report goes from a time to a later one")
+		return nil, errors.New("the end of the report period is before its start")
 	}
 	for _, by := range o.By {
 		g, err := parseBy(by)
@@ -296,15 +297,15 @@ func (b *Builder) unknown() (all []string) {
 		n    int
 		says string
 	}{
-		{b.podless, "changes that are in no sum, because it is not known how many pods they are about: %s"},
-		{b.sizeless, "components that are not in what the fleet requests, because it is not known how many pods they should have: %s"},
-		{b.gone, "decisions that are in no sum, because their ClusterScalers are no more: %s"},
-		{b.earlier, "components of which an earlier cluster-scaler has told what is held, and not what would be done: %s"},
-		{done, "components with which more may have been done than is counted, because only the newest records are kept: %s"},
-		{undone, "components of which more may have failed or been held than is counted, because only the newest records are kept: %s"},
+		{b.podless, "changes excluded from the totals because their pod count is unknown: %s"},
+		{b.sizeless, "components excluded from the requested total because their replica count is unknown: %s"},
+		{b.gone, "decisions excluded from the totals because their ClusterScaler was deleted: %s"},
+		{b.earlier, "components whose status, from an older cluster-scaler, has blocked but no pending changes: %s"},
+		{done, "components whose applied changes may be undercounted because old records were pruned: %s"},
+		{undone, "components whose failed or blocked changes may be undercounted because old records were pruned: %s"},
 	} {
 		if one.n > 0 {
-			all = append(all, fmt.Sprintf(one.says, thousands(int64(one.n))))
+			all = append(all, fmt.Sprintf(one.says, render.Thousands(one.n)))
 		}
 	}
 	return all

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/render"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -273,7 +274,7 @@ func marksOf(h *History, from, to time.Time, place func(time.Time) float64) (all
 		}
 		all = append(all, mark{
 			Class: class, X: place(at), Shape: shapes[r.Spec.Decision],
-			Title: fmt.Sprintf("%s UTC: %s, %s: %s", at.UTC().Format(time.DateTime), r.Spec.Decision, cmp.Or(r.Status.Phase, "not known"), short(r.Spec.Reason)),
+			Title: fmt.Sprintf("%s UTC: %s, %s: %s", at.UTC().Format(time.DateTime), r.Spec.Decision, cmp.Or(r.Status.Phase, "Unknown"), short(r.Spec.Reason)),
 		})
 	}
 	return all[max(0, len(all)-mostMarks):]
@@ -289,11 +290,11 @@ func (c *Chart) words(h *History) string {
 		}
 		parts = append(parts, c.Panels[i].Name+" at the end: "+strings.Join(ends, ", "))
 	}
-	measured := "usage is what records tell of alone"
+	measured := "usage is from ScalingRecords only"
 	if len(h.Usage) > 0 {
-		measured = "usage is measured, the highest of all pods"
+		measured = "usage is from Prometheus, maximum across pods"
 	}
-	return fmt.Sprintf("%s; %s; %s", strings.Join(parts, "; "), number(int32(len(c.Marks)), "decision"), measured)
+	return fmt.Sprintf("%s; %s; %s", strings.Join(parts, "; "), render.Count(len(c.Marks), "decision"), measured)
 }
 
 // Lane is where the middle of the marks is.

@@ -2,15 +2,12 @@ package report
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
-	"io"
-	"maps"
 	"reflect"
-	"slices"
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/render"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
 	"github.com/metapilot/metapilot/scaler/replay"
@@ -105,14 +102,14 @@ func (d *ComponentDifference) Words() {
 		more int64
 		what string
 	}{
-		{int64(d.New.Kills - d.Old.Kills), "OOM kill"}, {int64(d.New.Regrets - d.Old.Regrets), "regret"}, {int64(d.New.Restarts - d.Old.Restarts), "restart"},
+		{int64(d.New.Kills - d.Old.Kills), "OOM kill"}, {int64(d.New.Regrets - d.Old.Regrets), "rollback"}, {int64(d.New.Restarts - d.Old.Restarts), "restart"},
 	} {
 		if one.more > 0 {
-			d.Risks = append(d.Risks, number(int32(one.more), "more "+one.what))
+			d.Risks = append(d.Risks, render.Count(one.more, "more "+one.what))
 		}
 	}
 	if more := d.New.ShortCPUSeconds - d.Old.ShortCPUSeconds; more > 0 {
-		d.Risks = append(d.Risks, "above its CPU request for "+lasting(more)+" more")
+		d.Risks = append(d.Risks, formatSeconds(more)+" longer above the CPU request")
 	}
 }
 
@@ -138,11 +135,11 @@ func (c *Course) words() string {
 			text += " -> " + model.Short(r, to)
 		}
 		if least := c.Lowest.Of(r); least < min(from, to) {
-			text += " (least " + model.Short(r, least) + ")"
+			text += " (lowest " + model.Short(r, least) + ")"
 		}
 	}
 	if c.Kills > 0 {
-		text += fmt.Sprintf("; %s, first at %s", number(int32(c.Kills), "OOM kill"), at(c.Killed))
+		text += fmt.Sprintf("; %s, first at %s", render.Count(c.Kills, "OOM kill"), formatTime(c.Killed))
 	}
 	return text
 }
@@ -169,118 +166,3 @@ func (d *ComponentDifference) moves() float64 {
 }
 
 func abs(x float64) float64 { return max(x, -x) }
-
-// DifferenceRenderers by the name of their output.
-var DifferenceRenderers = map[string]func(io.Writer, *Difference) error{
-	"table":    func(out io.Writer, d *Difference) error { return writeDocument(out, d.document()) },
-	"markdown": func(out io.Writer, d *Difference) error { return markDocument(out, d.document()) },
-	"json": func(out io.Writer, d *Difference) error {
-		e := json.NewEncoder(out)
-		e.SetIndent("", "  ")
-		e.SetEscapeHTML(false)
-		return e.Encode(d)
-	},
-}
-
-func (d *Difference) document() document {
-	return document{
-		Title: fmt.Sprintf("Simulation of %s to %s UTC, by the usage of that time", at(d.From), at(d.To)),
-		Facts: []fact{
-			{"replayed", number(int32(d.Components), "component") + " of " + number(int32(d.Scalers), "ClusterScaler")},
-			{"another policy", "holds for " + thousands(int64(d.Ruled)) + " of them, and does something else with " + thousands(int64(d.Differing))},
-			{"requests", fmt.Sprintf("%s cores and %s GiB in the mean", signed(d.mean(d.New.CoreHours-d.Old.CoreHours)), signed(d.mean(d.New.GiBHours-d.Old.GiBHours)))},
-		},
-		Wrong: d.Wrong, Tables: []table{d.sums(), d.holds(), d.parts()}, Notes: slices.Concat(d.Unplayed, d.Unknown),
-	}
-}
-
-func (d *Difference) mean(hours float64) float64 {
-	if length := d.To.Sub(d.From).Hours(); length > 0 {
-		return hours / length
-	}
-	return 0
-}
-
-func signed(x float64) string { return fmt.Sprintf("%+.2f", x+0) } // no negative zero
-
-func (d *Difference) sums() table {
-	t := table{Title: "What both come to", Head: []string{"", "OLD", "NEW", "DIFFERENCE"}}
-	t.Numbers = columns(t.Head, 1, 2, 3)
-	for _, one := range [...]struct {
-		what string
-		of   func(*Side) float64
-		show func(float64) string
-	}{
-		{"core-hours requested", func(s *Side) float64 { return s.CoreHours }, decimal},
-		{"GiB-hours requested", func(s *Side) float64 { return s.GiBHours }, decimal},
-		{"OOM kills", func(s *Side) float64 { return float64(s.Kills) }, whole},
-		{"minutes down for want of memory", func(s *Side) float64 { return float64(s.ShortMemorySeconds) / 60 }, decimal},
-		{"hours above the CPU request", func(s *Side) float64 { return float64(s.ShortCPUSeconds) / 3600 }, decimal},
-		{"steps up", func(s *Side) float64 { return float64(s.Up) }, whole},
-		{"steps down", func(s *Side) float64 { return float64(s.Down) }, whole},
-		{"regrets", func(s *Side) float64 { return float64(s.Regrets) }, whole},
-		{"restarts", func(s *Side) float64 { return float64(s.Restarts) }, whole},
-		{"dry runs told", func(s *Side) float64 { return float64(s.DryRuns) }, whole},
-	} {
-		was, is := one.of(&d.Old), one.of(&d.New)
-		difference := one.show(is - was)
-		if is > was {
-			difference = "+" + difference
-		}
-		t.Rows = append(t.Rows, []string{one.what, one.show(was), one.show(is), difference})
-	}
-	return t
-}
-
-func whole(x float64) string   { return thousands(int64(x)) }
-func decimal(x float64) string { return fmt.Sprintf("%.1f", x+0) }
-
-func (d *Difference) holds() table {
-	t := table{Title: "Held, by guard", Head: []string{"GUARD", "OLD", "FOR", "NEW", "FOR"}, Empty: "no guard held anything"}
-	t.Numbers = columns(t.Head, 1, 2, 3, 4)
-	guards := maps.Clone(d.Old.Holds)
-	if guards == nil {
-		guards = map[string]Hold{}
-	}
-	maps.Copy(guards, d.New.Holds)
-	for _, guard := range slices.Sorted(maps.Keys(guards)) {
-		was, is := d.Old.Holds[guard], d.New.Holds[guard]
-		t.Rows = append(t.Rows, []string{guard, count(int32(was.Times)), lasting(was.Seconds), count(int32(is.Times)), lasting(is.Seconds)})
-	}
-	return t
-}
-
-// lasting is a time that people compare.
-func lasting(seconds int64) string {
-	switch {
-	case seconds == 0:
-		return "-"
-	case seconds < 3600:
-		return fmt.Sprintf("%.1fm", float64(seconds)/60)
-	}
-	return fmt.Sprintf("%.1fh", float64(seconds)/3600)
-}
-
-func (d *Difference) parts() table {
-	t := table{
-		Title: "The largest differences, the riskiest first", Head: []string{"COMPONENT", "CORE-HOURS", "GIB-HOURS", "WORSE", "OLD", "NEW"}, More: more(int32(d.More)),
-		Empty: "both do the same with every component",
-	}
-	if len(d.Unplayed) > 0 {
-		t.Empty = "both do the same with every component in all that is replayed; what is not replayed is told below"
-	}
-	t.Numbers = columns(t.Head, 1, 2)
-	for i := range d.Riskiest {
-		c := &d.Riskiest[i]
-		risks := "-"
-		for j, r := range c.Risks {
-			if risks = r; j > 0 {
-				risks = c.Risks[0] + ", and more"
-			}
-		}
-		t.Rows = append(t.Rows, []string{
-			c.Namespace + "/" + c.Scaler + " " + c.Component, signed(c.New.CoreHours - c.Old.CoreHours), signed(c.New.GiBHours - c.Old.GiBHours), risks, c.Old.Says, c.New.Says,
-		})
-	}
-	return t
-}

@@ -15,7 +15,8 @@ type grouping struct {
 // groupings that need no key.
 var groupings = []grouping{
 	{"owner", func(p *part) string { return p.tenant.namespace }},
-	{"component", func(p *part) string { return cmp.Or(p.component, "(not looked at yet)") }},
+	{"namespace", func(p *part) string { return p.tenant.namespace }},
+	{"component", func(p *part) string { return cmp.Or(p.component, "(not yet reconciled)") }},
 }
 
 // byLabel is the start of the one that needs a key.
@@ -35,7 +36,7 @@ func parseBy(by string) (grouping, error) {
 		}
 	}
 	if key, ok := strings.CutPrefix(by, byLabel); ok && key != "" {
-		return grouping{by, func(p *part) string { return cmp.Or(p.tenant.labels[key], "(without "+key+")") }}, nil
+		return grouping{by, func(p *part) string { return cmp.Or(p.tenant.labels[key], "(no "+key+" label)") }}, nil
 	}
-	return grouping{}, fmt.Errorf("cannot sum up by %q: write owner (the namespace), component, or label=<key of the TenantClusters' labels>", by)
+	return grouping{}, fmt.Errorf("cannot group by %q: use namespace (or owner), component, or label=<TenantCluster label key>", by)
 }

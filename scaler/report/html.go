@@ -3,24 +3,22 @@ package report
 import (
 	_ "embed" // the page
 	"fmt"
-	"html/template"
 	"io"
 	"slices"
-	"strings"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/render"
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
 //go:embed page.html
 var pageText string
 
-// page is escaped by where each text stands: in text, in an attribute, in the title.
-var page = template.Must(template.New("page").Parse(pageText))
+var page = render.MustParsePage(pageText)
 
 // sheet is what the page shows.
 type sheet struct {
-	document
+	*render.Document
 	Figures []figure
 	Lists   []tenantList
 	Drawn   bool
@@ -46,22 +44,17 @@ type tenantSheet struct {
 
 // HTML is one page that needs no network: no script, no font, no picture from elsewhere.
 func HTML(out io.Writer, r *v1alpha1.FleetReport, charts []Chart) error {
-	s := sheet{document: documentOf(r), Figures: figuresOf(&r.Status), Drawn: len(charts) > 0}
+	s := sheet{Document: fleetDocument(r), Figures: figuresOf(&r.Status), Drawn: len(charts) > 0}
 	byScaler := map[name][]Chart{}
 	for i, c := range charts {
 		c.ID = fmt.Sprintf("chart-%d", i)
 		key := name{c.Namespace, c.Scaler}
 		byScaler[key] = append(byScaler[key], c)
 	}
-	for i := range s.Tables {
-		for j, head := range s.Tables[i].Head {
-			s.Tables[i].Head[j] = sentence(head)
-		}
-	}
 	drawn := map[name]bool{}
 	s.Lists = []tenantList{
-		listOf("The riskiest tenants", &r.Status.Riskiest, byScaler, drawn),
-		listOf("The tenants that would save most", &r.Status.Saving, byScaler, drawn),
+		listOf("Tenants at highest risk", &r.Status.Riskiest, byScaler, drawn),
+		listOf("Largest potential savings", &r.Status.Saving, byScaler, drawn),
 	}
 	return page.Execute(out, s)
 }
@@ -74,12 +67,12 @@ func figuresOf(s *v1alpha1.FleetReportStatus) []figure {
 		growth += s.Holds[i].Growth
 	}
 	return []figure{
-		{thousands(int64(t.Tenants)), "tenants", thousands(int64(t.Components)) + " components"},
-		{cores(saved.Requests.CPU), "cores", "would be saved" + besides(cores(added.Requests.CPU))},
-		{gib(saved.Requests.Memory), "GiB", "would be saved" + besides(gib(added.Requests.Memory))},
-		{count(growth), "held", "steps of growth"},
-		{thousands(int64(t.Done.Changes)), "done", changeWords(&t.Done)},
-		{thousands(int64(t.Regrets)), "regrets", number(t.OOMKills, "OOM kill")},
+		{render.Thousands(t.Tenants), "tenants", render.Thousands(t.Components) + " components"},
+		{cores(saved.Requests.CPU), "cores", "to be saved" + besides(cores(added.Requests.CPU))},
+		{gib(saved.Requests.Memory), "GiB", "to be saved" + besides(gib(added.Requests.Memory))},
+		{countOrDash(growth), "blocked", "scale-ups"},
+		{render.Thousands(t.Done.Changes), "applied", changeWords(&t.Done)},
+		{render.Thousands(t.Regrets), "rollbacks", render.Count(t.OOMKills, "OOM kill")},
 	}
 }
 
@@ -87,12 +80,12 @@ func besides(added string) string {
 	if added == "-" {
 		return ""
 	}
-	return ", and " + added + " added"
+	return ", " + added + " to be added"
 }
 
 // listOf a report. A tenant that was drawn before is not drawn again.
 func listOf(title string, of *v1alpha1.ReportTenants, charts map[name][]Chart, drawn map[name]bool) tenantList {
-	l := tenantList{Title: title, More: more(of.More)}
+	l := tenantList{Title: title, More: render.More(of.More)}
 	for i := range of.Tenants {
 		one := &of.Tenants[i]
 		key := name{one.Namespace, one.Scaler}
@@ -119,12 +112,4 @@ func grade(risk int32) string {
 		return "some"
 	}
 	return "none"
-}
-
-// kept are words that stay as they are when a heading becomes a sentence.
-var kept = strings.NewReplacer("gib", "GiB", "oom", "OOM", "p50", "P50", "p99", "P99")
-
-func sentence(head string) string {
-	text := kept.Replace(strings.ToLower(head))
-	return strings.ToUpper(text[:1]) + text[1:]
 }

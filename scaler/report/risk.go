@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/render"
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
@@ -25,7 +26,7 @@ var risksOfComponent = []func(*Builder, *v1alpha1.ScaledComponent) risk{growthHe
 
 func growthHeld(b *Builder, c *v1alpha1.ScaledComponent) risk {
 	if h := c.Held; h != nil && grows(plan.SizeOf(c.Size), plan.SizeOf(h.Wants)) {
-		return risk{40, fmt.Sprintf("growth is held by %s for %s: %s", h.Guard, age(b.options.To.Sub(h.Since.Time)), h.Reason)}
+		return risk{40, fmt.Sprintf("scale-up blocked by guard %s for %s: %s", h.Guard, age(b.options.To.Sub(h.Since.Time)), h.Reason)}
 	}
 	return risk{}
 }
@@ -49,7 +50,7 @@ func killed(b *Builder, c *v1alpha1.ScaledComponent) risk {
 	if n == 0 {
 		return risk{}
 	}
-	return risk{min(20*n, 50), number(int32(n), "OOM kill")}
+	return risk{min(20*n, 50), render.Count(n, "OOM kill")}
 }
 
 func usageUnknown(_ *Builder, c *v1alpha1.ScaledComponent) risk {
@@ -63,7 +64,7 @@ func restartDue(_ *Builder, c *v1alpha1.ScaledComponent) risk {
 	if c.RestartDebt == "" {
 		return risk{}
 	}
-	return risk{5, "a restart is due"}
+	return risk{5, "a restart is pending"}
 }
 
 // risksOf what a ClusterScaler tells of itself and of its components.
@@ -73,12 +74,12 @@ func (b *Builder) risksOf(cs *v1alpha1.ClusterScaler) (all []risk) {
 	case stalled != nil && stalled.Status == metav1.ConditionTrue:
 		all = append(all, risk{40, stalled.Reason + ": " + stalled.Message})
 	case apimeta.FindStatusCondition(cs.Status.Conditions, v1alpha1.ReadyCondition) == nil:
-		all = append(all, risk{30, "no cluster-scaler has looked at it yet"})
+		all = append(all, risk{30, "not yet reconciled by the cluster-scaler"})
 	case cs.Status.Mode.Up == v1alpha1.ModeOff || cs.Status.Mode.Up == v1alpha1.ModeDryRun:
-		all = append(all, risk{10, "mode.up is " + string(cs.Status.Mode.Up) + ": nothing grows by itself"})
+		all = append(all, risk{10, "mode.up is " + string(cs.Status.Mode.Up) + ": no automatic scale-up"})
 	}
 	if p := cs.Status.Probe; p != nil && p.State == v1alpha1.ProbeFailing {
-		all = append(all, risk{60, "it fails its probe: " + p.Says})
+		all = append(all, risk{60, "API probe is failing: " + p.Says})
 	}
 	for i := range cs.Status.Components {
 		c := &cs.Status.Components[i]

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/render"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
 )
@@ -21,7 +22,7 @@ func stepWords(c *v1alpha1.ScaledComponent, w *v1alpha1.Rehearsal) string {
 	text := c.Name + ": " + strings.Join(parts, ", ")
 	switch {
 	case w.Guard != "":
-		return text + " (held by " + w.Guard + ")"
+		return text + " (blocked by " + w.Guard + ")"
 	case len(parts) == 0:
 		return c.Name + ": " + string(w.Decision)
 	}
@@ -59,11 +60,11 @@ func changeWords(c *v1alpha1.ReportChange) string {
 		what string
 	}{{c.Up, "up"}, {c.Down, "down"}} {
 		if one.n > 0 {
-			parts = append(parts, thousands(int64(one.n))+" "+one.what)
+			parts = append(parts, render.Thousands(one.n)+" "+one.what)
 		}
 	}
 	if c.Restarts > 0 {
-		parts = append(parts, number(c.Restarts, "restart"))
+		parts = append(parts, render.Count(c.Restarts, "restart"))
 	}
 	if len(parts) == 0 {
 		return "-"
@@ -82,10 +83,10 @@ func amountWords(s v1alpha1.Size) string {
 		parts = append(parts, gib(size.Requests.Memory)+" GiB")
 	}
 	if size.Limits.CPU > 0 {
-		parts = append(parts, cores(size.Limits.CPU)+" cores of limits")
+		parts = append(parts, cores(size.Limits.CPU)+" cores in limits")
 	}
 	if size.Limits.Memory > 0 {
-		parts = append(parts, gib(size.Limits.Memory)+" GiB of limits")
+		parts = append(parts, gib(size.Limits.Memory)+" GiB in limits")
 	}
 	if len(parts) == 0 {
 		return "nothing"
