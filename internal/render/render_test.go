@@ -38,9 +38,7 @@ search    12  -       replicas 2 -> 1                          -
 and 1 more
 `} {
 		var out strings.Builder
-		text := render.NewText(&out, wide)
-		text.Terminal = 40
-		text.Table("", exampleTable())
+		render.NewText(render.Terminal{Writer: &out, Width: 40}, wide).Table("", exampleTable())
 		if "\n"+out.String() != want {
 			t.Errorf("wide=%t: got\n%swant%s", wide, &out, want)
 		}

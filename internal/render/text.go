@@ -5,8 +5,6 @@ import (
 	"io"
 	"strings"
 	"unicode/utf8"
-
-	"golang.org/x/term"
 )
 
 // DefaultWidth is the width that tables are fitted to when the output is not a terminal.
@@ -27,13 +25,17 @@ type Text struct {
 	Terminal int
 }
 
-// NewText returns a Text that fits its output to the terminal, if out is one.
+// Terminal marks a writer as a terminal of a known width.
+type Terminal struct {
+	io.Writer
+	Width int
+}
+
+// NewText returns a Text. If out is a Terminal, the output is fitted to it.
 func NewText(out io.Writer, wide bool) *Text {
 	t := &Text{out: out, Wide: wide}
-	if file, ok := out.(interface{ Fd() uintptr }); ok {
-		if width, _, err := term.GetSize(int(file.Fd())); err == nil {
-			t.Terminal = width
-		}
+	if terminal, ok := out.(Terminal); ok {
+		t.Terminal = terminal.Width
 	}
 	return t
 }
@@ -46,9 +48,9 @@ func (t *Text) Blank() { t.write("") }
 
 // Linef writes a sentence. Leading spaces indent all of its lines.
 func (t *Text) Linef(format string, args ...any) {
-	text := Sanitize(fmt.Sprintf(format, args...))
+	text := fmt.Sprintf(format, args...)
 	sentence := strings.TrimLeft(text, " ")
-	t.hanging(text[:len(text)-len(sentence)], sentence, t.Terminal)
+	t.Item(text[:len(text)-len(sentence)], sentence)
 }
 
 // Fields writes aligned "Name: value" lines and skips fields without a value.
@@ -61,7 +63,7 @@ func (t *Text) Fields(indent string, fields ...Field) {
 	}
 	for _, f := range fields {
 		if f.Value != "" {
-			t.hanging(indent+padRight(Sanitize(f.Name)+":", width+3), Sanitize(f.Value), t.Terminal)
+			t.Item(indent+padRight(f.Name+":", width+3), f.Value)
 		}
 	}
 }
@@ -79,7 +81,7 @@ func (t *Text) document(d *Document) {
 		t.Blank()
 	}
 	for _, alert := range d.Alerts {
-		t.hanging(strings.ToUpper(alert.Name)+": ", Sanitize(alert.Value), t.Terminal)
+		t.Item(strings.ToUpper(alert.Name)+": ", alert.Value)
 	}
 	if len(d.Alerts) > 0 {
 		t.Blank()
@@ -95,9 +97,12 @@ func (t *Text) document(d *Document) {
 		t.Linef(NotesTitle)
 	}
 	for _, note := range d.Notes {
-		t.hanging("  - ", Sanitize(note), t.Terminal)
+		t.Item("  - ", note)
 	}
 }
+
+// Item writes a sentence after a prefix, such as a label or a bullet.
+func (t *Text) Item(prefix, text string) { t.hanging(Sanitize(prefix), Sanitize(text), t.Terminal) }
 
 // hanging writes the text after the prefix, and aligns its continuation lines. A width of zero means no wrapping.
 func (t *Text) hanging(prefix, text string, width int) {
