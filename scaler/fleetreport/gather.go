@@ -7,10 +7,11 @@ import (
 	"fmt"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/scaler"
+	"github.com/metapilot/metapilot/scaler/internal/target"
 	"github.com/metapilot/metapilot/scaler/report"
 )
 
@@ -31,10 +32,18 @@ func (r Reader) Gather(ctx context.Context, o report.Options) (*v1alpha1.FleetRe
 		list client.ObjectList
 	}{{"TenantClusters", &v1alpha1.TenantClusterList{}}, {"ClusterScalers", &v1alpha1.ClusterScalerList{}}, {"ScalingRecords", &v1alpha1.ScalingRecordList{}}} {
 		if err := r.Each(ctx, each.list, func() { take(b, each.list) }, client.InNamespace(o.Namespace)); err != nil {
-			return nil, fmt.Errorf("listing %s: %w; is Metapilot installed in this cluster?", each.what, err)
+			return nil, ListError(each.what, err)
 		}
 	}
 	return b.Report(), nil
+}
+
+// ListError describes a failure to list objects. It suggests installing the CRDs only if they are missing.
+func ListError(kind string, err error) error {
+	if apimeta.IsNoMatchError(err) {
+		return fmt.Errorf("listing %s: %w; check that this is the meta cluster and that the metapilot-crds chart is installed", kind, err)
+	}
+	return fmt.Errorf("listing %s: %w", kind, err)
 }
 
 // take gives a page to the report.
@@ -46,7 +55,7 @@ func take(b *report.Builder, page client.ObjectList) {
 		}
 	case *v1alpha1.ClusterScalerList:
 		for i := range list.Items {
-			b.Scaler(&list.Items[i], scaler.TenantOf(&list.Items[i]))
+			b.Scaler(&list.Items[i], target.TenantOf(&list.Items[i]))
 		}
 	case *v1alpha1.ScalingRecordList:
 		for i := range list.Items {
@@ -76,5 +85,5 @@ func (r Reader) Each(ctx context.Context, list client.ObjectList, took func(), o
 
 // scalerTarget is the name of what a ClusterScaler looks after.
 func scalerTarget(cs *v1alpha1.ClusterScaler) string {
-	return cmp.Or(scaler.TenantOf(cs), cs.Name)
+	return cmp.Or(target.TenantOf(cs), cs.Name)
 }

@@ -61,12 +61,12 @@ func (r Reader) histories(ctx context.Context, key client.ObjectKey, of *v1alpha
 	if err != nil {
 		return nil, fmt.Errorf("listing the ScalingRecords of %s: %w", key, err)
 	}
-	target := scalerTarget(&cs)
+	tenant := scalerTarget(&cs)
 	var all []report.History
 	for i := range cs.Status.Components {
 		c := &cs.Status.Components[i]
 		all = append(all, report.History{
-			Namespace: key.Namespace, Tenant: target, Scaler: key.Name, Component: c.Name, Container: containerOf(&cs, c.Name), Size: plan.SizeOf(c.Size), Records: records[c.Name],
+			Namespace: key.Namespace, Tenant: tenant, Scaler: key.Name, Component: c.Name, Container: containerOf(&cs, c.Name), Size: plan.SizeOf(c.Size), Records: records[c.Name],
 		})
 	}
 	return all, r.measure(ctx, &cs, of, m, all)
@@ -82,7 +82,7 @@ func (r Reader) measure(ctx context.Context, cs *v1alpha1.ClusterScaler, of *v1a
 		return err
 	}
 	if err := m.Measure(ctx, home, &of.Spec, all); err != nil {
-		of.Status.Unknown = append(of.Status.Unknown, fmt.Sprintf("what the pods in namespace %s have used: %v", home, err))
+		of.Status.Unknown = append(of.Status.Unknown, fmt.Sprintf("usage in namespace %s is missing or incomplete: %v", home, err))
 	}
 	return nil
 }

@@ -1,90 +1,61 @@
 package fleetreport
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math"
-	"net/http"
-	"net/url"
 	"regexp"
 	"strings"
 	"time"
 
-	"github.com/prometheus/client_golang/api"
-	promv1 "github.com/prometheus/client_golang/api/prometheus/v1"
-	prommodel "github.com/prometheus/common/model"
-	"k8s.io/client-go/transport"
-
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/promclient"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/report"
 )
 
-// Prometheus is asked for what containers have used: cAdvisor's metrics, as kubelets serve them, and the requests and limits of kube-state-metrics where
-// there is one.
-type Prometheus struct {
-	api     promv1.API
-	timeout time.Duration
-}
+// Prometheus reads container usage from cAdvisor's metrics, and requests and limits from kube-state-metrics if present.
+//
+// After a partial response its methods fill in the data that they received, and return an error that matches
+// ErrPartial.
+type Prometheus struct{ client *promclient.Client }
 
 var _ Measured = Prometheus{}
 
-// PrometheusOptions say which one is asked.
+// ErrPartial marks data from a response that Prometheus flagged as incomplete.
+var ErrPartial = promclient.ErrPartial
+
+// ErrNothing means that Prometheus responded, but has no usage data for the queried pods.
+var ErrNothing = errors.New("no usage data in Prometheus; check that it scrapes /metrics/cadvisor of the kubelets")
+
+// PrometheusOptions configure the connection to Prometheus.
 type PrometheusOptions struct {
 	URL               string
-	TokenFile, CAFile string        // none if empty
-	Timeout           time.Duration // of one query
+	TokenFile, CAFile string        // Optional.
+	Timeout           time.Duration // Of one query.
 }
 
-// maxAnswer in bytes: one tenant's pods at some hundred times are far below.
-const maxAnswer = 32 << 20
+// maxResponseBytes is far above what one tenant's pods need.
+const maxResponseBytes = 32 << 20
 
-// NewPrometheus checks the options; it does not ask yet.
+// NewPrometheus validates the options. It sends no request.
 func NewPrometheus(o PrometheusOptions) (Prometheus, error) {
-	if u, err := url.Parse(o.URL); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return Prometheus{}, fmt.Errorf("%q is no address of a Prometheus: write one such as http://prometheus.monitoring:9090", o.URL)
-	}
-	to, err := transport.New(&transport.Config{
-		TLS: transport.TLSConfig{CAFile: o.CAFile}, BearerTokenFile: o.TokenFile, UserAgent: "metapilot-report",
-		WrapTransport: func(next http.RoundTripper) http.RoundTripper { return bounded{next} },
-	})
-	if err != nil {
-		return Prometheus{}, fmt.Errorf("reading the token (%q) or the certificates (%q) for Prometheus: %w", o.TokenFile, o.CAFile, err)
-	}
-	client, err := api.NewClient(api.Config{Address: o.URL, Client: &http.Client{
-		Transport: to, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }, // the token is for this host
-	}})
-	if err != nil {
-		return Prometheus{}, err
-	}
-	return Prometheus{promv1.NewAPI(client), o.Timeout}, nil
+	return Connect(promclient.Options{URL: o.URL, TokenFile: o.TokenFile, CAFile: o.CAFile, Timeout: o.Timeout})
 }
 
-// bounded ends answers that are too long.
-type bounded struct{ next http.RoundTripper }
-
-func (b bounded) RoundTrip(r *http.Request) (*http.Response, error) {
-	response, err := b.next.RoundTrip(r)
-	if err == nil {
-		response.Body = &limited{response.Body, maxAnswer}
-	}
-	return response, err
+// Connect is NewPrometheus with all options of the client, such as a tenant ID, basic authentication and mutual TLS.
+func Connect(o promclient.Options) (Prometheus, error) {
+	o.UserAgent, o.MaxResponseBytes = "metapilot-report", maxResponseBytes
+	client, err := promclient.New(o)
+	return Prometheus{client}, err
 }
 
-type limited struct {
-	io.ReadCloser
-	left int64
-}
-
-func (l *limited) Read(p []byte) (int, error) {
-	if l.left <= 0 {
-		return 0, fmt.Errorf("the answer is longer than %d MiB", maxAnswer>>20)
-	}
-	n, err := l.ReadCloser.Read(p[:min(int64(len(p)), l.left)])
-	l.left -= int64(n)
-	return n, err
+// queryRange is the time range of a query.
+type queryRange struct {
+	Start, End time.Time
+	Step       time.Duration
 }
 
 // question is one query, whose answers go where into points to.
@@ -118,7 +89,7 @@ const steps = 300
 // Measure asks for the time of the report. What was found before an error stays.
 func (p Prometheus) Measure(ctx context.Context, home string, spec *v1alpha1.FleetReportSpec, all []report.History) error {
 	step := max(spec.To.Sub(spec.From.Time)/steps, 15*time.Second).Truncate(time.Second)
-	return p.measure(ctx, questions(home, step), promv1.Range{Start: spec.From.Time, End: spec.To.Time, Step: step}, all)
+	return p.measure(ctx, questions(home, step), queryRange{Start: spec.From.Time, End: spec.To.Time, Step: step}, all)
 }
 
 // mostPoints of one answer: a Prometheus refuses more than 11,000 of a series (web/api/v1 of prometheus/prometheus).
@@ -128,6 +99,7 @@ const mostPoints = 8640
 // nothing is known is no fault where another one is: a Prometheus forgets.
 func (p Prometheus) Used(ctx context.Context, home string, from, to time.Time, step time.Duration, all []report.History) error {
 	found := false
+	var partial error
 	for ; from.Before(to); from = from.Add(mostPoints * step) {
 		part := make([]report.History, len(all))
 		for i := range all {
@@ -137,17 +109,21 @@ func (p Prometheus) Used(ctx context.Context, home string, from, to time.Time, s
 		if end.After(to) {
 			end = to
 		}
-		err := p.measure(ctx, questions(home, step)[:2], promv1.Range{Start: from.Add(step), End: end, Step: step}, part)
-		if err != nil && !errors.Is(err, ErrNothing) {
+		err := p.measure(ctx, questions(home, step)[:2], queryRange{Start: from.Add(step), End: end, Step: step}, part)
+		switch {
+		case errors.Is(err, ErrPartial):
+			partial = err
+		case err == nil:
+			found = true
+		case !errors.Is(err, ErrNothing):
 			return err
 		}
-		found = found || err == nil
 		join(all, part)
 	}
-	if !found {
+	if !found && partial == nil {
 		return ErrNothing
 	}
-	return nil
+	return partial
 }
 
 // join what was used later.
@@ -162,43 +138,29 @@ func join(all, part []report.History) {
 	}
 }
 
-// ErrNothing is a Prometheus that answers, and has no usage of what it was asked for.
-var ErrNothing = errors.New("the Prometheus knows nothing of it: does it scrape /metrics/cadvisor of the kubelets?")
-
-func (p Prometheus) measure(ctx context.Context, asked []question, over promv1.Range, all []report.History) error {
-	for _, q := range asked {
-		found, err := p.ask(ctx, q.query, over)
-		if err != nil {
+func (p Prometheus) measure(ctx context.Context, queries []question, r queryRange, all []report.History) error {
+	var partial error
+	for _, q := range queries {
+		series, err := p.client.QueryRange(ctx, q.query, r.Start, r.End, r.Step)
+		switch {
+		case errors.Is(err, ErrPartial):
+			partial = err
+		case err != nil:
 			return err
+		case len(series) == 0 && !q.optional:
+			return cmp.Or(partial, ErrNothing)
 		}
-		if len(found) == 0 && !q.optional {
-			return ErrNothing
-		}
-		q.sort(found, all)
+		q.sort(series, all)
 	}
-	return nil
-}
-
-func (p Prometheus) ask(ctx context.Context, query string, over promv1.Range) (prommodel.Matrix, error) {
-	ctx, cancel := context.WithTimeout(ctx, p.timeout)
-	defer cancel()
-	answer, _, err := p.api.QueryRange(ctx, query, over)
-	if err != nil {
-		return nil, fmt.Errorf("asking Prometheus: %w", err)
-	}
-	matrix, ok := answer.(prommodel.Matrix)
-	if !ok {
-		return nil, fmt.Errorf("the Prometheus answers with a %s instead of a matrix: look what else speaks there", answer.Type())
-	}
-	return matrix, nil
+	return partial
 }
 
 // sort gives each series to the component that its pod belongs to, and keeps the highest of all pods of each time.
-func (q *question) sort(found prommodel.Matrix, all []report.History) {
+func (q *question) sort(found []promclient.Series, all []report.History) {
 	for i := range all {
 		highest := map[time.Time]int64{}
 		for _, s := range found {
-			if owner(all, string(s.Metric["pod"]), string(s.Metric["container"])) == i {
+			if owner(all, s.Labels["pod"], s.Labels["container"]) == i {
 				q.take(s, highest)
 			}
 		}
@@ -212,17 +174,16 @@ func (q *question) sort(found prommodel.Matrix, all []report.History) {
 	}
 }
 
-func (q *question) take(s *prommodel.SampleStream, highest map[time.Time]int64) {
-	for _, v := range s.Values {
-		f := float64(v.Value)
+func (q *question) take(s promclient.Series, highest map[time.Time]int64) {
+	for _, v := range s.Points {
+		f := v.Value
 		if q.resource == model.CPU {
 			f *= 1000
 		}
 		if math.IsNaN(f) || f < 0 || f > math.MaxInt64/2 {
 			continue // not an amount
 		}
-		at := v.Timestamp.Time()
-		highest[at] = max(highest[at], int64(math.Round(f)))
+		highest[v.At] = max(highest[v.At], int64(math.Round(f)))
 	}
 }
 

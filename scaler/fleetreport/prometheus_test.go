@@ -102,7 +102,7 @@ func TestMeasures(t *testing.T) {
 			t.Errorf("%s: %v, not %v", one.what, one.got, one.want)
 		}
 	}
-	if len(asked) != 6 || !strings.Contains(asked[0], "step 288 Bearer secret") || !strings.Contains(asked[0], "[300s]") {
+	if len(asked) != 6 || !strings.Contains(asked[0], "step 288s Bearer secret") || !strings.Contains(asked[0], "[300s]") {
 		t.Errorf("asked %q", asked)
 	}
 }
@@ -144,24 +144,24 @@ func TestFaultsOfPrometheus(t *testing.T) {
 		answer func(w http.ResponseWriter, r *http.Request)
 		says   string
 	}{
-		"it knows nothing": {func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, nothing) }, "does it scrape /metrics/cadvisor"},
-		"it fails":         {func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "out of memory", 500) }, "asking Prometheus: server_error"},
+		"it knows nothing": {func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, nothing) }, "check that it scrapes /metrics/cadvisor"},
+		"it fails":         {func(w http.ResponseWriter, _ *http.Request) { http.Error(w, "out of memory", 500) }, "HTTP 500: out of memory"},
 		"it refuses": {func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(422)
 			fmt.Fprint(w, `{"status":"error","errorType":"bad_data","error":"no such function"}`)
 		}, "no such function"},
 		"it is another thing": {func(w http.ResponseWriter, _ *http.Request) {
 			fmt.Fprint(w, `{"status":"success","data":{"resultType":"vector","result":[]}}`)
-		}, "instead of a matrix"},
+		}, "expected a matrix"},
 		"it leads elsewhere": {func(w http.ResponseWriter, r *http.Request) {
 			http.Redirect(w, r, elsewhere.URL, http.StatusTemporaryRedirect)
-		}, "asking Prometheus"},
+		}, "not followed"},
 		"it does not end": {func(w http.ResponseWriter, _ *http.Request) {
 			fmt.Fprint(w, `{"status":"success","data":{"resultType":"matrix","result":["`)
 			for range 33 {
 				fmt.Fprint(w, strings.Repeat("x", 1<<20))
 			}
-		}, "longer than 32 MiB"},
+		}, "response too large"},
 		"it is slow": {func(_ http.ResponseWriter, r *http.Request) {
 			r.ParseForm() //nolint:errcheck // what matters is that it is read: only then is it seen that the client has gone
 			<-r.Context().Done()
@@ -180,8 +180,28 @@ func TestFaultsOfPrometheus(t *testing.T) {
 
 func TestRefusedAddresses(t *testing.T) {
 	for _, url := range []string{"prometheus:9090", "ftp://prometheus", "http://", "://"} {
-		if _, err := fleetreport.NewPrometheus(fleetreport.PrometheusOptions{URL: url}); err == nil || !strings.Contains(err.Error(), "write one such as") {
+		if _, err := fleetreport.NewPrometheus(fleetreport.PrometheusOptions{URL: url}); err == nil || !strings.Contains(err.Error(), "invalid Prometheus URL") {
 			t.Errorf("%s: %v", url, err)
+		}
+	}
+}
+
+func TestPartialResponsesKeepTheirDataAndAreReported(t *testing.T) {
+	partial := strings.Replace(tells(series("etcd-0", "etcd", "0.1")), "{", `{"warnings":["store eu-2 is down"],`, 1)
+	p, err := fleetreport.NewPrometheus(fleetreport.PrometheusOptions{URL: answers(t, map[string]string{"container_cpu": partial}, nil).URL})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, query := range map[string]func([]report.History) error{
+		"Measure": func(all []report.History) error { return p.Measure(t.Context(), "shop-web", &spec, all) },
+		"Used": func(all []report.History) error {
+			return p.Used(t.Context(), "shop-web", now.Add(-2*time.Hour), now, time.Minute, all)
+		},
+	} {
+		all := []report.History{{Component: "etcd"}}
+		err := query(all)
+		if !errors.Is(err, fleetreport.ErrPartial) || !strings.Contains(err.Error(), "store eu-2 is down") || len(all[0].Usage[model.CPU]) != 1 {
+			t.Errorf("%s: got %v with usage %v", name, err, all[0].Usage)
 		}
 	}
 }

@@ -38,7 +38,7 @@ func (r Reader) Saved(ctx context.Context, namespace, name string) (*v1alpha1.Fl
 		}
 	}, where...)
 	if err != nil {
-		return nil, fmt.Errorf("listing FleetReports: %w; is Metapilot installed in this cluster?", err)
+		return nil, ListError("FleetReports", err)
 	}
 	key, err := only(found, name)
 	if err != nil {
@@ -62,9 +62,10 @@ func only(found []client.ObjectKey, name string) (client.ObjectKey, error) {
 		for _, key := range found {
 			all = append(all, key.Namespace)
 		}
-		return client.ObjectKey{}, fmt.Errorf("there is a FleetReport %s in each of the namespaces %s: choose one by -n", name, strings.Join(all, ", "))
+		return client.ObjectKey{}, fmt.Errorf("FleetReport %s exists in namespaces %s; select one with -n", name, strings.Join(all, ", "))
 	case name == Latest:
-		return client.ObjectKey{}, errors.New("there is no FleetReport yet: the cluster-scaler writes them by its --report-schedule; leave out --saved for a new one")
+		return client.ObjectKey{}, errors.New("no FleetReport exists yet; the cluster-scaler creates them on its --report-schedule. " +
+			"Omit --saved to generate a report now")
 	}
-	return client.ObjectKey{}, fmt.Errorf("there is no FleetReport %s: kubectl get fleetreports -A lists all, and --saved latest shows the newest", name)
+	return client.ObjectKey{}, fmt.Errorf("FleetReport %s not found; list them with kubectl get fleetreports -A, or use --saved latest", name)
 }

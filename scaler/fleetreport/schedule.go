@@ -26,9 +26,9 @@ func (o *ScheduleOptions) Check() error {
 	case o.Schedule == "":
 		return nil
 	case strings.Contains(o.Schedule, "="):
-		return fmt.Errorf("--report-schedule %q: give the time zone as --report-time-zone", o.Schedule)
+		return fmt.Errorf("invalid --report-schedule %q: set the time zone with --report-time-zone", o.Schedule)
 	case o.Keep < 1 || o.Keep > mostKept:
-		return fmt.Errorf("--report-keep %d: give a number from 1 to %d; an empty --report-schedule writes no reports", o.Keep, mostKept)
+		return fmt.Errorf("invalid --report-keep %d: must be between 1 and %d; an empty --report-schedule disables reports", o.Keep, mostKept)
 	}
 	_, err := o.parse()
 	return err
@@ -43,7 +43,7 @@ func (o *ScheduleOptions) parse() (cron.Schedule, error) {
 }
 
 // errNever is for a schedule that has not come yet.
-var errNever = errors.New("the schedule has not come within the last five years")
+var errNever = errors.New("the schedule did not trigger in the last five years")
 
 // last is when a schedule has come last, which may be now.
 func last(s cron.Schedule, now time.Time) (time.Time, error) {

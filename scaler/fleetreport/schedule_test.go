@@ -44,11 +44,11 @@ func TestScheduleOptionsThatMakeNoSense(t *testing.T) {
 	}{
 		{ScheduleOptions{Schedule: "0 6 * * *", Keep: 14}, ""},
 		{ScheduleOptions{}, ""},
-		{ScheduleOptions{Schedule: "0 6 * * *"}, "--report-keep 0: give a number from 1 to 366; an empty --report-schedule writes no reports"},
-		{ScheduleOptions{Schedule: "daily", Keep: 14}, "write minute, hour, day of month, month and day of week"},
-		{ScheduleOptions{Schedule: "0 0 30 2 *", Keep: 14}, "never comes: write a day that there is"},
-		{ScheduleOptions{Schedule: "TZ=UTC 0 6 * * *", Keep: 14}, "give the time zone as --report-time-zone"},
-		{ScheduleOptions{Schedule: "0 6 * * *", TimeZone: "Berlin", Keep: 14}, "write a name such as Europe/Berlin"},
+		{ScheduleOptions{Schedule: "0 6 * * *"}, "--report-keep 0: must be between 1 and 366; an empty --report-schedule disables reports"},
+		{ScheduleOptions{Schedule: "daily", Keep: 14}, "use five cron fields"},
+		{ScheduleOptions{Schedule: "0 0 30 2 *", Keep: 14}, "never fires: use a date that exists"},
+		{ScheduleOptions{Schedule: "TZ=UTC 0 6 * * *", Keep: 14}, "set the time zone with --report-time-zone"},
+		{ScheduleOptions{Schedule: "0 6 * * *", TimeZone: "Berlin", Keep: 14}, "use an IANA name such as Europe/Berlin"},
 	} {
 		if err := tc.options.Check(); (err == nil) != (tc.want == "") || err != nil && !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("of %+v it says %v, want %q", tc.options, err, tc.want)

@@ -33,7 +33,8 @@ const (
 )
 
 var written = prometheus.NewCounterVec(prometheus.CounterOpts{
-	Name: "metapilot_scaler_reports_total", Help: "FleetReports that were due, by whether they were written; failed counts tries.",
+	Name: "metapilot_scaler_reports_total",
+	Help: "Attempts to write a scheduled FleetReport, by result (written or failed).",
 }, []string{"result"})
 
 func init() {
@@ -94,7 +95,7 @@ func (w *Writer) look(ctx context.Context) time.Duration {
 		return next
 	case apimeta.IsNoMatchError(err):
 		if !w.missing {
-			ctrl.Log.WithName("report").Info("FleetReports are not installed: no reports are written until they are (charts/metapilot-crds)")
+			ctrl.Log.WithName("report").Info("Skipping reports because the FleetReport CRD is not installed; install the metapilot-crds chart")
 		}
 		w.missing = true
 		return next
@@ -106,10 +107,11 @@ func (w *Writer) look(ctx context.Context) time.Duration {
 // tell people once of each report that could not be written.
 func (w *Writer) tell(due time.Time, err error) {
 	written.WithLabelValues("failed").Inc()
-	ctrl.Log.WithName("report").Error(err, "Writing a FleetReport", "name", nameOf(due))
+	ctrl.Log.WithName("report").Error(err, "Failed to write FleetReport", "name", nameOf(due))
 	if !w.failed.Equal(due) {
 		w.failed = due
-		w.Recorder.Eventf(w.Lease, nil, corev1.EventTypeWarning, "ReportFailed", "Report", "FleetReport %s cannot be written, and is tried again: %.800s", nameOf(due), err.Error())
+		w.Recorder.Eventf(w.Lease, nil, corev1.EventTypeWarning, "ReportFailed", "Report",
+			"Failed to write FleetReport %s, will retry: %.800s", nameOf(due), err.Error())
 	}
 }
 
@@ -120,7 +122,7 @@ func (w *Writer) write(ctx context.Context, due time.Time) error {
 	there := &v1alpha1.FleetReport{}
 	err := w.Live.Get(ctx, client.ObjectKey{Namespace: w.Lease.GetNamespace(), Name: nameOf(due)}, there)
 	if client.IgnoreNotFound(err) != nil {
-		return fmt.Errorf("looking for it: %w", err)
+		return fmt.Errorf("checking for an existing report: %w", err)
 	}
 	if len(there.Status.Summaries) > 0 { // and not only begun
 		return w.prune(ctx)
@@ -132,13 +134,13 @@ func (w *Writer) write(ctx context.Context, due time.Time) error {
 	status := r.Status
 	if there.Name == "" {
 		if err := w.Client.Create(ctx, r, client.FieldOwner(actuator.Owner)); err != nil {
-			return fmt.Errorf("creating it: %w", err)
+			return fmt.Errorf("creating the report: %w", err)
 		}
 		there = r
 	}
 	there.Status = status
 	if err := w.Client.Status().Update(ctx, there, client.FieldOwner(actuator.Owner)); err != nil {
-		return fmt.Errorf("filling it in: %w", err)
+		return fmt.Errorf("updating the report's status: %w", err)
 	}
 	written.WithLabelValues("written").Inc()
 	return w.prune(ctx)
@@ -156,7 +158,8 @@ func (w *Writer) gather(ctx context.Context, due time.Time) (*v1alpha1.FleetRepo
 		return nil, err
 	}
 	if now.Sub(due) > late {
-		r.Status.Unknown = append(r.Status.Unknown, fmt.Sprintf("what would have been done at %s: what is told is that of %s, when this was written", clockTime(due), clockTime(now)))
+		r.Status.Unknown = append(r.Status.Unknown, fmt.Sprintf(
+			"this report was due at %s but written late; pending and blocked changes are as of %s", clockTime(due), clockTime(now)))
 	}
 	r.ObjectMeta = metav1.ObjectMeta{Namespace: w.Lease.GetNamespace(), Name: nameOf(due), Labels: map[string]string{managedBy: actuator.Owner}}
 	return r, nil

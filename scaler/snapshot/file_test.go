@@ -86,7 +86,7 @@ func TestCutOffFileIsRefused(t *testing.T) {
 		if err == nil {
 			t.Fatalf("%d of %d bytes are taken for the whole", n, len(file))
 		}
-		if n > 200 && !strings.Contains(err.Error(), "cut off") {
+		if n > 200 && !strings.Contains(err.Error(), "truncated") {
 			t.Fatalf("%d of %d bytes: %v", n, len(file), err)
 		}
 	}
@@ -121,17 +121,17 @@ func TestBadFiles(t *testing.T) {
 		file []byte
 		want string
 	}{
-		"empty":               {nil, "it is no snapshot: give a file that metapilot snapshot has written"},
-		"of something else":   {[]byte("kind: ConfigMap\n"), "it is no snapshot"},
-		"zipped, not ours":    {zipped(t, "hello\n"), "it is no snapshot"},
-		"zipped JSON":         {zipped(t, `{"kind":"List","version":1}`+"\n"), "it is no snapshot"},
-		"of a later version":  {zipped(t, head(func(h *Header) { h.Version = 2 })), "it has version 2 of the format, and this metapilot reads version 1: take the snapshot again with this metapilot, or replay it with the one that wrote it"},
-		"without steps":       {zipped(t, head(func(h *Header) { h.StepSeconds = 0 })), "its times make no sense"},
-		"of a century":        {zipped(t, head(func(h *Header) { h.To = h.To.AddDate(100, 0, 0) })), "its times make no sense"},
-		"without an end":      {zipped(t, same), "cut off"},
-		"with another end":    {zipped(t, same+`{"end":{"policies":0,"scalers":3}}`+"\n"), "it should have 3 ClusterScalers and 0 ScalingPolicies, and has 0 and 0"},
-		"with a strange line": {zipped(t, same+`{"end":{"policies":0`+"\n"), "the file was changed"},
-		"with a short series": {write3(t, h, policies, scalers), "a/x: cpu of etcd has 11 numbers instead of 12"},
+		"empty":               {nil, "not a snapshot; use a file written by metapilot snapshot"},
+		"of something else":   {[]byte("kind: ConfigMap\n"), "not a snapshot"},
+		"zipped, not ours":    {zipped(t, "hello\n"), "not a snapshot"},
+		"zipped JSON":         {zipped(t, `{"kind":"List","version":1}`+"\n"), "not a snapshot"},
+		"of a later version":  {zipped(t, head(func(h *Header) { h.Version = 2 })), "snapshot format version 2 is not supported, only version 1; take a new snapshot"},
+		"without steps":       {zipped(t, head(func(h *Header) { h.StepSeconds = 0 })), "invalid time range"},
+		"of a century":        {zipped(t, head(func(h *Header) { h.To = h.To.AddDate(100, 0, 0) })), "invalid time range"},
+		"without an end":      {zipped(t, same), "truncated"},
+		"with another end":    {zipped(t, same+`{"end":{"policies":0,"scalers":3}}`+"\n"), "expected 3 ClusterScalers and 0 ScalingPolicies, found 0 and 0"},
+		"with a strange line": {zipped(t, same+`{"end":{"policies":0`+"\n"), "corrupt snapshot"},
+		"with a short series": {write3(t, h, policies, scalers), "a/x: cpu of etcd has 11 values, expected 12"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if _, _, err := readAll(tc.file); err == nil || !strings.Contains(err.Error(), tc.want) {

@@ -12,8 +12,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/scaler"
 	"github.com/metapilot/metapilot/scaler/fleetreport"
+	"github.com/metapilot/metapilot/scaler/internal/target"
 	"github.com/metapilot/metapilot/scaler/report"
 )
 
@@ -44,6 +44,7 @@ type Gatherer struct {
 type Summary struct {
 	Scalers, Components, Unknown int    // components without any usage
 	Why                          string // one of them has none
+	Partial                      int    // ClusterScalers whose usage came from a partial response
 }
 
 // Write takes the snapshot.
@@ -68,15 +69,11 @@ func (g *Gatherer) Write(ctx context.Context, out io.Writer, h Header) (s Summar
 	}, client.InNamespace(g.Namespace))
 	switch {
 	case err != nil:
-		return s, listing("ClusterScalers", err)
+		return s, fleetreport.ListError("ClusterScalers", err)
 	case problem != nil:
 		return s, problem
 	}
 	return s, w.Close()
-}
-
-func listing(what string, err error) error {
-	return fmt.Errorf("listing %s: %w; is Metapilot installed in this cluster?", what, err)
 }
 
 // policies that may reach the ClusterScalers are written first.
@@ -107,7 +104,7 @@ func (g *Gatherer) policies(ctx context.Context, w *Writer) error {
 // list all of a kind in a namespace, or everywhere. Where the kind is not installed there is nothing.
 func (g *Gatherer) list(ctx context.Context, what, namespace string, list client.ObjectList, took func()) error {
 	if err := g.Reader.Each(ctx, list, took, client.InNamespace(namespace)); err != nil && !apimeta.IsNoMatchError(err) {
-		return listing(what, err)
+		return fleetreport.ListError(what, err)
 	}
 	return nil
 }
@@ -136,6 +133,9 @@ func (g *Gatherer) page(ctx context.Context, w *Writer, h *Header, known map[str
 
 func (s *Summary) count(one *Scaler) {
 	s.Scalers++
+	if one.Partial {
+		s.Partial++
+	}
 	for i := range one.Components {
 		if s.Components++; one.Components[i].Unknown != "" {
 			s.Unknown, s.Why = s.Unknown+1, fmt.Sprintf("%s of %s/%s: %s", one.Components[i].Name, one.Namespace, one.Name, one.Components[i].Unknown)
@@ -153,16 +153,18 @@ func (g *Gatherer) scaler(ctx context.Context, h *Header, in *place, at *home, c
 	asked := make([]report.History, len(cs.Status.Components))
 	for i := range cs.Status.Components {
 		c := &cs.Status.Components[i]
-		asked[i] = report.History{Component: c.Name, Container: scaler.PartOf(cs, c.Name).Container}
+		asked[i] = report.History{Component: c.Name, Container: target.PartOf(cs, c.Name).Container}
 		s.Components = append(s.Components, componentOf(h, cs, c, in.past[pastKey{cs.Name, c.Name, c.TargetUID}]))
 	}
 	if g.Usage != nil && at.namespace != "" && len(asked) > 0 {
-		if err := g.Usage.Used(ctx, at.namespace, h.From, h.To, h.Step(), asked); err != nil && !errors.Is(err, fleetreport.ErrNothing) {
-			return nil, fmt.Errorf("usage of %s/%s: %w", s.Namespace, s.Name, err)
+		err := g.Usage.Used(ctx, at.namespace, h.From, h.To, h.Step(), asked)
+		s.Partial = errors.Is(err, fleetreport.ErrPartial)
+		if err != nil && !s.Partial && !errors.Is(err, fleetreport.ErrNothing) {
+			return nil, fmt.Errorf("reading the usage of %s/%s: %w", s.Namespace, s.Name, err)
 		}
 	}
 	for i := range s.Components {
-		g.measure(h, &s.Components[i], profiles[workload{scaler.PartOf(cs, s.Components[i].Name).Kind, s.Components[i].Name}], &asked[i])
+		g.measure(h, &s.Components[i], profiles[workload{target.PartOf(cs, s.Components[i].Name).Kind, s.Components[i].Name}], &asked[i])
 	}
 	return s, ctx.Err()
 }

@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/scaler"
+	"github.com/metapilot/metapilot/scaler/internal/target"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/report"
 )
@@ -32,7 +32,7 @@ func each(workers, n int, do func(int)) {
 
 // componentOf a ClusterScaler, as it is and was.
 func componentOf(h *Header, cs *v1alpha1.ClusterScaler, c *v1alpha1.ScaledComponent, before *past) Component {
-	part := scaler.PartOf(cs, c.Name)
+	part := target.PartOf(cs, c.Name)
 	one := Component{
 		Name: c.Name, Quorum: part.Quorum, Replaced: part.Replaced, GoMemLimit: part.Told, Replicas: c.Replicas, Size: *c.Size.DeepCopy(), Began: *c.Size.DeepCopy(),
 	}
@@ -64,22 +64,22 @@ func (g *Gatherer) measure(h *Header, c *Component, p *profile, asked *report.Hi
 	case g.Usage != nil:
 		c.CPU, c.Memory = stepped(h, asked.Usage[model.CPU], 1), stepped(h, asked.Usage[model.Memory], 1<<20)
 	case p == nil:
-		c.Unknown = "it has no WorkloadProfile, and no Prometheus was asked"
+		c.Unknown = "it has no WorkloadProfile, and no Prometheus URL was given"
 		return
 	default:
 		state := []byte(nil)
 		if state, container = p.stateOf(container); state == nil {
-			c.Unknown = "its WorkloadProfile has no history of its container yet"
+			c.Unknown = "its WorkloadProfile has no checkpoint for the container yet"
 			return
 		}
 		var err error
 		if c.CPU, c.Memory, err = g.Recommender.Remembered(h, state); err != nil {
-			c.Unknown = "the history of its WorkloadProfile cannot be read"
+			c.Unknown = "the checkpoint of its WorkloadProfile is unreadable"
 			return
 		}
 	}
 	if !slices.ContainsFunc(c.Memory, known) || !slices.ContainsFunc(c.CPU, known) {
-		c.Unknown, c.CPU, c.Memory = "nothing was measured of it in that time", nil, nil
+		c.Unknown, c.CPU, c.Memory = "it has no usage samples in this period", nil, nil
 		return
 	}
 	spec, algorithm := &v1alpha1.WorkloadProfileSpec{}, ""

@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/scaler"
+	"github.com/metapilot/metapilot/scaler/internal/target"
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
@@ -108,7 +108,7 @@ func (g *Gatherer) homes(ctx context.Context, known map[string]*place, all []v1a
 	for i := range all {
 		cs := &all[i]
 		namespace := cs.Namespace
-		if tenant := scaler.TenantOf(cs); tenant != "" {
+		if tenant := target.TenantOf(cs); tenant != "" {
 			namespace = known[cs.Namespace].homes[tenant]
 		}
 		if named[namespace] == nil {
@@ -119,7 +119,7 @@ func (g *Gatherer) homes(ctx context.Context, known map[string]*place, all []v1a
 		homes[i] = named[namespace]
 		for j := range cs.Status.Components {
 			name := cs.Status.Components[j].Name
-			homes[i].wanted[workload{scaler.PartOf(cs, name).Kind, name}] = true
+			homes[i].wanted[workload{target.PartOf(cs, name).Kind, name}] = true
 		}
 	}
 	return homes

@@ -20,7 +20,7 @@ type Reader struct {
 	scalers  int
 }
 
-var errForeign = errors.New("it is no snapshot: give a file that metapilot snapshot has written")
+var errForeign = errors.New("not a snapshot; use a file written by metapilot snapshot")
 
 // NewReader reads the header and the policies.
 func NewReader(in io.Reader) (*Reader, error) {
@@ -55,9 +55,11 @@ func NewReader(in io.Reader) (*Reader, error) {
 func (r *Reader) check() error {
 	switch h := &r.Header; {
 	case h.Version != Version:
-		return fmt.Errorf("it has version %d of the format, and this metapilot reads version %d: take the snapshot again with this metapilot, or replay it with the one that wrote it", h.Version, Version)
+		return fmt.Errorf("snapshot format version %d is not supported, only version %d; take a new snapshot, "+
+			"or use the metapilot version that wrote it", h.Version, Version)
 	case h.StepSeconds < 1 || h.AdviceSeconds < h.StepSeconds || h.AdviceSeconds%h.StepSeconds != 0 || h.To.Before(h.From) || h.To.Sub(h.From) > mostTime || h.Steps() > MostSteps:
-		return fmt.Errorf("its times make no sense (%s to %s in steps of %d s): take it again", h.From.Format(time.RFC3339), h.To.Format(time.RFC3339), h.StepSeconds)
+		return fmt.Errorf("invalid time range in the snapshot (%s to %s, step %ds); take a new snapshot",
+			h.From.Format(time.RFC3339), h.To.Format(time.RFC3339), h.StepSeconds)
 	}
 	return nil
 }
@@ -84,9 +86,10 @@ func (r *Reader) Next() (*Scaler, error) {
 		r.scalers++
 		return l.Scaler, r.fits(l.Scaler)
 	case l.End == nil:
-		return nil, fmt.Errorf("line %d after the policies has no ClusterScaler: the file was changed", r.scalers+1)
+		return nil, fmt.Errorf("corrupt snapshot: line %d after the policies is not a ClusterScaler", r.scalers+1)
 	case l.End.Scalers != r.scalers || l.End.Policies != len(r.Policies):
-		return nil, fmt.Errorf("it should have %d ClusterScalers and %d ScalingPolicies, and has %d and %d: the file was changed", l.End.Scalers, l.End.Policies, r.scalers, len(r.Policies))
+		return nil, fmt.Errorf("corrupt snapshot: expected %d ClusterScalers and %d ScalingPolicies, found %d and %d",
+			l.End.Scalers, l.End.Policies, r.scalers, len(r.Policies))
 	}
 	r.ahead = l                                                // whoever asks again is told the same
 	if _, err := r.lines.ReadByte(); !errors.Is(err, io.EOF) { // the checksum comes last
@@ -114,7 +117,8 @@ func (r *Reader) fits(s *Scaler) error {
 			{"advice.memory.target", len(c.Advice.Memory.Target), advice}, {"advice.memory.upper", len(c.Advice.Memory.Upper), advice}, {"advice.memory.peak", len(c.Advice.Memory.Peak), advice},
 		} {
 			if series.have != series.want {
-				return fmt.Errorf("%s/%s: %s of %s has %d numbers instead of %d: the file was changed", s.Namespace, s.Name, series.what, c.Name, series.have, series.want)
+				return fmt.Errorf("corrupt snapshot: %s/%s: %s of %s has %d values, expected %d",
+					s.Namespace, s.Name, series.what, c.Name, series.have, series.want)
 			}
 		}
 	}
@@ -128,7 +132,7 @@ func (r *Reader) next() (*line, error) {
 	}
 	l := &line{}
 	if err := json.Unmarshal(text, l); err != nil {
-		return nil, fmt.Errorf("the file was changed: %w", err)
+		return nil, fmt.Errorf("corrupt snapshot: %w", err)
 	}
 	return l, nil
 }
@@ -145,7 +149,7 @@ func (r *Reader) text() ([]byte, error) {
 			return nil, broken(err)
 		}
 		if len(all) > mostLine {
-			return nil, fmt.Errorf("a line is longer than %d MiB: the file is none of ours", mostLine>>20)
+			return nil, fmt.Errorf("not a snapshot: a line is longer than %d MiB", mostLine>>20)
 		}
 	}
 }
@@ -154,9 +158,9 @@ func (r *Reader) text() ([]byte, error) {
 func broken(err error) error {
 	switch {
 	case err == nil:
-		return errors.New("it goes on after its end: the file was changed")
+		return errors.New("corrupt snapshot: unexpected data after the end marker")
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		return errors.New("it ends in the middle: it was cut off, so copy it or take it again")
+		return errors.New("the snapshot is truncated; copy it again or take a new one")
 	}
-	return fmt.Errorf("it is damaged, so copy it or take it again: %w", err)
+	return fmt.Errorf("corrupt snapshot: %w; copy it again or take a new one", err)
 }

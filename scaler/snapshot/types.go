@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/render"
 )
 
 // Version of the format. It is raised when an older program would read a file wrongly.
@@ -47,6 +48,13 @@ type Scaler struct {
 	Tenant     string                     `json:"tenant,omitempty"` // empty for workloads
 	Spec       v1alpha1.ClusterScalerSpec `json:"spec"`
 	Components []Component                `json:"components,omitempty"`
+	// Partial is set if Prometheus flagged the usage data as incomplete.
+	Partial bool `json:"partial,omitempty"`
+}
+
+// PartialWarning is the warning for a snapshot in which this many ClusterScalers have Partial set.
+func PartialWarning(scalers int) string {
+	return "Prometheus returned partial responses for " + render.Count(scalers, "ClusterScaler") + ", so usage may be understated"
 }
 
 // Component of what a ClusterScaler looks after.
