@@ -1,4 +1,4 @@
-# A pull request for each cell whose bounds keep the autopilot from what its tenants need. Each has one that is open at most.
+# Opens a pull request for each cell whose bounds block scaling, at most one per cell.
 name: proposals
 on:
   schedule: [{cron: "0 6 * * 1"}]
@@ -12,6 +12,7 @@ jobs:
       with: {fetch-depth: 0}
     - uses: actions/setup-go@v5
       with: {go-version: "1.26"}
-    - run: go install github.com/metapilot/metapilot/cmd/metapilot@latest
+    - run: ci/install
+      env: {METAPILOT_VERSION: "${{ vars.METAPILOT_VERSION }}", METAPILOT_MODULE: "${{ vars.METAPILOT_MODULE }}"}
     - run: ci/propose
       env: {GH_TOKEN: "${{ github.token }}"}

@@ -1,4 +1,4 @@
-# What a pull request does to tenants, in one comment that is kept up to date. It needs no access to any cluster.
+# Reports the impact of a pull request on tenants, in one comment that is kept up to date. Needs no cluster access.
 name: report
 on: pull_request
 permissions: {contents: read, pull-requests: write}
@@ -8,14 +8,15 @@ jobs:
     runs-on: ubuntu-latest
     steps:
     - uses: actions/checkout@v4
-      with: {fetch-depth: 2} # the merge, and what it is merged into
+      with: {fetch-depth: 2} # the merge commit and its base
     - uses: actions/setup-go@v5
       with: {go-version: "1.26"}
-    - run: go install github.com/metapilot/metapilot/cmd/metapilot@latest # or take it from your own image
+    - run: ci/install
+      env: {METAPILOT_VERSION: "${{ vars.METAPILOT_VERSION }}", METAPILOT_MODULE: "${{ vars.METAPILOT_MODULE }}"}
     - run: ci/report HEAD^1 HEAD
     - if: ${{ !cancelled() }}
       run: cat report.md >> "$GITHUB_STEP_SUMMARY"
-    - if: ${{ !cancelled() && github.event.pull_request.head.repo.full_name == github.repository }} # a fork's token writes nothing
+    - if: ${{ !cancelled() && github.event.pull_request.head.repo.full_name == github.repository }} # a fork's token is read-only
       run: ci/comment "${{ github.event.number }}" report.md
       env: {GH_TOKEN: "${{ github.token }}"}
     - if: ${{ !cancelled() }}
