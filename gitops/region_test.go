@@ -14,7 +14,7 @@ import (
 func TestNewRegion(t *testing.T) {
 	tree := example(t)
 	n := &NewRegion{Name: "us-1", Environment: "staging", Cells: []NewCell{{Product: "general", Version: "1.35"}}}
-	if _, _, err := n.File(tree); err == nil || !strings.Contains(err.Error(), "there is a region us-1 already") {
+	if _, _, err := n.File(tree); err == nil || !strings.Contains(err.Error(), "region us-1 already exists") {
 		t.Errorf("it is written over: %v", err)
 	}
 	want := string(tree["regions/us-1/region.yaml"].Data)
@@ -35,7 +35,7 @@ func TestNewRegion(t *testing.T) {
 func TestNewRegionRefused(t *testing.T) {
 	for name, n := range map[string]NewRegion{
 		`region "EU 1": a lowercase RFC 1123 label`: {Name: "EU 1", Cells: make([]NewCell, 1)},
-		"a region has at least one product":         {Name: "ap-1"},
+		"a region needs at least one product":         {Name: "ap-1"},
 	} {
 		if _, _, err := n.File(example(t)); err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("got %v, not %s", err, name)
@@ -62,7 +62,7 @@ func TestUsageIsWaitedForOnce(t *testing.T) {
 				map[string]any{"type": "UsageKnown", "status": c.known, "lastTransitionTime": created.Add(c.since).Format(time.RFC3339)},
 			}},
 		}
-		if healthy := evaluated(t, healthOf(t, "us-1-general", "ClusterScaler"), object); healthy != c.healthy {
+		if healthy := evaluated(t, healthOf(t, "us-1-general", "ClusterScaler", "current"), object); healthy != c.healthy {
 			t.Errorf("%s: it is healthy: %v", c.name, healthy)
 		}
 	}
@@ -97,15 +97,28 @@ func TestFailedReleasesAreTriedAgain(t *testing.T) {
 	}
 }
 
+// A tenant stays Ready during a rollout, so Flux has to wait for Reconciling to end.
+func TestTenantHealthDuringARollout(t *testing.T) {
+	inProgress := healthOf(t, "us-1-general", "TenantCluster", "inProgress")
+	for other, want := range map[string]bool{"Reconciling": true, "Available": false} {
+		object := map[string]any{"status": map[string]any{"conditions": []any{
+			map[string]any{"type": "Ready", "status": "True"}, map[string]any{"type": other, "status": "True"},
+		}}}
+		if got := evaluated(t, inProgress, object); got != want {
+			t.Errorf("Ready and %s: in progress is %t, want %t", other, got, want)
+		}
+	}
+}
+
 // healthOf objects of a kind, as a HelmRelease of the example tells Flux.
-func healthOf(t *testing.T, release, kind string) string {
+func healthOf(t *testing.T, release, kind, state string) string {
 	t.Helper()
 	for _, c := range render(t, example(t)).Cells {
 		for _, o := range c.Objects {
 			checks, _, _ := unstructured.NestedSlice(o.Object, "spec", "healthCheckExprs")
 			for _, check := range checks {
 				if m := check.(map[string]any); o.GetName() == release && m["kind"] == kind {
-					return m["current"].(string)
+					return m[state].(string)
 				}
 			}
 		}

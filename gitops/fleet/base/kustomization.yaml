@@ -4,8 +4,8 @@ namespace: flux-system
 resources:
 - metapilot.yaml
 generatorOptions:
-  disableNameSuffixHash: true # regions name them
-  labels: {reconcile.fluxcd.io/watch: Enabled} # a change reaches them at once
+  disableNameSuffixHash: true # regions refer to these ConfigMaps by name
+  labels: {reconcile.fluxcd.io/watch: Enabled} # Flux reconciles the releases when one changes
 configMapGenerator:
 - {name: product-general, files: [values.yaml=products/general.yaml]}
 - {name: product-analytics, files: [values.yaml=products/analytics.yaml]}

@@ -1,4 +1,4 @@
-# The kinds come first, then the programs that know them.
+# The CRDs are installed first, then the controllers.
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
 metadata: {name: metapilot-crds}
@@ -22,6 +22,6 @@ spec:
   targetNamespace: metapilot-system
   storageNamespace: metapilot-system
   install: {remediation: {retries: -1}}
-  upgrade: {remediation: {retries: 1}} # goes back to what worked, and tries once more
+  upgrade: {remediation: {retries: 1}} # roll back, then retry once
   values:
     images: {repository: registry.example.org/metapilot}

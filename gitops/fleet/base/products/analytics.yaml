@@ -1,4 +1,4 @@
-# Clusters for batches of work: many pods that live briefly.
+# Clusters for batch workloads with many short-lived pods.
 labels: {product: analytics}
 defaults:
   preset: medium

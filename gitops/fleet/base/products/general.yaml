@@ -1,4 +1,4 @@
-# Clusters for everybody.
+# General-purpose clusters.
 labels: {product: general}
 defaults:
   preset: small

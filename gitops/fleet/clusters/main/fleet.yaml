@@ -1,4 +1,4 @@
-# What Flux of this meta cluster applies: flux bootstrap ... --path=clusters/main
+# Entry point for Flux in this meta cluster: flux bootstrap ... --path=clusters/main
 apiVersion: kustomize.toolkit.fluxcd.io/v1
 kind: Kustomization
 metadata: {name: base, namespace: flux-system}
@@ -16,6 +16,6 @@ metadata: {name: regions, namespace: flux-system}
 spec:
   dependsOn: [{name: base}]
   sourceRef: {kind: GitRepository, name: flux-system}
-  path: ./regions # or that of one region, where each has a meta cluster of its own
+  path: ./regions # or ./regions/<region>, if each region has its own meta cluster
   interval: 10m
   prune: true

@@ -15,15 +15,19 @@ spec:
   releaseName: general
   targetNamespace: eu-1-general
   storageNamespace: eu-1-general
-  install: {createNamespace: true, remediation: {retries: -1}} # until tenants are ready; they stay between two tries
-  upgrade: {remediation: {retries: 1}} # goes back to what worked, and tries once more when that is healthy
+  install: {createNamespace: true, remediation: {retries: -1}} # retry until tenants are ready; they are kept between attempts
+  upgrade: {remediation: {retries: 1}} # roll back, then retry once
   healthCheckExprs:
-  - {apiVersion: metapilot.io/v1alpha1, kind: TenantCluster, current: "status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')", failed: "status.conditions.exists(c, c.type == 'Stalled' && c.status == 'True')"}
-  # Usage is waited for once. Where it was known after the first minutes, no upgrade fails because the metrics API is away.
+  - apiVersion: metapilot.io/v1alpha1
+    kind: TenantCluster
+    inProgress: "status.conditions.exists(c, c.type == 'Reconciling' && c.status == 'True')"
+    failed: "status.conditions.exists(c, c.type == 'Stalled' && c.status == 'True')"
+    current: "status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')"
+  # Wait for usage metrics only at installation, so that a later metrics API outage does not fail an upgrade.
   - apiVersion: metapilot.io/v1alpha1
     kind: ClusterScaler
     current: "status.conditions.exists(c, c.type == 'UsageKnown' && (c.status == 'True' || timestamp(c.lastTransitionTime) - timestamp(metadata.creationTimestamp) > duration('10m')))"
-  valuesFrom: # what is said below goes before what is said above, and values before all
+  valuesFrom: # later entries override earlier ones, and inline values override all
   - {kind: ConfigMap, name: product-general}
   - {kind: ConfigMap, name: version-1.36}
   - {kind: ConfigMap, name: environment-production}
@@ -33,7 +37,7 @@ spec:
       first: {}
       second: {labels: {tier: gold}, spec: {replicas: 2}}
 ---
-# Lets the scalers act once all of the above is ready. Without this release they decide, and do nothing.
+# Enables autoscaling once the release above is ready. Until then, the ClusterScalers apply no changes.
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
 metadata: {name: eu-1-general-autopilot, namespace: flux-system}
@@ -63,15 +67,19 @@ spec:
   releaseName: analytics
   targetNamespace: eu-1-analytics
   storageNamespace: eu-1-analytics
-  install: {createNamespace: true, remediation: {retries: -1}} # until tenants are ready; they stay between two tries
-  upgrade: {remediation: {retries: 1}} # goes back to what worked, and tries once more when that is healthy
+  install: {createNamespace: true, remediation: {retries: -1}} # retry until tenants are ready; they are kept between attempts
+  upgrade: {remediation: {retries: 1}} # roll back, then retry once
   healthCheckExprs:
-  - {apiVersion: metapilot.io/v1alpha1, kind: TenantCluster, current: "status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')", failed: "status.conditions.exists(c, c.type == 'Stalled' && c.status == 'True')"}
-  # Usage is waited for once. Where it was known after the first minutes, no upgrade fails because the metrics API is away.
+  - apiVersion: metapilot.io/v1alpha1
+    kind: TenantCluster
+    inProgress: "status.conditions.exists(c, c.type == 'Reconciling' && c.status == 'True')"
+    failed: "status.conditions.exists(c, c.type == 'Stalled' && c.status == 'True')"
+    current: "status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')"
+  # Wait for usage metrics only at installation, so that a later metrics API outage does not fail an upgrade.
   - apiVersion: metapilot.io/v1alpha1
     kind: ClusterScaler
     current: "status.conditions.exists(c, c.type == 'UsageKnown' && (c.status == 'True' || timestamp(c.lastTransitionTime) - timestamp(metadata.creationTimestamp) > duration('10m')))"
-  valuesFrom: # what is said below goes before what is said above, and values before all
+  valuesFrom: # later entries override earlier ones, and inline values override all
   - {kind: ConfigMap, name: product-analytics}
   - {kind: ConfigMap, name: version-1.36}
   - {kind: ConfigMap, name: environment-production}
@@ -80,7 +88,7 @@ spec:
     tenants:
       lake: {preset: large}
 ---
-# Lets the scalers act once all of the above is ready. Without this release they decide, and do nothing.
+# Enables autoscaling once the release above is ready. Until then, the ClusterScalers apply no changes.
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
 metadata: {name: eu-1-analytics-autopilot, namespace: flux-system}
