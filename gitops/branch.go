@@ -63,7 +63,7 @@ func (b *Branch) before(ctx context.Context, top string) (string, error) {
 	}
 	commit, message, _ := strings.Cut(string(said), " ")
 	if key, _, _ := strings.Cut(b.Trailer, " "); message != "" && !strings.Contains(message, "\n"+key) {
-		return "", fmt.Errorf("branch %s has commits of somebody else: merge it, or delete it", b.Name)
+		return "", fmt.Errorf("branch %s has commits that metapilot did not create; merge or delete it", b.Name)
 	}
 	return commit, nil
 }

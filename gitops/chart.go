@@ -34,7 +34,7 @@ func (r *repository) chart(folder string) (*chartFolder, error) {
 
 func loadChart(tree fs.FS, folder string) (*chartFolder, error) {
 	if _, err := fs.Stat(tree, path.Join(folder, "Chart.yaml")); err != nil {
-		return nil, fmt.Errorf("there is no chart in %s: write the folder of one, such as ./%s/region", folder, chartsFolder)
+		return nil, fmt.Errorf("no chart found in %s; set the path to a chart directory, such as ./%s/region", folder, chartsFolder)
 	}
 	c := &chartFolder{defaults: layer{place: place{file: folder + "/values.yaml", root: &yamlv3.Node{}}}}
 	ignored, err := ignoredBy(tree, folder)
@@ -102,7 +102,7 @@ var steady = func() template.FuncMap {
 		"genPrivateKey", "genCA", "genCAWithKey", "genSelfSignedCert", "genSelfSignedCertWithKey", "genSignedCert", "genSignedCertWithKey",
 	} {
 		f[name] = func(...any) (string, error) {
-			return "", fmt.Errorf("%s gives something else each time, so that nobody could review it: let a Secret hold it that is made once", name)
+			return "", fmt.Errorf("%s is not deterministic, so its output cannot be reviewed; store the value in a Secret instead", name)
 		}
 	}
 	return f

@@ -49,7 +49,8 @@ func (d *draft) follow(o object) {
 	for _, field := range slices.Sorted(maps.Keys(spec)) {
 		if !slices.Contains(asWritten, field) {
 			where, _ := o.at("spec", field)
-			d.wrong(fmt.Errorf("%s: spec.%s of Kustomization %s is not followed here, so that nobody could review it: say it in the files of ./%s", where, field, o.GetName(), folder))
+			d.wrong(fmt.Errorf("%s: spec.%s of Kustomization %s is not supported, so its effect cannot be reviewed; "+
+				"make the change in the files under ./%s", where, field, o.GetName(), folder))
 		}
 	}
 }
@@ -75,7 +76,8 @@ func spread(drafts []*draft, folder string, clusters []*draft) {
 			continue
 		}
 		if d.on = []string{""}; told && !d.bare() {
-			d.wrong(fmt.Errorf("no Kustomization in %s/*/*.yaml applies %s, so that Flux would take away what it has brought: write one with path: ./%s", clusterFolder, folder, folder))
+			d.wrong(fmt.Errorf("no Kustomization in %s/*/*.yaml applies %s, so Flux would prune its objects; add one with path: ./%s",
+				clusterFolder, folder, folder))
 		}
 	}
 }

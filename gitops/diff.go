@@ -119,7 +119,7 @@ func (c *Change) String() string {
 	if c.New == nil {
 		to = "/dev/null"
 		if c.Old.GetAnnotations()["helm.sh/resource-policy"] == "keep" {
-			to += " (stays in the cluster until somebody deletes it there)"
+			to += " (kept in the cluster until deleted manually)"
 		}
 	}
 	out, err := difflib.GetUnifiedDiffString(difflib.UnifiedDiff{

@@ -80,9 +80,10 @@ func (d *draft) know() {
 			where, _ := o.at("spec", "valuesFrom", strconv.Itoa(i))
 			switch {
 			case kind < last:
-				d.wrong(fmt.Errorf("%s: %s would go before what the %s says: write layers in the order %s", where, name, layerKinds[last], strings.Join(layerKinds, ", ")))
+				d.wrong(fmt.Errorf("%s: %s would override the %s layer; list layers in the order %s",
+					where, name, layerKinds[last], strings.Join(layerKinds, ", ")))
 			case *is[kind] != "" && *is[kind] != says:
-				d.wrong(fmt.Errorf("%s: %s is of another %s than the rest of the cell, which is %s", where, name, layerKinds[kind], *is[kind]))
+				d.wrong(fmt.Errorf("%s: %s does not match the cell's %s, which is %s", where, name, layerKinds[kind], *is[kind]))
 			}
 			last, *is[kind] = kind, says
 		}
@@ -137,7 +138,8 @@ func claim(drafts []*draft) {
 				namespace = ""
 			}
 			if first := taken(owner, d.on, fmt.Sprintf("%s %s/%s", o.GroupVersionKind().GroupKind(), namespace, o.GetName()), d); first != nil {
-				d.wrong(fmt.Errorf("%s %s/%s is in cell %s and in cell %s: take it out of one of them", o.GetKind(), o.GetNamespace(), o.GetName(), first.Name, d.Name))
+				d.wrong(fmt.Errorf("%s %s/%s is defined in both cell %s and cell %s; remove one definition",
+					o.GetKind(), o.GetNamespace(), o.GetName(), first.Name, d.Name))
 			}
 		}
 		if d.Err != nil {
@@ -167,7 +169,8 @@ func apart(drafts []*draft) {
 			key := r.GetStorageNamespace() + "/" + r.GetReleaseName()
 			if other := taken(kept, d.on, key, r); other != nil {
 				where, _ := r.at("spec", "releaseName")
-				d.wrong(fmt.Errorf("%s: HelmReleases %s and %s both keep what they install as the Helm release %s, so that each would replace the other's: write storageNamespace: %s", where, other.Name, r.Name, key, r.GetReleaseNamespace()))
+				d.wrong(fmt.Errorf("%s: HelmReleases %s and %s both use the Helm release %s and would overwrite each other; "+
+					"set storageNamespace: %s", where, other.Name, r.Name, key, r.GetReleaseNamespace()))
 			}
 		}
 	}

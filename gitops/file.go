@@ -27,7 +27,8 @@ func read(tree fs.FS, name string) ([]byte, error) {
 		return nil, err
 	}
 	if info.Size() > largest {
-		return nil, fmt.Errorf("%s has %.1f MiB, and an object in the cluster at most 1: split it, or take out what is no value", name, float64(info.Size())/largest)
+		return nil, fmt.Errorf("%s is %.1f MiB, over the 1 MiB limit for a Kubernetes object; split or shorten it",
+			name, float64(info.Size())/largest)
 	}
 	text, err := fs.ReadFile(tree, name)
 	if err != nil {
@@ -42,7 +43,7 @@ func unfinished(name string, text []byte) error {
 	for l := range bytes.Lines(text) {
 		line++
 		if bytes.HasPrefix(l, []byte("<<<<<<< ")) || bytes.HasPrefix(l, []byte(">>>>>>> ")) {
-			return fmt.Errorf("%s:%d: a merge was not finished here: keep what is right of both sides, and take out the lines with <<<<<<<, ======= and >>>>>>>", name, line)
+			return fmt.Errorf("%s:%d: unresolved merge conflict; resolve it and remove the <<<<<<<, ======= and >>>>>>> lines", name, line)
 		}
 	}
 	return nil
@@ -123,7 +124,7 @@ func parse(name string, text []byte) (all []object, err error) {
 		o := object{&unstructured.Unstructured{}, place{file: name, root: &root}}
 		where, _ := o.at()
 		if json.Unmarshal(raw, &o.Object) != nil || o.GetKind() == "" || o.GetAPIVersion() == "" || o.GetName() == "" {
-			err = errors.Join(err, fmt.Errorf("%s: this is no object: write one with apiVersion, kind and metadata.name", where))
+			err = errors.Join(err, fmt.Errorf("%s: not a Kubernetes object; apiVersion, kind and metadata.name are required", where))
 			continue
 		}
 		all = append(all, o)

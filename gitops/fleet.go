@@ -82,7 +82,7 @@ func Render(tree fs.FS) (*Fleet, error) {
 	r := &repository{tree: tree}
 	for _, folder := range []string{baseFolder, regionsFolder} {
 		if _, err := fs.Stat(tree, folder); err != nil {
-			return nil, fmt.Errorf("this is no repository of a provider, which has %s, %s and %s: %w", baseFolder, regionsFolder, chartsFolder, err)
+			return nil, fmt.Errorf("not a fleet repository (expected directories %s, %s and %s): %w", baseFolder, regionsFolder, chartsFolder, err)
 		}
 	}
 	regions, err := fs.ReadDir(tree, regionsFolder)

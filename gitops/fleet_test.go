@@ -147,7 +147,7 @@ func TestHugeFile(t *testing.T) {
 	tree := example(t)
 	tree["base/products/general.yaml"] = &fstest.MapFile{Data: bytes.Repeat([]byte("#"), 50<<20)}
 	f := render(t, tree)
-	if err := f.Err(); f.Rendered() != 1 || len(f.Cells) != 5 || !strings.Contains(err.Error(), "base/products/general.yaml has 50.0 MiB") {
+	if err := f.Err(); f.Rendered() != 1 || len(f.Cells) != 5 || !strings.Contains(err.Error(), "base/products/general.yaml is 50.0 MiB") {
 		t.Errorf("%d of %d cells are rendered, and the error is %v", f.Rendered(), len(f.Cells), err)
 	}
 }

@@ -40,11 +40,11 @@ func (r *repository) layers(release *release, shared map[string]object) ([]layer
 		config, found := shared[release.GetNamespace()+"/"+ref.Name]
 		switch {
 		case ref.Kind != "ConfigMap" || ref.TargetPath != "":
-			return nil, fmt.Errorf("%s: only whole ConfigMaps are rendered: what is in Secrets or put at a targetPath could not be reviewed", where)
+			return nil, fmt.Errorf("%s: valuesFrom supports only whole ConfigMaps; Secrets and targetPath cannot be reviewed", where)
 		case !found && ref.Optional:
 			continue
 		case !found:
-			return nil, fmt.Errorf("%s: there is no ConfigMap %s: write one of %s", where, ref.Name, alike(ref.Name, release.GetNamespace(), shared))
+			return nil, fmt.Errorf("%s: ConfigMap %s not found; available: %s", where, ref.Name, alike(ref.Name, release.GetNamespace(), shared))
 		}
 		l, err := r.layer(config, ref.GetValuesKey())
 		if err != nil {
@@ -67,7 +67,7 @@ func (r *repository) layer(config object, key string) (layer, error) {
 	text, found, _ := unstructured.NestedString(config.Object, "data", key)
 	where, _ := config.at()
 	if !found {
-		return layer{}, fmt.Errorf("%s: ConfigMap %s has no key %s with values", where, config.GetName(), key)
+		return layer{}, fmt.Errorf("%s: ConfigMap %s has no key %s", where, config.GetName(), key)
 	}
 	l := layer{place: place{file: config.file, root: &yamlv3.Node{}}}
 	if file, generated := r.texts[text]; generated {

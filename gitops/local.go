@@ -26,7 +26,8 @@ func (r *repository) local(file string, seen map[string]bool) error {
 		return located(file, 0, err)
 	}
 	if len(k.Generators)+len(k.Transformers)+len(k.Validators)+len(k.HelmCharts)+len(k.HelmChartInflationGenerator)+len(k.PatchesStrategicMerge)+len(k.PatchesJson6902)+len(k.Bases)+len(k.OpenAPI) > 0 { //nolint:staticcheck // what is deprecated is still done
-		return fmt.Errorf("%s: only resources, components, patches, replacements and generators of ConfigMaps and Secrets are followed here: write it with those", file)
+		return fmt.Errorf("%s: unsupported kustomize feature; use only resources, components, patches, replacements, "+
+			"configMapGenerator and secretGenerator", file)
 	}
 	for _, name := range named(&k) {
 		if err := r.names(file, name, seen); err != nil {
@@ -44,7 +45,7 @@ func (r *repository) names(file, name string, seen map[string]bool) error {
 	}
 	info, err := fs.Stat(r.tree, whole)
 	if err != nil || strings.Contains(name, ":") || strings.Contains(name, "github.com") { // kustomize takes such a name for an address, also if there is a file of it
-		return fmt.Errorf("%s names %s, which is no file of this repository: write one that is", file, name)
+		return fmt.Errorf("%s references %s, which is not a file in this repository; only local files are supported", file, name)
 	}
 	if inner := r.kustomization(whole); info.IsDir() && inner != "" {
 		return r.local(inner, seen)

@@ -33,11 +33,11 @@ func (n *NewRegion) File(tree fs.FS) (name string, text []byte, err error) {
 	name = path.Join(regionsFolder, n.Name, "region.yaml")
 	for _, taken := range []string{path.Dir(name), path.Dir(name) + ".yaml"} {
 		if _, err := fs.Stat(tree, taken); !errors.Is(err, fs.ErrNotExist) {
-			return "", nil, errors.Join(fmt.Errorf("there is a region %s already, in %s: change that, or choose another name", n.Name, taken), err)
+			return "", nil, errors.Join(fmt.Errorf("region %s already exists in %s; edit it or choose another name", n.Name, taken), err)
 		}
 	}
 	if len(n.Cells) == 0 {
-		return "", nil, errors.New("a region has at least one product")
+		return "", nil, errors.New("a region needs at least one product")
 	}
 	for i := range n.Cells {
 		n.Cells[i].Region, n.Cells[i].Environment = n.Name, n.Environment

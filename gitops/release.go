@@ -40,9 +40,11 @@ func releaseOf(o object) (*release, error) {
 	where, _ := o.at("spec")
 	switch {
 	case hr.Spec.Chart == nil || hr.Spec.Chart.Spec.SourceRef.Kind != "GitRepository":
-		return nil, fmt.Errorf("%s: the chart of HelmRelease %s is not in this repository, so that nobody could review it: copy it to %s, and write chart.spec with sourceRef.kind GitRepository", where, hr.Name, chartsFolder)
+		return nil, fmt.Errorf("%s: the chart of HelmRelease %s is not in this repository, so it cannot be reviewed; "+
+			"copy it to %s and set chart.spec.sourceRef.kind to GitRepository", where, hr.Name, chartsFolder)
 	case len(hr.Spec.PostRenderers) > 0 || hr.Spec.CommonMetadata != nil || len(hr.Spec.Chart.Spec.ValuesFiles) > 0:
-		return nil, fmt.Errorf("%s: postRenderers, commonMetadata and valuesFiles are not followed here: say it in values of HelmRelease %s", where, hr.Name)
+		return nil, fmt.Errorf("%s: postRenderers, commonMetadata and valuesFiles are not supported; use the values of HelmRelease %s",
+			where, hr.Name)
 	}
 	return &release{hr, o.place}, nil
 }
@@ -62,7 +64,7 @@ func decode(o object) (*helmv2.HelmRelease, error) {
 	for _, wrong := range strict {
 		if found := unknownField.FindStringSubmatch(wrong.Error()); found != nil {
 			where, _ := o.at(strings.FieldsFunc(found[1], func(r rune) bool { return strings.ContainsRune(".[]", r) })...)
-			err = errors.Join(err, fmt.Errorf("%s: a HelmRelease has no field %s", where, found[1]))
+			err = errors.Join(err, fmt.Errorf("%s: unknown HelmRelease field %s", where, found[1]))
 		}
 	}
 	return hr, err
@@ -133,7 +135,7 @@ func objectsOf(files map[string]string, layers []layer) (all []*unstructured.Uns
 	maps.DeleteFunc(files, func(name, _ string) bool { return strings.HasSuffix(name, "NOTES.txt") })
 	hooks, manifests, err := releaseutil.SortManifests(files, nil, releaseutil.InstallOrder)
 	if err != nil {
-		return nil, fmt.Errorf("what the chart renders is no YAML: %w", err)
+		return nil, fmt.Errorf("the chart renders invalid YAML: %w", err)
 	}
 	for _, h := range hooks {
 		manifests = append(manifests, releaseutil.Manifest{Name: h.Path, Content: h.Manifest})
@@ -155,7 +157,7 @@ func objectOf(m releaseutil.Manifest) (*unstructured.Unstructured, error) {
 		err = o.UnmarshalJSON(raw)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("what %s renders is no object: %w", m.Name, err)
+		return nil, fmt.Errorf("%s does not render a Kubernetes object: %w", m.Name, err)
 	}
 	return o, nil
 }

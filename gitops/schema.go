@@ -21,7 +21,7 @@ const schemaName = "file:///values.schema.json"
 type nowhere struct{}
 
 func (nowhere) Load(url string) (any, error) {
-	return nil, fmt.Errorf("%s is not in the chart's schema, and nothing is fetched here: put it into its $defs", url)
+	return nil, fmt.Errorf("external schema reference %s is not supported; move it into the $defs of the chart's schema", url)
 }
 
 func compile(text []byte) (*jsonschema.Schema, any, error) {
@@ -72,13 +72,14 @@ func (c *chartFolder) says(e *jsonschema.ValidationError, layers []layer) (all [
 	if !ok {
 		says := e.ErrorKind.LocalizedString(message.NewPrinter(language.English))
 		if fromWord(e.ErrorKind) {
-			says += ": YAML reads on, off, yes and no as true or false, unless they stand in quotes"
+			says += "; quote the value, because YAML reads on, off, yes and no as booleans"
 		}
 		return []error{fmt.Errorf("%s: %s: %s", blame(layers, path...), strings.Join(path, "."), says)}
 	}
 	for _, name := range unknown.Properties {
 		whole := append(slices.Clone(path), name)
-		all = append(all, fmt.Errorf("%s: there is no value %s: write one of %s", blame(layers, whole...), strings.Join(whole, "."), strings.Join(c.allowed(e.SchemaURL), ", ")))
+		all = append(all, fmt.Errorf("%s: unknown value %s; valid keys: %s",
+			blame(layers, whole...), strings.Join(whole, "."), strings.Join(c.allowed(e.SchemaURL), ", ")))
 	}
 	return all
 }

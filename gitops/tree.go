@@ -78,7 +78,7 @@ func (t *Tree) archived(ctx context.Context, top, revision string) error {
 	}
 	commit, date, _ := strings.Cut(strings.TrimSpace(string(said)), " ")
 	if t.Time, err = time.Parse(time.RFC3339, date); err != nil {
-		return fmt.Errorf("reading when %s was committed: %w", revision, err)
+		return fmt.Errorf("parsing the commit time of %s: %w", revision, err)
 	}
 	t.Commit = commit
 	packed, err := git(ctx, top, "archive", "--format=zip", "-0", commit)
@@ -100,7 +100,7 @@ func git(ctx context.Context, folder string, args ...string) ([]byte, error) {
 		return nil, fmt.Errorf("git %s in %s: %s", args[0], folder, bytes.TrimSpace(failed.Stderr))
 	}
 	if err != nil {
-		return nil, fmt.Errorf("running git, which reads revisions: %w", err)
+		return nil, fmt.Errorf("running git, which is required to read revisions: %w", err)
 	}
 	return out, nil
 }
@@ -134,7 +134,7 @@ func (l links) Open(name string) (fs.File, error) {
 		}
 		name = next
 	}
-	return nil, &fs.PathError{Op: "open", Path: name, Err: errors.New("links lead in a circle")}
+	return nil, &fs.PathError{Op: "open", Path: name, Err: errors.New("too many levels of symbolic links")}
 }
 
 func (l links) follow(name string) (next string, linked bool) {

@@ -13,7 +13,7 @@ import (
 )
 
 // ErrNoCell is told of a file that has no release of tenants of the namespace.
-var ErrNoCell = errors.New("it has no HelmRelease with tenants of that namespace")
+var ErrNoCell = errors.New("no HelmRelease defines tenants in that namespace")
 
 // Write a proposal into the file of a region, among the policies of the cell that is installed into a namespace. It takes the place of those before it, and has what they had:
 // nobody wants a bound that does its work, and without it all would begin anew.
@@ -27,7 +27,7 @@ func Write(file []byte, namespace string, bounds []Bound, until time.Time) ([]by
 		lines[len(lines)-1] += "\n"
 	}
 	if len(values.Content) == 0 || values.Style&yaml.FlowStyle != 0 {
-		return nil, fmt.Errorf("line %d: write values in lines of their own, so that policies can be added", values.Line)
+		return nil, fmt.Errorf("line %d: values must be a block-style YAML mapping, so that a policy can be added", values.Line)
 	}
 	at, policies := child(values, "policies")
 	first := values.Content[0]
@@ -37,7 +37,7 @@ func Write(file []byte, namespace string, bounds []Bound, until time.Time) ([]by
 		return spliced(lines, first.Line, first.Line, text), nil
 	case policies.Kind != yaml.MappingNode || policies.Style&yaml.FlowStyle != 0:
 		if len(policies.Content) > 0 || policies.Line != at.Line {
-			return nil, fmt.Errorf("line %d: write policies in lines of their own, so that one can be added", at.Line)
+			return nil, fmt.Errorf("line %d: policies must be a block-style YAML mapping, so that a policy can be added", at.Line)
 		}
 		text := indented(at.Column-1, "policies:") + entry(at.Column+1, Name(until), merged(nil, bounds))
 		return spliced(lines, at.Line, at.Line+1, text), nil

@@ -37,7 +37,7 @@ type kind struct {
 var kinds = sync.OnceValues(func() ([]kind, error) {
 	files, err := definitions.ReadDir("kinds")
 	if err != nil {
-		return nil, fmt.Errorf("reading the definitions of kinds: %w", err)
+		return nil, fmt.Errorf("reading the embedded CRDs: %w", err)
 	}
 	all := make([]kind, len(files))
 	for i, f := range files {
@@ -46,7 +46,7 @@ var kinds = sync.OnceValues(func() ([]kind, error) {
 			all[i], err = define(text)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("reading the definition of a kind, %s: %w", f.Name(), err)
+			return nil, fmt.Errorf("reading the embedded CRD %s: %w", f.Name(), err)
 		}
 	}
 	return all, nil
@@ -98,7 +98,7 @@ func names(all []kind) string {
 func (k *kind) check(object map[string]any) (all field.ErrorList) {
 	unknown := pruning.PruneWithOptions(object, k.schema, true, schema.UnknownFieldPathOptions{TrackUnknownFieldPaths: true})
 	for _, path := range unknown {
-		all = append(all, field.Forbidden(field.NewPath(path), "there is no such field: write one of "+strings.Join(k.fieldsBeside(path), ", ")))
+		all = append(all, field.Forbidden(field.NewPath(path), "unknown field; valid fields: "+strings.Join(k.fieldsBeside(path), ", ")))
 	}
 	defaulting.Default(object, k.schema)
 	wrong := validation.ValidateCustomResource(nil, object, k.values)

@@ -35,7 +35,7 @@ func Read(file string, text []byte) ([]*unstructured.Unstructured, error) {
 		}
 	}
 	if len(all) == 0 && len(wrong) == 0 {
-		return nil, fmt.Errorf("%s has no object in it: write a %s", file, names(known))
+		return nil, fmt.Errorf("%s contains no objects; expected a %s", file, names(known))
 	}
 	return all, errors.Join(wrong...)
 }
@@ -94,7 +94,7 @@ func (d Document) read(known []kind) (*unstructured.Unstructured, []error) {
 	}
 	content, ok := value.(map[string]any)
 	if !ok {
-		return nil, []error{problem{lineOf(&root, ""), "this is no object: write a " + names(known)}}
+		return nil, []error{problem{lineOf(&root, ""), "not a Kubernetes object; expected a " + names(known)}}
 	}
 	object := &unstructured.Unstructured{Object: content}
 	if wrong := d.judge(known, object, &root); len(wrong) > 0 {
@@ -113,9 +113,10 @@ func (d Document) judge(known []kind, object *unstructured.Unstructured, root *y
 	}
 	switch {
 	case k == nil:
-		return []error{problem{lineOf(root, "kind"), fmt.Sprintf("%s %s is not read here: write a %s of %s", object.GetAPIVersion(), object.GetKind(), names(known), known[0].version)}}
+		return []error{problem{lineOf(root, "kind"), fmt.Sprintf("unsupported kind %s %s; expected a %s of %s",
+			object.GetAPIVersion(), object.GetKind(), names(known), known[0].version)}}
 	case object.GetName() == "":
-		return []error{problem{lineOf(root, "metadata"), "metadata.name is missing"}}
+		return []error{problem{lineOf(root, "metadata"), "metadata.name is required"}}
 	}
 	var found []problem
 	for _, e := range k.check(object.Object) {
@@ -134,7 +135,7 @@ func says(e *field.Error) string {
 	case e.Type == field.ErrorTypeForbidden:
 		return e.Field + ": " + e.Detail
 	case e.Type == field.ErrorTypeTypeInvalid && e.BadValue == "boolean":
-		return e.Field + ": this is true or false, and should be a text: YAML reads on, off, yes and no so, unless they stand in quotes"
+		return e.Field + ": expected a string, got a boolean; quote the value, because YAML reads on, off, yes and no as booleans"
 	}
 	return e.Error()
 }

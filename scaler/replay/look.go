@@ -150,7 +150,7 @@ func (r *Run) observe() *model.Policy {
 	o, given := &r.o, r.config.Policy(r.o.Now)
 	r.policy = *given
 	r.policy.Causes = false
-	o.Metrics = "no reading of its pods yet"
+	o.Metrics = "no pod metrics yet"
 	seen := false
 	for i := range o.Pods {
 		pod := &o.Pods[i]

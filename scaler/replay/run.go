@@ -54,9 +54,9 @@ func New(c Component, config Config) *Run {
 		Pods: make([]model.Pod, c.Replicas),
 	}
 	if r.o.BySize == (model.BySize{}) {
-		r.o.BySize.Unknown = "the scale of its cluster is not known"
+		r.o.BySize.Unknown = "the cluster size is unknown"
 	}
-	r.o.Profile.Unknown = "there is no WorkloadProfile of it"
+	r.o.Profile.Unknown = "it has no WorkloadProfile"
 	for i := range r.o.Pods {
 		r.o.Pods[i] = model.Pod{Name: c.Name + "-" + strconv.Itoa(i), Node: fmt.Sprint("node-", i), Placed: true, Running: true, Ready: true, Throttled: -1}
 	}

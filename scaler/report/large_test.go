@@ -92,7 +92,7 @@ func TestReportSaysWhereOldRecordsMayBeGone(t *testing.T) {
 				})
 			}
 			unknown := strings.Join(b.Report().Status.Unknown, "; ")
-			if gone := strings.Contains(unknown, "components with which more may have been done"); gone != tc.gone {
+			if gone := strings.Contains(unknown, "components whose applied changes may be undercounted"); gone != tc.gone {
 				t.Errorf("not known are %q", unknown)
 			}
 		})

@@ -8,7 +8,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/record"
 )
 
-// How many records the cluster-scaler keeps of each component, unless its flags or the ClusterScaler say otherwise (docs/reference/clusterscaler.md, records.keep).
+// How many records the cluster-scaler keeps of each component, unless its flags or the ClusterScaler say otherwise (docs/reference/scaling-records.md, records.keep).
 const (
 	keptOfAll   = 25_000 // in the whole fleet, of each component that a tenant has
 	mostKept    = 50

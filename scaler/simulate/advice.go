@@ -34,12 +34,12 @@ func (a *advice) Profile(now time.Time, _ *model.Sample, kills []model.Kill) *mo
 	at := int(now.Sub(a.header.From) / (time.Duration(a.header.AdviceSeconds) * time.Second))
 	switch {
 	case at == 0:
-		a.told.Unknown = "it is known for too short a time"
+		a.told.Unknown = "its history is too short"
 		return &a.told
 	case at == a.at && len(kills) == 0:
 		return &a.told
 	}
-	a.at, a.told.Unknown, a.told.Name, a.told.Algorithm = at, "", "of the past", a.of.Algorithm
+	a.at, a.told.Unknown, a.told.Name, a.told.Algorithm = at, "", "(simulated)", a.of.Algorithm
 	a.recommend(&a.told.CPU, &a.of.CPU, 1)
 	a.recommend(&a.told.Memory, &a.of.Memory, mi)
 	if m := &a.told.Memory; m.Target < a.floor {

@@ -52,12 +52,12 @@ func (c *Change) reach(r *reaches, old, cs *v1alpha1.ClusterScaler) {
 func (c *Change) nobody(r *reaches) (all []string) {
 	for i, n := range r.policies {
 		if p := &c.Policies[i]; n == 0 {
-			all = append(all, fmt.Sprintf("%s reaches no ClusterScaler: look at its namespace and its selector", policy.Name(p)))
+			all = append(all, fmt.Sprintf("%s selects no ClusterScaler; check its namespace and selector", policy.Name(p)))
 		}
 	}
 	for i, n := range r.scalers {
 		if cs := &c.Scalers[i]; n == 0 {
-			all = append(all, fmt.Sprintf("there is no ClusterScaler %s/%s, whose place another one could take: look at its name and its namespace", cs.Namespace, cs.Name))
+			all = append(all, fmt.Sprintf("ClusterScaler %s/%s is not in the snapshot; check its name and namespace", cs.Namespace, cs.Name))
 		}
 	}
 	return all

@@ -38,7 +38,7 @@ type Findings struct {
 // same are not replayed.
 func (s *Simulation) Between(ctx context.Context, r *snapshot.Reader, old, next *Revision, tell func(*Revised)) (*Findings, error) {
 	if r.Steps() == 0 {
-		return nil, errors.New("the snapshot has no time in it: take one with a longer --since")
+		return nil, errors.New("the snapshot covers no time; take one with a longer --since")
 	}
 	others := withoutNamed(policiesIn(r.Policies), slices.Concat(old.Policies, next.Policies))
 	before, after := slices.Concat(others, old.Policies), slices.Concat(others, next.Policies)

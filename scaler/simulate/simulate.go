@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/render"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/replay"
 	"github.com/metapilot/metapilot/scaler/report"
@@ -32,6 +33,7 @@ type outcome struct {
 	components       int
 	ruled, differing int
 	counted          int // components whose number of replicas a policy decides about
+	partial          int // ClusterScalers whose usage came from a partial response
 	differences      []report.ComponentDifference
 	unknown          []string
 	was, wrong       sayings           // what is wrong with the policy that there was, and with the other one
@@ -42,7 +44,7 @@ type outcome struct {
 // Run replays a snapshot by its own policy and with a change of it. The same snapshot and the same change give the same difference.
 func (s *Simulation) Run(ctx context.Context, r *snapshot.Reader, c *Change) (*report.Difference, error) {
 	if r.Steps() == 0 {
-		return nil, errors.New("the snapshot has no time in it: take one with a longer --since")
+		return nil, errors.New("the snapshot covers no time; take one with a longer --since")
 	}
 	d := &report.Difference{From: r.From, To: r.To, Usage: r.Usage}
 	before := policiesIn(r.Policies)
@@ -107,6 +109,9 @@ func replayed[T any](ctx context.Context, workers int, batch []*snapshot.Scaler,
 // one ClusterScaler by both.
 func (s *Simulation) one(h *snapshot.Header, of *snapshot.Scaler, c *Change, before, after []v1alpha1.ScalingPolicy) outcome {
 	o := outcome{reaches: reaches{make([]int, len(c.Policies)), make([]int, len(c.Scalers))}, downs: map[time.Time]int{}}
+	if of.Partial {
+		o.partial = 1
+	}
 	old := scalerIn(of)
 	next := c.scaler(old)
 	c.reach(&o.reaches, old, next)
@@ -156,6 +161,7 @@ func (o *outcome) add(other *outcome) {
 	o.new.Add(&other.new)
 	o.components, o.ruled, o.differing = o.components+other.components, o.ruled+other.ruled, o.differing+other.differing
 	o.counted += other.counted
+	o.partial += other.partial
 	o.was.add(other.was.says...)
 	o.wrong.add(other.wrong.says...)
 	o.unplayed.add(other.unplayed.says...)
@@ -170,11 +176,11 @@ func (s *Simulation) conclude(d *report.Difference, c *Change, sum *outcome) err
 	nobody := c.nobody(&sum.reaches)
 	switch {
 	case len(nobody) > 0 && len(nobody) == len(c.Policies)+len(c.Scalers):
-		return fmt.Errorf("the new policy is for nobody in the snapshot: %s", strings.Join(nobody, "; "))
+		return fmt.Errorf("the new policy applies to nothing in the snapshot: %s", strings.Join(nobody, "; "))
 	case sum.components == 0 && len(sum.unknown) > 0:
-		return fmt.Errorf("of none of %d components the usage is known; of %s", len(sum.unknown), sum.unknown[0])
+		return fmt.Errorf("no usage data for any component (%d in total); for example, %s", len(sum.unknown), sum.unknown[0])
 	case sum.components == 0:
-		return errors.New("the snapshot has no component of which anything is known")
+		return errors.New("the snapshot contains no components")
 	}
 	d.Wrong, d.Unplayed = sum.wrong.since(&sum.was, max(s.Top, 1)), sum.unplayed.since(&sayings{}, max(s.Top, 1))
 	d.Components, d.Ruled, d.Differing = sum.components, sum.ruled, sum.differing
@@ -183,13 +189,18 @@ func (s *Simulation) conclude(d *report.Difference, c *Change, sum *outcome) err
 	top := min(max(s.Top, 0), len(sum.differences))
 	d.Riskiest, d.More = sum.differences[:top:top], len(sum.differences)-top
 	if n := len(sum.unknown); n > 0 {
-		d.Unknown = append(d.Unknown, fmt.Sprintf("what %d more of its components have used, so that they are in no sum: %s", n, sum.unknown[0]))
+		d.Unknown = append(d.Unknown, fmt.Sprintf("%s without usage data excluded from the totals; for example, %s",
+			render.Count(n, "component"), sum.unknown[0]))
 	}
 	if unseen := sum.old.Unseen; unseen > 0 {
-		d.Unknown = append(d.Unknown, fmt.Sprintf("what was used in %.1f%% of the time", 100*unseen.Hours()/sum.old.Time.Hours()))
+		d.Unknown = append(d.Unknown, fmt.Sprintf("usage data is missing for %.1f%% of the time", 100*unseen.Hours()/sum.old.Time.Hours()))
 	}
 	if sum.counted > 0 {
-		d.Unknown = append(d.Unknown, fmt.Sprintf("what more or fewer replicas would have used: %d components are replayed with as many as they have, although a policy decides about that", sum.counted))
+		d.Unknown = append(d.Unknown, "replica autoscaling is not simulated; the current replica count was used for "+
+			render.Count(sum.counted, "component"))
+	}
+	if sum.partial > 0 {
+		d.Unknown = append(d.Unknown, snapshot.PartialWarning(sum.partial))
 	}
 	d.Unknown = append(d.Unknown, nobody...)
 	return nil

@@ -14,10 +14,10 @@ import (
 
 // unplayed are the fields of a component's policy that a replay does not follow, and what it does instead.
 var unplayed = [...]struct{ field, instead string }{
-	{"sources.probe.enabled", "in a replay all tenants answer their probes"},
-	{"estimators.size.enabled", "a snapshot does not know how large the tenants' clusters are"},
-	{"replicas", "in a replay there are as many pods as there were"},
-	{"causes.enabled", "in a replay nobody looks for root causes"},
+	{"sources.probe.enabled", "all probes are assumed to succeed"},
+	{"estimators.size.enabled", "snapshots do not record cluster size"},
+	{"replicas", "the recorded replica count is used"},
+	{"causes.enabled", "root-cause analysis does not run in a simulation"},
 }
 
 // unplayedOf a component are those that the other policy changes.
@@ -25,7 +25,7 @@ func unplayedOf(component string, before, after *policy.Layers) (says []string) 
 	was, is := before.Of(component), after.Of(component)
 	for _, u := range unplayed {
 		if a, b := was.Value(u.field), is.Value(u.field); a.Value != b.Value {
-			says = append(says, fmt.Sprintf("what %s %s in place of %s would do (%s): %s", u.field, b.Value, a.Value, b.From, u.instead))
+			says = append(says, fmt.Sprintf("changing %s from %s to %s (%s) is not simulated: %s", u.field, a.Value, b.Value, b.From, u.instead))
 		}
 	}
 	return says
@@ -35,7 +35,7 @@ func unplayedOf(component string, before, after *policy.Layers) (says []string) 
 func unplayedPause(from time.Time, before, after *policy.Layers) (says []string) {
 	for _, l := range [...]*policy.Layers{before, after} {
 		if p := l.Of(""); p.Paused != "" && (p.PausedUntil.IsZero() || p.PausedUntil.After(from)) {
-			return []string{"what pauses would do: nobody knows when they began, so in a replay there are none"}
+			return []string{"pauses are not simulated, because their start times are not recorded"}
 		}
 	}
 	return nil
@@ -48,7 +48,8 @@ func unplayedFleet(before, after []v1alpha1.ScalingPolicy, downs map[time.Time]i
 	was, is := fleet.Defaults().With(&old), fleet.Defaults().With(&next)
 	made := ""
 	if downs != nil {
-		made = fmt.Sprintf("; it allows %d within %s, and up to %d were made in that time", is.Fleet.Downs.Count, policy.Short(is.Fleet.Downs.Within), most(downs, is.Fleet.Downs.Within))
+		made = fmt.Sprintf("; the budget is %d scale-downs per %s, and the simulation made up to %d",
+			is.Fleet.Downs.Count, policy.Short(is.Fleet.Downs.Within), most(downs, is.Fleet.Downs.Within))
 	}
 	for _, one := range [...]struct {
 		field   string
@@ -64,7 +65,8 @@ func unplayedFleet(before, after []v1alpha1.ScalingPolicy, downs map[time.Time]i
 		{"groups", !reflect.DeepEqual(old.Groups, next.Groups), ""},
 	} {
 		if one.changed {
-			says = append(says, fmt.Sprintf("what fleet.%s would do (%s): in a replay each component has its turn as soon as it wants it%s", one.field, from, one.known))
+			says = append(says, fmt.Sprintf("the change to fleet.%s (%s) is not simulated: fleet budgets are ignored%s",
+				one.field, from, one.known))
 		}
 	}
 	return says

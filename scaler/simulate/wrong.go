@@ -32,7 +32,7 @@ func (s *sayings) since(before *sayings, most int) []string {
 	var now, old []string
 	for _, one := range s.says {
 		if before.known[one] {
-			old = append(old, one+" (so it was before)")
+			old = append(old, one+" (also in the old policy)")
 		} else {
 			now = append(now, one)
 		}

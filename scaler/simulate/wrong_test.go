@@ -11,7 +11,7 @@ func TestNoMoreIsSaidThanPeopleRead(t *testing.T) {
 	before.add("b")
 	now.add("a", "b", "c", "a", "d")
 	for most, want := range map[int][]string{
-		2: {"a", "c", "and 2 more"}, 4: {"a", "c", "d", "b (so it was before)"}, 9: {"a", "c", "d", "b (so it was before)"},
+		2: {"a", "c", "and 2 more"}, 4: {"a", "c", "d", "b (also in the old policy)"}, 9: {"a", "c", "d", "b (also in the old policy)"},
 	} {
 		if got := now.since(&before, most); !slices.Equal(got, want) {
 			t.Errorf("of %d it says %q, want %q", most, got, want)
