@@ -86,7 +86,7 @@ var commands = map[string]func(*testing.T, *world, *datadriven.TestData) string{
 	// wishes: what proposals rest on, and why some do not come.
 	"wishes": func(t *testing.T, w *world, _ *datadriven.TestData) string {
 		var out strings.Builder
-		wishes, _, err := Wishes(t.Context(), w.cells["new"], w.config())
+		wishes, _, err := BlockingBounds(t.Context(), w.cells["new"], w.config())
 		for _, cell := range sortedKeys(wishes) {
 			for _, b := range wishes[cell] {
 				fmt.Fprintf(&out, "%s: %s\n", cell, b.String())
@@ -112,7 +112,7 @@ func (w *world) config() *Config {
 func (w *world) report(t *testing.T) *report.Report {
 	r := &report.Report{Old: report.Revision{Name: "old"}, New: report.Revision{Name: "new"}, Expected: len(w.cells["new"]), Rendered: len(w.cells["new"])}
 	r.Fleet.Node = report.Amounts{MilliCPU: 16000, Bytes: 64 << 30}
-	must(t, Of(t.Context(), w.cells["old"], w.cells["new"], w.config(), r))
+	must(t, Compare(t.Context(), w.cells["old"], w.cells["new"], w.config(), r))
 	r.Sort()
 	return r
 }

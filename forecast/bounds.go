@@ -1,0 +1,141 @@
+package forecast
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/metapilot/metapilot/gitops"
+	"github.com/metapilot/metapilot/gitops/proposal"
+	"github.com/metapilot/metapilot/scaler/simulate"
+	"github.com/metapilot/metapilot/scaler/snapshot"
+)
+
+// BlockingBounds returns, by cell, the policy bounds that keep components from their desired sizes. Skipped explains
+// the blocking bounds that a policy for the whole cell cannot change. If some snapshots are unusable, it returns the
+// results of the others together with the error.
+func BlockingBounds(ctx context.Context, cells []gitops.Cell, c *Config) (bounds map[string][]proposal.Bound, skipped []string, err error) {
+	current, _, _, err := buildInventories(cells, cells)
+	if err != nil {
+		return nil, nil, err
+	}
+	search := newBoundSearch(c, &current.Revision, cells)
+	files, err := c.listSnapshots(search.regions)
+	if err != nil {
+		return nil, nil, err
+	}
+	if len(files) == 0 {
+		return nil, nil, fmt.Errorf("no snapshots found in %s; run metapilot snapshot -o %s",
+			c.Folder, path.Join(c.Folder, "<region>"+snapshotExtension))
+	}
+	for _, file := range files {
+		if fileErr := search.replay(ctx, &file); fileErr != nil {
+			err = errors.Join(err, fmt.Errorf("%s: %w", path.Join(c.Folder, file.name), fileErr))
+		}
+	}
+	search.skipMixedBounds()
+	return search.blocking, search.skipped, err
+}
+
+// boundSearch is the state of one call of BlockingBounds.
+type boundSearch struct {
+	*Config
+	revision      *simulate.Revision
+	regions       map[string]string // By namespace.
+	cells         map[string]string // Names of the cells that render, by namespace.
+	brokenRegions []string          // Regions with a cell that fails to render.
+	values        map[boundKey]map[int64]bool
+	blocking      map[string][]proposal.Bound // By cell.
+	skipped       []string
+}
+
+// boundKey identifies one bound, such as the maximum memory of etcd, across the tenants of a cell.
+type boundKey struct{ cell, component, which, resource string }
+
+func newBoundSearch(c *Config, revision *simulate.Revision, cells []gitops.Cell) *boundSearch {
+	s := &boundSearch{
+		Config: c, revision: revision, regions: regionsByNamespace(cells),
+		cells: map[string]string{}, values: map[boundKey]map[int64]bool{}, blocking: map[string][]proposal.Bound{},
+	}
+	for i := range cells {
+		if cells[i].Err != nil {
+			s.brokenRegions = append(s.brokenRegions, cells[i].Region)
+		} else if cells[i].Region != "" {
+			s.cells[cells[i].Namespace] = cells[i].Name
+		}
+	}
+	return s
+}
+
+// replay collects the bounds of one snapshot. Proposals are made unattended, so a stale snapshot is an error here.
+func (s *boundSearch) replay(ctx context.Context, file *snapshotFile) error {
+	in, err := s.Snapshots.Open(file.name)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	r, err := snapshot.NewReader(in)
+	if err != nil {
+		return err
+	}
+	if err := s.checkAge(&r.Header); err != nil {
+		return err
+	}
+	matched, unmatched := false, ""
+	err = s.Simulation.Bounds(ctx, r, s.revision, func(b *simulate.Bound) {
+		if region, inGit := s.regions[b.Namespace]; inGit && file.covers(region) {
+			matched = true
+			s.add(b)
+		} else {
+			unmatched = b.Namespace + "/" + b.Scaler
+		}
+	})
+	// The tenants of a broken region are unknown, so its snapshot cannot be expected to match.
+	if err == nil && !matched && !slices.ContainsFunc(s.brokenRegions, file.covers) {
+		return file.mismatchError(unmatched)
+	}
+	return err
+}
+
+func (s *boundSearch) add(b *simulate.Bound) {
+	cell, blocks := s.cells[b.Namespace], b.Wants != 0
+	if cell == "" {
+		return
+	}
+	if strings.HasPrefix(b.From, "ClusterScaler ") { // Its own spec takes precedence over any policy.
+		if blocks {
+			s.skipped = append(s.skipped, fmt.Sprintf("%s of %s/%s is blocked by bounds.%s.%s of its own ClusterScaler; change it there",
+				b.Component, b.Namespace, b.Scaler, b.Which, b.Resource))
+		}
+		return
+	}
+	key := boundKey{cell, b.Component, b.Which, string(b.Resource)}
+	if s.values[key] == nil {
+		s.values[key] = map[int64]bool{}
+	}
+	s.values[key][b.Has] = true
+	if blocks {
+		s.blocking[cell] = append(s.blocking[cell],
+			proposal.Bound{Component: b.Component, Which: b.Which, Resource: string(b.Resource), Has: b.Has, Wants: b.Wants})
+	}
+}
+
+// skipMixedBounds drops bounds whose value differs between the tenants of a cell. A proposal applies to all of them,
+// so it would overwrite the differences.
+func (s *boundSearch) skipMixedBounds() {
+	for _, cell := range slices.Sorted(maps.Keys(s.blocking)) {
+		s.blocking[cell] = slices.DeleteFunc(s.blocking[cell], func(b proposal.Bound) bool {
+			mixed := len(s.values[boundKey{cell, b.Component, b.Which, b.Resource}]) > 1
+			if mixed {
+				s.skipped = append(s.skipped, fmt.Sprintf(
+					"%s: %s is blocked by bounds.%s.%s, which differs between the cell's tenants; edit the policy that sets it",
+					cell, b.Component, b.Which, b.Resource))
+			}
+			return mixed
+		})
+	}
+}

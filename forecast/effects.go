@@ -1,0 +1,104 @@
+package forecast
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/gitops/report"
+	"github.com/metapilot/metapilot/scaler/model"
+	"github.com/metapilot/metapilot/scaler/plan"
+	scalerreport "github.com/metapilot/metapilot/scaler/report"
+	"github.com/metapilot/metapilot/scaler/simulate"
+)
+
+// transientGuards only delay a change, so a report does not list them as blocking.
+var transientGuards = []string{"tolerance", "cooldown", "step", "under-way", "watch", "missing-data"}
+
+// toleratedCPUShortage is the extra time above the CPU request that is not reported, in seconds: 1% of a week.
+const toleratedCPUShortage = 6000
+
+// scalerEffects converts the replay of one ClusterScaler to effects on its components.
+func scalerEffects(replayed *simulate.Revised, sizes map[string]componentSize) (effects []report.Effect) {
+	if replayed.Abandoned {
+		effects = append(effects, report.Effect{Kind: report.Abandoned, Says: "its ClusterScaler is removed"})
+	}
+	for i := range replayed.Ruled {
+		d := &replayed.Ruled[i]
+		blocked := ""
+		if !replayed.Abandoned {
+			blocked = newlyBlocked(d)
+		}
+		if effect, affected := componentEffect(d, sizes[d.Component].pods, blocked); affected {
+			effects = append(effects, effect)
+		}
+	}
+	return effects
+}
+
+// componentEffect returns the riskiest effect on a component. Blocked describes its newly blocked change, if any.
+func componentEffect(d *scalerreport.ComponentDifference, pods int, blocked string) (e report.Effect, affected bool) {
+	old, next := plan.SizeOf(d.Old.To), plan.SizeOf(d.New.To)
+	perPod := report.Amounts{MilliCPU: next.Requests.CPU - old.Requests.CPU, Bytes: next.Requests.Memory - old.Requests.Memory}
+	reasons := slices.Clone(d.Risks)
+	if blocked != "" {
+		reasons = append(reasons, blocked)
+	}
+	e = report.Effect{
+		Component: d.Component, Old: formatSize(old), New: formatSize(next),
+		Adds: perPod.Times(int64(pods)), Says: strings.Join(reasons, "; "),
+	}
+	switch {
+	case d.New.Restarts > d.Old.Restarts:
+		e.Kind, e.Pods = report.Restarted, pods
+	case underProvisioned(d):
+		e.Kind = report.Starved
+	case blocked != "":
+		e.Kind = report.Held
+	case old == next:
+		return e, false
+	case isScaleUp(old, next):
+		e.Kind = report.Grown
+	default:
+		e.Kind = report.Shrunk
+	}
+	return e, true
+}
+
+// underProvisioned reports whether the new revision causes more OOM kills, rollbacks or CPU shortage.
+func underProvisioned(d *scalerreport.ComponentDifference) bool {
+	return d.New.Kills > d.Old.Kills || d.New.Regrets > d.Old.Regrets ||
+		d.New.ShortCPUSeconds-d.Old.ShortCPUSeconds > toleratedCPUShortage
+}
+
+// newlyBlocked describes a change that a guard blocks at the end of the replay, but only under the new revision.
+func newlyBlocked(d *scalerreport.ComponentDifference) string {
+	blocked := d.New.Held
+	if blocked == nil || slices.Contains(transientGuards, blocked.Guard) || d.Old.Held != nil && d.Old.Held.Guard == blocked.Guard {
+		return ""
+	}
+	message := fmt.Sprintf("%s (guard %s)", blocked.Says, blocked.Guard)
+	desired := formatSize(plan.SizeOf(blocked.Wants))
+	if blocked.Wants != (v1alpha1.Size{}) && desired != formatSize(plan.SizeOf(d.New.To)) {
+		return "desired " + desired + ": " + message
+	}
+	return message
+}
+
+// isScaleUp nets CPU against memory, with one core equal to 4 GiB.
+func isScaleUp(old, next model.Size) bool {
+	millicores := next.Steered(model.CPU) - old.Steered(model.CPU)
+	return millicores+(next.Steered(model.Memory)-old.Steered(model.Memory))>>22 > 0
+}
+
+// formatSize shows the amounts that the cluster-scaler controls.
+func formatSize(s model.Size) string {
+	var parts []string
+	for _, r := range [...]model.Resource{model.CPU, model.Memory} {
+		if amount := s.Steered(r); amount > 0 {
+			parts = append(parts, string(r)+" "+model.Short(r, amount))
+		}
+	}
+	return strings.Join(parts, ", ")
+}

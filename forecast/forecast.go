@@ -1,0 +1,151 @@
+package forecast
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"strings"
+	"time"
+
+	"github.com/metapilot/metapilot/gitops"
+	"github.com/metapilot/metapilot/gitops/proposal"
+	"github.com/metapilot/metapilot/gitops/report"
+	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/scaler/simulate"
+)
+
+// Config holds the inputs of a forecast other than the repository.
+type Config struct {
+	// Snapshots contains <region>.snapshot files. A snapshot with any other name covers all regions that have none of
+	// their own. It is nil if there are no snapshots.
+	Snapshots fs.FS
+	// Folder is the path of Snapshots, for messages.
+	Folder string
+	// At is the commit time of the change, or zero if it is not committed.
+	At time.Time
+	// Stale is how long before At a snapshot may end without being reported as stale.
+	Stale      time.Duration
+	Simulation simulate.Simulation
+}
+
+// Compare adds the effects of changing the old cells to the next ones to the report.
+func Compare(ctx context.Context, old, next []gitops.Cell, c *Config, r *report.Report) error {
+	old, next = comparableCells(old, next, r)
+	before, after, retained, rejected := buildInventories(old, next)
+	if before == nil {
+		return rejected
+	}
+	r.Red = append(r.Red, errorMessages(rejected)...)
+	if len(retained) > 0 {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("%s removed from Git will keep running until deleted with kubectl: %s",
+			render.Count(len(retained), "tenant"), abbreviate(retained)))
+	}
+	r.Warnings = append(r.Warnings, expiredProposals(after, c.At)...)
+	f := &comparison{
+		Config: c, report: r, before: before, after: after, regions: regionsByNamespace(old, next),
+		sizes: map[objectKey]map[string]componentSize{}, inSnapshot: map[objectKey]bool{},
+	}
+	if err := f.replaySnapshots(ctx); err != nil {
+		return err
+	}
+	f.compareTenants()
+	return nil
+}
+
+// comparison is the state of one call of Compare.
+type comparison struct {
+	*Config
+	report        *report.Report
+	before, after *inventory
+	regions       map[string]string                      // By namespace.
+	sizes         map[objectKey]map[string]componentSize // From snapshots, by tenant and component.
+	inSnapshot    map[objectKey]bool                     // ClusterScalers that a snapshot contains.
+}
+
+// componentSize is the current size of a component.
+type componentSize struct {
+	podRequests report.Amounts
+	pods        int
+}
+
+func expiredProposals(in *inventory, now time.Time) (warnings []string) {
+	for i := range in.Policies {
+		p := &in.Policies[i]
+		if until, proposed := proposal.Until(p.Name); proposed && !now.Before(until) {
+			warnings = append(warnings, fmt.Sprintf(
+				"proposed ScalingPolicy %s/%s expired on %s but still applies; remove it, or rename it to keep its bounds",
+				p.Namespace, p.Name, until.Format(time.DateOnly)))
+		}
+	}
+	return warnings
+}
+
+// comparableCells treats a cell that fails to render in either revision as unchanged, because its effects are unknown.
+func comparableCells(old, next []gitops.Cell, r *report.Report) (before, after []gitops.Cell) {
+	for i := range old {
+		before = append(before, old[i])
+		if renderError(next, old[i].Name) != nil {
+			after = append(after, old[i])
+		}
+	}
+	for i := range next {
+		if next[i].Err != nil {
+			continue
+		}
+		after = append(after, next[i])
+		if err := renderError(old, next[i].Name); err != nil {
+			before = append(before, next[i])
+			r.Unknown = append(r.Unknown, fmt.Sprintf("changes in cell %s are unknown, because its old revision fails to render: %s",
+				next[i].Name, errorMessages(err)[0]))
+		}
+	}
+	return before, after
+}
+
+// renderError returns the error of the named cell. An unreadable region or base is one cell, named after its folder.
+func renderError(cells []gitops.Cell, name string) error {
+	folder, _, _ := strings.Cut(name, "/")
+	for i := range cells {
+		if cells[i].Err != nil && (cells[i].Name == name || cells[i].Name == folder) {
+			return cells[i].Err
+		}
+	}
+	return nil
+}
+
+func regionsByNamespace(revisions ...[]gitops.Cell) map[string]string {
+	regions := map[string]string{}
+	for _, cells := range revisions {
+		for i := range cells {
+			if cells[i].Region != "" {
+				regions[cells[i].Namespace] = cells[i].Region
+			}
+		}
+	}
+	return regions
+}
+
+// errorMessages returns one message for each of the joined errors.
+func errorMessages(err error) (messages []string) {
+	var joined interface{ Unwrap() []error }
+	switch {
+	case err == nil:
+		return nil
+	case !errors.As(err, &joined):
+		return []string{err.Error()}
+	}
+	for _, inner := range joined.Unwrap() {
+		messages = append(messages, errorMessages(inner)...)
+	}
+	return messages
+}
+
+// abbreviate lists the first few names and counts the rest.
+func abbreviate(names []string) string {
+	const shown = 3
+	if len(names) > shown {
+		return strings.Join(names[:shown], ", ") + " " + render.More(len(names)-shown)
+	}
+	return strings.Join(names, ", ")
+}

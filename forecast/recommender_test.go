@@ -1,0 +1,173 @@
+package forecast
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+	"testing"
+	"testing/fstest"
+	"time"
+
+	"github.com/cockroachdb/datadriven"
+	"sigs.k8s.io/yaml"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/gitops/report"
+	"github.com/metapilot/metapilot/recommender/estimator"
+	learned "github.com/metapilot/metapilot/recommender/model"
+	"github.com/metapilot/metapilot/scaler/snapshot"
+)
+
+func weekHeader() *snapshot.Header {
+	return &snapshot.Header{From: monday, To: monday.Add(7 * 24 * time.Hour), StepSeconds: 300, AdviceSeconds: 1800}
+}
+
+// A week of one container, as snapshots have it.
+func BenchmarkAdvise(b *testing.B) {
+	h := weekHeader()
+	cpu, memory := make([]int32, h.Steps()), make([]int32, h.Steps())
+	for i := range cpu {
+		cpu[i], memory[i] = int32(100+i%288), int32(300+i%288)
+	}
+	for _, name := range estimator.Names() {
+		b.Run(name, func(b *testing.B) {
+			for b.Loop() {
+				Recommender{}.Advise(h, "etcd", &v1alpha1.WorkloadProfileSpec{}, name, cpu, memory)
+			}
+		})
+	}
+}
+
+func TestLongStepsKeepShortPeaks(t *testing.T) {
+	c := learned.NewContainer()
+	for i := range 14 {
+		at, used := monday.Add(time.Duration(i)*learned.Slot), 128.0
+		if i == 3 {
+			used = 1024
+		}
+		c.Add(at, learned.Memory, learned.Sample{Replica: "x", At: at, Amount: used * mi})
+	}
+	got := resample(&snapshot.Header{From: monday, To: monday.Add(time.Hour), StepSeconds: 1800}, c, learned.Memory)
+	if got[0] < 1024 || slices.Max(got[1:]) > 140 {
+		t.Errorf("the half hours used %v MiB, want about 1024 and 128", got)
+	}
+}
+
+// steadyComponent is oversized: it uses 1 core and 400 MiB of its 2 cores and 16 GiB.
+func steadyComponent(h *snapshot.Header, bounds ...v1alpha1.ContainerBounds) snapshot.Component {
+	size := v1alpha1.Size{
+		Requests: v1alpha1.Quantities{CPU: quantity("2"), Memory: quantity("16Gi")},
+		Limits:   v1alpha1.Quantities{Memory: quantity("16Gi")},
+	}
+	c := snapshot.Component{Name: "kube-scheduler", Replicas: 1, Size: size, Began: size}
+	c.CPU, c.Memory = slices.Repeat([]int32{1000}, h.Steps()), slices.Repeat([]int32{400}, h.Steps())
+	c.Advice = Recommender{}.Advise(h, c.Name, &v1alpha1.WorkloadProfileSpec{Containers: bounds}, "peak-trend", c.CPU, c.Memory)
+	return c
+}
+
+func TestAdviceHonoursMemoryPerCore(t *testing.T) {
+	for name, tc := range map[string]struct {
+		bounds                 string
+		minPerCore, maxPerCore float64 // In MiB.
+	}{
+		"no bounds":        {"name: kube-scheduler", 300, 500},
+		"minimum":          {"{name: kube-scheduler, memoryPerCore: {min: 4Gi}}", 4096, 4600},
+		"maximum":          {"{name: kube-scheduler, memoryPerCore: {max: 128Mi}}", 110, 128},
+		"wildcard":         {"{name: '*', memoryPerCore: {min: 4Gi}}", 4096, 4600},
+		"other container":  {"{name: sidecar, memoryPerCore: {min: 4Gi}}", 300, 500},
+		"max memory binds": {"{name: '*', max: {memory: 1Gi}, memoryPerCore: {min: 4Gi}}", 700, 1024},
+	} {
+		var bounds v1alpha1.ContainerBounds
+		must(t, yaml.UnmarshalStrict([]byte(tc.bounds), &bounds))
+		advice := steadyComponent(weekHeader(), bounds).Advice
+		last := len(advice.CPU.Target) - 1
+		perCore := 1000 * float64(advice.Memory.Target[last]) / float64(advice.CPU.Target[last])
+		if perCore < tc.minPerCore || perCore > tc.maxPerCore {
+			t.Errorf("%s: %.0f MiB per core, want %.0f to %.0f", name, perCore, tc.minPerCore, tc.maxPerCore)
+		}
+	}
+}
+
+// forecastScaleDown forecasts setting mode.down to Auto for the only tenant of a snapshot.
+func forecastScaleDown(t *testing.T, s *snapshot.Scaler) *report.Report {
+	t.Helper()
+	s.Namespace, s.Name, s.Tenant = "eu-1-general", "shop", "shop"
+	var file bytes.Buffer
+	out, err := snapshot.NewWriter(&file, *weekHeader())
+	must(t, err)
+	must(t, errors.Join(out.Scaler(s), out.Close()))
+	w := newWorld()
+	w.snapshots["eu-1.snapshot"] = &fstest.MapFile{Data: file.Bytes()}
+	for revision, mode := range map[string]string{"old": "DryRun", "new": "Auto"} {
+		cell(t, w, &datadriven.TestData{
+			Cmd: revision, CmdArgs: []datadriven.CmdArg{{Key: "eu-1/general"}},
+			Input: "kind: ClusterScaler\nmetadata: {name: shop}\nspec: {mode: {down: " + mode + "}}",
+		})
+	}
+	return w.report(t)
+}
+
+func TestForecastHonoursMemoryPerCore(t *testing.T) {
+	finalMemory := func(bounds v1alpha1.ContainerBounds) int64 {
+		r := forecastScaleDown(t, &snapshot.Scaler{Components: []snapshot.Component{steadyComponent(weekHeader(), bounds)}})
+		return 16<<30 + r.Adds().Bytes
+	}
+	bounds := v1alpha1.ContainerBounds{Name: "*"}
+	unbounded := finalMemory(bounds)
+	bounds.MemoryPerCore.Min = quantity("4Gi")
+	if bounded := finalMemory(bounds); unbounded >= 2<<30 || bounded < 4<<30 || bounded == 16<<30 {
+		t.Errorf("memory ends at %d MiB without memoryPerCore and at %d MiB with 4Gi per core", unbounded>>20, bounded>>20)
+	}
+}
+
+func TestForecastWarnsOfPartialUsage(t *testing.T) {
+	r := forecastScaleDown(t, &snapshot.Scaler{Partial: true, Components: []snapshot.Component{steadyComponent(weekHeader())}})
+	if want := "snapshots/eu-1.snapshot: " + snapshot.PartialWarning(1); !slices.Contains(r.Warnings, want) {
+		t.Errorf("got warnings %q, want %q", r.Warnings, want)
+	}
+}
+
+// The workload-recommender keeps a day by five minutes, and a week by three hours.
+func TestUsageThatIsRemembered(t *testing.T) {
+	h := weekHeader()
+	c := learned.NewContainer()
+	for i := range h.Steps() {
+		at := h.From.Add(time.Duration(i)*h.Step() + time.Minute)
+		if i > 1000 && i < 1100 {
+			continue // nobody looked for 8 hours
+		}
+		c.Add(at, learned.CPU, learned.Sample{Replica: "a", At: at, Amount: float64(100 + i%36)})
+		c.Add(at, learned.Memory, learned.Sample{Replica: "a", At: at, Amount: float64(i+1) * mi})
+	}
+	cpu, memory, err := Recommender{}.Remembered(h, c.Save())
+	must(t, err)
+	for i := 36; i < h.Steps(); i++ { // the first three hours are of the week before
+		if wantCPU, wantMemory := remembered(i, h.Steps()); !near(cpu[i], wantCPU) || !near(memory[i], wantMemory) {
+			t.Fatalf("step %d: got %d and %d, want %d and %d", i, cpu[i], memory[i], wantCPU, wantMemory)
+		}
+	}
+	if _, _, err := (Recommender{}).Remembered(h, []byte("none of ours")); err == nil {
+		t.Error("what is no checkpoint is taken for one")
+	}
+}
+
+// remembered is what is known of a step: of the last day itself, before that the peak of its three hours.
+func remembered(i, steps int) (cpu, memory int) {
+	switch {
+	case i >= steps-288:
+		return 100 + i%36, i + 1
+	case i >= 1008 && i < 1080:
+		return -1, -1
+	case i >= 972 && i < 1008:
+		return 128, 1001
+	}
+	return 135, i/36*36 + 36
+}
+
+// near is within the fiftieth to which the workload-recommender keeps peaks.
+func near(got int32, want int) bool {
+	if want < 0 {
+		return got < 0
+	}
+	return int(got)*100 >= want*98 && int(got)*98 <= want*100+100
+}

@@ -1,0 +1,211 @@
+package forecast
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/metapilot/metapilot/gitops/report"
+	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/scaler/plan"
+	"github.com/metapilot/metapilot/scaler/simulate"
+	"github.com/metapilot/metapilot/scaler/snapshot"
+)
+
+const snapshotExtension = ".snapshot"
+
+// snapshotFile is a snapshot and the regions that it is used for.
+type snapshotFile struct {
+	name   string
+	region string // Empty for a snapshot that covers all regions without their own.
+	covers func(region string) bool
+}
+
+// listSnapshots assigns each snapshot to regions by its file name.
+func (c *Config) listSnapshots(regionsByNamespace map[string]string) (files []snapshotFile, err error) {
+	if c.Snapshots == nil {
+		return nil, nil
+	}
+	names, err := fs.Glob(c.Snapshots, "*"+snapshotExtension)
+	regions := slices.Collect(maps.Values(regionsByNamespace))
+	for _, name := range names {
+		file := snapshotFile{name: name, covers: func(r string) bool { return !slices.Contains(names, r+snapshotExtension) }}
+		if region := strings.TrimSuffix(name, snapshotExtension); slices.Contains(regions, region) {
+			file.region, file.covers = region, func(r string) bool { return r == region }
+		}
+		files = append(files, file)
+	}
+	return files, err
+}
+
+// mismatchError explains a snapshot without any ClusterScaler of its regions. Example names one that it has instead.
+func (s *snapshotFile) mismatchError(example string) error {
+	if example == "" {
+		return errors.New("the snapshot contains no ClusterScalers; take it in a cluster that has some")
+	}
+	return fmt.Errorf("the snapshot contains %s but no ClusterScaler of %s; take it in the right cluster, or rename it",
+		example, cmp.Or(s.region, "this repository"))
+}
+
+// checkAge returns an error if the snapshot is stale.
+func (c *Config) checkAge(h *snapshot.Header) error {
+	age := c.At.Sub(h.To)
+	if c.At.IsZero() || age <= c.Stale {
+		return nil
+	}
+	return fmt.Errorf("the snapshot is stale: it ends at %s, %s before the change; take a new one",
+		h.To.UTC().Format("2006-01-02 15:04 UTC"), render.Count(int(age/(24*time.Hour)), "day"))
+}
+
+// replaySnapshots replays every snapshot under both revisions. An unusable snapshot is an error in the report.
+func (f *comparison) replaySnapshots(ctx context.Context) error {
+	files, err := f.listSnapshots(f.regions)
+	if err != nil {
+		return err
+	}
+	for _, file := range files {
+		replay := snapshotReplay{comparison: f, file: file, path: path.Join(f.Folder, file.name), noUsage: map[string]int{}}
+		if err := replay.run(ctx); err != nil {
+			if ctx.Err() != nil {
+				return err
+			}
+			f.report.Red = append(f.report.Red, fmt.Sprintf("%s: %v", replay.path, err))
+		}
+	}
+	f.reportMissingSnapshots(files)
+	return nil
+}
+
+// reportMissingSnapshots lists the ClusterScalers that the change affects but no snapshot contains.
+func (f *comparison) reportMissingSnapshots(files []snapshotFile) {
+	changed := namespacesWithPolicyChanges(f.before, f.after)
+	missing := map[string][]string{} // By region.
+	for i := range f.before.Scalers {
+		key := objectKey{f.before.Scalers[i].Namespace, f.before.Scalers[i].Name}
+		if !f.inSnapshot[key] && (changed[""] || changed[key.namespace]) {
+			region := f.regions[key.namespace]
+			missing[region] = append(missing[region], key.String())
+		}
+	}
+	for region, names := range missing {
+		note := fmt.Sprintf("sizes in region %s are not forecast, because it has no snapshot; run metapilot snapshot -o %s",
+			region, path.Join(f.Folder, region+snapshotExtension))
+		if slices.ContainsFunc(files, func(s snapshotFile) bool { return s.covers(region) }) {
+			note = fmt.Sprintf("sizes are not forecast for %s in region %s that no snapshot contains: %s",
+				render.Count(len(names), "ClusterScaler"), region, abbreviate(names))
+		}
+		f.report.Unknown = append(f.report.Unknown, note)
+	}
+}
+
+// snapshotReplay collects the results of one snapshot. They reach the report only if all of it can be read.
+type snapshotReplay struct {
+	*comparison
+	file      snapshotFile
+	path      string
+	matched   int    // ClusterScalers that are in Git, in a region that the snapshot covers.
+	unmatched string // An example of any other ClusterScaler.
+	partial   int    // ClusterScalers whose usage came from a partial Prometheus response.
+	effects   []report.Effect
+	fleet     report.Fleet
+	noUsage   map[string]int // Components without usage data, by reason.
+}
+
+func (p *snapshotReplay) run(ctx context.Context) error {
+	in, err := p.Snapshots.Open(p.file.name)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	r, err := snapshot.NewReader(in)
+	if err != nil {
+		return err
+	}
+	simulation := p.Simulation
+	if progress, done := simulation.Progress, p.report.Fleet.Scalers; progress != nil {
+		simulation.Progress = func(n int) { progress(done + n) }
+	}
+	findings, err := simulation.Between(ctx, r, &p.before.Revision, &p.after.Revision, p.addScaler)
+	switch {
+	case err != nil:
+		return err
+	case p.matched == 0:
+		return p.file.mismatchError(p.unmatched)
+	}
+	p.addToReport(&r.Header, findings)
+	return nil
+}
+
+func (p *snapshotReplay) addScaler(replayed *simulate.Revised) {
+	key := objectKey{replayed.Of.Namespace, replayed.Of.Name}
+	region, inGit := p.regions[key.namespace]
+	switch {
+	case !inGit:
+		p.unmatched = key.String()
+	case !p.file.covers(region):
+		p.unmatched = fmt.Sprintf("%s of region %s", key, region)
+		return
+	default:
+		p.matched++
+	}
+	p.inSnapshot[key] = true
+	if replayed.Of.Partial {
+		p.partial++
+	}
+	for _, reason := range replayed.Unknown {
+		p.noUsage[reason]++
+	}
+	for _, e := range scalerEffects(replayed, p.addSizes(replayed.Of)) {
+		e.Region, e.Namespace, e.Name = region, key.namespace, key.name
+		p.effects = append(p.effects, e)
+	}
+}
+
+// addSizes counts the current sizes of a ClusterScaler's components in the fleet's totals, and returns them.
+func (p *snapshotReplay) addSizes(s *snapshot.Scaler) map[string]componentSize {
+	p.fleet.Scalers++
+	sizes := map[string]componentSize{}
+	for i := range s.Components {
+		c := &s.Components[i]
+		requests := plan.SizeOf(c.Size).Requests
+		size := componentSize{report.Amounts{MilliCPU: requests.CPU, Bytes: requests.Memory}, int(c.Replicas)}
+		sizes[c.Name] = size
+		p.fleet.Pods += size.pods
+		p.fleet.Requested = p.fleet.Requested.Plus(size.podRequests.Times(int64(size.pods)))
+	}
+	if s.Tenant != "" {
+		p.sizes[objectKey{s.Namespace, s.Tenant}] = sizes
+	}
+	return sizes
+}
+
+func (p *snapshotReplay) addToReport(h *snapshot.Header, findings *simulate.Findings) {
+	r := p.report
+	r.Effects = append(r.Effects, p.effects...)
+	r.Fleet.Scalers += p.fleet.Scalers
+	r.Fleet.Pods += p.fleet.Pods
+	r.Fleet.Requested = r.Fleet.Requested.Plus(p.fleet.Requested)
+	for _, problem := range findings.Wrong {
+		r.Warnings = append(r.Warnings, "new policy problem: "+problem)
+	}
+	if err := p.checkAge(h); err != nil {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("%s: %v", p.path, err))
+	}
+	if p.partial > 0 {
+		r.Warnings = append(r.Warnings, p.path+": "+snapshot.PartialWarning(p.partial))
+	}
+	r.Unknown = append(r.Unknown, findings.Unplayed...)
+	for reason, n := range p.noUsage {
+		r.Unknown = append(r.Unknown, fmt.Sprintf("no forecast for %s in %s: %s", render.Count(n, "component"), p.path, reason))
+	}
+	if p.At.IsZero() {
+		r.Unknown = append(r.Unknown, "the age of snapshots was not checked, because the change is not committed")
+	}
+}
