@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	storagev1 "k8s.io/api/storage/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -82,6 +83,7 @@ func TestChecksFollowAClusterThroughInstallation(t *testing.T) {
 		run  func(fixture)
 	}{
 		{"empty cluster", emptyCluster}, {"prerequisites", prerequisites}, {"credentials", credentials},
+		{"storage drivers", storageDrivers}, {"kubeadm", kubeadm}, {"CPU quota", cpuQuota},
 		{"controllers", controllers}, {"CRDs", crds}, {"namespaces", namespaces}, {"OpenShift", openShift}, {"read-only", readOnly},
 	} {
 		if !t.Run(stage.name, func(t *testing.T) { stage.run(fixture{t, env.Config, c.client}) }) {
@@ -130,6 +132,44 @@ func prerequisites(f fixture) {
 	f.apply(`{apiVersion: apiregistration.k8s.io/v1, kind: APIService, metadata: {name: v1beta1.metrics.k8s.io}, spec: {group: metrics.k8s.io,
   version: v1beta1, groupPriorityMinimum: 100, versionPriority: 100, service: {namespace: kube-system, name: metrics-server}}}`)
 	f.expect("metrics-api", Fail, "unavailable")
+}
+
+func storageDrivers(f fixture) {
+	// The provisioner is immutable, so the class is recreated.
+	withClass := func(provisioner string, isDefault bool, check func()) {
+		f.must(f.client.DeleteAllOf(f.Context(), &storagev1.StorageClass{}))
+		f.apply(`{apiVersion: storage.k8s.io/v1, kind: StorageClass, provisioner: %s,
+  metadata: {name: gp2, annotations: {storageclass.kubernetes.io/is-default-class: "%t"}}}`, provisioner, isDefault)
+		check()
+	}
+	withClass("kubernetes.io/no-provisioner", true, func() { f.expect("storage-class", Warn, "does not provision volumes") })
+	withClass("kubernetes.io/aws-ebs", false, func() { f.expect("storage-class", Fail, "the only StorageClass") })
+	withClass("kubernetes.io/aws-ebs", true, func() { f.expect("storage-class", Fail, "needs the CSI driver ebs.csi.aws.com") })
+	f.apply(`{apiVersion: storage.k8s.io/v1, kind: CSINode, metadata: {name: e}, spec: {drivers: [{name: ebs.csi.aws.com, nodeID: i-1}]}}`)
+	f.expect("storage-class", Pass, "gp2")
+}
+
+func kubeadm(f fixture) {
+	const config = `{apiVersion: v1, kind: ConfigMap, metadata: {name: kubelet-config, namespace: kube-system},
+  data: {kubelet: "{kind: KubeletConfiguration, %s}"}}`
+	f.expect("kubelet-certificates", Pass, "not confirmed")
+	f.apply(config, "rotateCertificates: true")
+	f.expect("kubelet-certificates", Warn, "self-signed")
+	f.apply(config, "serverTLSBootstrap: true")
+	f.expect("kubelet-certificates", Pass, "")
+}
+
+func cpuQuota(f fixture) {
+	const quota = `{apiVersion: v1, kind: ResourceQuota, metadata: {name: cpu, namespace: strict}, spec: {hard: {limits.cpu: 8}}}`
+	const limits = `{apiVersion: v1, kind: LimitRange, metadata: {name: cpu, namespace: strict}, spec: {limits: [{type: Container, %s}]}}`
+	f.apply(`{apiVersion: v1, kind: Namespace, metadata: {name: strict, labels: {metapilot.io/tenant: strict}}}`)
+	f.apply(quota)
+	f.apply(limits, "min: {cpu: 200m}")
+	f.expect("resource-quotas", Warn, "limits.cpu quotas reject them: strict/cpu")
+	f.expect("limit-ranges", Warn, "strict/cpu sets Container min.cpu to 200m")
+	f.apply(limits, "default: {cpu: 2}")
+	f.expect("resource-quotas", Pass, "")
+	f.apply(`{apiVersion: v1, kind: Namespace, metadata: {name: strict}}`) // Later stages do not count it as a tenant's.
 }
 
 func credentials(f fixture) {
@@ -283,6 +323,14 @@ func TestOlderClusterWithIncompleteMetrics(t *testing.T) {
 		"/apis/apps/v1/namespaces/metapilot-system/deployments": `{"items": []}`,
 		"/apis/metrics.k8s.io/v1beta1/nodes":                    `{"items": [{"metadata": {"name": "a"}}]}`,
 	}
+	f := serve(t, responses)
+	f.expect("pod-resize", Fail, "does not serve pods/resize")
+	f.expect("admission-policy", Warn, "not served as v1")
+	f.expect("metrics-api", Warn, "Ready node(s) b")
+}
+
+// serve stands in for an API server with fixed responses, by path.
+func serve(t *testing.T, responses map[string]string) fixture {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		if responses[r.URL.Path] == "" {
@@ -290,11 +338,31 @@ func TestOlderClusterWithIncompleteMetrics(t *testing.T) {
 		}
 		fmt.Fprint(w, responses[r.URL.Path])
 	}))
-	defer server.Close()
-	f := fixture{T: t, config: &rest.Config{Host: server.URL}}
-	f.expect("pod-resize", Fail, "does not serve pods/resize")
-	f.expect("admission-policy", Warn, "not served as v1")
-	f.expect("metrics-api", Warn, "Ready node(s) b")
+	t.Cleanup(server.Close)
+	return fixture{T: t, config: &rest.Config{Host: server.URL}}
+}
+
+// A test API server runs no pods to proxy to, so the server here stands in for it.
+func TestKubeletScrapesOfTheScaler(t *testing.T) {
+	for untrusted, want := range map[int]Status{0: Pass, 3: Warn} {
+		serve(t, map[string]string{
+			"/version":      `{"gitVersion": "v1.36.3"}`,
+			"/api":          `{"versions": ["v1"]}`,
+			"/apis":         `{"groups": [{"name": "apps", "versions": [{"groupVersion": "apps/v1", "version": "v1"}]}]}`,
+			"/api/v1":       `{"groupVersion": "v1", "resources": [{"name": "pods", "kind": "Pod", "namespaced": true}]}`,
+			"/apis/apps/v1": `{"groupVersion": "apps/v1", "resources": [{"name": "deployments", "kind": "Deployment", "namespaced": true}]}`,
+			"/apis/apps/v1/namespaces/metapilot-system/deployments": `{"items": [{
+				"metadata": {"name": "cluster-scaler", "namespace": "metapilot-system"},
+				"spec": {"selector": {}, "template": {"spec": {"containers": [{}]}}}}]}`,
+			"/api/v1/namespaces/metapilot-system/pods": `{"items": [{"metadata": {"name": "a", "namespace": "metapilot-system"},
+				"spec": {"containers": [{"ports": [{"name": "metrics", "containerPort": 8080}]}]}}]}`,
+			"/api/v1/namespaces/metapilot-system/pods/a:8080/proxy/metrics": fmt.Sprintf(`
+metapilot_scaler_questions_total{result="answered",source="kubelets"} 9
+metapilot_scaler_questions_total{result="untrusted",source="kubelets"} %d
+metapilot_scaler_questions_total{result="untrusted",source="programs"} 5
+`, untrusted),
+		}).expect("kubelet-certificates", want, map[Status]string{Pass: "trusts the kubelets", Warn: "3 kubelet scrape(s)"}[want])
+	}
 }
 
 func TestVersions(t *testing.T) {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
-	storagev1 "k8s.io/api/storage/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	utilversion "k8s.io/apimachinery/pkg/util/version"
@@ -104,29 +103,6 @@ func (c *cluster) checkMetrics(ctx context.Context) (Result, error) {
 		return warn("the metrics API has no usage for the Ready node(s) "+summarize(missing, ", "), inspect), nil
 	}
 	return pass("the metrics API reports usage for %d node(s)", len(nodes.Items)), nil
-}
-
-func (c *cluster) checkStorageClass(ctx context.Context) (Result, error) {
-	classes, err := list[storagev1.StorageClass](ctx, c, &storagev1.StorageClassList{})
-	if len(classes) == 0 {
-		return fail("there is no StorageClass, so tenants' etcd gets no volumes",
-			"install a CSI driver and create a default StorageClass"), err
-	}
-	var names []string
-	for _, class := range classes {
-		if isDefaultClass(class.ObjectMeta) {
-			return pass("%s is the default StorageClass", class.Name), nil
-		}
-		names = append(names, class.Name)
-	}
-	return warn("no StorageClass is the default (found "+summarize(names, ", ")+")",
-		"set spec.etcd.storage.class in every TenantCluster, or run kubectl annotate --overwrite storageclass "+names[0]+
-			" storageclass.kubernetes.io/is-default-class=true"), nil
-}
-
-func isDefaultClass(class metav1.ObjectMeta) bool {
-	return class.Annotations["storageclass.kubernetes.io/is-default-class"] == "true" ||
-		class.Annotations["storageclass.beta.kubernetes.io/is-default-class"] == "true"
 }
 
 func (c *cluster) checkOpenShift(ctx context.Context) (Result, error) {

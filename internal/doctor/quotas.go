@@ -2,7 +2,9 @@ package doctor
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -42,6 +44,13 @@ func (c *cluster) checkQuotas(ctx context.Context) (Result, error) {
 		return pass("no tenant or workload namespaces yet"), err
 	}
 	quotas, err := list[corev1.ResourceQuota](ctx, c, &corev1.ResourceQuotaList{})
+	if err != nil {
+		return Result{}, err
+	}
+	if rejecting, err := c.quotasThatNeedCPULimits(ctx, quotas); len(rejecting) > 0 || err != nil {
+		return warn("tenant pods set no CPU limit, so these limits.cpu quotas reject them: "+summarize(rejecting, ", "),
+			"remove limits.cpu from these quotas, or add a LimitRange with a default CPU limit"), err
+	}
 	var problems []string
 	for i := range quotas {
 		if managed[quotas[i].Namespace] {
@@ -49,10 +58,39 @@ func (c *cluster) checkQuotas(ctx context.Context) (Result, error) {
 		}
 	}
 	if len(problems) > 0 {
-		return warn("little headroom for a rescue: "+summarize(problems, "; "),
+		return warn("little headroom for an emergency scale-up: "+summarize(problems, "; "),
 			"raise these quotas: a scale-up cannot exceed them"), nil
 	}
-	return pass("no quota is nearly used up in %d tenant or workload namespace(s)", len(managed)), err
+	return pass("no quota is nearly used up in %d tenant or workload namespace(s)", len(managed)), nil
+}
+
+// quotasThatNeedCPULimits returns the limits.cpu quotas of tenant namespaces in which no LimitRange sets a default.
+func (c *cluster) quotasThatNeedCPULimits(ctx context.Context, quotas []corev1.ResourceQuota) (names []string, err error) {
+	tenants, tenantErr := list[corev1.Namespace](ctx, c, &corev1.NamespaceList{}, client.HasLabels{v1alpha1.TenantLabel})
+	ranges, rangeErr := list[corev1.LimitRange](ctx, c, &corev1.LimitRangeList{})
+	withoutDefault := map[string]bool{}
+	for i := range tenants {
+		withoutDefault[tenants[i].Name] = true
+	}
+	for i := range ranges {
+		if slices.ContainsFunc(ranges[i].Spec.Limits, func(item corev1.LimitRangeItem) bool { return !item.Default.Cpu().IsZero() }) {
+			delete(withoutDefault, ranges[i].Namespace)
+		}
+	}
+	for i := range quotas {
+		q := &quotas[i]
+		if _, limited := q.Spec.Hard[corev1.ResourceLimitsCPU]; limited && withoutDefault[q.Namespace] && coversTenantPods(q) {
+			names = append(names, q.Namespace+"/"+q.Name)
+		}
+	}
+	return names, errors.Join(tenantErr, rangeErr)
+}
+
+// coversTenantPods reports whether a quota's scopes certainly include long-running pods with requests.
+func coversTenantPods(q *corev1.ResourceQuota) bool {
+	return q.Spec.ScopeSelector == nil && !slices.ContainsFunc(q.Spec.Scopes, func(scope corev1.ResourceQuotaScope) bool {
+		return scope != corev1.ResourceQuotaScopeNotTerminating && scope != corev1.ResourceQuotaScopeNotBestEffort
+	})
 }
 
 func quotaProblems(quota *corev1.ResourceQuota) []string {
@@ -81,9 +119,9 @@ func (c *cluster) checkLimitRanges(ctx context.Context) (Result, error) {
 	}
 	if len(problems) > 0 {
 		return warn("LimitRanges constrain sizes: "+summarize(problems, "; "),
-			"make sure that they allow the largest size that you expect, or exempt these namespaces"), nil
+			"make sure that they allow the smallest and largest sizes that you expect, or exempt these namespaces"), nil
 	}
-	return pass("no LimitRange caps sizes in %d tenant or workload namespace(s)", len(managed)), err
+	return pass("no LimitRange constrains sizes in %d tenant or workload namespace(s)", len(managed)), err
 }
 
 func limitRangeProblems(limits *corev1.LimitRange) []string {
@@ -97,6 +135,7 @@ func limitRangeProblems(limits *corev1.LimitRange) []string {
 				}
 			}
 		}
+		report("min", item.Min, corev1.ResourceMemory, corev1.ResourceCPU)
 		report("max", item.Max, corev1.ResourceMemory, corev1.ResourceCPU)
 		report("maxLimitRequestRatio", item.MaxLimitRequestRatio, corev1.ResourceMemory, corev1.ResourceCPU)
 		report("default", item.Default, corev1.ResourceCPU) // Tenant pods set their own memory limit, but no CPU limit.

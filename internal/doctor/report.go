@@ -1,10 +1,11 @@
 package doctor
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
 	"strings"
+
+	"github.com/metapilot/metapilot/internal/render"
 )
 
 // Status is the outcome of a check.
@@ -67,25 +68,20 @@ func (r Report) Count(status Status) int {
 
 // WriteText writes one line for each check, one for each remedy, and a summary.
 func (r Report) WriteText(w io.Writer) error {
-	var b strings.Builder
+	out := render.NewText(w, false)
 	for _, c := range r.Checks {
-		fmt.Fprintf(&b, "%s  %-20s  %s\n", strings.ToUpper(string(c.Status)), c.Name, c.Message)
+		out.Item(fmt.Sprintf("%s  %-20s  ", strings.ToUpper(string(c.Status)), c.Name), c.Message)
 		if c.Remedy != "" {
-			fmt.Fprintf(&b, "%28sremedy: %s\n", "", c.Remedy)
+			out.Item(fmt.Sprintf("%28sremedy: ", ""), c.Remedy)
 		}
 	}
-	fmt.Fprintf(&b, "\n%d passed, %d with warnings, %d failed\n", r.Count(Pass), r.Count(Warn), r.Count(Fail))
-	_, err := io.WriteString(w, b.String())
-	return err
+	out.Blank()
+	out.Linef("%d passed, %d with warnings, %d failed", r.Count(Pass), r.Count(Warn), r.Count(Fail))
+	return out.Err()
 }
 
 // WriteJSON writes the report as one JSON object.
-func (r Report) WriteJSON(w io.Writer) error {
-	encoder := json.NewEncoder(w)
-	encoder.SetIndent("", "  ")
-	encoder.SetEscapeHTML(false)
-	return encoder.Encode(r)
-}
+func (r Report) WriteJSON(w io.Writer) error { return render.JSON(w, r) }
 
 // summarize joins the first few items, so that a message stays readable for a large fleet.
 func summarize(items []string, separator string) string {

@@ -1,0 +1,93 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"strconv"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
+)
+
+const (
+	withoutKubeletMetrics = "CPU throttling, memory reclaim and memory pressure (PSI) are not detected"
+	signKubeletCerts      = "set serverTLSBootstrap: true in the kubelet configuration and approve the kubelets' CSRs, " +
+		"or give the cluster-scaler their CA (docs/reference/sources.md)"
+)
+
+// checkKubeletCertificates checks that the cluster-scaler can verify the kubelets that it scrapes. The best evidence is
+// its own scrape counter. Before the first scrape, only kubeadm's configuration can reveal a problem.
+func (c *cluster) checkKubeletCertificates(ctx context.Context) (Result, error) {
+	scaler, err := c.deployment(clusterScaler)
+	if err != nil {
+		return Result{}, err
+	}
+	scrapes := c.kubeletScrapes(ctx, scaler)
+	switch {
+	case scrapes["untrusted"] > 0:
+		return warn(fmt.Sprintf("%.0f kubelet scrape(s) since the cluster-scaler started failed on an untrusted certificate; "+
+			"on those nodes, %s", scrapes["untrusted"], withoutKubeletMetrics),
+			signKubeletCerts+"; then restart the cluster-scaler to reset this count"), nil
+	case scrapes["answered"] > 0:
+		return pass("the cluster-scaler trusts the kubelets that it has scraped"), nil
+	}
+	if selfSigned, err := c.kubeadmSelfSignsKubelets(ctx); selfSigned || err != nil {
+		return warn("kubeadm configures kubelets with self-signed serving certificates, so "+withoutKubeletMetrics, signKubeletCerts), err
+	}
+	return pass("no problem found; not confirmed, because no kubelet scrape by the cluster-scaler was observed"), nil
+}
+
+var kubeletScrapeSample = regexp.MustCompile(`(?m)^metapilot_scaler_questions_total\{result="([^"]+)",source="kubelets"\} (\S+)$`)
+
+// kubeletScrapes sums the scrape counters of the cluster-scaler's pods by result. It skips what it cannot read, because
+// RBAC or a NetworkPolicy may block the API server's pod proxy.
+func (c *cluster) kubeletScrapes(ctx context.Context, scaler *appsv1.Deployment) map[string]float64 {
+	if scaler == nil {
+		return nil
+	}
+	pods, _ := list[corev1.Pod](ctx, c, &corev1.PodList{},
+		client.InNamespace(scaler.Namespace), client.MatchingLabels(scaler.Spec.Selector.MatchLabels))
+	scrapes := map[string]float64{}
+	for i := range pods {
+		for _, sample := range kubeletScrapeSample.FindAllStringSubmatch(c.podMetrics(ctx, &pods[i]), -1) {
+			count, _ := strconv.ParseFloat(sample[2], 64)
+			scrapes[sample[1]] += count
+		}
+	}
+	return scrapes
+}
+
+// podMetrics returns the metrics of a controller's pod, or "" if they cannot be read.
+func (c *cluster) podMetrics(ctx context.Context, pod *corev1.Pod) string {
+	for _, port := range pod.Spec.Containers[0].Ports {
+		if port.Name == "metrics" {
+			path := fmt.Sprintf("/api/v1/namespaces/%s/pods/%s:%d/proxy/metrics", pod.Namespace, pod.Name, port.ContainerPort)
+			text, _ := c.discovery.RESTClient().Get().AbsPath(path).SetHeader("Accept", "text/plain, */*").DoRaw(ctx)
+			return string(text)
+		}
+	}
+	return ""
+}
+
+func (c *cluster) kubeadmSelfSignsKubelets(ctx context.Context) (bool, error) {
+	var configMap corev1.ConfigMap
+	err := c.client.Get(ctx, client.ObjectKey{Namespace: "kube-system", Name: "kubelet-config"}, &configMap)
+	if apierrors.IsNotFound(err) || err == nil && configMap.Data["kubelet"] == "" {
+		return false, nil // Not kubeadm.
+	}
+	if err != nil {
+		return false, err
+	}
+	var config struct {
+		ServerTLSBootstrap bool   `json:"serverTLSBootstrap"`
+		TLSCertFile        string `json:"tlsCertFile"`
+	}
+	if err := yaml.Unmarshal([]byte(configMap.Data["kubelet"]), &config); err != nil {
+		return false, fmt.Errorf("parsing ConfigMap kube-system/kubelet-config: %w", err)
+	}
+	return !config.ServerTLSBootstrap && config.TLSCertFile == "", nil
+}
