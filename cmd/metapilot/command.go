@@ -2,11 +2,10 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
-	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/tools/clientcmd"
@@ -14,110 +13,111 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
+	"github.com/metapilot/metapilot/scaler/fleetreport"
 )
 
-// options are the flags that all commands share.
+// pageSize is the number of objects requested at a time.
+const pageSize = 500
+
+// options are the flags that commands share.
 type options struct {
-	kubeconfig, namespace, system string
-	everywhere                    bool
+	kubeconfig, context        string
+	namespace, systemNamespace string
+	allNamespaces              bool
 }
 
 func command() *cobra.Command {
 	var o options
 	root := &cobra.Command{
-		Use: "metapilot", Short: "Look at tenants, understand their sizes, and reach them", SilenceUsage: true, SilenceErrors: true,
+		Use:   "metapilot",
+		Short: "Inspect and operate tenant control planes and their autoscaling",
+		Long: `Inspect and operate tenant control planes and their autoscaling.
+
+Commands use the meta cluster's kubeconfig, as kubectl does. Installed as kubectl-metapilot, this
+binary is also a kubectl plugin.`,
+		Example: `  # Find tenants that are not ready, then see what needs attention for one of them
+  metapilot status -A
+  metapilot explain demo -n fleet`,
+		SilenceUsage: true, SilenceErrors: true,
 	}
-	root.PersistentFlags().StringVar(&o.kubeconfig, "kubeconfig", "", "kubeconfig of the meta cluster; as kubectl finds it if empty")
-	root.PersistentFlags().StringVarP(&o.namespace, "namespace", "n", "", "namespace of the TenantCluster; that of the kubeconfig if empty")
-	root.PersistentFlags().StringVar(&o.system, "system-namespace", "metapilot-system", "namespace that Metapilot runs in")
-	root.AddCommand(status(&o), explain(&o), override(&o), records(&o), reports(&o), downs(&o), snapshots(&o), simulates(&o), kubeconfig(&o), gitopsCommands())
+	f := root.PersistentFlags()
+	f.StringVar(&o.kubeconfig, "kubeconfig", "", "Path to the kubeconfig of the meta cluster.")
+	f.StringVar(&o.context, "context", "", "Name of the kubeconfig context to use.")
+	f.StringVarP(&o.namespace, "namespace", "n", "", "Namespace of the TenantCluster or ClusterScaler.")
+	f.StringVar(&o.systemNamespace, "system-namespace", "metapilot-system", "Namespace of Metapilot's controllers.")
+	addGroup(root, "Tenant Commands:", statusCommand(&o), explainCommand(&o), recordsCommand(&o), overrideCommand(&o), kubeconfigCommand(&o))
+	addGroup(root, "Fleet Commands:", doctorCommand(&o), scaleDownsCommand(&o), reportCommand(&o))
+	addGroup(root, "Planning Commands:", snapshotCommand(&o), simulateCommand(&o), gitopsCommand())
+	root.AddCommand(aliasCommand("downs", scaleDownsCommand(&o)))
 	return root
 }
 
-// one name is what a command needs.
-func one(cmd *cobra.Command, args []string) error {
-	if len(args) != 1 {
-		return fmt.Errorf("%d names were given, and one is needed: write %s", len(args), cmd.UseLine())
+func addGroup(parent *cobra.Command, title string, commands ...*cobra.Command) {
+	parent.AddGroup(&cobra.Group{ID: title, Title: title})
+	for _, cmd := range commands {
+		cmd.GroupID = title
+		parent.AddCommand(cmd)
+	}
+}
+
+func (o *options) clientConfig() clientcmd.ClientConfig {
+	rules := clientcmd.NewDefaultClientConfigLoadingRules()
+	rules.ExplicitPath = o.kubeconfig
+	return clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, &clientcmd.ConfigOverrides{CurrentContext: o.context})
+}
+
+// connect returns a client of the meta cluster, and the namespace from the flags or else from the kubeconfig. With
+// --all-namespaces the namespace is empty.
+func (o *options) connect() (client.Client, string, error) {
+	loader := o.clientConfig()
+	config, err := loader.ClientConfig()
+	if err != nil {
+		return nil, "", kubeconfigError(err)
+	}
+	namespace := o.fleetNamespace()
+	if namespace == "" && !o.allNamespaces {
+		if namespace, _, err = loader.Namespace(); err != nil {
+			return nil, "", kubeconfigError(err)
+		}
+	}
+	scheme := runtime.NewScheme()
+	err = errors.Join(clientgoscheme.AddToScheme(scheme), v1alpha1.AddToScheme(scheme), metricsv1beta1.AddToScheme(scheme))
+	if err != nil {
+		return nil, "", err
+	}
+	config.QPS = -1 // API Priority and Fairness limits the load.
+	c, err := client.New(config, client.Options{Scheme: scheme})
+	return c, namespace, err
+}
+
+// fleetNamespace is the namespace for commands that default to all namespaces, for which it is empty.
+func (o *options) fleetNamespace() string {
+	if o.allNamespaces {
+		return ""
+	}
+	return o.namespace
+}
+
+func kubeconfigError(err error) error {
+	if clientcmd.IsEmptyConfig(err) {
+		err = errors.New("none was found, or it has no current context; set --kubeconfig or KUBECONFIG")
+	}
+	return fmt.Errorf("cannot load a kubeconfig: %w", err)
+}
+
+// eachPage lists objects of the named kind, and calls visit whenever the list holds another page.
+func eachPage(ctx context.Context, c client.Client, kind, namespace string, list client.ObjectList, visit func()) error {
+	err := fleetreport.Reader{Client: c, Page: pageSize}.Each(ctx, list, visit, client.InNamespace(namespace))
+	if err != nil {
+		return fleetreport.ListError(kind, err)
 	}
 	return nil
 }
 
-func status(o *options) *cobra.Command {
-	cmd := &cobra.Command{
-		Use:   "status [TENANT]",
-		Short: "Show each tenant: version, readiness, etcd members, size, usage, age, and why it is not ready",
-		Args:  cobra.MaximumNArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, namespace, err := o.connect()
-			if err != nil {
-				return err
-			}
-			if o.everywhere {
-				namespace = ""
-			}
-			return showStatus(cmd.Context(), cmd.OutOrStdout(), c, namespace, args)
-		},
-	}
-	cmd.Flags().BoolVarP(&o.everywhere, "all-namespaces", "A", false, "of all namespaces")
-	return cmd
-}
-
-func kubeconfig(o *options) *cobra.Command {
-	return &cobra.Command{
-		Use:   "kubeconfig TENANT",
-		Short: "Print the kubeconfig of a tenant's administrator",
-		Args:  one,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, namespace, err := o.connect()
-			if err != nil {
-				return err
-			}
-			raw, err := readKubeconfig(cmd.Context(), c, namespace, args[0])
-			if err != nil {
-				return err
-			}
-			_, err = cmd.OutOrStdout().Write(raw)
-			return err
-		},
-	}
-}
-
-func readKubeconfig(ctx context.Context, c client.Client, namespace, tenant string) ([]byte, error) {
-	var secret corev1.Secret
-	err := c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: plan.KubeconfigSecret(tenant)}, &secret)
-	if apierrors.IsNotFound(err) {
-		var tc v1alpha1.TenantCluster
-		if err := c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: tenant}, &tc); err != nil {
-			return nil, fmt.Errorf("there is no tenant %s in namespace %s; metapilot status -A lists all: %w", tenant, namespace, err)
-		}
-		return nil, fmt.Errorf("tenant %s has no kubeconfig yet: %s", tenant, why(&tc))
-	}
-	return secret.Data["value"], err
-}
-
-// connect returns a client of the meta cluster and the namespace to work in.
-func (o *options) connect() (client.Client, string, error) {
-	rules := clientcmd.NewDefaultClientConfigLoadingRules()
-	rules.ExplicitPath = o.kubeconfig
-	loader := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, &clientcmd.ConfigOverrides{})
-	config, err := loader.ClientConfig()
-	if err != nil {
-		return nil, "", fmt.Errorf("finding the meta cluster: %w", err)
-	}
-	namespace := o.namespace
+// inNamespace describes the scope of a search for messages.
+func inNamespace(namespace string) string {
 	if namespace == "" {
-		if namespace, _, err = loader.Namespace(); err != nil {
-			return nil, "", err
-		}
+		return "in any namespace"
 	}
-	scheme := runtime.NewScheme()
-	for _, add := range []func(*runtime.Scheme) error{clientgoscheme.AddToScheme, v1alpha1.AddToScheme, metricsv1beta1.AddToScheme} {
-		if err := add(scheme); err != nil {
-			return nil, "", err
-		}
-	}
-	config.QPS = -1 // few ask at a time, and API servers share themselves out
-	c, err := client.New(config, client.Options{Scheme: scheme})
-	return c, namespace, err
+	return "in namespace " + namespace
 }

@@ -1,15 +1,15 @@
 package main
 
 import (
-	"errors"
+	"context"
 	"fmt"
 	"io"
 	"time"
 
 	"github.com/spf13/cobra"
-	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/metapilot/metapilot/internal/doctor"
+	"github.com/metapilot/metapilot/internal/render"
 )
 
 var doctorFormats = map[string]func(doctor.Report, io.Writer) error{
@@ -17,8 +17,7 @@ var doctorFormats = map[string]func(doctor.Report, io.Writer) error{
 	"json": doctor.Report.WriteJSON,
 }
 
-// doctorCommand must be added to the root command, whose --kubeconfig and --system-namespace it reads.
-func doctorCommand() *cobra.Command {
+func doctorCommand(o *options) *cobra.Command {
 	var output string
 	var timeout time.Duration
 	cmd := &cobra.Command{
@@ -26,6 +25,8 @@ func doctorCommand() *cobra.Command {
 		Short: "Check a cluster's prerequisites and the health of the installation",
 		Long: "Check a cluster's prerequisites and the health of the installation, before or after installing.\n" +
 			"It changes nothing. The exit code is 1 if a check fails; warnings do not affect it.",
+		Example: `  metapilot doctor
+  metapilot doctor --context prod -o json`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			write, known := doctorFormats[output]
@@ -35,31 +36,26 @@ func doctorCommand() *cobra.Command {
 			if timeout <= 0 {
 				return fmt.Errorf("invalid --request-timeout %s: it must be positive", timeout)
 			}
-			report := runDoctor(cmd, timeout)
+			report := runDoctor(cmd.Context(), o, timeout)
 			if err := write(report, cmd.OutOrStdout()); err != nil {
 				return err
 			}
 			if failed := report.Count(doctor.Fail); failed > 0 {
-				return fmt.Errorf("%d check(s) failed", failed)
+				return fmt.Errorf("%s failed", render.Count(failed, "check"))
 			}
 			return nil
 		},
 	}
-	cmd.Flags().StringVarP(&output, "output", "o", "text", "output format: text or json")
-	cmd.Flags().DurationVar(&timeout, "request-timeout", 15*time.Second, "timeout of each request to the API server")
+	cmd.Flags().StringVarP(&output, "output", "o", "text", "Output format: text or json.")
+	cmd.Flags().DurationVar(&timeout, "request-timeout", 15*time.Second, "Timeout of each request to the API server.")
 	return cmd
 }
 
-func runDoctor(cmd *cobra.Command, timeout time.Duration) doctor.Report {
-	rules := clientcmd.NewDefaultClientConfigLoadingRules()
-	rules.ExplicitPath = cmd.Flag("kubeconfig").Value.String()
-	config, err := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, &clientcmd.ConfigOverrides{}).ClientConfig()
-	if clientcmd.IsEmptyConfig(err) {
-		err = errors.New("none was found, or it has no current context")
-	}
+func runDoctor(ctx context.Context, o *options, timeout time.Duration) doctor.Report {
+	config, err := o.clientConfig().ClientConfig()
 	if err != nil {
-		return doctor.Unreachable(fmt.Errorf("cannot load a kubeconfig: %w", err))
+		return doctor.Unreachable(kubeconfigError(err))
 	}
 	config.Timeout = timeout
-	return doctor.Run(cmd.Context(), config, cmd.Flag("system-namespace").Value.String())
+	return doctor.Run(ctx, config, o.systemNamespace)
 }

@@ -15,7 +15,6 @@ func TestDoctorReportsAMissingKubeconfigAndFails(t *testing.T) {
 	run := func(format string) (string, error) {
 		var out bytes.Buffer
 		root := command()
-		root.AddCommand(doctorCommand())
 		root.SetOut(&out)
 		root.SetArgs([]string{"doctor", "--kubeconfig", missing, "-o", format})
 		err := root.ExecuteContext(t.Context())

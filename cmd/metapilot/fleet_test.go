@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/render"
 	"github.com/metapilot/metapilot/internal/testenv"
 )
 
@@ -37,7 +38,7 @@ func TestDownsAreReadFromAPIServer(t *testing.T) {
 	policy := &v1alpha1.ScalingPolicy{ObjectMeta: metav1.ObjectMeta{Name: "fleet", Namespace: v1alpha1.SystemNamespace}}
 	policy.Spec.Fleet = &v1alpha1.FleetPolicy{GroupBy: "stage", FleetBudgets: v1alpha1.FleetBudgets{Downs: &v1alpha1.FleetBudget{Within: metav1.Duration{Duration: time.Hour}}}}
 	must(t, c.Create(t.Context(), policy))
-	shows(t, c, "prod", "not before something changes", "the fleet may have 0 steps down within 1h0m0s")
+	shows(t, c, "prod", "not scheduled", "0 scale-downs per 1h")
 
 	kind := &unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": map[string]any{"name": "scalingpolicies.metapilot.io"},
@@ -56,7 +57,7 @@ func shows(t *testing.T, c client.Client, words ...string) {
 	f, err := readFleet(t.Context(), c)
 	must(t, err)
 	var b strings.Builder
-	must(t, writeDowns(&b, f, &downsOptions{top: 1}, time.Now()))
+	writeQueue(render.NewText(&b, true), f, &queueFilter{limit: 1}, time.Now())
 	for _, w := range words {
 		if !strings.Contains(b.String(), w) {
 			t.Errorf("there is no %q in\n%s", w, b.String())

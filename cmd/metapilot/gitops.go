@@ -19,15 +19,20 @@ import (
 // repositoryOptions are the flags of all commands about a provider's repository.
 type repositoryOptions struct{ folder string }
 
-func gitopsCommands() *cobra.Command {
+func gitopsCommand() *cobra.Command {
 	var ro repositoryOptions
 	cmd := &cobra.Command{
 		Use:   "gitops",
-		Short: "Look at what a GitOps repository will do, before it does it",
-		Long:  "Look at what a GitOps repository will do, before it does it. No cluster is asked, and the same files give the same bytes.",
+		Short: "Preview and review changes to a GitOps fleet repository",
+		Long: `Preview and review changes to a GitOps fleet repository before Flux applies them.
+
+These commands need no cluster access, and their output is deterministic. A cell is one product in
+one region, such as eu-1/general.`,
+		Example: `  metapilot gitops diff
+  metapilot gitops report origin/main HEAD`,
 	}
-	cmd.PersistentFlags().StringVarP(&ro.folder, "repository", "C", ".", "folder of the repository: the one that has base, regions and charts")
-	cmd.AddCommand(initRegion(&ro), renders(&ro), diffs(&ro), changeReports(&ro), proposals(&ro))
+	cmd.PersistentFlags().StringVarP(&ro.folder, "repository", "C", ".", "Directory that contains base, regions and charts.")
+	cmd.AddCommand(initRegionCommand(&ro), renderCommand(&ro), diffCommand(&ro), impactReportCommand(&ro), proposeCommand(&ro))
 	return cmd
 }
 
@@ -44,11 +49,11 @@ func (ro *repositoryOptions) fleet(ctx context.Context, revision string) (*gitop
 	return f, err
 }
 
-func renders(ro *repositoryOptions) *cobra.Command {
+func renderCommand(ro *repositoryOptions) *cobra.Command {
 	var revision string
 	cmd := &cobra.Command{
 		Use:     "render [CELL]",
-		Short:   "Print the objects of all cells, or of one",
+		Short:   "Print the rendered manifests of all cells, or of one",
 		Example: "  metapilot gitops render eu-1/general",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -59,7 +64,7 @@ func renders(ro *repositoryOptions) *cobra.Command {
 			return writeFleet(cmd.OutOrStdout(), cmd.ErrOrStderr(), f, strings.Join(args, ""))
 		},
 	}
-	cmd.Flags().StringVar(&revision, "revision", "", "Git revision; the files as they are if left out")
+	cmd.Flags().StringVar(&revision, "revision", "", "Git revision to render. Defaults to the working tree.")
 	return cmd
 }
 
@@ -83,7 +88,7 @@ func writeFleet(out, info io.Writer, f *gitops.Fleet, only string) error {
 		}
 	}
 	if only != "" {
-		return fmt.Errorf("there is no cell %s: write one of %s", only, strings.Join(names, ", "))
+		return fmt.Errorf("cell %s not found; available: %s", only, strings.Join(names, ", "))
 	}
 	return complete(info, f, "")
 }
@@ -94,21 +99,16 @@ func complete(info io.Writer, f *gitops.Fleet, of string) error {
 	return f.Err()
 }
 
-func diffs(ro *repositoryOptions) *cobra.Command {
+func diffCommand(ro *repositoryOptions) *cobra.Command {
 	return &cobra.Command{
-		Use:     "diff [FROM [TO]]",
-		Short:   "Print what changes in the clusters between two Git revisions, or from one to the files as they are",
-		Long:    "Print what changes in the clusters between two Git revisions. FROM is HEAD if left out, TO the files as they are. Secrets are masked.",
+		Use:   "diff [FROM [TO]]",
+		Short: "Show the difference in rendered manifests between two Git revisions",
+		Long: `Show the difference in rendered manifests between two Git revisions. FROM defaults to HEAD, and TO
+to the working tree. Secret values are masked.`,
 		Example: "  metapilot gitops diff\n  metapilot gitops diff origin/main HEAD",
 		Args:    cobra.MaximumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			from, to := "HEAD", ""
-			if len(args) > 0 {
-				from = args[0]
-			}
-			if len(args) > 1 {
-				to = args[1]
-			}
+			from, to := revisionArgs(args)
 			before, err := ro.fleet(cmd.Context(), from)
 			if err != nil {
 				return err
@@ -125,14 +125,21 @@ func diffs(ro *repositoryOptions) *cobra.Command {
 	}
 }
 
-func initRegion(ro *repositoryOptions) *cobra.Command {
+// revisionArgs returns the revisions of "[FROM [TO]]". The empty revision is the working tree.
+func revisionArgs(args []string) (from, to string) {
+	revisions := []string{"HEAD", ""}
+	copy(revisions, args)
+	return revisions[0], revisions[1]
+}
+
+func initRegionCommand(ro *repositoryOptions) *cobra.Command {
 	var n gitops.NewRegion
 	var products []string
 	cmd := &cobra.Command{
 		Use:     "init-region NAME --environment ENVIRONMENT --product PRODUCT=VERSION",
-		Short:   "Write the one file that brings up a region",
+		Short:   "Create the file that defines a new region",
 		Example: "  metapilot gitops init-region ap-1 --environment staging --product general=1.36",
-		Args:    one,
+		Args:    exactArgs("NAME"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			n.Name = args[0]
 			for _, p := range products {
@@ -143,12 +150,12 @@ func initRegion(ro *repositoryOptions) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(cmd.OutOrStdout(), "%s written: name its tenants there, look at it with metapilot gitops diff, and commit it\n", file)
+			fmt.Fprintf(cmd.OutOrStdout(), "Created %s. Add its tenants, review it with metapilot gitops diff, and commit it.\n", file)
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&n.Environment, "environment", "", "one of base/environments")
-	cmd.Flags().StringArrayVar(&products, "product", nil, "one of base/products, with one of base/versions: general=1.36; several may be given")
+	cmd.Flags().StringVar(&n.Environment, "environment", "", "Environment from base/environments.")
+	cmd.Flags().StringArrayVar(&products, "product", nil, "PRODUCT=VERSION, from base/products and base/versions. Repeatable.")
 	return cmd
 }
 
@@ -176,7 +183,7 @@ func (ro *repositoryOptions) begin(ctx context.Context, n *gitops.NewRegion) (st
 		}
 	}
 	if err != nil {
-		return "", errors.Join(fmt.Errorf("region %s is not written: %w", n.Name, err), os.RemoveAll(filepath.Dir(file)))
+		return "", errors.Join(fmt.Errorf("region %s was not created: %w", n.Name, err), os.RemoveAll(filepath.Dir(file)))
 	}
 	return file, nil
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -81,7 +82,7 @@ case "$*" in
 *--paginate*) [ ! -e made ] || echo 7 ;;
 *POST*) touch made ;;
 esac`})
-	if printed := sh(t, folder, "ci/report", "HEAD~1", "HEAD"); !strings.Contains(printed, "RISK: 2 API servers of 2 tenants restart") {
+	if printed := sh(t, folder, "ci/report", "HEAD~1", "HEAD"); !strings.Contains(printed, "RISK: 2 API servers of 2 tenants will restart") {
 		t.Errorf("the report says\n%s", printed)
 	}
 	for range 2 {
@@ -100,5 +101,21 @@ esac`})
 	must(t, err)
 	if mark, _, _ := strings.Cut(string(report), "\n"); !strings.Contains(string(script), "'"+mark+"'") {
 		t.Errorf("the comment is not found again by the report's first line, %s", mark)
+	}
+}
+
+func TestPipelineInstallsOnlyAPinnedCLI(t *testing.T) {
+	programs(t, map[string]string{"go": `echo "go $*"`})
+	for version, want := range map[string]string{
+		"":       "set this repository variable",
+		"latest": "set this repository variable",
+		"main":   "set this repository variable",
+		"v0.2.0": "go install github.com/metapilot/metapilot/cmd/metapilot@v0.2.0",
+	} {
+		t.Setenv("METAPILOT_VERSION", version)
+		out, err := exec.CommandContext(t.Context(), "../../gitops/fleet/ci/install").CombinedOutput()
+		if !strings.Contains(string(out), want) || (err == nil) != (version == "v0.2.0") {
+			t.Errorf("version %q: got %v, %s; want %q", version, err, out, want)
+		}
 	}
 }

@@ -12,9 +12,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/metapilot/metapilot/cmd/metapilot/forecast"
+	"github.com/metapilot/metapilot/forecast"
 	"github.com/metapilot/metapilot/gitops"
 	"github.com/metapilot/metapilot/gitops/proposal"
+	"github.com/metapilot/metapilot/internal/render"
 )
 
 // proposalOptions are the flags of propose.
@@ -26,39 +27,45 @@ type proposalOptions struct {
 	branches            string
 }
 
-func proposals(ro *repositoryOptions) *cobra.Command {
+func proposeCommand(ro *repositoryOptions) *cobra.Command {
 	po := proposalOptions{repository: ro}
 	cmd := &cobra.Command{
 		Use:   "propose",
-		Short: "Write a branch for each cell whose bounds keep the autopilot from what its tenants need",
-		Long: "Write a branch for each cell whose bounds keep the autopilot from what its tenants need, by the snapshots of regions. Sizes themselves are not in Git.\n" +
-			"Each has one commit on top of the revision, with a ScalingPolicy among the values of the cell that is proposed until a day; metapilot gitops report tells when that is over.\n" +
-			"Files that are checked out stay as they are, and nothing is pushed: the names of the branches are printed. One with commits of somebody else is left alone.",
+		Short: "Create branches that relax the bounds that block scaling",
+		Long: `Create a branch for each cell in which policy bounds keep tenants from the sizes that they need,
+based on the regions' snapshots. Sizes themselves are never stored in Git.
+
+Each branch has one commit, which adds a ScalingPolicy with an expiry date to the cell's values.
+After that date, metapilot gitops report warns about it. The command prints the branch names. It
+does not push, change the working tree, or overwrite a branch with manual commits.`,
 		Example: "  metapilot gitops propose | xargs --no-run-if-empty git push --force origin",
 		Args:    cobra.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return po.run(cmd) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&po.snapshots, "snapshots", "", "folder with files <region>.snapshot, and others for all regions that have none; "+snapshotsFolder+" in the repository if empty")
-	f.StringVar(&po.revision, "revision", "HEAD", "that the branches begin at")
-	f.Int64Var(&po.limits.Least, "least", 10, "percent by which a bound has to be wrong, or nothing is proposed")
-	f.Int64Var(&po.limits.Most, "most", 100, "percent of a bound that one proposal adds at most")
-	f.DurationVar(&po.stale, "stale", staleAfter, "by how much a snapshot may be older than the revision; nothing is proposed by one that is")
-	f.DurationVar(&po.lasts, "lasts", 30*24*time.Hour, "how long a proposal holds")
-	f.StringVar(&po.branches, "branches", "proposals", "folder of the branches: proposals/<region>/<product>")
+	addSnapshotFlags(f, &po.snapshots, &po.stale, "Reject snapshots that are this much older than the revision.")
+	f.StringVar(&po.revision, "revision", "HEAD", "Git revision that the branches start from.")
+	f.Int64Var(&po.limits.Least, "min-change-percent", 10, "Smallest change to a bound that is proposed.")
+	f.Int64Var(&po.limits.Most, "max-change-percent", 100, "Largest change to a bound in one proposal.")
+	f.DurationVar(&po.lasts, "expires-after", 30*24*time.Hour, "Time from the revision until a proposal expires.")
+	f.StringVar(&po.branches, "branch-prefix", "proposals", "Branches are named PREFIX/REGION/PRODUCT.")
+	aliasFlag(f, "least", "min-change-percent")
+	aliasFlag(f, "most", "max-change-percent")
+	aliasFlag(f, "lasts", "expires-after")
+	aliasFlag(f, "branches", "branch-prefix")
 	return cmd
 }
 
 func (po *proposalOptions) check() error {
 	switch {
 	case po.limits.Least < 1 || po.limits.Least > 100:
-		return fmt.Errorf("--least %d: give percent from 1 to 100", po.limits.Least)
+		return fmt.Errorf("invalid --min-change-percent %d: must be between 1 and 100", po.limits.Least)
 	case po.limits.Most < 10 || po.limits.Most > 1000:
-		return fmt.Errorf("--most %d: give percent from 10 to 1000", po.limits.Most)
+		return fmt.Errorf("invalid --max-change-percent %d: must be between 10 and 1000", po.limits.Most)
 	case po.lasts < 24*time.Hour:
-		return fmt.Errorf("--lasts %s: give at least 24h", po.lasts)
+		return fmt.Errorf("invalid --expires-after %s: must be at least 24h", po.lasts)
 	case po.revision == "":
-		return errors.New("--revision is empty: branches begin at a commit, such as HEAD")
+		return errors.New("--revision must name a commit, such as HEAD")
 	}
 	return nil
 }
@@ -80,15 +87,15 @@ func (po *proposalOptions) run(cmd *cobra.Command) error {
 		return err
 	}
 	config.Stale = po.stale
-	wishes, others, err := forecast.Wishes(cmd.Context(), fleet.Cells, config)
+	blocking, skipped, err := forecast.BlockingBounds(cmd.Context(), fleet.Cells, config)
 	err = errors.Join(fleet.Err(), err) // the rest is proposed all the same
-	for _, other := range others {
-		fmt.Fprintln(cmd.ErrOrStderr(), other)
+	for _, message := range skipped {
+		fmt.Fprintln(cmd.ErrOrStderr(), render.Sanitize(message))
 	}
 	proposed := 0
 	for i := range fleet.Cells {
 		c := &fleet.Cells[i]
-		bounds := proposal.Choose(wishes[c.Name], po.limits)
+		bounds := proposal.Choose(blocking[c.Name], po.limits)
 		if len(bounds) == 0 {
 			continue
 		}
@@ -98,7 +105,7 @@ func (po *proposalOptions) run(cmd *cobra.Command) error {
 		}
 	}
 	if proposed == 0 && err == nil {
-		fmt.Fprintln(cmd.ErrOrStderr(), "no bound keeps the autopilot from anything that is worth a proposal")
+		fmt.Fprintln(cmd.ErrOrStderr(), "Nothing to propose.")
 	}
 	return err
 }
@@ -110,7 +117,7 @@ func (po *proposalOptions) propose(cmd *cobra.Command, tree *gitops.Tree, c *git
 	if err != nil {
 		return err
 	}
-	lines := []string{fmt.Sprintf("Bounds of %s that keep the autopilot from what tenants need", c.Name), ""}
+	lines := []string{fmt.Sprintf("Relax the bounds that block scaling in %s", c.Name), ""}
 	for i := range bounds {
 		lines = append(lines, bounds[i].String())
 	}
@@ -153,5 +160,5 @@ func written(tree fs.FS, c *gitops.Cell, bounds []proposal.Bound, until time.Tim
 			return file, text, err
 		}
 	}
-	return "", nil, fmt.Errorf("no file of regions/%s has its tenants", c.Region)
+	return "", nil, fmt.Errorf("no file in regions/%s defines the cell's tenants", c.Region)
 }

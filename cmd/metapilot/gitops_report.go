@@ -1,13 +1,11 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
-	"maps"
 	"os"
 	"runtime"
 	"slices"
@@ -15,9 +13,10 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	"k8s.io/apimachinery/pkg/api/resource"
 
-	"github.com/metapilot/metapilot/cmd/metapilot/forecast"
+	"github.com/metapilot/metapilot/forecast"
 	"github.com/metapilot/metapilot/gitops"
 	"github.com/metapilot/metapilot/gitops/report"
 	"github.com/metapilot/metapilot/scaler/simulate"
@@ -40,54 +39,66 @@ type changeOptions struct {
 	failOn     string
 }
 
-func changeReports(ro *repositoryOptions) *cobra.Command {
+func impactReportCommand(ro *repositoryOptions) *cobra.Command {
 	co := changeOptions{repository: ro}
 	cmd := &cobra.Command{
 		Use:   "report [FROM [TO]]",
-		Short: "Tell what a change does to tenants: restarts, holds, sizes, nodes, the riskiest first, and then its manifests",
-		Long: "Tell what the change between two Git revisions does to tenants. FROM is HEAD if left out, TO the files as they are.\n" +
-			"Sizes are found by the decisions of the cluster-scaler, on what metapilot snapshot has written down of each region: snapshots/<region>.snapshot in the repository.\n" +
-			"No cluster is asked. It exits with 2 if a cell does not render or anything else is wrong, and with 3 if --fail-on is risk and something restarts, starves or is deleted.",
-		Example: "  metapilot gitops report\n  metapilot gitops report origin/main HEAD --output markdown=comment.md --output html=report.html",
-		Args:    cobra.MaximumNArgs(2),
-		RunE:    func(cmd *cobra.Command, args []string) error { return co.run(cmd, args) },
+		Short: "Report how a change affects tenants: restarts, sizes and nodes",
+		Long: `Report how the change between two Git revisions affects tenants, highest risk first. FROM defaults
+to HEAD, and TO to the working tree.
+
+Sizes are forecast by replaying the snapshots in the repository's snapshots directory. The file
+REGION.snapshot covers that region; one with any other name covers all regions that have none.
+
+Exit codes: 2 if the report has errors, such as a cell that fails to render; 3 with --fail-on risk
+if pods would restart, components would be under-provisioned, or tenants would be deleted.`,
+		Example: `  # Review uncommitted changes
+  metapilot gitops report
+
+  # Write a pull request comment and an HTML page
+  metapilot gitops report origin/main HEAD -o markdown=comment.md -o html=report.html`,
+		Args: cobra.MaximumNArgs(2),
+		RunE: func(cmd *cobra.Command, args []string) error { return co.run(cmd, args) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&co.snapshots, "snapshots", "", "folder with files <region>.snapshot, and others for all regions that have none; "+snapshotsFolder+" in the repository if empty")
-	f.DurationVar(&co.stale, "stale", staleAfter, "by how much a snapshot may be older than the change, until that is told")
-	f.StringVar(&co.node.cpu, "node-cpu", "16", "cores of a node, to count nodes")
-	f.StringVar(&co.node.memory, "node-memory", "64Gi", "memory of a node")
-	f.IntVar(&co.limits.Top, "top", 20, "rows of each table")
-	f.IntVar(&co.limits.Bytes, "max-bytes", 65000, "of the Markdown; a comment on GitHub has 65,536 characters at most")
-	f.StringArrayVarP(&co.outputs, "output", "o", []string{"table"}, changeOutputs()+", or with a file, such as html=report.html; several may be given")
-	f.StringVar(&co.failOn, "fail-on", "red", "red, or risk: what is an error beside what is red")
+	addSnapshotFlags(f, &co.snapshots, &co.stale, "Warn about snapshots that are this much older than the change.")
+	f.StringVar(&co.node.cpu, "node-cpu", "16", "CPU cores per node, to estimate the node count.")
+	f.StringVar(&co.node.memory, "node-memory", "64Gi", "Memory per node, to estimate the node count.")
+	addLimitFlag(f, &co.limits.Top, 20, "Maximum number of rows in each table.")
+	f.IntVar(&co.limits.Bytes, "max-bytes", 65000, "Maximum size of Markdown output, to fit a GitHub comment.")
+	f.StringArrayVarP(&co.outputs, "output", "o", []string{"table"},
+		"FORMAT or FORMAT=FILE, repeatable. Formats: "+formatNames(report.Renderers)+".")
+	f.StringVar(&co.failOn, "fail-on", "red", "What fails the command: error (or red), or risk to include risks.")
 	return cmd
 }
 
-func changeOutputs() string { return strings.Join(slices.Sorted(maps.Keys(report.Renderers)), ", ") }
+func addSnapshotFlags(f *pflag.FlagSet, directory *string, maxAge *time.Duration, maxAgeUsage string) {
+	f.StringVar(directory, "snapshots", "", "Directory with snapshots. Defaults to "+snapshotsFolder+" in the repository.")
+	f.DurationVar(maxAge, "max-snapshot-age", staleAfter, maxAgeUsage)
+	aliasFlag(f, "stale", "max-snapshot-age")
+}
 
-// node that the flags describe.
+// check validates the flags and returns the node size that they describe.
 func (co *changeOptions) check() (node report.Amounts, err error) {
-	cpu, wrongCPU := resource.ParseQuantity(co.node.cpu)
-	memory, wrongMemory := resource.ParseQuantity(co.node.memory)
-	for _, o := range co.outputs {
-		if form, _, _ := strings.Cut(o, "="); report.Renderers[form] == nil {
-			return node, fmt.Errorf("--output %q: give one of %s", o, changeOutputs())
+	cpu, cpuErr := resource.ParseQuantity(co.node.cpu)
+	memory, memoryErr := resource.ParseQuantity(co.node.memory)
+	for _, output := range co.outputs {
+		format, _, _ := strings.Cut(output, "=")
+		if err := checkFormat(format, report.Renderers); err != nil {
+			return node, err
 		}
 	}
 	switch {
-	case wrongCPU != nil || cpu.MilliValue() < 1000:
-		return node, fmt.Errorf("--node-cpu %q: give at least one core, such as 16", co.node.cpu)
-	case wrongMemory != nil || memory.Value() < 1<<30:
-		return node, fmt.Errorf("--node-memory %q: give at least 1Gi, such as 64Gi", co.node.memory)
-	case co.limits.Top < 1 || co.limits.Top > 1000:
-		return node, fmt.Errorf("--top %d: give a number from 1 to 1000", co.limits.Top)
+	case cpuErr != nil || cpu.MilliValue() < 1000:
+		return node, fmt.Errorf("invalid --node-cpu %q: must be at least 1 core, such as 16", co.node.cpu)
+	case memoryErr != nil || memory.Value() < 1<<30:
+		return node, fmt.Errorf("invalid --node-memory %q: must be at least 1Gi, such as 64Gi", co.node.memory)
 	case co.limits.Bytes < report.Least:
-		return node, fmt.Errorf("--max-bytes %d: give at least %d", co.limits.Bytes, report.Least)
-	case co.failOn != "red" && co.failOn != "risk":
-		return node, fmt.Errorf("--fail-on %q: give red or risk", co.failOn)
+		return node, fmt.Errorf("invalid --max-bytes %d: must be at least %d", co.limits.Bytes, report.Least)
+	case !slices.Contains([]string{"error", "red", "risk"}, co.failOn):
+		return node, fmt.Errorf("invalid --fail-on %q: must be error or risk", co.failOn)
 	}
-	return report.Amounts{MilliCPU: cpu.MilliValue(), Bytes: memory.Value()}, nil
+	return report.Amounts{MilliCPU: cpu.MilliValue(), Bytes: memory.Value()}, checkLimit(co.limits.Top)
 }
 
 func (co *changeOptions) run(cmd *cobra.Command, args []string) error {
@@ -95,13 +106,7 @@ func (co *changeOptions) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	from, to := "HEAD", ""
-	if len(args) > 0 {
-		from = args[0]
-	}
-	if len(args) > 1 {
-		to = args[1]
-	}
+	from, to := revisionArgs(args)
 	r, err := co.compare(cmd, from, to)
 	if err != nil {
 		return err
@@ -114,22 +119,20 @@ func (co *changeOptions) run(cmd *cobra.Command, args []string) error {
 	}
 	switch {
 	case len(r.Red) > 0:
-		return coded{2, fmt.Errorf("the report is red: %s", strings.Join(r.Red, "; "))}
+		return exitError{2, fmt.Errorf("the report has errors: %s", strings.Join(r.Red, "; "))}
 	case co.failOn == "risk" && r.Risky():
-		return coded{3, errors.New("the change is risky: look at what restarts, starves or is deleted")}
+		return exitError{3, errors.New("the change is risky: it restarts pods, under-provisions components or deletes tenants")}
 	}
 	return nil
 }
 
-func writeReport(standard io.Writer, output string, r *report.Report, l report.Limits) error {
-	form, file, named := strings.Cut(output, "=")
-	if !named {
+// writeReport writes one --output, which is FORMAT or FORMAT=FILE.
+func writeReport(stdout io.Writer, output string, r *report.Report, l report.Limits) error {
+	format, file, toFile := strings.Cut(output, "=")
+	if !toFile {
 		file = "-"
 	}
-	return whole(standard, file, func(out io.Writer) error {
-		b := bufio.NewWriter(out)
-		return errors.Join(report.Renderers[form](b, r, l), b.Flush())
-	})
+	return writeOutput(stdout, file, func(out io.Writer) error { return report.Renderers[format](out, r, l) })
 }
 
 // compare two revisions.
@@ -148,7 +151,7 @@ func (co *changeOptions) compare(cmd *cobra.Command, from, to string) (*report.R
 	}
 	for _, c := range after.Cells {
 		if c.Err != nil {
-			r.Red = append(r.Red, fmt.Sprintf("cell %s does not render: %v", c.Name, c.Err))
+			r.Red = append(r.Red, fmt.Sprintf("cell %s fails to render: %v", c.Name, c.Err))
 		}
 	}
 	for _, c := range gitops.Diff(before, after) {
@@ -159,7 +162,7 @@ func (co *changeOptions) compare(cmd *cobra.Command, from, to string) (*report.R
 		return nil, err
 	}
 	config.Stale = co.stale
-	if err := forecast.Of(ctx, before.Cells, after.Cells, config, r); err != nil {
+	if err := forecast.Compare(ctx, before.Cells, after.Cells, config, r); err != nil {
 		return nil, err
 	}
 	r.Sort()
@@ -180,7 +183,7 @@ func (co *changeOptions) render(ctx context.Context, revision string) (*gitops.T
 
 func revisionOf(name string, t *gitops.Tree) report.Revision {
 	if name == "" {
-		name = "the files as they are"
+		name = "working tree"
 	}
 	return report.Revision{Name: name, Commit: t.Commit, Time: t.Time}
 }
@@ -190,7 +193,7 @@ func configOf(cmd *cobra.Command, tree *gitops.Tree, snapshots string) (*forecas
 	c := &forecast.Config{
 		At: tree.Time, Folder: snapshots,
 		Simulation: simulate.Simulation{
-			Lessons: func() simulate.Lessons { return lessons() }, Workers: runtime.GOMAXPROCS(0), Progress: newProgress(cmd.ErrOrStderr(), "replayed"),
+			Lessons: forecast.NewOOMFloor, Workers: runtime.GOMAXPROCS(0), Progress: newProgress(cmd.ErrOrStderr(), "Replayed"),
 		},
 	}
 	var err error
@@ -203,11 +206,3 @@ func configOf(cmd *cobra.Command, tree *gitops.Tree, snapshots string) (*forecas
 	c.Snapshots, err = fs.Sub(tree, snapshotsFolder)
 	return c, err
 }
-
-// coded is an error with the code that the program ends with.
-type coded struct {
-	code int
-	error
-}
-
-func (c coded) Unwrap() error { return c.error }

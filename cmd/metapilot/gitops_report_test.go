@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/forecast"
 	"github.com/metapilot/metapilot/scaler"
 	"github.com/metapilot/metapilot/scaler/snapshot"
 )
@@ -52,7 +53,7 @@ func idle(h *snapshot.Header, name string) snapshot.Component {
 		c.CPU, c.Memory = append(c.CPU, 100), append(c.Memory, 400)
 	}
 	c.Began = c.Size
-	c.Advice = recommender{}.Advise(h, name, &v1alpha1.WorkloadProfileSpec{}, "peak-trend", c.CPU, c.Memory)
+	c.Advice = forecast.Recommender{}.Advise(h, name, &v1alpha1.WorkloadProfileSpec{}, "peak-trend", c.CPU, c.Memory)
 	return c
 }
 
@@ -92,7 +93,7 @@ func edit(t *testing.T, folder, file, old, next string) {
 }
 
 func codeOf(err error) int {
-	var c coded
+	var c exitError
 	switch {
 	case err == nil:
 		return 0
@@ -124,11 +125,12 @@ func TestReportOnAChange(t *testing.T) {
 		}
 	}
 	printed, code := report("--fail-on", "risk")
-	expect("nothing", printed, code, 0, "nothing becomes of them", "0 objects changed")
+	expect("nothing", printed, code, 0, "no known impact", "0 objects changed")
 
 	edit(t, folder, "base/environments/production.yaml", "down: DryRun", "down: Auto")
-	printed, code = report()
-	expect("a policy", printed, code, 0, "RISK: 2 API servers of 2 tenants restart (eu-1: 2)", "eu-1-general/first", "6 smaller", "how old snapshots are")
+	printed, code = report("--fail-on", "error")
+	expect("a policy", printed, code, 0, "RISK: 2 API servers of 2 tenants will restart (eu-1: 2)", "eu-1-general/first", "6 scaled down", "the age of snapshots")
+	checkTableWidth(t, "gitops report", printed)
 
 	edit(t, folder, "base/versions/1.35.yaml", "v1.35.4", "v1.35.5")
 	commit(t, folder)
@@ -140,17 +142,17 @@ func TestReportOnAChange(t *testing.T) {
 
 	edit(t, folder, "regions/us-1/region.yaml", "tenants:", "tennants:")
 	printed, code = report("-o", "markdown="+filepath.Join(folder, "report.md"))
-	expect("a typo", printed, code, 2, "cell us-1/general does not render", "regions/us-1/region.yaml:", "tennants")
-	if text, err := os.ReadFile(filepath.Join(folder, "report.md")); err != nil || !strings.Contains(string(text), "Red") {
+	expect("a typo", printed, code, 2, "cell us-1/general fails to render", "regions/us-1/region.yaml:", "tennants")
+	if text, err := os.ReadFile(filepath.Join(folder, "report.md")); err != nil || !strings.Contains(string(text), "Errors") {
 		t.Errorf("a red report is written as well: %v %s", err, text)
 	}
 	edit(t, folder, "base/products/general.yaml", "defaults:", "<<<<<<< HEAD\ndefaults:")
 	printed, code = report()
-	expect("a merge that was not finished", printed, code, 2, "cell base does not render: base/products/general.yaml:", "a merge was not finished here", "cell eu-1/general does not render")
+	expect("a merge that was not finished", printed, code, 2, "cell base fails to render: base/products/general.yaml:", "unresolved merge conflict", "cell eu-1/general fails to render")
 	printed, code = report("nowhere")
 	expect("no such revision", printed, code, 1, "nowhere")
 	printed, code = report("-o", "pdf")
-	expect("another form", printed, code, 1, "give one of html, json, markdown, table")
+	expect("another form", printed, code, 1, "must be one of html, json, markdown, table")
 }
 
 // Bounds keep etcd from what it needs. A branch mends that, once.
@@ -173,12 +175,13 @@ func TestProposal(t *testing.T) {
 		t.Errorf("what is checked out has changed: %s", status)
 	}
 	printed, _, err := metapilot(t, "gitops", "report", "-C", folder, "HEAD", "proposals/eu-1/general")
-	if err != nil || !strings.Contains(printed, "Smaller") {
+	if err != nil || !strings.Contains(printed, "Scaled down") {
 		t.Errorf("%v: what is proposed does nothing:\n%s", err, printed)
 	}
 	if _, _, err := propose(); err != nil || sh(t, folder, "git", "rev-parse", "proposals/eu-1/general") != first {
 		t.Errorf("%v: proposed again it is another commit", err)
 	}
+	checkBranchPrefix(t, folder)
 	workedOn(t, folder)
 }
 
@@ -206,7 +209,7 @@ func TestNothingProposedIsNothingPushed(t *testing.T) {
 	before := sh(t, remote, "git", "for-each-ref")
 	edit(t, folder, "README.md", "Flux", "flux")
 	commit(t, folder)
-	sh(t, folder, "bash", "-euo", "pipefail", "-c", proposals(&repositoryOptions{}).Example)
+	sh(t, folder, "bash", "-euo", "pipefail", "-c", proposeCommand(&repositoryOptions{}).Example)
 	if after := sh(t, remote, "git", "for-each-ref"); after != before {
 		t.Errorf("the remote repository had\n%s\nand has\n%s", before, after)
 	}
@@ -222,7 +225,7 @@ func TestNoProposalForSomeTenants(t *testing.T) {
 `)
 	commit(t, folder)
 	branch, told, err := metapilot(t, "gitops", "propose", "-C", folder)
-	if err != nil || branch != "" || !strings.Contains(told, "beyond bounds.min, of which tenants of the cell have different ones") {
+	if err != nil || branch != "" || !strings.Contains(told, "bounds.min.cpu, which differs between the cell's tenants") {
 		t.Errorf("%v: it proposes %q and says\n%s", err, branch, told)
 	}
 }
@@ -234,7 +237,16 @@ func workedOn(t *testing.T, folder string) {
 	edit(t, folder, "README.md", "Flux", "flux")
 	commit(t, folder)
 	sh(t, folder, "git", "switch", "-q", "main")
-	if _, _, err := metapilot(t, "gitops", "propose", "-C", folder); err == nil || !strings.Contains(err.Error(), "commits of somebody else") {
+	if _, _, err := metapilot(t, "gitops", "propose", "-C", folder); err == nil || !strings.Contains(err.Error(), "commits that metapilot did not create") {
 		t.Errorf("a branch that somebody works on is written over: %v", err)
+	}
+}
+
+func checkBranchPrefix(t *testing.T, folder string) {
+	t.Helper()
+	for _, flag := range []string{"--branch-prefix", "--branches"} {
+		if branch, _, _ := metapilot(t, "gitops", "propose", "-C", folder, flag, "bounds"); branch != "bounds/eu-1/general\n" {
+			t.Errorf("with %s the branch is %q", flag, branch)
+		}
 	}
 }

@@ -42,7 +42,7 @@ func example(t *testing.T) string {
 func TestRegionFromOneFile(t *testing.T) {
 	folder := example(t)
 	_, _, err := ask(t, folder, "init-region", "ap-1", "--environment", "staging", "--product", "generel=1.36")
-	if err == nil || !strings.Contains(err.Error(), "there is no ConfigMap product-generel: write one of product-analytics, product-general") {
+	if err == nil || !strings.Contains(err.Error(), "ConfigMap product-generel not found; available: product-analytics, product-general") {
 		t.Errorf("a wrong product: %v", err)
 	}
 	if _, err := os.Stat(filepath.Join(folder, "regions/ap-1")); !os.IsNotExist(err) {
@@ -55,7 +55,7 @@ func TestRegionFromOneFile(t *testing.T) {
 	if err != nil || !strings.Contains(out, "\n+++ TenantCluster ap-1-general/first\n") || strings.Contains(out, "eu-1") || info != "5 of 5 cells rendered before\n6 of 6 cells rendered after\n" {
 		t.Errorf("diff says %s%s%v", out, info, err)
 	}
-	if _, _, err := ask(t, folder, "render", "ap-1"); err == nil || !strings.Contains(err.Error(), "there is no cell ap-1: write one of ap-1/general, ") {
+	if _, _, err := ask(t, folder, "render", "ap-1"); err == nil || !strings.Contains(err.Error(), "cell ap-1 not found; available: ap-1/general, ") {
 		t.Errorf("a wrong cell: %v", err)
 	}
 }

@@ -1,5 +1,5 @@
-// Command metapilot is for people: what tenants there are, how they are, and how to reach them. Named kubectl-metapilot it is a plugin of
-// kubectl.
+// Command metapilot inspects and operates tenants and their autoscaling. Installed as kubectl-metapilot, it is also a
+// kubectl plugin.
 package main
 
 import (
@@ -9,7 +9,7 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
-	_ "time/tzdata" // schedules have time zones, and images no files of them
+	_ "time/tzdata" // Schedules use time zones, and container images have no zone files.
 
 	"github.com/metapilot/metapilot/internal/version"
 )
@@ -18,12 +18,12 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	root := command()
+	root.SetOut(detectTerminal(os.Stdout))
 	root.Version = version.String()
-	root.AddCommand(doctorCommand())
 	if err := root.ExecuteContext(ctx); err != nil {
 		fmt.Fprintln(os.Stderr, "metapilot:", err)
 		stop()
-		code := coded{code: 1}
+		code := exitError{code: 1}
 		errors.As(err, &code)
 		os.Exit(code.code)
 	}

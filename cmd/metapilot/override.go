@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/render"
 	"github.com/metapilot/metapilot/scaler"
 )
 
@@ -29,17 +30,23 @@ type overrideFlags struct {
 	clear, direct       bool
 }
 
-func override(o *options) *cobra.Command {
+func overrideCommand(o *options) *cobra.Command {
 	var f overrideFlags
 	cmd := &cobra.Command{
 		Use:   "override TENANT COMPONENT",
-		Short: "Set or clear a manual floor for a component's size; OOM recovery stays on",
-		Long: "Raise a component's memory limit or CPU request now, and keep it from being scaled down below that.\n" +
-			"The override applies whatever mode, pause, freeze and bounds say, and is trimmed to what nodes and admission allow.\n" +
-			"It replaces the component's earlier override. When it ends, the size stays until a scale-down lowers it.",
-		Example: "  metapilot -n fleet override demo etcd --memory 4Gi --for 12h --reason 'bulk import'\n" +
-			"  metapilot -n fleet override demo etcd --clear",
-		Args: cobra.ExactArgs(2),
+		Short: "Set or clear a manual minimum size for a component",
+		Long: `Raise a component's memory limit or CPU request now, and keep it from being scaled below that.
+Automatic scale-up, including OOM recovery, stays on.
+
+An override applies regardless of mode, pause, freeze and bounds, and is capped to what nodes and
+admission allow. It replaces the component's previous override. When it ends, the size stays until
+a scale-down lowers it.`,
+		Example: `  # Give etcd at least 4Gi for 12 hours
+  metapilot override demo etcd -n fleet --memory 4Gi --duration 12h --reason 'bulk import'
+
+  # End the override early
+  metapilot override demo etcd -n fleet --clear`,
+		Args: exactArgs("TENANT", "COMPONENT"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			wanted, err := f.parse(args[1], time.Now())
 			if err != nil {
@@ -49,22 +56,23 @@ func override(o *options) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			cs, err := scalerOf(cmd.Context(), c, namespace, args[0])
+			cs, err := findScaler(cmd.Context(), c, namespace, args[0])
 			if err != nil {
 				return err
 			}
 			if f.clear {
 				return clearOverride(cmd.Context(), cmd.OutOrStdout(), c, cs, args[1])
 			}
-			return f.set(cmd.Context(), cmd.OutOrStdout(), c, cs, wanted, o.system)
+			return f.set(cmd.Context(), cmd.OutOrStdout(), c, cs, wanted, o.systemNamespace)
 		},
 	}
-	cmd.Flags().StringVar(&f.memory, "memory", "", "lowest memory limit, such as 4Gi")
-	cmd.Flags().StringVar(&f.cpu, "cpu", "", "lowest CPU request, such as 500m")
-	cmd.Flags().StringVar(&f.reason, "reason", "", "why; shown in records and by explain")
-	cmd.Flags().DurationVar(&f.duration, "for", 0, "how long it lasts, such as 12h; until it is cleared if left out")
-	cmd.Flags().BoolVar(&f.clear, "clear", false, "remove the override")
-	cmd.Flags().BoolVar(&f.direct, "direct", false, "also write the size to the TenantCluster, for when the cluster-scaler is down")
+	cmd.Flags().StringVar(&f.memory, "memory", "", "Minimum memory limit, such as 4Gi.")
+	cmd.Flags().StringVar(&f.cpu, "cpu", "", "Minimum CPU request, such as 500m.")
+	cmd.Flags().StringVar(&f.reason, "reason", "", "Reason for the override, shown by explain and in records. Required.")
+	cmd.Flags().DurationVar(&f.duration, "duration", 0, "Time until the override expires, such as 12h. By default it does not.")
+	aliasFlag(cmd.Flags(), "for", "duration")
+	cmd.Flags().BoolVar(&f.clear, "clear", false, "Remove the override.")
+	cmd.Flags().BoolVar(&f.direct, "direct", false, "Also write the size to the TenantCluster, for when the cluster-scaler is down.")
 	return cmd
 }
 
@@ -72,15 +80,15 @@ func override(o *options) *cobra.Command {
 func (f overrideFlags) parse(component string, now time.Time) (o v1alpha1.SizeOverride, err error) {
 	switch {
 	case f.clear && f != overrideFlags{clear: true}:
-		return o, errors.New("--clear takes none of --cpu, --memory, --reason, --for and --direct")
+		return o, errors.New("--clear cannot be used with --cpu, --memory, --reason, --duration or --direct")
 	case f.clear:
 		return o, nil
 	case f.cpu == "" && f.memory == "":
-		return o, errors.New("give --memory, --cpu or both, or --clear")
+		return o, errors.New("one of --memory, --cpu or --clear is required")
 	case strings.TrimSpace(f.reason) == "":
-		return o, errors.New("give a --reason, so that others know why the override is there")
+		return o, errors.New("--reason is required, so that others know why the override exists")
 	case f.duration < 0:
-		return o, fmt.Errorf("--for %s: give a positive duration", f.duration)
+		return o, fmt.Errorf("invalid --duration %s: must be positive", f.duration)
 	}
 	o.Name, o.Reason = component, f.reason
 	if f.duration > 0 {
@@ -98,7 +106,7 @@ func quantityFlag(name, text, example string) (*resource.Quantity, error) {
 	}
 	q, err := resource.ParseQuantity(text)
 	if err != nil {
-		return nil, fmt.Errorf("--%s %s: give a quantity such as %s", name, text, example)
+		return nil, fmt.Errorf("invalid --%s %s: must be a quantity such as %s", name, text, example)
 	}
 	return &q, nil
 }
@@ -107,24 +115,23 @@ func (f overrideFlags) set(
 	ctx context.Context, out io.Writer, c client.Client, cs *v1alpha1.ClusterScaler, o v1alpha1.SizeOverride, system string,
 ) error {
 	if known := componentNames(cs); !slices.Contains(known, o.Name) {
-		return fmt.Errorf("%s has no component %q: give one of %s", called(cs), o.Name, strings.Join(known, ", "))
+		return fmt.Errorf("%s has no component %q; use one of %s", targetName(cs), o.Name, strings.Join(known, ", "))
 	}
 	if f.direct && scaler.TenantOf(cs) == "" {
-		return errors.New("--direct is for tenants: change a plain workload with kubectl set resources")
+		return errors.New("--direct only works for tenants; resize a plain workload with kubectl set resources")
 	}
 	if _, err := replaceOverride(ctx, c, cs, o.Name, o); err != nil {
 		return err
 	}
-	now := time.Now()
-	fmt.Fprintf(out, "%s/%s %s: %s\n", cs.Namespace, called(cs), o.Name, overrideWords(cs, o.Name, now))
+	fmt.Fprintf(out, "%s/%s %s: %s\n", cs.Namespace, targetName(cs), o.Name, formatOverride(&o, time.Now()))
 	fmt.Fprint(out, overrideNotes(cs, &o))
 	if f.direct {
 		return writeDirectly(ctx, out, c, cs, &o)
 	}
-	if quiet, err := silence(ctx, c, system); err == nil && quiet > 0 {
-		fmt.Fprintln(out, "warning: no cluster-scaler is running, so nothing applies the override; for a tenant, add --direct")
+	if downtime, err := scalerDowntime(ctx, c, system); err == nil && downtime > 0 {
+		fmt.Fprintln(out, "Warning: the cluster-scaler is down, so the override is not applied; for a tenant, add --direct")
 	}
-	fmt.Fprintf(out, "follow it with: metapilot -n %s explain %s\n", cs.Namespace, called(cs))
+	fmt.Fprintf(out, "Check progress with: metapilot -n %s explain %s\n", cs.Namespace, targetName(cs))
 	return nil
 }
 
@@ -134,11 +141,11 @@ func clearOverride(ctx context.Context, out io.Writer, c client.Client, cs *v1al
 	case err != nil:
 		return err
 	case existed:
-		fmt.Fprintf(out, "%s/%s %s: override cleared; the size stays until a scale-down lowers it\n", cs.Namespace, called(cs), component)
+		fmt.Fprintf(out, "%s/%s %s: override cleared; the size stays until a scale-down lowers it\n", cs.Namespace, targetName(cs), component)
 	case slices.Contains(known, component):
-		fmt.Fprintf(out, "%s/%s %s: there is no override\n", cs.Namespace, called(cs), component)
+		fmt.Fprintf(out, "%s/%s %s: no override is set\n", cs.Namespace, targetName(cs), component)
 	default:
-		return fmt.Errorf("%s has no component %q: give one of %s", called(cs), component, strings.Join(known, ", "))
+		return fmt.Errorf("%s has no component %q; use one of %s", targetName(cs), component, strings.Join(known, ", "))
 	}
 	return nil
 }
@@ -175,16 +182,16 @@ func componentNames(cs *v1alpha1.ClusterScaler) (names []string) {
 	return names
 }
 
-// overrideNotes are lines about what a person might expect of the override in vain.
+// overrideNotes warns about effects that a user might wrongly expect of the override.
 func overrideNotes(cs *v1alpha1.ClusterScaler, o *v1alpha1.SizeOverride) (notes string) {
 	for i := range cs.Status.Components {
 		c := &cs.Status.Components[i]
 		if c.Name == o.Name && (exceeds(c.Size.Limits.Memory, o.Memory) || exceeds(c.Size.Requests.CPU, o.CPU)) {
-			notes += fmt.Sprintf("note: an override lowers nothing, and the size is %s\n", sizeWords(c.Size))
+			notes += fmt.Sprintf("Note: an override never lowers a size; the current size is %s\n", formatSize(c.Size))
 		}
 	}
 	if up := cs.Status.Mode.Up; up != "" && up != v1alpha1.ModeAuto {
-		notes += fmt.Sprintf("note: mode.up is %s, so the override is applied, but nothing grows automatically\n", up)
+		notes += fmt.Sprintf("Note: the override applies, but mode.up is %s, so there is no automatic scale-up\n", up)
 	}
 	return notes
 }
@@ -193,13 +200,19 @@ func exceeds(have, floor *resource.Quantity) bool {
 	return have != nil && floor != nil && have.Cmp(*floor) > 0
 }
 
-// overrideWords describes a component's override; "" if it has none.
-func overrideWords(cs *v1alpha1.ClusterScaler, component string, now time.Time) string {
+// findOverride returns a component's override, which may have expired, or nil.
+func findOverride(cs *v1alpha1.ClusterScaler, component string) *v1alpha1.SizeOverride {
 	i := slices.IndexFunc(cs.Spec.Overrides, func(o v1alpha1.SizeOverride) bool { return o.Name == component })
 	if i < 0 {
+		return nil
+	}
+	return &cs.Spec.Overrides[i]
+}
+
+func formatOverride(o *v1alpha1.SizeOverride, now time.Time) string {
+	if o == nil {
 		return ""
 	}
-	o := &cs.Spec.Overrides[i]
 	var floors []string
 	if o.Memory != nil {
 		floors = append(floors, "memory limit "+o.Memory.String())
@@ -207,12 +220,12 @@ func overrideWords(cs *v1alpha1.ClusterScaler, component string, now time.Time) 
 	if o.CPU != nil {
 		floors = append(floors, "CPU request "+o.CPU.String())
 	}
-	end := "until it is cleared"
+	end := "until cleared"
 	switch {
 	case !o.Active(now):
-		end = "expired at " + o.Until.UTC().Format(time.RFC3339)
+		end = "expired at " + formatTime(o.Until.Time)
 	case o.Until != nil:
-		end = "until " + o.Until.UTC().Format(time.RFC3339)
+		end = "until " + formatTime(o.Until.Time)
 	}
-	return fmt.Sprintf("at least %s, %s: %s", strings.Join(floors, " and "), end, o.Reason)
+	return fmt.Sprintf("at least %s, %s: %s", strings.Join(floors, " and "), end, render.Sanitize(o.Reason))
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -25,8 +26,8 @@ func writeDirectly(ctx context.Context, out io.Writer, c client.Client, cs *v1al
 		return fmt.Errorf("reading TenantCluster %s: %w", key, err)
 	}
 	i := slices.IndexFunc(tc.Status.Sizes, func(s v1alpha1.ComponentSize) bool { return s.Name == o.Name })
-	if i < 0 || tc.Status.ObservedGeneration != tc.Generation {
-		return fmt.Errorf("the master-operator has not reported the present size of %s yet: try again, or check that it runs", o.Name)
+	if i < 0 || !sizesAreCurrent(&tc) {
+		return fmt.Errorf("the master-operator has not reported the current size of %s yet; retry, or run metapilot doctor", o.Name)
 	}
 	size := plan.SizeOf(tc.Status.Sizes[i].Size)
 	floor := plan.SizeOf(v1alpha1.Size{Requests: v1alpha1.Quantities{CPU: o.CPU, Memory: o.Memory}}).Requests
@@ -39,6 +40,13 @@ func writeDirectly(ctx context.Context, out io.Writer, c client.Client, cs *v1al
 	if _, err := tenant.Apply(ctx, tenant.Read(ctx, key), o.Name, change); err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "written to the TenantCluster, without a record or a check of quotas: %s\n", sizeWords(plan.InAPI(size)))
+	fmt.Fprintf(out, "Written to the TenantCluster, without a ScalingRecord or a quota check: %s\n", formatSize(plan.InAPI(size)))
 	return nil
+}
+
+// sizesAreCurrent reports whether status.sizes reflects the current spec. During a rollout, status.observedGeneration
+// lags behind, but the SizeApplied condition does not.
+func sizesAreCurrent(tc *v1alpha1.TenantCluster) bool {
+	applied := apimeta.FindStatusCondition(tc.Status.Conditions, v1alpha1.SizeAppliedCondition)
+	return tc.Status.ObservedGeneration == tc.Generation || applied != nil && applied.ObservedGeneration == tc.Generation
 }

@@ -3,148 +3,174 @@ package main
 import (
 	"context"
 	"fmt"
-	"io"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/duration"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/render"
 )
 
-func explainProfile(o *options) *cobra.Command {
-	return &cobra.Command{
-		Use:   "profile WORKLOAD",
-		Short: "Say what a workload uses, what is recommended for it, and why; WORKLOAD is a name, or kind/name",
-		Args:  one,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, namespace, err := o.connect()
-			if err != nil {
-				return err
-			}
-			p, err := findProfile(cmd.Context(), c, namespace, args[0])
-			if err != nil {
-				return err
-			}
-			return writeProfile(cmd.OutOrStdout(), p, time.Now())
-		},
-	}
-}
+func explainProfileCommand(o *options) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "profile [KIND/]WORKLOAD",
+		Short: "Show a workload's usage and recommended size",
+		Long: `Show a workload's usage and recommended size, from its WorkloadProfile.
 
-// findProfile by the name of the workload, and its kind if that is told.
-func findProfile(ctx context.Context, c client.Client, namespace, workload string) (*v1alpha1.WorkloadProfile, error) {
-	kind, name, told := strings.Cut(workload, "/")
-	if !told {
-		kind, name = "", workload
+A tenant's workloads run in the pod namespace that metapilot status TENANT shows. The algorithm in
+use is marked with *. Wide output adds more percentiles and each algorithm's reason.`,
+		Example: `  metapilot explain profile etcd -n POD_NAMESPACE
+  metapilot explain profile deployment/web -n shop -o wide`,
+		Args: exactArgs("WORKLOAD"),
 	}
-	var found []*v1alpha1.WorkloadProfile
-	for next := ""; ; {
-		var some v1alpha1.WorkloadProfileList
-		if err := c.List(ctx, &some, client.InNamespace(namespace), client.Limit(page), client.Continue(next)); err != nil {
-			return nil, fmt.Errorf("listing WorkloadProfiles: %w; is Metapilot installed in this cluster?", err)
-		}
-		for i := range some.Items {
-			if ref := some.Items[i].Spec.TargetRef; ref.Name == name && (kind == "" || strings.EqualFold(ref.Kind, kind)) {
-				found = append(found, &some.Items[i])
-			}
-		}
-		if next = some.Continue; next == "" {
-			break
-		}
-	}
-	return theOne(found, namespace, workload)
-}
-
-func theOne(found []*v1alpha1.WorkloadProfile, namespace, workload string) (*v1alpha1.WorkloadProfile, error) {
-	switch len(found) {
-	case 0:
-		return nil, fmt.Errorf("no WorkloadProfile in namespace %s is about %s: a tenant's workloads are in the namespace that metapilot status shows; "+
-			"others get a profile when they have the label %s, or when you create one", namespace, workload, v1alpha1.TenantLabel)
-	case 1:
-		return found[0], nil
-	}
-	var names []string
-	for _, p := range found {
-		names = append(names, strings.ToLower(p.Spec.TargetRef.Kind)+"/"+p.Spec.TargetRef.Name)
-	}
-	return nil, fmt.Errorf("%d WorkloadProfiles are about %s: write one of %s", len(found), workload, strings.Join(names, ", "))
-}
-
-func writeProfile(out io.Writer, p *v1alpha1.WorkloadProfile, now time.Time) error {
-	s := &p.Status
-	fmt.Fprintf(out, "%s %s in %s\n", p.Spec.TargetRef.Kind, p.Spec.TargetRef.Name, p.Namespace)
-	if s.LastSample == nil {
-		fmt.Fprintln(out, "nothing is known of its use yet")
-	} else {
-		fmt.Fprintf(out, "%s recommends, by the hungriest of %d replicas seen within a day; the last sample is %s old\n",
-			s.Algorithm, s.Replicas, duration.HumanDuration(now.Sub(s.LastSample.Time)))
-	}
-	for _, c := range s.Conditions {
-		if (c.Status == metav1.ConditionTrue) == (c.Type == v1alpha1.StalledCondition) {
-			fmt.Fprintf(out, "%s: %s\n", c.Reason, c.Message)
-		}
-	}
-	for _, src := range s.Sources {
-		if src.LastSample != nil {
-			fmt.Fprintf(out, "from %s, %s ago\n", src.Name, duration.HumanDuration(now.Sub(src.LastSample.Time)))
-		}
-	}
-	for i := range s.Containers {
-		if err := writeContainer(out, &s.Containers[i], now); err != nil {
+	return runWithText(cmd, func(cmd *cobra.Command, out *render.Text, args []string) error {
+		c, namespace, err := o.connect()
+		if err != nil {
 			return err
 		}
-	}
-	return nil
+		p, err := findProfile(cmd.Context(), c, namespace, args[0])
+		if err != nil {
+			return err
+		}
+		writeProfile(out, p, time.Now())
+		return nil
+	})
 }
 
-func writeContainer(out io.Writer, c *v1alpha1.ContainerProfile, now time.Time) error {
-	fmt.Fprintf(out, "\ncontainer %s\n", c.Name)
+func findProfile(ctx context.Context, c client.Client, namespace, workload string) (found *v1alpha1.WorkloadProfile, err error) {
+	var matches []string
+	var list v1alpha1.WorkloadProfileList
+	err = eachPage(ctx, c, "WorkloadProfiles", namespace, &list, func() {
+		for i := range list.Items {
+			ref := list.Items[i].Spec.TargetRef
+			if qualified := strings.ToLower(ref.Kind) + "/" + ref.Name; workload == ref.Name || strings.EqualFold(workload, qualified) {
+				found, matches = list.Items[i].DeepCopy(), append(matches, qualified)
+			}
+		}
+	})
+	switch {
+	case err != nil:
+		return nil, err
+	case len(matches) == 0:
+		return nil, fmt.Errorf("no WorkloadProfile for %s in namespace %s; for a tenant, use the pod namespace that "+
+			"metapilot status TENANT shows; for other workloads, create a WorkloadProfile or add the label %s",
+			workload, namespace, v1alpha1.TenantLabel)
+	case len(matches) > 1:
+		return nil, fmt.Errorf("%s is ambiguous; use one of %s", workload, strings.Join(matches, ", "))
+	}
+	return found, nil
+}
+
+func writeProfile(out *render.Text, p *v1alpha1.WorkloadProfile, now time.Time) {
+	s := &p.Status
+	samples := "none yet"
+	if s.LastSample != nil {
+		samples = fmt.Sprintf("maximum across %s seen in the last day; the latest is %s old",
+			render.Count(s.Replicas, "replica"), formatAge(s.LastSample.Time, now))
+	}
+	fields := []render.Field{
+		field("Workload", fmt.Sprintf("%s %s/%s", p.Spec.TargetRef.Kind, p.Namespace, p.Spec.TargetRef.Name)),
+		field("Algorithm", s.Algorithm), field("Samples", samples),
+	}
+	for _, source := range s.Sources {
+		if source.LastSample != nil {
+			fields = append(fields, field("Source", source.Name+", "+formatAge(source.LastSample.Time, now)+" ago"))
+		}
+	}
+	for _, c := range abnormalConditions(s.Conditions) {
+		fields = append(fields, field("Condition", fmt.Sprintf("%s=%s, %s", c.Type, c.Status, formatCondition(&c))))
+	}
+	out.Fields("", fields...)
+	for i := range s.Containers {
+		c := &s.Containers[i]
+		out.Blank()
+		out.Linef("Container %s", c.Name)
+		out.Fields("  ", containerFields(c, now)...)
+		for _, table := range []*render.Table{usageTable(c, now), algorithmTable(c)} {
+			out.Blank()
+			out.Table("  ", table)
+		}
+	}
+}
+
+type namedResource struct {
+	name string
+	*v1alpha1.ResourceProfile
+}
+
+func profiledResources(c *v1alpha1.ContainerProfile) []namedResource {
+	return []namedResource{{"cpu", &c.CPU}, {"memory", &c.Memory}}
+}
+
+func containerFields(c *v1alpha1.ContainerProfile, now time.Time) (fields []render.Field) {
 	if c.Recommended.Requests != (v1alpha1.Quantities{}) {
-		fmt.Fprintf(out, "  recommended  %s\n", sizeWords(c.Recommended))
+		fields = append(fields, field("Recommended", formatSize(c.Recommended)))
 	}
-	w := tabwriter.NewWriter(out, 0, 4, 2, ' ', 0)
-	fmt.Fprintln(w, "  \tTARGET\tLOWER\tUPPER\tUNCAPPED\tP50 24h\tP90 24h\tP95 24h\tP99 24h\tMAX 24h\tMAX 168h\tGROWTH/h\tSAMPLES\tKNOWN\tGAPS")
-	for _, r := range resourcesOf(c) {
-		writeFigures(w, r.name, r.profile, now)
+	cpuChart, memoryChart := sparkline(&c.CPU, 1), sparkline(&c.Memory, 1000<<20)
+	fields = append(fields, field("CPU reason", c.CPU.Reason), field("Memory reason", c.Memory.Reason),
+		field("CPU peaks", cpuChart), field("Memory peaks", memoryChart))
+	if cpuChart+memoryChart != "" {
+		fields = append(fields, field("Legend", "one bar per 30m; █ is the target, ! is above it, · has no data"))
 	}
-	if err := w.Flush(); err != nil {
-		return err
+	if f := c.OOMFloor; f != nil {
+		fields = append(fields, field("OOM floor", fmt.Sprintf("%s after %s, the last %s ago at %s; %d of 168 low-usage hours until it expires",
+			&f.Bytes, render.Count(f.Kills, "OOM kill"), formatAge(f.LastKill.Time, now), &f.Limit, f.ContraryHours)))
 	}
-	for _, r := range resourcesOf(c) {
-		fmt.Fprintf(out, "  why %s: %s\n", r.name, r.profile.Reason)
+	for _, bad := range c.BadSamples {
+		fields = append(fields, field("Dropped", fmt.Sprintf("%s (%s)", render.Count(bad.Count, "sample"), bad.Fault)))
 	}
-	for _, r := range resourcesOf(c) {
-		fmt.Fprint(out, sparkline(r.name, r.profile))
-	}
-	writeFloor(out, c, now)
-	return writeAlgorithms(out, c)
+	return fields
 }
 
-type named struct {
-	name    string
-	profile *v1alpha1.ResourceProfile
-}
+var bars = []rune("▁▂▃▄▅▆▇█")
 
-func resourcesOf(c *v1alpha1.ContainerProfile) []named {
-	return []named{{"cpu", &c.CPU}, {"memory", &c.Memory}}
-}
-
-func writeFigures(w io.Writer, name string, r *v1alpha1.ResourceProfile, now time.Time) {
-	known := "-"
-	if r.Since != nil {
-		known = duration.HumanDuration(now.Sub(r.Since.Time))
+// sparkline draws the last day's peaks relative to the target. Peaks are in the given number of milli-units.
+func sparkline(r *v1alpha1.ResourceProfile, milliUnits int64) string {
+	if r.Target == nil {
+		return ""
 	}
-	day, week := window(r, "24h"), window(r, "168h")
-	fmt.Fprintf(w, "  %s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%d\t%s\t%d%%\n", name, or(r.Target), or(r.Lower), or(r.Upper), or(r.Uncapped),
-		or(&day.P50), or(&day.P90), or(&day.P95), or(&day.P99), or(&day.Max), or(&week.Max), or(r.GrowthPerHour), r.Samples, known, r.GapsPercent)
+	target := r.Target.MilliValue() / milliUnits
+	var line strings.Builder
+	for _, peak := range r.Recent {
+		switch {
+		case peak < 0:
+			line.WriteRune('·')
+		case peak > target:
+			line.WriteRune('!')
+		default:
+			line.WriteRune(bars[int(peak)*(len(bars)-1)/max(1, int(target))])
+		}
+	}
+	return line.String()
 }
 
-func window(r *v1alpha1.ResourceProfile, name string) v1alpha1.UsageWindow {
+func usageTable(c *v1alpha1.ContainerProfile, now time.Time) *render.Table {
+	table := &render.Table{Columns: []render.Column{
+		column("Resource"), column("Target"), column("Lower"), column("Upper"), wideColumn("Uncapped"),
+		column("P50 24h"), wideColumn("P90 24h"), column("P95 24h"), wideColumn("P99 24h"), column("Max 24h"), column("Max 7d"),
+		wideColumn("Growth/h"), wideColumn("Samples"), column("History"), column("Gaps"),
+	}}
+	for _, r := range profiledResources(c) {
+		history := ""
+		if r.Since != nil {
+			history = formatAge(r.Since.Time, now)
+		}
+		day, week := r.window("24h"), r.window("168h")
+		row := []string{r.name}
+		for _, q := range []*resource.Quantity{
+			r.Target, r.Lower, r.Upper, r.Uncapped, &day.P50, &day.P90, &day.P95, &day.P99, &day.Max, &week.Max, r.GrowthPerHour,
+		} {
+			row = append(row, formatQuantity(q))
+		}
+		table.Add(append(row, fmt.Sprint(r.Samples), history, formatPercent(&r.GapsPercent))...)
+	}
+	return table
+}
+
+func (r namedResource) window(name string) v1alpha1.UsageWindow {
 	for _, w := range r.Usage {
 		if w.Window == name {
 			return w
@@ -153,75 +179,41 @@ func window(r *v1alpha1.ResourceProfile, name string) v1alpha1.UsageWindow {
 	return v1alpha1.UsageWindow{}
 }
 
-// or is a quantity, or a dash if there is none.
-func or(q *resource.Quantity) string {
+func algorithmTable(c *v1alpha1.ContainerProfile) *render.Table {
+	table := &render.Table{Empty: "No algorithm has been scored yet.", Columns: []render.Column{
+		column("Algorithm"), column("Resource"), column("Target"), column("Cost"), column("Idle"), column("Exceeded"),
+		column("Changes/day"), wideColumn("Reason"),
+	}}
+	for _, r := range profiledResources(c) {
+		for _, a := range r.Algorithms {
+			name := a.Name
+			if a.Chosen {
+				name += " *"
+			}
+			table.Add(name, r.name, formatQuantity(a.Target), formatRatio(a.Score), formatPercent(a.IdlePercent),
+				formatRatio(a.Exceeded), formatRatio(a.ChangesPerDay), a.Reason)
+		}
+	}
+	return table
+}
+
+func formatQuantity(q *resource.Quantity) string {
 	if q == nil || q.IsZero() {
-		return "-"
+		return ""
 	}
 	return q.String()
 }
 
-var bars = []rune("▁▂▃▄▅▆▇█")
-
-// sparkline draws the peaks of the last day against what is recommended: a full bar is all of it, ! is more, and a dot is a gap.
-func sparkline(name string, r *v1alpha1.ResourceProfile) string {
-	if len(r.Recent) == 0 || r.Target == nil {
-		return ""
-	}
-	whole := r.Target.MilliValue()
-	if name == "memory" {
-		whole = r.Target.Value() >> 20
-	}
-	var line strings.Builder
-	for _, peak := range r.Recent {
-		switch {
-		case peak < 0:
-			line.WriteRune('·')
-		case peak > whole:
-			line.WriteRune('!')
-		default:
-			line.WriteRune(bars[int(peak)*(len(bars)-1)/max(1, int(whole))])
-		}
-	}
-	return fmt.Sprintf("  %s %s, half an hour each; █ is %s, ! is more, · was not seen\n", name, line.String(), r.Target)
-}
-
-func writeFloor(out io.Writer, c *v1alpha1.ContainerProfile, now time.Time) {
-	if f := c.OOMFloor; f != nil {
-		fmt.Fprintf(out, "  OOM floor %s: %d kills, the last %s ago at %s; %d of 168 hours of contrary evidence\n",
-			&f.Bytes, f.Kills, duration.HumanDuration(now.Sub(f.LastKill.Time)), &f.Limit, f.ContraryHours)
-	}
-	for _, b := range c.BadSamples {
-		fmt.Fprintf(out, "  %d samples were not counted: %s\n", b.Count, b.Fault)
-	}
-}
-
-func writeAlgorithms(out io.Writer, c *v1alpha1.ContainerProfile) error {
-	w := tabwriter.NewWriter(out, 0, 4, 2, ' ', 0)
-	fmt.Fprintln(w, "  ALGORITHM\tOF\tTARGET\tCOST\tIDLE\tEXCEEDED\tCHANGES/d\tSAYS")
-	for _, r := range resourcesOf(c) {
-		for _, a := range r.profile.Algorithms {
-			mark := ""
-			if a.Chosen {
-				mark = " *"
-			}
-			fmt.Fprintf(w, "  %s%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", a.Name, mark, r.name, or(a.Target), ratio(a.Score), percent(a.IdlePercent), ratio(a.Exceeded), ratio(a.ChangesPerDay), a.Reason)
-		}
-	}
-	return w.Flush()
-}
-
-// ratio is a number that is small, or a dash if there is none.
-func ratio(q *resource.Quantity) string {
+func formatRatio(q *resource.Quantity) string {
 	if q == nil {
-		return "-"
+		return ""
 	}
 	return fmt.Sprintf("%.3f", float64(q.MilliValue())/1000)
 }
 
-func percent(n *int32) string {
+func formatPercent(n *int32) string {
 	if n == nil {
-		return "-"
+		return ""
 	}
 	return fmt.Sprintf("%d%%", *n)
 }

@@ -3,110 +3,121 @@ package main
 import (
 	"context"
 	"fmt"
-	"io"
 	"slices"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
-	"k8s.io/apimachinery/pkg/util/duration"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/render"
 )
 
-func records(o *options) *cobra.Command {
-	var component string
+type recordsOptions struct {
+	*options
+	component string
+	since     time.Duration
+}
+
+func recordsCommand(o *options) *cobra.Command {
+	ro := recordsOptions{options: o}
 	cmd := &cobra.Command{
 		Use:   "records [TENANT]",
-		Short: "List decisions about sizes, newest first: what was decided, why, how fast, and what came of it",
-		Args:  cobra.MaximumNArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			c, namespace, err := o.connect()
-			if err != nil {
-				return err
-			}
-			return showRecords(cmd.Context(), cmd.OutOrStdout(), c, namespace, args, component)
-		},
+		Short: "List scaling decisions and their outcomes, newest first",
+		Long: `List scaling decisions (ScalingRecords) and their outcomes, newest first.
+
+Wide output adds the time of each decision, its latency from the signal to the decision and to the
+effect, and the record's name.`,
+		Example: `  # Decisions about one tenant's etcd
+  metapilot records demo -n fleet --component etcd
+
+  # All decisions of the last hour, with latencies
+  metapilot records -A --since 1h -o wide`,
+		Args: cobra.MaximumNArgs(1),
 	}
-	cmd.Flags().StringVar(&component, "component", "", "only of this component, such as etcd")
-	return cmd
+	cmd.Flags().StringVar(&ro.component, "component", "", "Show only this component, such as etcd.")
+	cmd.Flags().DurationVar(&ro.since, "since", 0, "Show only decisions newer than this, such as 24h.")
+	o.addAllNamespacesFlag(cmd.Flags(), "List decisions in all namespaces.")
+	return runWithText(cmd, ro.run)
 }
 
-// listRecords reads those of a ClusterScaler, or of all in the namespace if none is named, newest first.
-func listRecords(ctx context.Context, c client.Client, namespace, of string) (all []v1alpha1.ScalingRecord, err error) {
-	for next := ""; ; {
-		var some v1alpha1.ScalingRecordList
-		if err := c.List(ctx, &some, client.InNamespace(namespace), client.Limit(page), client.Continue(next)); err != nil {
-			return nil, fmt.Errorf("listing ScalingRecords: %w; is Metapilot installed in this cluster?", err)
-		}
-		for i := range some.Items {
-			if of == "" || some.Items[i].Spec.Scaler == of {
-				all = append(all, some.Items[i])
-			}
-		}
-		if next = some.Continue; next == "" {
-			break
-		}
+func (ro *recordsOptions) run(cmd *cobra.Command, out *render.Text, args []string) error {
+	switch {
+	case ro.since < 0:
+		return fmt.Errorf("invalid --since %s: must be positive", ro.since)
+	case ro.allNamespaces && len(args) > 0:
+		return fmt.Errorf("--all-namespaces cannot be used with a tenant name; select the namespace of %s with -n", args[0])
 	}
-	slices.SortFunc(all, func(a, b v1alpha1.ScalingRecord) int { return b.Spec.DecidedAt.Compare(a.Spec.DecidedAt.Time) })
-	return all, nil
-}
-
-func showRecords(ctx context.Context, out io.Writer, c client.Client, namespace string, args []string, component string) error {
-	of := ""
-	if len(args) == 1 {
-		cs, err := scalerOf(ctx, c, namespace, args[0])
-		if err != nil {
-			return err
-		}
-		of = cs.Name
-	}
-	all, err := listRecords(ctx, c, namespace, of)
+	c, namespace, err := ro.connect()
 	if err != nil {
 		return err
 	}
-	if component != "" {
-		all = slices.DeleteFunc(all, func(r v1alpha1.ScalingRecord) bool { return r.Spec.Component != component })
+	scalerName := ""
+	if len(args) > 0 {
+		cs, err := findScaler(cmd.Context(), c, namespace, args[0])
+		if err != nil {
+			return err
+		}
+		scalerName = cs.Name
 	}
-	if len(all) == 0 {
-		fmt.Fprintf(out, "no decision was written down in namespace %q yet\n", namespace)
-		return nil
+	records, err := listRecords(cmd.Context(), c, namespace, scalerName)
+	if err != nil {
+		return err
 	}
-	return writeRecords(out, all, time.Now())
+	now := time.Now()
+	table := recordTable(ro.filter(records, now), ro.allNamespaces, now)
+	table.Empty = "No matching ScalingRecords found " + inNamespace(namespace) + "."
+	out.Table("", table)
+	return nil
 }
 
-func writeRecords(out io.Writer, all []v1alpha1.ScalingRecord, now time.Time) error {
-	w := tabwriter.NewWriter(out, 0, 4, 2, ' ', 0)
-	fmt.Fprintln(w, "DECIDED\tAGE\tSCALER\tCOMPONENT\tDECISION\tPHASE\tDECIDED AFTER\tEFFECT AFTER\tREASON\tOUTCOME")
-	for i := range all {
-		r := &all[i]
-		at := r.Spec.DecidedAt.Time
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", at.UTC().Format(time.DateTime), duration.HumanDuration(now.Sub(at)),
-			r.Spec.Scaler, r.Spec.Component, decisionWords(r), r.Status.Phase,
-			milliseconds(r.Status.SignalToDecisionMilliseconds), milliseconds(r.Status.SignalToEffectMilliseconds), r.Spec.Reason, outcomeWords(r))
-	}
-	return w.Flush()
+func (ro *recordsOptions) filter(records []v1alpha1.ScalingRecord, now time.Time) []v1alpha1.ScalingRecord {
+	return slices.DeleteFunc(records, func(r v1alpha1.ScalingRecord) bool {
+		return ro.component != "" && r.Spec.Component != ro.component || ro.since > 0 && now.Sub(r.Spec.DecidedAt.Time) > ro.since
+	})
 }
 
-// outcomeWords is what came of a decision, or what it waits for.
-func outcomeWords(r *v1alpha1.ScalingRecord) string {
-	if r.Status.Phase == v1alpha1.PhaseHeld {
-		return "-"
-	}
-	return r.Status.Message
+// listRecords returns the records of the named ClusterScaler, or all if the name is empty, newest first.
+func listRecords(ctx context.Context, c client.Client, namespace, scalerName string) (records []v1alpha1.ScalingRecord, err error) {
+	var list v1alpha1.ScalingRecordList
+	err = eachPage(ctx, c, "ScalingRecords", namespace, &list, func() {
+		for i := range list.Items {
+			if scalerName == "" || list.Items[i].Spec.Scaler == scalerName {
+				records = append(records, *list.Items[i].DeepCopy())
+			}
+		}
+	})
+	slices.SortFunc(records, func(a, b v1alpha1.ScalingRecord) int { return b.Spec.DecidedAt.Compare(a.Spec.DecidedAt.Time) })
+	return records, err
 }
 
-func decisionWords(r *v1alpha1.ScalingRecord) string {
-	if r.Spec.DryRun {
-		return string(r.Spec.Decision) + " (dry run)"
+func recordTable(records []v1alpha1.ScalingRecord, withNamespace bool, now time.Time) *render.Table {
+	table := &render.Table{Columns: []render.Column{
+		wideColumn("Time"), column("Age"), column("Scaler"), column("Component"), column("Decision"), column("Phase"),
+		wideColumn("To decision"), wideColumn("To effect"), wideColumn("Name"), belowColumn("Reason"), belowColumn("Outcome"),
+	}}
+	for i := range records {
+		r := &records[i]
+		scaler, decision, outcome := r.Spec.Scaler, string(r.Spec.Decision), r.Status.Message
+		if withNamespace {
+			scaler = r.Namespace + "/" + scaler
+		}
+		if r.Spec.DryRun {
+			decision += " (dry run)"
+		}
+		if r.Status.Phase == v1alpha1.PhaseHeld { // Its message repeats the reason.
+			outcome = ""
+		}
+		table.Add(formatTime(r.Spec.DecidedAt.Time), formatAge(r.Spec.DecidedAt.Time, now), scaler, r.Spec.Component, decision,
+			string(r.Status.Phase), formatLatency(r.Status.SignalToDecisionMilliseconds),
+			formatLatency(r.Status.SignalToEffectMilliseconds), r.Name, r.Spec.Reason, outcome)
 	}
-	return string(r.Spec.Decision)
+	return table
 }
 
-func milliseconds(ms *int64) string {
-	if ms == nil {
-		return "-"
+func formatLatency(milliseconds *int64) string {
+	if milliseconds == nil {
+		return ""
 	}
-	return fmt.Sprintf("%.1fs", float64(*ms)/1000)
+	return fmt.Sprintf("%.1fs", float64(*milliseconds)/1000)
 }

@@ -4,129 +4,124 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"maps"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
-	"sigs.k8s.io/controller-runtime/pkg/client"
+	"github.com/spf13/pflag"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/promclient"
 	"github.com/metapilot/metapilot/scaler/fleetreport"
 	"github.com/metapilot/metapilot/scaler/report"
 )
 
-// reportOptions are the flags of report.
 type reportOptions struct {
-	since  time.Duration
-	by     []string
-	top    int
-	output string
-	saved  string // name of a FleetReport, or the latest; empty for a new one
-
-	prometheus fleetreport.PrometheusOptions
+	*options
+	since      time.Duration
+	groupBy    []string
+	limit      int
+	output     string
+	saved      string // The name of a FleetReport, or "latest". Empty to generate a report.
+	prometheus promclient.Options
 }
 
-func reports(o *options) *cobra.Command {
-	var ro reportOptions
+func reportCommand(o *options) *cobra.Command {
+	ro := reportOptions{options: o}
 	cmd := &cobra.Command{
 		Use:   "report",
-		Short: "Sum up a fleet: what was done and would be done, what it saves, what is held, and who is at risk",
-		Long: "Sum up a fleet: what was done and would be done, what it saves, what is held, and who is at risk. Of all namespaces, unless -n names one.\n" +
-			"--output html writes one page that needs no network: metapilot report --output html > report.html\n" +
-			"--saved latest shows what the cluster-scaler has written by its schedule; kubectl get fleetreports -A lists all.",
+		Short: "Summarize the fleet's scaling: changes, savings, blocked changes and risks",
+		Long: `Summarize the fleet's scaling: applied and pending changes, savings, blocked changes, and the
+tenants at highest risk. It covers all namespaces unless -n selects one.
+
+--group-by accepts namespace (or owner), component, and label=KEY for a TenantCluster label.
+HTML output is one self-contained page with charts. Without --prometheus-url, the charts show only
+the usage stored in ScalingRecords.`,
+		Example: `  # Summarize the last day by a TenantCluster label
+  metapilot report --since 24h --group-by label=stage
+
+  # Write a page with usage charts
+  metapilot report -o html --prometheus-url http://prometheus.monitoring:9090 > report.html
+
+  # Show the newest FleetReport that the cluster-scaler created on its schedule
+  metapilot report --saved latest`,
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := errors.Join(ro.check(), ro.checkSaved(cmd.Flags().Changed)); err != nil {
-				return err
-			}
-			c, _, err := o.connect()
-			if err != nil {
-				return err
-			}
-			return showReport(cmd.Context(), cmd.OutOrStdout(), c, o.namespace, &ro)
-		},
+		RunE: ro.run,
 	}
 	f := cmd.Flags()
-	f.DurationVar(&ro.since, "since", 7*24*time.Hour, "how far back decisions are counted, such as 24h")
-	f.StringSliceVar(&ro.by, "by", []string{"owner", "component"}, "what to sum up by: owner (the namespace), component, label=<key of the TenantClusters' labels>")
-	f.IntVar(&ro.top, "top", 20, "lines of each list")
-	f.StringVarP(&ro.output, "output", "o", "table", outputs())
-	f.StringVar(&ro.saved, "saved", "", "name of a FleetReport to show, or latest, instead of a new one")
-	f.StringVar(&ro.prometheus.URL, "prometheus", "", "Prometheus with what containers have used, for the charts of --output html; without it they show what records tell")
-	f.StringVar(&ro.prometheus.TokenFile, "prometheus-token-file", "", "file with a bearer token for it")
-	f.StringVar(&ro.prometheus.CAFile, "prometheus-ca-file", "", "file with the certificates that its own is checked by; the system's if empty")
-	f.DurationVar(&ro.prometheus.Timeout, "prometheus-timeout", 30*time.Second, "for one query")
+	f.DurationVar(&ro.since, "since", 7*24*time.Hour, "Length of the reported period.")
+	f.StringSliceVar(&ro.groupBy, "group-by", []string{"owner", "component"}, "Groupings of the summary tables.")
+	aliasFlag(f, "by", "group-by")
+	addLimitFlag(f, &ro.limit, 20, "Maximum number of rows in each table.")
+	f.StringVarP(&ro.output, "output", "o", "table", "Output format: "+formatNames(report.Renderers)+".")
+	f.StringVar(&ro.saved, "saved", "", `Show the FleetReport with this name, or "latest".`)
+	o.addAllNamespacesFlag(f, allNamespacesByDefault)
+	addPrometheusURLFlag(f, &ro.prometheus, "URL of the Prometheus with container usage, for HTML charts.")
+	ro.prometheus.BindFlags(f)
 	return cmd
 }
 
-func outputs() string { return strings.Join(slices.Sorted(maps.Keys(report.Renderers)), ", ") }
-
-func (ro *reportOptions) check() error {
+func (ro *reportOptions) check(flags *pflag.FlagSet) error {
 	switch {
 	case ro.since < time.Minute:
-		return fmt.Errorf("--since %s: give at least 1m", ro.since)
-	case ro.top < 1 || ro.top > 1000:
-		return fmt.Errorf("--top %d: give a number from 1 to 1000", ro.top)
+		return fmt.Errorf("invalid --since %s: must be at least 1m", ro.since)
 	case ro.prometheus.URL != "" && ro.output != "html":
-		return errors.New("--prometheus is for the charts of --output html")
-	case report.Renderers[ro.output] == nil:
-		return fmt.Errorf("--output %q: give one of %s", ro.output, outputs())
+		return errors.New("--prometheus-url requires --output html, because only charts use it")
 	}
-	for _, by := range ro.by {
+	for _, by := range ro.groupBy {
 		if err := report.CheckBy(by); err != nil {
-			return fmt.Errorf("--by: %w", err)
+			return fmt.Errorf("invalid --group-by: %w", err)
 		}
 	}
-	return nil
-}
-
-// checkSaved: what was counted cannot be chosen later.
-func (ro *reportOptions) checkSaved(given func(flag string) bool) error {
-	for _, flag := range []string{"since", "by", "top"} {
-		if ro.saved != "" && given(flag) {
-			return fmt.Errorf("--%s is for a new report: leave it out, or leave out --saved", flag)
+	for _, name := range []string{"since", "group-by", "limit"} {
+		if ro.saved != "" && flagGiven(flags, name) {
+			return fmt.Errorf("--%s cannot be used with --saved, because a saved report is already computed", name)
 		}
 	}
-	return nil
+	return errors.Join(checkLimit(ro.limit), checkFormat(ro.output, report.Renderers))
 }
 
-func showReport(ctx context.Context, out io.Writer, c client.Client, namespace string, ro *reportOptions) error {
-	reader := fleetreport.Reader{Client: c, Page: page}
-	r, err := ro.read(ctx, reader, namespace)
+func (ro *reportOptions) run(cmd *cobra.Command, _ []string) error {
+	if err := ro.check(cmd.Flags()); err != nil {
+		return err
+	}
+	c, _, err := ro.connect()
+	if err != nil {
+		return err
+	}
+	reader := fleetreport.Reader{Client: c, Page: pageSize}
+	r, err := ro.read(cmd.Context(), reader)
 	if err != nil {
 		return err
 	}
 	var charts []report.Chart
 	if ro.output == "html" {
-		if charts, err = drawCharts(ctx, reader, r, ro); err != nil {
+		if charts, err = ro.charts(cmd, reader, r); err != nil {
 			return err
 		}
 	}
-	return report.Renderers[ro.output](out, r, charts)
+	return report.Renderers[ro.output](cmd.OutOrStdout(), r, charts)
 }
 
-// read the report that is asked for, or make a new one.
-func (ro *reportOptions) read(ctx context.Context, from fleetreport.Reader, namespace string) (*v1alpha1.FleetReport, error) {
+// read returns the saved report, or generates one.
+func (ro *reportOptions) read(ctx context.Context, reader fleetreport.Reader) (*v1alpha1.FleetReport, error) {
 	if ro.saved != "" {
-		return from.Saved(ctx, namespace, ro.saved)
+		return reader.Saved(ctx, ro.fleetNamespace(), ro.saved)
 	}
 	now := time.Now()
-	return from.Gather(ctx, report.Options{Namespace: namespace, From: now.Add(-ro.since), To: now, By: ro.by, Top: ro.top})
+	return reader.Gather(ctx, report.Options{
+		Namespace: ro.fleetNamespace(), From: now.Add(-ro.since), To: now, By: ro.groupBy, Top: ro.limit,
+	})
 }
 
-func drawCharts(ctx context.Context, reader fleetreport.Reader, r *v1alpha1.FleetReport, ro *reportOptions) ([]report.Chart, error) {
-	var measured fleetreport.Measured
+func (ro *reportOptions) charts(cmd *cobra.Command, reader fleetreport.Reader, r *v1alpha1.FleetReport) ([]report.Chart, error) {
 	if ro.prometheus.URL == "" {
-		r.Status.Unknown = append(r.Status.Unknown, "what pods have used between decisions: charts show what records tell; --prometheus has more")
-	} else {
-		p, err := fleetreport.NewPrometheus(ro.prometheus)
-		if err != nil {
-			return nil, err
-		}
-		measured = p
+		r.Status.Unknown = append(r.Status.Unknown,
+			"charts show usage only at the time of decisions; set --prometheus-url for the full history")
+		return reader.Charts(cmd.Context(), r, nil)
 	}
-	return reader.Charts(ctx, r, measured)
+	source, err := newUsageSource(ro.prometheus, cmd.ErrOrStderr())
+	if err != nil {
+		return nil, err
+	}
+	return reader.Charts(cmd.Context(), r, source)
 }

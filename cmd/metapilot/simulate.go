@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"runtime"
 	"slices"
@@ -17,6 +16,7 @@ import (
 	apiruntime "k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/forecast"
 	"github.com/metapilot/metapilot/internal/manifest"
 	"github.com/metapilot/metapilot/scaler/report"
 	"github.com/metapilot/metapilot/scaler/simulate"
@@ -27,53 +27,55 @@ import (
 type simulateOptions struct {
 	from     string
 	policies []string
-	top      int
+	limit    int
 	output   string
-	snapshot snapshotOptions // of a Prometheus
+	snapshot snapshotOptions // Used if from is a Prometheus URL.
 }
 
-func simulates(o *options) *cobra.Command {
+func simulateCommand(o *options) *cobra.Command {
 	var so simulateOptions
 	cmd := &cobra.Command{
-		Use:   "simulate --from SNAPSHOT|PROMETHEUS --policy FILE",
-		Short: "Replay the past by another policy: what it would have saved, and what it would have cost",
-		Long: "Replay the past by the policy that there was and by another one, with the decisions of the cluster-scaler, and print the difference.\n" +
-			"The files have ScalingPolicies and ClusterScalers: each takes the place of the one of its name, or is added. Nothing is written anywhere.",
-		Example: "  metapilot snapshot -o fleet.snapshot\n  metapilot simulate --from fleet.snapshot --policy new.yaml\n" +
-			"  metapilot simulate --from http://prometheus.monitoring:9090 --since 48h --policy new.yaml",
+		Use:   "simulate --from SNAPSHOT|URL -f FILE",
+		Short: "Compare a new policy with the current one on recorded usage",
+		Long: `Replay recorded usage under the current policy and under a new one, using the cluster-scaler's
+decision code, and print the difference in requests, OOM kills, rollbacks and restarts.
+
+The files contain ScalingPolicies and ClusterScalers. Each replaces the object of the same name; a
+ScalingPolicy with a new name is added. Nothing is changed in any cluster.
+
+With a snapshot, no cluster access is needed. With a Prometheus URL, objects are read from the meta
+cluster, and --since, --until, --step and the --prometheus-* flags apply.`,
+		Example: `  metapilot snapshot -o fleet.snapshot
+  metapilot simulate --from fleet.snapshot -f new.yaml
+
+  # Use the last two days from Prometheus
+  metapilot simulate --from http://prometheus.monitoring:9090 --since 48h -f new.yaml`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return so.run(cmd, o) },
 	}
 	f := cmd.Flags()
-	f.StringVar(&so.from, "from", "", "file that metapilot snapshot has written, or the address of a Prometheus: then the objects are those of the meta cluster now")
-	f.StringArrayVar(&so.policies, "policy", nil, "file with ScalingPolicies and ClusterScalers; several may be given")
-	f.IntVar(&so.top, "top", 20, "components that are listed")
-	f.StringVarP(&so.output, "output", "o", "table", differenceOutputs())
+	f.StringVar(&so.from, "from", "", "Snapshot file or Prometheus URL. Required.")
+	f.StringArrayVarP(&so.policies, "filename", "f", nil, "File with the new policy. Required, and repeatable.")
+	aliasFlag(f, "policy", "filename")
+	addLimitFlag(f, &so.limit, 20, "Maximum number of components to list.")
+	f.StringVarP(&so.output, "output", "o", "table", "Output format: "+formatNames(report.DifferenceRenderers)+".")
 	so.snapshot.flags(f)
 	return cmd
-}
-
-func differenceOutputs() string {
-	return strings.Join(slices.Sorted(maps.Keys(report.DifferenceRenderers)), ", ")
 }
 
 func (so *simulateOptions) check(cmd *cobra.Command) error {
 	switch {
 	case so.from == "":
-		return errors.New("--from is missing: give a file that metapilot snapshot has written, or the address of a Prometheus")
+		return errors.New("--from is required: a file written by metapilot snapshot, or a Prometheus URL")
 	case len(so.policies) == 0:
-		return errors.New("--policy is missing: give a file with ScalingPolicies or ClusterScalers to try")
-	case so.top < 1 || so.top > 1000:
-		return fmt.Errorf("--top %d: give a number from 1 to 1000", so.top)
-	case report.DifferenceRenderers[so.output] == nil:
-		return fmt.Errorf("--output %q: give one of %s", so.output, differenceOutputs())
+		return errors.New("--filename is required: a file with the ScalingPolicies or ClusterScalers to simulate")
 	case !so.live() && slices.ContainsFunc([]string{"since", "until", "step"}, cmd.Flags().Changed):
-		return errors.New("--since, --until and --step are for a Prometheus: a snapshot has its own time")
+		return errors.New("--since, --until and --step require a Prometheus URL, because a snapshot has a fixed period")
 	}
-	return nil
+	return errors.Join(checkLimit(so.limit), checkFormat(so.output, report.DifferenceRenderers))
 }
 
-// live: the usage is read from a Prometheus now.
+// live reports whether usage comes from Prometheus instead of a snapshot file.
 func (so *simulateOptions) live() bool {
 	return strings.HasPrefix(so.from, "http://") || strings.HasPrefix(so.from, "https://")
 }
@@ -104,14 +106,14 @@ func (so *simulateOptions) replayFile(cmd *cobra.Command, change *simulate.Chang
 		return nil, err
 	}
 	defer file.Close()
-	d, err := so.replay(cmd.Context(), file, change, newProgress(cmd.ErrOrStderr(), "replayed"))
+	d, err := so.replay(cmd.Context(), file, change, newProgress(cmd.ErrOrStderr(), "Replayed"))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", so.from, err)
 	}
 	return d, nil
 }
 
-// replayLive takes a snapshot that nobody keeps.
+// replayLive streams a snapshot into the simulation without storing it.
 func (so *simulateOptions) replayLive(cmd *cobra.Command, o *options, change *simulate.Change) (*report.Difference, error) {
 	so.snapshot.prometheus.URL = so.from
 	g, err := so.snapshot.gatherer(cmd, o)
@@ -125,25 +127,25 @@ func (so *simulateOptions) replayLive(cmd *cobra.Command, o *options, change *si
 		taken <- errors.Join(err, out.CloseWithError(err))
 	}()
 	d, err := so.replay(cmd.Context(), in, change, nil)
-	in.Close() // never fails; whoever writes still is told
-	if wrong := <-taken; wrong != nil && !errors.Is(wrong, io.ErrClosedPipe) {
-		return nil, wrong
+	in.Close() // Unblocks the writer.
+	if writeErr := <-taken; writeErr != nil && !errors.Is(writeErr, io.ErrClosedPipe) {
+		return nil, writeErr
 	}
 	return d, err
 }
 
-func (so *simulateOptions) replay(ctx context.Context, from io.Reader, change *simulate.Change, tell func(int)) (*report.Difference, error) {
+func (so *simulateOptions) replay(ctx context.Context, from io.Reader, change *simulate.Change, progress func(int)) (*report.Difference, error) {
 	r, err := snapshot.NewReader(from)
 	if err != nil {
 		return nil, err
 	}
 	s := simulate.Simulation{
-		Lessons: func() simulate.Lessons { return lessons() }, Workers: runtime.GOMAXPROCS(0), Top: so.top, Progress: tell,
+		Lessons: forecast.NewOOMFloor, Workers: runtime.GOMAXPROCS(0), Top: so.limit, Progress: progress,
 	}
 	return s.Run(ctx, r, change)
 }
 
-// readChange reads the files with what is tried.
+// readChange reads the objects to simulate.
 func readChange(files []string) (*simulate.Change, error) {
 	c := &simulate.Change{}
 	var problems []error
@@ -158,7 +160,7 @@ func readChange(files []string) (*simulate.Change, error) {
 		for _, one := range objects {
 			name := fmt.Sprintf("%s %s/%s", one.GetKind(), one.GetNamespace(), one.GetName())
 			if before, twice := seen[name]; twice {
-				problems = append(problems, fmt.Errorf("%s: %s was in %s already: take one of them out", file, name, before))
+				problems = append(problems, fmt.Errorf("%s: %s is already defined in %s; remove one definition", file, name, before))
 			}
 			seen[name] = file
 			problems = append(problems, include(c, file, one))
@@ -169,7 +171,7 @@ func readChange(files []string) (*simulate.Change, error) {
 
 func include(c *simulate.Change, file string, one *unstructured.Unstructured) error {
 	if one.GetNamespace() == "" {
-		return fmt.Errorf("%s: %s %s has no metadata.namespace: write whose it is", file, one.GetKind(), one.GetName())
+		return fmt.Errorf("%s: %s %s has no metadata.namespace; set it", file, one.GetKind(), one.GetName())
 	}
 	var err error
 	if one.GetKind() == "ScalingPolicy" {

@@ -13,9 +13,16 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/forecast"
 	"github.com/metapilot/metapilot/scaler"
 	"github.com/metapilot/metapilot/scaler/snapshot"
 )
+
+var monday = time.Date(2026, 11, 30, 0, 0, 0, 0, time.UTC)
+
+func weekHeader() *snapshot.Header {
+	return &snapshot.Header{From: monday, To: monday.Add(7 * 24 * time.Hour), StepSeconds: 300, AdviceSeconds: 1800}
+}
 
 // fleetOf writes a snapshot of so many tenants, each of whose components goes up and down with the day, and grows now and then.
 func fleetOf(t testing.TB, out io.Writer, h snapshot.Header, tenants int) {
@@ -44,7 +51,7 @@ func lifeOf(h *snapshot.Header, name string, d *rand.Rand) snapshot.Component {
 		wave = wave * wave / 200 // 0 to 103
 		c.CPU, c.Memory = append(c.CPU, cpu*(100+wave)/200+d.Int32N(10)), append(c.Memory, memory*(500+wave)/600+d.Int32N(5))
 	}
-	c.Advice = recommender{}.Advise(h, name, &v1alpha1.WorkloadProfileSpec{}, "peak-trend", c.CPU, c.Memory)
+	c.Advice = forecast.Recommender{}.Advise(h, name, &v1alpha1.WorkloadProfileSpec{}, "peak-trend", c.CPU, c.Memory)
 	return c
 }
 
@@ -81,7 +88,7 @@ func BenchmarkSimulate(b *testing.B) {
 	must(b, err)
 	b.Logf("%d KiB", file.Len()>>10)
 	for b.Loop() {
-		so := &simulateOptions{top: 20}
+		so := &simulateOptions{limit: 20}
 		began := time.Now()
 		d, err := so.replay(b.Context(), bytes.NewReader(file.Bytes()), change, nil)
 		must(b, err)

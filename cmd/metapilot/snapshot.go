@@ -5,14 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
 	"runtime"
 	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/metapilot/metapilot/forecast"
+	"github.com/metapilot/metapilot/internal/promclient"
+	"github.com/metapilot/metapilot/internal/render"
 	"github.com/metapilot/metapilot/scaler/fleetreport"
 	"github.com/metapilot/metapilot/scaler/policy"
 	"github.com/metapilot/metapilot/scaler/snapshot"
@@ -23,83 +24,98 @@ type snapshotOptions struct {
 	since, step time.Duration
 	until       time.Time // zero means the present
 	file        string
-	prometheus  fleetreport.PrometheusOptions
+	prometheus  promclient.Options
 }
 
-func snapshots(o *options) *cobra.Command {
+func snapshotCommand(o *options) *cobra.Command {
 	var so snapshotOptions
 	cmd := &cobra.Command{
 		Use:   "snapshot -o FILE",
-		Short: "Write down what decisions of a fleet rest on, without its secrets, for metapilot simulate",
-		Long: "Write down what decisions of a fleet rest on, in one file that metapilot simulate replays anywhere: policies, sizes, changes, OOM kills, and usage.\n" +
-			"Nothing is in it but numbers, times, names and labels. Of all namespaces, unless -n names one.",
+		Short: "Save the fleet's policies, sizes and usage to a file for simulation",
+		Long: `Save the fleet's policies, sizes, resizes, OOM kills and usage to one file, for metapilot simulate
+and metapilot gitops report. It covers all namespaces unless -n selects one. The file contains only
+numbers, times, names and labels: no Secrets, annotations or free text.
+
+Without --prometheus-url, usage comes from the workload-recommender's checkpoints, which have
+5-minute peaks for the last day and 3-hour peaks for the last week.`,
+		Example: `  metapilot snapshot -o fleet.snapshot
+
+  # Read 30 days of usage from Mimir
+  metapilot snapshot -o fleet.snapshot --since 720h \
+    --prometheus-url https://mimir.example.org/prometheus --prometheus-tenant platform`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if so.file == "" {
-				return errors.New("--output is missing: give the file to write, such as fleet.snapshot, or - for the standard output")
+				return errors.New("--output is required: the file to write, such as fleet.snapshot, or - for stdout")
 			}
 			return so.write(cmd, o)
 		},
 	}
 	f := cmd.Flags()
 	so.flags(f)
-	f.StringVarP(&so.file, "output", "o", "", "file to write; - for the standard output")
-	f.StringVar(&so.prometheus.URL, "prometheus", "", "Prometheus with what containers have used; without it, what the workload-recommender remembers: a day by 5 minutes, and a week by 3 hours")
+	f.StringVarP(&so.file, "output", "o", "", "File to write, or - for stdout. Required.")
+	addPrometheusURLFlag(f, &so.prometheus, "URL of the Prometheus with container usage.")
+	o.addAllNamespacesFlag(f, allNamespacesByDefault)
 	return cmd
 }
 
-// flags that simulate has, too.
+// flags registers the flags that simulate shares.
 func (so *snapshotOptions) flags(f *pflag.FlagSet) {
-	f.DurationVar(&so.since, "since", 7*24*time.Hour, "how far back, such as 24h")
-	f.Func("until", "`time` that --since counts back from, such as 2026-12-07T10:30:00Z; now if left out. Rounded down to a half hour", so.setUntil)
-	f.DurationVar(&so.step, "step", 5*time.Minute, "between two readings of usage, from 1m to 30m")
-	f.StringVar(&so.prometheus.TokenFile, "prometheus-token-file", "", "file with a bearer token for the Prometheus")
-	f.StringVar(&so.prometheus.CAFile, "prometheus-ca-file", "", "file with the certificates that its own is checked by; the system's if empty")
-	f.DurationVar(&so.prometheus.Timeout, "prometheus-timeout", 30*time.Second, "for one query")
+	f.DurationVar(&so.since, "since", 7*24*time.Hour, "Length of the usage period.")
+	f.Func("until", "End of the usage period as an RFC 3339 `time`, rounded down to 30m. Defaults to now.", so.setUntil)
+	f.DurationVar(&so.step, "step", 5*time.Minute, "Interval between usage samples, 1m to 30m.")
+	so.prometheus.BindFlags(f)
 }
 
 func (so *snapshotOptions) setUntil(text string) (err error) {
 	if so.until, err = time.Parse(time.RFC3339, text); err != nil || so.until.After(time.Now()) {
-		return errors.New("give a time in the past with its zone, such as 2026-12-07T10:30:00Z")
+		return errors.New("must be an RFC 3339 time in the past, such as 2026-12-07T10:30:00Z")
 	}
 	return nil
 }
 
-// advised is how often a recommendation is written down.
-const advised = 30 * time.Minute
+// adviceInterval is the time between two recommendations in a snapshot.
+const adviceInterval = 30 * time.Minute
 
 func (so *snapshotOptions) check() error {
 	switch {
-	case so.step < time.Minute || so.step > advised || advised%so.step != 0:
-		return fmt.Errorf("--step %s: give 1m, 2m, 3m, 5m, 6m, 10m, 15m or 30m", so.step)
+	case so.step < time.Minute || so.step > adviceInterval || adviceInterval%so.step != 0:
+		return fmt.Errorf("invalid --step %s: must be 1m, 2m, 3m, 5m, 6m, 10m, 15m or 30m", so.step)
 	case so.since < time.Hour || so.since > 366*24*time.Hour:
-		return fmt.Errorf("--since %s: give from 1h to 8784h", so.since)
+		return fmt.Errorf("invalid --since %s: must be between 1h and 8784h", so.since)
 	case so.since > snapshot.MostSteps*so.step:
-		return fmt.Errorf("--since %s with --step %s: give at most %s, or a longer step", so.since, so.step, policy.Short(snapshot.MostSteps*so.step))
+		return fmt.Errorf("--since %s is too long for --step %s; use at most %s, or a longer step",
+			so.since, so.step, policy.Short(snapshot.MostSteps*so.step))
 	}
 	return nil
 }
 
-// header of a snapshot that is taken now. Its steps are whole ones of the clock, as readings are kept by them.
+// header aligns the period to the clock, because stored usage is aligned to it.
 func (so *snapshotOptions) header(now time.Time) snapshot.Header {
-	to := cmp.Or(so.until, now).UTC().Truncate(advised)
-	return snapshot.Header{From: to.Add(-so.since.Truncate(advised)), To: to, StepSeconds: int(so.step.Seconds()), AdviceSeconds: int(advised.Seconds())}
+	to := cmp.Or(so.until, now).UTC().Truncate(adviceInterval)
+	return snapshot.Header{
+		From: to.Add(-so.since.Truncate(adviceInterval)), To: to,
+		StepSeconds: int(so.step.Seconds()), AdviceSeconds: int(adviceInterval.Seconds()),
+	}
 }
 
 func (so *snapshotOptions) gatherer(cmd *cobra.Command, o *options) (*snapshot.Gatherer, error) {
 	if err := so.check(); err != nil {
 		return nil, err
 	}
-	g := &snapshot.Gatherer{Namespace: o.namespace, Recommender: recommender{}, Workers: 2 * runtime.GOMAXPROCS(0), Progress: newProgress(cmd.ErrOrStderr(), "read")}
+	g := &snapshot.Gatherer{
+		Namespace: o.fleetNamespace(), Recommender: forecast.Recommender{},
+		Workers: 2 * runtime.GOMAXPROCS(0), Progress: newProgress(cmd.ErrOrStderr(), "Read"),
+	}
 	if so.prometheus.URL != "" {
-		p, err := fleetreport.NewPrometheus(so.prometheus)
+		p, err := newUsageSource(so.prometheus, cmd.ErrOrStderr())
 		if err != nil {
 			return nil, err
 		}
 		g.Usage = p
 	}
 	c, _, err := o.connect()
-	g.Reader = fleetreport.Reader{Client: c, Page: page}
+	g.Reader = fleetreport.Reader{Client: c, Page: pageSize}
 	return g, err
 }
 
@@ -109,45 +125,20 @@ func (so *snapshotOptions) write(cmd *cobra.Command, o *options) error {
 		return err
 	}
 	var s snapshot.Summary
-	err = whole(cmd.OutOrStdout(), so.file, func(out io.Writer) error {
+	err = writeOutput(cmd.OutOrStdout(), so.file, func(out io.Writer) error {
 		s, err = g.Write(cmd.Context(), out, so.header(time.Now()))
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(cmd.ErrOrStderr(), "%d ClusterScalers with %d components\n", s.Scalers, s.Components)
+	info := render.NewText(cmd.ErrOrStderr(), false)
+	info.Linef("Saved %s with %s.", render.Count(s.Scalers, "ClusterScaler"), render.Count(s.Components, "component"))
 	if s.Unknown > 0 {
-		fmt.Fprintf(cmd.ErrOrStderr(), "of %d components nothing is known of what they used; %s\n", s.Unknown, s.Why)
+		info.Linef("Warning: no usage data for %s; for example, %s", render.Count(s.Unknown, "component"), s.Why)
 	}
-	return nil
-}
-
-// whole writes a file that is there when it is whole, and not before.
-func whole(standard io.Writer, name string, write func(io.Writer) error) error {
-	if name == "-" {
-		return write(standard)
+	if s.Partial > 0 {
+		info.Linef("Warning: %s", snapshot.PartialWarning(s.Partial))
 	}
-	file, err := os.CreateTemp(filepath.Dir(name), "."+filepath.Base(name)+"-*")
-	if err != nil {
-		return err
-	}
-	if err = errors.Join(write(file), file.Close()); err == nil {
-		err = os.Rename(file.Name(), name)
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(file.Name()))
-	}
-	return nil
-}
-
-// newProgress tells of long runs, every five seconds.
-func newProgress(out io.Writer, what string) func(int) {
-	last := time.Now()
-	return func(n int) {
-		if now := time.Now(); now.Sub(last) >= 5*time.Second {
-			fmt.Fprintf(out, "%s %d ClusterScalers\n", what, n)
-			last = now
-		}
-	}
+	return info.Err()
 }

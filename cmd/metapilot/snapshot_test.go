@@ -25,6 +25,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/forecast"
 	"github.com/metapilot/metapilot/internal/testenv"
 	learned "github.com/metapilot/metapilot/recommender/model"
 	"github.com/metapilot/metapilot/scaler/fleetreport"
@@ -223,7 +224,7 @@ func snapshotOfATeam(t *testing.T, c client.Client) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			asked := &lists{Reader: c}
-			g := snapshot.Gatherer{Reader: fleetreport.Reader{Client: asked, Page: 1}, Namespace: tc.namespace, Recommender: recommender{}, Usage: tc.usage, Workers: 2}
+			g := snapshot.Gatherer{Reader: fleetreport.Reader{Client: asked, Page: 1}, Namespace: tc.namespace, Recommender: forecast.Recommender{}, Usage: tc.usage, Workers: 2}
 			var file bytes.Buffer
 			s, err := g.Write(t.Context(), &file, *weekHeader())
 			must(t, err)
@@ -262,7 +263,7 @@ func TestSnapshotOfAFleetIsSimulated(t *testing.T) {
 
 	_, told, err := metapilot(t, "snapshot", "--kubeconfig", kubeconfig, "-o", file, "--since", "60h")
 	must(t, err)
-	if !strings.Contains(told, "1 ClusterScalers with 2 components") || !strings.Contains(told, "of 1 components nothing is known of what they used; etcd of fleet/shop: it has no WorkloadProfile") {
+	if !strings.Contains(told, "1 ClusterScaler with 2 components") || !strings.Contains(told, "no usage data for 1 component; for example, etcd of fleet/shop: it has no WorkloadProfile") {
 		t.Errorf("it tells %q", told)
 	}
 	text := unzipped(t, file)
@@ -318,7 +319,7 @@ func simulatePrometheus(t *testing.T, kubeconfig, policy string) {
 		}
 	}
 	broken = true
-	if _, _, err := metapilot(t, args...); err == nil || !strings.Contains(err.Error(), "usage of fleet/shop: asking Prometheus") {
+	if _, _, err := metapilot(t, args...); err == nil || !strings.Contains(err.Error(), "usage of fleet/shop: querying Prometheus") {
 		t.Errorf("of a broken Prometheus it says %v", err)
 	}
 }
@@ -329,7 +330,7 @@ func pointsOf(t *testing.T, r *http.Request, amount string) string {
 	var ends [3]float64
 	for i, name := range []string{"start", "end", "step"} {
 		var err error
-		ends[i], err = strconv.ParseFloat(r.FormValue(name), 64)
+		ends[i], err = strconv.ParseFloat(strings.TrimSuffix(r.FormValue(name), "s"), 64)
 		must(t, err)
 	}
 	var points []string

@@ -3,225 +3,150 @@ package main
 import (
 	"context"
 	"fmt"
-	"io"
-	"text/tabwriter"
+	"slices"
+	"strconv"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
+	"github.com/spf13/cobra"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/duration"
-	metricsv1beta1 "k8s.io/metrics/pkg/apis/metrics/v1beta1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
+	"github.com/metapilot/metapilot/internal/render"
 )
 
-const page = 500
+func statusCommand(o *options) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "status [TENANT]",
+		Short: "List tenants with their readiness and usage, or show the pods of one",
+		Long: `List tenants with their readiness and usage, or show the pods and conditions of one.
 
-// showStatus prints a line for each tenant, or the components of one.
-func showStatus(ctx context.Context, out io.Writer, c client.Client, namespace string, args []string) error {
-	tenants, err := list(ctx, c, namespace)
-	if err != nil {
-		return err
+ETCD is the number of ready etcd members. REQUESTS and USAGE are CPU and memory, summed over the
+control plane's pods. USAGE needs the metrics API.`,
+		Example: `  # List the tenants of all namespaces
+  metapilot status -A
+
+  # Show the pods of one tenant, with their nodes
+  metapilot status demo -n fleet -o wide`,
+		Args: cobra.MaximumNArgs(1),
 	}
-	if len(args) == 1 {
-		for i := range tenants {
-			if tenants[i].Name == args[0] {
-				return showTenant(ctx, out, c, &tenants[i])
-			}
-		}
-		return fmt.Errorf("there is no tenant %s in namespace %s; metapilot status -A lists all", args[0], namespace)
-	}
-	if len(tenants) == 0 {
-		fmt.Fprintf(out, "no tenants in namespace %q; -A looks into all, and docs/concepts/tenants.md says how to make one\n", namespace)
-		return nil
-	}
-	w := tabwriter.NewWriter(out, 0, 4, 2, ' ', 0)
-	fmt.Fprintln(w, "TENANT\tVERSION\tREADY\tMEMBERS\tREQUESTS\tUSAGE\tAGE\tWHY NOT READY")
-	for i := range tenants {
-		if err := tenantLine(ctx, w, c, &tenants[i]); err != nil {
+	o.addAllNamespacesFlag(cmd.Flags(), "List tenants in all namespaces.")
+	return runWithText(cmd, func(cmd *cobra.Command, out *render.Text, args []string) error {
+		c, namespace, err := o.connect()
+		if err != nil {
 			return err
 		}
-	}
-	return w.Flush()
+		tenants, err := listTenants(cmd.Context(), c, namespace)
+		if err != nil {
+			return err
+		}
+		if len(args) == 0 {
+			return showTenants(cmd.Context(), out, c, namespace, tenants)
+		}
+		i := slices.IndexFunc(tenants, func(tc v1alpha1.TenantCluster) bool { return tc.Name == args[0] })
+		if i < 0 {
+			return tenantNotFound(namespace, args[0])
+		}
+		return showTenant(cmd.Context(), out, c, &tenants[i])
+	})
 }
 
-// list reads all pages.
-func list(ctx context.Context, c client.Client, namespace string) (all []v1alpha1.TenantCluster, err error) {
-	for next := ""; ; {
-		var some v1alpha1.TenantClusterList
-		if err := c.List(ctx, &some, client.InNamespace(namespace), client.Limit(page), client.Continue(next)); err != nil {
-			return nil, fmt.Errorf("listing TenantClusters: %w; is Metapilot installed in this cluster?", err)
-		}
-		all = append(all, some.Items...)
-		if next = some.Continue; next == "" {
-			return all, nil
-		}
-	}
+func tenantNotFound(namespace, name string) error {
+	return fmt.Errorf("tenant %s not found %s; list tenants with metapilot status -A", name, inNamespace(namespace))
 }
 
-func tenantLine(ctx context.Context, w io.Writer, c client.Client, tc *v1alpha1.TenantCluster) error {
-	pods, err := look(ctx, c, tc)
-	if err != nil {
-		return err
+func listTenants(ctx context.Context, c client.Client, namespace string) (tenants []v1alpha1.TenantCluster, err error) {
+	var list v1alpha1.TenantClusterList
+	err = eachPage(ctx, c, "TenantClusters", namespace, &list, func() { tenants = append(tenants, list.DeepCopy().Items...) })
+	return tenants, err
+}
+
+func showTenants(ctx context.Context, out *render.Text, c client.Client, namespace string, tenants []v1alpha1.TenantCluster) error {
+	table := render.Table{
+		Empty: "No tenants found " + inNamespace(namespace) + ".",
+		Columns: []render.Column{
+			column("Tenant"), column("Version"), column("Ready"), column("Etcd"), column("Requests"), column("Usage"),
+			column("Age"), belowColumn("Status"),
+		},
 	}
-	var sum amounts
-	for _, p := range pods {
-		sum.add(p)
+	for i := range tenants {
+		tc := &tenants[i]
+		pods, err := readPods(ctx, c, tc)
+		if err != nil {
+			return err
+		}
+		var requests, usage resources
+		for _, p := range pods {
+			requests.add(p.requests)
+			usage.add(p.usage)
+		}
+		ready := metav1.ConditionUnknown
+		if condition := apimeta.FindStatusCondition(tc.Status.Conditions, v1alpha1.ReadyCondition); condition != nil {
+			ready = condition.Status
+		}
+		table.Add(tc.Namespace+"/"+tc.Name, tc.Status.Version, string(ready), tc.Status.Etcd.ReadyMembers,
+			requests.String(), usage.String(), formatAge(tc.CreationTimestamp.Time, time.Now()), tenantMessage(tc))
 	}
-	ready := apimeta.FindStatusCondition(tc.Status.Conditions, v1alpha1.ReadyCondition)
-	said := metav1.ConditionUnknown
-	if ready != nil {
-		said = ready.Status
-	}
-	fmt.Fprintf(w, "%s/%s\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", tc.Namespace, tc.Name, orDash(tc.Status.Version), said, orDash(tc.Status.Etcd.ReadyMembers),
-		sum.requests, sum.usage, age(tc.CreationTimestamp), why(tc))
+	out.Table("", &table)
 	return nil
 }
 
-// showTenant prints the tenant's pods and what is said of it.
-func showTenant(ctx context.Context, out io.Writer, c client.Client, tc *v1alpha1.TenantCluster) error {
-	pods, err := look(ctx, c, tc)
+func showTenant(ctx context.Context, out *render.Text, c client.Client, tc *v1alpha1.TenantCluster) error {
+	pods, err := readPods(ctx, c, tc)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "%s/%s  version %s  namespace %s\n\n", tc.Namespace, tc.Name, orDash(tc.Status.Version), orDash(tc.Status.Namespace))
-	w := tabwriter.NewWriter(out, 0, 4, 2, ' ', 0)
-	fmt.Fprintln(w, "POD\tREADY\tRESTARTS\tREQUESTS\tMEMORY LIMIT\tUSAGE\tNODE\tAGE")
+	now := time.Now()
+	out.Fields("", field("Tenant", tc.Namespace+"/"+tc.Name), field("Version", tc.Status.Version),
+		field("Pod namespace", tc.Status.Namespace))
+	podTable := render.Table{Empty: "No pods found.", Columns: []render.Column{
+		column("Pod"), column("Ready"), column("Restarts"), column("Requests"), column("Mem limit"), column("Usage"),
+		column("Age"), wideColumn("Node"),
+	}}
 	for _, p := range pods {
-		fmt.Fprintf(w, "%s\t%t\t%d\t%s\t%s\t%s\t%s\t%s\n", p.name, p.ready, p.restarts, p.requests, p.limit.String(), p.usage, orDash(p.node), age(p.since))
+		podTable.Add(p.name, strconv.FormatBool(p.ready), fmt.Sprint(p.restarts), p.requests.String(), p.memoryLimit.String(),
+			p.usage.String(), formatAge(p.created, now), p.node)
 	}
-	fmt.Fprintln(w, "\nCONDITION\tSTATUS\tSINCE\tREASON\tMESSAGE")
+	conditionTable := render.Table{Empty: "No conditions: " + tenantNotReconciled, Columns: []render.Column{
+		column("Condition"), column("Status"), column("Age"), column("Reason"), wrappedColumn("Message"),
+	}}
 	for _, cond := range tc.Status.Conditions {
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", cond.Type, cond.Status, age(cond.LastTransitionTime), cond.Reason, cond.Message)
+		conditionTable.Add(cond.Type, string(cond.Status), formatAge(cond.LastTransitionTime.Time, now), cond.Reason, cond.Message)
 	}
-	return w.Flush()
+	for _, table := range []*render.Table{&podTable, &conditionTable} {
+		out.Blank()
+		out.Table("", table)
+	}
+	return nil
 }
 
-// pod is a line of a tenant.
-type pod struct {
-	amounts
-	name, node string
-	ready      bool
-	restarts   int32
-	limit      resource.Quantity
-	since      metav1.Time
-}
+const tenantNotReconciled = "not reconciled yet; check that the master-operator is running (metapilot doctor)"
 
-// amounts are CPU and memory; usage is unknown until the metrics API has seen the pod.
-type amounts struct {
-	requests, usage pair
-}
-
-type pair struct {
-	cpu, memory resource.Quantity
-	known       bool
-}
-
-func (p pair) String() string {
-	if !p.known {
-		return "-"
-	}
-	return fmt.Sprintf("%dm %dMi", p.cpu.MilliValue(), p.memory.Value()>>20)
-}
-
-func (p *pair) add(l corev1.ResourceList) {
-	p.cpu.Add(*l.Cpu())
-	p.memory.Add(*l.Memory())
-	p.known = true
-}
-
-func (a *amounts) add(p pod) {
-	for _, s := range []struct{ sum, one *pair }{{&a.requests, &p.requests}, {&a.usage, &p.usage}} {
-		if s.one.known {
-			s.sum.add(corev1.ResourceList{corev1.ResourceCPU: s.one.cpu, corev1.ResourceMemory: s.one.memory})
-		}
-	}
-}
-
-// look reads the tenant's pods and their usage.
-func look(ctx context.Context, c client.Client, tc *v1alpha1.TenantCluster) ([]pod, error) {
-	if tc.Status.Namespace == "" {
-		return nil, nil
-	}
-	var found corev1.PodList
-	if err := c.List(ctx, &found, client.InNamespace(tc.Status.Namespace), client.HasLabels{v1alpha1.ComponentLabel}); err != nil {
-		return nil, fmt.Errorf("listing the pods of %s: %w", tc.Name, err)
-	}
-	used := usage(ctx, c, tc.Status.Namespace)
-	var pods []pod
-	for _, component := range plan.Components {
-		for _, p := range found.Items {
-			if p.Labels[v1alpha1.ComponentLabel] == component {
-				line := lineOf(p)
-				line.usage = used[p.Name]
-				pods = append(pods, line)
-			}
-		}
-	}
-	return pods, nil
-}
-
-func lineOf(p corev1.Pod) pod {
-	line := pod{name: p.Name, node: p.Spec.NodeName, since: p.CreationTimestamp}
-	for _, container := range p.Spec.Containers {
-		line.requests.add(container.Resources.Requests)
-		line.limit.Add(*container.Resources.Limits.Memory())
-	}
-	for _, cond := range p.Status.Conditions {
-		line.ready = line.ready || cond.Type == corev1.PodReady && cond.Status == corev1.ConditionTrue
-	}
-	for _, s := range p.Status.ContainerStatuses {
-		line.restarts += s.RestartCount
-	}
-	return line
-}
-
-// usage is by pod; a cluster without metrics has none, which is shown and no error.
-func usage(ctx context.Context, c client.Client, namespace string) map[string]pair {
-	used := map[string]pair{}
-	var metrics metricsv1beta1.PodMetricsList
-	if err := c.List(ctx, &metrics, client.InNamespace(namespace)); err != nil {
-		return used
-	}
-	for _, m := range metrics.Items {
-		var sum pair
-		for _, container := range m.Containers {
-			sum.add(container.Usage)
-		}
-		used[m.Name] = sum
-	}
-	return used
-}
-
-// why says why a tenant is not ready; empty if it is.
-func why(tc *v1alpha1.TenantCluster) string {
-	if stalled := apimeta.FindStatusCondition(tc.Status.Conditions, v1alpha1.StalledCondition); stalled != nil && stalled.Status == metav1.ConditionTrue {
-		return stalled.Reason + ": " + stalled.Message
-	}
-	switch ready := apimeta.FindStatusCondition(tc.Status.Conditions, v1alpha1.ReadyCondition); {
+// tenantMessage explains why a tenant is stalled, not ready or rolling out. Otherwise it is empty.
+func tenantMessage(tc *v1alpha1.TenantCluster) string {
+	ready := apimeta.FindStatusCondition(tc.Status.Conditions, v1alpha1.ReadyCondition)
+	stalled := trueCondition(tc.Status.Conditions, v1alpha1.StalledCondition)
+	rollout := trueCondition(tc.Status.Conditions, v1alpha1.ReconcilingCondition)
+	switch {
+	case stalled != nil && trueCondition(tc.Status.Conditions, v1alpha1.AvailableCondition) != nil:
+		return "stalled, but still serving: " + formatCondition(stalled)
+	case stalled != nil:
+		return "stalled: " + formatCondition(stalled)
 	case ready == nil:
-		return "the master-operator has not looked at it yet; does it run?"
-	case ready.Status == metav1.ConditionTrue:
-		return ""
-	default:
-		return ready.Reason + ": " + ready.Message
+		return tenantNotReconciled
+	case ready.Status != metav1.ConditionTrue:
+		return formatCondition(ready)
+	case rollout != nil:
+		return "in progress: " + formatCondition(rollout)
 	}
+	return ""
 }
 
-func age(since metav1.Time) string {
-	if since.IsZero() {
-		return "-"
+// trueCondition returns the condition if it is present and true, and otherwise nil.
+func trueCondition(conditions []metav1.Condition, conditionType string) *metav1.Condition {
+	if !apimeta.IsStatusConditionTrue(conditions, conditionType) {
+		return nil
 	}
-	return duration.HumanDuration(time.Since(since.Time))
-}
-
-func orDash(text string) string {
-	if text == "" {
-		return "-"
-	}
-	return text
+	return apimeta.FindStatusCondition(conditions, conditionType)
 }

@@ -8,26 +8,23 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/render"
 	"github.com/metapilot/metapilot/scaler"
 )
 
-// downsWords reads objects of a fleet, each with its kind.
-func downsWords(t *testing.T, d *datadriven.TestData, now time.Time) string {
+// writeQueueOf reads objects of a fleet, each with its kind.
+func writeQueueOf(t *testing.T, d *datadriven.TestData, out *render.Text, now time.Time) {
 	var f scaler.Fleet
 	for _, document := range strings.Split(d.Input, "\n--\n") {
 		take(t, d, document, &f)
 	}
-	o := downsOptions{top: 50}
+	o := queueFilter{limit: 50}
 	d.MaybeScanArgs(t, "namespace", &o.namespace)
-	d.MaybeScanArgs(t, "top", &o.top)
-	if o.grouped = d.HasArg("group"); o.grouped && len(d.CmdArgs[0].Vals) > 0 {
+	d.MaybeScanArgs(t, "top", &o.limit)
+	if o.byGroup = d.HasArg("group"); o.byGroup && len(d.CmdArgs[0].Vals) > 0 {
 		o.group = d.CmdArgs[0].Vals[0]
 	}
-	var b strings.Builder
-	if err := writeDowns(&b, &f, &o, now); err != nil {
-		d.Fatalf(t, "%v", err)
-	}
-	return b.String()
+	writeQueue(out, &f, &o, now)
 }
 
 func take(t *testing.T, d *datadriven.TestData, document string, f *scaler.Fleet) {

@@ -1,0 +1,250 @@
+package main
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	"k8s.io/client-go/tools/clientcmd"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/testenv"
+	"github.com/metapilot/metapilot/scaler/snapshot"
+)
+
+// typicalFleet has names and messages of a typical length, and something for every table.
+const typicalFleet = `
+{apiVersion: v1, kind: Namespace, metadata: {name: eu-1-general}}
+---
+{apiVersion: v1, kind: Namespace, metadata: {name: tc-checkout}}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: kube-controller-manager-7c9d5b8f64-x2kqz, namespace: tc-checkout, labels: {COMPONENT: kube-controller-manager}}
+spec:
+  nodeName: ip-10-120-33-201.eu-west-1.compute.internal
+  containers: [{name: main, image: main, resources: {requests: {cpu: 1200m, memory: 2560Mi}, limits: {memory: 5Gi}}}]
+---
+apiVersion: metapilot.io/v1alpha1
+kind: TenantCluster
+metadata: {name: checkout, namespace: eu-1-general}
+spec: {version: v1.36.3}
+status:
+  namespace: tc-checkout
+  version: v1.36.3
+  conditions:
+  - {type: Ready, status: "False", reason: InvalidExtraArgs, message: "LONG", lastTransitionTime: "2026-01-01T00:00:00Z"}
+  - {type: Stalled, status: "True", reason: InvalidExtraArgs, message: "LONG", lastTransitionTime: "2026-01-01T00:00:00Z"}
+  - {type: Available, status: "True", reason: Serving, message: serving, lastTransitionTime: "2026-01-01T00:00:00Z"}
+---
+apiVersion: metapilot.io/v1alpha1
+kind: ClusterScaler
+metadata: {name: checkout, namespace: eu-1-general}
+spec: {}
+status:
+  conditions: [{type: Ready, status: "True", reason: Watching, message: ok, lastTransitionTime: "2026-01-01T00:00:00Z"}]
+  components:
+  - name: kube-controller-manager
+    replicas: 2
+    size: {requests: {cpu: 1200m, memory: 2560Mi}, limits: {memory: 5Gi}}
+    would: {decision: Down, to: {requests: {cpu: 900m, memory: 1920Mi}, limits: {memory: 3840Mi}}}
+    turn:
+      to: {requests: {cpu: 900m, memory: 1920Mi}, limits: {memory: 3840Mi}}
+      saving: {pods: 2, requests: {cpu: 600m, memory: 1280Mi}, limits: {memory: 2560Mi}}
+      risk: 3
+      dryRun: true
+      since: "2026-01-01T00:00:00Z"
+  - name: etcd
+    replicas: 3
+    size: {requests: {cpu: 500m, memory: 1Gi}, limits: {memory: 2Gi}}
+    held: {guard: node-capacity, reason: "LONG", since: "2026-01-01T00:00:00Z", wants: {requests: {cpu: 500m, memory: 2Gi}, limits: {memory: 4Gi}}}
+---
+apiVersion: metapilot.io/v1alpha1
+kind: ScalingRecord
+metadata: {name: checkout-1, namespace: eu-1-general}
+spec:
+  scaler: checkout
+  component: kube-controller-manager
+  decision: Up
+  source: oom
+  reason: "LONG"
+  seenAt: "NOW"
+  decidedAt: "NOW"
+  from: {requests: {cpu: 1200m, memory: 1Gi}, limits: {memory: 2Gi}}
+  to: {requests: {cpu: 1200m, memory: 2560Mi}, limits: {memory: 5Gi}}
+status: {phase: Verified, message: "LONG", signalToDecisionMilliseconds: 512}
+---
+apiVersion: metapilot.io/v1alpha1
+kind: WorkloadProfile
+metadata: {name: etcd, namespace: tc-checkout}
+spec: {targetRef: {kind: StatefulSet, name: etcd}, containers: [{name: etcd, memoryPerCore: {min: 16Gi}}]}
+`
+
+var longMessage = strings.TrimSpace(strings.Repeat("a message of some length ", 6))
+
+func checkWidth(t *testing.T, name, output string) {
+	t.Helper()
+	for line := range strings.Lines(output) {
+		if width := utf8.RuneCountInString(strings.TrimRight(line, "\n")); width > render.DefaultWidth {
+			t.Errorf("%s: a line has %d columns:\n%s", name, width, line)
+		}
+	}
+}
+
+// checkTableWidth checks the tables of a report, which are indented. Its sentences are wrapped only for a terminal.
+func checkTableWidth(t *testing.T, name, output string) {
+	t.Helper()
+	tables, _, _ := strings.Cut(output, "\n"+render.NotesTitle+"\n")
+	for line := range strings.Lines(tables) {
+		if strings.HasPrefix(line, "  ") {
+			checkWidth(t, name, line)
+		}
+	}
+}
+
+// cli runs a command line against the test's API server, and returns stdout and stderr.
+type cli func(t *testing.T, args string) (string, string)
+
+func TestCommandsOnAnAPIServer(t *testing.T) {
+	env := testenv.Start(t, testenv.Options{CRDs: []string{"../../charts/metapilot-crds/templates"}})
+	c := connected(t, env.Config)
+	create(t, c, strings.NewReplacer("LONG", longMessage, "COMPONENT", v1alpha1.ComponentLabel).Replace(typicalFleet))
+
+	// The kubeconfig has no current context, so every command depends on --context.
+	config, err := clientcmd.Load(env.KubeConfig)
+	must(t, err)
+	context, kubeconfig := config.CurrentContext, filepath.Join(t.TempDir(), "kubeconfig")
+	config.CurrentContext, config.Contexts[context].Namespace = "", "eu-1-general"
+	must(t, clientcmd.WriteToFile(*config, kubeconfig))
+	run := func(t *testing.T, args string) (string, string) {
+		t.Helper()
+		stdout, stderr, err := metapilot(t, append(strings.Fields(args), "--kubeconfig", kubeconfig, "--context", context)...)
+		if err != nil {
+			t.Fatalf("metapilot %s: %v", args, err)
+		}
+		return stdout, stderr
+	}
+	t.Run("tables", func(t *testing.T) { testTables(t, run) })
+	t.Run("filters", func(t *testing.T) { testFilters(t, run) })
+	t.Run("Prometheus", func(t *testing.T) { testPrometheus(t, run) })
+	t.Run("override during a rollout", func(t *testing.T) { testOverrideDuringRollout(t, run, c) })
+}
+
+func testTables(t *testing.T, run cli) {
+	for args, onlyWide := range map[string]string{
+		"status -A":               "stalled, but still serving: InvalidExtraArgs: " + longMessage,
+		"status checkout":         "ip-10-120-33-201",
+		"records -A":              "0.5s",
+		"scale-downs":             "0.60 cores",
+		"downs":                   "0.60 cores",
+		"explain policy checkout": "OVERRIDES",
+		"report":                  "BLOCKED SAVES GIB",
+	} {
+		table, _ := run(t, args)
+		wide, _ := run(t, args+" -o wide")
+		checkWidth(t, args, table)
+		if strings.Contains(table, onlyWide) || !strings.Contains(wide, onlyWide) {
+			t.Errorf("%s: want %q in wide output only, got\n%s\n%s", args, onlyWide, table, wide)
+		}
+	}
+}
+
+func testFilters(t *testing.T, run cli) {
+	for args, want := range map[string]string{
+		"explain checkout":                    "Stalled: the TenantCluster is still serving, but needs manual action (InvalidExtraArgs)\n",
+		"status -n default":                   "No tenants found in namespace default.",
+		"status -n default -A":                "eu-1-general/checkout",
+		"records --since 6h":                  "kube-controller-manager",
+		"records --since 4h":                  "No matching ScalingRecords",
+		"records --component etcd":            "No matching ScalingRecords",
+		"records -n default -A":               "eu-1-general/checkout",
+		"scale-downs -n default":              "No scale-downs are queued.",
+		"scale-downs -n default -A":           "eu-1-general/checkout",
+		"report -n default":                   "0 tenants",
+		"report -A --group-by namespace":      "Applied changes by namespace",
+		"explain profile etcd -n tc-checkout": "StatefulSet tc-checkout/etcd",
+	} {
+		if got, _ := run(t, args); !strings.Contains(got, want) {
+			t.Errorf("metapilot %s: want %q in\n%s", args, want, got)
+		}
+	}
+}
+
+// partialPrometheus requires a tenant and a password, and flags its responses as partial. Etcd uses 1 core and 1 GB.
+func partialPrometheus(t *testing.T) string {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if user, password, _ := r.BasicAuth(); user != "sre" || password != "hunter2" || r.Header.Get("X-Scope-OrgID") != "platform" {
+			http.Error(w, "unauthorized", http.StatusUnauthorized)
+			return
+		}
+		amount := "1"
+		if strings.Contains(r.FormValue("query"), "memory") {
+			amount = "1e9"
+		}
+		fmt.Fprintf(w, `{"status":"success","warnings":["store eu-2 is down"],"data":{"resultType":"matrix","result":[`+
+			`{"metric":{"pod":"etcd-0","container":"etcd"},"values":[%s]}]}}`, pointsOf(t, r, amount))
+	}))
+	t.Cleanup(server.Close)
+	return server.URL
+}
+
+func testPrometheus(t *testing.T, run cli) {
+	t.Chdir(t.TempDir())
+	must(t, os.WriteFile("password", []byte("hunter2\n"), 0o600))
+	must(t, os.WriteFile("new.yaml", []byte(tried), 0o600))
+	access := partialPrometheus(t) + " --since 48h --prometheus-tenant platform --prometheus-username sre --prometheus-password-file password"
+	for args, want := range map[string]string{
+		"report -o html --prometheus-url ":         "store eu-2 is down",
+		"simulate -f new.yaml --from ":             snapshot.PartialWarning(1),
+		"snapshot -o fleet.snapshot --prometheus ": snapshot.PartialWarning(1),
+	} {
+		stdout, stderr := run(t, args+access)
+		if !strings.Contains(stdout+stderr, want) || strings.Count(stderr, "partial response: store eu-2 is down") != 1 {
+			t.Errorf("metapilot %s: want %q and one warning, got\n%.2000s\n%s", args, want, stdout, stderr)
+		}
+	}
+	simulation, _ := run(t, "simulate -f new.yaml --from fleet.snapshot")
+	checkTableWidth(t, "simulate", simulation)
+	if !strings.Contains(simulation, snapshot.PartialWarning(1)) {
+		t.Errorf("the snapshot lost its warning:\n%s", simulation)
+	}
+	checkSnapshotHonoursMemoryPerCore(t)
+}
+
+func checkSnapshotHonoursMemoryPerCore(t *testing.T) {
+	file, err := os.Open("fleet.snapshot")
+	must(t, err)
+	defer file.Close()
+	r, err := snapshot.NewReader(file)
+	must(t, err)
+	s, err := r.Next()
+	must(t, err)
+	targets := s.Components[1].Advice.Memory.Target
+	if last := targets[len(targets)-1]; last < 16<<10 {
+		t.Errorf("the snapshot recommends %d MiB for 1 core, below the profile's 16Gi per core", last)
+	}
+}
+
+// During a rollout, status.observedGeneration lags behind the spec, although status.sizes is current.
+func testOverrideDuringRollout(t *testing.T, run cli, c client.Client) {
+	tc := &v1alpha1.TenantCluster{}
+	must(t, c.Get(t.Context(), client.ObjectKey{Namespace: "eu-1-general", Name: "checkout"}, tc))
+	if sizesAreCurrent(tc) {
+		t.Fatal("sizes count as current before the master-operator has reported any")
+	}
+	applied := tc.Status.Conditions[0]
+	applied.Type, applied.ObservedGeneration = v1alpha1.SizeAppliedCondition, tc.Generation
+	tc.Status.Conditions = append(tc.Status.Conditions, applied)
+	tc.Status.Sizes = []v1alpha1.ComponentSize{{Name: "etcd", Size: sized(500, 2048)}}
+	must(t, c.Status().Update(t.Context(), tc))
+	if got, _ := run(t, "override checkout etcd --memory 8Gi --reason import --direct"); !strings.Contains(got, "memory limit 8192Mi") {
+		t.Errorf("the size was not written:\n%s", got)
+	}
+}

@@ -1,0 +1,233 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/scaler/model"
+)
+
+// write prints the headline, then the details of the ClusterScaler and of each component.
+func (e *explanation) write(out *render.Text) {
+	h := e.headline()
+	out.Linef("%s", h.summary)
+	out.Fields("  ", field("Reason", h.reason), field("Change", h.change), field("Remedy", h.remedy))
+	out.Blank()
+	out.Fields("", e.scalerFields()...)
+	for i := range e.scaler.Status.Components {
+		c := &e.scaler.Status.Components[i]
+		out.Blank()
+		out.Linef("%s", c.Name)
+		out.Fields("  ", e.componentFields(c)...)
+	}
+}
+
+func (e *explanation) scalerFields() []render.Field {
+	cs := e.scaler
+	fields := []render.Field{
+		field("Name", cs.Namespace+"/"+targetName(cs)),
+		field("Mode", formatMode(cs.Status.Mode)),
+		field("Pause", e.formatPause()),
+		field("Probe", e.formatProbe()),
+	}
+	if len(cs.Status.Policy) > 0 {
+		fields = append(fields, field("Policy", fmt.Sprintf("customized; see metapilot -n %s explain policy %s", cs.Namespace, cs.Name)))
+	}
+	if e.tenant != nil {
+		fields = append(fields, field("Tenant", tenantMessage(e.tenant)))
+	}
+	for _, c := range abnormalConditions(cs.Status.Conditions) {
+		fields = append(fields, field("Condition", fmt.Sprintf("%s=%s, %s", c.Type, c.Status, formatCondition(&c))))
+	}
+	if cs.Status.ObservedGeneration != cs.Generation {
+		fields = append(fields, field("Warning", "the status does not reflect the latest spec yet"))
+	}
+	for _, warning := range e.warnings {
+		fields = append(fields, field("Warning", warning))
+	}
+	return fields
+}
+
+func (e *explanation) componentFields(c *v1alpha1.ScaledComponent) []render.Field {
+	mode, status := "", c.Says
+	if own := e.mode(c.Name); own != e.scaler.Status.Mode {
+		mode = formatMode(own)
+	}
+	if c.Held != nil && strings.HasSuffix(status, c.Held.Reason) { // Shown in full as Blocked.
+		status = ""
+	}
+	fields := []render.Field{
+		field("Size", formatSize(c.Size)),
+		field("Mode", mode),
+		field("Override", formatOverride(findOverride(e.scaler, c.Name), e.now)),
+		field("HPA", c.Autoscaler),
+		field("Resizing", c.Waits),
+		field("Last change", e.formatLastChange(c)),
+		field("Status", status),
+		field("Blocked", formatBlocked(c)),
+	}
+	for i := range c.Causes {
+		fields = append(fields, field("Root cause", formatCause(&c.Causes[i])))
+	}
+	fields = append(fields,
+		field("Usage unknown", c.UsageUnknown),
+		field("Scale-down", c.WhyNotSmaller),
+		field("Oversized", e.formatIdle(c.Idle)),
+		field("Dry run", e.formatDryRun(c)),
+		field("Restart pending", c.RestartDebt),
+	)
+	for i := range c.Kills {
+		fields = append(fields, e.killField(&c.Kills[i]))
+	}
+	return fields
+}
+
+// mode returns the effective mode of a component.
+func (e *explanation) mode(component string) v1alpha1.ScalingMode {
+	mode := e.scaler.Status.Mode
+	for _, v := range e.scaler.Status.Policy {
+		switch {
+		case v.Component != component:
+		case v.Field == "mode.up":
+			mode.Up = v1alpha1.ModeType(v.Value)
+		case v.Field == "mode.down":
+			mode.Down = v1alpha1.ModeType(v.Value)
+		}
+	}
+	return mode
+}
+
+func formatMode(m v1alpha1.ScalingMode) string {
+	return fmt.Sprintf("up %s, down %s", render.OrDash(string(m.Up)), render.OrDash(string(m.Down)))
+}
+
+func (e *explanation) formatPause() string {
+	switch p := e.scaler.Spec.Pause; {
+	case p == nil:
+		return ""
+	case p.Until != nil && !e.now.Before(p.Until.Time):
+		return "expired at " + formatTime(p.Until.Time)
+	default:
+		return "active" + formatUntil(p.Until) + ": " + p.Reason
+	}
+}
+
+func (e *explanation) formatProbe() string {
+	p := e.scaler.Status.Probe
+	if p == nil {
+		return ""
+	}
+	switch p.State {
+	case v1alpha1.ProbeAnswers:
+		return "healthy" + e.probeDuration()
+	case v1alpha1.ProbeFailing:
+		return "failing" + e.probeDuration() + ": " + p.Says
+	case v1alpha1.ProbeUnknown:
+		return "unknown: " + p.Says
+	default:
+		return p.Says
+	}
+}
+
+func (e *explanation) probeDuration() string {
+	if since := e.scaler.Status.Probe.Since; since != nil {
+		return " for " + formatAge(since.Time, e.now)
+	}
+	return ""
+}
+
+// recordsOf returns the records of a component's current target, newest first.
+func (e *explanation) recordsOf(c *v1alpha1.ScaledComponent) []v1alpha1.ScalingRecord {
+	return slices.DeleteFunc(slices.Clone(e.records), func(r v1alpha1.ScalingRecord) bool {
+		return r.Spec.Component != c.Name || r.Spec.TargetUID != c.TargetUID
+	})
+}
+
+// formatLastChange describes the newest resize that was applied.
+func (e *explanation) formatLastChange(c *v1alpha1.ScaledComponent) string {
+	resizes := []v1alpha1.Decision{v1alpha1.DecisionUp, v1alpha1.DecisionDown, v1alpha1.DecisionFollow, v1alpha1.DecisionRevert}
+	for _, r := range e.recordsOf(c) {
+		applied := !r.Spec.DryRun && r.Status.Phase != v1alpha1.PhaseFailed && r.Status.Phase != ""
+		if applied && slices.Contains(resizes, r.Spec.Decision) {
+			return fmt.Sprintf("%s (%s ago; %s: %s; record %s)",
+				r.Spec.Reason, formatAge(r.Spec.DecidedAt.Time, e.now), r.Status.Phase, r.Status.Message, r.Name)
+		}
+	}
+	return "none recorded"
+}
+
+// dryRunValidity is how long a dry run counts as current. The cluster-scaler records it again every hour.
+const dryRunValidity = 2 * time.Hour
+
+// formatDryRun describes the newest decision if it is a recent dry run of a scale-down.
+func (e *explanation) formatDryRun(c *v1alpha1.ScaledComponent) string {
+	records := e.recordsOf(c)
+	if len(records) == 0 {
+		return ""
+	}
+	r := &records[0]
+	if !r.Spec.DryRun || r.Spec.Decision != v1alpha1.DecisionDown || e.now.Sub(r.Spec.DecidedAt.Time) > dryRunValidity {
+		return ""
+	}
+	text := "would scale down to " + formatSize(r.Spec.To)
+	if r.Spec.Saving != nil {
+		text += "; saves " + formatSaving(r.Spec.Saving)
+	}
+	return fmt.Sprintf("%s (%s ago; record %s)", text, formatAge(r.Spec.DecidedAt.Time, e.now), r.Name)
+}
+
+// formatBlocked omits the part of the guard's message that repeats a root cause, which has its own line.
+func formatBlocked(c *v1alpha1.ScaledComponent) string {
+	if c.Held == nil {
+		return ""
+	}
+	reason := c.Held.Reason
+	for i := range c.Causes {
+		reason, _, _ = strings.Cut(reason, ": "+c.Causes[i].Says)
+	}
+	return fmt.Sprintf("by guard %s%s: %s (desired: %s)", c.Held.Guard, formatUntil(c.Held.Until), reason, formatSize(c.Held.Wants))
+}
+
+func formatCause(c *v1alpha1.Cause) string {
+	text := fmt.Sprintf("%s (%d%% confidence): %s", c.Type, c.ConfidencePercent, c.Says)
+	if c.Helps != "" {
+		text += ". Remedy: " + c.Helps
+	}
+	return text
+}
+
+// formatIdle describes for how long each resource has been larger than needed.
+func (e *explanation) formatIdle(idle *v1alpha1.Idle) string {
+	if idle == nil {
+		return ""
+	}
+	var parts []string
+	add := func(resource model.Resource, r *v1alpha1.IdleResource) {
+		if r == nil {
+			return
+		}
+		needed := r.Highest.Value()
+		if resource == model.CPU {
+			needed = r.Highest.MilliValue()
+		}
+		parts = append(parts, fmt.Sprintf("%s for %s, at most %s needed",
+			resource, formatAge(r.Since.Time, e.now), model.Short(resource, needed)))
+	}
+	add(model.Memory, idle.Memory)
+	add(model.CPU, idle.CPU)
+	add(model.Replicas, idle.Replicas)
+	return strings.Join(parts, "; ")
+}
+
+func (e *explanation) killField(k *v1alpha1.OOMKill) render.Field {
+	age := formatAge(k.Time.Time, e.now)
+	if k.Cause == "" {
+		return field("OOM kill", fmt.Sprintf("%s ago, %s at %s", age, k.Pod, model.Short(model.Memory, k.Limit)))
+	}
+	kill := model.Kill{Limit: k.Limit, Cause: model.KillCause(k.Cause), Used: k.Used}
+	return field("Out of memory", fmt.Sprintf("%s ago, %s %s", age, k.Pod, kill.Describe()))
+}

@@ -1,0 +1,155 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/scaler"
+	"github.com/metapilot/metapilot/scaler/fleet"
+)
+
+// queueFilter selects the rows to show. Positions are always computed for the whole fleet.
+type queueFilter struct {
+	namespace, group string
+	byGroup          bool // Needed because the empty group is a valid choice.
+	limit            int
+}
+
+func scaleDownsCommand(o *options) *cobra.Command {
+	var filter queueFilter
+	cmd := &cobra.Command{
+		Use:   "scale-downs",
+		Short: "Show the fleet's scale-down queue",
+		Long: `Show the fleet's scale-down queue: lowest risk first, then largest saving.
+
+The queue holds scale-downs that wait only for the fleet's budget. For those that another guard
+blocks, use metapilot explain. -n and --group filter the rows, but do not change positions.
+EARLIEST is in UTC. Wide output adds the group, the saving and the risk factors.`,
+		Example: `  metapilot scale-downs
+  metapilot scale-downs --group prod --limit 10 -o wide`,
+		Args: cobra.NoArgs,
+	}
+	cmd.Flags().StringVar(&filter.group, "group", "", `Show only this group. Use "" for tenants without one.`)
+	addLimitFlag(cmd.Flags(), &filter.limit, 50, "Maximum number of rows.")
+	o.addAllNamespacesFlag(cmd.Flags(), allNamespacesByDefault)
+	return runWithText(cmd, func(cmd *cobra.Command, out *render.Text, _ []string) error {
+		if filter.limit < 1 {
+			return fmt.Errorf("invalid --limit %d: must be at least 1", filter.limit)
+		}
+		c, _, err := o.connect()
+		if err != nil {
+			return err
+		}
+		f, err := readFleet(cmd.Context(), c)
+		if err != nil {
+			return err
+		}
+		filter.namespace, filter.byGroup = o.fleetNamespace(), cmd.Flags().Changed("group")
+		writeQueue(out, f, &filter, time.Now())
+		return nil
+	})
+}
+
+// readFleet reads the objects that determine the queue. The ScalingPolicy CRD is optional.
+func readFleet(ctx context.Context, c client.Client) (*scaler.Fleet, error) {
+	var f scaler.Fleet
+	var scalers v1alpha1.ClusterScalerList
+	err := eachPage(ctx, c, "ClusterScalers", "", &scalers, func() { f.Scalers = append(f.Scalers, scalers.DeepCopy().Items...) })
+	if err != nil {
+		return nil, err
+	}
+	if f.Tenants, err = listTenants(ctx, c, ""); err != nil {
+		return nil, err
+	}
+	var records v1alpha1.ScalingRecordList
+	err = eachPage(ctx, c, "ScalingRecords", "", &records, func() {
+		for i := range records.Items {
+			// Only these count against budgets, and a fleet has too many others to keep.
+			if r := &records.Items[i]; r.Spec.Decision == v1alpha1.DecisionDown || r.Spec.Disruptive {
+				f.Records = append(f.Records, *r.DeepCopy())
+			}
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	f.Policies, err = listPolicies(ctx, c, "")
+	return &f, err
+}
+
+// listPolicies returns no policies, and no error, if their CRD is not installed.
+func listPolicies(ctx context.Context, c client.Client, namespace string) (policies []v1alpha1.ScalingPolicy, err error) {
+	var list v1alpha1.ScalingPolicyList
+	err = eachPage(ctx, c, "ScalingPolicies", namespace, &list, func() { policies = append(policies, list.DeepCopy().Items...) })
+	if apimeta.IsNoMatchError(err) {
+		return nil, nil
+	}
+	return policies, err
+}
+
+// writeQueue prints the suspensions of scale-down, and then the queue.
+func writeQueue(out *render.Text, f *scaler.Fleet, filter *queueFilter, now time.Time) {
+	queue := scaler.Queue(now, f)
+	for _, stop := range queue.Stops {
+		out.Linef("SUSPENDED until %s: %s", formatTime(stop.Until), stop.Says)
+	}
+	table := render.Table{
+		Empty: "No scale-downs are queued. To see what blocks one, run metapilot explain TENANT.",
+		Columns: []render.Column{
+			column("Pos"), column("Tenant"), column("Component"), wideColumn("Group"), wrappedColumn("Change"),
+			wideColumn("Saves"), {Name: "Risk", Numeric: true}, wrappedColumn("Earliest"), wideColumn("Risk factors"),
+			belowColumn("Reason"),
+		},
+	}
+	components := componentsByKey(f.Scalers)
+	for _, p := range slices.DeleteFunc(queue.Places, filter.excludes) {
+		c := components[p.Key]
+		table.Add(fmt.Sprintf("%d/%d", p.Number, p.Of), p.Namespace+"/"+p.Name, p.Component, p.Group,
+			strings.Join(sizeChanges(c.Size, c.Turn.To), ", "), formatSaving(&c.Turn.Saving), fmt.Sprint(c.Turn.Risk),
+			formatEarliest(&p, now), strings.Join(c.Turn.Risks, ", "), p.Turn.Says)
+	}
+	table.Limit(filter.limit)
+	out.Table("", &table)
+}
+
+func (f *queueFilter) excludes(p fleet.Place) bool {
+	return f.namespace != "" && p.Namespace != f.namespace || f.byGroup && p.Group != f.group
+}
+
+func componentsByKey(scalers []v1alpha1.ClusterScaler) map[fleet.Key]*v1alpha1.ScaledComponent {
+	components := map[fleet.Key]*v1alpha1.ScaledComponent{}
+	for i := range scalers {
+		cs := &scalers[i]
+		for j := range cs.Status.Components {
+			c := &cs.Status.Components[j]
+			components[fleet.Key{Namespace: cs.Namespace, Name: cs.Name, Component: c.Name}] = c
+		}
+	}
+	return components
+}
+
+// formatEarliest returns the earliest time at which a queued scale-down can start.
+func formatEarliest(p *fleet.Place, now time.Time) string {
+	text := p.At.UTC().Format(time.DateTime)
+	switch {
+	case p.Turn.Open:
+		text = "now"
+	case p.At.IsZero():
+		text = "not scheduled"
+	case p.At.Sub(now) < 24*time.Hour:
+		text = p.At.UTC().Format(time.TimeOnly)
+	}
+	if p.DryRun {
+		text += " (dry run)"
+	}
+	return text
+}
