@@ -97,6 +97,6 @@ func rescueAndExplain(s *scenario.Scenario, metapilot cli) {
 	metapilot.expect(s, "OOM", "explain", "shop")
 	metapilot.expect(s, "64Mi", "records", "shop")
 	metapilot.expect(s, "held by a leader: master-operator, workload-recommender, cluster-scaler", "doctor")
-	metapilot.expect(s, "1 ClusterScalers", "snapshot", "--output", "shop.snapshot")
+	metapilot.expect(s, "Saved 1 ClusterScaler with", "snapshot", "--output", "shop.snapshot")
 	simulate(s, metapilot)
 }

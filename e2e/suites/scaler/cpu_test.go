@@ -100,9 +100,10 @@ func TestFloodIsToldAndNotFed(t *testing.T) {
 	tc.Eventually("SeatsFull is told", hosted.Usable, func(ctx context.Context) (bool, string) {
 		says := tc.causes(ctx, server)
 		told := fmt.Sprintf("%d waited, %d were turned away, %d failed; causes: %s", told.Waited.Load(), told.Away.Load(), told.Failed.Load(), says)
-		return strings.Contains(says, "SeatsFull: requests wait for a seat or are turned away: of priority level crawlers (flow schema crawler); it has CPU to spare"), told
+		return strings.Contains(says, "SeatsFull: requests are queued or rejected with 429 because of the concurrency limit of "+
+			"priority level crawlers (FlowSchema crawler); CPU is not the bottleneck"), told
 	})
-	tc.mustExplain(server, "SeatsFull", "flow schema crawler", "more CPU cannot")
+	tc.mustExplain(server, "SeatsFull", "FlowSchema crawler", "more CPU will not help")
 	tc.awaitEvent("SeatsFull", corev1.EventTypeWarning)
 
 	tc.Apply(fmt.Sprintf(eager, tc.Name))

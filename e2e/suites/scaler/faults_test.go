@@ -36,7 +36,7 @@ func TestStormIsSurvived(t *testing.T) {
 			t.Errorf("%s was restarted %d times: more often than it was resized", p.Name, n)
 		}
 	}
-	tc.mustExplain("etcd", "OOM kill", "etcd-0 at 512Mi", "% of", "not smaller")
+	tc.mustExplain("etcd", "OOM kill", "etcd-0 at 512Mi", "% of", "Scale-down:")
 }
 
 // quiet reports whether the last emergency scale-up is at least 20 seconds old.

@@ -19,13 +19,13 @@ func TestProbeFailureWithoutMetricsLowersNothing(t *testing.T) {
 	tc.Apply(fmt.Sprintf(strings.Replace(shrinking, "spec:\n", "spec:\n  pause: {reason: until it is idle}\n", 1), tc.Name))
 	tc.Eventually("a step down of the API server is only held by the pause", 6*time.Minute, func(ctx context.Context) (bool, string) {
 		says := tc.notSmaller(ctx)
-		return strings.Contains(says, "waits (pause)"), says
+		return strings.Contains(says, "blocked by the pause guard"), says
 	})
 	hosted.Without(tc.Scenario, []string{hosted.MasterOperator}, func() { // who would mend the Service at once
 		tc.Kubectl("--namespace", tc.Home, "patch", "service", "kube-apiserver", "--type=merge", "--patch", `{"spec":{"selector":{"metapilot.io/component":"nobody"}}}`)
 		tc.awaitProbe(v1alpha1.ProbeFailing)
 		tc.Kubectl("patch", "clusterscaler", tc.Name, "--type=json", "--patch", `[{"op":"remove","path":"/spec/pause"}]`)
-		if says := tc.awaitHold("kube-apiserver", "probe"); !strings.Contains(says, "the tenant's probe fails: readyz: ") {
+		if says := tc.awaitHold("kube-apiserver", "probe"); !strings.Contains(says, "the tenant's API probe is failing: readyz: ") {
 			t.Errorf("the hold says %q", says)
 		}
 		tc.stopMetrics()
@@ -35,10 +35,10 @@ func TestProbeFailureWithoutMetricsLowersNothing(t *testing.T) {
 				t.Fatalf("it was made smaller while nobody knew anything: %s", words(down))
 			}
 		}
-		if says := tc.notSmaller(t.Context()); !strings.Contains(says, "the tenant's probe fails") {
+		if says := tc.notSmaller(t.Context()); !strings.Contains(says, "the tenant's API probe is failing") {
 			t.Errorf("without metrics, what keeps it from being smaller is %q", says)
 		}
-		tc.mustExplain("kube-apiserver", "not smaller", "the tenant's probe fails")
+		tc.mustExplain("kube-apiserver", "Scale-down:", "the tenant's API probe is failing")
 	})
 	tc.AwaitReady()
 	tc.awaitProbe(v1alpha1.ProbeAnswers)

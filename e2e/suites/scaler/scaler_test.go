@@ -46,7 +46,7 @@ spec: {}
 `, name))
 	tc.Eventually("the ClusterScaler watches it", hosted.Usable, func(ctx context.Context) (bool, string) {
 		out, err := tc.TryKubectl(ctx, "get", "clusterscaler", name, "-o", `jsonpath={.status.conditions[?(@.type=="Ready")].message}`)
-		return err == nil && out == "4 components", fmt.Sprint(out, err)
+		return err == nil && out == "managing 4 components", fmt.Sprint(out, err)
 	})
 	return tc
 }

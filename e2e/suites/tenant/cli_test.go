@@ -22,7 +22,7 @@ metadata: {name: wrong}
 spec: {version: v1.36.3, apiServer: {extraArgs: [{name: event-tll, value: 2h}]}}
 `)
 	s.Eventually("status tells of both", hosted.Usable, func(ctx context.Context) (bool, string) {
-		out, err := hosted.Metapilot(ctx, s, "status")
+		out, err := hosted.Metapilot(ctx, s, "status", "-o", "wide")
 		good, wrong := line(out, s.Namespace+"/good"), line(out, s.Namespace+"/wrong")
 		return err == nil && strings.Contains(good, "v1.36.3") && strings.Contains(good, "1/1") &&
 			strings.Contains(wrong, "InvalidExtraArgs") && strings.Contains(wrong, "did you mean --event-ttl?"), fmt.Sprint(out, err)
@@ -30,11 +30,11 @@ spec: {version: v1.36.3, apiServer: {extraArgs: [{name: event-tll, value: 2h}]}}
 	for args, says := range map[string]string{
 		"status good":        "kube-controller-manager-",
 		"kubeconfig good":    "current-context: tenant",
-		"status nobody":      "there is no tenant nobody in namespace " + s.Namespace,
-		"kubeconfig nobody":  "there is no tenant nobody in namespace " + s.Namespace,
+		"status nobody":      "tenant nobody not found in namespace " + s.Namespace,
+		"kubeconfig nobody":  "tenant nobody not found in namespace " + s.Namespace,
 		"status -A":          s.Namespace + "/good",
 		"status good extra":  "accepts at most 1 arg",
-		"kubeconfig":         "one is needed",
+		"kubeconfig":         "expected TENANT",
 		"status --kubeconfi": "unknown flag",
 	} {
 		if out, _ := hosted.Metapilot(t.Context(), s, strings.Fields(args)...); !strings.Contains(out, says) {
