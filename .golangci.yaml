@@ -48,8 +48,9 @@ linters:
             - "${config-path}/operators/*/plan/**.go"
             - "${config-path}/recommender/{model,estimator}/**.go"
             - "${config-path}/scaler/{model,plan,estimator,cause,fleet,policy,replay}/**.go"
+            - "${config-path}/scaler/internal/convert/**.go"
             - "${config-path}/kvass/assign/**.go"
-            - "${config-path}/internal/{conditions,rollout,units}/**.go"
+            - "${config-path}/internal/{rollout,units}/**.go"
             - "${config-path}/e2e/metacluster/supervisor/plan/**.go"
             - "!$test"
           allow:
@@ -66,7 +67,6 @@ linters:
             - k8s.io/autoscaler/vertical-pod-autoscaler/pkg/apis/autoscaling.k8s.io/v1$
             - k8s.io/autoscaler/vertical-pod-autoscaler/pkg/recommender/util$
             - github.com/metapilot/metapilot/api/v1alpha1
-            - github.com/metapilot/metapilot/internal/conditions
             - github.com/metapilot/metapilot/internal/rollout
             - github.com/metapilot/metapilot/internal/units
             - github.com/metapilot/metapilot/kvass/assign
@@ -76,6 +76,7 @@ linters:
             - github.com/metapilot/metapilot/scaler/cause
             - github.com/metapilot/metapilot/scaler/estimator
             - github.com/metapilot/metapilot/scaler/fleet
+            - github.com/metapilot/metapilot/scaler/internal/convert
             - github.com/metapilot/metapilot/scaler/model
             - github.com/metapilot/metapilot/scaler/plan
           deny:

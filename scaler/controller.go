@@ -4,150 +4,65 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime"
-	"sync"
-	"sync/atomic"
 	"time"
 
-	"golang.org/x/time/rate"
-	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/types"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/clock"
-	"k8s.io/utils/lru"
-	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
-	"sigs.k8s.io/controller-runtime/pkg/event"
-	"sigs.k8s.io/controller-runtime/pkg/handler"
-	"sigs.k8s.io/controller-runtime/pkg/manager"
-	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
-	runtimesource "sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/scaler/calendar"
-	"github.com/metapilot/metapilot/scaler/internal/admission"
+	"github.com/metapilot/metapilot/scaler/internal/budget"
+	"github.com/metapilot/metapilot/scaler/internal/enqueue"
+	"github.com/metapilot/metapilot/scaler/internal/history"
+	"github.com/metapilot/metapilot/scaler/internal/observe"
+	"github.com/metapilot/metapilot/scaler/internal/status"
+	"github.com/metapilot/metapilot/scaler/internal/target"
+	"github.com/metapilot/metapilot/scaler/internal/telemetry"
 	"github.com/metapilot/metapilot/scaler/sizetable"
 	"github.com/metapilot/metapilot/scaler/source"
 )
 
-// Reconciler decides about the components of every ClusterScaler.
+// cacheSyncDelay is the time for a write to come back through the watch.
+const cacheSyncDelay = 20 * time.Millisecond
+
+// Reconciler scales the components of every ClusterScaler. Set its exported fields, then call SetupWithManager.
 type Reconciler struct {
-	Client   client.Client // reads come from the cache
-	Live     client.Reader
+	Client   client.Client // reads from the cache
+	Live     client.Reader // reads from the API server
 	Recorder events.EventRecorder
 	Clock    clock.PassiveClock
 	Sources  []source.Source
 	Budget   Budget
-	Workers  int             // ClusterScalers that are worked on at the same time
-	Sizes    sizetable.Table // what tenants of a scale need at least
-	Records  int             // of the whole fleet that there is room for in memory; where that is too few, a component keeps fewer than its ClusterScaler says
+	Workers  int             // concurrent reconciles
+	Sizes    sizetable.Table // minimum sizes by cluster scale
+	Records  int             // approximate limit on ScalingRecords in the fleet; it overrides spec.records.keep
 
-	learned   learned      // what the fleet's tenants need by their scale
-	profiles  bool         // the kind WorkloadProfile is installed
-	layered   bool         // and the kind ScalingPolicy
-	announced *lru.Cache   // causes by scaler, component and type, and when people were told
-	written   sync.Map     // UID of a TenantCluster or workload -> what the scaler wrote last of it
-	crowd     atomic.Int32 // ClusterScalers, about
-	turn      int          // whose it is to be looked at, of all that nothing calls for
-	leisure   time.Time    // until when it is nobody else's
-	lanes     *lanes
-	names     names
-	words     *rate.Limiter
-	ledger    *ledger
-	refusals  admission.Refusals
-	calendar  *calendar.Calendar
+	cpu      *enqueue.CPULimiter
+	targets  *target.Resolver
+	writes   *target.Writes
+	observer *observe.Observer
+	budgets  *budget.Tracker
+	history  *history.Store
+	status   *status.Writer
+	reporter *telemetry.Reporter
 }
 
-// writing is the generation of an object that has what the scaler wrote.
-type writing struct {
-	generation int64
-	at         time.Time
-}
-
-// wrote of an object, which has a new generation by that.
-func (r *Reconciler) wrote(of types.UID, generation int64) {
-	r.written.Store(of, writing{generation, r.Clock.Now()})
-}
-
-// unseen is for how long the cache may not have seen what was written. Later it never will: the API server's data were restored from a backup.
-const unseen = time.Minute
-
-// behind: the cache has not seen yet what the scaler wrote last of an object.
-func (r *Reconciler) behind(o client.Object) bool {
-	last, known := r.written.Load(o.GetUID())
-	if !known {
-		return false
-	}
-	if w := last.(writing); o.GetGeneration() < w.generation && r.Clock.Now().Sub(w.at) < unseen {
-		return true
-	}
-	r.written.CompareAndDelete(o.GetUID(), last)
-	return false
-}
-
-// Budget of disruptive moves in the whole fleet.
+// Budget is the fleet's disruption budget where no ScalingPolicy sets one: at most Moves disruptions in Within.
 type Budget struct {
 	Moves  int
 	Within time.Duration
 }
 
-// SetupWithManager registers the controller, its sources and its indexes.
-func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
-	if err := index(m.GetFieldIndexer()); err != nil {
-		return err
-	}
-	var err error
-	if r.names, err = namesIn(m); err != nil {
-		return err
-	}
-	r.announced, r.words, r.lanes = announced(), rate.NewLimiter(wordsEach, wordsBurst), newLanes(runtime.GOMAXPROCS(0))
-	if err := m.Add(manager.RunnableFunc(r.learnSizes)); err != nil {
-		return err
-	}
-	all := make(chan event.GenericEvent, 1)
-	for _, s := range r.Sources {
-		if err := m.Add(manager.RunnableFunc(func(ctx context.Context) error { return s.Start(ctx, waker(all)) })); err != nil {
-			return err
-		}
-	}
-	b := ctrl.NewControllerManagedBy(m).Named("clusterscaler").
-		For(&v1alpha1.ClusterScaler{}, builder.WithPredicates(predicate.Or(predicate.GenerationChangedPredicate{}, predicate.LabelChangedPredicate{}))). // by which policies select
-		Watches(&v1alpha1.ClusterScaler{}, handler.EnqueueRequestsFromMapFunc(r.rivals), builder.WithPredicates(predicate.GenerationChangedPredicate{})).
-		Watches(&v1alpha1.TenantCluster{}, handler.EnqueueRequestsFromMapFunc(r.scalersOfTenant)).
-		Watches(&corev1.Pod{}, killsFirst{handler.EnqueueRequestsFromMapFunc(r.scalersOfPart), r.Clock}).
-		Watches(&appsv1.Deployment{}, handler.EnqueueRequestsFromMapFunc(r.scalersOfWorkload)).
-		Watches(&appsv1.StatefulSet{}, handler.EnqueueRequestsFromMapFunc(r.scalersOfWorkload)).
-		WatchesRawSource(runtimesource.Channel(all, handler.Funcs{GenericFunc: r.sweep})).
-		WithEventFilter(predicate.ResourceVersionChangedPredicate{}). // or each list that is read again has every tenant looked at
-		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers, NewQueue: r.lanes.queue})
-	r.watchConstraints(b)
-	if err := r.watchProfiles(m, b); err != nil {
-		return err
-	}
-	if err := r.watchPolicies(m, b); err != nil {
-		return err
-	}
-	if err := r.watchFleet(m, b); err != nil {
-		return err
-	}
-	return errors.Join(r.warm(m), b.Complete(r))
+// evaluation is what a reconcile has read and decided before it writes anything.
+type evaluation struct {
+	target    *target.Target
+	records   []*v1alpha1.ScalingRecord
+	decisions []decision // one for each component of the target
 }
 
-// waker asks for a look at every ClusterScaler; one question that waits already is enough.
-func waker(all chan<- event.GenericEvent) func() {
-	return func() {
-		select {
-		case all <- event.GenericEvent{Object: &v1alpha1.ClusterScaler{}}:
-		default:
-		}
-	}
-}
-
-// Reconcile looks at one ClusterScaler's target, thinks about each component, acts and tells.
+// Reconcile scales the target of one ClusterScaler.
 func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 	cs := &v1alpha1.ClusterScaler{}
 	if err := r.Client.Get(ctx, request.NamespacedName, cs, client.UnsafeDisableDeepCopy); err != nil {
@@ -156,49 +71,95 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	if !cs.DeletionTimestamp.IsZero() {
 		return reconcile.Result{}, nil
 	}
-	target, views, err := r.consider(ctx, cs)
+	e, err := r.evaluate(ctx, request, cs)
 	if err != nil {
 		return reconcile.Result{}, err
 	}
-	if target.behind {
-		return reconcile.Result{RequeueAfter: settle}, nil
+	if e.target.CacheStale {
+		return reconcile.Result{RequeueAfter: cacheSyncDelay}, nil
 	}
-	actErr := r.act(ctx, cs, target, views)
-	again, tellErr := r.tell(ctx, cs, target, views, actErr)
-	if err := errors.Join(actErr, tellErr); err != nil {
+
+	var requeue enqueue.Requeue
+	results, actErr := r.act(ctx, cs, e)
+	followErr := r.followRecords(ctx, cs, e, results, &requeue)
+	pruneErr := r.history.Prune(ctx, cs, e.records)
+	statusErr := r.report(ctx, cs, e, results, actErr)
+	if apierrors.IsConflict(statusErr) { // the cached ClusterScaler is stale
+		statusErr = nil
+		requeue.Within(cacheSyncDelay)
+	}
+	if err := errors.Join(actErr, followErr, pruneErr, statusErr); err != nil {
 		return reconcile.Result{}, err
 	}
-	if again > soon { // or it would keep the priority of its last event, also in sweeps
-		return reconcile.Result{RequeueAfter: again, Priority: new(handler.LowPriority)}, nil
+	for i := range results {
+		requeue.Within(e.decisions[i].plan.Recheck)
+		requeue.Within(results[i].recheck)
+		requeue.IfActive(&results[i].state)
 	}
-	return reconcile.Result{RequeueAfter: again}, nil
+	return requeue.Result(), nil
 }
 
-// consider looks at the target and thinks about it. All that it needs is in memory.
-func (r *Reconciler) consider(ctx context.Context, cs *v1alpha1.ClusterScaler) (t target, views []view, err error) {
-	lane := r.lanes.of(reconcile.Request{NamespacedName: client.ObjectKeyFromObject(cs)})
-	lane <- struct{}{}
-	defer func() { <-lane }()
-	if t, err = r.find(ctx, cs); err != nil {
-		return t, nil, fmt.Errorf("finding the target: %w", err)
+// evaluate resolves, observes and decides. It reads only from memory, so it is bound by CPU.
+func (r *Reconciler) evaluate(ctx context.Context, request reconcile.Request, cs *v1alpha1.ClusterScaler) (*evaluation, error) {
+	release := r.cpu.Acquire(request)
+	defer release()
+	t, err := r.targets.Resolve(ctx, cs)
+	if err != nil {
+		return nil, fmt.Errorf("resolving the target: %w", err)
 	}
-	if err := r.govern(ctx, cs, &t); err != nil {
-		return t, nil, fmt.Errorf("finding its policies: %w", err)
+	if t.CacheStale {
+		return &evaluation{target: t}, nil
 	}
-	if t.behind {
-		return t, nil, nil
+	records, err := r.history.List(ctx, cs)
+	if err != nil {
+		return nil, fmt.Errorf("listing ScalingRecords: %w", err)
 	}
-	if t.records, err = r.records(ctx, cs); err != nil {
-		return t, nil, fmt.Errorf("finding its records: %w", err)
+	observations, err := r.observer.Observe(ctx, cs, t, records)
+	if err != nil {
+		return nil, fmt.Errorf("observing the target: %w", err)
 	}
-	if views, err = r.observe(ctx, cs, t); err != nil {
-		return t, nil, fmt.Errorf("observing: %w", err)
+	decisions, err := r.decide(ctx, request.NamespacedName, t, observations)
+	if err != nil {
+		return nil, fmt.Errorf("reading quotas and nodes: %w", err)
 	}
-	if err := r.decide(ctx, cs, t, views); err != nil {
-		return t, nil, fmt.Errorf("observing the fleet: %w", err)
-	}
-	return t, views, nil
+	return &evaluation{target: t, records: records, decisions: decisions}, nil
 }
 
-// settle is the time for what was written to come back through the watch.
-const settle = 20 * time.Millisecond
+// followRecords updates earlier ScalingRecords with what has come of their decisions.
+func (r *Reconciler) followRecords(
+	ctx context.Context, cs *v1alpha1.ClusterScaler, e *evaluation, results []result, requeue *enqueue.Requeue,
+) error {
+	onChange := func(rec *v1alpha1.ScalingRecord, next *v1alpha1.ScalingRecordStatus) {
+		r.reporter.RecordChanged(subject(cs, e.target), rec, next)
+	}
+	var errs []error
+	for i := range e.decisions {
+		d := &e.decisions[i]
+		recheck, err := r.history.Follow(ctx, d.observation.Records, &results[i].state, &d.policy, onChange)
+		requeue.Within(recheck)
+		errs = append(errs, err)
+	}
+	return errors.Join(errs...)
+}
+
+// report writes the status, and emits events about what is new in it.
+func (r *Reconciler) report(ctx context.Context, cs *v1alpha1.ClusterScaler, e *evaluation, results []result, actErr error) error {
+	in := status.Input{Scaler: cs, Target: e.target, ActErr: actErr, Now: r.Clock.Now()}
+	for i := range e.decisions {
+		d := &e.decisions[i]
+		in.Components = append(in.Components, status.Component{
+			Observation: d.observation, Plan: &d.plan, Preview: d.preview,
+			State: &results[i].state, Record: results[i].record,
+		})
+	}
+	next := status.Build(&in)
+	written, err := r.status.Write(ctx, cs, &next)
+	if written {
+		r.reporter.StatusChanged(subject(cs, e.target), &next, in.Now)
+	}
+	return err
+}
+
+func subject(cs *v1alpha1.ClusterScaler, t *target.Target) telemetry.Subject {
+	return telemetry.Subject{Scaler: cs, Tenant: t.Tenant}
+}

@@ -2,53 +2,179 @@ package scaler
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/types"
+	ctrl "sigs.k8s.io/controller-runtime"
+
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/internal/budget"
+	"github.com/metapilot/metapilot/scaler/internal/convert"
+	"github.com/metapilot/metapilot/scaler/internal/observe"
+	"github.com/metapilot/metapilot/scaler/internal/target"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
-// decide about each component. Nodes, of which reckoning looks at hundreds of others' pods, and moves of the whole fleet are looked at for those alone whose decision may rest on
-// them: of ten thousand tenants that is a few.
-func (r *Reconciler) decide(ctx context.Context, cs *v1alpha1.ClusterScaler, t target, views []view) error {
-	var nodes []model.Node // which all components share
-	looked := false
-	for i := range views {
-		v := &views[i]
-		v.plan = plan.Decide(&v.observed, &v.policy)
-		constrained, err := constrain(ctx, r.Client, views, i)
+// maxPreflights bounds the dry runs of one reconcile: both resources, memory alone, its limit alone, and one more.
+const maxPreflights = 4
+
+// decision is the plan for one component. Every call of plan.Decide in the controller is in this file.
+type decision struct {
+	observation *observe.Observation
+	request     budget.Request
+
+	// The inputs of the plan: a copy of the observation, plus the budgets and what was loaded on demand.
+	input  model.Observed
+	policy model.Policy
+
+	plan    model.Plan
+	preview *v1alpha1.Rehearsal
+}
+
+func (d *decision) replan() { d.plan = plan.Decide(&d.input, &d.policy) }
+
+func (d *decision) usage() budget.Usage { return budget.UsageOf(&d.input, &d.plan) }
+
+// decide plans all components. It first decides from the observation alone, and loads quotas, nodes and the fleet's
+// disruptions only where they could change the plan. In a large fleet that is a few components at a time.
+func (r *Reconciler) decide(
+	ctx context.Context, scaler types.NamespacedName, t *target.Target, observations []observe.Observation,
+) ([]decision, error) {
+	decisions := make([]decision, len(observations))
+	sizes := make([]model.Size, len(observations)) // the planned size of each component, or else its current one
+	for i := range observations {
+		sizes[i] = observations[i].Observed.Size
+	}
+	var nodes []model.Node // without the capacity that earlier components will take
+	for i := range observations {
+		obs, d := &observations[i], &decisions[i]
+		*d = decision{observation: obs, input: obs.Observed, policy: obs.Policy}
+		d.request = budget.RequestFor(scaler, &d.input, &d.policy)
+		r.budgets.State(d.request).ApplyTo(&d.input, &d.policy)
+		d.replan()
+
+		err := r.replanWithQuotas(ctx, d, observations, sizes, i)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		if constrained {
-			v.plan = plan.Decide(&v.observed, &v.policy)
-		}
-		if v.rests() {
-			if !looked {
-				if nodes, err = r.nodes(ctx, t); err != nil {
-					return err
-				}
-				looked = true
+		if plan.NeedsFleetState(&d.input, &d.plan) {
+			if nodes, err = r.replanWithFleetState(ctx, d, t, nodes); err != nil {
+				return nil, err
 			}
-			v.observed.Nodes = nodes
-			r.ledger.tellMoves(&v.observed)
-			v.plan = plan.Decide(&v.observed, &v.policy)
 		}
-		r.ledger.spend(keyOf(cs, v), v)
-		v.would = v.rehearse()
-		v.reserve(v.observed.Nodes)
+		r.reserve(d)
+
+		nodes = observe.NodesAfter(nodes, d.input.Pods, &d.plan)
+		if d.plan.Acts() {
+			sizes[i] = d.plan.To
+		}
+	}
+	return decisions, nil
+}
+
+// replanWithQuotas adds ResourceQuotas and LimitRanges, unless nothing is to change and no pod is missing.
+func (r *Reconciler) replanWithQuotas(
+	ctx context.Context, d *decision, observations []observe.Observation, sizes []model.Size, i int,
+) error {
+	if d.plan.Decision == model.Stay && d.input.Live() >= d.input.Replicas {
+		return nil
+	}
+	constraints, err := r.observer.Admission(ctx, observations, sizes, i)
+	if err != nil {
+		return err
+	}
+	constraints.Refusals = d.input.Admission.Refusals
+	d.input.Admission = constraints
+	if len(constraints.Constraints) > 0 {
+		d.replan()
 	}
 	return nil
 }
 
-// rests tells whether the decision, made without nodes and moves, may be another one with them: more is called for, a restart is, or pods are
-// replaced by what is written. Nothing else looks at them (plan/guard_node_capacity.go, plan/guard_fleet_budget.go); nor does what is about the number of
-// pods alone, which a policy may ask of the whole fleet.
-func (v *view) rests() bool {
-	more := func(p model.Proposal) bool {
-		return p.Resource != model.Replicas && p.Value > v.observed.Size.Steered(p.Resource)
+// replanWithFleetState adds the nodes and the fleet's disruptions. It loads the nodes if they are nil, and returns them.
+func (r *Reconciler) replanWithFleetState(
+	ctx context.Context, d *decision, t *target.Target, nodes []model.Node,
+) (_ []model.Node, err error) {
+	if nodes == nil {
+		if nodes, err = r.observer.Nodes(ctx, t); err != nil {
+			return nil, err
+		}
 	}
-	return v.plan.Decision == model.Up && v.plan.To.Pod() != v.plan.From.Pod() || v.plan.Decision == model.Revert || v.plan.Decision == model.Restart ||
-		v.plan.Debt != "" || v.observed.Replaced || slices.ContainsFunc(v.plan.Proposals, more)
+	d.input.Nodes = nodes
+	r.budgets.FullState(d.request).ApplyTo(&d.input, &d.policy)
+	d.replan()
+	return nodes, nil
+}
+
+// reserve finalizes a plan. One that uses a budget is decided again under the tracker's lock, so that concurrent
+// reconciles cannot exceed the budget together.
+func (r *Reconciler) reserve(d *decision) {
+	if d.usage().NeedsReservation() {
+		r.budgets.Reserve(d.request, func(state budget.State) budget.Usage {
+			state.ApplyTo(&d.input, &d.policy)
+			d.replan()
+			return d.usage()
+		})
+	}
+	d.preview = preview(d)
+}
+
+// preview returns the change that would be made if no mode were Off, or that a guard blocks. It is nil if no change is
+// needed or the plan already makes it.
+func preview(d *decision) *v1alpha1.Rehearsal {
+	p := &d.plan
+	if d.policy.Up == model.Off || d.policy.Down == model.Off {
+		input, policy := d.input, d.policy
+		input.Turn.Open = true // a component in mode Off is not in the scale-down queue
+		policy.Up, policy.Down = offToDryRun(policy.Up), offToDryRun(policy.Down)
+		p = new(plan.Decide(&input, &policy))
+	}
+	switch {
+	case p.Decision == model.Hold && p.Wants != p.From:
+		return &v1alpha1.Rehearsal{Decision: v1alpha1.DecisionHold, To: convert.SizeToAPI(p.Wants), Guard: p.Held.Guard}
+	case p.Decision == model.Hold, p.Decision == model.Stay, d.plan.Acts():
+		return nil
+	}
+	return &v1alpha1.Rehearsal{Decision: v1alpha1.Decision(p.Decision), To: convert.SizeToAPI(p.To)}
+}
+
+func offToDryRun(m model.Mode) model.Mode {
+	if m == model.Off {
+		return model.DryRun
+	}
+	return m
+}
+
+// preflight checks the size planned for a plain workload with a server-side dry run, and decides again for as long as
+// admission rejects it. Webhooks, which no cache can predict, then reject a dry run instead of a replacement pod.
+func (r *Reconciler) preflight(ctx context.Context, d *decision) error {
+	c := d.observation.Component
+	for range maxPreflights {
+		isRollback := d.plan.Decision == model.Revert && d.plan.Source != model.SourceRestore
+		if c.Workload == nil || !d.plan.Acts() || isRollback {
+			return nil
+		}
+		rejected, err := r.workloadActuator().Preflight(ctx, c.Workload, c.Container, c.Pods, convert.ResourcesToAPI(d.plan.To))
+		if err != nil { // quotas and LimitRanges are accounted for, and each pod deletion has its own check
+			ctrl.LoggerFrom(ctx).Error(err, "Dry run failed, writing the size unchecked", "component", c.Name)
+		}
+		if rejected == nil {
+			return nil
+		}
+		refusal := model.NewRefusal(d.plan.From, d.plan.To, rejected.Message, d.input.Now)
+		refusal.Granted = convert.SizeFromRequirements(&rejected.Granted)
+		r.observer.RememberRefusal(c, refusal, d.input.Now)
+		d.input.Admission.Refusals = append(slices.Clip(d.input.Admission.Refusals), refusal)
+		r.budgets.Release(d.request, d.usage())
+		d.replan()
+		r.reserve(d)
+	}
+	if !d.plan.Acts() {
+		return nil
+	}
+	r.budgets.Release(d.request, d.usage())
+	refusals := d.input.Admission.Refusals
+	return fmt.Errorf("admission refused %d sizes in a row, the last because %s", maxPreflights, refusals[len(refusals)-1].Message)
 }

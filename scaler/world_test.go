@@ -32,6 +32,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/conditions/conditionstest"
 	"github.com/metapilot/metapilot/internal/jsonwatch"
 	"github.com/metapilot/metapilot/internal/podresize"
 	"github.com/metapilot/metapilot/scaler"
@@ -127,7 +128,8 @@ func (w *world) start() {
 	again := true
 	m, err := ctrl.NewManager(w.config, ctrl.Options{
 		Scheme: w.scheme, Cache: scaler.Cached(), NewCache: jsonwatch.NewCache, Metrics: metricsserver.Options{BindAddress: "0"},
-		Controller: ctrlconfig.Controller{SkipNameValidation: &again}, // a program starts it once
+		Controller:              ctrlconfig.Controller{SkipNameValidation: &again}, // a program starts it once
+		GracefulShutdownTimeout: new(5 * time.Second),
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -153,7 +155,8 @@ func (w *world) start() {
 	go func() { ended <- m.Start(ctx) }()
 	w.stop = sync.OnceFunc(func() {
 		cancel()
-		if err := <-ended; err != nil {
+		// A worker may block forever on the closed queue (kubernetes-sigs/controller-runtime#3538).
+		if err := <-ended; err != nil && !errors.Is(err, context.DeadlineExceeded) {
 			t.Error(err)
 		}
 	})
@@ -607,10 +610,11 @@ func (w *world) awaitStalled(t *testing.T, name, says string) {
 		if err := w.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: name}, cs); err != nil {
 			return err.Error()
 		}
-		for _, c := range cs.Status.Conditions {
-			if c.Type == "Stalled" && c.ObservedGeneration == cs.Generation && (c.Status == metav1.ConditionTrue) == (says != "") && strings.Contains(c.Message, says) {
-				return ""
-			}
+		stalled := apimeta.FindStatusCondition(cs.Status.Conditions, v1alpha1.StalledCondition)
+		matches := stalled == nil && says == "" || stalled != nil && says != "" && strings.Contains(stalled.Message, says)
+		if matches && cs.Status.ObservedGeneration == cs.Generation {
+			conditionstest.Check(t, cs)
+			return ""
 		}
 		return fmt.Sprintf("its conditions are %+v, want Stalled with %q", cs.Status.Conditions, says)
 	})

@@ -190,6 +190,14 @@ func TestEachRuleSaysWhatToDoInstead(t *testing.T) {
 			map[string]string{"scaler/record/record.go": "package record\n" + strings.Repeat("\n", 400)},
 			[]string{"scaler/record/record.go:1: file of 401 lines, over the budget of 400; split it by what its parts are about"},
 		},
+		"large root of scaler": {
+			map[string]string{
+				"scaler/a.go": "package scaler" + strings.Repeat("\n", 400),
+				"scaler/b.go": "package scaler" + strings.Repeat("\n", 400),
+				"scaler/c.go": "package scaler" + strings.Repeat("\n", 200),
+			},
+			[]string{"scaler/doc.go:1: package scaler has 1000 lines, and must stay under 1000; move the new job to a package in scaler/internal"},
+		},
 		"long main.go": {
 			map[string]string{"cmd/metapilot/main.go": "package main\n" + strings.Repeat("\n", 60)},
 			[]string{"cmd/metapilot/main.go:1: main.go of 61 lines, over the budget of 60; keep flags, options and setup here, and move the work to files or packages that are named after it"},

@@ -12,8 +12,9 @@ var pureRooms = []string{
 	"operators/*/plan",
 	"recommender/model", "recommender/estimator",
 	"scaler/model", "scaler/plan", "scaler/estimator", "scaler/cause", "scaler/fleet", "scaler/report", "scaler/sizetable", "scaler/fit", "scaler/replay", "scaler/policy", "scaler/record",
+	"scaler/internal/convert",
 	"kvass/assign", "gitops/report",
-	"internal/conditions", "internal/rollout", "internal/units",
+	"internal/rollout", "internal/units",
 	"e2e/metacluster/supervisor/plan",
 }
 

@@ -27,7 +27,8 @@ func (p problem) String() string {
 func judge(t tree) []problem {
 	var all []problem
 	for _, rule := range []func(tree) []problem{
-		checkDirections, checkAPI, checkLinks, checkZones, checkPureImports, checkClock, checkNames, checkFiles, checkReconcilers, checkFunctions,
+		checkDirections, checkAPI, checkLinks, checkZones, checkPureImports, checkClock, checkNames,
+		checkFiles, checkReconcilers, checkFunctions, checkScalerSize,
 	} {
 		all = append(all, rule(t)...)
 	}

@@ -14,6 +14,7 @@ const (
 	mainBudget      = 60
 	reconcileBudget = 40
 	p90Budget       = 35
+	scalerBudget    = 1000 // all files in the root of scaler/
 )
 
 func checkFiles(t tree) []problem {
@@ -29,6 +30,22 @@ func checkFiles(t tree) []problem {
 		}
 	}
 	return found
+}
+
+// checkScalerSize keeps the root of scaler/ a thin controller.
+func checkScalerSize(t tree) []problem {
+	lines := 0
+	for _, f := range t.production() {
+		if f.folder() == "scaler" {
+			lines += f.lines
+		}
+	}
+	if lines < scalerBudget {
+		return nil
+	}
+	return []problem{{"scaler/doc.go", 1,
+		fmt.Sprintf("package scaler has %d lines, and must stay under %d", lines, scalerBudget),
+		"move the new job to a package in scaler/internal"}}
 }
 
 func checkReconcilers(t tree) []problem {

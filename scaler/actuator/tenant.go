@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/internal/convert"
 )
 
 // Owner is the field manager of everything that the scaler writes.
@@ -250,18 +251,5 @@ func sizing(tc *v1alpha1.TenantCluster, component string) *v1alpha1.ComponentSiz
 	return nil
 }
 
-// Requirements are resources in the words of pods.
-func Requirements(r v1alpha1.Resources) corev1.ResourceRequirements {
-	return corev1.ResourceRequirements{Requests: list(r.Requests), Limits: list(r.Limits)}
-}
-
-func list(a v1alpha1.Amounts) corev1.ResourceList {
-	l := corev1.ResourceList{}
-	if a.CPU != nil {
-		l[corev1.ResourceCPU] = *a.CPU
-	}
-	if a.Memory != nil {
-		l[corev1.ResourceMemory] = *a.Memory
-	}
-	return l
-}
+// Requirements converts resources to those of a container.
+func Requirements(r v1alpha1.Resources) corev1.ResourceRequirements { return convert.Requirements(r) }

@@ -9,8 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/model"
-	"github.com/metapilot/metapilot/scaler/plan"
 )
 
 // The checks of what came of a change.
@@ -85,7 +85,7 @@ func (f *follower) stands() bool {
 }
 
 // sizeOf is a size that the record tells, to be compared with the present one.
-func (f *follower) sizeOf(s v1alpha1.Size) model.Size { return plan.SizeOf(s).As(f.o.Size) }
+func (f *follower) sizeOf(s v1alpha1.Size) model.Size { return convert.SizeFromAPI(s).As(f.o.Size) }
 
 // abandoned is how long a decision may take to be carried out.
 const abandoned = time.Minute
@@ -266,7 +266,7 @@ func (f *follower) kills() (n int32) {
 	if !f.aboutMemory() {
 		return 0
 	}
-	limit := plan.SizeOf(f.spec.To).Limits.Memory
+	limit := convert.SizeFromAPI(f.spec.To).Limits.Memory
 	for _, k := range f.o.Kills {
 		if !k.At.Before(f.status.EffectiveAt.Truncate(time.Second)) && k.Limit == limit && k.AtLimit() {
 			n++
@@ -277,7 +277,7 @@ func (f *follower) kills() (n int32) {
 
 // aboutMemory: the decision changed the memory limit.
 func (f *follower) aboutMemory() bool {
-	return plan.SizeOf(f.spec.To).Limits.Memory != plan.SizeOf(f.spec.From).Limits.Memory
+	return convert.SizeFromAPI(f.spec.To).Limits.Memory != convert.SizeFromAPI(f.spec.From).Limits.Memory
 }
 
 // say notes what a check has found, and whether that is good.

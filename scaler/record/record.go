@@ -13,6 +13,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/scaler/estimator"
+	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
 )
@@ -36,10 +37,11 @@ func New(cs *v1alpha1.ClusterScaler, o *model.Observed, p *model.Plan) *v1alpha1
 			Scaler: cs.Name, TargetUID: types.UID(o.Target), Component: o.Component, Decision: v1alpha1.Decision(p.Decision), DryRun: p.DryRun, Reason: plan.Explain(p), Source: p.Source,
 			Disruptive: Disruptive(o, p),
 			SeenAt:     metav1.NewMicroTime(o.Now), DecidedAt: metav1.NewMicroTime(o.Now),
-			From: plan.InAPI(p.From), To: plan.InAPI(outcomeSize(p)),
+			From: convert.SizeToAPI(p.From), To: convert.SizeToAPI(outcomeSize(p)),
 			Pods:   int32(o.Live()),
 			Saving: saving(o, p),
-			Kills:  Kills(o), Evidence: evidence(o, p), Causes: Causes(p.Causes), Proposals: proposals(p), Guards: verdicts(p),
+			Kills:  Kills(o), Evidence: evidence(o, p), Causes: Causes(p.Causes),
+			Proposals: convert.ProposalsToAPI(p.Proposals), Guards: convert.VerdictsToAPI(p.Verdicts),
 		},
 	}
 	if estimator.AddedForSeats(p) {
@@ -73,7 +75,7 @@ func saving(o *model.Observed, p *model.Plan) *v1alpha1.Saving {
 // Saving of a smaller size in the API's words.
 func Saving(o *model.Observed, from, to model.Size) *v1alpha1.Saving {
 	s := plan.SavingOf(o, from, to)
-	size := plan.InAPI(model.Size{Requests: s.Requests, Limits: s.Limits})
+	size := convert.SizeToAPI(model.Size{Requests: s.Requests, Limits: s.Limits})
 	return &v1alpha1.Saving{Pods: int32(s.Pods), Requests: size.Requests, Limits: size.Limits}
 }
 
@@ -103,7 +105,7 @@ func name(scaler string, o *model.Observed, p *model.Plan) string {
 	if from.Replicas > 0 {
 		said += fmt.Sprintf(" in %d to %d", from.Replicas, to.Replicas)
 	}
-	if p.Source == "oom" { // utilisation has another signal with every sample
+	if p.Source == model.OOMSource { // utilisation has another signal with every sample
 		said += fmt.Sprint(p.Signal.Unix())
 	}
 	if p.Decision == model.Restart {
@@ -121,13 +123,8 @@ func containers(s model.Size) any {
 	return struct{ Requests, Limits model.Amounts }{s.Requests, s.Limits}
 }
 
-// Kills in the API's words.
-func Kills(o *model.Observed) (all []v1alpha1.OOMKill) {
-	for _, k := range o.Kills {
-		all = append(all, v1alpha1.OOMKill{Pod: k.Pod, Container: k.Container, Time: metav1.NewTime(k.At), Limit: k.Limit, Cause: string(k.Cause), Used: k.Used})
-	}
-	return all
-}
+// Kills converts the observed OOM kills to their API form.
+func Kills(o *model.Observed) []v1alpha1.OOMKill { return convert.KillsToAPI(o.Kills) }
 
 func evidence(o *model.Observed, p *model.Plan) (all []v1alpha1.Evidence) {
 	for _, k := range o.Kills {
@@ -145,7 +142,7 @@ func evidence(o *model.Observed, p *model.Plan) (all []v1alpha1.Evidence) {
 			at := metav1.NewTime(last.At)
 			all = append(all, v1alpha1.Evidence{Source: "utilization", Pod: pod.Name, At: &at, Says: fmt.Sprintf(
 				"uses %s of CPU and %s of memory (%d samples)", model.Short(model.CPU, last.CPU), model.Short(model.Memory, last.Memory), n),
-				Uses: plan.InAPI(model.Size{Requests: model.Amounts{CPU: last.CPU, Memory: last.Memory}}).Requests})
+				Uses: convert.SizeToAPI(model.Size{Requests: model.Amounts{CPU: last.CPU, Memory: last.Memory}}).Requests})
 		}
 	}
 	all = append(all, profiled(o, p)...)
@@ -185,34 +182,5 @@ func profiled(o *model.Observed, p *model.Plan) (all []v1alpha1.Evidence) {
 
 func minute(t time.Time) string { return t.UTC().Format("2006-01-02 15:04") }
 
-// Causes in the API's words.
-func Causes(found []model.Cause) (all []v1alpha1.Cause) {
-	for i := range found {
-		c := &found[i]
-		all = append(all, v1alpha1.Cause{Type: c.Type, ConfidencePercent: int32(c.Confidence), Says: c.Says, Helps: c.Helps, Evidence: c.Evidence, Mends: c.CPU == model.Helps || c.Memory == model.Helps})
-	}
-	return all
-}
-
-func proposals(p *model.Plan) (all []v1alpha1.Proposal) {
-	for _, m := range p.Proposals {
-		one := v1alpha1.Proposal{Estimator: m.Estimator, Resource: string(m.Resource), Says: m.Says}
-		if m.Value > 0 {
-			one.Value = plan.Quantity(m.Resource, m.Value)
-		}
-		all = append(all, one)
-	}
-	return all
-}
-
-func verdicts(p *model.Plan) (all []v1alpha1.GuardVerdict) {
-	for _, v := range p.Verdicts {
-		one := v1alpha1.GuardVerdict{Guard: v.Guard, Resource: string(v.Resource), Held: v.Held, Says: v.Says}
-		if !v.Until.IsZero() {
-			until := metav1.NewTime(v.Until)
-			one.Until = &until
-		}
-		all = append(all, one)
-	}
-	return all
-}
+// Causes converts diagnosed causes to their API form.
+func Causes(found []model.Cause) []v1alpha1.Cause { return convert.CausesToAPI(found) }

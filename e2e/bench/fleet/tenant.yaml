@@ -50,10 +50,8 @@ status:
   probe: {state: Answers, since: "{{.LastWeek}}"}
   conditions:
   - {type: Ready, status: "True", reason: Watching, message: 4 components, lastTransitionTime: "{{.LastWeek}}", observedGeneration: 1}
-  - {type: Reconciling, status: "False", reason: NotReconciling, message: every decided size has reached its pods, lastTransitionTime: "{{.LastWeek}}", observedGeneration: 1}
-  - {type: UsageKnown, status: "True", reason: Known, message: the metrics API tells what is used, lastTransitionTime: "{{.LastWeek}}", observedGeneration: 1}
   - {type: NodesFit, status: "True", reason: Fit, message: every pod has a node with room for its size, lastTransitionTime: "{{.LastWeek}}", observedGeneration: 1}
-  - {type: Stalled, status: "False", reason: NotStalled, message: nothing needs a user, lastTransitionTime: "{{.LastWeek}}", observedGeneration: 1}
+  - {type: UsageKnown, status: "True", reason: Known, message: the metrics API tells what is used, lastTransitionTime: "{{.LastWeek}}", observedGeneration: 1}
   components:
 {{- range .Components}}
   - name: {{.Name}}
@@ -143,7 +141,6 @@ status:
 {{- range $.ProfileConditions}}
   - {type: {{.}}, status: "True", reason: Succeeded, message: "it is as it should be", lastTransitionTime: "{{$.LastWeek}}", observedGeneration: 1}
 {{- end}}
-  - {type: Stalled, status: "False", reason: NotStalled, message: "nothing needs a user", lastTransitionTime: "{{$.LastWeek}}", observedGeneration: 1}
   containers:
   - name: {{$c.Name}}
     recommended: {requests: {cpu: {{$c.Uses.cpu}}, memory: {{$c.Uses.memory}}}, limits: {memory: {{$c.Limit}}}}

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/model"
-	"github.com/metapilot/metapilot/scaler/plan"
 )
 
 // The scaler overwrites another writer's size at once so many times within window, and then once per backoff. Every
@@ -49,7 +49,7 @@ func nextOverwrite(newestFirst []*v1alpha1.ScalingRecord, now time.Time) time.Ti
 		if r.Spec.DryRun || r.Spec.Decision == v1alpha1.DecisionHold || r.Status.Phase == v1alpha1.PhaseFailed {
 			continue
 		}
-		if newer != nil && now.Sub(newer.DecidedAt.Time) < window && plan.SizeOf(newer.From) != plan.SizeOf(r.Spec.To) {
+		if newer != nil && now.Sub(newer.DecidedAt.Time) < window && convert.SizeFromAPI(newer.From) != convert.SizeFromAPI(r.Spec.To) {
 			overwrites = append(overwrites, newer.DecidedAt.Time)
 		}
 		newer = &r.Spec

@@ -1,0 +1,176 @@
+package budget
+
+import (
+	"cmp"
+	"maps"
+	"runtime"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/metapilot/metapilot/scaler/fleet"
+	"github.com/metapilot/metapilot/scaler/model"
+)
+
+const (
+	// admissionTimeout is how long an admitted scale-down keeps its place before the next one gets it.
+	admissionTimeout = 5 * time.Minute
+	// confirmationTimeout is how long a reservation counts without a ScalingRecord.
+	confirmationTimeout = 5 * time.Minute
+	// copyBatch is how many candidates are copied before the lock is released for others.
+	copyBatch = 256
+)
+
+// reschedule recomputes the queue if it is out of date, and returns the newly admitted components and the new
+// suspensions. It computes without the lock, so that no emergency scale-up waits for it, and discards the result if a
+// reservation was made meanwhile.
+func (t *Tracker) reschedule(now time.Time) (admitted []fleet.Key, suspensions []fleet.Stop) {
+	t.mu.Lock()
+	t.expire(now)
+	if t.scheduled && !t.dirty && (t.schedule.Next.IsZero() || now.Before(t.schedule.Next)) {
+		t.mu.Unlock()
+		return nil, nil
+	}
+	past, reserved, candidateCount := t.past(now), slices.Clone(t.reserved), len(t.candidates)
+	policy, reservations := t.policy, t.reservations
+	t.dirty = false
+	t.mu.Unlock()
+
+	schedule := fleet.Plan(now, &policy, &past, t.copyCandidates(now, reserved, candidateCount))
+	turns, open := turnsOf(&schedule)
+
+	t.mu.Lock()
+	if t.reservations != reservations || t.policy.GroupBy != policy.GroupBy {
+		t.dirty = true
+		t.mu.Unlock()
+		return nil, nil
+	}
+	admitted, suspensions = t.admit(now, open), t.newSuspensions(schedule.Stops, now)
+	t.schedule, t.turns, t.scheduled = schedule, turns, true
+	t.mu.Unlock()
+
+	updateMetrics(&schedule)
+	return admitted, suspensions
+}
+
+// expire drops what no budget counts any longer. The caller holds the lock.
+func (t *Tracker) expire(now time.Time) {
+	t.lastExpiry = now
+	old := func(at time.Time) bool { return !at.IsZero() && now.Sub(at) > maxWindow }
+	for _, entries := range []map[types.NamespacedName]entry{t.scaleDowns, t.disruptions, t.addedReplicas} {
+		maps.DeleteFunc(entries, func(_ types.NamespacedName, e entry) bool { return e.expired(now) })
+	}
+	maps.DeleteFunc(t.dryRuns, func(_ fleet.Key, run dryRun) bool { return old(run.last) })
+	maps.DeleteFunc(t.missedAt, func(_ fleet.Key, at time.Time) bool { return old(at) })
+	maps.DeleteFunc(t.scalers, func(_ types.NamespacedName, s scalerInfo) bool { return old(s.deletedAt) })
+	maps.DeleteFunc(t.tenants, func(_ types.NamespacedName, s tenantInfo) bool { return old(s.deletedAt) })
+
+	before := len(t.reserved) + len(t.failed)
+	timedOut := func(e entry) bool { return now.Sub(e.at) > confirmationTimeout }
+	t.reserved, t.failed = slices.DeleteFunc(t.reserved, timedOut), slices.DeleteFunc(t.failed, timedOut)
+	if len(t.reserved)+len(t.failed) < before {
+		t.dirty = true
+	}
+	for key, at := range t.admittedAt {
+		if now.Sub(at) > admissionTimeout {
+			t.missedAt[key], t.dirty = now, true
+			delete(t.admittedAt, key)
+		}
+	}
+}
+
+// past returns the events that the scale-down budgets count. The caller holds the lock.
+func (t *Tracker) past(now time.Time) (past fleet.Past) {
+	eventAt := func(at time.Time, key fleet.Key) fleet.Event { return fleet.Event{At: at, Group: t.groupOf(key)} }
+	for _, e := range t.scaleDowns {
+		past.Downs = append(past.Downs, eventAt(e.at, e.key))
+		if !e.rolledBackAt.IsZero() {
+			past.Regrets = append(past.Regrets, eventAt(e.rolledBackAt, e.key))
+		}
+	}
+	for key, run := range t.dryRuns {
+		if now.Sub(run.first) <= maxWindow { // after months in DryRun mode, every component has one
+			past.Dry = append(past.Dry, eventAt(run.first, key))
+		}
+	}
+	for _, e := range slices.Concat(t.failed, t.reserved) {
+		switch {
+		case e.scaleDown && e.dryRun:
+			past.Dry = append(past.Dry, eventAt(e.at, e.key))
+		case e.scaleDown:
+			past.Downs = append(past.Downs, eventAt(e.at, e.key))
+		}
+	}
+	return past
+}
+
+// copyCandidates returns the candidates that hold no reservation. It releases the lock between batches; a candidate that
+// changes meanwhile marks the schedule dirty.
+func (t *Tracker) copyCandidates(now time.Time, reservations []entry, sizeHint int) []fleet.Candidate {
+	reserved := map[fleet.Key]entry{}
+	for _, e := range reservations {
+		reserved[e.key] = e
+	}
+	// Allocate before locking: a large allocation may have to assist the garbage collector.
+	candidates := make([]fleet.Candidate, 0, sizeHint+copyBatch)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for key, c := range t.candidates {
+		e, isReserved := reserved[key]
+		if isReserved && !e.dryRun {
+			continue
+		}
+		c.Group, c.Missed = t.groupOf(key), t.missedAt[key]
+		c.Told = c.DryRun && (isReserved || t.dryRunReported(key, c.size, now))
+		candidates = append(candidates, c.Candidate)
+		if len(candidates)%copyBatch == 0 {
+			t.mu.Unlock()
+			runtime.Gosched()
+			t.mu.Lock()
+		}
+	}
+	return candidates
+}
+
+// turnsOf returns every candidate's turn, and the places that may scale down now.
+func turnsOf(s *fleet.Schedule) (turns map[fleet.Key]model.Turn, open []*fleet.Place) {
+	turns = make(map[fleet.Key]model.Turn, len(s.Places))
+	for i := range s.Places {
+		place := &s.Places[i]
+		turns[place.Key] = place.Turn
+		if place.Turn.Open {
+			open = append(open, place)
+		}
+	}
+	return turns, open
+}
+
+// admit starts the timeout of each open place, and returns those that were not open before. The caller holds the lock.
+func (t *Tracker) admit(now time.Time, open []*fleet.Place) (admitted []fleet.Key) {
+	admittedAt := map[fleet.Key]time.Time{}
+	for _, place := range open {
+		if !place.Told {
+			admittedAt[place.Key] = cmp.Or(t.admittedAt[place.Key], now)
+		}
+		if !t.turns[place.Key].Open {
+			admitted = append(admitted, place.Key)
+		}
+	}
+	t.admittedAt = admittedAt
+	return admitted
+}
+
+// newSuspensions returns the suspensions that the current schedule lacks. The caller holds the lock.
+func (t *Tracker) newSuspensions(stops []fleet.Stop, now time.Time) (added []fleet.Stop) {
+	for _, stop := range stops {
+		if !t.scheduled && now.Sub(stop.Since) > time.Minute {
+			continue // the previous leader has reported it
+		}
+		same := func(other fleet.Stop) bool { return other.Fleet == stop.Fleet && other.Group == stop.Group }
+		if !slices.ContainsFunc(t.schedule.Stops, same) {
+			added = append(added, stop)
+		}
+	}
+	return added
+}

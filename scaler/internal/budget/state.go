@@ -1,0 +1,125 @@
+package budget
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/metapilot/metapilot/scaler/fleet"
+	"github.com/metapilot/metapilot/scaler/model"
+)
+
+// Request identifies the component and the time of a decision.
+type Request struct {
+	key              fleet.Key
+	now              time.Time
+	belowMinReplicas bool
+}
+
+// RequestFor returns the request for a decision about one component of a ClusterScaler.
+func RequestFor(scaler types.NamespacedName, o *model.Observed, p *model.Policy) Request {
+	return Request{
+		key:              fleet.Key{Namespace: scaler.Namespace, Name: scaler.Name, Component: o.Component},
+		now:              o.Now,
+		belowMinReplicas: o.Size.Replicas < p.Replicas.Min,
+	}
+}
+
+// State is what the budgets mean for one decision.
+type State struct {
+	turn                     model.Turn
+	group                    string
+	replicaBlocked           string
+	fleetBudget, groupBudget fleet.Budget
+	// Times of disruptions, oldest first. Tracker.State leaves them out.
+	fleetDisruptions, groupDisruptions []time.Time
+}
+
+// ApplyTo copies the state into the inputs of a decision.
+func (s State) ApplyTo(o *model.Observed, p *model.Policy) {
+	o.Turn, o.Group, o.Owed = s.turn, s.group, s.replicaBlocked
+	o.Moves, o.GroupMoves = s.fleetDisruptions, s.groupDisruptions
+	p.FleetMoves, p.FleetWithin = s.fleetBudget.Count, s.fleetBudget.Within
+	p.GroupMoves, p.GroupWithin = s.groupBudget.Count, s.groupBudget.Within
+}
+
+// State returns the budgets and the component's place in the queue, without the fleet's disruptions.
+func (t *Tracker) State(r Request) State {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.state(r)
+}
+
+// FullState is State with the fleet's disruptions, which takes a pass over all of them.
+func (t *Tracker) FullState(r Request) State {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.fullState(r)
+}
+
+func (t *Tracker) state(r Request) State {
+	s := State{turn: t.turns[r.key], group: t.groupOf(r.key), fleetBudget: t.policy.Fleet.Moves}
+	if budgets, grouped := t.policy.Of(s.group); grouped {
+		s.groupBudget = budgets.Moves
+	}
+	if r.belowMinReplicas {
+		s.replicaBlocked = t.replicaBlocked(s.group, r.now)
+	}
+	return s
+}
+
+func (t *Tracker) fullState(r Request) State {
+	s := t.state(r)
+	t.each(t.disruptions, func(e entry) {
+		if !e.disruptive {
+			return
+		}
+		s.fleetDisruptions = append(s.fleetDisruptions, e.at)
+		if t.groupOf(e.key) == s.group {
+			s.groupDisruptions = append(s.groupDisruptions, e.at)
+		}
+	})
+	slices.SortFunc(s.fleetDisruptions, time.Time.Compare)
+	slices.SortFunc(s.groupDisruptions, time.Time.Compare)
+	return s
+}
+
+// each visits the confirmed entries and all reservations.
+func (t *Tracker) each(confirmed map[types.NamespacedName]entry, visit func(entry)) {
+	for _, e := range confirmed {
+		visit(e)
+	}
+	for _, e := range t.reserved {
+		visit(e)
+	}
+}
+
+// replicaBlocked returns why an API server that only replicas.min requires has to wait, or "". The message contains
+// nothing that changes over time: thousands of tenants may wait for days, and each would rewrite its status.
+func (t *Tracker) replicaBlocked(group string, now time.Time) string {
+	if !t.scheduled {
+		return "it is not known yet how many API servers were added in the fleet"
+	}
+	exhausted := func(b fleet.Budget, wholeFleet bool) bool {
+		added := 0
+		t.each(t.addedReplicas, func(e entry) {
+			if e.addsReplica && now.Sub(e.at) < b.Within && (wholeFleet || t.groupOf(e.key) == group) {
+				added++
+			}
+		})
+		return added >= b.Count
+	}
+	if b := t.policy.Fleet.Servers; exhausted(b, true) {
+		return replicaBudgetMessage("the fleet", b)
+	}
+	if budgets, grouped := t.policy.Of(group); grouped && exhausted(budgets.Servers, false) {
+		return replicaBudgetMessage("its group "+group, budgets.Servers)
+	}
+	return ""
+}
+
+func replicaBudgetMessage(scope string, b fleet.Budget) string {
+	return fmt.Sprintf("replicas.min asks for another API server, and %s may have %d more within %s", scope, b.Count, b.Within)
+}

@@ -1,0 +1,75 @@
+package convert
+
+import (
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/model"
+)
+
+// ProposalsToAPI converts what the estimators proposed.
+func ProposalsToAPI(proposals []model.Proposal) (out []v1alpha1.Proposal) {
+	for _, p := range proposals {
+		converted := v1alpha1.Proposal{Estimator: p.Estimator, Resource: string(p.Resource), Says: p.Says}
+		if p.Value > 0 {
+			converted.Value = QuantityToAPI(p.Resource, p.Value)
+		}
+		out = append(out, converted)
+	}
+	return out
+}
+
+// VerdictsToAPI converts the verdicts of the guards.
+func VerdictsToAPI(verdicts []model.Verdict) (out []v1alpha1.GuardVerdict) {
+	for _, v := range verdicts {
+		converted := v1alpha1.GuardVerdict{Guard: v.Guard, Resource: string(v.Resource), Held: v.Held, Says: v.Says}
+		if !v.Until.IsZero() {
+			converted.Until = new(metav1.NewTime(v.Until))
+		}
+		out = append(out, converted)
+	}
+	return out
+}
+
+// DecisionFromRecord returns what later decisions need to know about a recorded one.
+func DecisionFromRecord(r *v1alpha1.ScalingRecord) model.Decided {
+	spec := &r.Spec
+	d := model.Decided{
+		Decision: model.Decision(spec.Decision),
+		DryRun:   spec.DryRun,
+		From:     SizeFromAPI(spec.From),
+		To:       SizeFromAPI(spec.To),
+		At:       spec.DecidedAt.Time,
+		Source:   spec.Source,
+		Stored:   r.Status.Phase != "" && r.Status.Phase != v1alpha1.PhaseDecided,
+	}
+	if spec.Decision == v1alpha1.DecisionRevert {
+		d.Reason = spec.Reason
+	}
+	if spec.Unserved != nil {
+		d.Unserved = spec.Unserved.MilliValue()
+	}
+	blocking := slices.IndexFunc(spec.Guards, func(g v1alpha1.GuardVerdict) bool { return g.Held })
+	if blocking >= 0 && spec.Decision == v1alpha1.DecisionHold {
+		d.Guard = spec.Guards[blocking].Guard
+	}
+	addOutcome(&d, &r.Status)
+	return d
+}
+
+func addOutcome(d *model.Decided, status *v1alpha1.ScalingRecordStatus) {
+	if status.EffectiveAt != nil {
+		d.Had = status.EffectiveAt.Time
+	}
+	if status.Phase == v1alpha1.PhaseSuperseded { // it will never be checked
+		d.Checked, d.Good = true, true
+	}
+	if n := len(status.Outcomes); n > 0 {
+		d.Checked, d.Good = true, status.Outcomes[0].Good
+		if status.Phase == v1alpha1.PhaseRegretted {
+			d.Regret = status.Outcomes[n-1].At.Time
+		}
+	}
+}

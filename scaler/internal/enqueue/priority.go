@@ -1,0 +1,87 @@
+package enqueue
+
+import (
+	"slices"
+	"time"
+
+	"k8s.io/client-go/util/workqueue"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/model"
+)
+
+const (
+	// alarmPriority ranks below watch events and above periodic resyncs.
+	alarmPriority = handler.LowPriority + 1
+
+	// A change that affects all tenants is enqueued in batches, so that it does not saturate the API server. At 400 per
+	// second, 10,000 tenants take less than half a minute.
+	batchSize     = 20
+	batchInterval = 50 * time.Millisecond
+
+	// activePeriod is the reconcile interval of a component that may need a reaction. Usage is read as often.
+	activePeriod = 15 * time.Second
+	// recentWindow is for how long a creation, a size change or an OOM kill makes a component active.
+	recentWindow = 30 * time.Minute
+)
+
+type requestQueue = workqueue.TypedRateLimitingInterface[reconcile.Request]
+
+// Requeue collects the times at which a ClusterScaler needs another reconcile. The zero value means never.
+type Requeue struct{ after time.Duration }
+
+// Within requests a reconcile after d at the latest. It ignores zero.
+func (r *Requeue) Within(d time.Duration) {
+	if d != 0 && (r.after == 0 || d < r.after) {
+		r.after = d
+	}
+}
+
+// IfActive requests an early reconcile if a component is new, was resized or killed recently, or fails its probe.
+func (r *Requeue) IfActive(o *model.Observed) {
+	recent := func(t time.Time) bool { return o.Now.Sub(t) < recentWindow }
+	killed := len(o.Kills) > 0 && recent(o.Kills[len(o.Kills)-1].At)
+	if o.Probe.Failing || killed || recent(o.Born) || recent(o.Grown) || recent(o.Shrunk) {
+		r.Within(activePeriod)
+	}
+}
+
+// Result returns the earliest requested time. A distant one gets low priority; otherwise the request would keep the
+// priority of its last event, even in periodic resyncs.
+func (r *Requeue) Result() reconcile.Result {
+	if r.after > activePeriod {
+		return reconcile.Result{RequeueAfter: r.after, Priority: new(handler.LowPriority)}
+	}
+	return reconcile.Result{RequeueAfter: r.after}
+}
+
+// addInBatches enqueues requests with low priority, spread over time.
+func addInBatches(queue requestQueue, requests []reconcile.Request) {
+	var delay time.Duration
+	for batch := range slices.Chunk(requests, batchSize) {
+		add(queue, handler.LowPriority, delay, batch)
+		delay += batchInterval
+	}
+}
+
+func add(queue requestQueue, priority int, delay time.Duration, requests []reconcile.Request) {
+	if byPriority, ok := queue.(priorityqueue.PriorityQueue[reconcile.Request]); ok {
+		byPriority.AddWithOpts(priorityqueue.AddOpts{Priority: &priority, After: delay}, requests...)
+		return
+	}
+	for _, request := range requests {
+		queue.AddAfter(request, delay)
+	}
+}
+
+func requestsFor(scalers []*v1alpha1.ClusterScaler) []reconcile.Request {
+	requests := make([]reconcile.Request, len(scalers))
+	for i, cs := range scalers {
+		requests[i].NamespacedName = client.ObjectKeyFromObject(cs)
+	}
+	return requests
+}

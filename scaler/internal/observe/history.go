@@ -1,0 +1,84 @@
+package observe
+
+import (
+	"slices"
+	"time"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/internal/convert"
+	"github.com/metapilot/metapilot/scaler/internal/drift"
+	"github.com/metapilot/metapilot/scaler/internal/target"
+	"github.com/metapilot/metapilot/scaler/model"
+)
+
+// yieldPeriod is how long the scaler defers to a size that another field manager gives a plain workload. Overwriting it
+// at once would start a fight; deferring forever would stop autoscaling because of a single upgrade.
+const yieldPeriod = time.Hour
+
+// recordsOf returns the records of a component, without those of an earlier one with the same name.
+func recordsOf(records []*v1alpha1.ScalingRecord, c *target.Component) (matching []*v1alpha1.ScalingRecord) {
+	for _, r := range records {
+		if r.Spec.Component == c.Name && r.Spec.TargetUID == c.UID {
+			matching = append(matching, r)
+		}
+	}
+	return matching
+}
+
+// addHistory replays the component's records: the decisions that did not fail, and the OOM kills known at the time.
+func (obs *Observation) addHistory(records []*v1alpha1.ScalingRecord) {
+	o := &obs.Observed
+	obs.Records = records
+	for _, r := range slices.Backward(records) {
+		if r.Status.Phase != v1alpha1.PhaseFailed {
+			o.Remember(convert.DecisionFromRecord(r))
+		}
+		o.Kills = mergeKills(o.Kills, r.Spec.Kills)
+	}
+	o.DateChanges()
+	if o.Carried.To == o.Size {
+		return
+	}
+	if increased(convert.SizeFromAPI(obs.Previous.Size), o.Size) { // a manual scale-up also starts the cooldown
+		o.Grown = o.Now
+	}
+	if obs.Component.Workload != nil && o.Carried.Stored {
+		o.Drift = drift.Of(obs.Component.TemplateSize, o.Carried.To, records, o.Now)
+		obs.yieldToOtherManager()
+	}
+}
+
+// yieldToOtherManager marks the size as foreign for yieldPeriod from when it was first seen.
+func (obs *Observation) yieldToOtherManager() {
+	o := &obs.Observed
+	obs.YieldUntil = convert.TimeFromAPI(obs.Previous.Yields)
+	if obs.YieldUntil.IsZero() || convert.SizeFromAPI(obs.Previous.Size) != o.Size {
+		obs.YieldUntil = o.Now.Add(yieldPeriod)
+	}
+	if o.Now.Before(obs.YieldUntil) {
+		o.Foreign, o.Yields = obs.Component.LastOtherManager(), obs.YieldUntil
+	}
+}
+
+// mergeKills appends the kills of containers that are not yet known.
+func mergeKills(known []model.Kill, more []v1alpha1.OOMKill) []model.Kill {
+	for _, kill := range more {
+		if !slices.ContainsFunc(known, func(k model.Kill) bool { return k.Container == kill.Container }) {
+			known = append(known, convert.KillFromAPI(kill))
+		}
+	}
+	return known
+}
+
+// increased reports whether any part of a previously known size has grown.
+func increased(before, now model.Size) bool {
+	if before == (model.Size{}) {
+		return false
+	}
+	return now.Steered(model.CPU) > before.Steered(model.CPU) ||
+		now.Steered(model.Memory) > before.Steered(model.Memory) ||
+		now.As(before).Replicas > before.Replicas
+}
+
+// SizedByScaler reports whether a component's current size is the one that the scaler applied last.
+func SizedByScaler(o *model.Observed) bool { return o.Carried.Decision != "" && o.Carried.To == o.Size }

@@ -1,0 +1,164 @@
+package observe
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	autoscalingv2 "k8s.io/api/autoscaling/v2"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/clock"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/estimator"
+	"github.com/metapilot/metapilot/scaler/internal/admission"
+	"github.com/metapilot/metapilot/scaler/internal/convert"
+	"github.com/metapilot/metapilot/scaler/internal/hpa"
+	"github.com/metapilot/metapilot/scaler/internal/target"
+	"github.com/metapilot/metapilot/scaler/model"
+	"github.com/metapilot/metapilot/scaler/source"
+)
+
+// maxKills is the number of OOM kills that the status can hold.
+const maxKills = 16
+
+// Observation is what is known about one component before a decision. Nothing modifies it after Observe returns.
+type Observation struct {
+	Component *target.Component
+	Observed  model.Observed
+	Policy    model.Policy
+	Previous  v1alpha1.ScaledComponent  // its entry in the current status
+	Records   []*v1alpha1.ScalingRecord // newest first
+
+	// YieldUntil is when the scaler stops, or stopped, deferring to a size that another field manager has set.
+	YieldUntil time.Time
+	// UnmanagedReplicas is a replica count that remains in spec.sizing although the policy no longer scales replicas.
+	UnmanagedReplicas int32
+}
+
+// SizeEstimator estimates what a component needs from the scale of its tenant's cluster.
+type SizeEstimator interface {
+	Estimate(component string, scale *model.Scale) model.BySize
+}
+
+// Observer observes targets. It is safe for concurrent use.
+type Observer struct {
+	cache    client.Reader
+	clock    clock.PassiveClock
+	sources  []source.Source
+	profiles Profiles
+	sizes    SizeEstimator
+	refusals admission.Refusals
+}
+
+// New returns an Observer.
+func New(
+	cache client.Reader, clock clock.PassiveClock, sources []source.Source, profiles Profiles, sizes SizeEstimator,
+) *Observer {
+	return &Observer{cache: cache, clock: clock, sources: sources, profiles: profiles, sizes: sizes}
+}
+
+// Observe returns one observation for each component of a target. The records are the ClusterScaler's, newest first.
+func (r *Observer) Observe(
+	ctx context.Context, cs *v1alpha1.ClusterScaler, t *target.Target, records []*v1alpha1.ScalingRecord,
+) ([]Observation, error) {
+	if len(t.Components) == 0 {
+		return nil, nil
+	}
+	profiles, err := r.profiles.List(ctx, t.Components[0].Namespace) // all components share a namespace
+	if err != nil {
+		return nil, err
+	}
+	now := r.clock.Now()
+	all := make([]Observation, len(t.Components))
+	for i := range all {
+		c, obs := &t.Components[i], &all[i]
+		*obs = newObservation(cs, t, c, now)
+		obs.Observed.Profile = r.profiles.Select(profiles, c.Kind, c.Name, c.Container)
+		obs.Observed.Admission.Refusals = r.refusals.Of(c.UID)
+		obs.addReplicas(t.Tenant)
+		obs.addHistory(recordsOf(records, c))
+		obs.addPods()
+		obs.addSources(r.sources, t.TenantKey)
+	}
+	scale := clusterScale(cs.Status.Scale, all, now)
+	for i := range all {
+		o := &all[i].Observed
+		o.Scale, o.BySize = scale, r.sizes.Estimate(o.Component, &scale)
+	}
+	addSiblingPods(all)
+	return all, r.addAutoscalers(ctx, all)
+}
+
+// newObservation starts from the target and from what the last reconcile stored in the status.
+func newObservation(cs *v1alpha1.ClusterScaler, t *target.Target, c *target.Component, now time.Time) Observation {
+	previous := v1alpha1.ScaledComponent{Name: c.Name}
+	for i := range cs.Status.Components {
+		if s := &cs.Status.Components[i]; s.Name == c.Name && s.TargetUID == c.UID {
+			previous = *s
+		}
+	}
+	return Observation{
+		Component: c,
+		Policy:    t.Layers.Of(c.Name).Policy,
+		Previous:  previous,
+		Observed: model.Observed{
+			Now: now, Component: c.Name, Target: string(c.UID), Born: c.Created,
+			Quorum: c.Quorum, Size: c.Size, Replicas: c.Replicas, Replaced: c.Workload != nil,
+			Foreign: c.ForeignManager, Restarted: c.RestartedAt, Restarting: c.Restarting(now),
+			Stuck: t.Immutable, Windows: t.Maintenance, Freeze: t.Freeze,
+			Override: convert.OverrideFromAPI(cs, c.Name, now),
+			Kills:    mergeKills(nil, previous.Kills),
+			Grown:    convert.TimeFromAPI(previous.Grown),
+			Shrunk:   convert.TimeFromAPI(previous.Shrunk),
+			Idle:     convert.IdleFromAPI(previous.Idle),
+			Causes:   convert.CauseStartTimes(previous.Causes),
+		},
+	}
+}
+
+// addSources lets each source add its data: usage, OOM kills, probe results and scraped metrics.
+func (obs *Observation) addSources(sources []source.Source, tenant types.NamespacedName) {
+	o, c := &obs.Observed, obs.Component
+	for _, s := range sources {
+		s.Look(source.Component{
+			Name: c.Name, Tenant: tenant, Home: c.Namespace, Container: c.Container, Pods: c.Pods, Selector: c.Selector,
+			Bears:            estimator.Bears(o, &obs.Policy),
+			Follows:          estimator.Follows(o, &obs.Policy),
+			NearLimitPercent: obs.Policy.Pressure.Threshold(),
+		}, o)
+	}
+	slices.SortStableFunc(o.Kills, func(a, b model.Kill) int { return a.At.Compare(b.At) })
+	o.Kills = o.Kills[max(0, len(o.Kills)-maxKills):]
+}
+
+// addSiblingPods gives each component the pods of the others: an API server may be slow because of etcd.
+func addSiblingPods(all []Observation) {
+	for i := range all {
+		siblings := map[string][]model.Pod{}
+		for j := range all {
+			if i != j {
+				siblings[all[j].Component.Name] = all[j].Observed.Pods
+			}
+		}
+		all[i].Observed.Beside = siblings
+	}
+}
+
+// addAutoscalers adds the HorizontalPodAutoscalers of plain workloads.
+func (r *Observer) addAutoscalers(ctx context.Context, all []Observation) error {
+	first := all[0].Component
+	if first.Workload == nil {
+		return nil
+	}
+	var list autoscalingv2.HorizontalPodAutoscalerList
+	if err := r.cache.List(ctx, &list, client.InNamespace(first.Namespace), client.UnsafeDisableDeepCopy); err != nil {
+		return err
+	}
+	for i := range all {
+		c := all[i].Component
+		all[i].Observed.HPA = hpa.Find(list.Items, c.Kind, c.Name, c.Container)
+	}
+	return nil
+}

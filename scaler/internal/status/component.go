@@ -1,0 +1,147 @@
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/fleet"
+	"github.com/metapilot/metapilot/scaler/internal/convert"
+	"github.com/metapilot/metapilot/scaler/internal/hpa"
+	"github.com/metapilot/metapilot/scaler/model"
+	"github.com/metapilot/metapilot/scaler/plan"
+	"github.com/metapilot/metapilot/scaler/record"
+)
+
+const (
+	// maxCauses is the number of causes that the status can hold.
+	maxCauses = 4
+	// confidenceNoise is the smallest change in a cause's confidence, in percentage points, that is reported.
+	confidenceNoise = 20
+)
+
+func (c *Component) build() v1alpha1.ScaledComponent {
+	obs, state, p := c.Observation, c.State, c.Plan
+	return v1alpha1.ScaledComponent{
+		Name:          obs.Component.Name,
+		TargetUID:     obs.Component.UID,
+		Size:          convert.SizeToAPI(state.Size),
+		Replicas:      int32(state.Replicas),
+		Says:          c.message(),
+		WhyNotSmaller: c.whyNotSmaller(),
+		Would:         c.Preview,
+		Held:          c.blockedChange(),
+		Turn:          QueueEntry(state, &obs.Policy, p, obs.Previous.Turn),
+		Causes:        buildCauses(obs.Previous.Causes, p.Causes, state.Now),
+		Kills:         convert.KillsToAPI(state.Kills),
+		Idle:          convert.IdleToAPI(&p.Idle),
+		Crowded:       convert.TimeToAPI(p.Idle.Crowded),
+		Needed:        convert.TimeToAPI(p.Idle.Needed),
+		Grown:         convert.TimeToAPI(state.Grown),
+		Shrunk:        convert.TimeToAPI(state.Shrunk),
+		Yields:        convert.TimeToAPI(obs.YieldUntil),
+		RestartDebt:   p.Debt,
+		LastRecord:    cmp.Or(c.Record, obs.Previous.LastRecord),
+		Waits:         record.Missing(state),
+		UsageUnknown:  state.Metrics,
+		Autoscaler:    hpa.Describe(state.HPA),
+	}
+}
+
+func (c *Component) message() string {
+	if c.Plan.DryRun {
+		return "dry run: " + plan.Explain(c.Plan)
+	}
+	return plan.Explain(c.Plan)
+}
+
+func (c *Component) whyNotSmaller() string {
+	why := c.Plan.Smaller
+	if n := c.Observation.UnmanagedReplicas; n > 0 {
+		why += fmt.Sprintf("; replicas: %d were decided, and stay now that the policy has no replicas: remove spec.sizing.apiServer.replicas of the TenantCluster for as many as spec.replicas asks for", n)
+	}
+	if c.Plan.DryRun && c.Plan.Decision == model.Down {
+		return "the mode is DryRun: " + why
+	}
+	return why
+}
+
+// blockedChange keeps the start time and the desired size stable for as long as the same guard blocks a similar change.
+func (c *Component) blockedChange() *v1alpha1.HeldChange {
+	verdict := c.Plan.Held
+	if verdict == nil {
+		return nil
+	}
+	change := &v1alpha1.HeldChange{
+		Guard: verdict.Guard, Reason: verdict.Says, Wants: convert.SizeToAPI(c.Plan.Wants),
+		Since: metav1.NewTime(c.State.Now), Until: convert.TimeToAPI(verdict.Until),
+	}
+	if old := c.Observation.Previous.Held; old != nil && old.Guard == verdict.Guard {
+		change.Since = old.Since
+		if plan.SameWish(convert.SizeFromAPI(old.Wants), c.Plan.Wants, c.State.Size) {
+			change.Wants = old.Wants
+		}
+	}
+	return change
+}
+
+// ScaleUpBlocked reports whether a guard blocks an increase. A blocked scale-down or restart can wait.
+func ScaleUpBlocked(c *v1alpha1.ScaledComponent) bool {
+	if c.Held == nil {
+		return false
+	}
+	current, desired := convert.SizeFromAPI(c.Size), convert.SizeFromAPI(c.Held.Wants)
+	return desired.Steered(model.CPU) > current.Steered(model.CPU) ||
+		desired.Steered(model.Memory) > current.Steered(model.Memory) ||
+		desired.As(current).Replicas > current.Replicas
+}
+
+// QueueEntry returns the component's entry in the scale-down queue, or nil if it has no scale-down that waits only for
+// the queue. The budget tracker reads these entries from the status.
+func QueueEntry(state *model.Observed, policy *model.Policy, p *model.Plan, old *v1alpha1.Turn) *v1alpha1.Turn {
+	if p.Lower == (model.Size{}) || p.Lower == state.Size || p.Decision == model.Down && !p.DryRun {
+		return nil
+	}
+	risk := fleet.RiskOf(&fleet.Step{Observed: state, To: p.Lower})
+	entry := &v1alpha1.Turn{
+		To:     convert.SizeToAPI(p.Lower),
+		Saving: *record.Saving(state, state.Size, p.Lower),
+		Risk:   int32(risk.Points),
+		Risks:  risk.Reasons,
+		Since:  *convert.TimeToAPI(state.Now),
+		DryRun: policy.Up != model.Auto || policy.Down != model.Auto,
+	}
+	if old != nil {
+		entry.Since = old.Since
+	}
+	return entry
+}
+
+// buildCauses returns the causes to report, or the old ones if the difference is only noise.
+func buildCauses(old []v1alpha1.Cause, found []model.Cause, now time.Time) []v1alpha1.Cause {
+	causes := convert.CausesToAPI(found[:min(len(found), maxCauses)])
+	changed := len(causes) != len(old)
+	for i := range causes {
+		c := &causes[i]
+		c.Evidence = nil // it differs in every reconcile
+		c.Since = convert.TimeToAPI(now)
+		j := slices.IndexFunc(old, func(o v1alpha1.Cause) bool { return o.Type == c.Type })
+		if j >= 0 && old[j].Since != nil {
+			c.Since = old[j].Since
+		}
+		changed = changed || j < 0 || !similarCauses(&old[j], c)
+	}
+	if !changed {
+		return old
+	}
+	return causes
+}
+
+func similarCauses(a, b *v1alpha1.Cause) bool {
+	gap := max(a.ConfidencePercent-b.ConfidencePercent, b.ConfidencePercent-a.ConfidencePercent)
+	return a.Since.Equal(b.Since) && a.Says == b.Says && a.Helps == b.Helps && a.Mends == b.Mends && gap < confidenceNoise
+}

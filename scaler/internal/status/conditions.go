@@ -1,0 +1,185 @@
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/conditions"
+	"github.com/metapilot/metapilot/scaler/internal/observe"
+	"github.com/metapilot/metapilot/scaler/model"
+	"github.com/metapilot/metapilot/scaler/record"
+)
+
+// Reasons of a ClusterScaler's conditions. Package target has further reasons for Stalled.
+const (
+	reasonWatching = "Watching" // Ready
+
+	reasonResizing     = "Resizing" // Reconciling
+	reasonActFailed    = "ActFailed"
+	reasonSizesUnknown = "SizesUnknown"
+
+	reasonAdmissionRefused = "AdmissionRefused" // Stalled
+	reasonRescueBlocked    = "RescueBlocked"
+	reasonForeignWriter    = "ForeignWriter"
+	reasonBadMaintenance   = "BadMaintenance"
+	reasonContradiction    = "Contradiction"
+
+	reasonKnown       = "Known" // UsageKnown
+	reasonNoReading   = "NoReading"
+	reasonNothingRuns = "NothingRuns"
+
+	reasonFit        = "Fit" // NodesFit
+	reasonNoNodeFits = "NoNodeFits"
+)
+
+// nodeCapacityGuard is the name of the guard in scaler/plan that checks free capacity on nodes.
+const nodeCapacityGuard = "node-capacity"
+
+func buildConditions(in *Input) []metav1.Condition {
+	all := []metav1.Condition{usageKnown(in.Components), nodesFit(in.Components)}
+	if c, found := abnormalCondition(in); found {
+		return append(all, c, conditions.IsNot(v1alpha1.ReadyCondition, c.Reason, c.Message))
+	}
+	return append(all, conditions.Is(v1alpha1.ReadyCondition, reasonWatching, fmt.Sprintf("%d components", len(in.Components))))
+}
+
+// abnormalCondition returns the most important reason why the ClusterScaler is Stalled or Reconciling. A change that a
+// guard blocks is normal, unless a user has to intervene.
+func abnormalCondition(in *Input) (c metav1.Condition, found bool) {
+	stalled := func(reason, message string) (metav1.Condition, bool) {
+		return conditions.Is(v1alpha1.StalledCondition, reason, message), true
+	}
+	reconciling := func(reason, message string) (metav1.Condition, bool) {
+		return conditions.Is(v1alpha1.ReconcilingCondition, reason, message), true
+	}
+	t := in.Target
+	if t.Fault.Reason != "" {
+		return stalled(t.Fault.Reason, t.Fault.Message)
+	}
+	if reason, message := blockedEmergency(in.Components); reason != "" {
+		return stalled(reason, message)
+	}
+	if in.ActErr != nil {
+		return reconciling(reasonActFailed, in.ActErr.Error())
+	}
+	if len(in.Components) == 0 {
+		return reconciling(reasonSizesUnknown, "the master-operator has not told the target's sizes yet")
+	}
+	if message := foreignWriter(in.Components); message != "" {
+		return stalled(reasonForeignWriter, message)
+	}
+	if t.MaintenanceError != "" {
+		return stalled(reasonBadMaintenance, t.MaintenanceError)
+	}
+	if conflicts := t.Layers.Conflicts(t.ComponentNames()); len(conflicts) > 0 {
+		return stalled(reasonContradiction, strings.Join(conflicts, "; "))
+	}
+	if message := pendingResize(in.Components); message != "" {
+		return reconciling(reasonResizing, message)
+	}
+	return metav1.Condition{}, false
+}
+
+// blockedEmergency describes the emergency scale-ups and overrides that are blocked. The reason is empty if none is.
+func blockedEmergency(components []Component) (reason, message string) {
+	var messages []string
+	for _, c := range components {
+		switch {
+		case c.Plan.Stalled != "":
+			reason, messages = reasonAdmissionRefused, append(messages, c.State.Component+": "+c.Plan.Stalled)
+		case c.Plan.Blocked != "":
+			reason, messages = cmp.Or(reason, reasonRescueBlocked), append(messages, c.State.Component+": "+c.Plan.Blocked)
+		}
+	}
+	return reason, strings.Join(messages, "; ")
+}
+
+// foreignWriter describes the first component whose size another field manager controls, or returns "".
+func foreignWriter(components []Component) string {
+	for _, c := range components {
+		switch o := c.State; {
+		case o.Foreign == "" || c.Plan.Acts():
+		case !o.Yields.IsZero():
+			return fmt.Sprintf("%s: %s has set another size, so only rescues and overrides change it until %s: remove the container's resources from what %[2]s applies, and the decided size is restored",
+				o.Component, o.Foreign, o.Yields.UTC().Format(time.RFC3339))
+		default:
+			return fmt.Sprintf("%s: %s writes its size, so that nothing would be changed", o.Component, o.Foreign)
+		}
+	}
+	return ""
+}
+
+// pendingResize describes the first size from the scaler that has not reached all pods, or returns "".
+func pendingResize(components []Component) string {
+	for _, c := range components {
+		if !observe.SizedByScaler(c.State) {
+			continue
+		}
+		if why := record.Missing(c.State); why != "" {
+			return c.State.Component + ": " + why
+		}
+	}
+	return ""
+}
+
+func usageKnown(components []Component) metav1.Condition {
+	hasPods := false
+	for _, c := range components {
+		if len(c.State.Pods) == 0 {
+			continue
+		}
+		hasPods = true
+		if c.State.Metrics != "" {
+			return conditions.IsNot(v1alpha1.UsageKnownCondition, reasonNoReading,
+				c.State.Component+": "+c.State.Metrics+"; until then only OOM kills make anything grow")
+		}
+	}
+	if !hasPods {
+		return conditions.Is(v1alpha1.UsageKnownCondition, reasonNothingRuns, "there is no pod that could use anything")
+	}
+	return conditions.Is(v1alpha1.UsageKnownCondition, reasonKnown, "the metrics API tells what is used")
+}
+
+// nodesFit is true if the nodes have capacity for every current and every desired size.
+func nodesFit(components []Component) metav1.Condition {
+	var shortages []string
+	for i := range components {
+		if shortage := capacityShortage(&components[i]); shortage != "" {
+			shortages = append(shortages, shortage)
+		}
+	}
+	if len(shortages) > 0 {
+		return conditions.IsNot(v1alpha1.NodesFitCondition, reasonNoNodeFits,
+			strings.Join(shortages, "; ")+"; add a node with that much room")
+	}
+	return conditions.Is(v1alpha1.NodesFitCondition, reasonFit, "every pod has a node with room for its size")
+}
+
+func capacityShortage(c *Component) string {
+	o := c.State
+	for i := range o.Pods {
+		switch pod := &o.Pods[i]; {
+		case pod.Pending == corev1.PodReasonUnschedulable:
+			return fmt.Sprintf("%s: no node takes %s with requests of %s (%s)",
+				o.Component, pod.Name, formatRequests(pod.Size), pod.Says)
+		case pod.Refused: // by admission, which Stalled reports
+		case pod.Pending == corev1.PodReasonInfeasible, pod.Pending == corev1.PodReasonDeferred:
+			return fmt.Sprintf("%s: %s has no room for requests of %s for %s",
+				o.Component, pod.Node, formatRequests(o.Size), pod.Name)
+		}
+	}
+	if verdict := c.Plan.Held; verdict != nil && verdict.Guard == nodeCapacityGuard {
+		return fmt.Sprintf("%s: %s, and requests of %s are wanted", o.Component, verdict.Says, formatRequests(c.Plan.Wants))
+	}
+	return ""
+}
+
+func formatRequests(s model.Size) string {
+	return model.Short(model.CPU, s.Requests.CPU) + " and " + model.Short(model.Memory, s.Requests.Memory)
+}

@@ -1,0 +1,109 @@
+package target
+
+import (
+	"cmp"
+	"hash/crc32"
+	"slices"
+	"strconv"
+
+	"k8s.io/apimachinery/pkg/types"
+	toolscache "k8s.io/client-go/tools/cache"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// Shards is the number of groups into which ClusterScalers are divided for periodic resyncs.
+const Shards = 8
+
+const (
+	indexByTarget = "metapilot.io/target"
+	indexByShard  = "metapilot.io/shard"
+	// anyWorkload stands for the tenant of ClusterScalers that manage plain workloads. No object has this name.
+	anyWorkload = "*"
+)
+
+// Index looks up cached ClusterScalers without copying them. Callers must not modify the results.
+type Index struct{ indexer toolscache.Indexer }
+
+// NewIndex adds its indexes to a store of ClusterScalers.
+func NewIndex(indexer toolscache.Indexer) (Index, error) {
+	return Index{indexer}, indexer.AddIndexers(toolscache.Indexers{
+		indexByTarget: func(o any) ([]string, error) {
+			return []string{targetKey(o.(*v1alpha1.ClusterScaler))}, nil
+		},
+		indexByShard: func(o any) ([]string, error) {
+			hash := crc32.ChecksumIEEE([]byte(o.(*v1alpha1.ClusterScaler).Name))
+			return []string{strconv.Itoa(int(hash % Shards))}, nil
+		},
+	})
+}
+
+// ForTenant returns the ClusterScalers of a TenantCluster.
+func (x Index) ForTenant(tenant types.NamespacedName) []*v1alpha1.ClusterScaler {
+	return x.lookup(indexByTarget, tenant.String())
+}
+
+// ForWorkloads returns the ClusterScalers that manage plain workloads in a namespace.
+func (x Index) ForWorkloads(namespace string) []*v1alpha1.ClusterScaler {
+	return x.ForTenant(types.NamespacedName{Namespace: namespace, Name: anyWorkload})
+}
+
+// InShard returns the ClusterScalers of one of the Shards.
+func (x Index) InShard(shard int) []*v1alpha1.ClusterScaler {
+	return x.lookup(indexByShard, strconv.Itoa(shard))
+}
+
+// Competitors returns the other ClusterScalers that manage something that cs also manages.
+func (x Index) Competitors(cs *v1alpha1.ClusterScaler) []*v1alpha1.ClusterScaler {
+	competitors := slices.DeleteFunc(x.lookup(indexByTarget, targetKey(cs)), func(other *v1alpha1.ClusterScaler) bool {
+		return other.Name == cs.Name || sharedTarget(cs, other) == ""
+	})
+	slices.SortFunc(competitors, compareNames)
+	return competitors
+}
+
+// All returns all ClusterScalers, sorted by namespace and name.
+func (x Index) All() []*v1alpha1.ClusterScaler {
+	all := asScalers(x.indexer.List())
+	slices.SortFunc(all, compareNames)
+	return all
+}
+
+func (x Index) lookup(index, key string) []*v1alpha1.ClusterScaler {
+	objects, err := x.indexer.ByIndex(index, key)
+	if err != nil {
+		panic(err) // only for an unknown index, and NewIndex has added them
+	}
+	return asScalers(objects)
+}
+
+func asScalers(objects []any) []*v1alpha1.ClusterScaler {
+	scalers := make([]*v1alpha1.ClusterScaler, len(objects))
+	for i, o := range objects {
+		scalers[i] = o.(*v1alpha1.ClusterScaler)
+	}
+	return scalers
+}
+
+func compareNames(a, b *v1alpha1.ClusterScaler) int {
+	return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
+}
+
+func targetKey(cs *v1alpha1.ClusterScaler) string {
+	return types.NamespacedName{Namespace: cs.Namespace, Name: cmp.Or(TenantOf(cs), anyWorkload)}.String()
+}
+
+// sharedTarget returns the kind and name of an object that both manage, or "".
+func sharedTarget(a, b *v1alpha1.ClusterScaler) string {
+	if tenant := TenantOf(a); tenant != "" && tenant == TenantOf(b) {
+		return "TenantCluster " + tenant
+	}
+	for _, x := range a.Spec.Workloads {
+		for _, y := range b.Spec.Workloads {
+			if x.Kind == y.Kind && x.Name == y.Name {
+				return x.Kind + " " + x.Name
+			}
+		}
+	}
+	return ""
+}

@@ -1,0 +1,104 @@
+package target
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/utils/clock"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/calendar"
+	"github.com/metapilot/metapilot/scaler/plan"
+	"github.com/metapilot/metapilot/scaler/policy"
+)
+
+// Resolver finds the targets of ClusterScalers. It is safe for concurrent use.
+type Resolver struct {
+	cache             client.Reader
+	index             Index
+	clock             clock.PassiveClock
+	calendar          *calendar.Calendar
+	writes            *Writes
+	policiesInstalled bool
+}
+
+// NewResolver returns a Resolver. It reads ScalingPolicies only if their CRD is installed.
+func NewResolver(
+	cache client.Reader, index Index, writes *Writes, clock clock.PassiveClock, policiesInstalled bool,
+) *Resolver {
+	return &Resolver{
+		cache: cache, index: index, writes: writes, clock: clock, calendar: calendar.New(),
+		policiesInstalled: policiesInstalled,
+	}
+}
+
+// Resolve returns the target of a ClusterScaler. A user's mistake is not an error; it is reported in Target.Fault.
+func (r *Resolver) Resolve(ctx context.Context, cs *v1alpha1.ClusterScaler) (*Target, error) {
+	now := r.clock.Now()
+	t, err := r.find(ctx, cs, now)
+	if err != nil {
+		return nil, err
+	}
+	policies, err := r.listPolicies(ctx, cs.Namespace)
+	if err != nil {
+		return nil, fmt.Errorf("listing ScalingPolicies: %w", err)
+	}
+	t.Layers = policy.For(plan.Defaults(), cs, policies)
+	t.Maintenance, t.MaintenanceError = r.calendar.Maintenance(t.Layers, now)
+	t.Freeze = r.calendar.Freeze(t.Layers, now)
+	return t, nil
+}
+
+func (r *Resolver) find(ctx context.Context, cs *v1alpha1.ClusterScaler, now time.Time) (*Target, error) {
+	for _, other := range r.index.Competitors(cs) {
+		if other.DeletionTimestamp.IsZero() && Older(other, cs) { // both would react to the same OOM kill
+			message := fmt.Sprintf("ClusterScaler %s looks after %s already: delete one of the two, or take it out of one",
+				other.Name, sharedTarget(cs, other))
+			return &Target{Fault: Fault{ReasonTargetTaken, message}}, nil
+		}
+	}
+	if len(cs.Spec.Workloads) > 0 {
+		return r.findWorkloads(ctx, cs, now)
+	}
+	return r.findTenant(ctx, cs, now)
+}
+
+// listPolicies returns the ScalingPolicies of Metapilot's own namespace and of the given one.
+func (r *Resolver) listPolicies(ctx context.Context, namespace string) ([]v1alpha1.ScalingPolicy, error) {
+	if !r.policiesInstalled {
+		return nil, nil
+	}
+	var policies []v1alpha1.ScalingPolicy
+	for _, namespace := range slices.Compact([]string{v1alpha1.SystemNamespace, namespace}) {
+		var list v1alpha1.ScalingPolicyList
+		if err := r.cache.List(ctx, &list, client.InNamespace(namespace), client.UnsafeDisableDeepCopy); err != nil {
+			return nil, err
+		}
+		policies = append(policies, list.Items...)
+	}
+	return policies, nil
+}
+
+// unknownComponent reports the first component in the spec that the target lacks. Expired overrides have no effect, so
+// they are ignored.
+func unknownComponent(cs *v1alpha1.ClusterScaler, known []string, now time.Time) Fault {
+	fault := func(field, name string) Fault {
+		return Fault{ReasonUnknownComponent, fmt.Sprintf("%s names %q, which the target has not: write one of %s",
+			field, name, strings.Join(known, ", "))}
+	}
+	for _, c := range cs.Spec.Components {
+		if !slices.Contains(known, c.Name) {
+			return fault("spec.components", c.Name)
+		}
+	}
+	for _, o := range cs.Spec.Overrides {
+		if o.Active(now) && !slices.Contains(known, o.Name) {
+			return fault("spec.overrides", o.Name)
+		}
+	}
+	return Fault{}
+}

@@ -1,0 +1,96 @@
+package target
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/labels"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/actuator"
+	"github.com/metapilot/metapilot/scaler/internal/convert"
+	"github.com/metapilot/metapilot/scaler/model"
+)
+
+func (r *Resolver) findTenant(ctx context.Context, cs *v1alpha1.ClusterScaler, now time.Time) (*Target, error) {
+	key := client.ObjectKey{Namespace: cs.Namespace, Name: TenantOf(cs)}
+	t := &Target{TenantKey: key, Tenant: &v1alpha1.TenantCluster{}}
+	err := r.cache.Get(ctx, key, t.Tenant, client.UnsafeDisableDeepCopy)
+	switch {
+	case apierrors.IsNotFound(err):
+		t.Fault = Fault{ReasonTargetNotFound, fmt.Sprintf(
+			"there is no TenantCluster %s in namespace %s: create it, or name another one in spec.tenantCluster",
+			key.Name, key.Namespace)}
+		return t, nil
+	case err != nil:
+		return nil, err
+	}
+	if r.writes.CacheIsStale(t.Tenant) {
+		return &Target{CacheStale: true}, nil
+	}
+	t.Fault = unknownComponent(cs, Components, now)
+	if !t.Tenant.DeletionTimestamp.IsZero() {
+		t.Immutable = "the TenantCluster is being removed"
+	}
+	t.Components, err = r.tenantComponents(ctx, t.Tenant)
+	return t, err
+}
+
+// tenantComponents returns the components whose size the master-operator has reported.
+func (r *Resolver) tenantComponents(ctx context.Context, tc *v1alpha1.TenantCluster) ([]Component, error) {
+	namespace := tc.Status.Namespace
+	if namespace == "" {
+		return nil, nil
+	}
+	var pods corev1.PodList
+	if err := r.cache.List(ctx, &pods, client.InNamespace(namespace), client.UnsafeDisableDeepCopy); err != nil {
+		return nil, err
+	}
+	components := make([]Component, 0, len(Components))
+	for _, name := range Components {
+		i := slices.IndexFunc(tc.Status.Sizes, func(s v1alpha1.ComponentSize) bool { return s.Name == name })
+		if i < 0 {
+			continue
+		}
+		reported := &tc.Status.Sizes[i]
+		selector := labels.SelectorFromValidatedSet(labels.Set{v1alpha1.ComponentLabel: name})
+		components = append(components, Component{
+			Name: name, Namespace: namespace, Kind: WorkloadKind(name), Container: name,
+			UID: tc.UID, Created: tc.CreationTimestamp.Time, Quorum: name == Etcd,
+			// The status may lag behind spec.sizing, so the spec takes precedence.
+			Size:           overlay(convert.SizeFromAPI(reported.Size), convert.ResourcesFromAPI(actuator.Resources(tc, name))),
+			Replicas:       int(reported.Replicas),
+			Pods:           livePods(pods.Items, selector),
+			Selector:       selector,
+			ForeignManager: actuator.Foreign(tc, name),
+			RestartedAt:    actuator.RestartedAt(tc, name),
+		})
+	}
+	return components, nil
+}
+
+// overlay replaces the amounts of base with those that are set in top.
+func overlay(base, top model.Size) model.Size {
+	amounts := func(base, top model.Amounts) model.Amounts {
+		return model.Amounts{CPU: cmp.Or(max(top.CPU, 0), base.CPU), Memory: cmp.Or(max(top.Memory, 0), base.Memory)}
+	}
+	base.Requests, base.Limits = amounts(base.Requests, top.Requests), amounts(base.Limits, top.Limits)
+	return base
+}
+
+// livePods returns the pods that match a selector and have not terminated, sorted by name.
+func livePods(pods []corev1.Pod, selector labels.Selector) (live []*corev1.Pod) {
+	for i := range pods {
+		if pod := &pods[i]; selector.Matches(labels.Set(pod.Labels)) && !Terminated(pod) {
+			live = append(live, pod)
+		}
+	}
+	slices.SortFunc(live, func(a, b *corev1.Pod) int { return cmp.Compare(a.Name, b.Name) })
+	return live
+}

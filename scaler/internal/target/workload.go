@@ -1,0 +1,139 @@
+package target
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/actuator"
+	"github.com/metapilot/metapilot/scaler/internal/admission"
+	"github.com/metapilot/metapilot/scaler/internal/convert"
+	"github.com/metapilot/metapilot/scaler/model"
+)
+
+// findWorkloads resolves plain workloads. One that is missing is a fault, and the others are still managed.
+func (r *Resolver) findWorkloads(ctx context.Context, cs *v1alpha1.ClusterScaler, now time.Time) (*Target, error) {
+	t := &Target{}
+	var names []string
+	for _, ref := range cs.Spec.Workloads {
+		names = append(names, ref.Name)
+		c, err := r.findWorkload(ctx, cs.Namespace, ref)
+		switch {
+		case apierrors.IsNotFound(err):
+			if t.Fault, err = r.explainMissing(ctx, cs.Namespace, ref); err != nil {
+				return nil, err
+			}
+		case err != nil:
+			return nil, err
+		case c.Container == "":
+			t.Fault = Fault{ReasonContainerNotFound, fmt.Sprintf(
+				"%s %s has no container %q: write one that it has in spec.workloads; of init containers, only native sidecars are scaled",
+				ref.Kind, ref.Name, ref.Container)}
+		default:
+			t.Components = append(t.Components, c)
+			t.CacheStale = r.writes.CacheIsStale(c.Workload) || t.CacheStale
+		}
+	}
+	t.Fault = cmp.Or(unknownComponent(cs, names, now), t.Fault)
+	return t, nil
+}
+
+// explainMissing returns the fault for a workload that is not in the cache. Either it does not exist, or it belongs to a
+// tenant, which the labels of its pods reveal.
+func (r *Resolver) explainMissing(ctx context.Context, namespace string, ref v1alpha1.WorkloadRef) (Fault, error) {
+	var pods corev1.PodList
+	ofComponent := client.MatchingLabels{v1alpha1.ComponentLabel: ref.Name}
+	if err := r.cache.List(ctx, &pods, client.InNamespace(namespace), ofComponent, client.UnsafeDisableDeepCopy); err != nil {
+		return Fault{}, err
+	}
+	for i := range pods.Items {
+		if l := pods.Items[i].Labels; l[v1alpha1.FleetLabel] != "" {
+			return Fault{ReasonTargetOfTenant, fmt.Sprintf(
+				"%s %s belongs to TenantCluster %s in namespace %s: create a ClusterScaler there that names it in spec.tenantCluster, and take it out of spec.workloads",
+				ref.Kind, ref.Name, l[v1alpha1.TenantLabel], l[v1alpha1.FleetLabel])}, nil
+		}
+	}
+	return Fault{ReasonTargetNotFound, fmt.Sprintf(
+		"there is no %s %s in namespace %s: create it, or take it out of spec.workloads",
+		ref.Kind, ref.Name, namespace)}, nil
+}
+
+// findWorkload returns a component without a container if the workload lacks the referenced one. The workload and its
+// pods are deep copies, because the actuator patches them.
+func (r *Resolver) findWorkload(ctx context.Context, namespace string, ref v1alpha1.WorkloadRef) (Component, error) {
+	workload, podSelector, err := r.getWorkload(ctx, client.ObjectKey{Namespace: namespace, Name: ref.Name}, ref.Kind)
+	if err != nil {
+		return Component{}, err
+	}
+	container := findContainer(&actuator.Template(workload).Spec, ref.Container)
+	if container == nil {
+		return Component{}, nil
+	}
+	selector, err := metav1.LabelSelectorAsSelector(podSelector)
+	if err != nil {
+		return Component{}, err
+	}
+	var pods corev1.PodList
+	err = r.cache.List(ctx, &pods, client.InNamespace(namespace), client.MatchingLabelsSelector{Selector: selector})
+	if err != nil {
+		return Component{}, err
+	}
+	size := convert.SizeFromRequirements(&container.Resources)
+	return Component{
+		Name: ref.Name, Namespace: namespace, Kind: ref.Kind, Container: container.Name,
+		UID:          workload.GetUID() + "/" + types.UID(container.Name),
+		Created:      workload.GetCreationTimestamp().Time,
+		Quorum:       ref.Kind == kindStatefulSet && isEtcd(ref.Name, container.Name),
+		Size:         withDefaultRequests(size),
+		Replicas:     actuator.Replicas(workload),
+		Pods:         livePods(pods.Items, selector),
+		Selector:     selector,
+		Workload:     workload,
+		TemplateSize: size,
+	}, nil
+}
+
+func (r *Resolver) getWorkload(
+	ctx context.Context, key client.ObjectKey, kind string,
+) (client.Object, *metav1.LabelSelector, error) {
+	if kind == kindStatefulSet {
+		set := &appsv1.StatefulSet{}
+		err := r.cache.Get(ctx, key, set)
+		return set, set.Spec.Selector, err
+	}
+	deployment := &appsv1.Deployment{}
+	err := r.cache.Get(ctx, key, deployment)
+	return deployment, deployment.Spec.Selector, err
+}
+
+// findContainer returns the container or native sidecar with a name, or the first container if the name is empty.
+func findContainer(spec *corev1.PodSpec, name string) *corev1.Container {
+	for i := range spec.Containers {
+		if c := &spec.Containers[i]; name == "" || c.Name == name {
+			return c
+		}
+	}
+	for i := range spec.InitContainers {
+		if c := &spec.InitContainers[i]; c.Name == name && admission.IsSidecar(c) {
+			return c
+		}
+	}
+	return nil
+}
+
+// withDefaultRequests sets missing requests to the limits, as the API server does for pods
+// (k8s.io/kubernetes/pkg/apis/core/v1/defaults.go).
+func withDefaultRequests(size model.Size) model.Size {
+	size.Requests.CPU = cmp.Or(size.Requests.CPU, size.Limits.CPU)
+	size.Requests.Memory = cmp.Or(size.Requests.Memory, size.Limits.Memory)
+	return size
+}

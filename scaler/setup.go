@@ -1,0 +1,113 @@
+package scaler
+
+import (
+	"context"
+	"errors"
+	"runtime"
+
+	"github.com/fluxcd/pkg/runtime/predicates"
+	appsv1 "k8s.io/api/apps/v1"
+	autoscalingv2 "k8s.io/api/autoscaling/v2"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/manager"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/fleet"
+	"github.com/metapilot/metapilot/scaler/internal/admission"
+	"github.com/metapilot/metapilot/scaler/internal/budget"
+	"github.com/metapilot/metapilot/scaler/internal/cache"
+	"github.com/metapilot/metapilot/scaler/internal/enqueue"
+	"github.com/metapilot/metapilot/scaler/internal/history"
+	"github.com/metapilot/metapilot/scaler/internal/hpa"
+	"github.com/metapilot/metapilot/scaler/internal/observe"
+	"github.com/metapilot/metapilot/scaler/internal/policystatus"
+	"github.com/metapilot/metapilot/scaler/internal/sizemodel"
+	"github.com/metapilot/metapilot/scaler/internal/status"
+	"github.com/metapilot/metapilot/scaler/internal/target"
+	"github.com/metapilot/metapilot/scaler/internal/telemetry"
+)
+
+// SetupWithManager builds the parts of the controller and registers them, together with the sources.
+func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
+	ctx := context.Background() // registering informers and indexes does not block
+	installed, err := cache.Discover(m.GetRESTMapper())
+	if err != nil {
+		return err
+	}
+	store, err := cache.Setup(ctx, m, installed)
+	if err != nil {
+		return err
+	}
+	index, err := target.NewIndex(store)
+	if err != nil {
+		return err
+	}
+
+	mapper := enqueue.NewMapper(r.Client, index, r.Clock)
+	resync := enqueue.NewResync(mapper, r.Sources)
+	profiles := observe.NewProfiles(r.Client, installed.WorkloadProfile)
+	sizes := sizemodel.New(r.Sizes, r.Client, index, profiles, r.Clock)
+	r.cpu = enqueue.NewCPULimiter(runtime.GOMAXPROCS(0))
+	r.writes = target.NewWrites(r.Clock)
+	r.targets = target.NewResolver(r.Client, index, r.writes, r.Clock, installed.ScalingPolicy)
+	r.observer = observe.New(r.Client, r.Clock, r.Sources, profiles, sizes)
+	r.budgets = budget.NewTracker(r.Budget.policy())
+	r.history = history.NewStore(r.Client, r.Clock, r.Records, resync.ScalerCount)
+	r.status = status.NewWriter(r.Client, r.Clock)
+	r.reporter = telemetry.NewReporter(r.Recorder)
+	scheduler, err := budget.NewScheduler(ctx, r.budgets, m.GetCache(), installed.ScalingPolicy, r.Clock, r.Recorder)
+	if err != nil {
+		return err
+	}
+
+	errs := []error{telemetry.AddIndex(ctx, m.GetFieldIndexer()), m.Add(sizes), m.Add(scheduler)}
+	for _, s := range r.Sources {
+		errs = append(errs, m.Add(manager.RunnableFunc(func(ctx context.Context) error { return s.Start(ctx, resync.Trigger) })))
+	}
+	if installed.ScalingPolicy {
+		errs = append(errs, policystatus.New(r.Client, index, r.Clock).SetupWithManager(m))
+	} else {
+		ctrl.Log.WithName("policies").Info("The kind ScalingPolicy is not installed: ClusterScalers alone say how is scaled. Install it and start the cluster-scaler again to have policies")
+	}
+	b := watches(m, mapper, installed).WatchesRawSource(resync.Source()).WatchesRawSource(scheduler.Source()).
+		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers, NewQueue: r.cpu.NewQueue})
+	return errors.Join(append(errs, b.Complete(r))...)
+}
+
+// watches lists the objects whose changes trigger a reconcile.
+func watches(m ctrl.Manager, mapper *enqueue.Mapper, installed cache.Installed) *builder.Builder {
+	mapTo, when := handler.EnqueueRequestsFromMapFunc, builder.WithPredicates
+	specChanged := predicate.GenerationChangedPredicate{}
+	// ScalingPolicies select ClusterScalers by label.
+	scalerChanged := predicate.Or(specChanged, predicate.LabelChangedPredicate{}, predicates.ReconcileRequestedPredicate{})
+	b := ctrl.NewControllerManagedBy(m).Named("clusterscaler").
+		For(&v1alpha1.ClusterScaler{}, when(scalerChanged)).
+		Watches(&v1alpha1.ClusterScaler{}, mapTo(mapper.ForCompetitor), when(specChanged)).
+		Watches(&v1alpha1.TenantCluster{}, mapTo(mapper.ForTenant)).
+		Watches(&corev1.Pod{}, mapper.Pods()).
+		Watches(&appsv1.Deployment{}, mapTo(mapper.ForWorkload)).
+		Watches(&appsv1.StatefulSet{}, mapTo(mapper.ForWorkload)).
+		Watches(&corev1.ResourceQuota{}, mapTo(mapper.ForNamespace), when(admission.Changed)).
+		Watches(&corev1.LimitRange{}, mapTo(mapper.ForNamespace), when(admission.Changed)).
+		Watches(&autoscalingv2.HorizontalPodAutoscaler{}, mapTo(mapper.ForWorkload), when(predicate.Funcs{UpdateFunc: hpa.Changed})).
+		WithEventFilter(predicate.ResourceVersionChangedPredicate{}) // otherwise a relist reconciles every tenant
+	if installed.WorkloadProfile {
+		b.Watches(&v1alpha1.WorkloadProfile{}, mapTo(mapper.ForLabels), when(enqueue.ProfileChanged))
+	}
+	if installed.ScalingPolicy {
+		b.Watches(&v1alpha1.ScalingPolicy{}, mapper.Policies(), when(specChanged))
+	}
+	return b
+}
+
+// policy returns the fleet policy that applies where no ScalingPolicy sets a value.
+func (b Budget) policy() fleet.Policy {
+	moves := v1alpha1.FleetBudget{Count: int32(b.Moves), Within: metav1.Duration{Duration: b.Within}}
+	return fleet.Defaults().With(&v1alpha1.FleetPolicy{FleetBudgets: v1alpha1.FleetBudgets{Moves: &moves}})
+}
