@@ -97,7 +97,7 @@ func (r *Reconciler) apply(ctx context.Context, t *target.Target, d *decision, l
 		}
 		return err
 	}
-	ctrl.LoggerFrom(ctx).Info("Writing size", "component", c.Name, "decision", d.plan.Decision, "reason", plan.Explain(&d.plan))
+	ctrl.LoggerFrom(ctx).Info("Applying size", "component", c.Name, "decision", d.plan.Decision, "reason", plan.Explain(&d.plan))
 	generation, err := r.tenantActuator().Apply(ctx, liveTenant, c.Name, sizingChange(&d.plan, d.input.Now))
 	if err == nil {
 		r.writes.Record(t.Tenant.UID, generation)

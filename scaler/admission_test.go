@@ -105,7 +105,7 @@ func sharesQuota(t *testing.T, w *world) {
 	w.awaitLimit(t, tc, "kube-apiserver", "1280Mi") // what etcd leaves, although its pod has not been resized yet
 	w.carriesOut(t, tc, tc.etcd)
 	w.killLater(t, tc.etcd)
-	w.awaitStalled(t, "quota", "etcd: ResourceQuota tc-quota/compute sets limits.memory to 2048Mi, and the size would come to 3584Mi: raise the quota")
+	w.awaitStalled(t, "quota", "etcd: ResourceQuota tc-quota/compute sets limits.memory to 2048Mi, but the new size would come to 3584Mi; raise the quota")
 	w.apply(t, fmt.Sprintf(quota, "8Gi"))
 	w.awaitLimit(t, tc, "etcd", "2304Mi")
 	w.awaitStalled(t, "quota", "")
@@ -245,7 +245,7 @@ func rescuesSidecar(t *testing.T, w *world) {
 	cs := w.scalerOf(t, "native", "{workloads: [{kind: Deployment, name: native, container: side}]}")
 	w.awaitContainer(t, "native", "side", "20m 64Mi/96Mi")
 	w.edit(t, cs, func() { cs.Spec.Workloads[0].Container = "setup" })
-	w.awaitStalled(t, "native", "only native sidecars are scaled")
+	w.awaitStalled(t, "native", "to one of its containers or native sidecars")
 }
 
 func (w *world) mustRename(t *testing.T, name, resources string) {
@@ -290,7 +290,7 @@ spec: {template: {spec: {containers: [{name: web, resources: {requests: {cpu: 50
 func (w *world) reset(t *testing.T, name string, pod *corev1.Pod) *corev1.Pod {
 	t.Helper()
 	w.apply(t, fmt.Sprintf(manifestOfDeployment, name, "web", smallResources))
-	w.awaitStalled(t, name, "flux has set another size")
+	w.awaitStalled(t, name, "flux overwrote the autoscaled size")
 	w.remove(t, pod)
 	return w.podOfWorkload(t, name, size("50m", "96Mi", "512Mi"))
 }

@@ -58,7 +58,7 @@ func diagnosesAFlood(t *testing.T, w *world) {
 func tellsOfAFlood(t *testing.T, w *world) {
 	t.Helper()
 	held := w.awaitHeld(t, "flooded", "kube-apiserver", "cause")
-	if !strings.Contains(held.Reason, "SeatsFull") || !strings.Contains(held.Reason, "flow schema crawler") || held.Wants.Requests.CPU.String() != "150m" {
+	if !strings.Contains(held.Reason, "SeatsFull") || !strings.Contains(held.Reason, "FlowSchema crawler") || held.Wants.Requests.CPU.String() != "150m" {
 		t.Errorf("held is %+v", held)
 	}
 	said := w.status(t, "flooded", "kube-apiserver").Causes

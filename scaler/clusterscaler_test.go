@@ -110,8 +110,8 @@ func growsAfterAKill(t *testing.T, w *world) {
 		t.Errorf("the times of the record are %+v", s)
 	}
 	s := w.status(t, "killed", "etcd")
-	mustBe(t, "the status", "768Mi: nothing calls for another size", s.Size.Limits.Memory.String()+": "+s.Says)
-	if len(s.Kills) != 1 || s.Kills[0].Limit != 512<<20 || s.Kills[0].Pod != "etcd-0" || s.WhyNotSmaller != "there is no WorkloadProfile of StatefulSet etcd" {
+	mustBe(t, "the status", "768Mi: no resize is needed", s.Size.Limits.Memory.String()+": "+s.Says)
+	if len(s.Kills) != 1 || s.Kills[0].Limit != 512<<20 || s.Kills[0].Pod != "etcd-0" || s.WhyNotSmaller != "no WorkloadProfile exists for StatefulSet etcd" {
 		t.Errorf("the status says %+v", s)
 	}
 	w.awaitEvents(t, "killed", "ScaledUp", "ClusterScaler", "TenantCluster")
@@ -147,7 +147,7 @@ func saysWhyItGrew(t *testing.T, r *v1alpha1.ScalingRecord) {
 	for _, p := range s.Proposals {
 		proposals = append(proposals, fmt.Sprintf("%s abstains: %t", p.Estimator, p.Value == nil))
 	}
-	mustBe(t, "the evidence", "oom etcd-0 killed at a memory limit of 512Mi", strings.Join(evidence, "; "))
+	mustBe(t, "the evidence", "oom etcd-0 OOM-killed at a memory limit of 512Mi", strings.Join(evidence, "; "))
 	mustBe(t, "the proposals", "oom abstains: false; memory-pressure abstains: true; eviction abstains: true; "+
 		"cpu-utilization abstains: true; memory-utilization abstains: true; cpu-throttling abstains: true; "+
 		"cpu-profile abstains: true; memory-profile abstains: true; cpu-size abstains: true; memory-size abstains: true; list-room abstains: true; memory-request abstains: true", strings.Join(proposals, "; "))
@@ -196,7 +196,7 @@ func growsFurther(t *testing.T, w *world) {
 	w.killLater(t, tc.etcd)
 	w.awaitLimit(t, tc, "etcd", "2304Mi")
 	second := w.awaitRecord(t, "repeats", "Up", 2)
-	if !strings.Contains(second.Spec.Reason, "kill 2 of the row") || second.Spec.From.Limits.Memory.String() != "768Mi" {
+	if !strings.Contains(second.Spec.Reason, "escalation step 2") || second.Spec.From.Limits.Memory.String() != "768Mi" {
 		t.Errorf("the second decision says %s", second.Spec.Reason)
 	}
 	eventually(t, func() string {
@@ -226,7 +226,7 @@ func growsByUsage(t *testing.T, w *world) {
 		t.Fatalf("within its cool-down it grew again:%s", words(all))
 	}
 	held := w.awaitHeld(t, "busy", "kube-apiserver", "cooldown")
-	if held.Wants.Requests.CPU.Cmp(*r.Spec.To.Requests.CPU) <= 0 || held.Until == nil || held.Reason != "it grew a moment ago" {
+	if held.Wants.Requests.CPU.Cmp(*r.Spec.To.Requests.CPU) <= 0 || held.Until == nil || held.Reason != "the last scale-up was less than 5m ago (cooldown.up)" {
 		t.Errorf("held is %+v", held)
 	}
 	w.looks(t, tc.apiServer, 2)
@@ -278,9 +278,9 @@ func dryRun(t *testing.T, w *world) {
 
 func switchedOff(t *testing.T, w *world) {
 	for name, tc := range map[string]struct{ spec, guard, says string }{
-		"off":    {`{mode: {up: "Off"}}`, "mode", "the mode is Off"},
-		"off-2":  {`{components: [{name: etcd, mode: {up: "Off"}}]}`, "mode", "the mode is Off"},
-		"paused": {`{pause: {reason: moving, until: "2126-12-01T08:00:00Z"}}`, "pause", "paused: moving"},
+		"off":    {`{mode: {up: "Off"}}`, "mode", "mode.up is Off; set it to Auto to allow scale-ups and restarts"},
+		"off-2":  {`{components: [{name: etcd, mode: {up: "Off"}}]}`, "mode", "mode.up is Off; set it to Auto to allow scale-ups and restarts"},
+		"paused": {`{pause: {reason: moving, until: "2126-12-01T08:00:00Z"}}`, "pause", "autoscaling is paused: moving; remove spec.pause to resume"},
 	} {
 		tenant := w.tenantOf(t, name)
 		w.scalerOf(t, name, tc.spec)
@@ -309,7 +309,7 @@ func leavesOthersAlone(t *testing.T, w *world) {
 	w.scalerOf(t, "contested", "{}")
 	w.kill(t, tc.etcd) // at the 512Mi that the pod still has
 	held := w.awaitHeld(t, "contested", "etcd", "owner")
-	if !strings.Contains(held.Reason, "somebody writes this component's sizing") {
+	if !strings.Contains(held.Reason, "somebody manages this component's spec.sizing") {
 		t.Errorf("it is held because %s", held.Reason)
 	}
 	w.awaitEvents(t, "contested", "Held", "ClusterScaler", "TenantCluster")
@@ -330,7 +330,7 @@ func startsAnew(t *testing.T, w *world) {
 	tc := w.killed(t, "again", "{}")
 	before := w.awaitRecord(t, "again", "Up", 1)
 	w.remove(t, tc.etcd, tc.apiServer, tc.TenantCluster)
-	w.awaitStalled(t, "again", "there is no TenantCluster again in namespace default")
+	w.awaitStalled(t, "again", "TenantCluster again not found in namespace default")
 	tc = w.tenantOf(t, "again")
 	w.awaitStalled(t, "again", "")
 	w.looks(t, tc.etcd, 2)
@@ -348,7 +348,7 @@ func startsAnew(t *testing.T, w *world) {
 
 func waitsForItsTarget(t *testing.T, w *world) {
 	w.scalerOf(t, "early", "{}")
-	w.awaitStalled(t, "early", "there is no TenantCluster early in namespace default: create it, or name another one in spec.tenantCluster")
+	w.awaitStalled(t, "early", "TenantCluster early not found in namespace default; create it or set spec.tenantCluster")
 	tc := w.tenantOf(t, "early")
 	w.awaitStalled(t, "early", "")
 	w.kill(t, tc.etcd)

@@ -158,7 +158,7 @@ func (r *Reconciler) preflight(ctx context.Context, d *decision) error {
 		}
 		rejected, err := r.workloadActuator().Preflight(ctx, c.Workload, c.Container, c.Pods, convert.ResourcesToAPI(d.plan.To))
 		if err != nil { // quotas and LimitRanges are accounted for, and each pod deletion has its own check
-			ctrl.LoggerFrom(ctx).Error(err, "Dry run failed, writing the size unchecked", "component", c.Name)
+			ctrl.LoggerFrom(ctx).Error(err, "Admission dry run failed; applying the size without it", "component", c.Name)
 		}
 		if rejected == nil {
 			return nil
@@ -176,5 +176,6 @@ func (r *Reconciler) preflight(ctx context.Context, d *decision) error {
 	}
 	r.budgets.Release(d.request, d.usage())
 	refusals := d.input.Admission.Refusals
-	return fmt.Errorf("admission refused %d sizes in a row, the last because %s", maxPreflights, refusals[len(refusals)-1].Message)
+	return fmt.Errorf("admission rejected %d sizes in a row; "+
+		"the last rejection was: %s", maxPreflights, refusals[len(refusals)-1].Message)
 }

@@ -97,7 +97,7 @@ func takesTurns(t *testing.T, w *world) {
 	older := w.scalerOf(t, "shared", "{}")
 	<-time.After(1100 * time.Millisecond) // creation is told in seconds
 	w.scalerOf(t, "intruder", "{tenantCluster: {name: shared}}")
-	w.awaitStalled(t, "intruder", "ClusterScaler shared looks after TenantCluster shared already: delete one of the two")
+	w.awaitStalled(t, "intruder", "ClusterScaler shared already manages TenantCluster shared; delete one of the two")
 	w.kill(t, tc.etcd)
 	w.awaitRecord(t, "shared", v1alpha1.DecisionUp, 1)
 	w.carriesOut(t, tc, tc.etcd)
@@ -120,5 +120,5 @@ func oneHandIsNoReason(t *testing.T, w *world) {
 	if got := tc.Spec.Sizing.Etcd.Resources.Limits.Memory.String(); got != "1Gi" {
 		t.Errorf("what somebody wrote is %s now", got)
 	}
-	w.awaitStalled(t, "handled", "etcd: somebody writes its size")
+	w.awaitStalled(t, "handled", "etcd: field manager somebody owns this component's spec.sizing")
 }

@@ -45,14 +45,14 @@ func TestStepsDownOfAFleetOnAPIServer(t *testing.T) {
 	f.pass(t, 4*time.Minute)
 	s.kills(t, f.tenants[0].apiServer)
 	s.awaitLimit(t, f.tenants[0], "kube-apiserver", "1152Mi")
-	f.awaitHeld(t, "t02", "nothing shrinks in group even: 1 step down was taken back within 6h0m0s, and it may have 0")
+	f.awaitHeld(t, "t02", "scale-down is suspended for group even: 1 rollback in the last 6h, over the budget of 0")
 	s.awaitStopTold(t, 1)
 
 	s.stop()
 	s.start()
 	f.pass(t, 50*time.Minute)
 	f.awaitLowered(t, "t00", "t01", "t03", "t05")
-	f.awaitHeld(t, "t02", "nothing shrinks in group even: 1 step down was taken back within 6h0m0s, and it may have 0")
+	f.awaitHeld(t, "t02", "scale-down is suspended for group even: 1 rollback in the last 6h, over the budget of 0")
 	s.awaitStopTold(t, 1)
 
 	// A word of people ends it.
@@ -154,7 +154,7 @@ func (f *idleFleet) awaitHeld(t *testing.T, name, says string) {
 func (s *slowWorld) tellsItsTurn(t *testing.T) {
 	t.Helper()
 	c := s.status(t, "t02", "kube-apiserver")
-	if c.Held == nil || c.Held.Reason != "the fleet may have 2 steps down within 1h0m0s; it is 1st of 10" || c.Held.Until == nil {
+	if c.Held == nil || c.Held.Reason != "the fleet may have 2 scale-downs per 1h (spec.fleet.downs); 1st of 10 in the scale-down queue" || c.Held.Until == nil {
 		t.Errorf("it is held by %+v", c.Held)
 	}
 	turn := c.Turn

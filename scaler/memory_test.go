@@ -57,7 +57,7 @@ func rememberedAfterAMistake(t *testing.T, w *world) {
 		must(t, w.Patch(t.Context(), cs, client.RawPatch(types.MergePatchType, []byte(json))))
 	}
 	patch(`{"spec":{"components":[{"name":"etcdd"}]}}`)
-	w.awaitStalled(t, "mistaken", `spec.components names "etcdd"`)
+	w.awaitStalled(t, "mistaken", `spec.components refers to unknown component "etcdd"`)
 	patch(`{"spec":{"components":null}}`)
 	w.awaitStalled(t, "mistaken", "")
 	w.looks(t, tc.etcd, 2)
@@ -69,10 +69,10 @@ func rememberedAfterAMistake(t *testing.T, w *world) {
 func rescuesBesideAMistake(t *testing.T, w *world) {
 	tc := w.tenantOf(t, "misspelt")
 	w.scalerOf(t, "misspelt", "{components: [{name: apiserver}]}")
-	w.awaitStalled(t, "misspelt", `spec.components names "apiserver", which the target has not: write one of etcd, kube-apiserver`)
+	w.awaitStalled(t, "misspelt", `spec.components refers to unknown component "apiserver"; use one of: etcd, kube-apiserver`)
 	w.kill(t, tc.etcd)
 	w.awaitLimit(t, tc, "etcd", "768Mi")
-	w.awaitStalled(t, "misspelt", `spec.components names "apiserver"`)
+	w.awaitStalled(t, "misspelt", `spec.components refers to unknown component "apiserver"`)
 }
 
 func anotherGuard(t *testing.T, w *world) {

@@ -39,16 +39,16 @@ func TestNumberOfAPIServersOnAPIServer(t *testing.T) {
 	if up.Spec.From.Replicas != 1 || up.Spec.To.Replicas != 2 || up.Spec.Source != "seats" || up.Spec.Unserved.String() != "21" {
 		t.Errorf("the record is %+v", up.Spec)
 	}
-	s.awaitMessage(t, up, "Applied", "it has 1 of 2 pods")
+	s.awaitMessage(t, up, "Applied", "only 1 of 2 pods exist")
 
 	second := s.podOf(t, "crowded", "kube-apiserver", "kube-apiserver-1", size("100m", "320Mi", "1Gi"))
 	s.meter.uses(second, "20m", "400Mi")
 	s.calm(first, second)
-	s.awaitMessage(t, up, "Effective", "all its containers run with it")
+	s.awaitMessage(t, up, "Effective", "all pods are running with the new size")
 	s.pass(t, 16*time.Minute, first, p)
-	s.awaitMessage(t, up, "Verified", "every pod is ready")
+	s.awaitMessage(t, up, "Verified", "all pods are ready")
 	s.pass(t, 40*time.Minute, first, p)
-	if why := s.status(t, "crowded", "kube-apiserver").WhyNotSmaller; !strings.Contains(why, "and what comes once a week may come again") || len(s.records(t, "crowded")) != 1 {
+	if why := s.status(t, "crowded", "kube-apiserver").WhyNotSmaller; !strings.Contains(why, "in case the peak is weekly") || len(s.records(t, "crowded")) != 1 {
 		t.Errorf("within a week it says %q%s", why, words(s.records(t, "crowded")))
 	}
 
@@ -63,7 +63,7 @@ func TestNumberOfAPIServersOnAPIServer(t *testing.T) {
 		t.Errorf("a pod that goes saves %+v", saves)
 	}
 	s.remove(t, second)
-	s.awaitMessage(t, down, "Effective", "all its containers run with it")
+	s.awaitMessage(t, down, "Effective", "all pods are running with the new size")
 
 	s.meter.uses(first, "20m", "400Mi")
 	s.meter.tells(first, flood(12))
@@ -118,7 +118,7 @@ func (s *slowWorld) respectsWhoScales(t *testing.T, tc *tenant, pod *corev1.Pod)
 	eventually(t, func() string {
 		s.meter.asked(pod)
 		c := s.status(t, tc.Name, "kube-apiserver")
-		if want := "replicas: spec.replicas of the TenantCluster asks for 5"; c.Replicas != 5 || c.Size.Replicas != 5 || !strings.Contains(c.WhyNotSmaller, want) {
+		if want := "replicas: spec.replicas of the TenantCluster is 5"; c.Replicas != 5 || c.Size.Replicas != 5 || !strings.Contains(c.WhyNotSmaller, want) {
 			return fmt.Sprintf("the status tells of %d, in %d, and %q", c.Replicas, c.Size.Replicas, c.WhyNotSmaller)
 		}
 		return ""

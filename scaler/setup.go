@@ -73,7 +73,8 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	if installed.ScalingPolicy {
 		errs = append(errs, policystatus.New(r.Client, index, r.Clock).SetupWithManager(m))
 	} else {
-		ctrl.Log.WithName("policies").Info("The kind ScalingPolicy is not installed: ClusterScalers alone say how is scaled. Install it and start the cluster-scaler again to have policies")
+		ctrl.Log.WithName("policies").Info("The ScalingPolicy CRD is not installed, so only ClusterScaler settings " +
+			"apply; install it and restart the cluster-scaler to use policies")
 	}
 	b := watches(m, mapper, installed).WatchesRawSource(resync.Source()).WatchesRawSource(scheduler.Source()).
 		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers, NewQueue: r.cpu.NewQueue})

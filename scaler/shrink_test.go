@@ -107,19 +107,19 @@ func shrinksInADryRun(t *testing.T, s *slowWorld) {
 	p := s.profile(t, "tc-idle", "Deployment", "kube-apiserver", "kube-apiserver", "20m", "200Mi")
 	s.scalerOf(t, "idle", "{"+swift+"}")
 	s.looks(t, tc.apiServer, 1)
-	if why := s.status(t, "idle", "kube-apiserver").WhyNotSmaller; !strings.Contains(why, "and it shrinks when that was so for 20m0s") {
+	if why := s.status(t, "idle", "kube-apiserver").WhyNotSmaller; !strings.Contains(why, "scale-down starts after 20m") {
 		t.Errorf("before its time the status says %q", why)
 	}
 	s.pass(t, 24*time.Minute, tc.apiServer, p)
 	saysWhatItSaves(t, s.awaitRecord(t, "idle", "Down", 1))
 	eventually(t, func() string { // the status is written after the record
 		c := s.status(t, "idle", "kube-apiserver")
-		if !strings.HasPrefix(c.WhyNotSmaller, "the mode is DryRun: memory: 1024Mi -> 768Mi saves") || c.Idle == nil || c.Idle.Memory.Highest.String() != "200Mi" {
+		if !strings.HasPrefix(c.WhyNotSmaller, "dry run: memory: 1024Mi -> 768Mi saves") || c.Idle == nil || c.Idle.Memory.Highest.String() != "200Mi" {
 			return fmt.Sprintf("the status says %q of %+v", c.WhyNotSmaller, c.Idle)
 		}
 		return ""
 	})
-	if why := s.status(t, "idle", "etcd").WhyNotSmaller; why != "there is no WorkloadProfile of StatefulSet etcd" {
+	if why := s.status(t, "idle", "etcd").WhyNotSmaller; why != "no WorkloadProfile exists for StatefulSet etcd" {
 		t.Errorf("of etcd the status says %q", why)
 	}
 	s.pass(t, 40*time.Minute, tc.apiServer, p)
@@ -195,7 +195,7 @@ func takesBackWhatIsRegretted(t *testing.T, s *slowWorld) {
 	s.kills(t, tc.apiServer)
 	s.awaitLimit(t, tc, "kube-apiserver", "1152Mi")
 	up := s.awaitRecord(t, "regretted", "Up", 1)
-	if !strings.Contains(up.Spec.Reason, "regret: kube-apiserver-0 was OOM-killed at 768Mi") || up.Spec.To.Requests.CPU.String() != "100m" {
+	if !strings.Contains(up.Spec.Reason, "rollback: kube-apiserver-0 was OOM-killed at 768Mi") || up.Spec.To.Requests.CPU.String() != "100m" {
 		t.Errorf("it went back to %s because %s", sizeWords(up.Spec.To), up.Spec.Reason)
 	}
 	down := s.awaitRecord(t, "regretted", "Down", 1)
@@ -220,18 +220,18 @@ func waitsForTheProbe(t *testing.T, s *slowWorld) {
 	p := s.profile(t, "tc-probed", "Deployment", "kube-apiserver", "kube-apiserver", "20m", "200Mi")
 	s.scalerOf(t, "probed", "{mode: {down: Auto}, "+swift+"}")
 	s.looks(t, tc.apiServer, 1)
-	s.awaitProbe(t, v1alpha1.ProbeStatus{State: v1alpha1.ProbeOff, Says: "probes are off (--probe-period 0)"})
+	s.awaitProbe(t, v1alpha1.ProbeStatus{State: v1alpha1.ProbeOff, Says: "API probes are disabled (--probe-period 0)"})
 	s.meter.shows("probed", model.Probe{Unknown: "it was not asked yet"})
 	s.awaitProbe(t, v1alpha1.ProbeStatus{State: v1alpha1.ProbeUnknown, Says: "it was not asked yet"})
 	s.pass(t, 24*time.Minute, tc.apiServer, p)
-	if held := s.awaitHeld(t, "probed", "kube-apiserver", "probe"); held.Reason != "whether the tenant answers is not known: it was not asked yet" {
+	if held := s.awaitHeld(t, "probed", "kube-apiserver", "probe"); held.Reason != "the tenant has no API probe result: it was not asked yet" {
 		t.Errorf("held is %+v", held)
 	}
 	since := s.clock.Now().Truncate(time.Second)
 	s.meter.shows("probed", model.Probe{Failing: true, Says: "list: HTTP 500", At: s.clock.Now(), Since: s.clock.Now()})
 	s.awaitProbe(t, v1alpha1.ProbeStatus{State: v1alpha1.ProbeFailing, Since: &metav1.Time{Time: since}, Says: "list: HTTP 500"})
 	s.pass(t, 4*time.Minute, tc.apiServer, p)
-	if held := s.awaitHeld(t, "probed", "kube-apiserver", "probe"); held.Reason != "the tenant's probe fails: list: HTTP 500" || len(s.records(t, "probed")) != 0 {
+	if held := s.awaitHeld(t, "probed", "kube-apiserver", "probe"); held.Reason != "the tenant's API probe is failing: list: HTTP 500" || len(s.records(t, "probed")) != 0 {
 		t.Errorf("held is %+v, and the records are%s", held, words(s.records(t, "probed")))
 	}
 	s.meter.shows("probed", model.Probe{At: s.clock.Now(), Since: s.clock.Now()})
@@ -304,7 +304,7 @@ func twoProfiles(t *testing.T, s *slowWorld) {
 	eventually(t, func() string {
 		s.meter.asked(tc.apiServer)
 		why := s.status(t, "doubled", "kube-apiserver").WhyNotSmaller
-		if want := "WorkloadProfiles another and deployment-kube-apiserver are both about Deployment kube-apiserver: delete one"; why != want {
+		if want := "WorkloadProfiles another and deployment-kube-apiserver both target Deployment kube-apiserver; delete one of them"; why != want {
 			return fmt.Sprintf("the status says %q, want %q", why, want)
 		}
 		return ""
@@ -336,5 +336,6 @@ func TestWithoutProfilesOnAPIServer(t *testing.T) {
 	}
 	w := newWorld(t, testenv.Start(t, testenv.Options{CRDs: kinds}).Config, clock.RealClock{})
 	w.killed(t, "alone", "{}")
-	mustBe(t, "the status", "the kind WorkloadProfile was not installed when the cluster-scaler started", w.status(t, "alone", "kube-apiserver").WhyNotSmaller)
+	mustBe(t, "the status", "the WorkloadProfile CRD was not installed when the cluster-scaler started; "+
+		"install it and restart the cluster-scaler", w.status(t, "alone", "kube-apiserver").WhyNotSmaller)
 }

@@ -86,7 +86,7 @@ func learnsFromTheFleet(t *testing.T, s *slowWorld) {
 	s.scalerOf(t, "unknown", "{defaults: {estimators: {utilization: {maxStepPercent: 900}}}}")
 	eventually(t, func() string {
 		for _, r := range s.records(t, "unknown") {
-			if strings.Contains(r.Spec.Reason, "others of the fleet do") && r.Spec.To.Limits.Memory.Cmp(resource.MustParse("4200Mi")) > 0 && r.Spec.To.Limits.Memory.Cmp(resource.MustParse("6Gi")) < 0 {
+			if strings.Contains(r.Spec.Reason, "estimated from") && r.Spec.To.Limits.Memory.Cmp(resource.MustParse("4200Mi")) > 0 && r.Spec.To.Limits.Memory.Cmp(resource.MustParse("6Gi")) < 0 {
 				return ""
 			}
 		}
@@ -113,7 +113,7 @@ func tellsThatNoNodeFits(t *testing.T, s *slowWorld) {
 			return ""
 		})
 	}
-	fits(metav1.ConditionTrue, "every pod has a node")
+	fits(metav1.ConditionTrue, "the nodes have capacity for all pods")
 	why := func(status corev1.ConditionStatus) func() {
 		return func() {
 			tc.etcd.Status.Conditions = []corev1.PodCondition{{
@@ -122,10 +122,11 @@ func tellsThatNoNodeFits(t *testing.T, s *slowWorld) {
 		}
 	}
 	s.tell(t, tc.etcd, why(corev1.ConditionFalse))
-	fits(metav1.ConditionFalse, "etcd: no node takes etcd-0 with requests of 50m and 96Mi (0/3 nodes are available: 3 Insufficient memory.); add a node with that much room")
+	fits(metav1.ConditionFalse, "etcd: pod etcd-0 is unschedulable with requests of 50m CPU and 96Mi memory (0/3 nodes are available: "+
+		"3 Insufficient memory.); add a node with enough free capacity")
 	s.awaitEvent(t, "homeless", "NoNodeFits")
 	s.tell(t, tc.etcd, func() { tc.etcd.Status.Conditions = nil })
-	fits(metav1.ConditionTrue, "every pod has a node")
+	fits(metav1.ConditionTrue, "the nodes have capacity for all pods")
 	s.awaitEvent(t, "homeless", "NodesFit")
 }
 

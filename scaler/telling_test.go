@@ -176,7 +176,7 @@ func tellsOfTheStatus(t *testing.T, w *tellingWorld) {
 	})
 	w.meter.shows("flooded", model.Probe{At: time.Now(), Since: time.Now()})
 	over := w.centre.awaits(t, notify.ProbeOver, "default/flooded", 1)
-	if !over.Data.Outage.Since.Time.Equal(failing.Time) || over.Data.Outage.Since.Unix() != began.Unix() || failing.Data.Says != "the tenant fails its probe: list: HTTP 500" {
+	if !over.Data.Outage.Since.Time.Equal(failing.Time) || over.Data.Outage.Since.Unix() != began.Unix() || failing.Data.Says != "the tenant's API probe is failing: list: HTTP 500" {
 		t.Errorf("it began as %+v and ended as %+v", failing.Data, over.Data)
 	}
 }

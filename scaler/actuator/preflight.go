@@ -29,7 +29,7 @@ func (a Workload) Preflight(
 	kind, want := kindOf(workload), Requirements(size)
 	written, err := a.patch(ctx, workload, container, size, client.DryRunAll)
 	if why := refusal(err); why != "" {
-		return &Refusal{Message: fmt.Sprintf("admission refuses the new size in the %s: %s", kind, why)}, nil
+		return &Refusal{Message: fmt.Sprintf("admission rejected the new size in the %s: %s", kind, why)}, nil
 	} else if err != nil {
 		return nil, err
 	}
@@ -39,7 +39,7 @@ func (a Workload) Preflight(
 	next := podresize.Replacement{Owner: written, Container: container, Size: want}
 	why, err := podresize.CheckSize(ctx, a.Client, pods, 1, next)
 	if why != "" {
-		return &Refusal{Message: "admission would refuse a pod of the new size: " + why}, nil
+		return &Refusal{Message: "admission would reject a pod of the new size: " + why}, nil
 	} else if err != nil {
 		return nil, err
 	}

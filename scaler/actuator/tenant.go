@@ -33,7 +33,7 @@ type Tenant struct {
 // ForeignError says that somebody else owns what would be written.
 type ForeignError struct{ Manager string }
 
-func (e *ForeignError) Error() string { return e.Manager + " owns the component's sizing" }
+func (e *ForeignError) Error() string { return e.Manager + " owns this component's spec.sizing" }
 
 // fields are the names of the components' fields in spec.sizing.
 var fields = map[string]string{

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -55,14 +56,14 @@ type follower struct {
 func (f *follower) carriedOut() {
 	switch {
 	case f.spec.DryRun:
-		f.status.Phase, f.status.Message = v1alpha1.PhaseDryRun, "left out, because the mode is DryRun"
+		f.status.Phase, f.status.Message = v1alpha1.PhaseDryRun, "not applied because the mode is DryRun"
 	case f.spec.Decision == v1alpha1.DecisionHold:
 		f.status.Phase, f.status.Message = v1alpha1.PhaseHeld, f.spec.Reason
 	case f.stored():
-		f.status.Phase, f.status.Message = v1alpha1.PhaseApplied, "stored where pods get it"
+		f.status.Phase, f.status.Message = v1alpha1.PhaseApplied, "the size was written; waiting for the pods to be resized"
 		f.effect()
 	case f.o.Now.Sub(f.spec.DecidedAt.Time) > abandoned:
-		f.status.Phase, f.status.Message = v1alpha1.PhaseFailed, "it was not carried out"
+		f.status.Phase, f.status.Message = v1alpha1.PhaseFailed, "the decision was not applied within a minute"
 	default:
 		f.again = abandoned
 	}
@@ -93,7 +94,7 @@ const abandoned = time.Minute
 // effect: all containers run with the size, or another size has come in between.
 func (f *follower) effect() {
 	if f.superseded() {
-		f.status.Phase, f.status.Message = v1alpha1.PhaseSuperseded, "another size was decided before this one took effect"
+		f.status.Phase, f.status.Message = v1alpha1.PhaseSuperseded, "a newer decision replaced this one before it took effect"
 		return
 	}
 	if why := Missing(f.o); why != "" {
@@ -101,13 +102,13 @@ func (f *follower) effect() {
 		return
 	}
 	if f.spec.Decision == v1alpha1.DecisionRestart && f.o.Restarting {
-		f.status.Message = "its pods are being replaced"
+		f.status.Message = "waiting for the rolling restart to finish"
 		return
 	}
 	now := metav1.NewMicroTime(f.o.Now)
-	f.status.Phase, f.status.EffectiveAt, f.status.Message = v1alpha1.PhaseEffective, &now, "all its containers run with it"
+	f.status.Phase, f.status.EffectiveAt, f.status.Message = v1alpha1.PhaseEffective, &now, "all pods are running with the new size"
 	if f.outgrown() {
-		f.status.Message = "all its pods run, with a size that was decided since"
+		f.status.Message = "all pods are running, with the size from a later decision"
 	}
 	f.status.DecisionToEffectMilliseconds = milliseconds(f.spec.DecidedAt, &now)
 	if f.spec.SignalAt != nil {
@@ -140,7 +141,8 @@ func (f *follower) takenBack() bool {
 	if !back.Undoes(&down) || back.To != f.o.Size || back.At.Before(f.spec.DecidedAt.Time) || had != nil && back.At.After(had.Add(f.doubt())) {
 		return false
 	}
-	says := fmt.Sprintf("it was taken back at %s: the record of that says why", back.At.UTC().Format(time.TimeOnly))
+	says := fmt.Sprintf("rolled back at %s; the rollback's "+
+		"ScalingRecord has the reason", back.At.UTC().Format(time.TimeOnly))
 	f.status.Phase, f.status.Message = v1alpha1.PhaseRegretted, says
 	f.status.Outcomes = append(f.status.Outcomes, v1alpha1.Outcome{Check: watch, At: metav1.NewTime(f.o.Now), OOMKills: f.killed(), Says: says})
 	return true
@@ -180,11 +182,11 @@ func Missing(o *model.Observed) string {
 	}
 	switch n := o.Size.Replicas; {
 	case live == 0:
-		return "it has no pods"
+		return "the component has no pods"
 	case n > live:
-		return fmt.Sprintf("it has %d of %d pods", live, n)
+		return fmt.Sprintf("only %d of %d pods exist", live, n)
 	case n > 0 && n < live:
-		return fmt.Sprintf("it has %d pods, and is to keep %d", live, n)
+		return fmt.Sprintf("%d pods exist; waiting for the scale-down to %d", live, n)
 	}
 	return ""
 }
@@ -193,17 +195,30 @@ func Missing(o *model.Observed) string {
 func lacking(pod *model.Pod, each model.Size) string {
 	switch {
 	case !pod.Placed && pod.Pending != "":
-		return fmt.Sprintf("no node takes %s: %s", pod.Name, pod.Says)
+		return fmt.Sprintf("%s is unschedulable: %s", pod.Name, pod.Says)
 	case pod.Pending != "":
-		return fmt.Sprintf("the resize of %s is %s: %s", pod.Name, pod.Pending, pod.Says)
+		return pendingResize(pod)
 	case pod.Actual != each:
 		return pod.Name + " still has " + differing(pod.Actual, each)
 	case pod.Size != each:
 		return pod.Name + " has not been resized yet"
 	case !pod.Running:
-		return pod.Name + " does not run"
+		return pod.Name + " is not running"
 	}
 	return ""
+}
+
+// pendingResize explains why a scheduled pod has not been resized.
+func pendingResize(pod *model.Pod) string {
+	switch {
+	case pod.Refused:
+		return fmt.Sprintf("admission rejected the resize of %s: %s", pod.Name, pod.Says)
+	case pod.Pending == corev1.PodReasonInfeasible:
+		return fmt.Sprintf("%s cannot be resized on its node (Infeasible): %s", pod.Name, pod.Says)
+	case pod.Pending == corev1.PodReasonDeferred:
+		return fmt.Sprintf("the resize of %s is waiting for free capacity on its node (Deferred): %s", pod.Name, pod.Says)
+	}
+	return fmt.Sprintf("the kubelet cannot apply the resize of %s: %s", pod.Name, pod.Says)
 }
 
 // differing is what a size has where it is not the wanted one, in words.
@@ -213,7 +228,7 @@ func differing(have, want model.Size) string {
 			return fmt.Sprintf("%s of %s, not %s", model.Short(r, a), r, model.Short(r, b))
 		}
 	}
-	return "another size"
+	return "its previous size"
 }
 
 // outcome looks twice: whether the component was killed again at this size, and whether it is ready.
@@ -225,7 +240,8 @@ func (f *follower) outcome() {
 			check = late
 		}
 		f.say(check, kills)
-		f.status.Phase, f.status.Message = v1alpha1.PhaseEscalated, "it was not enough: killed again at this size"
+		f.status.Phase, f.status.Message = v1alpha1.PhaseEscalated, "the scale-up was insufficient: OOM-killed again "+
+			"at the new size"
 		return
 	}
 	if !f.raisedAgain() {
@@ -297,7 +313,7 @@ func (f *follower) say(check string, kills int32) (good bool) {
 		good, says = false, append(says, symptoms...)
 	}
 	if len(says) == 0 {
-		says = append(says, "every pod is ready")
+		says = append(says, "all pods are ready")
 	}
 	o := v1alpha1.Outcome{Check: check, At: metav1.NewTime(f.o.Now), OOMKills: kills, Good: good, Says: strings.Join(says, "; ")}
 	if !f.looked(check) {
@@ -319,6 +335,7 @@ func (f *follower) vain() string {
 	}
 	now, _ := f.o.Unserved()
 	before := f.spec.Unserved.MilliValue()
-	return fmt.Sprintf("it has not helped: %.1f requests in a second wait for a seat or are turned away, and %.1f did before; clients keep their connections, unless "+
-		"goaway-chance in spec.apiServer.extraArgs moves them", float64(now)/1000, float64(before)/1000)
+	return fmt.Sprintf("the added API server did not help: %.1f requests per second are queued or rejected with 429, "+
+		"compared with %.1f before; set goaway-chance in spec.apiServer.extraArgs to rebalance "+
+		"client connections", float64(now)/1000, float64(before)/1000)
 }

@@ -64,7 +64,7 @@ func TestRecordSaysHowFarItsDecisionHasGot(t *testing.T) {
 		message string
 	}{
 		"its scaler died before it could say that the mode is DryRun": {
-			decided("", func(h *past) { h.record.Spec.DryRun = true }), v1alpha1.PhaseDryRun, "left out, because the mode is DryRun",
+			decided("", func(h *past) { h.record.Spec.DryRun = true }), v1alpha1.PhaseDryRun, "not applied because the mode is DryRun",
 		},
 		"its scaler died before it could say that a guard held it": {
 			decided("", func(h *past) { h.record.Spec.Decision, h.record.Spec.Reason = v1alpha1.DecisionHold, "paused" }), v1alpha1.PhaseHeld, "paused",
@@ -76,11 +76,11 @@ func TestRecordSaysHowFarItsDecisionHasGot(t *testing.T) {
 			decided("", func(h *past) { h.o.Size = memory(96, 512) }), "", "",
 		},
 		"its scaler died before it had stored the size, and nobody has": {
-			decided("", func(h *past) { h.o.Size, h.o.Now = memory(96, 512), noon.Add(2*time.Minute) }), v1alpha1.PhaseFailed, "it was not carried out",
+			decided("", func(h *past) { h.o.Size, h.o.Now = memory(96, 512), noon.Add(2*time.Minute) }), v1alpha1.PhaseFailed, "the decision was not applied within a minute",
 		},
 		"another size came before any container had it": {
 			decided(v1alpha1.PhaseApplied, func(h *past) { h.o.Size = memory(512, 1024) }),
-			v1alpha1.PhaseSuperseded, "another size was decided before this one took effect",
+			v1alpha1.PhaseSuperseded, "a newer decision replaced this one before it took effect",
 		},
 		"a pod does not ask for it": {
 			decided(v1alpha1.PhaseApplied, func(h *past) { h.o.Pods[1].Size = memory(96, 512) }), v1alpha1.PhaseApplied, "etcd-1 has not been resized yet",
@@ -90,26 +90,32 @@ func TestRecordSaysHowFarItsDecisionHasGot(t *testing.T) {
 		},
 		"the kubelet has no room": {
 			decided(v1alpha1.PhaseApplied, func(h *past) { h.o.Pods[1].Pending, h.o.Pods[1].Says = "Deferred", "node is full" }),
-			v1alpha1.PhaseApplied, "the resize of etcd-1 is Deferred: node is full",
+			v1alpha1.PhaseApplied, "the resize of etcd-1 is waiting for free capacity on its node (Deferred): node is full",
+		},
+		"admission rejects the resize": {
+			decided(v1alpha1.PhaseApplied, func(h *past) {
+				h.o.Pods[1].Pending, h.o.Pods[1].Says, h.o.Pods[1].Refused = "Infeasible", "exceeded quota", true
+			}),
+			v1alpha1.PhaseApplied, "admission rejected the resize of etcd-1: exceeded quota",
 		},
 		"a container does not run": {
-			decided(v1alpha1.PhaseApplied, func(h *past) { h.o.Pods[0].Running = false }), v1alpha1.PhaseApplied, "etcd-0 does not run",
+			decided(v1alpha1.PhaseApplied, func(h *past) { h.o.Pods[0].Running = false }), v1alpha1.PhaseApplied, "etcd-0 is not running",
 		},
-		"there are no pods": {decided(v1alpha1.PhaseApplied, func(h *past) { h.o.Pods = nil }), v1alpha1.PhaseApplied, "it has no pods"},
+		"there are no pods": {decided(v1alpha1.PhaseApplied, func(h *past) { h.o.Pods = nil }), v1alpha1.PhaseApplied, "the component has no pods"},
 		"only a pod that leaves has not got it": {
 			decided(v1alpha1.PhaseApplied, func(h *past) { h.o.Pods[0].Terminating, h.o.Pods[0].Size = true, memory(96, 512) }),
-			v1alpha1.PhaseEffective, "all its containers run with it",
+			v1alpha1.PhaseEffective, "all pods are running with the new size",
 		},
-		"all containers run with it": {decided(v1alpha1.PhaseApplied), v1alpha1.PhaseEffective, "all its containers run with it"},
+		"all containers run with it": {decided(v1alpha1.PhaseApplied), v1alpha1.PhaseEffective, "all pods are running with the new size"},
 		"a restart, and a pod is still of before": {
-			decided(v1alpha1.PhaseApplied, restart, func(h *past) { h.o.Restarting = true }), v1alpha1.PhaseApplied, "its pods are being replaced",
+			decided(v1alpha1.PhaseApplied, restart, func(h *past) { h.o.Restarting = true }), v1alpha1.PhaseApplied, "waiting for the rolling restart to finish",
 		},
-		"a restart, and all pods are new": {decided(v1alpha1.PhaseApplied, restart), v1alpha1.PhaseEffective, "all its containers run with it"},
+		"a restart, and all pods are new": {decided(v1alpha1.PhaseApplied, restart), v1alpha1.PhaseEffective, "all pods are running with the new size"},
 		"a restart, and its scaler died before it had asked for it": {
-			decided("", restart, func(h *past) { h.o.Now = noon.Add(2 * time.Minute) }), v1alpha1.PhaseFailed, "it was not carried out",
+			decided("", restart, func(h *past) { h.o.Now = noon.Add(2 * time.Minute) }), v1alpha1.PhaseFailed, "the decision was not applied within a minute",
 		},
 		"a restart, and its scaler died after it had asked for it": {
-			decided("", restart, func(h *past) { h.o.Restarted, h.o.Restarting = noon, true }), v1alpha1.PhaseApplied, "its pods are being replaced",
+			decided("", restart, func(h *past) { h.o.Restarted, h.o.Restarting = noon, true }), v1alpha1.PhaseApplied, "waiting for the rolling restart to finish",
 		},
 		"its write has failed": {
 			decided(v1alpha1.PhaseFailed, func(h *past) { h.o.Size = memory(96, 512) }), v1alpha1.PhaseFailed, "",
@@ -122,17 +128,19 @@ func TestRecordSaysHowFarItsDecisionHasGot(t *testing.T) {
 			decided(v1alpha1.PhaseApplied, func(h *past) {
 				h.o.Pods[1].Pending, h.o.Pods[1].Says, h.o.Pods[1].Placed = "Unschedulable", "0/2 nodes", false
 			}),
-			v1alpha1.PhaseApplied, "no node takes etcd-1: 0/2 nodes",
+			v1alpha1.PhaseApplied, "etcd-1 is unschedulable: 0/2 nodes",
 		},
 		"early check of more CPU": {
-			effective(15*time.Minute, func(h *past) { h.record.Spec.From.Limits = h.record.Spec.To.Limits }), v1alpha1.PhaseVerified, "every pod is ready",
+			effective(15*time.Minute, func(h *past) { h.record.Spec.From.Limits = h.record.Spec.To.Limits }), v1alpha1.PhaseVerified, "all pods are ready",
 		},
-		"before the early check":              {effective(14 * time.Minute), v1alpha1.PhaseEffective, ""},
-		"early check, all is well":            {effective(15 * time.Minute), v1alpha1.PhaseVerified, "no OOM kill at this size"},
-		"killed again at this size":           {effective(time.Minute, func(h *past) { h.kill(30*time.Second, 768) }), v1alpha1.PhaseEscalated, "it was not enough: killed again at this size"},
-		"killed at a lower size, as before":   {effective(time.Minute, func(h *past) { h.kill(30*time.Second, 512) }), v1alpha1.PhaseEffective, ""},
-		"killed before it had the size":       {effective(time.Minute, func(h *past) { h.kill(-time.Minute, 768) }), v1alpha1.PhaseEffective, ""},
-		"killed in the second of the effect":  {effective(time.Minute, func(h *past) { h.late(900); h.kill(50*time.Millisecond, 768) }), v1alpha1.PhaseEscalated, "it was not enough: killed again at this size"},
+		"before the early check":   {effective(14 * time.Minute), v1alpha1.PhaseEffective, ""},
+		"early check, all is well": {effective(15 * time.Minute), v1alpha1.PhaseVerified, "no OOM kill at this size"},
+		"killed again at this size": {effective(time.Minute, func(h *past) { h.kill(30*time.Second, 768) }), v1alpha1.PhaseEscalated, "the scale-up was insufficient: " +
+			"OOM-killed again at the new size"},
+		"killed at a lower size, as before": {effective(time.Minute, func(h *past) { h.kill(30*time.Second, 512) }), v1alpha1.PhaseEffective, ""},
+		"killed before it had the size":     {effective(time.Minute, func(h *past) { h.kill(-time.Minute, 768) }), v1alpha1.PhaseEffective, ""},
+		"killed in the second of the effect": {effective(time.Minute, func(h *past) { h.late(900); h.kill(50*time.Millisecond, 768) }), v1alpha1.PhaseEscalated, "the scale-up was " +
+			"insufficient: OOM-killed again at the new size"},
 		"early check, and a pod is not ready": {effective(15*time.Minute, func(h *past) { h.o.Pods[1].Ready = false }), v1alpha1.PhaseDegraded, "no OOM kill at this size; etcd-1 is not ready"},
 	} {
 		t.Run(name, func(t *testing.T) {

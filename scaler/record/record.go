@@ -129,7 +129,7 @@ func Kills(o *model.Observed) []v1alpha1.OOMKill { return convert.KillsToAPI(o.K
 func evidence(o *model.Observed, p *model.Plan) (all []v1alpha1.Evidence) {
 	for _, k := range o.Kills {
 		at := metav1.NewTime(k.At)
-		e := v1alpha1.Evidence{Source: model.OOMSource, Pod: k.Pod, At: &at, Says: "killed at a memory limit of " + model.Short(model.Memory, k.Limit)}
+		e := v1alpha1.Evidence{Source: model.OOMSource, Pod: k.Pod, At: &at, Says: "OOM-killed at a memory limit of " + model.Short(model.Memory, k.Limit)}
 		if k.Cause != "" {
 			e.Source, e.Says = model.PressureSource, k.Describe()
 		}
@@ -167,7 +167,8 @@ func profiled(o *model.Observed, p *model.Plan) (all []v1alpha1.Evidence) {
 		if profile.Unknown != "" || known.Target == 0 {
 			continue
 		}
-		says := fmt.Sprintf("%s %s recommends %s of %s (%s to %s, %s without bounds), known since %s with %d%% of gaps", profile.Name, profile.Algorithm,
+		says := fmt.Sprintf("%s %s recommends %s of %s (range %s to %s, %s without bounds), with history since "+
+			"%s (%d%% missing)", profile.Name, profile.Algorithm,
 			model.Short(r, known.Target), r, model.Short(r, known.Lower), model.Short(r, known.Upper), model.Short(r, known.Uncapped), minute(known.Since), known.Gaps)
 		if !spell.Since.IsZero() {
 			says += fmt.Sprintf("; at most %s since %s", model.Short(r, spell.Highest), minute(spell.Since))

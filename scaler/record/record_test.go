@@ -62,12 +62,13 @@ func TestRecordSaysAllThatTheDecisionRestedOn(t *testing.T) {
 		guards = append(guards, fmt.Sprintf("%s %t %s", g.Guard, g.Held, g.Says))
 	}
 	for what, tc := range map[string]struct{ got, want string }{
-		"its place":     {r.Namespace + " " + r.Labels["metapilot.io/scaler"] + " " + r.Labels["metapilot.io/component"], "fleet demo etcd"},
-		"its owner":     {fmt.Sprint(r.OwnerReferences[0].Kind, " ", r.OwnerReferences[0].UID), "ClusterScaler u-1"},
-		"its times":     {fmt.Sprint(s.DecidedAt.Sub(s.SignalAt.Time), " ", s.SignalAt.Sub(noon)), "500ms 0s"},
-		"its sizes":     {fmt.Sprintf("%s %s %s", s.From.Limits.Memory, s.To.Limits.Memory, s.To.Requests.CPU), "512Mi 768Mi 50m"},
-		"its reason":    {s.Reason, "memory 512Mi -> 768Mi: etcd-0 was OOM-killed"},
-		"its evidence":  {strings.Join(evidence, "; "), "oom etcd-0 killed at a memory limit of 512Mi; utilization etcd-0 uses 40m of CPU and 480Mi of memory (2 samples)"},
+		"its place":  {r.Namespace + " " + r.Labels["metapilot.io/scaler"] + " " + r.Labels["metapilot.io/component"], "fleet demo etcd"},
+		"its owner":  {fmt.Sprint(r.OwnerReferences[0].Kind, " ", r.OwnerReferences[0].UID), "ClusterScaler u-1"},
+		"its times":  {fmt.Sprint(s.DecidedAt.Sub(s.SignalAt.Time), " ", s.SignalAt.Sub(noon)), "500ms 0s"},
+		"its sizes":  {fmt.Sprintf("%s %s %s", s.From.Limits.Memory, s.To.Limits.Memory, s.To.Requests.CPU), "512Mi 768Mi 50m"},
+		"its reason": {s.Reason, "memory 512Mi -> 768Mi: etcd-0 was OOM-killed"},
+		"its evidence": {strings.Join(evidence, "; "), "oom etcd-0 OOM-killed at a memory limit of 512Mi; " +
+			"utilization etcd-0 uses 40m of CPU and 480Mi of memory (2 samples)"},
 		"its proposals": {strings.Join(proposals, "; "), "oom 768Mi 150% of 512Mi; cpu-utilization <nil> no pod uses too much"},
 		"what held it":  {strings.Join(guards, "; "), "mode false ; step false trimmed"},
 	} {
@@ -89,7 +90,7 @@ func TestRecordOfAStepDownSaysWhatItSavesAndWhatItRestsOn(t *testing.T) {
 	if s := r.Spec.Saving; s == nil || s.Pods != 2 || s.Requests.Memory.String() != "256Mi" || s.Limits.Memory.String() != "384Mi" || s.Requests.CPU != nil {
 		t.Errorf("the saving is %+v", s)
 	}
-	want := "etcd auto recommends 90Mi of memory (80Mi to 100Mi, 95Mi without bounds), known since 2026-11-20 12:00 with 2% of gaps; at most 92Mi since 2026-11-22 23:00: the peak of a day"
+	want := "etcd auto recommends 90Mi of memory (range 80Mi to 100Mi, 95Mi without bounds), with history since 2026-11-20 12:00 (2% missing); at most 92Mi since 2026-11-22 23:00: the peak of a day"
 	if last := r.Spec.Evidence[len(r.Spec.Evidence)-1]; last.Source != "profile" || last.Says != want {
 		t.Errorf("the evidence says\n%s, want\n%s", last.Says, want)
 	}

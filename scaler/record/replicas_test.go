@@ -89,13 +89,13 @@ func TestAnotherServerIsCheckedByWhatStillWaits(t *testing.T) {
 		phase       v1alpha1.RecordPhase
 		says        string
 	}{
-		"nothing waits any more":            {15 * time.Minute, 8, 0, nil, v1alpha1.PhaseVerified, "every pod is ready"},
-		"a tenth less":                      {15 * time.Minute, 10, 9, nil, v1alpha1.PhaseVerified, "every pod is ready"},
-		"less than a tenth less":            {15 * time.Minute, 10, 9.2, nil, v1alpha1.PhaseDegraded, "it has not helped: 9.2 requests in a second wait for a seat or are turned away, and 10.0 did before"},
+		"nothing waits any more":            {15 * time.Minute, 8, 0, nil, v1alpha1.PhaseVerified, "all pods are ready"},
+		"a tenth less":                      {15 * time.Minute, 10, 9, nil, v1alpha1.PhaseVerified, "all pods are ready"},
+		"less than a tenth less":            {15 * time.Minute, 10, 9.2, nil, v1alpha1.PhaseDegraded, "the added API server did not help: 9.2 requests per second are queued or rejected with 429, compared with 10.0 before"},
 		"it is too early to tell":           {14 * time.Minute, 8, 8, nil, v1alpha1.PhaseEffective, ""},
 		"nobody knows yet":                  {time.Hour, 8, 8, []func(*model.Observed){silent}, v1alpha1.PhaseEffective, ""},
-		"nobody has known for a day":        {25 * time.Hour, 8, 8, []func(*model.Observed){silent}, v1alpha1.PhaseVerified, "every pod is ready"},
-		"a pod that leaves has not to tell": {15 * time.Minute, 8, 0, []func(*model.Observed){silent, func(o *model.Observed) { o.Pods[1].Terminating = true }}, v1alpha1.PhaseVerified, "every pod is ready"},
+		"nobody has known for a day":        {25 * time.Hour, 8, 8, []func(*model.Observed){silent}, v1alpha1.PhaseVerified, "all pods are ready"},
+		"a pod that leaves has not to tell": {15 * time.Minute, 8, 0, []func(*model.Observed){silent, func(o *model.Observed) { o.Pods[1].Terminating = true }}, v1alpha1.PhaseVerified, "all pods are ready"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, _ := third(tc.ago, tc.before, tc.now, tc.changes...)
@@ -119,12 +119,12 @@ func TestNumberStandsWhateverPodsGet(t *testing.T) {
 		phase  v1alpha1.RecordPhase
 		says   string
 	}{
-		"it is there":                              {func(*model.Observed) {}, v1alpha1.PhaseEffective, "all its containers run with it"},
-		"one is missing":                           {func(o *model.Observed) { o.Pods = o.Pods[:2] }, v1alpha1.PhaseApplied, "it has 2 of 3 pods"},
-		"one has still to go":                      {func(o *model.Observed) { o.Pods = append(o.Pods, o.Pods[0]) }, v1alpha1.PhaseApplied, "it has 4 pods, and is to keep 3"},
-		"each has got more":                        {larger, v1alpha1.PhaseEffective, "all its containers run with it"},
-		"there are to be more":                     {func(o *model.Observed) { o.Size.Replicas = 4 }, v1alpha1.PhaseSuperseded, "another size was decided before this one took effect"},
-		"nobody decides about the number any more": {func(o *model.Observed) { o.Size.Replicas = 0 }, v1alpha1.PhaseEffective, "all its containers run with it"},
+		"it is there":                              {func(*model.Observed) {}, v1alpha1.PhaseEffective, "all pods are running with the new size"},
+		"one is missing":                           {func(o *model.Observed) { o.Pods = o.Pods[:2] }, v1alpha1.PhaseApplied, "only 2 of 3 pods exist"},
+		"one has still to go":                      {func(o *model.Observed) { o.Pods = append(o.Pods, o.Pods[0]) }, v1alpha1.PhaseApplied, "4 pods exist; waiting for the scale-down to 3"},
+		"each has got more":                        {larger, v1alpha1.PhaseEffective, "all pods are running with the new size"},
+		"there are to be more":                     {func(o *model.Observed) { o.Size.Replicas = 4 }, v1alpha1.PhaseSuperseded, "a newer decision replaced this one before it took effect"},
+		"nobody decides about the number any more": {func(o *model.Observed) { o.Size.Replicas = 0 }, v1alpha1.PhaseEffective, "all pods are running with the new size"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			o, p := crowd(8)
@@ -159,9 +159,9 @@ func TestAddedServerIsAwaitedWhateverPodsGetSince(t *testing.T) {
 		phase  v1alpha1.RecordPhase
 		says   string
 	}{
-		{false, time.Minute, v1alpha1.PhaseApplied, "no node takes c: 0/2 nodes"},
-		{true, time.Minute, v1alpha1.PhaseEffective, "all its pods run, with a size that was decided since"},
-		{true, 15 * time.Minute, v1alpha1.PhaseDegraded, "it has not helped: 8.0 requests"},
+		{false, time.Minute, v1alpha1.PhaseApplied, "c is unschedulable: 0/2 nodes"},
+		{true, time.Minute, v1alpha1.PhaseEffective, "all pods are running, with the size from a later decision"},
+		{true, 15 * time.Minute, v1alpha1.PhaseDegraded, "the added API server did not help: 8.0 requests"},
 	} {
 		c := &o.Pods[2]
 		if c.Placed, c.Running, c.Pending, c.Says = step.placed, step.placed, "Unschedulable", "0/2 nodes"; step.placed {

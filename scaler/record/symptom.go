@@ -27,7 +27,7 @@ func (f *follower) symptoms(check string) (all []string) {
 	all = append(all, f.otherKill()...)
 	if propose := remeasure[f.spec.Source]; propose != nil && !f.addsPod() {
 		if still := propose(f.o, f.p); still.Value > 0 {
-			all = append(all, "it still needs more: "+still.Says)
+			all = append(all, "the component still needs more: "+still.Says)
 		}
 	}
 	return all
@@ -46,7 +46,7 @@ func (f *follower) otherKill() []string {
 // curedByAnother keeps a scale-up that failed its early check from taking the credit for a later one.
 func (f *follower) curedByAnother() []string {
 	if len(f.status.Outcomes) > 0 && !f.status.Outcomes[0].Good && f.o.Grown.After(f.status.Outcomes[0].At.Time) && !f.addsPod() {
-		return []string{"it failed its early check, and another scale-up followed"}
+		return []string{"the early check failed, and another scale-up followed"}
 	}
 	return nil
 }

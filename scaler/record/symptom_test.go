@@ -36,14 +36,14 @@ func TestScaleUpIsVerifiedOnlyIfTheSymptomEnded(t *testing.T) {
 		phase   v1alpha1.RecordPhase
 		message string
 	}{
-		"CPU usage fell":            {[]func(*past){cpu, uses(1, 100)}, v1alpha1.PhaseVerified, "every pod is ready"},
-		"CPU usage is still high":   {[]func(*past){cpu, uses(900, 100)}, v1alpha1.PhaseDegraded, "it still needs more"},
+		"CPU usage fell":            {[]func(*past){cpu, uses(1, 100)}, v1alpha1.PhaseVerified, "all pods are ready"},
+		"CPU usage is still high":   {[]func(*past){cpu, uses(900, 100)}, v1alpha1.PhaseDegraded, "the component still needs more"},
 		"usage is unknown":          {[]func(*past){cpu, func(h *past) { h.o.Metrics = "no answer" }}, v1alpha1.PhaseEffective, ""},
 		"more CPU, then an exit":    {[]func(*past){cpu, uses(1, 100), exit}, v1alpha1.PhaseDegraded, "was terminated while using 767Mi"},
-		"more memory, then an exit": {[]func(*past){exit}, v1alpha1.PhaseEscalated, "it was not enough"},
+		"more memory, then an exit": {[]func(*past){exit}, v1alpha1.PhaseEscalated, "the scale-up was insufficient"},
 		"still thrashing":           {[]func(*past){thrashing}, v1alpha1.PhaseDegraded, "is thrashing"},
 		"the probe still fails": {
-			[]func(*past){func(h *past) { h.o.Probe = model.Probe{Failing: true, Says: "timeout"} }}, v1alpha1.PhaseDegraded, "probe fails: timeout",
+			[]func(*past){func(h *past) { h.o.Probe = model.Probe{Failing: true, Says: "timeout"} }}, v1alpha1.PhaseDegraded, "API probe is failing: timeout",
 		},
 		"a later rescue ended it": {
 			[]func(*past){func(h *past) { h.o.Size, h.o.Grown = memory(768, 1536), noon.Add(time.Minute) }}, v1alpha1.PhaseSuperseded, "raised again, to 1536Mi",

@@ -49,9 +49,9 @@ status:
   mode: {up: Auto, down: DryRun}
   probe: {state: Answers, since: "{{.LastWeek}}"}
   conditions:
-  - {type: Ready, status: "True", reason: Watching, message: 4 components, lastTransitionTime: "{{.LastWeek}}", observedGeneration: 1}
-  - {type: NodesFit, status: "True", reason: Fit, message: every pod has a node with room for its size, lastTransitionTime: "{{.LastWeek}}", observedGeneration: 1}
-  - {type: UsageKnown, status: "True", reason: Known, message: the metrics API tells what is used, lastTransitionTime: "{{.LastWeek}}", observedGeneration: 1}
+  - {type: Ready, status: "True", reason: Watching, message: managing 4 components, lastTransitionTime: "{{.LastWeek}}", observedGeneration: 1}
+  - {type: NodesFit, status: "True", reason: Fit, message: the nodes have capacity for all pods, lastTransitionTime: "{{.LastWeek}}", observedGeneration: 1}
+  - {type: UsageKnown, status: "True", reason: Known, message: usage metrics are available, lastTransitionTime: "{{.LastWeek}}", observedGeneration: 1}
   components:
 {{- range .Components}}
   - name: {{.Name}}
@@ -179,7 +179,7 @@ spec:
   targetUID: $(TenantCluster)
   component: {{$c.Name}}
   decision: Up
-  reason: "memory 128Mi -> {{$c.Limit}}: killed at a memory limit of 128Mi"
+  reason: "memory 128Mi -> {{$c.Limit}}: OOM-killed at a memory limit of 128Mi"
   source: oom
   signalAt: "{{$.LastWeekMicro}}"
   seenAt: "{{$.LastWeekMicro}}"
@@ -188,7 +188,7 @@ spec:
   to: {requests: {cpu: {{$c.CPU}}, memory: {{$c.Memory}}}, limits: {memory: {{$c.Limit}}}}
   kills: [{pod: {{$c.Pod}}, container: "containerd://0123456789abcdef0123456789abcdef", time: "{{$.LastWeek}}", limit: 134217728}]
   evidence:
-  - {source: oom, pod: {{$c.Pod}}, at: "{{$.LastWeek}}", says: "killed at a memory limit of 128Mi"}
+  - {source: oom, pod: {{$c.Pod}}, at: "{{$.LastWeek}}", says: "OOM-killed at a memory limit of 128Mi"}
   - {source: utilization, pod: {{$c.Pod}}, at: "{{$.LastWeek}}", says: "uses 20m of CPU and 120Mi of memory (64 samples)"}
   - {source: profile, at: "{{$.LastWeek}}", says: "recommends 120Mi of memory: the peak of three days and a fifth more"}
   proposals: [{estimator: oom, resource: memory, value: {{$c.Limit}}, says: "half as much again after the first kill"}, {estimator: memory-profile, resource: memory, value: {{$c.Limit}}, says: "it needs no less"}]

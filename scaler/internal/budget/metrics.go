@@ -13,11 +13,13 @@ const wholeFleet = "*"
 var (
 	candidatesGauge = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "metapilot_scaler_fleet_candidates",
-		Help: "Components that could be smaller, by whether their turn has come.",
+		Help: "Components in the scale-down queue, by state: open (may scale down now), waiting, or stopped " +
+			"(scale-down is suspended).",
 	}, []string{"group", "state"})
 	suspendedGauge = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "metapilot_scaler_fleet_downs_stopped",
-		Help: "1 where nothing shrinks because too much of it was taken back; the group of the whole fleet is *.",
+		Help: "1 if scale-down is suspended because rollbacks exceeded their budget. The group * stands for " +
+			"the whole fleet.",
 	}, []string{"group"})
 )
 

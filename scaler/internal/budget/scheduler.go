@@ -110,9 +110,9 @@ func (s *Scheduler) Start(ctx context.Context) error {
 
 func (s *Scheduler) publish(ctx context.Context, admitted []fleet.Key, suspensions []fleet.Stop) {
 	for _, stop := range suspensions {
-		ctrl.Log.WithName("fleet").Info("Steps down are stopped", "about", stop.About(), "until", stop.Until, "reason", stop.Says)
+		ctrl.Log.WithName("fleet").Info("Scale-down suspended", "scope", stop.About(), "until", stop.Until, "reason", stop.Says)
 		s.recorder.Eventf(s.tracker.eventSubject(stop), nil, corev1.EventTypeWarning, "DownsStopped", "Scale",
-			"%s, until %s", stop.Says, stop.Until.UTC().Format("2006-01-02 15:04"))
+			"%s, until %s", stop.Says, stop.Until.UTC().Format("2006-01-02 15:04 MST"))
 	}
 	for _, key := range admitted {
 		cs := &v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}

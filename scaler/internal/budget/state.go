@@ -100,7 +100,7 @@ func (t *Tracker) each(confirmed map[types.NamespacedName]entry, visit func(entr
 // nothing that changes over time: thousands of tenants may wait for days, and each would rewrite its status.
 func (t *Tracker) replicaBlocked(group string, now time.Time) string {
 	if !t.scheduled {
-		return "it is not known yet how many API servers were added in the fleet"
+		return "the fleet's budget for added API servers is still being loaded"
 	}
 	exhausted := func(b fleet.Budget, wholeFleet bool) bool {
 		added := 0
@@ -115,11 +115,13 @@ func (t *Tracker) replicaBlocked(group string, now time.Time) string {
 		return replicaBudgetMessage("the fleet", b)
 	}
 	if budgets, grouped := t.policy.Of(group); grouped && exhausted(budgets.Servers, false) {
-		return replicaBudgetMessage("its group "+group, budgets.Servers)
+		return replicaBudgetMessage("group "+group, budgets.Servers)
 	}
 	return ""
 }
 
 func replicaBudgetMessage(scope string, b fleet.Budget) string {
-	return fmt.Sprintf("replicas.min asks for another API server, and %s may have %d more within %s", scope, b.Count, b.Within)
+	return fmt.Sprintf("replicas.min requires another API server, but %s has used its budget of %d added API servers "+
+		"per %s (servers in spec.fleet)",
+		scope, b.Count, model.ShortDuration(b.Within))
 }

@@ -143,7 +143,8 @@ func TestEachGroupHasItsOwnReplicaBudget(t *testing.T) {
 	if !a.plan.Acts() || b.plan.Acts() || !c.plan.Acts() {
 		t.Errorf("a gets a replica: %t, b: %t, c: %t", a.plan.Acts(), b.plan.Acts(), c.plan.Acts())
 	}
-	if want := "replicas.min asks for another API server, and its group prod may have 1 more within 10m0s"; b.plan.Reason != want {
+	if want := "replicas.min requires another API server, but group prod has used its budget of 1 added API servers " +
+		"per 10m (servers in spec.fleet)"; b.plan.Reason != want {
 		t.Errorf("the reason of b is %q, want %q", b.plan.Reason, want)
 	}
 	tracker.setRecord(a.record(v1alpha1.PhaseFailed), noon)

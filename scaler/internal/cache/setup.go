@@ -100,7 +100,8 @@ func syncCheck(informers ctrlcache.Informers) func(*http.Request) error {
 		ctx, cancel := context.WithTimeout(request.Context(), readinessTimeout)
 		defer cancel()
 		if !informers.WaitForCacheSync(ctx) {
-			return errors.New("the fleet is not read yet; if that lasts, the log names the kind that cannot be listed")
+			return errors.New("the cache has not synced yet; if this persists, the log shows which resource " +
+				"cannot be listed")
 		}
 		return nil
 	}

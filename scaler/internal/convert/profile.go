@@ -17,7 +17,8 @@ const PeakWindow = "168h"
 func ProfileFromAPI(p *v1alpha1.WorkloadProfile, container string) model.Profile {
 	i := slices.IndexFunc(p.Status.Containers, func(c v1alpha1.ContainerProfile) bool { return c.Name == container })
 	if i < 0 {
-		return model.Profile{Unknown: fmt.Sprintf("WorkloadProfile %s says nothing of container %s yet", p.Name, container)}
+		return model.Profile{Unknown: fmt.Sprintf("WorkloadProfile %s has no recommendation for "+
+			"container %s yet", p.Name, container)}
 	}
 	c := &p.Status.Containers[i]
 	return model.Profile{

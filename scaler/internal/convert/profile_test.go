@@ -48,7 +48,8 @@ func TestProfileFromAPI(t *testing.T) {
 	if got := ProfileFromAPI(etcdProfile(), "etcd"); !reflect.DeepEqual(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)
 	}
-	if got := ProfileFromAPI(etcdProfile(), "other"); got.Unknown != "WorkloadProfile etcd says nothing of container other yet" {
+	if got := ProfileFromAPI(etcdProfile(), "other"); got.Unknown != "WorkloadProfile etcd has no recommendation for "+
+		"container other yet" {
 		t.Errorf("unknown container: %+v", got)
 	}
 }

@@ -133,7 +133,7 @@ func ScaleFromAPI(s *v1alpha1.ClusterScale) model.Scale {
 func ProbeToAPI(p *model.Probe) *v1alpha1.ProbeStatus {
 	switch {
 	case !p.Asked:
-		return &v1alpha1.ProbeStatus{State: v1alpha1.ProbeOff, Says: "probes are off (--probe-period 0)"}
+		return &v1alpha1.ProbeStatus{State: v1alpha1.ProbeOff, Says: "API probes are disabled (--probe-period 0)"}
 	case p.Unknown != "":
 		return &v1alpha1.ProbeStatus{State: v1alpha1.ProbeUnknown, Says: p.Unknown}
 	case p.Failing:

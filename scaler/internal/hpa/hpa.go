@@ -51,7 +51,7 @@ func Describe(a model.Autoscalers) string {
 		parts = append(parts, fmt.Sprintf(text, a.CPU, "CPU"))
 	}
 	if a.Memory != "" {
-		parts = append(parts, fmt.Sprintf(text, a.Memory, "memory")+" except by a rescue")
+		parts = append(parts, fmt.Sprintf(text, a.Memory, "memory")+" except by an emergency scale-up")
 	}
 	return strings.Join(parts, "; ")
 }

@@ -37,7 +37,8 @@ func (p Profiles) List(ctx context.Context, namespace string) ([]v1alpha1.Worklo
 // Select returns the profile of a workload's container from the result of List.
 func (p Profiles) Select(profiles []v1alpha1.WorkloadProfile, kind, name, container string) model.Profile {
 	if !p.installed {
-		return model.Profile{Unknown: "the kind WorkloadProfile was not installed when the cluster-scaler started"}
+		return model.Profile{Unknown: "the WorkloadProfile CRD was not installed when the cluster-scaler started; " +
+			"install it and restart the cluster-scaler"}
 	}
 	var found []*v1alpha1.WorkloadProfile
 	for i := range profiles {
@@ -47,12 +48,12 @@ func (p Profiles) Select(profiles []v1alpha1.WorkloadProfile, kind, name, contai
 	}
 	switch len(found) {
 	case 0:
-		return model.Profile{Unknown: fmt.Sprintf("there is no WorkloadProfile of %s %s", kind, name)}
+		return model.Profile{Unknown: fmt.Sprintf("no WorkloadProfile exists for %s %s", kind, name)}
 	case 1:
 		return convert.ProfileFromAPI(found[0], container)
 	default:
 		slices.SortFunc(found, func(a, b *v1alpha1.WorkloadProfile) int { return strings.Compare(a.Name, b.Name) })
-		return model.Profile{Unknown: fmt.Sprintf("WorkloadProfiles %s and %s are both about %s %s: delete one",
+		return model.Profile{Unknown: fmt.Sprintf("WorkloadProfiles %s and %s both target %s %s; delete one of them",
 			found[0].Name, found[1].Name, kind, name)}
 	}
 }

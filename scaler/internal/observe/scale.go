@@ -24,9 +24,9 @@ func clusterScale(stored *v1alpha1.ClusterScale, all []Observation, now time.Tim
 		scale.At = now
 		return scale
 	case stored == nil:
-		return model.Scale{Unknown: "its API servers have not told yet what they store"}
+		return model.Scale{Unknown: "no object counts have been scraped from the API servers yet"}
 	case now.Sub(previous.At) > scaleExpiry:
-		return model.Scale{Unknown: "its API servers have not told for a day what they store"}
+		return model.Scale{Unknown: "no object counts have been scraped from the API servers for 24h"}
 	}
 	return previous
 }

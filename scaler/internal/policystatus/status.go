@@ -47,13 +47,13 @@ func (r *Reconciler) withStatus(p *v1alpha1.ScalingPolicy, finding *policy.Findi
 func readyMessage(p *v1alpha1.ScalingPolicy, selected int) string {
 	switch {
 	case selected == 0 && p.Spec.Selector != nil:
-		return "its selector matches no ClusterScaler's labels: it says nothing to anybody yet"
+		return "the selector matches no ClusterScaler, so the policy has no effect yet"
 	case selected == 0:
-		return "there is no ClusterScaler that it could reach yet"
+		return "no ClusterScaler is in the scope of this policy yet"
 	case selected == 1:
-		return "it reaches 1 ClusterScaler"
+		return "applies to 1 ClusterScaler"
 	}
-	return fmt.Sprintf("it reaches %d ClusterScalers", selected)
+	return fmt.Sprintf("applies to %d ClusterScalers", selected)
 }
 
 // problem returns what a user has to fix in the policy. The reason is empty if there is nothing.
@@ -81,6 +81,6 @@ func unknownComponentMessage(finding *policy.Finding) string {
 	if len(known) > maxComponentNames {
 		known = slices.Concat(known[:maxComponentNames], []string{"others"})
 	}
-	return fmt.Sprintf("spec.components names %q, which no ClusterScaler that it reaches has: write one of %s",
+	return fmt.Sprintf("spec.components refers to %q, which no selected ClusterScaler has; use one of: %s",
 		strings.Join(finding.Unknown, ", "), strings.Join(known, ", "))
 }

@@ -31,11 +31,12 @@ var resources = [...]model.Resource{model.CPU, model.Memory}
 var (
 	fitError = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "metapilot_scaler_fit_error_percent",
-		Help: "How wrong the model of need by a cluster's scale is at most for nine of ten tenants that it has not seen.",
+		Help: "90th percentile of the error, in percent, of the model that estimates a component's size from cluster " +
+			"scale, measured on tenants that it was not trained on.",
 	}, []string{"component", "resource"})
 	fitTenants = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "metapilot_scaler_fit_tenants",
-		Help: "Tenants that the model of need by a cluster's scale rests on.",
+		Help: "Number of tenants used to train the model that estimates a component's size from cluster scale.",
 	}, []string{"component", "resource"})
 )
 
@@ -88,7 +89,7 @@ func (e *Estimator) Start(ctx context.Context) error {
 	defer ticker.Stop()
 	for {
 		if err := e.train(ctx); err != nil {
-			ctrl.LoggerFrom(ctx).Error(err, "Reading the fleet's scales and profiles failed; the model of before holds")
+			ctrl.LoggerFrom(ctx).Error(err, "Failed to train the size model; keeping the previous one")
 		}
 		select {
 		case <-ctx.Done():

@@ -62,10 +62,11 @@ func (c *Component) message() string {
 func (c *Component) whyNotSmaller() string {
 	why := c.Plan.Smaller
 	if n := c.Observation.UnmanagedReplicas; n > 0 {
-		why += fmt.Sprintf("; replicas: %d were decided, and stay now that the policy has no replicas: remove spec.sizing.apiServer.replicas of the TenantCluster for as many as spec.replicas asks for", n)
+		why += fmt.Sprintf("; replicas: the count stays at %d because replica autoscaling is no longer configured; "+
+			"remove spec.sizing.apiServer.replicas from the TenantCluster to return to spec.replicas", n)
 	}
 	if c.Plan.DryRun && c.Plan.Decision == model.Down {
-		return "the mode is DryRun: " + why
+		return "dry run: " + why
 	}
 	return why
 }

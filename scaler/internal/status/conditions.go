@@ -46,7 +46,14 @@ func buildConditions(in *Input) []metav1.Condition {
 	if c, found := abnormalCondition(in); found {
 		return append(all, c, conditions.IsNot(v1alpha1.ReadyCondition, c.Reason, c.Message))
 	}
-	return append(all, conditions.Is(v1alpha1.ReadyCondition, reasonWatching, fmt.Sprintf("%d components", len(in.Components))))
+	return append(all, conditions.Is(v1alpha1.ReadyCondition, reasonWatching, readyMessage(len(in.Components))))
+}
+
+func readyMessage(components int) string {
+	if components == 1 {
+		return "managing 1 component"
+	}
+	return fmt.Sprintf("managing %d components", components)
 }
 
 // abnormalCondition returns the most important reason why the ClusterScaler is Stalled or Reconciling. A change that a
@@ -69,7 +76,7 @@ func abnormalCondition(in *Input) (c metav1.Condition, found bool) {
 		return reconciling(reasonActFailed, in.ActErr.Error())
 	}
 	if len(in.Components) == 0 {
-		return reconciling(reasonSizesUnknown, "the master-operator has not told the target's sizes yet")
+		return reconciling(reasonSizesUnknown, "waiting for the master-operator to report the sizes of the TenantCluster")
 	}
 	if message := foreignWriter(in.Components); message != "" {
 		return stalled(reasonForeignWriter, message)
@@ -106,10 +113,15 @@ func foreignWriter(components []Component) string {
 		switch o := c.State; {
 		case o.Foreign == "" || c.Plan.Acts():
 		case !o.Yields.IsZero():
-			return fmt.Sprintf("%s: %s has set another size, so only rescues and overrides change it until %s: remove the container's resources from what %[2]s applies, and the decided size is restored",
+			return fmt.Sprintf("%s: %s overwrote the autoscaled size, so only emergency scale-ups and overrides are "+
+				"applied until %s; remove the container's resources from the manifest that %[2]s applies to restore "+
+				"the autoscaled size",
 				o.Component, o.Foreign, o.Yields.UTC().Format(time.RFC3339))
 		default:
-			return fmt.Sprintf("%s: %s writes its size, so that nothing would be changed", o.Component, o.Foreign)
+			return fmt.Sprintf("%s: field manager %s owns this component's spec.sizing, which disables its "+
+				"autoscaling, including OOM recovery; remove the component from spec.sizing of the TenantCluster, "+
+				"and use spec.overrides to set a minimum size",
+				o.Component, o.Foreign)
 		}
 	}
 	return ""
@@ -137,13 +149,14 @@ func usageKnown(components []Component) metav1.Condition {
 		hasPods = true
 		if c.State.Metrics != "" {
 			return conditions.IsNot(v1alpha1.UsageKnownCondition, reasonNoReading,
-				c.State.Component+": "+c.State.Metrics+"; until then only OOM kills make anything grow")
+				c.State.Component+": "+c.State.Metrics+"; usage-based scaling is paused, but OOM kills still "+
+					"trigger scale-ups")
 		}
 	}
 	if !hasPods {
-		return conditions.Is(v1alpha1.UsageKnownCondition, reasonNothingRuns, "there is no pod that could use anything")
+		return conditions.Is(v1alpha1.UsageKnownCondition, reasonNothingRuns, "the target has no pods")
 	}
-	return conditions.Is(v1alpha1.UsageKnownCondition, reasonKnown, "the metrics API tells what is used")
+	return conditions.Is(v1alpha1.UsageKnownCondition, reasonKnown, "usage metrics are available")
 }
 
 // nodesFit is true if the nodes have capacity for every current and every desired size.
@@ -156,9 +169,9 @@ func nodesFit(components []Component) metav1.Condition {
 	}
 	if len(shortages) > 0 {
 		return conditions.IsNot(v1alpha1.NodesFitCondition, reasonNoNodeFits,
-			strings.Join(shortages, "; ")+"; add a node with that much room")
+			strings.Join(shortages, "; ")+"; add a node with enough free capacity")
 	}
-	return conditions.Is(v1alpha1.NodesFitCondition, reasonFit, "every pod has a node with room for its size")
+	return conditions.Is(v1alpha1.NodesFitCondition, reasonFit, "the nodes have capacity for all pods")
 }
 
 func capacityShortage(c *Component) string {
@@ -166,20 +179,20 @@ func capacityShortage(c *Component) string {
 	for i := range o.Pods {
 		switch pod := &o.Pods[i]; {
 		case pod.Pending == corev1.PodReasonUnschedulable:
-			return fmt.Sprintf("%s: no node takes %s with requests of %s (%s)",
+			return fmt.Sprintf("%s: pod %s is unschedulable with requests of %s (%s)",
 				o.Component, pod.Name, formatRequests(pod.Size), pod.Says)
 		case pod.Refused: // by admission, which Stalled reports
 		case pod.Pending == corev1.PodReasonInfeasible, pod.Pending == corev1.PodReasonDeferred:
-			return fmt.Sprintf("%s: %s has no room for requests of %s for %s",
+			return fmt.Sprintf("%s: node %s has too little free capacity for requests of %s for pod %s",
 				o.Component, pod.Node, formatRequests(o.Size), pod.Name)
 		}
 	}
 	if verdict := c.Plan.Held; verdict != nil && verdict.Guard == nodeCapacityGuard {
-		return fmt.Sprintf("%s: %s, and requests of %s are wanted", o.Component, verdict.Says, formatRequests(c.Plan.Wants))
+		return fmt.Sprintf("%s: %s; the desired requests are %s", o.Component, verdict.Says, formatRequests(c.Plan.Wants))
 	}
 	return ""
 }
 
 func formatRequests(s model.Size) string {
-	return model.Short(model.CPU, s.Requests.CPU) + " and " + model.Short(model.Memory, s.Requests.Memory)
+	return model.Short(model.CPU, s.Requests.CPU) + " CPU and " + model.Short(model.Memory, s.Requests.Memory) + " memory"
 }

@@ -27,7 +27,8 @@ const (
 
 var skippedUpdates = prometheus.NewCounter(prometheus.CounterOpts{
 	Name: "metapilot_scaler_words_late_total",
-	Help: "Looks that left a status as it was, because only its words were new and those of too many others were, too.",
+	Help: "ClusterScaler status updates skipped by the rate limit (5/s, burst 200) because only informational " +
+		"fields changed.",
 })
 
 func init() { metrics.Registry.MustRegister(skippedUpdates) }

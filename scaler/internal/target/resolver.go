@@ -56,7 +56,8 @@ func (r *Resolver) Resolve(ctx context.Context, cs *v1alpha1.ClusterScaler) (*Ta
 func (r *Resolver) find(ctx context.Context, cs *v1alpha1.ClusterScaler, now time.Time) (*Target, error) {
 	for _, other := range r.index.Competitors(cs) {
 		if other.DeletionTimestamp.IsZero() && Older(other, cs) { // both would react to the same OOM kill
-			message := fmt.Sprintf("ClusterScaler %s looks after %s already: delete one of the two, or take it out of one",
+			message := fmt.Sprintf("ClusterScaler %s already manages %s; delete one of the two ClusterScalers or "+
+				"remove the target from one",
 				other.Name, sharedTarget(cs, other))
 			return &Target{Fault: Fault{ReasonTargetTaken, message}}, nil
 		}
@@ -87,7 +88,7 @@ func (r *Resolver) listPolicies(ctx context.Context, namespace string) ([]v1alph
 // they are ignored.
 func unknownComponent(cs *v1alpha1.ClusterScaler, known []string, now time.Time) Fault {
 	fault := func(field, name string) Fault {
-		return Fault{ReasonUnknownComponent, fmt.Sprintf("%s names %q, which the target has not: write one of %s",
+		return Fault{ReasonUnknownComponent, fmt.Sprintf("%s refers to unknown component %q; use one of: %s",
 			field, name, strings.Join(known, ", "))}
 	}
 	for _, c := range cs.Spec.Components {

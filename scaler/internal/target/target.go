@@ -90,7 +90,7 @@ func (c *Component) Restarting(now time.Time) bool {
 
 // LastOtherManager returns the field manager, other than the scaler, that wrote a plain workload last.
 func (c *Component) LastOtherManager() string {
-	name, last := "somebody", time.Time{}
+	name, last := "an unknown field manager", time.Time{}
 	for _, entry := range c.Workload.GetManagedFields() {
 		if !strings.HasPrefix(entry.Manager, actuator.Owner) && entry.Time != nil && entry.Time.After(last) {
 			name, last = entry.Manager, entry.Time.Time

@@ -25,7 +25,7 @@ func (r *Resolver) findTenant(ctx context.Context, cs *v1alpha1.ClusterScaler, n
 	switch {
 	case apierrors.IsNotFound(err):
 		t.Fault = Fault{ReasonTargetNotFound, fmt.Sprintf(
-			"there is no TenantCluster %s in namespace %s: create it, or name another one in spec.tenantCluster",
+			"TenantCluster %s not found in namespace %s; create it or set spec.tenantCluster",
 			key.Name, key.Namespace)}
 		return t, nil
 	case err != nil:
@@ -36,7 +36,7 @@ func (r *Resolver) findTenant(ctx context.Context, cs *v1alpha1.ClusterScaler, n
 	}
 	t.Fault = unknownComponent(cs, Components, now)
 	if !t.Tenant.DeletionTimestamp.IsZero() {
-		t.Immutable = "the TenantCluster is being removed"
+		t.Immutable = "the TenantCluster is being deleted"
 	}
 	t.Components, err = r.tenantComponents(ctx, t.Tenant)
 	return t, err

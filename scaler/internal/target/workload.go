@@ -36,7 +36,8 @@ func (r *Resolver) findWorkloads(ctx context.Context, cs *v1alpha1.ClusterScaler
 			return nil, err
 		case c.Container == "":
 			t.Fault = Fault{ReasonContainerNotFound, fmt.Sprintf(
-				"%s %s has no container %q: write one that it has in spec.workloads; of init containers, only native sidecars are scaled",
+				"%s %s has no container %q; set the container in spec.workloads to one of its containers or "+
+					"native sidecars",
 				ref.Kind, ref.Name, ref.Container)}
 		default:
 			t.Components = append(t.Components, c)
@@ -58,12 +59,13 @@ func (r *Resolver) explainMissing(ctx context.Context, namespace string, ref v1a
 	for i := range pods.Items {
 		if l := pods.Items[i].Labels; l[v1alpha1.FleetLabel] != "" {
 			return Fault{ReasonTargetOfTenant, fmt.Sprintf(
-				"%s %s belongs to TenantCluster %s in namespace %s: create a ClusterScaler there that names it in spec.tenantCluster, and take it out of spec.workloads",
+				"%s %s belongs to TenantCluster %s in namespace %s; remove it from spec.workloads and create a "+
+					"ClusterScaler in that namespace with spec.tenantCluster",
 				ref.Kind, ref.Name, l[v1alpha1.TenantLabel], l[v1alpha1.FleetLabel])}, nil
 		}
 	}
 	return Fault{ReasonTargetNotFound, fmt.Sprintf(
-		"there is no %s %s in namespace %s: create it, or take it out of spec.workloads",
+		"%s %s not found in namespace %s; create it or remove it from spec.workloads",
 		ref.Kind, ref.Name, namespace)}, nil
 }
 

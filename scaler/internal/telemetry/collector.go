@@ -18,10 +18,10 @@ const (
 
 var (
 	blockedDesc = prometheus.NewDesc("metapilot_scaler_held",
-		"Growth that a guard holds now.",
+		"1 for each component whose scale-up is currently blocked by a guard.",
 		[]string{"namespace", "name", "component", "guard"}, nil)
 	causesDesc = prometheus.NewDesc("metapilot_scaler_causes",
-		"Causes of trouble that are seen now.",
+		"1 for each cause of degradation that is currently diagnosed for a component.",
 		[]string{"namespace", "name", "component", "cause"}, nil)
 )
 

@@ -12,19 +12,20 @@ import (
 var (
 	decisions = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "metapilot_scaler_decisions_total",
-		Help: "Decisions that were written down.",
+		Help: "Scaling decisions that were recorded as a ScalingRecord, including dry runs and blocked changes.",
 	}, []string{"component", "decision", "dry_run"})
 	blockedChanges = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "metapilot_scaler_holds_total",
-		Help: "Changes that a guard held, when that was news.",
+		Help: "Changes blocked by a guard, counted once per ScalingRecord. Blocked scale-downs are not recorded.",
 	}, []string{"component", "guard"})
 	oomKills = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "metapilot_scaler_oom_kills_total",
-		Help: "OOM kills that were seen.",
+		Help: "OOM kills of managed containers.",
 	}, []string{"component"})
 	reactionTime = prometheus.NewHistogramVec(prometheus.HistogramOpts{
-		Name:    "metapilot_scaler_reaction_seconds",
-		Help:    "Time from what a source saw to the decision and to its effect; of OOM kills it is known to the second.",
+		Name: "metapilot_scaler_reaction_seconds",
+		Help: "Latency from a signal until the decision (until=decision) or until all pods have the new size " +
+			"(until=effect). OOM kill times have a resolution of one second.",
 		Buckets: []float64{0.25, 0.5, 1, 1.5, 2, 3, 4, 6, 10, 30, 120},
 	}, []string{"source", "until"})
 )

@@ -133,7 +133,7 @@ func (r *Reporter) newCauses(s Subject, old, next *v1alpha1.ScaledComponent, now
 		if cause.Mends { // scaling resolves it
 			eventType = corev1.EventTypeNormal
 		}
-		r.emit(s, nil, eventType, cause.Type, "Scale", next.Name+": "+cause.Says+". What would help: "+cause.Helps)
+		r.emit(s, nil, eventType, cause.Type, "Scale", next.Name+": "+cause.Says+". Remedy: "+cause.Helps)
 	}
 }
 
