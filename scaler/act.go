@@ -54,7 +54,9 @@ func (r *Reconciler) act(ctx context.Context, cs *v1alpha1.ClusterScaler, e *eva
 
 // execute records a decision and then applies it. The record comes first and has a deterministic name, so no change goes
 // unrecorded, and a scaler that crashes in between continues with the same record.
-func (r *Reconciler) execute(ctx context.Context, cs *v1alpha1.ClusterScaler, t *target.Target, d *decision) (result, error) {
+func (r *Reconciler) execute(
+	ctx context.Context, cs *v1alpha1.ClusterScaler, t *target.Target, d *decision,
+) (result, error) {
 	var liveTenant actuator.Reading
 	if d.plan.Acts() && t.Tenant != nil {
 		liveTenant = r.tenantActuator().Read(ctx, t.TenantKey) // runs concurrently with Create
@@ -97,7 +99,8 @@ func (r *Reconciler) apply(ctx context.Context, t *target.Target, d *decision, l
 		}
 		return err
 	}
-	ctrl.LoggerFrom(ctx).Info("Applying size", "component", c.Name, "decision", d.plan.Decision, "reason", plan.Explain(&d.plan))
+	ctrl.LoggerFrom(ctx).Info("Applying size",
+		"component", c.Name, "decision", d.plan.Decision, "reason", plan.Explain(&d.plan))
 	generation, err := r.tenantActuator().Apply(ctx, liveTenant, c.Name, sizingChange(&d.plan, d.input.Now))
 	if err == nil {
 		r.writes.Record(t.Tenant.UID, generation)
@@ -133,11 +136,14 @@ func stateAfter(d *decision) model.Observed {
 
 // resizePods brings the pods of a plain workload to the size that the scaler gave its template. It also gives up the
 // field ownership that earlier releases took.
-func (r *Reconciler) resizePods(ctx context.Context, c *target.Component, state *model.Observed) (recheck time.Duration, err error) {
+func (r *Reconciler) resizePods(
+	ctx context.Context, c *target.Component, state *model.Observed,
+) (recheck time.Duration, err error) {
 	workloads := r.workloadActuator()
 	if observe.SizedByScaler(state) {
 		workloads.Rescue = model.IsRescue(state.Carried.Source)
-		recheck, err = workloads.Resize(ctx, c.Workload, c.Container, c.Pods, convert.ResourcesToAPI(state.Size), state.Carried.At)
+		size := convert.ResourcesToAPI(state.Size)
+		recheck, err = workloads.Resize(ctx, c.Workload, c.Container, c.Pods, size, state.Carried.At)
 	}
 	// A conflict is followed by another event, and a namespace may have revoked the permission.
 	releaseErr := workloads.ReleaseContainers(ctx, r.Live, c.Workload)

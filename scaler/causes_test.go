@@ -71,7 +71,7 @@ func tellsOfAFlood(t *testing.T, w *world) {
 func recordsAFlood(t *testing.T, w *world, said []v1alpha1.Cause) {
 	t.Helper()
 	r := w.awaitRecord(t, "flooded", "Hold", 1)
-	if c := r.Spec.Causes; len(c) != 2 || c[0].Says != said[0].Says || c[0].Helps == "" || !strings.Contains(strings.Join(c[0].Evidence, ""), "12.0 in a second are turned away (queue-full)") {
+	if c := r.Spec.Causes; len(c) != 2 || c[0].Says != said[0].Says || c[0].Helps == "" || !strings.Contains(strings.Join(c[0].Evidence, ""), "12.0/s rejected (queue-full)") {
 		t.Errorf("the record tells of the causes %+v", c)
 	}
 }

@@ -226,7 +226,7 @@ func growsByUsage(t *testing.T, w *world) {
 		t.Fatalf("within its cool-down it grew again:%s", words(all))
 	}
 	held := w.awaitHeld(t, "busy", "kube-apiserver", "cooldown")
-	if held.Wants.Requests.CPU.Cmp(*r.Spec.To.Requests.CPU) <= 0 || held.Until == nil || held.Reason != "the last scale-up was less than 5m ago (cooldown.up)" {
+	if held.Wants.Requests.CPU.Cmp(*r.Spec.To.Requests.CPU) <= 0 || held.Until == nil || held.Reason != "the last scale-up was less than 1m ago (cooldown.up)" {
 		t.Errorf("held is %+v", held)
 	}
 	w.looks(t, tc.apiServer, 2)

@@ -18,13 +18,22 @@ import (
 // This file exports the parts of the internal packages that other programs use. Packages below scaler/ import the
 // internal packages directly.
 
-// Fleet holds the API objects that determine the scale-down queue: its fields are Scalers, Tenants, Policies, and the
-// Records of the last 24 hours.
-type Fleet = budget.Objects
+// Fleet holds the API objects that determine the scale-down queue.
+type Fleet struct {
+	Scalers  []v1alpha1.ClusterScaler
+	Tenants  []v1alpha1.TenantCluster
+	Policies []v1alpha1.ScalingPolicy
+	Records  []v1alpha1.ScalingRecord // of the last 24 hours, the longest window of a budget
+}
 
-// Part holds the static properties of a component: Kind and Container of its workload, whether its pods form a Quorum,
-// whether they are Replaced when the size changes, and whether the process is Told its memory limit.
-type Part = target.Part
+// Part holds the static properties of a component, for tools that evaluate decisions outside the controller.
+type Part struct {
+	Kind      string // kind of the workload, which has the component's name
+	Container string // the scaled container; empty means the first one
+	Quorum    bool   // its pods form a quorum
+	Replaced  bool   // changing its size replaces its pods
+	Told      bool   // its memory limit is passed to the process at startup (GOMEMLIMIT)
+}
 
 // Components lists the components of a tenant in display order.
 var Components = target.Components
@@ -45,11 +54,13 @@ func HeldChanges(reader client.Reader, leads <-chan struct{}) prometheus.Collect
 func TenantOf(cs *v1alpha1.ClusterScaler) string { return target.TenantOf(cs) }
 
 // PartOf returns the static properties of one component of a ClusterScaler.
-func PartOf(cs *v1alpha1.ClusterScaler, component string) Part { return target.PartOf(cs, component) }
+func PartOf(cs *v1alpha1.ClusterScaler, component string) Part {
+	return Part(target.PartOf(cs, component))
+}
 
 // Older reports whether a was created before b, with the name as tie-breaker. Of two ClusterScalers with the same
 // target, the older one is active.
 func Older(a, b *v1alpha1.ClusterScaler) bool { return target.Older(a, b) }
 
 // Queue computes the scale-down queue as a cluster-scaler that has just started would.
-func Queue(now time.Time, f *Fleet) fleet.Schedule { return budget.Queue(now, f) }
+func Queue(now time.Time, f *Fleet) fleet.Schedule { return budget.Queue(now, (*budget.Objects)(f)) }

@@ -100,7 +100,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 }
 
 // evaluate resolves, observes and decides. It reads only from memory, so it is bound by CPU.
-func (r *Reconciler) evaluate(ctx context.Context, request reconcile.Request, cs *v1alpha1.ClusterScaler) (*evaluation, error) {
+func (r *Reconciler) evaluate(
+	ctx context.Context, request reconcile.Request, cs *v1alpha1.ClusterScaler,
+) (*evaluation, error) {
 	release := r.cpu.Acquire(request)
 	defer release()
 	t, err := r.targets.Resolve(ctx, cs)
@@ -143,7 +145,9 @@ func (r *Reconciler) followRecords(
 }
 
 // report writes the status, and emits events about what is new in it.
-func (r *Reconciler) report(ctx context.Context, cs *v1alpha1.ClusterScaler, e *evaluation, results []result, actErr error) error {
+func (r *Reconciler) report(
+	ctx context.Context, cs *v1alpha1.ClusterScaler, e *evaluation, results []result, actErr error,
+) error {
 	in := status.Input{Scaler: cs, Target: e.target, ActErr: actErr, Now: r.Clock.Now()}
 	for i := range e.decisions {
 		d := &e.decisions[i]

@@ -68,7 +68,8 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 
 	errs := []error{telemetry.AddIndex(ctx, m.GetFieldIndexer()), m.Add(sizes), m.Add(scheduler)}
 	for _, s := range r.Sources {
-		errs = append(errs, m.Add(manager.RunnableFunc(func(ctx context.Context) error { return s.Start(ctx, resync.Trigger) })))
+		start := func(ctx context.Context) error { return s.Start(ctx, resync.Trigger) }
+		errs = append(errs, m.Add(manager.RunnableFunc(start)))
 	}
 	if installed.ScalingPolicy {
 		errs = append(errs, policystatus.New(r.Client, index, r.Clock).SetupWithManager(m))
@@ -85,6 +86,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 func watches(m ctrl.Manager, mapper *enqueue.Mapper, installed cache.Installed) *builder.Builder {
 	mapTo, when := handler.EnqueueRequestsFromMapFunc, builder.WithPredicates
 	specChanged := predicate.GenerationChangedPredicate{}
+	hpaChanged := predicate.Funcs{UpdateFunc: hpa.Changed}
 	// ScalingPolicies select ClusterScalers by label.
 	scalerChanged := predicate.Or(specChanged, predicate.LabelChangedPredicate{}, predicates.ReconcileRequestedPredicate{})
 	b := ctrl.NewControllerManagedBy(m).Named("clusterscaler").
@@ -96,7 +98,7 @@ func watches(m ctrl.Manager, mapper *enqueue.Mapper, installed cache.Installed) 
 		Watches(&appsv1.StatefulSet{}, mapTo(mapper.ForWorkload)).
 		Watches(&corev1.ResourceQuota{}, mapTo(mapper.ForNamespace), when(admission.Changed)).
 		Watches(&corev1.LimitRange{}, mapTo(mapper.ForNamespace), when(admission.Changed)).
-		Watches(&autoscalingv2.HorizontalPodAutoscaler{}, mapTo(mapper.ForWorkload), when(predicate.Funcs{UpdateFunc: hpa.Changed})).
+		Watches(&autoscalingv2.HorizontalPodAutoscaler{}, mapTo(mapper.ForWorkload), when(hpaChanged)).
 		WithEventFilter(predicate.ResourceVersionChangedPredicate{}) // otherwise a relist reconciles every tenant
 	if installed.WorkloadProfile {
 		b.Watches(&v1alpha1.WorkloadProfile{}, mapTo(mapper.ForLabels), when(enqueue.ProfileChanged))

@@ -269,7 +269,7 @@ func showsSaved(t *testing.T, w *tellingWorld, newest *v1alpha1.FleetReport) {
 		mustBe(t, name, "FleetReport "+newest.Name, r.Kind+" "+r.Name)
 	}
 	_, err := reader.Saved(t.Context(), "default", "nobody")
-	mustBe(t, "what is not there", "there is no FleetReport nobody: kubectl get fleetreports -A lists all, and --saved latest shows the newest", fmt.Sprint(err))
+	mustBe(t, "what is not there", "FleetReport nobody not found; list them with kubectl get fleetreports -A, or use --saved latest", fmt.Sprint(err))
 }
 
 // readsWell: as kubectl shows them.

@@ -190,6 +190,10 @@ func TestEachRuleSaysWhatToDoInstead(t *testing.T) {
 			map[string]string{"scaler/record/record.go": "package record\n" + strings.Repeat("\n", 400)},
 			[]string{"scaler/record/record.go:1: file of 401 lines, over the budget of 400; split it by what its parts are about"},
 		},
+		"package below scaler imports the controller": {
+			map[string]string{"scaler/notify/news.go": source("notify", "~/scaler", "~/scaler/internal/target")},
+			[]string{"scaler/notify/news.go:2: scaler/notify imports the controller package scaler; import the package in scaler/internal that scaler/compat.go forwards to"},
+		},
 		"large root of scaler": {
 			map[string]string{
 				"scaler/a.go": "package scaler" + strings.Repeat("\n", 400),

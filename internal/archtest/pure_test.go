@@ -13,7 +13,7 @@ var pureRooms = []string{
 	"recommender/model", "recommender/estimator",
 	"scaler/model", "scaler/plan", "scaler/estimator", "scaler/cause", "scaler/fleet", "scaler/report", "scaler/sizetable", "scaler/fit", "scaler/replay", "scaler/policy", "scaler/record",
 	"scaler/internal/convert",
-	"kvass/assign", "gitops/report",
+	"kvass/assign", "gitops/report", "internal/render",
 	"internal/rollout", "internal/units",
 	"e2e/metacluster/supervisor/plan",
 }

@@ -28,7 +28,7 @@ func judge(t tree) []problem {
 	var all []problem
 	for _, rule := range []func(tree) []problem{
 		checkDirections, checkAPI, checkLinks, checkZones, checkPureImports, checkClock, checkNames,
-		checkFiles, checkReconcilers, checkFunctions, checkScalerSize,
+		checkFiles, checkReconcilers, checkFunctions, checkScalerSize, checkScalerImports,
 	} {
 		all = append(all, rule(t)...)
 	}
@@ -119,6 +119,20 @@ func detour(from, to string) string {
 		return "components meet in the API server, so read there what the other one writes, or move what both need to internal"
 	}
 	return "imports go cmd -> forecast -> components -> internal -> api, so move what both need to internal"
+}
+
+// checkScalerImports keeps the packages below scaler/ independent of the controller.
+func checkScalerImports(t tree) []problem {
+	var found []problem
+	for _, f := range t.production() {
+		for _, i := range f.imports {
+			if within(f.folder(), "scaler") && i.name == module+"/scaler" {
+				found = append(found, problem{f.path, i.line, f.folder() + " imports the controller package scaler",
+					"import the package in scaler/internal that scaler/compat.go forwards to"})
+			}
+		}
+	}
+	return found
 }
 
 // checkAPI keeps api light for those who import our types: every dependency of it becomes theirs. What its tests need does not.

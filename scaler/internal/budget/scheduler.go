@@ -44,9 +44,11 @@ func NewScheduler(
 	clock clock.PassiveClock, recorder events.EventRecorder,
 ) (*Scheduler, error) {
 	s := &Scheduler{tracker: t, clock: clock, recorder: recorder, admitted: make(chan event.GenericEvent)}
+	deleteScaler := func(cs *v1alpha1.ClusterScaler) { t.deleteScaler(cs, clock.Now()) }
+	deleteTenant := func(tc *v1alpha1.TenantCluster) { t.deleteTenant(tc, clock.Now()) }
 	handlers := map[client.Object]toolscache.ResourceEventHandler{
-		&v1alpha1.ClusterScaler{}: handlerFor(t.setScaler, func(cs *v1alpha1.ClusterScaler) { t.deleteScaler(cs, clock.Now()) }),
-		&v1alpha1.TenantCluster{}: handlerFor(t.setTenant, func(tc *v1alpha1.TenantCluster) { t.deleteTenant(tc, clock.Now()) }),
+		&v1alpha1.ClusterScaler{}: handlerFor(t.setScaler, deleteScaler),
+		&v1alpha1.TenantCluster{}: handlerFor(t.setTenant, deleteTenant),
 		// A record keeps counting after it has been deleted.
 		&v1alpha1.ScalingRecord{}: handlerFor(func(r *v1alpha1.ScalingRecord) { t.setRecord(r, clock.Now()) }, nil),
 	}

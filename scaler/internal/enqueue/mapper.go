@@ -60,7 +60,8 @@ func (m *Mapper) ForLabels(ctx context.Context, o client.Object) []reconcile.Req
 func (m *Mapper) ForNamespace(ctx context.Context, o client.Object) []reconcile.Request {
 	requests := m.ForWorkload(ctx, o)
 	var pods corev1.PodList
-	err := m.cache.List(ctx, &pods, client.InNamespace(o.GetNamespace()), client.HasLabels{v1alpha1.TenantLabel}, client.Limit(1))
+	ofTenant := client.HasLabels{v1alpha1.TenantLabel}
+	err := m.cache.List(ctx, &pods, client.InNamespace(o.GetNamespace()), ofTenant, client.Limit(1))
 	if err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "Failed to list pods from the cache")
 	}

@@ -12,7 +12,8 @@ import (
 // Applied returns the status of a record whose size has just been written.
 func Applied(r *v1alpha1.ScalingRecord, now time.Time) v1alpha1.ScalingRecordStatus {
 	status := v1alpha1.ScalingRecordStatus{
-		Phase: v1alpha1.PhaseApplied, Message: "the size was written; waiting for the pods to be resized", AppliedAt: new(metav1.NewMicroTime(now)),
+		Phase: v1alpha1.PhaseApplied, Message: "the size was written; waiting for the pods to be resized",
+		AppliedAt: new(metav1.NewMicroTime(now)),
 	}
 	if signal := r.Spec.SignalAt; signal != nil {
 		status.SignalToDecisionMilliseconds = new(r.Spec.DecidedAt.Sub(signal.Time).Milliseconds())

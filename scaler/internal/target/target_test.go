@@ -38,7 +38,8 @@ func TestIsEtcd(t *testing.T) {
 func TestOnlyAnActiveOverrideCanNameAnUnknownComponent(t *testing.T) {
 	expiry := time.Date(2026, 11, 23, 12, 0, 0, 0, time.UTC)
 	cs := &v1alpha1.ClusterScaler{}
-	if err := yaml.UnmarshalStrict([]byte(`overrides: [{name: etcdd, memory: 1Gi, until: "2026-11-23T12:00:00Z"}]`), &cs.Spec); err != nil {
+	const spec = `overrides: [{name: etcdd, memory: 1Gi, until: "2026-11-23T12:00:00Z"}]`
+	if err := yaml.UnmarshalStrict([]byte(spec), &cs.Spec); err != nil {
 		t.Fatal(err)
 	}
 	if got := unknownComponent(cs, Components, expiry.Add(-time.Second)); got.Reason != ReasonUnknownComponent {

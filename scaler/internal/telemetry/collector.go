@@ -61,7 +61,8 @@ func (c collector) Collect(out chan<- prometheus.Metric) {
 		return
 	}
 	var list v1alpha1.ClusterScalerList
-	err := c.cache.List(context.Background(), &list, client.MatchingFields{indexByIssue: hasIssue}, client.UnsafeDisableDeepCopy)
+	withIssue := client.MatchingFields{indexByIssue: hasIssue}
+	err := c.cache.List(context.Background(), &list, withIssue, client.UnsafeDisableDeepCopy)
 	if err != nil {
 		return // reporting the error would fail the whole scrape
 	}
