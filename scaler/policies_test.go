@@ -215,7 +215,7 @@ func tellsWhomItReaches(t *testing.T, w *world) {
 	w.edit(t, cs, func() { cs.Labels = map[string]string{"tier": "gold"} })
 	reaches(p, 1)
 	typo := w.policyOf(t, v1alpha1.SystemNamespace, "typo", "{selector: {matchLabels: {tier: gold}}, components: [{name: apiserver, tolerancePercent: 15}]}")
-	w.awaitSaid(t, typo.Namespace, typo.Name, false, `spec.components names "apiserver", which no ClusterScaler that it reaches has: write one of etcd, kube-apiserver, kube-controller-manager, kube-scheduler`)
+	w.awaitSaid(t, typo.Namespace, typo.Name, false, `spec.components refers to "apiserver", which no selected ClusterScaler has; use one of: etcd, kube-apiserver, kube-controller-manager, kube-scheduler`)
 	w.remove(t, typo)
 	w.awaitPolicy(t, "labelled", "tolerancePercent 15 from ScalingPolicy metapilot-system/gold")
 	w.remove(t, cs)
