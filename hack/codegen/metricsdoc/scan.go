@@ -95,19 +95,20 @@ func calls(file *ast.File, function string) (found []*ast.CallExpr) {
 	return found
 }
 
-// descKind finds the value type that a collector uses with the Desc.
-func descKind(file *ast.File, desc ast.Expr) string {
-	for n := range ast.Preorder(file) {
-		name, value := assignment(n)
-		if value != desc {
-			continue
+// descKind finds the value type that a collector uses with the Desc. If the Desc is passed on under another name, it
+// returns the type that all constant metrics of the file share, or "" if they differ.
+func (b bindings) descKind(file *ast.File, desc ast.Expr) string {
+	var kinds []string
+	for _, use := range calls(file, "prometheus.MustNewConstMetric") {
+		valueType := strings.TrimPrefix(types.ExprString(use.Args[1]), "prometheus.")
+		kind := strings.ToLower(strings.TrimSuffix(valueType, "Value"))
+		if b.resolve(use.Args[0]) == desc {
+			return kind
 		}
-		for _, use := range calls(file, "prometheus.MustNewConstMetric") {
-			if types.ExprString(use.Args[0]) == name {
-				kind := strings.TrimPrefix(types.ExprString(use.Args[1]), "prometheus.")
-				return strings.ToLower(strings.TrimSuffix(kind, "Value"))
-			}
-		}
+		kinds = append(kinds, kind)
+	}
+	if kinds = slices.Compact(kinds); len(kinds) == 1 {
+		return kinds[0]
 	}
 	return ""
 }
@@ -147,7 +148,7 @@ func (b bindings) with(closure *ast.FuncType, call *ast.CallExpr) bindings {
 
 func (b bindings) metric(file *ast.File, call *ast.CallExpr, kind string, vector bool) metric {
 	if kind == "Desc" {
-		return metric{b.text(call.Args[0]), descKind(file, call), b.text(call.Args[1]), b.list(call.Args[2])}
+		return metric{b.text(call.Args[0]), b.descKind(file, call), b.text(call.Args[1]), b.list(call.Args[2])}
 	}
 	opts := b.fields(call.Args[0])
 	m := metric{name: opts["Name"], kind: strings.ToLower(kind), help: opts["Help"]}

@@ -34,12 +34,25 @@ func build() {
 	}
 }
 
+func TestDescPassedToAHelperHasTheTypeOfItsFile(t *testing.T) {
+	got, err := scanSource(`var a = prometheus.NewDesc("a", "A.", nil, nil)
+func emit(d any) { prometheus.MustNewConstMetric(d, prometheus.GaugeValue, 1) }`)
+	if want := "| `a` | gauge |  | A. |\n"; err != nil || got != want {
+		t.Errorf("got %q, want %q; error: %v", got, want, err)
+	}
+}
+
 func TestUnreadableDefinitionsAreErrors(t *testing.T) {
 	for _, source := range []string{
 		`var a = prometheus.NewGauge(prometheus.GaugeOpts{Namespace: "n", Name: name(), Help: "A."})`,
 		`var a = prometheus.NewGauge(opts)`,
 		`var a = prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "a", Help: "A."}, labels)`,
 		`var a = prometheus.NewDesc("a", "A.", nil, nil)`,
+		`var a = prometheus.NewDesc("a", "A.", nil, nil)
+		func f(d any) {
+			prometheus.MustNewConstMetric(d, prometheus.GaugeValue, 1)
+			prometheus.MustNewConstMetric(d, prometheus.CounterValue, 1)
+		}`,
 	} {
 		if _, err := scanSource(source); err == nil || !strings.Contains(err.Error(), "p/p.go") {
 			t.Errorf("%s: got error %v, want one that names the file", source, err)
