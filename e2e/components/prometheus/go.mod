@@ -2,6 +2,9 @@ module github.com/metapilot/metapilot/e2e/components/prometheus
 
 go 1.26.0
 
+// hack/align-modules raises this library to v1, which removed a function that Prometheus calls.
+replace github.com/KimMachineGun/automemlimit => github.com/KimMachineGun/automemlimit v0.7.5
+
 tool (
 	github.com/prometheus/prometheus/cmd/prometheus
 	github.com/prometheus/prometheus/cmd/promtool
