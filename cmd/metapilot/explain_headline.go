@@ -21,13 +21,19 @@ const (
 	actFailedReason = "ActFailed"
 )
 
+// Reasons of a ClusterScaler's Stalled condition that mean a component is short of resources now.
+const (
+	rescueBlockedReason    = "RescueBlocked"
+	admissionRefusedReason = "AdmissionRefused"
+)
+
 // headline is the one thing that matters most about a tenant now. Only summary is required.
 type headline struct{ summary, reason, change, remedy string }
 
 // headline returns the most urgent finding.
 func (e *explanation) headline() *headline {
 	for _, check := range []func() *headline{
-		e.controllerDown, e.stalled, e.failing,
+		e.controllerDown, e.rescueStalled, e.tenantStalled, e.tenantFailing, e.scalerStalled, e.scalerFailing,
 		e.eachComponent(e.scaleUpBlocked),
 		e.inProgress, e.eachComponent(resizePending),
 		e.degraded, e.eachComponent(needsManualFix),
@@ -75,7 +81,16 @@ func conditionHeadline(summary string, c *metav1.Condition) *headline {
 	return &headline{summary: fmt.Sprintf("%s (%s)", summary, c.Reason), reason: c.Message}
 }
 
-func (e *explanation) stalled() *headline {
+// rescueStalled is the only stall of a ClusterScaler that outranks an outage, because it is the likely cause.
+func (e *explanation) rescueStalled() *headline {
+	c := trueCondition(e.scaler.Status.Conditions, v1alpha1.StalledCondition)
+	if c == nil || c.Reason != rescueBlockedReason && c.Reason != admissionRefusedReason {
+		return nil
+	}
+	return e.scalerStalled()
+}
+
+func (e *explanation) scalerStalled() *headline {
 	if c := trueCondition(e.scaler.Status.Conditions, v1alpha1.StalledCondition); c != nil {
 		h := conditionHeadline("Stalled: the ClusterScaler needs manual action", c)
 		if blocked := e.eachComponent(e.scaleUpBlocked)(); blocked != nil {
@@ -83,6 +98,10 @@ func (e *explanation) stalled() *headline {
 		}
 		return h
 	}
+	return nil
+}
+
+func (e *explanation) tenantStalled() *headline {
 	if c := trueCondition(e.tenantConditions(), v1alpha1.StalledCondition); c != nil {
 		if trueCondition(e.tenantConditions(), v1alpha1.AvailableCondition) != nil {
 			return conditionHeadline("Stalled: the TenantCluster is still serving, but needs manual action", c)
@@ -92,7 +111,7 @@ func (e *explanation) stalled() *headline {
 	return nil
 }
 
-func (e *explanation) failing() *headline {
+func (e *explanation) tenantFailing() *headline {
 	status := &e.scaler.Status
 	if c := apimeta.FindStatusCondition(e.tenantConditions(), v1alpha1.ReadyCondition); c != nil && c.Status == metav1.ConditionFalse {
 		return conditionHeadline("Not ready: the tenant's control plane", c)
@@ -100,6 +119,11 @@ func (e *explanation) failing() *headline {
 	if status.Probe != nil && status.Probe.State == v1alpha1.ProbeFailing {
 		return &headline{summary: "Failing: the tenant has not passed its API probe" + e.probeDuration(), reason: status.Probe.Says}
 	}
+	return nil
+}
+
+func (e *explanation) scalerFailing() *headline {
+	status := &e.scaler.Status
 	ready := apimeta.FindStatusCondition(status.Conditions, v1alpha1.ReadyCondition)
 	retrying := trueCondition(status.Conditions, v1alpha1.ReconcilingCondition)
 	switch {
@@ -200,8 +224,14 @@ func (e *explanation) scaleDownBlocked(c *v1alpha1.ScaledComponent) *headline {
 	if c.Held != nil && exceedsSize(c.Size, c.Held.Wants) {
 		return e.blocked("Scale-down", c)
 	}
-	if c.Would != nil && c.Would.Decision == v1alpha1.DecisionDown && e.mode(c.Name).Down == v1alpha1.ModeDryRun {
+	if c.Would == nil || c.Would.Decision != v1alpha1.DecisionDown {
+		return nil
+	}
+	switch mode := e.mode(c.Name); {
+	case mode.Down == v1alpha1.ModeDryRun:
 		return dryRunHeadline("Scale-down", "mode.down", c)
+	case mode.Down == v1alpha1.ModeAuto && mode.Up == v1alpha1.ModeDryRun: // it could not be rolled back
+		return dryRunHeadline("Scale-down", "mode.up", c)
 	}
 	return nil
 }
@@ -266,10 +296,10 @@ var guardRemedies = map[string]string{
 	"mode":          "set mode.up and mode.down to Auto; metapilot explain policy shows where they are set",
 	"pause":         "wait for the pause to end, or remove spec.pause from the ClusterScaler or ScalingPolicy",
 	"freeze":        "wait for the freeze to end, or edit spec.freezes of the ScalingPolicy",
-	"owner":         "stop the other field manager from setting the size; to set one manually, use metapilot override",
+	"owner":         "stop the other field manager from setting the size and remove its field; then use metapilot override",
 	"hpa":           "scale the HorizontalPodAutoscaler on another metric, or on an absolute value",
 	"probe":         "restore the tenant's API server, or the cluster-scaler's access to it; see metapilot status",
-	"missing-data":  "wait for more usage history; if none arrives, run metapilot doctor and metapilot explain profile",
+	"missing-data":  "wait for more usage history; if none arrives, run metapilot doctor and metapilot explain profile WORKLOAD",
 	"fleet-health":  "find the failing tenants with metapilot report; scale-down resumes after they recover",
 	"cause":         "fix the root cause that is listed for the component below",
 	"tolerance":     "none needed; to apply smaller changes, lower tolerancePercent",

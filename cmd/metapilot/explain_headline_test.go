@@ -27,7 +27,7 @@ status:
   - {type: Ready, status: "True"}
   - {type: UsageKnown, status: "False", reason: NoReading, message: no metrics}
   - {type: Reconciling, status: "True", reason: Resizing, message: resizing}
-  - {type: Stalled, status: "True", reason: ForeignWriter, message: stalled}
+  - {type: Stalled, status: "True", reason: RescueBlocked, message: stalled}
   components:
   - {name: etcd, size: {requests: {cpu: 2}}, held: {guard: cooldown, wants: {requests: {cpu: 2}}}}
   - {name: kube-scheduler, size: {requests: {cpu: 2}}, would: {decision: Down, to: {requests: {cpu: 1}}}}
@@ -45,15 +45,17 @@ func TestHeadlinesAreOrderedByUrgency(t *testing.T) {
 		resolve func()
 	}{
 		{"Failing: the cluster-scaler has been down for 60m", func() { e.downtime = 0 }},
-		{"Stalled: the ClusterScaler", dropCondition},
+		{"Stalled: the ClusterScaler", func() { status.Conditions[3].Reason = "BadMaintenance" }},
 		{"Failing: the tenant has not passed its API probe", func() { status.Probe = nil }},
+		{"Stalled: the ClusterScaler", dropCondition},
 		{"Scale-up blocked: kube-apiserver, by guard bounds", dropComponent},
 		{"In progress:", dropCondition},
 		{"Degraded: UsageKnown is False", dropCondition},
 		{"Override active: etcd", func() { cs.Spec.Overrides = nil }},
 		{"Paused: by the ClusterScaler", func() { cs.Spec.Pause = nil }},
 		{"Paused: by ScalingPolicy fleet/all", func() { status.Policy[0].Value += ", until 2020-01-01T00:00:00Z" }},
-		{"Scale-down blocked: kube-scheduler, because mode.down is DryRun", dropComponent},
+		{"Scale-down blocked: kube-scheduler, because mode.down is DryRun", func() { status.Mode.Up, status.Mode.Down = "DryRun", "Auto" }},
+		{"Scale-down blocked: kube-scheduler, because mode.up is DryRun", dropComponent},
 		{"Restart blocked: etcd, by guard cooldown", dropComponent},
 		{"Nothing needs attention.", func() {}},
 	} {
@@ -83,5 +85,17 @@ func TestEveryGuardHasARemedy(t *testing.T) {
 	}
 	if len(guards) != len(guardRemedies) {
 		t.Errorf("%d guards ran, but there are %d remedies", len(guards), len(guardRemedies))
+	}
+}
+
+func TestOverrideWarnsAboutAnotherFieldManager(t *testing.T) {
+	cs := &v1alpha1.ClusterScaler{}
+	must(t, yaml.UnmarshalStrict([]byte(strings.Replace(everyFinding, "RescueBlocked", "ForeignWriter", 1)), cs))
+	if notes := overrideNotes(cs, &cs.Spec.Overrides[0]); !strings.Contains(notes, "another field manager") {
+		t.Errorf("notes are %q", notes)
+	}
+	cs.Status.Conditions = nil
+	if notes := overrideNotes(cs, &cs.Spec.Overrides[0]); notes != "" {
+		t.Errorf("without another field manager, notes are %q", notes)
 	}
 }

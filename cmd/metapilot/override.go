@@ -190,6 +190,10 @@ func overrideNotes(cs *v1alpha1.ClusterScaler, o *v1alpha1.SizeOverride) (notes 
 			notes += fmt.Sprintf("Note: an override never lowers a size; the current size is %s\n", formatSize(c.Size))
 		}
 	}
+	if c := trueCondition(cs.Status.Conditions, v1alpha1.StalledCondition); c != nil && c.Reason == "ForeignWriter" {
+		notes += "Warning: an override has no effect on a size that another field manager owns: " +
+			render.Sanitize(c.Message) + "\n"
+	}
 	if up := cs.Status.Mode.Up; up != "" && up != v1alpha1.ModeAuto {
 		notes += fmt.Sprintf("Note: the override applies, but mode.up is %s, so there is no automatic scale-up\n", up)
 	}
