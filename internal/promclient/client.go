@@ -28,6 +28,7 @@ type Client struct {
 	headers     http.Header
 	address     string // the URL without credentials and query, for messages
 	urlPassword string
+	urlQuery    string
 }
 
 // New validates the options and reads the credential files. It sends no request.
@@ -37,7 +38,7 @@ func New(o Options) (*Client, error) {
 		// The URL is not quoted, because it may contain a password.
 		return nil, errors.New("invalid Prometheus URL: expected one like http://prometheus.monitoring:9090")
 	}
-	c := &Client{address: u.Scheme + "://" + u.Host + u.EscapedPath()}
+	c := &Client{address: publicAddress(u), urlQuery: u.RawQuery}
 	if o.Username == "" && u.User != nil {
 		o.Username = u.User.Username()
 		c.urlPassword, _ = u.User.Password()

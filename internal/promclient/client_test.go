@@ -148,7 +148,10 @@ func TestMutualTLSWithRotation(t *testing.T) {
 func TestErrorsContainNoCredentials(t *testing.T) {
 	echo := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		_, password, _ := r.BasicAuth()
-		http.Error(w, r.Header.Get("Authorization")+" "+password, http.StatusBadRequest)
+		http.Error(w, r.Header.Get("Authorization")+" "+password+" "+r.Header.Get("X-Key")+" "+r.RequestURI, http.StatusBadRequest)
+	})
+	redirect := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		http.Redirect(w, r, "https://me:hunter2@"+r.Host+"/login?token=hunter2", http.StatusFound)
 	})
 	hangUp := serve(t, func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
 	file := writeFile(t, "", []byte("hunter2"))
@@ -157,6 +160,9 @@ func TestErrorsContainNoCredentials(t *testing.T) {
 		{URL: echo, Username: "me", PasswordFile: file},
 		{URL: strings.Replace(echo, "//", "//me:hunter2@", 1)},
 		{URL: hangUp + "?key=hunter2"},
+		{URL: echo + "?key=hunter2"},
+		{URL: echo, Header: "X-Key: hunter2"},
+		{URL: redirect},
 	} {
 		_, err := newClient(t, o).Query(t.Context(), "up")
 		if err == nil || strings.Contains(err.Error(), "hunter2") || strings.Contains(err.Error(), "bWU6aHVudGVyMg") {

@@ -57,8 +57,11 @@ func (c *Client) statusError(response *http.Response, body []byte, e envelope) e
 	var detail string
 	switch code := response.StatusCode; {
 	case code/100 == 3:
-		detail = fmt.Sprintf("redirect to %q not followed; check the URL and the credentials",
-			c.quote(response.Header.Get("Location")))
+		var target string
+		if u, err := response.Location(); err == nil {
+			target = publicAddress(u)
+		}
+		detail = fmt.Sprintf("redirect to %q not followed; check the URL and the credentials", c.quote(target))
 	case code == http.StatusUnauthorized, code == http.StatusForbidden:
 		detail = "access denied; check the credentials, their permissions and the tenant ID"
 	case e.Status == "error":
@@ -80,13 +83,17 @@ func (c *Client) quote(text string) string {
 	if c.options.Username != "" {
 		secrets = []string{base64.StdEncoding.EncodeToString([]byte(c.options.Username + ":" + password)), password}
 	}
-	for _, secret := range secrets {
+	_, header, _ := strings.Cut(c.options.Header, ":")
+	for _, secret := range append(secrets, strings.TrimSpace(header), c.urlQuery) {
 		if secret != "" {
 			text = strings.ReplaceAll(text, secret, "<redacted>")
 		}
 	}
 	return Quote(text)
 }
+
+// publicAddress returns a URL without its user information and query, which may contain credentials.
+func publicAddress(u *url.URL) string { return u.Scheme + "://" + u.Host + u.EscapedPath() }
 
 // maxQuoteLength keeps quoted text short enough for a status condition.
 const maxQuoteLength = 300
