@@ -35,7 +35,7 @@ func TestNewRegion(t *testing.T) {
 func TestNewRegionRefused(t *testing.T) {
 	for name, n := range map[string]NewRegion{
 		`region "EU 1": a lowercase RFC 1123 label`: {Name: "EU 1", Cells: make([]NewCell, 1)},
-		"a region needs at least one product":         {Name: "ap-1"},
+		"a region needs at least one product":       {Name: "ap-1"},
 	} {
 		if _, _, err := n.File(example(t)); err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("got %v, not %s", err, name)
@@ -97,16 +97,23 @@ func TestFailedReleasesAreTriedAgain(t *testing.T) {
 	}
 }
 
-// A tenant stays Ready during a rollout, so Flux has to wait for Reconciling to end.
-func TestTenantHealthDuringARollout(t *testing.T) {
-	inProgress := healthOf(t, "us-1-general", "TenantCluster", "inProgress")
-	for other, want := range map[string]bool{"Reconciling": true, "Available": false} {
-		object := map[string]any{"status": map[string]any{"conditions": []any{
-			map[string]any{"type": "Ready", "status": "True"}, map[string]any{"type": other, "status": "True"},
-		}}}
-		if got := evaluated(t, inProgress, object); got != want {
-			t.Errorf("Ready and %s: in progress is %t, want %t", other, got, want)
+// Flux waits while a tenant's observedGeneration is behind, and its default timeout of five minutes ends in a rollback.
+func TestReleasesThatRollBackWaitForARollout(t *testing.T) {
+	checked := 0
+	for _, c := range render(t, example(t)).Cells {
+		for _, o := range c.Objects {
+			if checks, _, _ := unstructured.NestedSlice(o.Object, "spec", "healthCheckExprs"); len(checks) == 0 {
+				continue
+			}
+			checked++
+			timeout, _, _ := unstructured.NestedString(o.Object, "spec", "timeout")
+			if d, err := time.ParseDuration(timeout); err != nil || d < 30*time.Minute {
+				t.Errorf("%s has the timeout %q, want at least 30m", o.GetName(), timeout)
+			}
 		}
+	}
+	if checked == 0 {
+		t.Error("no release has health checks")
 	}
 }
 

@@ -15,12 +15,12 @@ spec:
   releaseName: general
   targetNamespace: eu-1-general
   storageNamespace: eu-1-general
+  timeout: 30m # must cover a rollout of all tenants, or a healthy upgrade is rolled back
   install: {createNamespace: true, remediation: {retries: -1}} # retry until tenants are ready; they are kept between attempts
   upgrade: {remediation: {retries: 1}} # roll back, then retry once
   healthCheckExprs:
   - apiVersion: metapilot.io/v1alpha1
     kind: TenantCluster
-    inProgress: "status.conditions.exists(c, c.type == 'Reconciling' && c.status == 'True')"
     failed: "status.conditions.exists(c, c.type == 'Stalled' && c.status == 'True')"
     current: "status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')"
   # Wait for usage metrics only at installation, so that a later metrics API outage does not fail an upgrade.
@@ -67,12 +67,12 @@ spec:
   releaseName: analytics
   targetNamespace: eu-1-analytics
   storageNamespace: eu-1-analytics
+  timeout: 30m # must cover a rollout of all tenants, or a healthy upgrade is rolled back
   install: {createNamespace: true, remediation: {retries: -1}} # retry until tenants are ready; they are kept between attempts
   upgrade: {remediation: {retries: 1}} # roll back, then retry once
   healthCheckExprs:
   - apiVersion: metapilot.io/v1alpha1
     kind: TenantCluster
-    inProgress: "status.conditions.exists(c, c.type == 'Reconciling' && c.status == 'True')"
     failed: "status.conditions.exists(c, c.type == 'Stalled' && c.status == 'True')"
     current: "status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')"
   # Wait for usage metrics only at installation, so that a later metrics API outage does not fail an upgrade.
