@@ -70,6 +70,9 @@ func abnormalCondition(in *Input) (c metav1.Condition, found bool) {
 		return stalled(t.Fault.Reason, t.Fault.Message)
 	}
 	if reason, message := blockedEmergency(in.Components); reason != "" {
+		if in.ActErr != nil { // Reconciling, which otherwise reports it, cannot be set together with Stalled
+			message += "; also failed: " + in.ActErr.Error()
+		}
 		return stalled(reason, message)
 	}
 	if in.ActErr != nil {

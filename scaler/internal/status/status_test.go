@@ -220,6 +220,9 @@ func TestConditions(t *testing.T) {
 		if !strings.HasPrefix(strings.Join(got, " "), want+" NodesFit=True") {
 			t.Errorf("got %v, want %s", got, want)
 		}
+		if message := built.Status.Conditions[0].Message; in.ActErr != nil && !strings.Contains(message, "timeout") {
+			t.Errorf("%s: the error is missing from %q", want, message)
+		}
 		if !reflect.DeepEqual(in.Scaler, before) {
 			t.Errorf("%s: Build modified the cached ClusterScaler", want)
 		}
