@@ -11,11 +11,11 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // +kubebuilder:metadata:annotations="helm.sh/resource-policy=keep"
 // +kubebuilder:printcolumn:name="Tenants",type=integer,JSONPath=`.status.total.tenants`
 // +kubebuilder:printcolumn:name="Done",type=integer,JSONPath=`.status.total.done.changes`
-// +kubebuilder:printcolumn:name="Would",type=integer,JSONPath=`.status.total.would.changes`
+// +kubebuilder:printcolumn:name="Dry run",type=integer,JSONPath=`.status.total.would.changes`
 // +kubebuilder:printcolumn:name="Saves CPU",type=string,JSONPath=`.status.total.would.saved.requests.cpu`,priority=1
 // +kubebuilder:printcolumn:name="Saves memory",type=string,JSONPath=`.status.total.would.saved.requests.memory`,priority=1
-// +kubebuilder:printcolumn:name="Held",type=integer,JSONPath=`.status.total.held.changes`
-// +kubebuilder:printcolumn:name="Regrets",type=integer,JSONPath=`.status.total.regrets`
+// +kubebuilder:printcolumn:name="Blocked",type=integer,JSONPath=`.status.total.held.changes`
+// +kubebuilder:printcolumn:name="Rollbacks",type=integer,JSONPath=`.status.total.regrets`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 type FleetReport struct {
 	metav1.TypeMeta   `json:",inline"`

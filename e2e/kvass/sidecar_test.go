@@ -176,9 +176,9 @@ func (s *station) edits() {
 	s.t.Helper()
 	first := s.state("the configuration is used", settled).Config.Hash
 	for what, text := range map[string]string{
-		"user.yml:5: ":                     strings.Replace(user, "job_name: load", "job_name: [load", 1),
-		"the server rejected the configuration":     user + "teleport: {}\n",
-		"user.yml:2: not a valid duration": strings.Replace(user, "1s", "soon", 1),
+		"user.yml:5: ":                          strings.Replace(user, "job_name: load", "job_name: [load", 1),
+		"the server rejected the configuration": user + "teleport: {}\n",
+		"user.yml:2: not a valid duration":      strings.Replace(user, "1s", "soon", 1),
 	} {
 		write(s.t, filepath.Dir(s.config), "user.yml", "%s", text)
 		s.state("a broken edit is told", func(state *wire.State) error {

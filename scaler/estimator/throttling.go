@@ -8,11 +8,11 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// leastGain is what a throttled container gets more at least, in percent: what it would use is not seen, for its limit hides it.
+// leastGain is the minimum increase in percent. The limit hides how much a throttled container would use.
 const leastGain = 25
 
-// Throttling proposes a larger CPU request where the limit, which grows with it, keeps a container from running: by the share of time in which it does.
-// Without a limit nothing is throttled, and other estimators see what is used.
+// Throttling raises the CPU request of a throttled container by the share of time that it is throttled; the limit
+// grows with the request. It abstains for a container without a CPU limit.
 func Throttling(o *model.Observed, p *model.Policy) model.Proposal {
 	have := o.Size.Requests.CPU
 	switch {
@@ -37,7 +37,7 @@ func Throttling(o *model.Observed, p *model.Policy) model.Proposal {
 	}
 }
 
-// mostThrottled is the pod that is throttled most, of those that are for long enough.
+// mostThrottled returns the most throttled pod among those that have been throttled for long enough.
 func mostThrottled(o *model.Observed, p *model.Policy) (pod *model.Pod, percent int64, since time.Time) {
 	for i := range o.Pods {
 		n := len(o.Pods[i].Throttling)
@@ -53,8 +53,8 @@ func mostThrottled(o *model.Observed, p *model.Policy) (pod *model.Pod, percent 
 	return pod, percent, since
 }
 
-// throttledSince is since when it was throttled more than so much, without a break; zero if it is not. What was before the last change of its size was
-// another limit.
+// throttledSince returns when uninterrupted throttling above the given percentage began, or zero. Samples from before
+// the last resize are ignored, because they were taken under another limit.
 func throttledSince(o *model.Observed, pod *model.Pod, above int64) (since time.Time) {
 	changed := o.Grown
 	if o.Shrunk.After(changed) {

@@ -27,7 +27,7 @@ spec:
       name: Done
       type: integer
     - jsonPath: .status.total.would.changes
-      name: Would
+      name: Dry run
       type: integer
     - jsonPath: .status.total.would.saved.requests.cpu
       name: Saves CPU
@@ -38,10 +38,10 @@ spec:
       priority: 1
       type: string
     - jsonPath: .status.total.held.changes
-      name: Held
+      name: Blocked
       type: integer
     - jsonPath: .status.total.regrets
-      name: Regrets
+      name: Rollbacks
       type: integer
     - jsonPath: .metadata.creationTimestamp
       name: Age
