@@ -10,15 +10,15 @@ import (
 	"github.com/metapilot/metapilot/gitops/report"
 )
 
-// Config is an alias of [forecast.Config].
-type Config = forecast.Config
+// Config has the fields of [forecast.Config].
+type Config forecast.Config
 
 // Of calls [forecast.Compare].
 func Of(ctx context.Context, old, next []gitops.Cell, c *Config, r *report.Report) error {
-	return forecast.Compare(ctx, old, next, c, r)
+	return forecast.Compare(ctx, old, next, (*forecast.Config)(c), r)
 }
 
 // Wishes calls [forecast.BlockingBounds].
 func Wishes(ctx context.Context, cells []gitops.Cell, c *Config) (wishes map[string][]proposal.Bound, others []string, err error) {
-	return forecast.BlockingBounds(ctx, cells, c)
+	return forecast.BlockingBounds(ctx, cells, (*forecast.Config)(c))
 }
