@@ -27,8 +27,8 @@ func sizingState(ctx context.Context, c client.Reader, tc *v1alpha1.TenantCluste
 		}
 		if refusal := stored.RefusalOf(decided); refusal != "" {
 			state.Refused = append(state.Refused, fmt.Sprintf(
-				"%s: admission rejected the new size: %s (new pods get limits.memory=%s, requests.cpu=%s)",
-				component, refusal, &stored.Size.Limits.Memory, &stored.Size.Requests.CPU))
+				"%s: %s (new pods get limits.memory=%s, requests.cpu=%s)",
+				component, describeRefusal(refusal), &stored.Size.Limits.Memory, &stored.Size.Requests.CPU))
 			continue
 		}
 		for i := range pods[component] {
@@ -44,8 +44,16 @@ func addPodRefusal(state *plan.SizingState, pod *corev1.Pod, component string, d
 	case hasSize(pod, component, decided):
 		state.Blocked = append(state.Blocked, pod.Name+": "+refusal)
 	default:
-		state.Refused = append(state.Refused, pod.Name+": admission rejected the new size: "+refusal)
+		state.Refused = append(state.Refused, pod.Name+": "+describeRefusal(refusal))
 	}
+}
+
+// describeRefusal uses the kubelet's term for a size that the node can never hold, although the API server rejects it.
+func describeRefusal(refusal string) string {
+	if podresize.ExceedsNode(refusal) {
+		return "Infeasible on its node: " + refusal
+	}
+	return "admission rejected the new size: " + refusal
 }
 
 // replacementAdmitted reports whether an etcd pod may be deleted for a rollout. A refusal is recorded on the pod, from

@@ -117,7 +117,7 @@ func (s SizingState) templateSize(t *v1alpha1.TenantCluster, component string) S
 
 // refusal is why a decided size is not applied.
 func (s SizingState) refusal() fault {
-	return sizingFault("SizeRefused", s.Refused, "raise that limit, change that policy, or lower spec.sizing")
+	return sizingFault("SizeRefused", s.Refused, "lower spec.sizing, or change the quota, policy or node that rejects it")
 }
 
 // fault is what an administrator has to fix about sizes.
