@@ -110,7 +110,7 @@ func autoKeepsTheInstalledMode(f *sizerFixture, config *rest.Config) {
 	mustUsePolicy("v1.36.3", "auto", true)
 	mustUsePolicy("v1.36.3", "disabled", false)
 	mustUsePolicy("v1.35.4", "auto", false)
-	if _, err := renderChart(config, "v1.35.4", "enabled"); err == nil || !strings.Contains(err.Error(), "needs Kubernetes 1.36") {
+	if _, err := renderChart(config, "v1.35.4", "enabled"); err == nil || !strings.Contains(err.Error(), "requires Kubernetes 1.36") {
 		f.Errorf("enabled on 1.35 gives the error %v", err)
 	}
 	template := f.statefulSet().Spec

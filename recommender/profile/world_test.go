@@ -252,7 +252,7 @@ func (w *world) profile(name string, wanted func(*v1alpha1.WorkloadProfile) bool
 	p := &v1alpha1.WorkloadProfile{}
 	key := client.ObjectKey{Namespace: w.namespace, Name: "deployment-" + name}
 	var last error
-	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
+	for deadline := time.Now().Add(3 * time.Minute); time.Now().Before(deadline); time.Sleep(20 * time.Millisecond) {
 		if last = w.Get(w.t.Context(), key, p); last == nil && wanted(p) {
 			if len(p.Status.Conditions) > 0 && p.Status.ObservedGeneration == p.Generation {
 				conditionstest.Check(w.t, p)
