@@ -291,7 +291,7 @@ func readsWell(t *testing.T, w *tellingWorld) {
 	for _, c := range table.ColumnDefinitions {
 		columns = append(columns, c.Name)
 	}
-	if diff := unlike([]string{"Name", "Tenants", "Done", "Would", "Saves CPU", "Saves memory", "Held", "Regrets", "Age"}, columns); diff != "" {
+	if diff := unlike([]string{"Name", "Tenants", "Done", "Dry run", "Saves CPU", "Saves memory", "Blocked", "Rollbacks", "Age"}, columns); diff != "" {
 		t.Error(diff)
 	}
 	if last := table.Rows[len(table.Rows)-1].Cells; last[1] != float64(3) || last[6] == nil {
