@@ -138,15 +138,16 @@ func TestPageShowsWhatIsSent(t *testing.T) {
 	}
 	for _, want := range shown {
 		id := want["id"].(string)
+		var got map[string]any
 		eventually(t, func() string {
 			r.mu.Lock()
 			defer r.mu.Unlock()
-			if r.raw[id] == nil {
+			if got = r.raw[id]; got == nil {
 				return id + " was not sent"
 			}
 			return ""
 		})
-		alike(t, want, r.raw[id])
+		alike(t, want, got)
 	}
 }
 
