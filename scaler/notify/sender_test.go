@@ -263,9 +263,7 @@ func TestSlowReceiverDelaysNobody(t *testing.T) {
 			<-request.Context().Done()
 		}
 	}
-	o := r.serve()
-	o.Timeout = 100 * time.Millisecond
-	s, err := New(o, r.clock)
+	s, err := New(r.serve(), r.clock)
 	if err != nil {
 		t.Fatal(err)
 	}
