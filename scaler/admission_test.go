@@ -215,6 +215,12 @@ func rewrittenByPolicy(t *testing.T, w *world) {
 	w.kill(t, pod)
 	w.awaitContainer(t, "capped", "web", "50m 512Mi/600Mi")
 	w.awaitInPlace(t, pod, "600Mi")
+	eventually(t, func() string { // killLater needs the annotation, which is written after the resize
+		if w.get(t, pod); pod.Annotations[podresize.Annotation] == "" {
+			return "the resize is not recorded on the pod"
+		}
+		return ""
+	})
 	w.runs(t, pod)
 	w.killLater(t, pod)
 	w.awaitStalled(t, "capped", "a mutating admission webhook or policy changes the size in the Deployment")

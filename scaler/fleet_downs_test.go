@@ -21,16 +21,17 @@ import (
 
 // Twelve tenants of two groups that could all be smaller, two an hour: two go, what is taken back in one group stops that group only, and a scaler that
 // is started anew knows all that.
-//
-// It does not run in parallel: the order depends on the scaler's cache keeping up with the fake clock.
 func TestStepsDownOfAFleetOnAPIServer(t *testing.T) {
 	env := testenv.Start(t, testenv.Options{CRDs: []string{"../charts/metapilot-crds/templates"}})
 	c := clocktesting.NewFakePassiveClock(time.Now().Add(time.Hour))
 	s := &slowWorld{newWorld(t, env.Config, c), c}
-	s.fleetPolicy(t, "{groupBy: example.com/stage, downs: {count: 2, within: 1h}, perGroup: {regrets: {count: 0, within: 6h}}}")
+	s.fleetPolicy(t, "{groupBy: example.com/stage, downs: {count: 0, within: 1h}, perGroup: {regrets: {count: 0, within: 6h}}}")
 	f := s.fleetOf(t, 12)
 
+	// All tenants become idle at the same instant. The budget opens only once all are queued, or the first ones to be
+	// reconciled would use it.
 	f.pass(t, 26*time.Minute)
+	s.fleetPolicy(t, "{groupBy: example.com/stage, downs: {count: 2, within: 1h}, perGroup: {regrets: {count: 0, within: 6h}}}")
 	f.awaitLowered(t, "t00", "t01")
 	f.pass(t, 4*time.Minute)
 	f.awaitLowered(t, "t00", "t01")
