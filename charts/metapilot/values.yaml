@@ -128,7 +128,7 @@ clusterScaler:
   # TenantClusters. To grant them in one namespace, bind the ClusterRole `metapilot:cluster-scaler-workloads` with a
   # RoleBinding instead.
   workloads: false
-  # Memory usage grows with the fleet, up to 1.5 GiB for 10,000 tenants. Raise the request to match your fleet; see
+  # Memory usage grows with the fleet; 10,000 tenants need at least 1.5 GiB. Raise the request to match your fleet; see
   # docs/operations/capacity.md.
   resources:
     requests: {cpu: 200m, memory: 160Mi}
