@@ -102,7 +102,9 @@ func randomNeeds(d *rand.Rand) []Need {
 
 // What is left out because nothing calls for it changes nothing.
 func TestLookingLessThoroughlyComesToTheSame(t *testing.T) {
-	for _, seed := range testseed.Corpus(t, 40) {
+	// With these seeds the history becomes long enough for a new memory request, or its dry run is recorded again.
+	memoryRequestSeeds := []uint64{1041, 1228, 1382, 1684}
+	for _, seed := range append(testseed.Corpus(t, 40), memoryRequestSeeds...) {
 		c, config, length, needs := randomLife(seed)
 		quick := New(c, config)
 		config.Thorough = true

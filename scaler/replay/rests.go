@@ -45,7 +45,7 @@ type mood struct {
 	size        model.Size
 	killed      int
 	cpu, memory wish
-	request     int64 // of memory that would follow; zero for none
+	request     wish // for another memory request, which may also be higher
 	windows     model.Maintenance
 	freeze      model.Freeze
 	turn        model.Turn
@@ -64,7 +64,7 @@ const deep = -1
 func (r *Run) feel(given *model.Policy) mood {
 	o, p := &r.o, &r.policy
 	r.spells = model.Spells{CPU: spell(o, p, model.CPU), Memory: spell(o, p, model.Memory)}
-	m := mood{calm: true, policy: given, size: o.Size, killed: r.killed, cpu: r.wish(model.CPU), memory: r.wish(model.Memory), request: estimator.MemoryRequest(o, p).Value}
+	m := mood{calm: true, policy: given, size: o.Size, killed: r.killed, cpu: r.wish(model.CPU), memory: r.wish(model.Memory), request: r.requestWish()}
 	if !m.rests() {
 		r.surround()
 		m.windows, m.freeze, m.turn = o.Windows, o.Freeze, o.Turn
@@ -73,7 +73,7 @@ func (r *Run) feel(given *model.Policy) mood {
 }
 
 // rests: there is no wish at all, and plan.Decide would say so in many words.
-func (m *mood) rests() bool { return m.calm && m.cpu.to == 0 && m.memory.to == 0 && m.request == 0 }
+func (m *mood) rests() bool { return m.calm && m.cpu.to == 0 && m.memory.to == 0 && m.request.to == 0 }
 
 // wish for less of a resource, as the estimator by profile proposes it.
 func (r *Run) wish(of model.Resource) wish {
@@ -94,6 +94,16 @@ func (r *Run) wish(of model.Resource) wish {
 		proven = s.Highest
 	}
 	return wish{to, proven, cmp.Or(estimator.Blind(o), o.Profile.Thin(of, o.Now, p.History))}
+}
+
+// requestWish is the proposed memory request. Like a scale-down, it is blocked until there is enough history.
+func (r *Run) requestWish() wish {
+	o, p := &r.o, &r.policy
+	to := estimator.MemoryRequest(o, p).Value
+	if to == 0 {
+		return wish{}
+	}
+	return wish{to: to, thin: cmp.Or(estimator.Blind(o), o.Profile.Thin(model.Memory, o.Now, p.History))}
 }
 
 // coarse is more than what sizes are rounded by.
@@ -127,7 +137,11 @@ func (r *Run) until(p *model.Plan) time.Time {
 	}
 	end := r.o.Now.Add(24 * time.Hour)
 	if p.DryRun {
-		end = earlier(end, r.o.LastDown.At.Add(plan.DownAgain))
+		recorded := r.o.LastDown.At
+		if p.Decision != model.Down {
+			recorded = r.o.Last.At
+		}
+		end = earlier(end, recorded.Add(plan.DownAgain))
 	}
 	r.held = time.Time{}
 	if p.Held != nil {
