@@ -18,7 +18,9 @@ func AddToScheme(s *runtime.Scheme) error {
 	s.AddKnownTypes(GroupVersion,
 		&TenantCluster{}, &TenantClusterList{}, &ClusterScaler{}, &ClusterScalerList{}, &ScalingRecord{}, &ScalingRecordList{},
 		&WorkloadProfile{}, &WorkloadProfileList{}, &WorkloadProfileCheckpoint{}, &WorkloadProfileCheckpointList{},
-		&FleetReport{}, &FleetReportList{}, &ScalingPolicy{}, &ScalingPolicyList{})
+		&FleetReport{}, &FleetReportList{}, &ScalingPolicy{}, &ScalingPolicyList{},
+		&EtcdCluster{}, &EtcdClusterList{}, &EtcdBackup{}, &EtcdBackupList{}, &EtcdRestore{}, &EtcdRestoreList{},
+		&EtcdInspection{}, &EtcdInspectionList{})
 	metav1.AddToGroupVersion(s, GroupVersion)
 	return nil
 }
@@ -29,6 +31,10 @@ const (
 	FleetLabel     = "metapilot.io/fleet"     // namespace of the TenantCluster
 	ComponentLabel = "metapilot.io/component" // etcd, kube-apiserver, kube-controller-manager, kube-scheduler
 )
+
+// EtcdClusterLabel is on the objects that belong to an EtcdCluster, such as the pods of a standalone cluster or of its
+// backup. Its value is the name of the EtcdCluster.
+const EtcdClusterLabel = "metapilot.io/etcd-cluster"
 
 // RestartedAnnotation holds spec.sizing.<component>.restartedAt in RFC 3339 format. It is set on the pod template, so a
 // change triggers a rollout.

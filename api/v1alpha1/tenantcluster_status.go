@@ -88,6 +88,10 @@ type EtcdStatus struct {
 	//
 	// +optional
 	ReadyMembers string `json:"readyMembers,omitempty"`
+	// Identity is a copy of the EtcdCluster's status.identity, so that the loss of either object does not lose it.
+	//
+	// +optional
+	Identity *EtcdIdentity `json:"identity,omitempty"`
 	// Leader is the name of the leader's pod.
 	//
 	// +optional

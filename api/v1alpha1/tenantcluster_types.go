@@ -125,6 +125,18 @@ type TenantClusterSpec struct {
 	// +optional
 	Certificates Certificates `json:"certificates,omitempty"`
 
+	// DeletionPolicy is what deleting the TenantCluster does to its data: Delete, Retain or BackupAndDelete. If unset,
+	// the data is deleted.
+	//
+	// +optional
+	DeletionPolicy DeletionPolicy `json:"deletionPolicy,omitempty"`
+
+	// InitialData is Restore for a tenant that is rebuilt from a backup. If unset, a new tenant starts empty. It has no
+	// effect on an initialized tenant.
+	//
+	// +optional
+	InitialData InitialData `json:"initialData,omitempty"`
+
 	// Sizing holds the replicas and resources that the ClusterScaler has decided. Do not set it, and omit it from
 	// manifests in Git: a component whose sizing has another field manager is not autoscaled, even after an OOM kill.
 	// Use "metapilot override" instead.

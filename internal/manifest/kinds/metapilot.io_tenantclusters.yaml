@@ -204,6 +204,15 @@ spec:
                         such as registry.example.org/name:tag
                       rule: self.matches('^[a-zA-Z0-9._:/@-]*$') && !self.contains('//')
                 type: object
+              deletionPolicy:
+                description: |-
+                  DeletionPolicy is what deleting the TenantCluster does to its data: Delete, Retain or BackupAndDelete. If unset,
+                  the data is deleted.
+                enum:
+                - Delete
+                - Retain
+                - BackupAndDelete
+                type: string
               etcd:
                 default: {}
                 description: Etcd configures the tenant's etcd cluster.
@@ -364,6 +373,14 @@ spec:
                 - message: must be a registry with an optional path and no scheme,
                     tag or trailing slash, such as registry.example.org/k8s
                   rule: self.matches('^([a-zA-Z0-9][a-zA-Z0-9.-]*(:[0-9]+)?(/[a-z0-9][a-z0-9._-]*)*)?$')
+              initialData:
+                description: |-
+                  InitialData is Restore for a tenant that is rebuilt from a backup. If unset, a new tenant starts empty. It has no
+                  effect on an initialized tenant.
+                enum:
+                - Empty
+                - Restore
+                type: string
               network:
                 default: {}
                 description: Network is the network configuration of the tenant cluster.
@@ -931,6 +948,26 @@ spec:
               etcd:
                 description: Etcd is the state of the etcd cluster.
                 properties:
+                  identity:
+                    description: Identity is a copy of the EtcdCluster's status.identity,
+                      so that the loss of either object does not lose it.
+                    properties:
+                      clusterID:
+                        description: ClusterID is etcd's cluster ID in hexadecimal.
+                          A restore changes it.
+                        type: string
+                      id:
+                        description: ID stays the same across restores and member
+                          replacements. Backups carry it.
+                        type: string
+                      revision:
+                        description: Revision is the last known revision. A cluster
+                          that reports a lower one has lost data.
+                        format: int64
+                        type: integer
+                    required:
+                    - id
+                    type: object
                   leader:
                     description: Leader is the name of the leader's pod.
                     type: string

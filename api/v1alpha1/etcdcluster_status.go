@@ -1,0 +1,178 @@
+package v1alpha1
+
+import (
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// EtcdClusterStatus is the observed state of an EtcdCluster.
+type EtcdClusterStatus struct {
+	// ObservedGeneration is the metadata.generation that this status describes.
+	//
+	// +optional
+	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
+	// LastHandledReconcileAt is the last value of the reconcile.fluxcd.io/requestedAt annotation that the controller
+	// has handled.
+	//
+	// +optional
+	LastHandledReconcileAt string `json:"lastHandledReconcileAt,omitempty"`
+	// Namespace is where the members run. It is empty for an imported cluster.
+	//
+	// +optional
+	Namespace string `json:"namespace,omitempty"`
+	// Identity is recorded once the cluster has served.
+	//
+	// +optional
+	Identity *EtcdIdentity `json:"identity,omitempty"`
+	// Replicas is the number of pods that the StatefulSet needs now. It follows the desired number of members one step
+	// at a time, and is 0 while a restore replaces the data.
+	//
+	// +optional
+	Replicas *int32 `json:"replicas,omitempty"`
+	// Lock is held by the operation that has stopped the cluster. No repairs are made meanwhile.
+	//
+	// +optional
+	Lock *EtcdLock `json:"lock,omitempty"`
+	// Endpoints are the client URLs of the voting members.
+	//
+	// +listType=atomic
+	// +optional
+	Endpoints []string `json:"endpoints,omitempty"`
+	// Version is the lowest version among the members.
+	//
+	// +optional
+	Version string `json:"version,omitempty"`
+	// ReadyMembers is the number of healthy and desired members, such as "3/3".
+	//
+	// +optional
+	ReadyMembers string `json:"readyMembers,omitempty"`
+	// Leader is the name of the leader.
+	//
+	// +optional
+	Leader string `json:"leader,omitempty"`
+	// Members lists the members.
+	//
+	// +listType=atomic
+	// +optional
+	Members []EtcdMember `json:"members,omitempty"`
+	// Features reports the state of monitoring, backup and inspections.
+	//
+	// +listType=map
+	// +listMapKey=name
+	// +optional
+	Features []EtcdFeature `json:"features,omitempty"`
+	// Conditions report the health of the cluster. Ready is true while it accepts writes and has its data.
+	//
+	// +listType=map
+	// +listMapKey=type
+	// +optional
+	Conditions []metav1.Condition `json:"conditions,omitempty"`
+}
+
+// EtcdIdentity identifies the data of an etcd cluster.
+type EtcdIdentity struct {
+	// ID stays the same across restores and member replacements. Backups carry it.
+	ID string `json:"id"`
+	// ClusterID is etcd's cluster ID in hexadecimal. A restore changes it.
+	//
+	// +optional
+	ClusterID string `json:"clusterID,omitempty"`
+	// Revision is the last known revision. A cluster that reports a lower one has lost data.
+	//
+	// +optional
+	Revision int64 `json:"revision,omitempty"`
+}
+
+// EtcdLock names the operation that has stopped a cluster.
+type EtcdLock struct {
+	// Kind is the kind of the operation's object.
+	Kind string `json:"kind"`
+	// Name is its name.
+	Name string `json:"name"`
+	// UID is its UID.
+	UID string `json:"uid"`
+}
+
+// EtcdMember is the state of an etcd member.
+type EtcdMember struct {
+	// Name is the member's name, which is also that of its pod.
+	Name string `json:"name"`
+	// ID is the member ID in hexadecimal.
+	//
+	// +optional
+	ID string `json:"id,omitempty"`
+	// Endpoint is the client URL.
+	//
+	// +optional
+	Endpoint string `json:"endpoint,omitempty"`
+	// Role is Leader, Follower, Learner or Unknown.
+	//
+	// +optional
+	Role string `json:"role,omitempty"`
+	// Healthy is true if the member responds, has a leader and has caught up.
+	Healthy bool `json:"healthy"`
+	// Version is the etcd version.
+	//
+	// +optional
+	Version string `json:"version,omitempty"`
+	// DBSizeBytes is the size of the database file.
+	//
+	// +optional
+	DBSizeBytes int64 `json:"dbSizeBytes,omitempty"`
+	// DBSizeInUseBytes is the part of the file that holds data.
+	//
+	// +optional
+	DBSizeInUseBytes int64 `json:"dbSizeInUseBytes,omitempty"`
+	// Alarms are the member's active alarms: NOSPACE or CORRUPT.
+	//
+	// +listType=atomic
+	// +optional
+	Alarms []string `json:"alarms,omitempty"`
+	// Node is the node of the member's pod.
+	//
+	// +optional
+	Node string `json:"node,omitempty"`
+	// Zone is the zone of that node.
+	//
+	// +optional
+	Zone string `json:"zone,omitempty"`
+	// UnhealthySince is when the member was first seen unhealthy.
+	//
+	// +optional
+	UnhealthySince *metav1.Time `json:"unhealthySince,omitempty"`
+	// Message is why the member is not healthy.
+	//
+	// +optional
+	Message string `json:"message,omitempty"`
+}
+
+// EtcdFeature is the state of monitoring, backup or inspections.
+type EtcdFeature struct {
+	// Name is Monitoring, Backup or Inspections.
+	Name string `json:"name"`
+	// State is Disabled, Pending, Healthy or Failing.
+	State string `json:"state"`
+	// Message explains the state.
+	//
+	// +optional
+	Message string `json:"message,omitempty"`
+}
+
+// Condition types of an EtcdCluster, besides Ready, Reconciling and Stalled.
+const (
+	// MembersHealthyCondition is true if the desired members all vote and are healthy.
+	MembersHealthyCondition = "MembersHealthy"
+	// QuorumSpreadCondition is false if the loss of one node or zone would cost the quorum.
+	QuorumSpreadCondition = "QuorumSpread"
+	// WorkloadReadyCondition is true if the pods of a standalone cluster run its spec.
+	WorkloadReadyCondition = "WorkloadReady"
+)
+
+// Reasons for which an EtcdCluster, and with it its tenant, is Stalled.
+const (
+	// DataLostReason means that the cluster has had data, and has none or older data now.
+	DataLostReason = "DataLost"
+	// QuorumLostReason means that a majority of the members will not come back by themselves.
+	QuorumLostReason = "QuorumLost"
+	// NoSpaceReason means that the data does not fit the quota or the volume, even when defragmented.
+	NoSpaceReason = "NoSpace"
+)

@@ -1,0 +1,165 @@
+package v1alpha1
+
+import (
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// EtcdRestore replaces the data of an EtcdCluster, once. Nothing is stopped until the source has been verified.
+//
+// +kubebuilder:object:root=true
+// +kubebuilder:subresource:status
+// +kubebuilder:resource:shortName=er,categories=metapilot
+// +kubebuilder:metadata:annotations="helm.sh/resource-policy=keep"
+// +kubebuilder:metadata:annotations="argocd.argoproj.io/sync-options=Prune=false,Delete=false"
+// +kubebuilder:printcolumn:name="Cluster",type=string,JSONPath=`.spec.clusterRef.name`
+// +kubebuilder:printcolumn:name="Phase",type=string,JSONPath=`.status.phase`
+// +kubebuilder:printcolumn:name="Revision",type=integer,JSONPath=`.status.revision`
+// +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`
+// +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`
+// +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
+// +kubebuilder:printcolumn:name="Message",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].message`,priority=1
+// +kubebuilder:validation:XValidation:rule="self.metadata.name.size() <= 50 && !self.metadata.name.contains('.')",message="metadata.name must have at most 50 characters and no dots, because it is part of pod names"
+type EtcdRestore struct {
+	metav1.TypeMeta   `json:",inline"`
+	metav1.ObjectMeta `json:"metadata,omitempty"`
+
+	// Spec is the desired state.
+	//
+	// +kubebuilder:validation:Required
+	Spec EtcdRestoreSpec `json:"spec"`
+	// Status is the observed state.
+	Status EtcdRestoreStatus `json:"status,omitempty"`
+}
+
+// EtcdRestoreList is a list of EtcdRestores.
+//
+// +kubebuilder:object:root=true
+type EtcdRestoreList struct {
+	metav1.TypeMeta `json:",inline"`
+	metav1.ListMeta `json:"metadata,omitempty"`
+	Items           []EtcdRestore `json:"items"`
+}
+
+// GetConditions returns the status conditions.
+func (r *EtcdRestore) GetConditions() []metav1.Condition { return r.Status.Conditions }
+
+// SetConditions replaces the status conditions.
+func (r *EtcdRestore) SetConditions(conditions []metav1.Condition) { r.Status.Conditions = conditions }
+
+// EtcdRestoreSpec is the request. Exactly one of backup, survivor and empty is set. Immutable.
+//
+// +kubebuilder:validation:XValidation:rule="[has(self.backup), has(self.survivor), has(self.empty) && self.empty].exists_one(x, x)",message="set exactly one of backup, survivor and empty"
+// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="an EtcdRestore is immutable; create a new one"
+type EtcdRestoreSpec struct {
+	// ClusterRef names the EtcdCluster. A tenant's has the name of its TenantCluster.
+	ClusterRef EtcdClusterRef `json:"clusterRef"`
+	// Backup restores from a backup.
+	//
+	// +optional
+	Backup *RestoreFromBackup `json:"backup,omitempty"`
+	// Survivor recovers from lost quorum with the data of one member.
+	//
+	// +optional
+	Survivor *RestoreFromSurvivor `json:"survivor,omitempty"`
+	// Empty discards the data and starts again without any.
+	//
+	// +optional
+	Empty bool `json:"empty,omitempty"`
+	// DryRun verifies the source and reports what would be restored, without changing anything.
+	//
+	// +optional
+	DryRun bool `json:"dryRun,omitempty"`
+}
+
+// RestoreFromBackup selects a point in a backup: the latest, unless revision or time is set.
+//
+// +kubebuilder:validation:XValidation:rule="has(self.name) != has(self.storage)",message="set exactly one of name and storage"
+// +kubebuilder:validation:XValidation:rule="!(has(self.revision) && has(self.time))",message="set at most one of revision and time"
+type RestoreFromBackup struct {
+	// Name is the name of the EtcdBackup whose storage is read.
+	//
+	// +kubebuilder:validation:MaxLength=50
+	// +optional
+	Name string `json:"name,omitempty"`
+	// Storage is the location of the backup, if there is no EtcdBackup.
+	//
+	// +optional
+	Storage *BackupStorage `json:"storage,omitempty"`
+	// Revision is the revision to restore.
+	//
+	// +kubebuilder:validation:Minimum=1
+	// +optional
+	Revision int64 `json:"revision,omitempty"`
+	// Time restores the last revision at or before this time.
+	//
+	// +optional
+	Time *metav1.Time `json:"time,omitempty"`
+	// AllowForeign accepts the backup of another cluster.
+	//
+	// +optional
+	AllowForeign bool `json:"allowForeign,omitempty"`
+	// CredentialsOnly restores a tenant's lost CAs and keys, and leaves etcd as it is.
+	//
+	// +optional
+	CredentialsOnly bool `json:"credentialsOnly,omitempty"`
+}
+
+// RestoreFromSurvivor selects the member to recover from.
+type RestoreFromSurvivor struct {
+	// Member is the name of the member. Defaults to the one with the most recent data.
+	//
+	// +kubebuilder:validation:MaxLength=63
+	// +optional
+	Member string `json:"member,omitempty"`
+}
+
+// EtcdRestoreStatus is the observed state of an EtcdRestore.
+type EtcdRestoreStatus struct {
+	// ObservedGeneration is the metadata.generation that this status describes.
+	//
+	// +optional
+	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
+	// LastHandledReconcileAt is the last value of the reconcile.fluxcd.io/requestedAt annotation that the controller
+	// has handled.
+	//
+	// +optional
+	LastHandledReconcileAt string `json:"lastHandledReconcileAt,omitempty"`
+	// Phase is Verifying, Stopping, Seeding, Starting, Succeeded or Failed.
+	//
+	// +optional
+	Phase string `json:"phase,omitempty"`
+	// Revision is the revision of the source that is restored.
+	//
+	// +optional
+	Revision int64 `json:"revision,omitempty"`
+	// DataTime is the time of that revision.
+	//
+	// +optional
+	DataTime *metav1.Time `json:"dataTime,omitempty"`
+	// NewRevision is the revision at which the restored cluster starts.
+	//
+	// +optional
+	NewRevision int64 `json:"newRevision,omitempty"`
+	// Hash is the hash of the restored keys and values.
+	//
+	// +optional
+	Hash string `json:"hash,omitempty"`
+	// Member is the member from which the cluster is rebuilt.
+	//
+	// +optional
+	Member string `json:"member,omitempty"`
+	// StartTime is when the restore started.
+	//
+	// +optional
+	StartTime *metav1.Time `json:"startTime,omitempty"`
+	// CompletionTime is when it succeeded or failed.
+	//
+	// +optional
+	CompletionTime *metav1.Time `json:"completionTime,omitempty"`
+	// Conditions report the progress. Ready is true once the restore has succeeded, and Stalled if it has failed.
+	//
+	// +listType=map
+	// +listMapKey=type
+	// +optional
+	Conditions []metav1.Condition `json:"conditions,omitempty"`
+}
