@@ -110,8 +110,8 @@ func (c *Cluster) KubectlFor(ctx context.Context, kubeconfig string, args ...str
 	return exec.CommandContext(ctx, filepath.Join(c.Tools, "kubectl"), append(common, args...)...)
 }
 
-// inNode returns a command that runs in the namespaces of a node.
-func (c *Cluster) inNode(ctx context.Context, node string, argv ...string) (*exec.Cmd, error) {
+// InNode returns a command that runs in the namespaces of a node.
+func (c *Cluster) InNode(ctx context.Context, node string, argv ...string) (*exec.Cmd, error) {
 	status, err := c.files.ReadStatus()
 	if err != nil {
 		return nil, err

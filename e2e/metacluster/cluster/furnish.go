@@ -95,7 +95,7 @@ func (c *Cluster) importImage(ctx context.Context, node string, image component.
 		return err
 	}
 	defer file.Close()
-	cmd, err := c.inNode(ctx, node, append(ctr, "images", "import", "-")...)
+	cmd, err := c.InNode(ctx, node, append(ctr, "images", "import", "-")...)
 	if err != nil {
 		return err
 	}
@@ -107,7 +107,7 @@ func (c *Cluster) importImage(ctx context.Context, node string, image component.
 }
 
 func (c *Cluster) nodeOutput(ctx context.Context, node string, argv ...string) (string, error) {
-	cmd, err := c.inNode(ctx, node, argv...)
+	cmd, err := c.InNode(ctx, node, argv...)
 	if err != nil {
 		return "", err
 	}

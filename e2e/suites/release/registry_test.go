@@ -41,9 +41,9 @@ func serveInNodes(s *scenario.Scenario, server *httptest.Server) {
 		if err != nil {
 			s.Fatalf("listening in %s: %v", part.Name, err)
 		}
-		inNode := &httptest.Server{Listener: listener, Config: &http.Server{Handler: server.Config.Handler}}
-		inNode.Start()
-		s.Cleanup(inNode.Close)
+		InNode := &httptest.Server{Listener: listener, Config: &http.Server{Handler: server.Config.Handler}}
+		InNode.Start()
+		s.Cleanup(InNode.Close)
 	}
 }
 
