@@ -1,6 +1,7 @@
 package v1alpha1
 
 import (
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -64,6 +65,7 @@ type EtcdBackupSpec struct {
 	// DeltaInterval is how often changes are uploaded; 0s disables deltas. Defaults to 2s.
 	//
 	// +kubebuilder:default="2s"
+	// +kubebuilder:validation:XValidation:rule="duration(self) == duration('0s') || duration(self) >= duration('100ms')",message="must be 0s, or a duration of at least 100ms"
 	// +optional
 	DeltaInterval *metav1.Duration `json:"deltaInterval,omitempty"`
 	// Retention limits what is kept. The last good chain is never removed.
@@ -80,7 +82,20 @@ type EtcdBackupSpec struct {
 	//
 	// +optional
 	Suspend bool `json:"suspend,omitempty"`
+	// MemoryLimit is the memory limit of the agent and of drills. Defaults to 256Mi for the agent and 1Gi for drills.
+	//
+	// +optional
+	MemoryLimit *resource.Quantity `json:"memoryLimit,omitempty"`
 }
+
+// Condition types of an EtcdBackup, besides Ready, Reconciling and Stalled.
+const (
+	// CredentialsIncludedCondition is true if the cluster's CAs and keys are stored, which requires encryption. It is
+	// absent for an imported cluster.
+	CredentialsIncludedCondition = "CredentialsIncluded"
+	// DrillSucceededCondition is the outcome of the latest restore drill. It does not affect Ready.
+	DrillSucceededCondition = "DrillSucceeded"
+)
 
 // BackupStorage is the location of backups. Exactly one of s3 and volume is set.
 //
@@ -97,10 +112,11 @@ type BackupStorage struct {
 	// Prefix is the folder in the bucket or volume. Defaults to NAMESPACE/NAME of the EtcdCluster.
 	//
 	// +kubebuilder:validation:MaxLength=512
+	// +kubebuilder:validation:XValidation:rule="!self.startsWith('/') && !self.matches('(^|/)[.][.]?(/|$)')",message="must be a relative path without . and .. segments"
 	// +optional
 	Prefix string `json:"prefix,omitempty"`
 	// EncryptionSecretRef refers to a Secret with age identities in the key "key", one per line. The first encrypts;
-	// all decrypt. A tenant's CAs and keys are backed up only with encryption.
+	// all decrypt. The cluster's CAs and keys are backed up only with encryption.
 	//
 	// +optional
 	EncryptionSecretRef *SecretRef `json:"encryptionSecretRef,omitempty"`
@@ -116,6 +132,7 @@ type S3Storage struct {
 	// Endpoint is the URL of the service. Defaults to Amazon S3.
 	//
 	// +kubebuilder:validation:MaxLength=512
+	// +kubebuilder:validation:XValidation:rule="self.matches('^https?://[^/@?# ]+/?$')",message="must have the form https://host or https://host:port"
 	// +optional
 	Endpoint string `json:"endpoint,omitempty"`
 	// Region is the bucket's region.
@@ -148,6 +165,7 @@ type BackupRetention struct {
 	Chains int32 `json:"chains,omitempty"`
 	// MaxAge also removes chains whose last change is older.
 	//
+	// +kubebuilder:validation:XValidation:rule="duration(self) > duration('0s')",message="must be a positive duration, such as 168h"
 	// +optional
 	MaxAge *metav1.Duration `json:"maxAge,omitempty"`
 }
@@ -167,7 +185,8 @@ type EtcdBackupStatus struct {
 	//
 	// +optional
 	Revision int64 `json:"revision,omitempty"`
-	// BackedUpUntil is the time up to which all changes are stored.
+	// BackedUpUntil is the time up to which all changes are stored. While the backup is healthy, it and the revision
+	// are updated every five minutes; the metrics are more recent.
 	//
 	// +optional
 	BackedUpUntil *metav1.Time `json:"backedUpUntil,omitempty"`
@@ -180,7 +199,7 @@ type EtcdBackupStatus struct {
 	//
 	// +optional
 	LastSnapshot *BackupSnapshot `json:"lastSnapshot,omitempty"`
-	// IncludesCredentials is true if the tenant's CAs and keys are stored.
+	// IncludesCredentials is true if the cluster's CAs and keys are stored.
 	//
 	// +optional
 	IncludesCredentials bool `json:"includesCredentials,omitempty"`

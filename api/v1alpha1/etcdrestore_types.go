@@ -1,6 +1,7 @@
 package v1alpha1
 
 import (
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -69,11 +70,39 @@ type EtcdRestoreSpec struct {
 	//
 	// +optional
 	DryRun bool `json:"dryRun,omitempty"`
+	// ReplaceClusterID confirms which data is discarded: the EtcdCluster's status.identity.clusterID, or "unknown" if it
+	// has none. backup and empty need it, unless the cluster has lost its data or waits for a restore. Every restore
+	// changes the cluster ID, so a manifest that is applied again later is refused.
+	//
+	// +kubebuilder:validation:MaxLength=16
+	// +optional
+	ReplaceClusterID string `json:"replaceClusterID,omitempty"`
+	// MemoryLimit is the memory limit of the pods that restore the data. Defaults to 1Gi.
+	//
+	// +optional
+	MemoryLimit *resource.Quantity `json:"memoryLimit,omitempty"`
 }
+
+// Phases of an EtcdRestore.
+const (
+	// RestoreVerifying checks the request and its source. The cluster keeps running.
+	RestoreVerifying = "Verifying"
+	// RestoreStopping locks the cluster and waits for its members to stop. No data has changed yet.
+	RestoreStopping = "Stopping"
+	// RestoreSeeding writes the data to one member's volume, and then deletes the other volumes.
+	RestoreSeeding = "Seeding"
+	// RestoreStarting releases the lock and waits until the cluster serves.
+	RestoreStarting = "Starting"
+	// RestoreSucceeded is final.
+	RestoreSucceeded = "Succeeded"
+	// RestoreFailed is final.
+	RestoreFailed = "Failed"
+)
 
 // RestoreFromBackup selects a point in a backup: the latest, unless revision or time is set.
 //
 // +kubebuilder:validation:XValidation:rule="has(self.name) != has(self.storage)",message="set exactly one of name and storage"
+// +kubebuilder:validation:XValidation:rule="!(has(self.credentialsOnly) && self.credentialsOnly && has(self.allowForeign) && self.allowForeign)",message="the credentials of another cluster cannot be restored; remove allowForeign"
 // +kubebuilder:validation:XValidation:rule="!(has(self.revision) && has(self.time))",message="set at most one of revision and time"
 type RestoreFromBackup struct {
 	// Name is the name of the EtcdBackup whose storage is read.
@@ -98,7 +127,7 @@ type RestoreFromBackup struct {
 	//
 	// +optional
 	AllowForeign bool `json:"allowForeign,omitempty"`
-	// CredentialsOnly restores a tenant's lost CAs and keys, and leaves etcd as it is.
+	// CredentialsOnly restores lost CAs and keys, and leaves etcd as it is.
 	//
 	// +optional
 	CredentialsOnly bool `json:"credentialsOnly,omitempty"`
@@ -148,6 +177,27 @@ type EtcdRestoreStatus struct {
 	//
 	// +optional
 	Member string `json:"member,omitempty"`
+	// Namespace is where the members run.
+	//
+	// +optional
+	Namespace string `json:"namespace,omitempty"`
+	// Previous is the cluster's identity when the restore started. Its revision is the highest that the cluster or its
+	// backup is known to have reached.
+	//
+	// +optional
+	Previous *EtcdIdentity `json:"previous,omitempty"`
+	// SourceID is the identity of the cluster that the backup was taken from.
+	//
+	// +optional
+	SourceID string `json:"sourceID,omitempty"`
+	// ClusterID is the etcd cluster ID of the restored cluster.
+	//
+	// +optional
+	ClusterID string `json:"clusterID,omitempty"`
+	// CredentialsRestored is true once missing CAs and keys have been created, or passed to the tenant controller.
+	//
+	// +optional
+	CredentialsRestored bool `json:"credentialsRestored,omitempty"`
 	// StartTime is when the restore started.
 	//
 	// +optional
@@ -156,7 +206,8 @@ type EtcdRestoreStatus struct {
 	//
 	// +optional
 	CompletionTime *metav1.Time `json:"completionTime,omitempty"`
-	// Conditions report the progress. Ready is true once the restore has succeeded, and Stalled if it has failed.
+	// Conditions report the progress. Ready is true once the restore has succeeded. Stalled is true if it has failed,
+	// or if it waits for a user in another phase.
 	//
 	// +listType=map
 	// +listMapKey=type

@@ -90,11 +90,22 @@ spec:
                 description: DeltaInterval is how often changes are uploaded; 0s disables
                   deltas. Defaults to 2s.
                 type: string
+                x-kubernetes-validations:
+                - message: must be 0s, or a duration of at least 100ms
+                  rule: duration(self) == duration('0s') || duration(self) >= duration('100ms')
               drillSchedule:
                 description: DrillSchedule is the cron schedule of restore drills,
                   in UTC. If unset, there are none.
                 maxLength: 100
                 type: string
+              memoryLimit:
+                anyOf:
+                - type: integer
+                - type: string
+                description: MemoryLimit is the memory limit of the agent and of drills.
+                  Defaults to 256Mi for the agent and 1Gi for drills.
+                pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                x-kubernetes-int-or-string: true
               retention:
                 default: {}
                 description: Retention limits what is kept. The last good chain is
@@ -110,6 +121,9 @@ spec:
                   maxAge:
                     description: MaxAge also removes chains whose last change is older.
                     type: string
+                    x-kubernetes-validations:
+                    - message: must be a positive duration, such as 168h
+                      rule: duration(self) > duration('0s')
                 type: object
               schedule:
                 default: 0 */6 * * *
@@ -123,7 +137,7 @@ spec:
                   encryptionSecretRef:
                     description: |-
                       EncryptionSecretRef refers to a Secret with age identities in the key "key", one per line. The first encrypts;
-                      all decrypt. A tenant's CAs and keys are backed up only with encryption.
+                      all decrypt. The cluster's CAs and keys are backed up only with encryption.
                     properties:
                       name:
                         description: Name is the name of the Secret.
@@ -136,6 +150,9 @@ spec:
                       to NAMESPACE/NAME of the EtcdCluster.
                     maxLength: 512
                     type: string
+                    x-kubernetes-validations:
+                    - message: must be a relative path without . and .. segments
+                      rule: '!self.startsWith(''/'') && !self.matches(''(^|/)[.][.]?(/|$)'')'
                   s3:
                     description: S3 is a bucket of S3-compatible storage.
                     properties:
@@ -149,6 +166,9 @@ spec:
                           to Amazon S3.
                         maxLength: 512
                         type: string
+                        x-kubernetes-validations:
+                        - message: must have the form https://host or https://host:port
+                          rule: self.matches('^https?://[^/@?# ]+/?$')
                       region:
                         description: Region is the bucket's region.
                         maxLength: 64
@@ -192,8 +212,9 @@ spec:
             description: Status is the observed state.
             properties:
               backedUpUntil:
-                description: BackedUpUntil is the time up to which all changes are
-                  stored.
+                description: |-
+                  BackedUpUntil is the time up to which all changes are stored. While the backup is healthy, it and the revision
+                  are updated every five minutes; the metrics are more recent.
                 format: date-time
                 type: string
               conditions:
@@ -258,8 +279,8 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               includesCredentials:
-                description: IncludesCredentials is true if the tenant's CAs and keys
-                  are stored.
+                description: IncludesCredentials is true if the cluster's CAs and
+                  keys are stored.
                 type: boolean
               lastDrill:
                 description: LastDrill is the result of the latest restore drill.

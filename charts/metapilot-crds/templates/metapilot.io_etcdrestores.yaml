@@ -76,8 +76,8 @@ spec:
                     description: AllowForeign accepts the backup of another cluster.
                     type: boolean
                   credentialsOnly:
-                    description: CredentialsOnly restores a tenant's lost CAs and
-                      keys, and leaves etcd as it is.
+                    description: CredentialsOnly restores lost CAs and keys, and leaves
+                      etcd as it is.
                     type: boolean
                   name:
                     description: Name is the name of the EtcdBackup whose storage
@@ -96,7 +96,7 @@ spec:
                       encryptionSecretRef:
                         description: |-
                           EncryptionSecretRef refers to a Secret with age identities in the key "key", one per line. The first encrypts;
-                          all decrypt. A tenant's CAs and keys are backed up only with encryption.
+                          all decrypt. The cluster's CAs and keys are backed up only with encryption.
                         properties:
                           name:
                             description: Name is the name of the Secret.
@@ -109,6 +109,9 @@ spec:
                           Defaults to NAMESPACE/NAME of the EtcdCluster.
                         maxLength: 512
                         type: string
+                        x-kubernetes-validations:
+                        - message: must be a relative path without . and .. segments
+                          rule: '!self.startsWith(''/'') && !self.matches(''(^|/)[.][.]?(/|$)'')'
                       s3:
                         description: S3 is a bucket of S3-compatible storage.
                         properties:
@@ -122,6 +125,9 @@ spec:
                               to Amazon S3.
                             maxLength: 512
                             type: string
+                            x-kubernetes-validations:
+                            - message: must have the form https://host or https://host:port
+                              rule: self.matches('^https?://[^/@?# ]+/?$')
                           region:
                             description: Region is the bucket's region.
                             maxLength: 64
@@ -164,6 +170,10 @@ spec:
                 x-kubernetes-validations:
                 - message: set exactly one of name and storage
                   rule: has(self.name) != has(self.storage)
+                - message: the credentials of another cluster cannot be restored;
+                    remove allowForeign
+                  rule: '!(has(self.credentialsOnly) && self.credentialsOnly && has(self.allowForeign)
+                    && self.allowForeign)'
                 - message: set at most one of revision and time
                   rule: '!(has(self.revision) && has(self.time))'
               clusterRef:
@@ -185,6 +195,21 @@ spec:
               empty:
                 description: Empty discards the data and starts again without any.
                 type: boolean
+              memoryLimit:
+                anyOf:
+                - type: integer
+                - type: string
+                description: MemoryLimit is the memory limit of the pods that restore
+                  the data. Defaults to 1Gi.
+                pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                x-kubernetes-int-or-string: true
+              replaceClusterID:
+                description: |-
+                  ReplaceClusterID confirms which data is discarded: the EtcdCluster's status.identity.clusterID, or "unknown" if it
+                  has none. backup and empty need it, unless the cluster has lost its data or waits for a restore. Every restore
+                  changes the cluster ID, so a manifest that is applied again later is refused.
+                maxLength: 16
+                type: string
               survivor:
                 description: Survivor recovers from lost quorum with the data of one
                   member.
@@ -207,13 +232,17 @@ spec:
           status:
             description: Status is the observed state.
             properties:
+              clusterID:
+                description: ClusterID is the etcd cluster ID of the restored cluster.
+                type: string
               completionTime:
                 description: CompletionTime is when it succeeded or failed.
                 format: date-time
                 type: string
               conditions:
-                description: Conditions report the progress. Ready is true once the
-                  restore has succeeded, and Stalled if it has failed.
+                description: |-
+                  Conditions report the progress. Ready is true once the restore has succeeded. Stalled is true if it has failed,
+                  or if it waits for a user in another phase.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -272,6 +301,10 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              credentialsRestored:
+                description: CredentialsRestored is true once missing CAs and keys
+                  have been created, or passed to the tenant controller.
+                type: boolean
               dataTime:
                 description: DataTime is the time of that revision.
                 format: date-time
@@ -287,6 +320,9 @@ spec:
               member:
                 description: Member is the member from which the cluster is rebuilt.
                 type: string
+              namespace:
+                description: Namespace is where the members run.
+                type: string
               newRevision:
                 description: NewRevision is the revision at which the restored cluster
                   starts.
@@ -301,10 +337,35 @@ spec:
                 description: Phase is Verifying, Stopping, Seeding, Starting, Succeeded
                   or Failed.
                 type: string
+              previous:
+                description: |-
+                  Previous is the cluster's identity when the restore started. Its revision is the highest that the cluster or its
+                  backup is known to have reached.
+                properties:
+                  clusterID:
+                    description: ClusterID is etcd's cluster ID in hexadecimal. A
+                      restore changes it.
+                    type: string
+                  id:
+                    description: ID stays the same across restores and member replacements.
+                      Backups carry it.
+                    type: string
+                  revision:
+                    description: Revision is the last known revision. A cluster that
+                      reports a lower one has lost data.
+                    format: int64
+                    type: integer
+                required:
+                - id
+                type: object
               revision:
                 description: Revision is the revision of the source that is restored.
                 format: int64
                 type: integer
+              sourceID:
+                description: SourceID is the identity of the cluster that the backup
+                  was taken from.
+                type: string
               startTime:
                 description: StartTime is when the restore started.
                 format: date-time
