@@ -46,11 +46,12 @@ linters:
           list-mode: strict
           files:
             - "${config-path}/operators/*/plan/**.go"
+            - "${config-path}/operators/internal/etcdpod/**.go"
             - "${config-path}/recommender/{model,estimator}/**.go"
             - "${config-path}/scaler/{model,plan,estimator,cause,fleet,policy,replay}/**.go"
             - "${config-path}/scaler/internal/convert/**.go"
             - "${config-path}/kvass/assign/**.go"
-            - "${config-path}/internal/{rollout,units}/**.go"
+            - "${config-path}/internal/{etcdnames,rollout,units}/**.go"
             - "${config-path}/e2e/metacluster/supervisor/plan/**.go"
             - "!$test"
           allow:
@@ -67,6 +68,7 @@ linters:
             - k8s.io/autoscaler/vertical-pod-autoscaler/pkg/apis/autoscaling.k8s.io/v1$
             - k8s.io/autoscaler/vertical-pod-autoscaler/pkg/recommender/util$
             - github.com/metapilot/metapilot/api/v1alpha1
+            - github.com/metapilot/metapilot/internal/etcdnames
             - github.com/metapilot/metapilot/internal/rollout
             - github.com/metapilot/metapilot/internal/units
             - github.com/metapilot/metapilot/kvass/assign

@@ -1,0 +1,59 @@
+// Package etcdcache provides the cache that the etcd controllers share. The manager's own cache holds only the built-in
+// objects of tenants; this one holds those with v1alpha1.EtcdClusterLabel.
+package etcdcache
+
+import (
+	"context"
+	"fmt"
+
+	"k8s.io/apimachinery/pkg/labels"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/cluster"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+	"sigs.k8s.io/controller-runtime/pkg/source"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// Cache is a client whose reads come from a cache of the objects with v1alpha1.EtcdClusterLabel. An object without the
+// label is not found, so read Metapilot's own kinds with the manager's client. Writes go to the API server.
+type Cache struct {
+	client.Client
+
+	informers cache.Cache
+}
+
+// New creates the cache and adds it to the manager, which starts it before the controllers. Create one per manager.
+func New(m ctrl.Manager) (*Cache, error) {
+	labeled, err := labels.Parse(v1alpha1.EtcdClusterLabel)
+	if err != nil {
+		return nil, err
+	}
+	c, err := cluster.New(m.GetConfig(), func(o *cluster.Options) {
+		o.Scheme, o.HTTPClient = m.GetScheme(), m.GetHTTPClient()
+		o.Cache = cache.Options{DefaultLabelSelector: labeled, DefaultTransform: cache.TransformStripManagedFields()}
+	})
+	if err != nil {
+		return nil, fmt.Errorf("creating the cache of etcd objects: %w", err)
+	}
+	return &Cache{Client: c.GetClient(), informers: c.GetCache()}, m.Add(c)
+}
+
+// Source returns the events of one kind, for a controller builder's WatchesRawSource.
+func (c *Cache) Source(kind client.Object, h handler.EventHandler) source.Source {
+	return source.Kind(c.informers, kind, h)
+}
+
+// EnqueueCluster enqueues the EtcdCluster that an object's label names, in the object's namespace.
+func EnqueueCluster() handler.EventHandler {
+	return handler.EnqueueRequestsFromMapFunc(func(_ context.Context, o client.Object) []reconcile.Request {
+		name := o.GetLabels()[v1alpha1.EtcdClusterLabel]
+		if name == "" {
+			return nil
+		}
+		return []reconcile.Request{{NamespacedName: client.ObjectKey{Namespace: o.GetNamespace(), Name: name}}}
+	})
+}

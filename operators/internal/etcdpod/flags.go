@@ -1,0 +1,86 @@
+package etcdpod
+
+import (
+	"fmt"
+	"maps"
+	"path"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+// The container of a member.
+const (
+	Container   = "etcd"
+	ClientPort  = 2379
+	PeerPort    = 2380
+	MetricsPort = 2381
+	// DataMount is where the member's volume is mounted.
+	DataMount = "/var/lib/etcd"
+)
+
+const podName = "$(POD_NAME)"
+
+// Env returns the variables that the flags refer to, besides those of EnvFrom.
+func Env() []corev1.EnvVar {
+	return []corev1.EnvVar{{Name: "POD_NAME", ValueFrom: &corev1.EnvVarSource{
+		FieldRef: &corev1.ObjectFieldSelector{APIVersion: "v1", FieldPath: "metadata.name"},
+	}}}
+}
+
+// Flags returns the etcd 3.6 flags of a member by name, TunableFlags included. serverDir and peerDir are where the
+// Secrets with the server and peer certificates are mounted. The container also needs Env and EnvFrom.
+//
+// The result is part of pod templates, so a change restarts running clusters.
+func (c Cluster) Flags(token, serverDir, peerDir string) map[string]string {
+	flags := map[string]string{
+		"name":                        podName,
+		"data-dir":                    DataMount + "/data",
+		"listen-client-urls":          fmt.Sprintf("https://0.0.0.0:%d", ClientPort),
+		"advertise-client-urls":       c.url(podName, ClientPort),
+		"listen-peer-urls":            fmt.Sprintf("https://0.0.0.0:%d", PeerPort),
+		"initial-advertise-peer-urls": c.url(podName, PeerPort),
+		"listen-metrics-urls":         fmt.Sprintf("http://0.0.0.0:%d", MetricsPort),
+		"initial-cluster":             "$(" + InitialClusterKey + ")",
+		"initial-cluster-token":       token,
+		// The peer CA signs nothing but members, so a reverse DNS lookup only adds a way to fail.
+		"peer-skip-client-san-verification": "true",
+	}
+	for prefix, dir := range map[string]string{"": serverDir, "peer-": peerDir} {
+		flags[prefix+"client-cert-auth"] = "true"
+		flags[prefix+"trusted-ca-file"] = path.Join(dir, "ca.crt")
+		flags[prefix+"cert-file"] = path.Join(dir, "tls.crt")
+		flags[prefix+"key-file"] = path.Join(dir, "tls.key")
+	}
+	maps.Copy(flags, TunableFlags())
+	return flags
+}
+
+// TunableFlags returns the defaults that users may override.
+func TunableFlags() map[string]string {
+	return map[string]string{
+		"quota-backend-bytes":            fmt.Sprint(int64(2) << 30),
+		"snapshot-count":                 "10000",
+		"watch-progress-notify-interval": "5s",
+		"heartbeat-interval":             "100",
+		"election-timeout":               "1000",
+		"feature-gates":                  "InitialCorruptCheck=true",
+		"tls-min-version":                "TLS1.2",
+	}
+}
+
+// ForbiddenFlag returns why users must not set a flag that Flags does not set either, as the end of a sentence that
+// starts with "because it". It returns "" for other flags.
+func ForbiddenFlag(name string) string {
+	if strings.HasPrefix(name, "discovery") {
+		return "overrides the member list that Metapilot manages"
+	}
+	return map[string]string{
+		"force-new-cluster":       "resets the cluster membership on every start",
+		"initial-cluster-state":   "decides whether an empty member starts, which Metapilot manages",
+		"config-file":             "makes etcd ignore all flags",
+		"wal-dir":                 "moves the WAL off the persistent volume",
+		"unsafe-no-fsync":         "loses data on a power failure",
+		"listen-client-http-urls": "serves clients without certificate authentication",
+	}[name]
+}

@@ -1,0 +1,98 @@
+package etcdpod
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+// HashAnnotation on a pod template and its pods identifies the template.
+const HashAnnotation = "metapilot.io/template-hash"
+
+// maxDetailBytes bounds a message of the kubelet or of etcd that is quoted in a status.
+const maxDetailBytes = 700
+
+// Pod is the state of a member's pod.
+type Pod struct {
+	Name, Hash                  string
+	Ready, Running, Terminating bool
+	// Since is when Ready last changed, or else when the pod was created.
+	Since time.Time
+	// Problem explains why the pod is not ready.
+	Problem string
+	// Failing is true if the container crashes repeatedly or cannot be created, such as for a missing image.
+	Failing bool
+	// Empty is true if the member exited because it has no data. Its template is not to blame.
+	Empty bool
+}
+
+// ReadPod summarizes a member's pod.
+func ReadPod(p *corev1.Pod) Pod {
+	pod := Pod{
+		Name: p.Name, Hash: p.Annotations[HashAnnotation], Terminating: !p.DeletionTimestamp.IsZero(),
+		Since: p.CreationTimestamp.Time, Problem: "starting",
+	}
+	for _, c := range p.Status.Conditions {
+		switch {
+		case c.Type == corev1.PodReady:
+			pod.Ready, pod.Since = c.Status == corev1.ConditionTrue, c.LastTransitionTime.Time
+		case c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse:
+			pod.Problem = c.Reason + ": " + truncate(c.Message)
+		}
+	}
+	for _, status := range p.Status.ContainerStatuses {
+		if status.Name == Container {
+			pod.readContainer(status)
+		}
+	}
+	if pod.Ready {
+		pod.Problem, pod.Failing, pod.Empty = "", false, false
+	}
+	return pod
+}
+
+func (p *Pod) readContainer(status corev1.ContainerStatus) {
+	if p.Running = status.State.Running != nil; p.Running {
+		p.Problem = "running, but its readiness probe fails"
+	}
+	waiting := cmp.Or(status.State.Waiting, &corev1.ContainerStateWaiting{})
+	if !slices.Contains([]string{"", "ContainerCreating", "PodInitializing", "CrashLoopBackOff"}, waiting.Reason) {
+		p.Failing, p.Problem = true, waiting.Reason+": "+truncate(waiting.Message)
+		return
+	}
+	exit := cmp.Or(status.State.Terminated, status.LastTerminationState.Terminated)
+	if exit == nil || p.Running && exit.FinishedAt.Time.Before(p.Since) { // It has been ready since that exit.
+		return
+	}
+	p.Empty = RefusedEmptyStart(exit.Message)
+	p.Failing = status.RestartCount >= 2 && !p.Running
+	p.Problem = fmt.Sprintf("%s (exit code %d)", exit.Reason, exit.ExitCode)
+	if line := errorLine(exit.Message); line != "" && exit.Reason != "OOMKilled" {
+		p.Problem += ": " + line
+	}
+}
+
+var looksLikeError = regexp.MustCompile(`(?i)\b(error|fatal|panic|invalid|failed|not defined)\b`)
+
+// errorLine picks the cause from a termination message, which is the tail of the log and may end with a usage text.
+func errorLine(message string) string {
+	lines := strings.Split(strings.TrimSpace(message), "\n")
+	for _, line := range slices.Backward(lines) {
+		if looksLikeError.MatchString(line) {
+			return truncate(line)
+		}
+	}
+	return truncate(lines[len(lines)-1])
+}
+
+func truncate(text string) string {
+	if text = strings.TrimSpace(text); len(text) > maxDetailBytes {
+		return strings.ToValidUTF8(text[:maxDetailBytes], "") + "..."
+	}
+	return text
+}

@@ -1,0 +1,116 @@
+package etcdpod
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+// HistoryAnnotation on a StatefulSet holds its History.
+const HistoryAnnotation = "metapilot.io/template-history"
+
+const (
+	// failureGrace covers a registry that fails once.
+	failureGrace = 30 * time.Second
+	// readyTimeout is how long a member may take to become ready without any sign of failure.
+	readyTimeout = 10 * time.Minute
+)
+
+// History is what a rollback needs to know about earlier pod templates. The zero value knows none.
+type History struct {
+	// Good is the last template with which all members were ready.
+	Good *corev1.PodTemplateSpec `json:"good,omitempty"`
+	// Rejected is set while the desired template is rolled back.
+	Rejected *Rejection `json:"rejected,omitempty"`
+}
+
+// Rejection records a template that did not start.
+type Rejection struct {
+	Hash string `json:"hash"`
+	// Message names the pod and its problem.
+	Message string `json:"message"`
+	// RetryToken is that of the Rollout at the time.
+	RetryToken string `json:"retryToken,omitempty"`
+}
+
+// ReadHistory reads a StatefulSet's annotations. A missing or damaged history is empty.
+func ReadHistory(annotations map[string]string) History {
+	var h History
+	if err := json.Unmarshal([]byte(annotations[HistoryAnnotation]), &h); err != nil {
+		return History{}
+	}
+	return h
+}
+
+// Annotation returns the value of HistoryAnnotation.
+func (h History) Annotation() string {
+	raw, _ := json.Marshal(h) // A pod template always encodes.
+	return string(raw)
+}
+
+// Rollout is the input of ChooseTemplate.
+type Rollout struct {
+	// Desired is the template that the spec asks for. It has HashAnnotation.
+	Desired corev1.PodTemplateSpec
+	History History
+	// Pods are the members' pods, and Replicas is how many there should be.
+	Pods     []Pod
+	Replicas int32
+	// RetryToken is the value of the reconcile request annotation. A new value retries a rejected template.
+	RetryToken string
+	Now        time.Time
+}
+
+// ChooseTemplate returns the template for the StatefulSet, and the history to store with it in the same write. That is
+// the desired template, unless a member has failed to start with it: then it is the last good one, and the history has
+// Rejected set, until the desired template or the retry token changes. The failed pod is then outdated and broken, so
+// that internal/rollout replaces it first.
+func ChooseTemplate(r Rollout) (corev1.PodTemplateSpec, History) {
+	hash, good := r.Desired.Annotations[HashAnnotation], r.History.Good
+	if r.complete(hash) {
+		return r.Desired, History{Good: &r.Desired}
+	}
+	if good == nil || good.Annotations[HashAnnotation] == hash {
+		return r.Desired, History{Good: good}
+	}
+	if old := r.History.Rejected; old != nil && old.Hash == hash && old.RetryToken == r.RetryToken {
+		return *good, r.History
+	}
+	if failure := r.failure(hash, good.Annotations[HashAnnotation]); failure != "" {
+		return *good, History{Good: good, Rejected: &Rejection{Hash: hash, Message: failure, RetryToken: r.RetryToken}}
+	}
+	return r.Desired, History{Good: good}
+}
+
+func (r Rollout) complete(hash string) bool {
+	return r.Replicas > 0 && len(r.Pods) >= int(r.Replicas) &&
+		!slices.ContainsFunc(r.Pods, func(p Pod) bool { return !p.Ready || p.Terminating || p.Hash != hash })
+}
+
+// failure describes a pod that does not start because of the template. Once a member works with a newer template than
+// the good one, the fault lies elsewhere, and going back could be a downgrade.
+func (r Rollout) failure(hash, goodHash string) string {
+	if slices.ContainsFunc(r.Pods, func(p Pod) bool { return p.Ready && p.Hash != goodHash }) {
+		return ""
+	}
+	for _, p := range r.Pods {
+		if p.Hash != hash || p.Terminating || p.Empty {
+			continue
+		}
+		switch age := r.Now.Sub(p.Since); {
+		case p.Failing && age >= failureGrace:
+			return p.Name + ": " + p.Problem
+		case age >= readyTimeout && r.othersReady(p):
+			return fmt.Sprintf("%s was not ready within %s: %s", p.Name, readyTimeout, p.Problem)
+		}
+	}
+	return ""
+}
+
+// othersReady rules out a lost quorum as the reason why a running member is not ready.
+func (r Rollout) othersReady(pod Pod) bool {
+	return !slices.ContainsFunc(r.Pods, func(p Pod) bool { return p.Name != pod.Name && !p.Ready })
+}
