@@ -1,0 +1,45 @@
+package check
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+type version struct{ major, minor, patch int }
+
+func checkVersionSkew(d *Data, o *outcome) {
+	versions, minors := map[string]version{}, map[version]bool{}
+	var listed []string
+	for _, m := range d.responding(o) {
+		var v version
+		if _, err := fmt.Sscanf(m.Version, "%d.%d.%d", &v.major, &v.minor, &v.patch); err != nil {
+			o.missing(fmt.Sprintf("%s reports the version %q", m.Name, m.Version))
+			continue
+		}
+		versions[m.Version], minors[version{v.major, v.minor, 0}] = v, true
+		listed = append(listed, m.Name+" runs "+m.Version)
+	}
+	const remedy = "finish or roll back the upgrade"
+	switch {
+	case len(minors) > 1:
+		o.add(warning, "", "the members run different minor versions: "+strings.Join(listed, ", "), remedy)
+	case len(versions) > 1:
+		o.add(info, "", "the members run different patch versions: "+strings.Join(listed, ", "), remedy)
+	}
+	for _, name := range slices.Sorted(maps.Keys(versions)) {
+		checkVersion(o, name, versions[name])
+		o.summary = "all members run " + name
+	}
+}
+
+func checkVersion(o *outcome, name string, v version) {
+	switch {
+	case v.major < 3 || v.major == 3 && v.minor < 4:
+		o.add(warning, name, "versions before 3.4 are not supported", "upgrade etcd, one minor version at a time")
+	case v.major == 3 && v.minor == 5 && v.patch < 3:
+		o.add(warning, name, "etcd 3.5.0 to 3.5.2 can lose writes on a member that crashes under load",
+			"upgrade to the latest patch release of 3.5")
+	}
+}

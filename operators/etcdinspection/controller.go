@@ -1,0 +1,148 @@
+// Package etcdinspection runs the checks of each EtcdInspection, and reports their results in its status, in events
+// and in metrics.
+package etcdinspection
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	fluxmeta "github.com/fluxcd/pkg/apis/meta"
+	"github.com/fluxcd/pkg/runtime/jitter"
+	"github.com/fluxcd/pkg/runtime/predicates"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/client-go/tools/events"
+	"k8s.io/utils/clock"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/etcdaccess"
+	"github.com/metapilot/metapilot/internal/etcdinspect"
+	"github.com/metapilot/metapilot/internal/etcdinspect/check"
+)
+
+const (
+	defaultInterval = 5 * time.Minute
+	// retryInterval applies while the cluster is missing or unreachable, such as during its creation.
+	retryInterval = 15 * time.Second
+)
+
+// Reconciler runs inspections.
+type Reconciler struct {
+	// Client reads from the cache.
+	Client client.Client
+	// Direct reads Secrets, which are not cached.
+	Direct   client.Reader
+	Recorder events.EventRecorder
+	Clock    clock.PassiveClock
+	// Workers is the number of clusters that are inspected at the same time.
+	Workers int
+	// Dial replaces the network dialer if it is set.
+	Dial etcdaccess.Dialer
+	// Window replaces etcdinspect.DefaultWindow if it is set.
+	Window time.Duration
+
+	histories sync.Map // client.ObjectKey -> *etcdinspect.History
+}
+
+// SetupWithManager registers the controller.
+func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
+	return ctrl.NewControllerManagedBy(m).Named("etcdinspection").
+		For(&v1alpha1.EtcdInspection{}, builder.WithPredicates(
+			predicate.Or(predicate.GenerationChangedPredicate{}, predicates.ReconcileRequestedPredicate{}))).
+		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers}).
+		Complete(r)
+}
+
+// Reconcile runs one inspection.
+func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
+	before := &v1alpha1.EtcdInspection{}
+	if err := r.Client.Get(ctx, request.NamespacedName, before); err != nil {
+		if apierrors.IsNotFound(err) {
+			r.histories.Delete(request.NamespacedName)
+			exported.forget(request.NamespacedName)
+		}
+		return reconcile.Result{}, client.IgnoreNotFound(err)
+	}
+	ei := before.DeepCopy()
+	if ei.Spec.Suspend {
+		r.setSuspended(ei)
+		return reconcile.Result{}, r.report(ctx, before, ei)
+	}
+	history := r.history(ei)
+	data, err := r.collect(ctx, ei, history)
+	if ctx.Err() != nil {
+		return reconcile.Result{}, ctx.Err()
+	}
+	checks, _ := check.Select(ei.Spec.Checks) // collect has reported an unknown name.
+	if err != nil {
+		r.setNotRun(ei, checks, err)
+	} else {
+		r.setResult(ei, check.Run(checks, data, ei.Status.Findings), data, history.ScanTime())
+	}
+	if err := r.report(ctx, before, ei); err != nil {
+		return reconcile.Result{}, err
+	}
+	return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(nextInspection(ei))}, nil
+}
+
+// history returns what earlier inspections have left. A changed spec or a request discards their scan.
+func (r *Reconciler) history(ei *v1alpha1.EtcdInspection) *etcdinspect.History {
+	if ei.Status.ObservedGeneration == 0 { // The name may have belonged to another object.
+		r.histories.Delete(client.ObjectKeyFromObject(ei))
+	}
+	stored, _ := r.histories.LoadOrStore(client.ObjectKeyFromObject(ei), &etcdinspect.History{})
+	history := stored.(*etcdinspect.History)
+	request, requested := fluxmeta.ReconcileAnnotationValue(ei.Annotations)
+	if ei.Generation != ei.Status.ObservedGeneration || requested && request != ei.Status.LastHandledReconcileAt {
+		history.Rescan()
+	}
+	return history
+}
+
+func (r *Reconciler) collect(
+	ctx context.Context, ei *v1alpha1.EtcdInspection, history *etcdinspect.History,
+) (*check.Data, error) {
+	ec, key := &v1alpha1.EtcdCluster{}, client.ObjectKey{Namespace: ei.Namespace, Name: ei.Spec.ClusterRef.Name}
+	switch err := r.Client.Get(ctx, key, ec); {
+	case apierrors.IsNotFound(err):
+		return nil, fmt.Errorf("EtcdCluster %s is %w: not found", key, etcdaccess.ErrPending)
+	case err != nil:
+		return nil, fmt.Errorf("reading EtcdCluster %s: %w", key, err)
+	case ec.Status.Lock != nil:
+		return nil, fmt.Errorf("EtcdCluster %s is %w: %s %s has stopped it",
+			key, etcdaccess.ErrPending, ec.Status.Lock.Kind, ec.Status.Lock.Name)
+	}
+	inspector := etcdinspect.Inspector{Reader: reader{r.Direct, r.Client}, Dial: r.Dial, Window: r.Window}
+	return inspector.Collect(ctx, ec, &ei.Spec, history)
+}
+
+// reader lists from the cache, because a namespace may have the EtcdBackups of a whole fleet.
+type reader struct {
+	client.Reader
+	cache client.Reader
+}
+
+func (r reader) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
+	return r.cache.List(ctx, list, options...)
+}
+
+func interval(ei *v1alpha1.EtcdInspection) time.Duration {
+	if ei.Spec.Interval == nil {
+		return defaultInterval
+	}
+	return ei.Spec.Interval.Duration
+}
+
+func nextInspection(ei *v1alpha1.EtcdInspection) time.Duration {
+	if isReady(ei) {
+		return interval(ei)
+	}
+	return min(retryInterval, interval(ei))
+}
