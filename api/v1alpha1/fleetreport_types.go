@@ -9,6 +9,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // +kubebuilder:subresource:status
 // +kubebuilder:resource:shortName=frep,categories=metapilot
 // +kubebuilder:metadata:annotations="helm.sh/resource-policy=keep"
+// +kubebuilder:metadata:annotations="argocd.argoproj.io/sync-options=Prune=false,Delete=false"
 // +kubebuilder:printcolumn:name="Tenants",type=integer,JSONPath=`.status.total.tenants`
 // +kubebuilder:printcolumn:name="Done",type=integer,JSONPath=`.status.total.done.changes`
 // +kubebuilder:printcolumn:name="Dry run",type=integer,JSONPath=`.status.total.would.changes`

@@ -12,6 +12,7 @@ const SystemNamespace = "metapilot-system"
 // +kubebuilder:subresource:status
 // +kubebuilder:resource:shortName=spol,categories=metapilot
 // +kubebuilder:metadata:annotations="helm.sh/resource-policy=keep"
+// +kubebuilder:metadata:annotations="argocd.argoproj.io/sync-options=Prune=false,Delete=false"
 // +kubebuilder:printcolumn:name="Priority",type=integer,JSONPath=`.spec.priority`
 // +kubebuilder:printcolumn:name="Up",type=string,JSONPath=`.spec.mode.up`
 // +kubebuilder:printcolumn:name="Down",type=string,JSONPath=`.spec.mode.down`

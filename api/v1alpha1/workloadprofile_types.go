@@ -9,6 +9,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // +kubebuilder:subresource:status
 // +kubebuilder:resource:shortName=wp,categories=metapilot
 // +kubebuilder:metadata:annotations="helm.sh/resource-policy=keep"
+// +kubebuilder:metadata:annotations="argocd.argoproj.io/sync-options=Prune=false,Delete=false"
 // +kubebuilder:printcolumn:name="Kind",type=string,JSONPath=`.spec.targetRef.kind`,priority=1
 // +kubebuilder:printcolumn:name="Workload",type=string,JSONPath=`.spec.targetRef.name`,priority=1
 // +kubebuilder:printcolumn:name="CPU",type=string,JSONPath=`.status.containers[0].cpu.target`
@@ -109,6 +110,7 @@ type MemoryPerCore Range
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:shortName=wpc
 // +kubebuilder:metadata:annotations="helm.sh/resource-policy=keep"
+// +kubebuilder:metadata:annotations="argocd.argoproj.io/sync-options=Prune=false,Delete=false"
 // +kubebuilder:printcolumn:name="Saved",type=date,JSONPath=`.spec.saved`
 // +kubebuilder:printcolumn:name="Samples",type=integer,JSONPath=`.spec.samples`
 type WorkloadProfileCheckpoint struct {

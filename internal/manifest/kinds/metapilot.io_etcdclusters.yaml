@@ -1,0 +1,461 @@
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
+    controller-gen.kubebuilder.io/version: v0.21.0
+    helm.sh/resource-policy: keep
+  name: etcdclusters.metapilot.io
+spec:
+  group: metapilot.io
+  names:
+    categories:
+    - metapilot
+    kind: EtcdCluster
+    listKind: EtcdClusterList
+    plural: etcdclusters
+    shortNames:
+    - ec
+    singular: etcdcluster
+  scope: Namespaced
+  versions:
+  - additionalPrinterColumns:
+    - jsonPath: .status.readyMembers
+      name: Members
+      type: string
+    - jsonPath: .status.version
+      name: Version
+      type: string
+    - jsonPath: .status.leader
+      name: Leader
+      priority: 1
+      type: string
+    - jsonPath: .status.conditions[?(@.type=="Ready")].status
+      name: Ready
+      type: string
+    - jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      name: Reason
+      type: string
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
+    - jsonPath: .status.conditions[?(@.type=="Ready")].message
+      name: Message
+      priority: 1
+      type: string
+    name: v1alpha1
+    schema:
+      openAPIV3Schema:
+        description: 'EtcdCluster is an etcd cluster of the fleet: a tenant''s, a
+          standalone one that Metapilot runs, or an imported one.'
+        properties:
+          apiVersion:
+            description: |-
+              APIVersion defines the versioned schema of this representation of an object.
+              Servers should convert recognized schemas to the latest internal value, and
+              may reject unrecognized values.
+              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources
+            type: string
+          kind:
+            description: |-
+              Kind is a string value representing the REST resource this object represents.
+              Servers may infer this from the endpoint the client submits requests to.
+              Cannot be updated.
+              In CamelCase.
+              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds
+            type: string
+          metadata:
+            type: object
+          spec:
+            description: Spec is the desired state.
+            properties:
+              imported:
+                description: Imported connects to a cluster that runs elsewhere.
+                properties:
+                  allowMaintenance:
+                    description: AllowMaintenance permits defragmentation, moving
+                      the leader and clearing alarms. Otherwise Metapilot only reads.
+                    type: boolean
+                  endpoints:
+                    description: Endpoints are client URLs, such as https://10.0.0.1:2379.
+                      Only these are dialed, so list every member.
+                    items:
+                      type: string
+                    maxItems: 9
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-type: set
+                  secretRef:
+                    description: SecretRef refers to a Secret with any of the keys
+                      ca.crt, tls.crt, tls.key, username and password.
+                    properties:
+                      name:
+                        description: Name is the name of the Secret.
+                        type: string
+                    required:
+                    - name
+                    type: object
+                required:
+                - endpoints
+                type: object
+              maintenance:
+                default: {}
+                description: Maintenance configures automatic repairs.
+                properties:
+                  defragmentAbovePercent:
+                    default: 50
+                    description: |-
+                      DefragmentAbovePercent is the unused share of a member's database file above which it is defragmented. Defaults
+                      to 50.
+                    format: int32
+                    maximum: 100
+                    minimum: 10
+                    type: integer
+                  paused:
+                    description: Paused stops membership changes, defragmentation
+                      and clearing of alarms. The status stays current.
+                    type: boolean
+                  replaceAfter:
+                    default: 10m
+                    description: |-
+                      ReplaceAfter is how long a member may be unreachable before it is replaced. A member whose data is known to be
+                      lost or corrupt is replaced at once. Defaults to 10m.
+                    type: string
+                type: object
+              managed:
+                description: Managed runs a standalone cluster in the EtcdCluster's
+                  namespace.
+                properties:
+                  extraArgs:
+                    description: ExtraArgs are additional command-line flags for etcd.
+                    items:
+                      description: Arg is a command-line flag.
+                      properties:
+                        name:
+                          description: Name is the name of the flag, without leading
+                            dashes.
+                          maxLength: 100
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be a flag name without leading dashes or
+                              =value, such as event-ttl
+                            rule: self.matches('^[a-z0-9][a-zA-Z0-9.-]*$')
+                        value:
+                          description: Value is the value of the flag. Use "true"
+                            to enable a boolean flag.
+                          maxLength: 4096
+                          type: string
+                      required:
+                      - name
+                      - value
+                      type: object
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                  image:
+                    description: Image overrides the etcd image.
+                    maxLength: 512
+                    type: string
+                  initialData:
+                    description: InitialData is Restore for a cluster that is rebuilt
+                      from a backup. If unset, a new cluster starts empty.
+                    enum:
+                    - Empty
+                    - Restore
+                    type: string
+                  members:
+                    default: 3
+                    description: 'Members is the number of members: 1, 3 or 5. Defaults
+                      to 3.'
+                    format: int32
+                    type: integer
+                    x-kubernetes-validations:
+                    - message: must be 1, 3 or 5
+                      rule: self in [1, 3, 5]
+                  storage:
+                    default: {}
+                    description: Storage configures the volume of each member.
+                    properties:
+                      class:
+                        description: Class is the name of the StorageClass. If unset,
+                          the meta cluster's default is used.
+                        maxLength: 253
+                        type: string
+                      size:
+                        anyOf:
+                        - type: integer
+                        - type: string
+                        default: 8Gi
+                        description: |-
+                          Size is the capacity of the volume, at least 1Gi. Allow more than twice the database quota of 2Gi. Defaults to
+                          8Gi.
+                        pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                        x-kubernetes-int-or-string: true
+                        x-kubernetes-validations:
+                        - message: must be a quantity string of at least 1Gi, such
+                            as 8Gi
+                          rule: type(self) == string && isQuantity(self) && quantity(self).compareTo(quantity('1Gi'))
+                            >= 0
+                    type: object
+                  version:
+                    description: Version is the etcd version, such as v3.6.14.
+                    maxLength: 32
+                    type: string
+                required:
+                - version
+                type: object
+              monitoring:
+                default: true
+                description: Monitoring exports the members' state as metrics of the
+                  master-operator. Defaults to true.
+                type: boolean
+              tenant:
+                description: |-
+                  Tenant marks the etcd of the TenantCluster with the same name, whose spec.etcd configures it. The master-operator
+                  creates such an EtcdCluster for every tenant.
+                type: object
+            type: object
+            x-kubernetes-validations:
+            - message: set exactly one of tenant, managed and imported
+              rule: '[has(self.tenant), has(self.managed), has(self.imported)].exists_one(x,
+                x)'
+            - message: an EtcdCluster cannot change between tenant, managed and imported;
+                create a new one
+              rule: has(self.tenant) == has(oldSelf.tenant) && has(self.managed) ==
+                has(oldSelf.managed)
+          status:
+            description: Status is the observed state.
+            properties:
+              conditions:
+                description: Conditions report the health of the cluster. Ready is
+                  true while it accepts writes and has its data.
+                items:
+                  description: Condition contains details for one aspect of the current
+                    state of this API Resource.
+                  properties:
+                    lastTransitionTime:
+                      description: |-
+                        lastTransitionTime is the last time the condition transitioned from one status to another.
+                        This should be when the underlying condition changed.  If that is not known, then using the time when the API field changed is acceptable.
+                      format: date-time
+                      type: string
+                    message:
+                      description: |-
+                        message is a human readable message indicating details about the transition.
+                        This may be an empty string.
+                      maxLength: 32768
+                      type: string
+                    observedGeneration:
+                      description: |-
+                        observedGeneration represents the .metadata.generation that the condition was set based upon.
+                        For instance, if .metadata.generation is currently 12, but the .status.conditions[x].observedGeneration is 9, the condition is out of date
+                        with respect to the current state of the instance.
+                      format: int64
+                      minimum: 0
+                      type: integer
+                    reason:
+                      description: |-
+                        reason contains a programmatic identifier indicating the reason for the condition's last transition.
+                        Producers of specific condition types may define expected values and meanings for this field,
+                        and whether the values are considered a guaranteed API.
+                        The value should be a CamelCase string.
+                        This field may not be empty.
+                      maxLength: 1024
+                      minLength: 1
+                      pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
+                      type: string
+                    status:
+                      description: status of the condition, one of True, False, Unknown.
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
+                      type: string
+                    type:
+                      description: type of condition in CamelCase or in foo.example.com/CamelCase.
+                      maxLength: 316
+                      pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
+                      type: string
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
+              endpoints:
+                description: Endpoints are the client URLs of the voting members.
+                items:
+                  type: string
+                type: array
+                x-kubernetes-list-type: atomic
+              features:
+                description: Features reports the state of monitoring, backup and
+                  inspections.
+                items:
+                  description: EtcdFeature is the state of monitoring, backup or inspections.
+                  properties:
+                    message:
+                      description: Message explains the state.
+                      type: string
+                    name:
+                      description: Name is Monitoring, Backup or Inspections.
+                      type: string
+                    state:
+                      description: State is Disabled, Pending, Healthy or Failing.
+                      type: string
+                  required:
+                  - name
+                  - state
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - name
+                x-kubernetes-list-type: map
+              identity:
+                description: Identity is recorded once the cluster has served.
+                properties:
+                  clusterID:
+                    description: ClusterID is etcd's cluster ID in hexadecimal. A
+                      restore changes it.
+                    type: string
+                  id:
+                    description: ID stays the same across restores and member replacements.
+                      Backups carry it.
+                    type: string
+                  revision:
+                    description: Revision is the last known revision. A cluster that
+                      reports a lower one has lost data.
+                    format: int64
+                    type: integer
+                required:
+                - id
+                type: object
+              lastHandledReconcileAt:
+                description: |-
+                  LastHandledReconcileAt is the last value of the reconcile.fluxcd.io/requestedAt annotation that the controller
+                  has handled.
+                type: string
+              leader:
+                description: Leader is the name of the leader.
+                type: string
+              lock:
+                description: Lock is held by the operation that has stopped the cluster.
+                  No repairs are made meanwhile.
+                properties:
+                  kind:
+                    description: Kind is the kind of the operation's object.
+                    type: string
+                  name:
+                    description: Name is its name.
+                    type: string
+                  uid:
+                    description: UID is its UID.
+                    type: string
+                required:
+                - kind
+                - name
+                - uid
+                type: object
+              members:
+                description: Members lists the members.
+                items:
+                  description: EtcdMember is the state of an etcd member.
+                  properties:
+                    alarms:
+                      description: 'Alarms are the member''s active alarms: NOSPACE
+                        or CORRUPT.'
+                      items:
+                        type: string
+                      type: array
+                      x-kubernetes-list-type: atomic
+                    dbSizeBytes:
+                      description: DBSizeBytes is the size of the database file.
+                      format: int64
+                      type: integer
+                    dbSizeInUseBytes:
+                      description: DBSizeInUseBytes is the part of the file that holds
+                        data.
+                      format: int64
+                      type: integer
+                    endpoint:
+                      description: Endpoint is the client URL.
+                      type: string
+                    healthy:
+                      description: Healthy is true if the member responds, has a leader
+                        and has caught up.
+                      type: boolean
+                    id:
+                      description: ID is the member ID in hexadecimal.
+                      type: string
+                    message:
+                      description: Message is why the member is not healthy.
+                      type: string
+                    name:
+                      description: Name is the member's name, which is also that of
+                        its pod.
+                      type: string
+                    node:
+                      description: Node is the node of the member's pod.
+                      type: string
+                    role:
+                      description: Role is Leader, Follower, Learner or Unknown.
+                      type: string
+                    unhealthySince:
+                      description: UnhealthySince is when the member was first seen
+                        unhealthy.
+                      format: date-time
+                      type: string
+                    version:
+                      description: Version is the etcd version.
+                      type: string
+                    zone:
+                      description: Zone is the zone of that node.
+                      type: string
+                  required:
+                  - healthy
+                  - name
+                  type: object
+                type: array
+                x-kubernetes-list-type: atomic
+              namespace:
+                description: Namespace is where the members run. It is empty for an
+                  imported cluster.
+                type: string
+              observedGeneration:
+                description: ObservedGeneration is the metadata.generation that this
+                  status describes.
+                format: int64
+                type: integer
+              readyMembers:
+                description: ReadyMembers is the number of healthy and desired members,
+                  such as "3/3".
+                type: string
+              replicas:
+                description: |-
+                  Replicas is the number of pods that the StatefulSet needs now. It follows the desired number of members one step
+                  at a time, and is 0 while a restore replaces the data.
+                format: int32
+                type: integer
+              version:
+                description: Version is the lowest version among the members.
+                type: string
+            type: object
+        required:
+        - spec
+        type: object
+        x-kubernetes-validations:
+        - message: metadata.name must have at most 50 characters and no dots, because
+            it is part of pod names
+          rule: self.metadata.name.size() <= 50 && !self.metadata.name.contains('.')
+    served: true
+    storage: true
+    subresources:
+      status: {}
