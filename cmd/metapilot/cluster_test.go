@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -12,6 +13,7 @@ import (
 
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/render"
@@ -34,7 +36,7 @@ spec:
 ---
 apiVersion: metapilot.io/v1alpha1
 kind: TenantCluster
-metadata: {name: checkout, namespace: eu-1-general}
+metadata: {name: checkout, namespace: eu-1-general, labels: {stage: prod}}
 spec: {version: v1.36.3}
 status:
   namespace: tc-checkout
@@ -133,6 +135,7 @@ func TestCommandsOnAnAPIServer(t *testing.T) {
 	}
 	t.Run("tables", func(t *testing.T) { testTables(t, run) })
 	t.Run("filters", func(t *testing.T) { testFilters(t, run) })
+	t.Run("JSON and YAML", func(t *testing.T) { testStructuredOutput(t, run) })
 	t.Run("Prometheus", func(t *testing.T) { testPrometheus(t, run) })
 	t.Run("override during a rollout", func(t *testing.T) { testOverrideDuringRollout(t, run, c) })
 }
@@ -169,10 +172,46 @@ func testFilters(t *testing.T, run cli) {
 		"scale-downs -n default -A":           "eu-1-general/checkout",
 		"report -n default":                   "0 tenants",
 		"report -A --group-by namespace":      "Applied changes by namespace",
+		"records --since 1d":                  "kube-controller-manager",
+		"status -l stage=prod":                "eu-1-general/checkout",
+		"status -l stage!=prod":               "No tenants found",
+		"records -l stage=prod":               "kube-controller-manager",
+		"records -l stage=dev":                "No matching ScalingRecords",
+		"scale-downs -l stage":                "eu-1-general/checkout",
+		"scale-downs -l !stage":               "No scale-downs are queued.",
+		"report --since 7d -l stage=prod":     "1 tenant",
+		"report -l stage=dev":                 "0 tenants",
 		"explain profile etcd -n tc-checkout": "StatefulSet tc-checkout/etcd",
 	} {
 		if got, _ := run(t, args); !strings.Contains(got, want) {
 			t.Errorf("metapilot %s: want %q in\n%s", args, want, got)
+		}
+	}
+}
+
+func testStructuredOutput(t *testing.T, run cli) {
+	for args, want := range map[string]string{
+		"status -A":                           `"kind": "TenantCluster"`,
+		"status checkout":                     `"kind": "TenantCluster"`,
+		"status -l stage=dev":                 `"items": []`,
+		"records":                             `"kind": "ScalingRecord"`,
+		"scale-downs":                         `"position": 1`,
+		"downs -n default":                    `"items": []`,
+		"explain checkout":                    `"summary": "Stalled: `,
+		"explain policy checkout":             `"field": "mode.down"`,
+		"explain profile etcd -n tc-checkout": `"kind": "WorkloadProfile"`,
+		"report":                              `"kind": "FleetReport"`,
+		"override checkout etcd --clear":      `"kind": "ClusterScaler"`,
+		"version":                             `"version": "`,
+	} {
+		asJSON, _ := run(t, args+" -o json")
+		if !json.Valid([]byte(asJSON)) || !strings.Contains(asJSON, want) || strings.Contains(asJSON, "managedFields") {
+			t.Errorf("metapilot %s -o json: want %s in\n%s", args, want, asJSON)
+		}
+		asYAML, _ := run(t, args+" -o yaml")
+		converted, err := yaml.YAMLToJSON([]byte(asYAML))
+		if err != nil || json.Valid([]byte(asYAML)) || !strings.Contains(string(converted), strings.Replace(want, `": `, `":`, 1)) {
+			t.Errorf("metapilot %s -o yaml: want %s in\n%s", args, want, asYAML)
 		}
 	}
 }

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/tools/clientcmd"
@@ -13,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/version"
 	"github.com/metapilot/metapilot/scaler/fleetreport"
 )
 
@@ -24,6 +27,7 @@ type options struct {
 	kubeconfig, context        string
 	namespace, systemNamespace string
 	allNamespaces              bool
+	selector                   labels.Selector // Nil without -l.
 }
 
 func command() *cobra.Command {
@@ -38,6 +42,7 @@ binary is also a kubectl plugin.`,
 		Example: `  # Find tenants that are not ready, then see what needs attention for one of them
   metapilot status -A
   metapilot explain demo -n fleet`,
+		Version:      version.String(),
 		SilenceUsage: true, SilenceErrors: true,
 	}
 	f := root.PersistentFlags()
@@ -48,8 +53,31 @@ binary is also a kubectl plugin.`,
 	addGroup(root, "Tenant Commands:", statusCommand(&o), explainCommand(&o), recordsCommand(&o), overrideCommand(&o), kubeconfigCommand(&o))
 	addGroup(root, "Fleet Commands:", doctorCommand(&o), scaleDownsCommand(&o), reportCommand(&o))
 	addGroup(root, "Planning Commands:", snapshotCommand(&o), simulateCommand(&o), gitopsCommand())
-	root.AddCommand(aliasCommand("downs", scaleDownsCommand(&o)))
+	root.AddCommand(aliasCommand("downs", scaleDownsCommand(&o)), versionCommand())
+	rejectUnknownSubcommands(root)
 	return root
+}
+
+// rejectUnknownSubcommands makes command groups fail for an unknown subcommand. Cobra does so only for the root, and
+// otherwise prints help and succeeds.
+func rejectUnknownSubcommands(cmd *cobra.Command) {
+	for _, child := range cmd.Commands() {
+		if !child.Runnable() {
+			child.Args, child.RunE, child.SuggestionsMinimumDistance = cobra.ArbitraryArgs, runGroup, 2
+		}
+		rejectUnknownSubcommands(child)
+	}
+}
+
+func runGroup(cmd *cobra.Command, args []string) error {
+	if len(args) == 0 {
+		return cmd.Help()
+	}
+	remedy := "see " + cmd.CommandPath() + " --help"
+	if similar := cmd.SuggestionsFor(args[0]); len(similar) > 0 {
+		remedy = "did you mean " + strings.Join(similar, " or ") + "?"
+	}
+	return fmt.Errorf("unknown command %q for %q; %s", args[0], cmd.CommandPath(), remedy)
 }
 
 func addGroup(parent *cobra.Command, title string, commands ...*cobra.Command) {

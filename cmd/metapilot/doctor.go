@@ -14,7 +14,9 @@ import (
 
 var doctorFormats = map[string]func(doctor.Report, io.Writer) error{
 	"text": doctor.Report.WriteText,
+	"wide": doctor.Report.WriteText,
 	"json": doctor.Report.WriteJSON,
+	"yaml": func(r doctor.Report, out io.Writer) error { return render.YAML(out, r) },
 }
 
 func doctorCommand(o *options) *cobra.Command {
@@ -31,7 +33,7 @@ func doctorCommand(o *options) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			write, known := doctorFormats[output]
 			if !known {
-				return fmt.Errorf("invalid --output %q: use text or json", output)
+				return fmt.Errorf("invalid --output %q: use text, wide, json or yaml", output)
 			}
 			if timeout <= 0 {
 				return fmt.Errorf("invalid --request-timeout %s: it must be positive", timeout)
@@ -46,7 +48,7 @@ func doctorCommand(o *options) *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().StringVarP(&output, "output", "o", "text", "Output format: text or json.")
+	cmd.Flags().StringVarP(&output, "output", "o", "text", "Output format: text, wide, json or yaml.")
 	cmd.Flags().DurationVar(&timeout, "request-timeout", 15*time.Second, "Timeout of each request to the API server.")
 	return cmd
 }

@@ -28,7 +28,7 @@ func TestDoctorReportsAMissingKubeconfigAndFails(t *testing.T) {
 	if err == nil || json.Unmarshal([]byte(out), &report) != nil || report.Status != doctor.Fail || !strings.Contains(out, missing) {
 		t.Errorf("json: %v\n%s", err, out)
 	}
-	if out, err := run("yaml"); out != "" || err == nil || !strings.Contains(err.Error(), "use text or json") {
-		t.Errorf("yaml: %v\n%s", err, out)
+	if out, err := run("xml"); out != "" || err == nil || !strings.Contains(err.Error(), "use text, wide, json or yaml") {
+		t.Errorf("xml: %v\n%s", err, out)
 	}
 }

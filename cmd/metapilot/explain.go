@@ -11,7 +11,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/render"
 	"github.com/metapilot/metapilot/scaler"
 	"github.com/metapilot/metapilot/scaler/actuator"
 )
@@ -31,17 +30,16 @@ For plain workloads, use the name of their ClusterScaler as TENANT.`,
 		Args:    exactArgs("TENANT"),
 	}
 	cmd.AddCommand(explainProfileCommand(o), explainPolicyCommand(o))
-	return runWithText(cmd, func(cmd *cobra.Command, out *render.Text, args []string) error {
+	return runWithOutput(cmd, func(cmd *cobra.Command, args []string) (result, error) {
 		c, namespace, err := o.connect()
 		if err != nil {
-			return err
+			return result{}, err
 		}
 		e, err := readExplanation(cmd.Context(), c, namespace, args[0], o.systemNamespace)
 		if err != nil {
-			return err
+			return result{}, err
 		}
-		e.write(out)
-		return nil
+		return result{data: e.data(), text: e.write}, nil
 	})
 }
 
@@ -53,6 +51,30 @@ type explanation struct {
 	downtime time.Duration            // Of the cluster-scaler; zero if it is running.
 	warnings []string                 // About optional inputs that could not be read.
 	now      time.Time
+}
+
+// explanationData is the JSON form of an explanation.
+type explanationData struct {
+	Summary  string                   `json:"summary"`
+	Reason   string                   `json:"reason,omitempty"`
+	Change   string                   `json:"change,omitempty"`
+	Remedy   string                   `json:"remedy,omitempty"`
+	Warnings []string                 `json:"warnings,omitempty"`
+	Scaler   *v1alpha1.ClusterScaler  `json:"clusterScaler"`
+	Tenant   *v1alpha1.TenantCluster  `json:"tenantCluster,omitempty"`
+	Records  []v1alpha1.ScalingRecord `json:"scalingRecords"`
+}
+
+func (e *explanation) data() explanationData {
+	h := e.headline()
+	d := explanationData{
+		Summary: h.summary, Reason: h.reason, Change: h.change, Remedy: h.remedy, Warnings: e.warnings,
+		Scaler: withKind(e.scaler), Records: newList(e.records).Items,
+	}
+	if e.tenant != nil {
+		d.Tenant = withKind(e.tenant)
+	}
+	return d
 }
 
 func readExplanation(ctx context.Context, c client.Client, namespace, name, systemNamespace string) (*explanation, error) {

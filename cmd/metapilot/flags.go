@@ -5,11 +5,13 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/units"
 )
 
 // aliasOf is the annotation on a command or flag that names the preferred spelling.
@@ -77,19 +79,26 @@ func checkFormat[T any](format string, formats map[string]T) error {
 	return nil
 }
 
-// runWithText adds --output to a command that prints tables, and makes it call run with a writer for that format.
-func runWithText(cmd *cobra.Command, run func(cmd *cobra.Command, out *render.Text, args []string) error) *cobra.Command {
-	format := cmd.Flags().StringP("output", "o", "table", "Output format: table, or wide for all columns without wrapping.")
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		wide := map[string]bool{"table": false, "wide": true}
-		if err := checkFormat(*format, wide); err != nil {
-			return err
-		}
-		out := render.NewText(cmd.OutOrStdout(), wide[*format])
-		if err := run(cmd, out, args); err != nil {
-			return err
-		}
-		return out.Err()
+// durationVar adds a duration flag that also accepts days and weeks, as in 7d.
+func durationVar(flags *pflag.FlagSet, d *time.Duration, name string, value time.Duration, usage string) {
+	*d = value
+	flags.Var((*durationValue)(d), name, usage)
+}
+
+type durationValue time.Duration
+
+func (d *durationValue) Type() string { return "duration" }
+
+// String returns 0 for the zero value, so that help omits it as a default.
+func (d *durationValue) String() string {
+	if *d == 0 {
+		return "0"
 	}
-	return cmd
+	return time.Duration(*d).String()
+}
+
+func (d *durationValue) Set(text string) error {
+	parsed, err := units.ParseDuration(text)
+	*d = durationValue(parsed)
+	return err
 }

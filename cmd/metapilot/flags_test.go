@@ -41,13 +41,23 @@ func TestFlagAliases(t *testing.T) {
 
 func TestInvalidArguments(t *testing.T) {
 	for args, want := range map[string]string{
-		"status -o yml":         `invalid --output "yml": must be one of table, wide`,
-		"kubeconfig":            "expected TENANT, got 0 arguments",
-		"override demo":         "expected TENANT and COMPONENT, got 1 argument;",
-		"records --since -1h":   "invalid --since -1h",
-		"records demo -A":       "--all-namespaces cannot be used with a tenant name",
-		"gitops report -o pdf":  "must be one of html, json, markdown, table, wide",
-		"explain demo -o short": "must be one of table, wide",
+		"status -o yml":              `invalid --output "yml": must be one of json, table, wide, yaml`,
+		"gitops rendr":               `unknown command "rendr" for "metapilot gitops"; did you mean render?`,
+		"gitops deploy":              "see metapilot gitops --help",
+		"staus":                      `unknown command "staus"`,
+		"status -l a=b=c":            `invalid argument "a=b=c"`,
+		"status demo -l a=b":         "--selector cannot be used with a tenant name",
+		"records demo -l a=b":        "--selector cannot be used with a tenant name",
+		"report --saved x -l a":      "--selector cannot be used with --saved",
+		"report --since 7days2":      "such as 90s, 15m, 6h or 7d",
+		"snapshot -o x --since 400d": "invalid --since 9600h0m0s",
+		"snapshot -o json":           "--output names a file here",
+		"kubeconfig":                 "expected TENANT, got 0 arguments",
+		"override demo":              "expected TENANT and COMPONENT, got 1 argument;",
+		"records --since -1h":        "invalid --since -1h",
+		"records demo -A":            "--all-namespaces cannot be used with a tenant name",
+		"gitops report -o pdf":       "must be one of html, json, markdown, table, wide",
+		"explain demo -o short":      "must be one of json, table, wide, yaml",
 	} {
 		_, _, err := metapilot(t, append(strings.Fields(args), "--kubeconfig", "missing")...)
 		if err == nil || !strings.Contains(err.Error(), want) {

@@ -10,8 +10,6 @@ import (
 	"os/signal"
 	"syscall"
 	_ "time/tzdata" // Schedules use time zones, and container images have no zone files.
-
-	"github.com/metapilot/metapilot/internal/version"
 )
 
 func main() {
@@ -19,7 +17,6 @@ func main() {
 	defer stop()
 	root := command()
 	root.SetOut(detectTerminal(os.Stdout))
-	root.Version = version.String()
 	if err := root.ExecuteContext(ctx); err != nil {
 		fmt.Fprintln(os.Stderr, "metapilot:", err)
 		stop()

@@ -32,6 +32,7 @@ type overrideFlags struct {
 
 func overrideCommand(o *options) *cobra.Command {
 	var f overrideFlags
+	var output string
 	cmd := &cobra.Command{
 		Use:   "override TENANT COMPONENT",
 		Short: "Set or clear a manual minimum size for a component",
@@ -47,33 +48,53 @@ a scale-down lowers it.`,
   # End the override early
   metapilot override demo etcd -n fleet --clear`,
 		Args: exactArgs("TENANT", "COMPONENT"),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			wanted, err := f.parse(args[1], time.Now())
-			if err != nil {
-				return err
-			}
-			c, namespace, err := o.connect()
-			if err != nil {
-				return err
-			}
-			cs, err := findScaler(cmd.Context(), c, namespace, args[0])
-			if err != nil {
-				return err
-			}
-			if f.clear {
-				return clearOverride(cmd.Context(), cmd.OutOrStdout(), c, cs, args[1])
-			}
-			return f.set(cmd.Context(), cmd.OutOrStdout(), c, cs, wanted, o.systemNamespace)
-		},
+		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, o, output, args[0], args[1]) },
 	}
+	cmd.Flags().StringVarP(&output, "output", "o", "", "Print the changed ClusterScaler as json or yaml, and messages to stderr.")
 	cmd.Flags().StringVar(&f.memory, "memory", "", "Minimum memory limit, such as 4Gi.")
 	cmd.Flags().StringVar(&f.cpu, "cpu", "", "Minimum CPU request, such as 500m.")
 	cmd.Flags().StringVar(&f.reason, "reason", "", "Reason for the override, shown by explain and in records. Required.")
-	cmd.Flags().DurationVar(&f.duration, "duration", 0, "Time until the override expires, such as 12h. By default it does not.")
+	durationVar(cmd.Flags(), &f.duration, "duration", 0, "Time until the override expires, such as 12h. By default it does not.")
 	aliasFlag(cmd.Flags(), "for", "duration")
 	cmd.Flags().BoolVar(&f.clear, "clear", false, "Remove the override.")
 	cmd.Flags().BoolVar(&f.direct, "direct", false, "Also write the size to the TenantCluster, for when the cluster-scaler is down.")
 	return cmd
+}
+
+func (f overrideFlags) run(cmd *cobra.Command, o *options, output, tenant, component string) error {
+	messages := cmd.OutOrStdout()
+	if output == "json" || output == "yaml" {
+		messages = cmd.ErrOrStderr()
+	} else if output != "" {
+		return fmt.Errorf("invalid --output %q: must be one of json, yaml", output)
+	}
+	cs, err := f.apply(cmd.Context(), messages, o, tenant, component)
+	if err != nil || output == "" {
+		return err
+	}
+	return resultFormats[output](cmd.OutOrStdout(), result{data: withKind(cs)})
+}
+
+// apply sets or clears the override, and returns the changed ClusterScaler.
+func (f overrideFlags) apply(
+	ctx context.Context, out io.Writer, o *options, tenant, component string,
+) (*v1alpha1.ClusterScaler, error) {
+	wanted, err := f.parse(component, time.Now())
+	if err != nil {
+		return nil, err
+	}
+	c, namespace, err := o.connect()
+	if err != nil {
+		return nil, err
+	}
+	cs, err := findScaler(ctx, c, namespace, tenant)
+	if err != nil {
+		return nil, err
+	}
+	if f.clear {
+		return cs, clearOverride(ctx, out, c, cs, component)
+	}
+	return cs, f.set(ctx, out, c, cs, wanted, o.systemNamespace)
 }
 
 // parse checks the flags and returns the override that they describe.

@@ -27,17 +27,19 @@ the values that it overrides. The name of a tenant also works.`,
 		Args: exactArgs("CLUSTERSCALER"),
 	}
 	component := cmd.Flags().String("component", "", "Include the settings for this component, such as etcd.")
-	return runWithText(cmd, func(cmd *cobra.Command, out *render.Text, args []string) error {
+	return runWithOutput(cmd, func(cmd *cobra.Command, args []string) (result, error) {
 		c, namespace, err := o.connect()
 		if err != nil {
-			return err
+			return result{}, err
 		}
 		layers, err := readPolicyLayers(cmd.Context(), c, namespace, args[0])
 		if err != nil {
-			return err
+			return result{}, err
 		}
-		writePolicy(out, layers, *component)
-		return nil
+		return result{
+			data: newPolicyData(layers, *component),
+			text: func(out *render.Text) { writePolicy(out, layers, *component) },
+		}, nil
 	})
 }
 
@@ -84,4 +86,36 @@ func writePolicy(out *render.Text, layers *policy.Layers, component string) {
 		out.Blank()
 		out.Linef("Use --component to see the settings specific to: %s", strings.Join(others, ", "))
 	}
+}
+
+// policyData is the JSON form of an effective policy.
+type policyData struct {
+	Values    []policyValue `json:"values"`
+	Conflicts []string      `json:"conflicts,omitempty"`
+}
+
+type policyValue struct {
+	Field     string        `json:"field,omitempty"`
+	Value     string        `json:"value"`
+	Source    string        `json:"source"`
+	Overrides []policyValue `json:"overrides,omitempty"`
+}
+
+func newPolicyData(layers *policy.Layers, component string) policyData {
+	var schedules []policyValue
+	for _, s := range layers.Times() {
+		schedules = append(schedules, policyValue{Field: s.Field, Value: s.Value, Source: s.From})
+	}
+	return policyData{
+		Values:    append(schedules, policyValues(layers.Of(component).Values())...),
+		Conflicts: layers.Conflicts([]string{component}),
+	}
+}
+
+func policyValues(values []policy.Value) (converted []policyValue) {
+	for _, v := range values {
+		converted = append(converted,
+			policyValue{Field: v.Field, Value: v.Value, Source: v.From, Overrides: policyValues(v.Overruled)})
+	}
+	return converted
 }

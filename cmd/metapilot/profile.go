@@ -26,17 +26,16 @@ use is marked with *. Wide output adds more percentiles and each algorithm's rea
   metapilot explain profile deployment/web -n shop -o wide`,
 		Args: exactArgs("WORKLOAD"),
 	}
-	return runWithText(cmd, func(cmd *cobra.Command, out *render.Text, args []string) error {
+	return runWithOutput(cmd, func(cmd *cobra.Command, args []string) (result, error) {
 		c, namespace, err := o.connect()
 		if err != nil {
-			return err
+			return result{}, err
 		}
 		p, err := findProfile(cmd.Context(), c, namespace, args[0])
 		if err != nil {
-			return err
+			return result{}, err
 		}
-		writeProfile(out, p, time.Now())
-		return nil
+		return result{data: withKind(p), text: func(out *render.Text) { writeProfile(out, p, time.Now()) }}, nil
 	})
 }
 

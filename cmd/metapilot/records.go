@@ -36,39 +36,42 @@ effect, and the record's name.`,
 		Args: cobra.MaximumNArgs(1),
 	}
 	cmd.Flags().StringVar(&ro.component, "component", "", "Show only this component, such as etcd.")
-	cmd.Flags().DurationVar(&ro.since, "since", 0, "Show only decisions newer than this, such as 24h.")
+	durationVar(cmd.Flags(), &ro.since, "since", 0, "Show only decisions newer than this, such as 24h.")
 	o.addAllNamespacesFlag(cmd.Flags(), "List decisions in all namespaces.")
-	return runWithText(cmd, ro.run)
+	o.addSelectorFlag(cmd.Flags(), tenantLabels)
+	return runWithOutput(cmd, ro.run)
 }
 
-func (ro *recordsOptions) run(cmd *cobra.Command, out *render.Text, args []string) error {
+func (ro *recordsOptions) run(cmd *cobra.Command, args []string) (result, error) {
 	switch {
 	case ro.since < 0:
-		return fmt.Errorf("invalid --since %s: must be positive", ro.since)
+		return result{}, fmt.Errorf("invalid --since %s: must be positive", ro.since)
 	case ro.allNamespaces && len(args) > 0:
-		return fmt.Errorf("--all-namespaces cannot be used with a tenant name; select the namespace of %s with -n", args[0])
+		return result{}, fmt.Errorf("--all-namespaces cannot be used with a tenant name; select the namespace of %s with -n", args[0])
+	case ro.selector != nil && len(args) > 0:
+		return result{}, errSelectorWithName
 	}
-	c, namespace, err := ro.connect()
+	c, namespace, err := ro.connectSelected(cmd.Context())
 	if err != nil {
-		return err
+		return result{}, err
 	}
 	scalerName := ""
 	if len(args) > 0 {
 		cs, err := findScaler(cmd.Context(), c, namespace, args[0])
 		if err != nil {
-			return err
+			return result{}, err
 		}
 		scalerName = cs.Name
 	}
 	records, err := listRecords(cmd.Context(), c, namespace, scalerName)
 	if err != nil {
-		return err
+		return result{}, err
 	}
 	now := time.Now()
-	table := recordTable(ro.filter(records, now), ro.allNamespaces, now)
+	records = ro.filter(records, now)
+	table := recordTable(records, ro.allNamespaces, now)
 	table.Empty = "No matching ScalingRecords found " + inNamespace(namespace) + "."
-	out.Table("", table)
-	return nil
+	return result{data: newList(records), text: func(out *render.Text) { out.Table("", table) }}, nil
 }
 
 func (ro *recordsOptions) filter(records []v1alpha1.ScalingRecord, now time.Time) []v1alpha1.ScalingRecord {

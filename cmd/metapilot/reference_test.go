@@ -75,7 +75,7 @@ func commandSection(cmd *cobra.Command) string {
 	for line := range strings.Lines(description) {
 		section += render.EscapeMarkdown(strings.TrimSpace(line)) + "\n"
 	}
-	if cmd.Runnable() {
+	if cmd.Runnable() && (!cmd.HasSubCommands() || cmd.Use != cmd.Name()) {
 		section += "\nUsage: `" + cmd.UseLine() + "`\n"
 	}
 	for _, other := range cmd.Root().Commands() {
@@ -111,7 +111,7 @@ func flagTable(flags *pflag.FlagSet) string {
 		if f.Shorthand != "" {
 			name = "-" + f.Shorthand + ", " + name
 		}
-		if !slices.Contains([]string{"", "false", "0s", "[]"}, f.DefValue) {
+		if !slices.Contains([]string{"", "false", "0", "0s", "[]"}, f.DefValue) {
 			defaultValue = "`" + strings.Trim(f.DefValue, "[]") + "`"
 		}
 		table += fmt.Sprintf("| `%s` | %s | %s |\n", name, defaultValue, render.EscapeMarkdown(usage)+aliases[f.Name])

@@ -48,13 +48,14 @@ the usage stored in ScalingRecords.`,
 		RunE: ro.run,
 	}
 	f := cmd.Flags()
-	f.DurationVar(&ro.since, "since", 7*24*time.Hour, "Length of the reported period.")
+	durationVar(f, &ro.since, "since", 7*24*time.Hour, "Length of the reported period.")
 	f.StringSliceVar(&ro.groupBy, "group-by", []string{"owner", "component"}, "Groupings of the summary tables.")
 	aliasFlag(f, "by", "group-by")
 	addLimitFlag(f, &ro.limit, 20, "Maximum number of rows in each table.")
 	f.StringVarP(&ro.output, "output", "o", "table", "Output format: "+formatNames(report.Renderers)+".")
 	f.StringVar(&ro.saved, "saved", "", `Show the FleetReport with this name, or "latest".`)
 	o.addAllNamespacesFlag(f, allNamespacesByDefault)
+	o.addSelectorFlag(f, tenantLabels)
 	addPrometheusURLFlag(f, &ro.prometheus, "URL of the Prometheus with container usage, for HTML charts.")
 	ro.prometheus.BindFlags(f)
 	return cmd
@@ -72,7 +73,7 @@ func (ro *reportOptions) check(flags *pflag.FlagSet) error {
 			return fmt.Errorf("invalid --group-by: %w", err)
 		}
 	}
-	for _, name := range []string{"since", "group-by", "limit"} {
+	for _, name := range []string{"since", "group-by", "limit", "selector"} {
 		if ro.saved != "" && flagGiven(flags, name) {
 			return fmt.Errorf("--%s cannot be used with --saved, because a saved report is already computed", name)
 		}
@@ -84,7 +85,7 @@ func (ro *reportOptions) run(cmd *cobra.Command, _ []string) error {
 	if err := ro.check(cmd.Flags()); err != nil {
 		return err
 	}
-	c, _, err := ro.connect()
+	c, _, err := ro.connectSelected(cmd.Context())
 	if err != nil {
 		return err
 	}
@@ -92,6 +93,9 @@ func (ro *reportOptions) run(cmd *cobra.Command, _ []string) error {
 	r, err := ro.read(cmd.Context(), reader)
 	if err != nil {
 		return err
+	}
+	if ro.selector != nil {
+		r.Status.Unknown = append(r.Status.Unknown, "tenants that do not match the selector "+ro.selector.String()+" are omitted")
 	}
 	var charts []report.Chart
 	if ro.output == "html" {

@@ -22,6 +22,7 @@ type queueFilter struct {
 	namespace, group string
 	byGroup          bool // Needed because the empty group is a valid choice.
 	limit            int
+	selected         scalerSet
 }
 
 func scaleDownsCommand(o *options) *cobra.Command {
@@ -32,7 +33,7 @@ func scaleDownsCommand(o *options) *cobra.Command {
 		Long: `Show the fleet's scale-down queue: lowest risk first, then largest saving.
 
 The queue holds scale-downs that wait only for the fleet's budget. For those that another guard
-blocks, use metapilot explain. -n and --group filter the rows, but do not change positions.
+blocks, use metapilot explain. -n, -l and --group filter the rows, but do not change positions.
 EARLIEST is in UTC. Wide output adds the group, the saving and the risk factors.`,
 		Example: `  metapilot scale-downs
   metapilot scale-downs --group prod --limit 10 -o wide`,
@@ -41,21 +42,26 @@ EARLIEST is in UTC. Wide output adds the group, the saving and the risk factors.
 	cmd.Flags().StringVar(&filter.group, "group", "", `Show only this group. Use "" for tenants without one.`)
 	addLimitFlag(cmd.Flags(), &filter.limit, 50, "Maximum number of rows.")
 	o.addAllNamespacesFlag(cmd.Flags(), allNamespacesByDefault)
-	return runWithText(cmd, func(cmd *cobra.Command, out *render.Text, _ []string) error {
+	o.addSelectorFlag(cmd.Flags(), tenantLabels)
+	return runWithOutput(cmd, func(cmd *cobra.Command, _ []string) (result, error) {
 		if filter.limit < 1 {
-			return fmt.Errorf("invalid --limit %d: must be at least 1", filter.limit)
+			return result{}, fmt.Errorf("invalid --limit %d: must be at least 1", filter.limit)
 		}
 		c, _, err := o.connect()
 		if err != nil {
-			return err
+			return result{}, err
 		}
 		f, err := readFleet(cmd.Context(), c)
 		if err != nil {
-			return err
+			return result{}, err
 		}
 		filter.namespace, filter.byGroup = o.fleetNamespace(), cmd.Flags().Changed("group")
-		writeQueue(out, f, &filter, time.Now())
-		return nil
+		filter.selected, err = o.selectScalers(cmd.Context(), c, filter.namespace)
+		now := time.Now()
+		return result{
+			data: newQueueData(f, &filter, now),
+			text: func(out *render.Text) { writeQueue(out, f, &filter, now) },
+		}, err
 	})
 }
 
@@ -122,7 +128,8 @@ func writeQueue(out *render.Text, f *scaler.Fleet, filter *queueFilter, now time
 }
 
 func (f *queueFilter) excludes(p fleet.Place) bool {
-	return f.namespace != "" && p.Namespace != f.namespace || f.byGroup && p.Group != f.group
+	return f.namespace != "" && p.Namespace != f.namespace || f.byGroup && p.Group != f.group ||
+		!f.selected.has(p.Namespace, p.Name)
 }
 
 func componentsByKey(scalers []v1alpha1.ClusterScaler) map[fleet.Key]*v1alpha1.ScaledComponent {
@@ -152,4 +159,51 @@ func formatEarliest(p *fleet.Place, now time.Time) string {
 		text += " (dry run)"
 	}
 	return text
+}
+
+// queueData is the JSON form of the scale-down queue.
+type queueData struct {
+	Suspensions []queueSuspension `json:"suspensions,omitempty"`
+	Items       []queueItem       `json:"items"`
+	Omitted     int               `json:"omitted,omitempty"` // Because of --limit.
+}
+
+type queueSuspension struct {
+	Until   time.Time `json:"until"`
+	Message string    `json:"message"`
+}
+
+type queueItem struct {
+	Position    int             `json:"position"`
+	Namespace   string          `json:"namespace"`
+	Name        string          `json:"name"`
+	Component   string          `json:"component"`
+	Group       string          `json:"group,omitempty"`
+	From        v1alpha1.Size   `json:"from"`
+	To          v1alpha1.Size   `json:"to"`
+	Saving      v1alpha1.Saving `json:"saving"`
+	Risk        int             `json:"risk"`
+	RiskFactors []string        `json:"riskFactors,omitempty"`
+	Ready       bool            `json:"ready"`
+	Earliest    time.Time       `json:"earliest,omitzero"`
+	DryRun      bool            `json:"dryRun,omitempty"`
+	Message     string          `json:"message,omitempty"`
+}
+
+func newQueueData(f *scaler.Fleet, filter *queueFilter, now time.Time) queueData {
+	queue, components := scaler.Queue(now, f), componentsByKey(f.Scalers)
+	places := slices.DeleteFunc(queue.Places, filter.excludes)
+	d := queueData{Items: []queueItem{}, Omitted: max(len(places)-filter.limit, 0)}
+	for _, stop := range queue.Stops {
+		d.Suspensions = append(d.Suspensions, queueSuspension{Until: stop.Until.UTC(), Message: stop.Says})
+	}
+	for _, p := range places[:len(places)-d.Omitted] {
+		c := components[p.Key]
+		d.Items = append(d.Items, queueItem{
+			Position: p.Number, Namespace: p.Namespace, Name: p.Name, Component: p.Component, Group: p.Group,
+			From: c.Size, To: c.Turn.To, Saving: c.Turn.Saving, Risk: int(c.Turn.Risk), RiskFactors: c.Turn.Risks,
+			Ready: p.Turn.Open, Earliest: p.At.UTC(), DryRun: p.DryRun, Message: p.Turn.Says,
+		})
+	}
+	return d
 }

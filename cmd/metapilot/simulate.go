@@ -12,12 +12,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	apiruntime "k8s.io/apimachinery/pkg/runtime"
 
-	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/forecast"
-	"github.com/metapilot/metapilot/internal/manifest"
 	"github.com/metapilot/metapilot/scaler/report"
 	"github.com/metapilot/metapilot/scaler/simulate"
 	"github.com/metapilot/metapilot/scaler/snapshot"
@@ -25,11 +21,12 @@ import (
 
 // simulateOptions are the flags of simulate.
 type simulateOptions struct {
-	from     string
-	policies []string
-	limit    int
-	output   string
-	snapshot snapshotOptions // Used if from is a Prometheus URL.
+	from      string
+	policies  []string
+	recursive bool
+	limit     int
+	output    string
+	snapshot  snapshotOptions // Used if from is a Prometheus URL.
 }
 
 func simulateCommand(o *options) *cobra.Command {
@@ -41,12 +38,15 @@ func simulateCommand(o *options) *cobra.Command {
 decision code, and print the difference in requests, OOM kills, rollbacks and restarts.
 
 The files contain ScalingPolicies and ClusterScalers. Each replaces the object of the same name; a
-ScalingPolicy with a new name is added. Nothing is changed in any cluster.
+ScalingPolicy with a new name is added. Other kinds are skipped. Nothing is changed in any cluster.
 
 With a snapshot, no cluster access is needed. With a Prometheus URL, objects are read from the meta
-cluster, and --since, --until, --step and the --prometheus-* flags apply.`,
+cluster, and -n, -l, --since, --until, --step and the --prometheus-* flags apply.`,
 		Example: `  metapilot snapshot -o fleet.snapshot
   metapilot simulate --from fleet.snapshot -f new.yaml
+
+  # Simulate a kustomize overlay
+  kubectl kustomize overlays/prod | metapilot simulate --from fleet.snapshot -f -
 
   # Use the last two days from Prometheus
   metapilot simulate --from http://prometheus.monitoring:9090 --since 48h -f new.yaml`,
@@ -55,11 +55,12 @@ cluster, and --since, --until, --step and the --prometheus-* flags apply.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&so.from, "from", "", "Snapshot file or Prometheus URL. Required.")
-	f.StringArrayVarP(&so.policies, "filename", "f", nil, "File with the new policy. Required, and repeatable.")
+	f.StringArrayVarP(&so.policies, "filename", "f", nil, "File or directory with the new policy, or - for stdin. Required, and repeatable.")
+	f.BoolVarP(&so.recursive, "recursive", "R", false, "Also read the subdirectories of --filename.")
 	aliasFlag(f, "policy", "filename")
 	addLimitFlag(f, &so.limit, 20, "Maximum number of components to list.")
 	f.StringVarP(&so.output, "output", "o", "table", "Output format: "+formatNames(report.DifferenceRenderers)+".")
-	so.snapshot.flags(f)
+	so.snapshot.flags(f, o)
 	return cmd
 }
 
@@ -71,6 +72,8 @@ func (so *simulateOptions) check(cmd *cobra.Command) error {
 		return errors.New("--filename is required: a file with the ScalingPolicies or ClusterScalers to simulate")
 	case !so.live() && slices.ContainsFunc([]string{"since", "until", "step"}, cmd.Flags().Changed):
 		return errors.New("--since, --until and --step require a Prometheus URL, because a snapshot has a fixed period")
+	case !so.live() && cmd.Flags().Changed("selector"):
+		return errors.New("--selector requires a Prometheus URL; to simulate some tenants, pass it to metapilot snapshot")
 	}
 	return errors.Join(checkLimit(so.limit), checkFormat(so.output, report.DifferenceRenderers))
 }
@@ -84,7 +87,7 @@ func (so *simulateOptions) run(cmd *cobra.Command, o *options) error {
 	if err := so.check(cmd); err != nil {
 		return err
 	}
-	change, err := readChange(so.policies)
+	change, err := so.readChange(cmd.InOrStdin(), cmd.ErrOrStderr(), o.namespace)
 	if err != nil {
 		return err
 	}
@@ -143,46 +146,4 @@ func (so *simulateOptions) replay(ctx context.Context, from io.Reader, change *s
 		Lessons: forecast.NewOOMFloor, Workers: runtime.GOMAXPROCS(0), Top: so.limit, Progress: progress,
 	}
 	return s.Run(ctx, r, change)
-}
-
-// readChange reads the objects to simulate.
-func readChange(files []string) (*simulate.Change, error) {
-	c := &simulate.Change{}
-	var problems []error
-	seen := map[string]string{}
-	for _, file := range files {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			return nil, err
-		}
-		objects, err := manifest.Read(file, text)
-		problems = append(problems, err)
-		for _, one := range objects {
-			name := fmt.Sprintf("%s %s/%s", one.GetKind(), one.GetNamespace(), one.GetName())
-			if before, twice := seen[name]; twice {
-				problems = append(problems, fmt.Errorf("%s: %s is already defined in %s; remove one definition", file, name, before))
-			}
-			seen[name] = file
-			problems = append(problems, include(c, file, one))
-		}
-	}
-	return c, errors.Join(problems...)
-}
-
-func include(c *simulate.Change, file string, one *unstructured.Unstructured) error {
-	if one.GetNamespace() == "" {
-		return fmt.Errorf("%s: %s %s has no metadata.namespace; set it", file, one.GetKind(), one.GetName())
-	}
-	var err error
-	if one.GetKind() == "ScalingPolicy" {
-		c.Policies = append(c.Policies, v1alpha1.ScalingPolicy{})
-		err = apiruntime.DefaultUnstructuredConverter.FromUnstructured(one.Object, &c.Policies[len(c.Policies)-1])
-	} else {
-		c.Scalers = append(c.Scalers, v1alpha1.ClusterScaler{})
-		err = apiruntime.DefaultUnstructuredConverter.FromUnstructured(one.Object, &c.Scalers[len(c.Scalers)-1])
-	}
-	if err != nil {
-		return fmt.Errorf("%s: %s %s: %w", file, one.GetKind(), one.GetName(), err)
-	}
-	return nil
 }

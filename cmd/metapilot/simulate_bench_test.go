@@ -84,7 +84,7 @@ func BenchmarkSimulate(b *testing.B) {
 	fleetOf(b, &file, *weekHeader(), tenants)
 	policy := filepath.Join(b.TempDir(), "new.yaml")
 	must(b, os.WriteFile(policy, []byte(tried), 0o600))
-	change, err := readChange([]string{policy})
+	change, err := (&simulateOptions{policies: []string{policy}}).readChange(nil, io.Discard, "")
 	must(b, err)
 	b.Logf("%d KiB", file.Len()>>10)
 	for b.Loop() {

@@ -48,22 +48,26 @@ Without --prometheus-url, usage comes from the workload-recommender's checkpoint
 			if so.file == "" {
 				return errors.New("--output is required: the file to write, such as fleet.snapshot, or - for stdout")
 			}
+			if resultFormats[so.file] != nil {
+				return fmt.Errorf("--output names a file here, and a snapshot has one format; for a file named %s, use ./%[1]s", so.file)
+			}
 			return so.write(cmd, o)
 		},
 	}
 	f := cmd.Flags()
-	so.flags(f)
+	so.flags(f, o)
 	f.StringVarP(&so.file, "output", "o", "", "File to write, or - for stdout. Required.")
 	addPrometheusURLFlag(f, &so.prometheus, "URL of the Prometheus with container usage.")
-	o.addAllNamespacesFlag(f, allNamespacesByDefault)
 	return cmd
 }
 
 // flags registers the flags that simulate shares.
-func (so *snapshotOptions) flags(f *pflag.FlagSet) {
-	f.DurationVar(&so.since, "since", 7*24*time.Hour, "Length of the usage period.")
+func (so *snapshotOptions) flags(f *pflag.FlagSet, o *options) {
+	o.addAllNamespacesFlag(f, allNamespacesByDefault)
+	o.addSelectorFlag(f, tenantLabels)
+	durationVar(f, &so.since, "since", 7*24*time.Hour, "Length of the usage period.")
 	f.Func("until", "End of the usage period as an RFC 3339 `time`, rounded down to 30m. Defaults to now.", so.setUntil)
-	f.DurationVar(&so.step, "step", 5*time.Minute, "Interval between usage samples, 1m to 30m.")
+	durationVar(f, &so.step, "step", 5*time.Minute, "Interval between usage samples, 1m to 30m.")
 	so.prometheus.BindFlags(f)
 }
 
@@ -114,7 +118,7 @@ func (so *snapshotOptions) gatherer(cmd *cobra.Command, o *options) (*snapshot.G
 		}
 		g.Usage = p
 	}
-	c, _, err := o.connect()
+	c, _, err := o.connectSelected(cmd.Context())
 	g.Reader = fleetreport.Reader{Client: c, Page: pageSize}
 	return g, err
 }

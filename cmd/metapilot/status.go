@@ -23,7 +23,7 @@ func statusCommand(o *options) *cobra.Command {
 		Long: `List tenants with their readiness and usage, or show the pods and conditions of one.
 
 ETCD is the number of ready etcd members. REQUESTS and USAGE are CPU and memory, summed over the
-control plane's pods. USAGE needs the metrics API.`,
+control plane's pods. USAGE needs the metrics API. JSON and YAML output has the TenantClusters.`,
 		Example: `  # List the tenants of all namespaces
   metapilot status -A
 
@@ -32,24 +32,33 @@ control plane's pods. USAGE needs the metrics API.`,
 		Args: cobra.MaximumNArgs(1),
 	}
 	o.addAllNamespacesFlag(cmd.Flags(), "List tenants in all namespaces.")
-	return runWithText(cmd, func(cmd *cobra.Command, out *render.Text, args []string) error {
-		c, namespace, err := o.connect()
-		if err != nil {
-			return err
-		}
-		tenants, err := listTenants(cmd.Context(), c, namespace)
-		if err != nil {
-			return err
-		}
-		if len(args) == 0 {
-			return showTenants(cmd.Context(), out, c, namespace, tenants)
-		}
-		i := slices.IndexFunc(tenants, func(tc v1alpha1.TenantCluster) bool { return tc.Name == args[0] })
-		if i < 0 {
-			return tenantNotFound(namespace, args[0])
-		}
-		return showTenant(cmd.Context(), out, c, &tenants[i])
-	})
+	o.addSelectorFlag(cmd.Flags(), "TenantClusters")
+	return runWithOutput(cmd, o.status)
+}
+
+func (o *options) status(cmd *cobra.Command, args []string) (result, error) {
+	if o.selector != nil && len(args) > 0 {
+		return result{}, errSelectorWithName
+	}
+	c, namespace, err := o.connect()
+	if err != nil {
+		return result{}, err
+	}
+	tenants, err := listTenants(cmd.Context(), c, namespace)
+	if err != nil {
+		return result{}, err
+	}
+	if len(args) == 0 {
+		tenants = slices.DeleteFunc(tenants, func(tc v1alpha1.TenantCluster) bool { return !o.selects(tc.Labels) })
+		return tenantsResult(cmd.Context(), c, namespace, tenants)
+	}
+	i := slices.IndexFunc(tenants, func(tc v1alpha1.TenantCluster) bool { return tc.Name == args[0] })
+	if i < 0 {
+		return result{}, tenantNotFound(namespace, args[0])
+	}
+	tc := &tenants[i]
+	pods, err := readPods(cmd.Context(), c, tc)
+	return result{data: withKind(tc), text: func(out *render.Text) { writeTenant(out, tc, pods) }}, err
 }
 
 func tenantNotFound(namespace, name string) error {
@@ -62,7 +71,7 @@ func listTenants(ctx context.Context, c client.Client, namespace string) (tenant
 	return tenants, err
 }
 
-func showTenants(ctx context.Context, out *render.Text, c client.Client, namespace string, tenants []v1alpha1.TenantCluster) error {
+func tenantsResult(ctx context.Context, c client.Client, namespace string, tenants []v1alpha1.TenantCluster) (result, error) {
 	table := render.Table{
 		Empty: "No tenants found " + inNamespace(namespace) + ".",
 		Columns: []render.Column{
@@ -74,7 +83,7 @@ func showTenants(ctx context.Context, out *render.Text, c client.Client, namespa
 		tc := &tenants[i]
 		pods, err := readPods(ctx, c, tc)
 		if err != nil {
-			return err
+			return result{}, err
 		}
 		var requests, usage resources
 		for _, p := range pods {
@@ -88,15 +97,10 @@ func showTenants(ctx context.Context, out *render.Text, c client.Client, namespa
 		table.Add(tc.Namespace+"/"+tc.Name, tc.Status.Version, string(ready), tc.Status.Etcd.ReadyMembers,
 			requests.String(), usage.String(), formatAge(tc.CreationTimestamp.Time, time.Now()), tenantMessage(tc))
 	}
-	out.Table("", &table)
-	return nil
+	return result{data: newList(tenants), text: func(out *render.Text) { out.Table("", &table) }}, nil
 }
 
-func showTenant(ctx context.Context, out *render.Text, c client.Client, tc *v1alpha1.TenantCluster) error {
-	pods, err := readPods(ctx, c, tc)
-	if err != nil {
-		return err
-	}
+func writeTenant(out *render.Text, tc *v1alpha1.TenantCluster, pods []podSummary) {
 	now := time.Now()
 	out.Fields("", field("Tenant", tc.Namespace+"/"+tc.Name), field("Version", tc.Status.Version),
 		field("Pod namespace", tc.Status.Namespace))
@@ -118,7 +122,6 @@ func showTenant(ctx context.Context, out *render.Text, c client.Client, tc *v1al
 		out.Blank()
 		out.Table("", table)
 	}
-	return nil
 }
 
 const tenantNotReconciled = "not reconciled yet; check that the master-operator is running (metapilot doctor)"

@@ -1,5 +1,5 @@
-// Package manifest reads objects of our kinds from files, and refuses what an API server would refuse: by the same schemas, with the same library, and with
-// the line where it stands and what is allowed there. It needs no cluster.
+// Package manifest reads Kubernetes objects from files as kubectl does, and validates them without a cluster, using the
+// CRDs and the API server's own libraries. Errors name the file and line.
 //
-// kinds has copies of the kinds' definitions, for a program can only embed what lies beside it; make generate keeps them the same.
+// The kinds directory has copies of the CRDs, because go:embed cannot reach the chart. make generate updates them.
 package manifest

@@ -4,6 +4,10 @@ import (
 	"context"
 	"embed"
 	"fmt"
+	"io/fs"
+	"maps"
+	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -17,121 +21,155 @@ import (
 	"k8s.io/apiextensions-apiserver/pkg/apiserver/schema/pruning"
 	"k8s.io/apiextensions-apiserver/pkg/apiserver/validation"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	celconfig "k8s.io/apiserver/pkg/apis/cel"
 	"sigs.k8s.io/yaml"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
 //go:embed kinds
 var definitions embed.FS
 
-// kind is one of ours, with all that its definition checks.
+// kind has the validators of one of Metapilot's CRDs.
 type kind struct {
-	name, version string // version with its group
-	schema        *schema.Structural
-	values        validation.SchemaValidator
-	rules         *cel.Validator
+	goType    reflect.Type
+	hasStatus bool // Whether status is a subresource, which applying a manifest does not write.
+	schema    *schema.Structural
+	values    validation.SchemaValidator
+	rules     *cel.Validator
 }
 
-// kinds are read when the first file is.
-var kinds = sync.OnceValues(func() ([]kind, error) {
-	files, err := definitions.ReadDir("kinds")
+var kindName = regexp.MustCompile(`(?m)^    kind: (\w+)\r?$`)
+
+// kinds maps names to loaders. A CRD is compiled on first use, because its CEL rules are expensive to compile.
+var kinds = sync.OnceValues(func() (map[string]func() (*kind, error), error) {
+	files, err := fs.Glob(definitions, "kinds/*.yaml")
 	if err != nil {
-		return nil, fmt.Errorf("reading the embedded CRDs: %w", err)
+		return nil, err
 	}
-	all := make([]kind, len(files))
-	for i, f := range files {
-		text, err := definitions.ReadFile("kinds/" + f.Name())
-		if err == nil {
-			all[i], err = define(text)
-		}
+	loaders := map[string]func() (*kind, error){}
+	for _, file := range files {
+		text, err := definitions.ReadFile(file)
 		if err != nil {
-			return nil, fmt.Errorf("reading the embedded CRD %s: %w", f.Name(), err)
+			return nil, err
 		}
+		name := kindName.FindSubmatch(text)
+		if name == nil {
+			return nil, fmt.Errorf("the embedded CRD %s has no kind", file)
+		}
+		loaders[string(name[1])] = sync.OnceValues(func() (*kind, error) { return compile(text) })
 	}
-	return all, nil
+	return loaders, nil
 })
 
-func define(text []byte) (k kind, err error) {
+// kindOf returns nil if no CRD of Metapilot defines the object's apiVersion and kind.
+func kindOf(object *unstructured.Unstructured) (*kind, error) {
+	loaders, err := kinds()
+	load := loaders[object.GetKind()]
+	if load == nil || object.GetAPIVersion() != v1alpha1.GroupVersion.String() {
+		return nil, err
+	}
+	k, err := load()
+	if err != nil {
+		return nil, fmt.Errorf("reading the embedded CRD of %s: %w", object.GetKind(), err)
+	}
+	return k, nil
+}
+
+func compile(text []byte) (*kind, error) {
 	var crd apiextensionsv1.CustomResourceDefinition
 	if err := yaml.Unmarshal(text, &crd); err != nil {
-		return k, err
+		return nil, err
+	}
+	scheme := runtime.NewScheme()
+	if err := v1alpha1.AddToScheme(scheme); err != nil {
+		return nil, err
 	}
 	version := &crd.Spec.Versions[0]
-	k.name, k.version = crd.Spec.Names.Kind, crd.Spec.Group+"/"+version.Name
+	k := &kind{
+		goType:    scheme.KnownTypes(v1alpha1.GroupVersion)[crd.Spec.Names.Kind],
+		hasStatus: version.Subresources != nil && version.Subresources.Status != nil,
+	}
+	if k.hasStatus {
+		delete(version.Schema.OpenAPIV3Schema.Properties, "status")
+	}
 	var props apiextensions.JSONSchemaProps
-	if err := apiextensionsv1.Convert_v1_JSONSchemaProps_To_apiextensions_JSONSchemaProps(version.Schema.OpenAPIV3Schema, &props, nil); err != nil {
-		return k, err
+	err := apiextensionsv1.Convert_v1_JSONSchemaProps_To_apiextensions_JSONSchemaProps(version.Schema.OpenAPIV3Schema, &props, nil)
+	if err != nil {
+		return nil, err
 	}
 	if k.schema, err = schema.NewStructural(&props); err != nil {
-		return k, err
+		return nil, err
 	}
 	k.rules = cel.NewValidator(k.schema, true, celconfig.PerCallLimit)
 	k.values, _, err = validation.NewSchemaValidator(&props)
 	return k, err
 }
 
-// Check an object as an API server does when it is made. Of kinds that are not ours nothing is known, and nothing said.
-func Check(object *unstructured.Unstructured) (field.ErrorList, error) {
-	all, err := kinds()
-	if err != nil {
-		return nil, err
+// normalize changes an object to what the API server would store, and returns the paths of unknown fields.
+func (k *kind) normalize(object map[string]any) (unknown []string) {
+	if k.hasStatus {
+		delete(object, "status")
 	}
-	for i := range all {
-		if all[i].name == object.GetKind() && all[i].version == object.GetAPIVersion() {
-			return all[i].check(object.DeepCopy().Object), nil
+	unknown = pruning.PruneWithOptions(object, k.schema, true, schema.UnknownFieldPathOptions{TrackUnknownFieldPaths: true})
+	defaulting.PruneNonNullableNullsWithoutDefaults(object, k.schema)
+	defaulting.Default(object, k.schema)
+	return unknown
+}
+
+// validate normalizes an object and checks it. old is nil for a new object, and otherwise normalized.
+func (k *kind) validate(object map[string]any, old any) (errs field.ErrorList) {
+	for _, path := range k.normalize(object) {
+		if valid := k.siblingsOf(path); len(valid) > 0 { // Otherwise the parent is not an object, which is the mistake.
+			errs = append(errs, field.Forbidden(field.NewPath(path), "unknown field; valid fields: "+strings.Join(valid, ", ")))
 		}
 	}
-	return nil, nil
+	invalid := validation.ValidateCustomResource(nil, object, k.values)
+	invalid = append(invalid, listtype.ValidateListSetsAndMaps(nil, k.schema, object)...)
+	if len(invalid) == 0 { // CEL rules assume that values have the right types.
+		invalid, _ = k.rules.Validate(context.Background(), nil, k.schema, object, old, celconfig.RuntimeCELCostBudget)
+	}
+	formats := checkFormats(field.NewPath("spec"), object["spec"], jsonFields(k.goType)["spec"])
+	return slices.Concat(errs, formats, withoutConsequences(invalid, formats))
 }
 
-// names of the kinds, for people.
-func names(all []kind) string {
-	var some []string
-	for i := range all {
-		some = append(some, all[i].name)
+// withoutConsequences removes the errors that only repeat another one.
+func withoutConsequences(errs, causes field.ErrorList) field.ErrorList {
+	explained, mistyped := map[string]bool{}, map[string]bool{}
+	for _, cause := range causes {
+		explained[cause.Field] = true
 	}
-	return strings.Join(some, " or ")
+	for _, e := range errs {
+		mistyped[e.Field] = mistyped[e.Field] || e.Type == field.ErrorTypeTypeInvalid
+	}
+	hasOther := len(causes) > 0 || slices.ContainsFunc(errs, func(e *field.Error) bool { return !isSummary(e) })
+	return slices.DeleteFunc(errs, func(e *field.Error) bool {
+		return explained[e.Field] || hasOther && isSummary(e) ||
+			mistyped[e.Field] && e.Type != field.ErrorTypeTypeInvalid ||
+			len(causes) > 0 && strings.Contains(e.Detail, "evaluating rule")
+	})
 }
 
-// check an object as an API server does when it is made: unknown fields, defaults, values, rules.
-func (k *kind) check(object map[string]any) (all field.ErrorList) {
-	unknown := pruning.PruneWithOptions(object, k.schema, true, schema.UnknownFieldPathOptions{TrackUnknownFieldPaths: true})
-	for _, path := range unknown {
-		all = append(all, field.Forbidden(field.NewPath(path), "unknown field; valid fields: "+strings.Join(k.fieldsBeside(path), ", ")))
-	}
-	defaulting.Default(object, k.schema)
-	wrong := validation.ValidateCustomResource(nil, object, k.values)
-	wrong = append(wrong, listtype.ValidateListSetsAndMaps(nil, k.schema, object)...)
-	if len(wrong) == 0 { // rules are for objects whose values have the right types
-		wrong, _ = k.rules.Validate(context.Background(), nil, k.schema, object, nil, celconfig.RuntimeCELCostBudget)
-	}
-	return append(all, wrong...)
+// isSummary reports whether an error is the schema validator's note that no alternative of an anyOf matched.
+func isSummary(e *field.Error) bool {
+	return (e.Field == "" || e.Field == rootField) && strings.Contains(e.Detail, "must validate") ||
+		strings.HasPrefix(e.Detail, "Checked value must be of type")
 }
 
-// fieldsBeside the one at a path are those that there are.
-func (k *kind) fieldsBeside(path string) (all []string) {
+// siblingsOf returns the fields that the schema allows next to the one at path.
+func (k *kind) siblingsOf(path string) []string {
 	at := k.schema
 	steps := steps(path)
-	for _, s := range steps[:max(len(steps)-1, 0)] {
-		next, known := at.Properties[s]
+	for _, step := range steps[:max(len(steps)-1, 0)] {
+		next, known := at.Properties[step]
 		switch {
 		case known:
 			at = &next
 		case at.Items != nil:
 			at = at.Items
-		default:
-			return nil
 		}
 	}
-	for name := range at.Properties {
-		all = append(all, name)
-	}
-	slices.Sort(all)
-	return all
-}
-
-// steps of a path such as spec.components[0].mode.
-func steps(path string) []string {
-	return strings.FieldsFunc(path, func(r rune) bool { return r == '.' || r == '[' || r == ']' })
+	return slices.Sorted(maps.Keys(at.Properties))
 }

@@ -1,19 +1,13 @@
 package calendar
 
 import (
-	"errors"
-	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/robfig/cron/v3"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/cronspec"
 )
-
-// fields of a schedule are those five that cron has had for ever.
-var fields = cron.NewParser(cron.Minute | cron.Hour | cron.Dom | cron.Month | cron.Dow)
 
 // schedule is when a window opens, in its time zone.
 type schedule struct {
@@ -56,23 +50,12 @@ func change(t time.Time) time.Time {
 }
 
 func read(w *v1alpha1.MaintenanceWindow) (schedule, error) {
-	zone, err := time.LoadLocation(w.TimeZone)
-	if err != nil || w.TimeZone == "Local" {
-		return schedule{}, fmt.Errorf("unknown time zone %q: use an IANA name such as Europe/Berlin, or omit it for UTC",
-			w.TimeZone)
-	}
-	if strings.Contains(w.Schedule, "=") { // the parser takes a time zone there, too
-		return schedule{}, fmt.Errorf("schedule %q contains a time zone: set timeZone instead", w.Schedule)
-	}
-	parsed, err := fields.Parse(w.Schedule)
-	if err == nil && slices.ContainsFunc(strings.Fields(w.Schedule), func(f string) bool { return strings.Trim(f, ",") == "" }) {
-		err = errors.New("a field is empty") // which the parser takes for never
-	}
+	zone, err := cronspec.Zone(w.TimeZone)
 	if err != nil {
-		return schedule{}, fmt.Errorf("invalid schedule %q (%w): use five cron fields (minute, hour, day of month, "+
-			"month, day of week), such as 0 3 * * 0", w.Schedule, err)
+		return schedule{}, err
 	}
-	return schedule{parsed.(*cron.SpecSchedule), zone}, nil // it makes others of words such as @every alone, which are refused
+	parsed, err := cronspec.Parse(w.Schedule)
+	return schedule{parsed, zone}, err
 }
 
 // Parse a schedule in a time zone (empty for UTC), for what comes again and has no duration.
@@ -81,8 +64,8 @@ func Parse(text, zone string) (cron.Schedule, error) {
 	if err != nil {
 		return nil, err
 	}
-	if s.Next(time.Unix(0, 0)).IsZero() {
-		return nil, fmt.Errorf("schedule %q never fires: use a date that exists", text)
+	if err := cronspec.CheckFires(s, text); err != nil {
+		return nil, err
 	}
 	return s, nil
 }

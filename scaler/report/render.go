@@ -12,7 +12,10 @@ import (
 type Renderer func(io.Writer, *v1alpha1.FleetReport, []Chart) error
 
 // Renderers maps the name of each output format to its renderer.
-var Renderers = map[string]Renderer{"table": Table, "wide": wideTable, "json": JSON, "markdown": Markdown, "html": HTML}
+var Renderers = map[string]Renderer{
+	"table": Table, "wide": wideTable, "json": JSON, "markdown": Markdown, "html": HTML,
+	"yaml": func(out io.Writer, r *v1alpha1.FleetReport, _ []Chart) error { return render.YAML(out, r) },
+}
 
 // DifferenceRenderers maps the name of each output format of a simulation to its renderer.
 var DifferenceRenderers = map[string]func(io.Writer, *Difference) error{
@@ -20,6 +23,7 @@ var DifferenceRenderers = map[string]func(io.Writer, *Difference) error{
 	"wide":     func(out io.Writer, d *Difference) error { return render.WriteText(out, d.document(), true) },
 	"markdown": func(out io.Writer, d *Difference) error { return render.Markdown(out, d.document()) },
 	"json":     func(out io.Writer, d *Difference) error { return render.JSON(out, d) },
+	"yaml":     func(out io.Writer, d *Difference) error { return render.YAML(out, d) },
 }
 
 // Table writes text that fits a terminal.

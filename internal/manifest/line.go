@@ -1,0 +1,88 @@
+package manifest
+
+import (
+	"regexp"
+	"strconv"
+	"strings"
+
+	yamlv3 "go.yaml.in/yaml/v3"
+)
+
+const (
+	mergeTag = "!!merge"
+	// maxMergeDepth ends the search in mappings that merge themselves.
+	maxMergeDepth = 8
+)
+
+// LineOf returns the line of a field of the object. See [LineOf].
+func (o Object) LineOf(path string) int { return LineOf(o.Node, path) }
+
+// LineOf returns the line of a field such as spec.components[0].name or metadata.labels[example.org/team]. If the
+// field is absent, it returns the line of its closest parent.
+func LineOf(node *yamlv3.Node, path string) int {
+	if node == nil {
+		return 0
+	}
+	if node.Kind == yamlv3.DocumentNode && len(node.Content) > 0 {
+		node = node.Content[0]
+	}
+	line := node.Line
+	for _, step := range steps(path) {
+		key, value := childOf(node, step, 0)
+		if value == nil {
+			break
+		}
+		node, line = value, key.Line
+	}
+	return line
+}
+
+var pathStep = regexp.MustCompile(`\[[^\]]*\]|[^.\[]+`)
+
+// steps splits a field path into keys and indexes.
+func steps(path string) []string {
+	all := pathStep.FindAllString(path, -1)
+	for i := range all {
+		all[i] = strings.Trim(all[i], "[]")
+	}
+	return all
+}
+
+// childOf returns the key and value of a mapping's entry, or a sequence's item as both. It follows aliases.
+func childOf(node *yamlv3.Node, step string, depth int) (key, value *yamlv3.Node) {
+	if node == nil || depth > maxMergeDepth {
+		return nil, nil
+	}
+	switch node.Kind {
+	case yamlv3.AliasNode:
+		return childOf(node.Alias, step, depth)
+	case yamlv3.MappingNode:
+		return entryOf(node, step, depth)
+	case yamlv3.SequenceNode:
+		if i, err := strconv.Atoi(step); err == nil && i >= 0 && i < len(node.Content) {
+			return node.Content[i], node.Content[i]
+		}
+	default:
+	}
+	return nil, nil
+}
+
+func entryOf(mapping *yamlv3.Node, name string, depth int) (key, value *yamlv3.Node) {
+	var merged []*yamlv3.Node
+	for i := 0; i+1 < len(mapping.Content); i += 2 {
+		switch key, value = mapping.Content[i], mapping.Content[i+1]; {
+		case key.Value == name:
+			return key, value
+		case key.Tag == mergeTag && value.Kind == yamlv3.SequenceNode:
+			merged = append(merged, value.Content...)
+		case key.Tag == mergeTag:
+			merged = append(merged, value)
+		}
+	}
+	for _, source := range merged {
+		if key, value = childOf(source, name, depth+1); value != nil {
+			return key, value
+		}
+	}
+	return nil, nil
+}
