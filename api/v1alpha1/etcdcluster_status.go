@@ -23,6 +23,11 @@ type EtcdClusterStatus struct {
 	//
 	// +optional
 	Identity *EtcdIdentity `json:"identity,omitempty"`
+	// DataLoss is set once the cluster has served a revision below the recorded one. It stays until the identity
+	// changes, because new writes would otherwise hide the loss.
+	//
+	// +optional
+	DataLoss *EtcdDataLoss `json:"dataLoss,omitempty"`
 	// Replicas is the number of pods that the StatefulSet needs now. It follows the desired number of members one step
 	// at a time, and is 0 while a restore replaces the data.
 	//
@@ -80,6 +85,14 @@ type EtcdIdentity struct {
 	//
 	// +optional
 	Revision int64 `json:"revision,omitempty"`
+}
+
+// EtcdDataLoss records that a cluster went back in time.
+type EtcdDataLoss struct {
+	// Expected is the identity that was recorded.
+	Expected EtcdIdentity `json:"expected"`
+	// Revision is the lower revision that the cluster served.
+	Revision int64 `json:"revision"`
 }
 
 // EtcdLock names the operation that has stopped a cluster.
@@ -157,12 +170,15 @@ type EtcdFeature struct {
 	Message string `json:"message,omitempty"`
 }
 
-// Condition types of an EtcdCluster, besides Ready, Reconciling and Stalled.
+// Condition types of an EtcdCluster, besides Ready, Reconciling, Stalled and Available, which is true while
+// the cluster has quorum.
 const (
 	// MembersHealthyCondition is true if the desired members all vote and are healthy.
 	MembersHealthyCondition = "MembersHealthy"
 	// QuorumSpreadCondition is false if the loss of one node or zone would cost the quorum.
 	QuorumSpreadCondition = "QuorumSpread"
+	// VolumesSizedCondition is true if every member's volume has at least the desired size.
+	VolumesSizedCondition = "VolumesSized"
 	// WorkloadReadyCondition is true if the pods of a standalone cluster run its spec.
 	WorkloadReadyCondition = "WorkloadReady"
 )
@@ -175,4 +191,22 @@ const (
 	QuorumLostReason = "QuorumLost"
 	// NoSpaceReason means that the data does not fit the quota or the volume, even when defragmented.
 	NoSpaceReason = "NoSpace"
+	// CorruptReason means that etcd has raised a CORRUPT alarm that replacing a member cannot clear.
+	CorruptReason = "Corrupt"
 )
+
+// Reasons for which an EtcdCluster is Reconciling, and during which no healthy member may be restarted.
+const (
+	// ScalingUpReason means that a member is being added.
+	ScalingUpReason = "ScalingUp"
+	// ScalingDownReason means that a member is being removed.
+	ScalingDownReason = "ScalingDown"
+	// ReplacingMemberReason means that a lost or corrupt member is being replaced.
+	ReplacingMemberReason = "ReplacingMember"
+	// DefragmentingReason means that a member is being defragmented.
+	DefragmentingReason = "Defragmenting"
+)
+
+// AcceptDataLossAnnotation makes an EtcdCluster that is Stalled with DataLost accept the data that it serves now. The
+// value is given in the condition's message, and is valid for that one loss.
+const AcceptDataLossAnnotation = "metapilot.io/accept-data-loss"

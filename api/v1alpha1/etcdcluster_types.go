@@ -69,7 +69,8 @@ type EtcdClusterSpec struct {
 	// +kubebuilder:default={}
 	// +optional
 	Maintenance EtcdMaintenance `json:"maintenance,omitempty"`
-	// Monitoring exports the members' state as metrics of the master-operator. Defaults to true.
+	// Monitoring exports the members' state as metrics of the master-operator. Whether the cluster is ready or stalled
+	// is always exported. Defaults to true.
 	//
 	// +kubebuilder:default=true
 	// +optional
@@ -85,13 +86,17 @@ type ImportedEtcd struct {
 	//
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=9
+	// +kubebuilder:validation:items:MaxLength=300
+	// +kubebuilder:validation:XValidation:rule="self.all(e, e.matches('^https?://[^/@?# ]+:[0-9]+$'))",message="each endpoint must have the form https://host:port or http://host:port"
+	// +kubebuilder:validation:XValidation:rule="self.all(e, e.startsWith('https:')) || self.all(e, e.startsWith('http:'))",message="all endpoints must use the same scheme"
 	// +listType=set
 	Endpoints []string `json:"endpoints"`
 	// SecretRef refers to a Secret with any of the keys ca.crt, tls.crt, tls.key, username and password.
 	//
 	// +optional
 	SecretRef *SecretRef `json:"secretRef,omitempty"`
-	// AllowMaintenance permits defragmentation, moving the leader and clearing alarms. Otherwise Metapilot only reads.
+	// AllowMaintenance permits defragmentation, moving the leader, and recovery from a NOSPACE alarm, which may
+	// compact the history. Otherwise Metapilot only reads.
 	//
 	// +optional
 	AllowMaintenance bool `json:"allowMaintenance,omitempty"`
@@ -107,10 +112,11 @@ type EtcdMaintenance struct {
 	// lost or corrupt is replaced at once. Defaults to 10m.
 	//
 	// +kubebuilder:default="10m"
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('10s')",message="must be a duration of at least 10s, such as 10m"
 	// +optional
 	ReplaceAfter *metav1.Duration `json:"replaceAfter,omitempty"`
-	// DefragmentAbovePercent is the unused share of a member's database file above which it is defragmented. Defaults
-	// to 50.
+	// DefragmentAbovePercent is the unused share of a member's database file above which it is defragmented, if
+	// that frees at least 16Mi. 100 turns routine defragmentation off. Defaults to 50.
 	//
 	// +kubebuilder:default=50
 	// +kubebuilder:validation:Minimum=10

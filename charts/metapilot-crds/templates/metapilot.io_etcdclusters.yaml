@@ -74,18 +74,26 @@ spec:
                 description: Imported connects to a cluster that runs elsewhere.
                 properties:
                   allowMaintenance:
-                    description: AllowMaintenance permits defragmentation, moving
-                      the leader and clearing alarms. Otherwise Metapilot only reads.
+                    description: |-
+                      AllowMaintenance permits defragmentation, moving the leader, and recovery from a NOSPACE alarm, which may
+                      compact the history. Otherwise Metapilot only reads.
                     type: boolean
                   endpoints:
                     description: Endpoints are client URLs, such as https://10.0.0.1:2379.
                       Only these are dialed, so list every member.
                     items:
+                      maxLength: 300
                       type: string
                     maxItems: 9
                     minItems: 1
                     type: array
                     x-kubernetes-list-type: set
+                    x-kubernetes-validations:
+                    - message: each endpoint must have the form https://host:port
+                        or http://host:port
+                      rule: self.all(e, e.matches('^https?://[^/@?# ]+:[0-9]+$'))
+                    - message: all endpoints must use the same scheme
+                      rule: self.all(e, e.startsWith('https:')) || self.all(e, e.startsWith('http:'))
                   secretRef:
                     description: SecretRef refers to a Secret with any of the keys
                       ca.crt, tls.crt, tls.key, username and password.
@@ -106,8 +114,8 @@ spec:
                   defragmentAbovePercent:
                     default: 50
                     description: |-
-                      DefragmentAbovePercent is the unused share of a member's database file above which it is defragmented. Defaults
-                      to 50.
+                      DefragmentAbovePercent is the unused share of a member's database file above which it is defragmented, if
+                      that frees at least 16Mi. 100 turns routine defragmentation off. Defaults to 50.
                     format: int32
                     maximum: 100
                     minimum: 10
@@ -122,6 +130,9 @@ spec:
                       ReplaceAfter is how long a member may be unreachable before it is replaced. A member whose data is known to be
                       lost or corrupt is replaced at once. Defaults to 10m.
                     type: string
+                    x-kubernetes-validations:
+                    - message: must be a duration of at least 10s, such as 10m
+                      rule: duration(self) >= duration('10s')
                 type: object
               managed:
                 description: Managed runs a standalone cluster in the EtcdCluster's
@@ -209,8 +220,9 @@ spec:
                 type: object
               monitoring:
                 default: true
-                description: Monitoring exports the members' state as metrics of the
-                  master-operator. Defaults to true.
+                description: |-
+                  Monitoring exports the members' state as metrics of the master-operator. Whether the cluster is ready or stalled
+                  is always exported. Defaults to true.
                 type: boolean
               tenant:
                 description: |-
@@ -290,6 +302,38 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              dataLoss:
+                description: |-
+                  DataLoss is set once the cluster has served a revision below the recorded one. It stays until the identity
+                  changes, because new writes would otherwise hide the loss.
+                properties:
+                  expected:
+                    description: Expected is the identity that was recorded.
+                    properties:
+                      clusterID:
+                        description: ClusterID is etcd's cluster ID in hexadecimal.
+                          A restore changes it.
+                        type: string
+                      id:
+                        description: ID stays the same across restores and member
+                          replacements. Backups carry it.
+                        type: string
+                      revision:
+                        description: Revision is the last known revision. A cluster
+                          that reports a lower one has lost data.
+                        format: int64
+                        type: integer
+                    required:
+                    - id
+                    type: object
+                  revision:
+                    description: Revision is the lower revision that the cluster served.
+                    format: int64
+                    type: integer
+                required:
+                - expected
+                - revision
+                type: object
               endpoints:
                 description: Endpoints are the client URLs of the voting members.
                 items:

@@ -71,6 +71,20 @@ spec:
               checks:
                 description: Checks are the checks to run. Defaults to all.
                 items:
+                  enum:
+                  - health
+                  - alarms
+                  - consistency
+                  - quota
+                  - latency
+                  - leader-changes
+                  - resources
+                  - large-objects
+                  - event-flood
+                  - slow-watchers
+                  - backup-age
+                  - certificate-expiry
+                  - version-skew
                   type: string
                 maxItems: 32
                 type: array
@@ -95,15 +109,97 @@ spec:
                 description: Interval is the time between inspections. Defaults to
                   5m.
                 type: string
+                x-kubernetes-validations:
+                - message: must be a duration between 10s and 168h, such as 5m
+                  rule: duration(self) >= duration('10s') && duration(self) <= duration('168h')
+              keyPrefix:
+                description: KeyPrefix is the --etcd-prefix of the Kubernetes API
+                  servers that use the cluster. Defaults to /registry.
+                maxLength: 256
+                type: string
               suspend:
                 description: Suspend stops the inspections.
                 type: boolean
+              thresholds:
+                description: Thresholds are the levels at which checks report a warning.
+                properties:
+                  backupDelay:
+                    description: BackupDelay is how long a delta or a scheduled snapshot
+                      may be overdue. Defaults to 15m.
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be a duration between 1s and 8760h, such as 15m
+                      rule: duration(self) >= duration('1s') && duration(self) <=
+                        duration('8760h')
+                  events:
+                    description: Events is the number of stored Events. Defaults to
+                      50000.
+                    format: int64
+                    minimum: 1
+                    type: integer
+                  eventsPerSecond:
+                    description: EventsPerSecond is the write rate of Events. Defaults
+                      to 50.
+                    format: int64
+                    minimum: 1
+                    type: integer
+                  keysPerResource:
+                    description: KeysPerResource is the number of keys of one resource,
+                      other than Events. Defaults to 150000.
+                    format: int64
+                    minimum: 1
+                    type: integer
+                  objectBytes:
+                    description: ObjectBytes is the size of one value. Defaults to
+                      524288 (512 KiB).
+                    format: int64
+                    minimum: 1
+                    type: integer
+                  quotaPercent:
+                    description: QuotaPercent is the size of a member's database file
+                      relative to its quota. Defaults to 80.
+                    format: int32
+                    maximum: 100
+                    minimum: 1
+                    type: integer
+                  writesPerSecond:
+                    description: WritesPerSecond is the write rate of one resource,
+                      other than Events. Defaults to 500.
+                    format: int64
+                    minimum: 1
+                    type: integer
+                type: object
             required:
             - clusterRef
             type: object
           status:
             description: Status is the observed state.
             properties:
+              checks:
+                description: Checks has the result of each check.
+                items:
+                  description: EtcdCheck is the result of a check.
+                  properties:
+                    message:
+                      description: Message is what the check measured, or why it could
+                        not run.
+                      type: string
+                    name:
+                      description: Name is the name of the check.
+                      type: string
+                    result:
+                      description: |-
+                        Result is Passed, Failed (it has a Warning or Critical finding), Unknown (it could not run, or not on all
+                        members) or NotApplicable.
+                      type: string
+                  required:
+                  - name
+                  - result
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - name
+                x-kubernetes-list-type: map
               conditions:
                 description: Conditions report whether the checks run. Findings do
                   not make the inspection unready.
@@ -166,7 +262,8 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               findings:
-                description: Findings are the problems that the last inspection found.
+                description: 'Findings are the problems that the last inspection found,
+                  most severe first: up to ten for each check.'
                 items:
                   description: EtcdFinding is a problem that a check found.
                   properties:
@@ -207,14 +304,55 @@ spec:
                 description: LastInspectionTime is when the checks last ran.
                 format: date-time
                 type: string
+              lastScanTime:
+                description: |-
+                  LastScanTime is when the data was last hashed or scanned. On a large database this is not repeated in every
+                  inspection, so that it takes at most 1% of the time. Changing the reconcile.fluxcd.io/requestedAt annotation
+                  repeats it now.
+                format: date-time
+                type: string
               observedGeneration:
                 description: ObservedGeneration is the metadata.generation that this
                   status describes.
                 format: int64
                 type: integer
+              resources:
+                description: 'Resources are the resources with the most keys, bytes
+                  and writes: up to ten of each.'
+                items:
+                  description: EtcdResourceUsage is the share of one Kubernetes resource,
+                    or of one key prefix, in an etcd cluster.
+                  properties:
+                    keys:
+                      description: Keys is the number of keys.
+                      format: int64
+                      type: integer
+                    name:
+                      description: Name is the resource, such as pods or widgets.example.com,
+                        or the prefix of other keys.
+                      type: string
+                    sizeBytes:
+                      description: SizeBytes is the size of the keys and their current
+                        values.
+                      format: int64
+                      type: integer
+                    writesPerMinute:
+                      description: WritesPerMinute is the rate of puts and deletes,
+                        sampled for a few seconds.
+                      format: int64
+                      type: integer
+                  required:
+                  - keys
+                  - name
+                  - sizeBytes
+                  - writesPerMinute
+                  type: object
+                type: array
+                x-kubernetes-list-type: atomic
               severity:
-                description: 'Severity is the highest severity among the findings:
-                  None, Info, Warning or Critical.'
+                description: |-
+                  Severity is the highest severity among the findings: None, Info, Warning or Critical. It is Unknown instead of
+                  None or Info if a check could not run.
                 type: string
             type: object
         required:
