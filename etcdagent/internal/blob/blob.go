@@ -1,0 +1,73 @@
+// Package blob stores named objects in a directory or an S3 bucket.
+package blob
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/metapilot/metapilot/internal/agentapi"
+)
+
+// Object is an entry of a listing.
+type Object struct {
+	Name string // Without the folder.
+	Size int64
+}
+
+// Store holds objects. A missing object is fs.ErrNotExist, and other storage errors are refusals.
+type Store interface {
+	// Put replaces an object atomically, and returns when it is durable. A size of -1 means unknown.
+	Put(ctx context.Context, name string, content io.Reader, size int64) error
+	Get(ctx context.Context, name string) (io.ReadCloser, error)
+	// List returns the objects in a folder whose names start with prefix and sort after after, in order.
+	List(ctx context.Context, folder, prefix, after string) ([]Object, error)
+	// Delete ignores missing objects.
+	Delete(ctx context.Context, names []string) error
+	// Sweep removes the remains of interrupted uploads to a folder that started before the given time.
+	Sweep(ctx context.Context, folder string, before time.Time) error
+	// String returns the location, for messages.
+	String() string
+}
+
+// Open validates the options. It does not contact a bucket.
+func Open(o agentapi.Storage) (Store, error) {
+	prefix := strings.Trim(o.Prefix, "/")
+	switch {
+	case prefix != "" && (prefix == "." || !fs.ValidPath(prefix)):
+		return nil, agentapi.Refuse(agentapi.ReasonInvalidConfig,
+			"the prefix %q has an empty, \".\" or \"..\" element", o.Prefix)
+	case (o.Dir == "") == (o.Bucket == ""):
+		return nil, agentapi.Refuse(agentapi.ReasonInvalidConfig, "set exactly one of --dir and --s3-bucket")
+	case o.Dir != "":
+		return openDirectory(o.Dir, prefix)
+	default:
+		return openBucket(o, prefix)
+	}
+}
+
+// NameNoSpace turns an error from a full disk into a refusal, and returns any other unchanged.
+func NameNoSpace(err error) error {
+	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
+		return agentapi.Refuse(agentapi.ReasonNoSpace, "%v; expand the volume", err)
+	}
+	return err
+}
+
+// namedReader gives read errors their names, so that a broken connection is not taken for a damaged object.
+type namedReader struct {
+	io.ReadCloser
+	name func(error) error
+}
+
+func (r namedReader) Read(p []byte) (int, error) {
+	n, err := r.ReadCloser.Read(p)
+	if err != nil && err != io.EOF { //nolint:errorlint // A wrapped EOF is a broken connection, not the end.
+		err = r.name(err)
+	}
+	return n, err
+}

@@ -1,0 +1,185 @@
+package blob
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net"
+	"net/http"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/minio/minio-go/v7"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/metapilot/metapilot/etcdagent/internal/mounted"
+	"github.com/metapilot/metapilot/internal/agentapi"
+)
+
+const (
+	// partSize is the memory that an upload uses. S3 allows 10,000 parts.
+	partSize = 16 << 20
+	// stallTimeout ends a request that transfers nothing for this long.
+	stallTimeout = 20 * time.Second
+	dialTimeout  = 5 * time.Second
+	connections  = 16
+)
+
+type bucket struct {
+	client       *minio.Client
+	name, prefix string
+}
+
+func openBucket(o agentapi.Storage, prefix string) (Store, error) {
+	endpoint, err := url.Parse(cmp.Or(o.Endpoint, "https://s3.amazonaws.com"))
+	if err != nil || !isServiceURL(endpoint) {
+		return nil, agentapi.Refuse(agentapi.ReasonInvalidConfig,
+			"the S3 endpoint must have the form https://HOST[:PORT] or http://HOST[:PORT]")
+	}
+	transport, err := newTransport(o.CredentialsDir)
+	if err != nil {
+		return nil, err
+	}
+	credentials, err := newCredentials(o)
+	if err != nil {
+		return nil, err
+	}
+	client, err := minio.New(endpoint.Host, &minio.Options{
+		Creds: credentials, Secure: endpoint.Scheme == "https", Region: o.Region, Transport: transport, MaxRetries: 3,
+	})
+	if err != nil {
+		return nil, agentapi.Refuse(agentapi.ReasonInvalidConfig, "invalid S3 endpoint: %v", err)
+	}
+	return bucket{client, o.Bucket, prefix}, nil
+}
+
+func isServiceURL(u *url.URL) bool {
+	return (u.Scheme == "http" || u.Scheme == "https") && u.Host != "" && u.User == nil && strings.Trim(u.Path, "/") == ""
+}
+
+func newTransport(credentialsDir string) (*http.Transport, error) {
+	config, err := mounted.TLS(credentialsDir)
+	if err != nil {
+		return nil, err
+	}
+	return &http.Transport{
+		Proxy: http.ProxyFromEnvironment, TLSClientConfig: config, DisableCompression: true,
+		MaxIdleConnsPerHost: connections, IdleConnTimeout: stallTimeout / 2,
+		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
+			conn, err := (&net.Dialer{Timeout: dialTimeout}).DialContext(ctx, network, address)
+			if err != nil {
+				return nil, err
+			}
+			return stallingConn{conn}, nil
+		},
+	}, nil
+}
+
+// stallingConn fails after stallTimeout without traffic. A timeout per request would limit the size of snapshots.
+type stallingConn struct{ net.Conn }
+
+func (c stallingConn) Read(p []byte) (int, error) {
+	_ = c.SetDeadline(time.Now().Add(stallTimeout)) // It fails only on a closed connection, as Read does then.
+	return c.Conn.Read(p)
+}
+
+func (c stallingConn) Write(p []byte) (int, error) {
+	_ = c.SetDeadline(time.Now().Add(stallTimeout))
+	return c.Conn.Write(p)
+}
+
+func (b bucket) String() string { return "s3://" + path.Join(b.name, b.prefix) }
+
+func (b bucket) key(name string) string { return path.Join(b.prefix, name) }
+
+func (b bucket) Put(ctx context.Context, name string, content io.Reader, size int64) error {
+	_, err := b.client.PutObject(ctx, b.name, b.key(name), content, size, minio.PutObjectOptions{
+		// Content-MD5 is the one checksum that every S3 implementation verifies, and object lock requires it.
+		PartSize: partSize, SendContentMd5: true, DisableContentSha256: true,
+	})
+	return b.nameError(err)
+}
+
+func (b bucket) Get(ctx context.Context, name string) (io.ReadCloser, error) {
+	body, _, _, err := minio.Core{Client: b.client}.GetObject(ctx, b.name, b.key(name), minio.GetObjectOptions{})
+	if err != nil {
+		return nil, b.nameError(err)
+	}
+	return namedReader{body, b.nameError}, nil
+}
+
+func (b bucket) List(ctx context.Context, folder, prefix, after string) ([]Object, error) {
+	folder = b.key(folder) + "/"
+	options := minio.ListObjectsOptions{Prefix: folder + prefix}
+	if after != "" {
+		options.StartAfter = folder + after
+	}
+	var objects []Object
+	for object := range b.client.ListObjectsIter(ctx, b.name, options) {
+		if object.Err != nil {
+			return nil, b.nameError(object.Err)
+		}
+		if name := strings.TrimPrefix(object.Key, folder); name > after && !strings.Contains(name, "/") {
+			objects = append(objects, Object{name, object.Size})
+		}
+	}
+	slices.SortFunc(objects, func(a, b Object) int { return strings.Compare(a.Name, b.Name) })
+	return objects, ctx.Err() // The iterator ends silently when it is canceled.
+}
+
+// Delete sends one request per object, because not every implementation has the bulk request.
+func (b bucket) Delete(ctx context.Context, names []string) error {
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(connections / 2)
+	for _, name := range names {
+		group.Go(func() error {
+			err := b.nameError(b.client.RemoveObject(ctx, b.name, b.key(name), minio.RemoveObjectOptions{}))
+			if errors.Is(err, fs.ErrNotExist) {
+				return nil
+			}
+			return err
+		})
+	}
+	return group.Wait()
+}
+
+func (b bucket) Sweep(ctx context.Context, folder string, before time.Time) error {
+	core := minio.Core{Client: b.client}
+	listing, err := core.ListMultipartUploads(ctx, b.name, b.key(folder)+"/", "", "", "/", 1000)
+	for _, upload := range listing.Uploads {
+		if err == nil && upload.Initiated.Before(before) {
+			err = core.AbortMultipartUpload(ctx, b.name, upload.Key, upload.UploadID)
+		}
+	}
+	return b.nameError(err)
+}
+
+func (b bucket) nameError(err error) error {
+	if _, named := errors.AsType[*agentapi.Refusal](err); named || err == nil {
+		return err
+	}
+	response, _ := errors.AsType[minio.ErrorResponse](err)
+	at := b.client.EndpointURL()
+	switch {
+	case response.Code == minio.NoSuchKey:
+		return fmt.Errorf("%s: %w", response.Key, fs.ErrNotExist)
+	case response.Code == minio.NoSuchBucket:
+		return agentapi.Refuse(agentapi.ReasonBucketNotFound, "there is no bucket %s at %s; create it", b.name, at)
+	case response.StatusCode == http.StatusForbidden, response.StatusCode == http.StatusUnauthorized:
+		return agentapi.Refuse(agentapi.ReasonAccessDenied,
+			"%s denied access to %s (%s); check the credentials and the bucket policy", at, b, response.Code)
+	case response.StatusCode == http.StatusInsufficientStorage:
+		return agentapi.Refuse(agentapi.ReasonNoSpace, "%s is full: %v", b, err)
+	case response.StatusCode == http.StatusBadRequest, response.StatusCode == http.StatusMovedPermanently:
+		return agentapi.Refuse(agentapi.ReasonInvalidConfig,
+			"%s rejected a request for %s (%s: %v); check the bucket, region and endpoint", at, b, response.Code, err)
+	default:
+		return agentapi.Refuse(agentapi.ReasonStorageUnreachable, "cannot reach %s at %s: %v", b, at, err)
+	}
+}

@@ -1,0 +1,140 @@
+package blob
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/metapilot/metapilot/internal/agentapi"
+)
+
+const partialPrefix = ".partial-"
+
+type directory struct{ root string }
+
+func openDirectory(dir, prefix string) (Store, error) {
+	if info, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) || err == nil && !info.IsDir() {
+		return nil, agentapi.Refuse(agentapi.ReasonBucketNotFound, "there is no directory %s", dir)
+	}
+	return directory{filepath.Join(dir, prefix)}, nil
+}
+
+func (d directory) String() string { return d.root }
+
+func (d directory) Put(_ context.Context, name string, content io.Reader, _ int64) error {
+	path := filepath.Join(d.root, name)
+	if err := makeDurableDir(filepath.Dir(path)); err != nil {
+		return nameFileError(err)
+	}
+	file, err := os.CreateTemp(filepath.Dir(path), partialPrefix)
+	if err != nil {
+		return nameFileError(err)
+	}
+	defer os.Remove(file.Name())
+	_, err = io.Copy(file, content)
+	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
+		return nameFileError(err)
+	}
+	if err := os.Rename(file.Name(), path); err != nil {
+		return nameFileError(err)
+	}
+	return nameFileError(Sync(filepath.Dir(path)))
+}
+
+func makeDurableDir(dir string) error {
+	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if err := makeDurableDir(filepath.Dir(dir)); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(dir, 0o750); err != nil {
+		return err
+	}
+	return Sync(filepath.Dir(dir))
+}
+
+// Sync flushes a file or directory to disk.
+func Sync(path string) error {
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	return file.Sync()
+}
+
+func (d directory) Get(_ context.Context, name string) (io.ReadCloser, error) {
+	file, err := os.Open(filepath.Join(d.root, name))
+	if err != nil {
+		return nil, nameFileError(err)
+	}
+	return namedReader{file, nameFileError}, nil
+}
+
+func (d directory) List(_ context.Context, folder, prefix, after string) ([]Object, error) {
+	var objects []Object
+	err := d.walk(folder, prefix, after, func(info fs.FileInfo) error {
+		objects = append(objects, Object{info.Name(), info.Size()})
+		return nil
+	})
+	return objects, err
+}
+
+func (d directory) Sweep(_ context.Context, folder string, before time.Time) error {
+	return d.walk(folder, partialPrefix, "", func(info fs.FileInfo) error {
+		if info.ModTime().After(before) {
+			return nil
+		}
+		return os.Remove(filepath.Join(d.root, folder, info.Name()))
+	})
+}
+
+// walk visits the files of a folder, and tolerates that they or the folder disappear.
+func (d directory) walk(folder, prefix, after string, visit func(fs.FileInfo) error) error {
+	entries, err := os.ReadDir(filepath.Join(d.root, folder))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nameFileError(err)
+	}
+	for _, entry := range entries {
+		if entry.IsDir() || !strings.HasPrefix(entry.Name(), prefix) || entry.Name() <= after {
+			continue
+		}
+		info, err := entry.Info()
+		if err == nil {
+			err = visit(info)
+		}
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nameFileError(err)
+		}
+	}
+	return nil
+}
+
+func (d directory) Delete(_ context.Context, names []string) error {
+	for _, name := range names {
+		if err := os.Remove(filepath.Join(d.root, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nameFileError(err)
+		}
+	}
+	return nil
+}
+
+func nameFileError(err error) error {
+	err = NameNoSpace(err)
+	_, named := errors.AsType[*agentapi.Refusal](err)
+	switch {
+	case err == nil, named, errors.Is(err, fs.ErrNotExist):
+		return err
+	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):
+		return agentapi.Refuse(agentapi.ReasonAccessDenied, "%v; check the volume's owner and access mode", err)
+	default:
+		return agentapi.Refuse(agentapi.ReasonStorageUnreachable, "%v", err)
+	}
+}

@@ -1,0 +1,95 @@
+package database
+
+import (
+	"encoding/binary"
+	"errors"
+
+	bolt "go.etcd.io/bbolt"
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/metapilot/metapilot/etcdagent/internal/format"
+)
+
+const (
+	// batchBytes bounds the memory of a transaction.
+	batchBytes = 16 << 20
+	// endedLeaseTTL is given to a lease that ended before its TTL could be recorded.
+	endedLeaseTTL = 60
+)
+
+// Appender adds revisions to a database, byte for byte as etcd stores them.
+type Appender struct {
+	db        *bolt.DB
+	tx        *bolt.Tx
+	main, sub int64
+	pending   int
+}
+
+// NewAppender opens the file.
+func NewAppender(path string) (*Appender, error) {
+	db, err := open(path, false)
+	return &Appender{db: db}, err
+}
+
+// Append applies a record. The caller keeps the revisions in order.
+func (a *Appender) Append(record format.Record) (err error) {
+	if a.pending > batchBytes {
+		err = a.commit()
+	}
+	if err == nil && a.tx == nil {
+		a.tx, err = a.db.Begin(true)
+	}
+	if err != nil {
+		return err
+	}
+	a.pending += len(record.Body) + 128 // bbolt's overhead dominates for small records.
+	switch record.Kind {
+	case format.KindRevision:
+		a.main, a.sub = record.Revision().Number, 0
+	case format.KindPut:
+		return a.put(revisionKey(a.main, a.sub), record.Body)
+	case format.KindDelete:
+		return a.put(append(revisionKey(a.main, a.sub), 't'), record.Body)
+	case format.KindLease:
+		return a.grant(record.Lease())
+	case format.KindCheckpoint:
+	}
+	return nil
+}
+
+func (a *Appender) put(key, value []byte) error {
+	a.sub++
+	keys := a.tx.Bucket(keyBucket)
+	keys.FillPercent = 0.9
+	return keys.Put(key, value)
+}
+
+func (a *Appender) grant(lease format.Lease) error {
+	leases, err := a.tx.CreateBucketIfNotExists(leaseBucket)
+	if err != nil {
+		return err
+	}
+	key := binary.BigEndian.AppendUint64(nil, uint64(lease.ID))
+	if lease.TTL <= 0 {
+		if leases.Get(key) != nil {
+			return nil
+		}
+		lease.TTL = endedLeaseTTL
+	}
+	var value []byte // A leasepb.Lease.
+	value = protowire.AppendVarint(protowire.AppendTag(value, 1, protowire.VarintType), uint64(lease.ID))
+	value = protowire.AppendVarint(protowire.AppendTag(value, 2, protowire.VarintType), uint64(lease.TTL))
+	return leases.Put(key, value)
+}
+
+func (a *Appender) commit() error {
+	tx := a.tx
+	a.tx, a.pending = nil, 0
+	if tx == nil {
+		return nil
+	}
+	return tx.Commit()
+}
+
+// Close commits, without syncing.
+func (a *Appender) Close() error { return errors.Join(a.commit(), a.db.Close()) }

@@ -1,0 +1,91 @@
+// Package database reads and edits etcd's bbolt file while no etcd has it open. It does not import etcd's server, so
+// that the CLI stays small; the tests compare its results with a real etcd's.
+package database
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"time"
+
+	bolt "go.etcd.io/bbolt"
+)
+
+// Names in etcd's schema.
+var (
+	keyBucket   = []byte("key")
+	metaBucket  = []byte("meta")
+	leaseBucket = []byte("lease")
+
+	scheduledCompactKey = []byte("scheduledCompactRev")
+	finishedCompactKey  = []byte("finishedCompactRev")
+)
+
+const (
+	// revisionSize is the size of a key in keyBucket: main revision, '_', sub revision. A tombstone adds 't'.
+	revisionSize = 17
+	lockTimeout  = time.Second
+)
+
+func revisionKey(main, sub int64) []byte {
+	key := binary.BigEndian.AppendUint64(make([]byte, 0, revisionSize+1), uint64(main))
+	return binary.BigEndian.AppendUint64(append(key, '_'), uint64(sub))
+}
+
+func mainRevision(key []byte) int64 {
+	if len(key) < revisionSize {
+		return 0
+	}
+	return int64(binary.BigEndian.Uint64(key))
+}
+
+func isTombstone(key []byte) bool { return len(key) > revisionSize }
+
+func open(path string, readOnly bool) (*bolt.DB, error) {
+	db, err := bolt.Open(path, 0o600, &bolt.Options{
+		ReadOnly: readOnly, Timeout: lockTimeout, FreelistType: bolt.FreelistMapType,
+		NoSync: true, NoGrowSync: true, NoFreelistSync: true,
+	})
+	if err != nil {
+		return nil, fmt.Errorf("opening the etcd database: %w", err)
+	}
+	return db, nil
+}
+
+// transact runs one transaction on the file. Changes are not synced.
+func transact(path string, writable bool, run func(*bolt.Tx) error) error {
+	db, err := open(path, !writable)
+	if err != nil {
+		return err
+	}
+	begin := db.View
+	if writable {
+		begin = db.Update
+	}
+	err = begin(func(tx *bolt.Tx) error {
+		if tx.Bucket(keyBucket) == nil || tx.Bucket(metaBucket) == nil {
+			return errors.New("the file is not an etcd database")
+		}
+		return run(tx)
+	})
+	return errors.Join(err, db.Close())
+}
+
+// Revision returns the revision at which etcd would start from the file.
+func Revision(path string) (revision int64, err error) {
+	err = transact(path, false, func(tx *bolt.Tx) error {
+		revision = currentRevision(tx)
+		return nil
+	})
+	return revision, err
+}
+
+func currentRevision(tx *bolt.Tx) int64 {
+	last, _ := tx.Bucket(keyBucket).Cursor().Last()
+	return max(1, mainRevision(last), compactRevision(tx))
+}
+
+func compactRevision(tx *bolt.Tx) int64 {
+	meta := tx.Bucket(metaBucket)
+	return max(mainRevision(meta.Get(scheduledCompactKey)), mainRevision(meta.Get(finishedCompactKey)))
+}

@@ -1,0 +1,95 @@
+package database
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+
+	bolt "go.etcd.io/bbolt"
+)
+
+var (
+	clusterBucket  = []byte("cluster")
+	membersBucket  = []byte("members")
+	removedBucket  = []byte("members_removed")
+	alarmBucket    = []byte("alarm")
+	storageVersion = []byte("storageVersion")
+	raftKeys       = [][]byte{[]byte("consistent_index"), []byte("term"), []byte("confState")}
+)
+
+// Create writes an empty database.
+func Create(path string) error {
+	db, err := open(path, false)
+	if err != nil {
+		return err
+	}
+	err = db.Update(func(tx *bolt.Tx) error {
+		for _, name := range [][]byte{keyBucket, metaBucket, membersBucket, removedBucket, clusterBucket} {
+			if _, err := tx.CreateBucket(name); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	return errors.Join(err, db.Close())
+}
+
+// Rebase makes the database that of a new cluster. It takes the members and the raft position from template, drops
+// the alarms, and moves the revision to a higher one that is marked as compacted, as etcdutl's --bump-revision does.
+func Rebase(path, template string, revision int64) error {
+	return transfer(template, path, func(from, to *bolt.Tx) error {
+		errs := []error{to.Bucket(keyBucket).Put(revisionKey(revision, 0), []byte{})}
+		errs = append(errs, to.Bucket(metaBucket).Put(scheduledCompactKey, revisionKey(revision, 0)))
+		for _, name := range [][]byte{membersBucket, removedBucket, alarmBucket} {
+			errs = append(errs, copyBucket(from, to, name))
+		}
+		for _, key := range raftKeys {
+			errs = append(errs, copyMeta(from, to, key))
+		}
+		return errors.Join(errs...)
+	})
+}
+
+// CopyVersions gives the database the cluster and storage versions of another.
+func CopyVersions(path, original string) error {
+	return transfer(original, path, func(from, to *bolt.Tx) error {
+		return errors.Join(copyBucket(from, to, clusterBucket), copyMeta(from, to, storageVersion))
+	})
+}
+
+// ConsistentIndex returns the index of the last raft entry that was applied to the database.
+func ConsistentIndex(path string) (index uint64, err error) {
+	err = transact(path, false, func(tx *bolt.Tx) error {
+		if value := tx.Bucket(metaBucket).Get(raftKeys[0]); len(value) == 8 {
+			index = binary.BigEndian.Uint64(value)
+		}
+		return nil
+	})
+	return index, err
+}
+
+func transfer(source, target string, run func(from, to *bolt.Tx) error) error {
+	return transact(source, false, func(from *bolt.Tx) error {
+		return transact(target, true, func(to *bolt.Tx) error { return run(from, to) })
+	})
+}
+
+func copyBucket(from, to *bolt.Tx, name []byte) error {
+	if to.Bucket(name) != nil {
+		if err := to.DeleteBucket(name); err != nil {
+			return err
+		}
+	}
+	bucket, err := to.CreateBucket(name)
+	if err != nil || from.Bucket(name) == nil {
+		return err
+	}
+	return from.Bucket(name).ForEach(func(k, v []byte) error { return bucket.Put(k, bytes.Clone(v)) })
+}
+
+func copyMeta(from, to *bolt.Tx, key []byte) error {
+	if value := from.Bucket(metaBucket).Get(key); value != nil {
+		return to.Bucket(metaBucket).Put(key, value)
+	}
+	return to.Bucket(metaBucket).Delete(key)
+}

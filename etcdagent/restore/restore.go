@@ -1,0 +1,209 @@
+// Package restore lists, verifies and restores etcd backups. It never writes to the backup or contacts etcd.
+// An error that concerns the backup or its storage is a refusal with one of the documented reasons.
+package restore
+
+import (
+	"bufio"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/metapilot/metapilot/etcdagent/internal/blob"
+	"github.com/metapilot/metapilot/etcdagent/internal/database"
+	"github.com/metapilot/metapilot/etcdagent/internal/format"
+	"github.com/metapilot/metapilot/etcdagent/internal/store"
+	"github.com/metapilot/metapilot/internal/agentapi"
+)
+
+type (
+	// Storage is the location of a backup.
+	Storage = agentapi.Storage
+	// Result describes restored data.
+	Result = agentapi.Result
+	// Refusal is an error with a reason.
+	Refusal = agentapi.Refusal
+)
+
+// Backup is the backup of one cluster.
+type Backup struct{ store *store.Store }
+
+// Open validates the options and loads the keys.
+func Open(storage Storage) (*Backup, error) {
+	s, err := store.Open(storage)
+	if err != nil {
+		return nil, err
+	}
+	return &Backup{s}, nil
+}
+
+// Request selects what to restore. The zero value selects the latest revision of any cluster's backup.
+type Request struct {
+	// Revision or Time select a point.
+	Revision int64
+	Time     time.Time
+	// Owner must be the backup's identity. If it is empty, Cluster must be its NAMESPACE/NAME, unless that is empty too.
+	Owner, Cluster string
+	AllowForeign   bool
+	// Progress receives a description of each step.
+	Progress func(string)
+}
+
+func (r Request) report(format string, args ...any) {
+	if r.Progress != nil {
+		r.Progress(fmt.Sprintf(format, args...))
+	}
+}
+
+// describe checks the backup's origin, and starts the result.
+func (r Request) describe(origin format.Origin) (Result, error) {
+	result := Result{Owner: origin.Owner, Cluster: origin.Cluster}
+	got, want := origin.Owner, r.Owner
+	if want == "" {
+		got, want = origin.Cluster, r.Cluster
+	}
+	if result.Foreign = want != "" && got != want; result.Foreign && !r.AllowForeign {
+		return result, agentapi.Refuse(agentapi.ReasonForeign,
+			"the backup belongs to %q, not to %q; check the prefix, or set allowForeign", got, want)
+	}
+	return result, nil
+}
+
+// Restore writes the verified database to path, which it removes again on failure. The file is not synced.
+func (b *Backup) Restore(ctx context.Context, request Request, path string) (result Result, err error) {
+	start := time.Now()
+	plan, err := b.plan(ctx, request)
+	if err != nil {
+		return Result{}, err
+	}
+	if result, err = request.describe(plan.snapshot.Origin); err != nil {
+		return Result{}, err
+	}
+	if err := b.build(ctx, request, plan, path, &result); err != nil {
+		_ = os.Remove(path) // It may not exist.
+		return Result{}, blob.NameNoSpace(err)
+	}
+	result.Done, result.StartTime, result.Seconds = true, start.UTC(), time.Since(start).Seconds()
+	return result, nil
+}
+
+func (b *Backup) build(ctx context.Context, request Request, plan *plan, path string, result *Result) error {
+	request.report("downloading the snapshot of revision %d (%d MiB)", plan.snapshot.Revision, plan.snapshot.SizeBytes>>20)
+	if err := b.download(ctx, plan.snapshot, path); err != nil {
+		return err
+	}
+	replayed, err := b.replay(ctx, request, plan, path)
+	if err != nil {
+		return err
+	}
+	request.report("hashing revision %d", replayed.revision)
+	summary, err := database.Summarize(path, replayed.checkpoints)
+	if err != nil {
+		return err
+	}
+	if summary.Revision != replayed.revision {
+		return format.Corrupt(store.SnapshotName(plan.snapshot.ID),
+			fmt.Sprintf("it leads to revision %d instead of %d", summary.Revision, replayed.revision))
+	}
+	result.Revision, result.HighestRevision = summary.Revision, max(plan.highest, summary.Revision)
+	result.DataTime, result.EtcdVersion = replayed.time, plan.snapshot.EtcdVersion
+	result.Hash, result.VerifiedRevision = summary.Hash, summary.VerifiedRevision
+	result.Keys, result.SizeBytes = summary.Keys, summary.SizeBytes
+	return os.Truncate(path, summary.SizeBytes) // bbolt may have grown the file ahead of its use.
+}
+
+func (b *Backup) download(ctx context.Context, snapshot store.Snapshot, path string) error {
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	err = b.store.ReadObject(ctx, store.SnapshotName(snapshot.ID), snapshot.Owner, func(content *bufio.Reader) error {
+		_, err := content.WriteTo(cancelableWriter{ctx, file})
+		return err
+	})
+	return errors.Join(err, file.Close())
+}
+
+type cancelableWriter struct {
+	ctx context.Context
+	out io.Writer
+}
+
+func (w cancelableWriter) Write(p []byte) (int, error) {
+	if err := w.ctx.Err(); err != nil {
+		return 0, err
+	}
+	return w.out.Write(p)
+}
+
+// Bundle returns the stored credentials bundle, or nil if the backup has none.
+func (b *Backup) Bundle(ctx context.Context, request Request) ([]byte, Result, error) {
+	catalog, err := b.catalog(ctx)
+	if err != nil {
+		return nil, Result{}, err
+	}
+	origin := catalog.Head.Origin
+	if readable := catalog.Readable(); catalog.HeadDamage != nil && len(readable) > 0 {
+		origin = readable[len(readable)-1].Origin
+	}
+	result, err := request.describe(origin)
+	if err != nil || catalog.HeadDamage == nil && !catalog.Head.Credentials {
+		return nil, result, err
+	}
+	var bundle []byte
+	err = b.store.ReadObject(ctx, store.BundleName, origin.Owner, func(content *bufio.Reader) (err error) {
+		bundle, err = io.ReadAll(content)
+		return err
+	})
+	if err != nil && (catalog.Head.Credentials || agentapi.AsRefusal(err).Reason != agentapi.ReasonMissingBundle) {
+		return nil, result, err
+	}
+	result.HasBundle = bundle != nil
+	return bundle, result, nil
+}
+
+// Verify restores into a temporary file in scratchDir, reads the credentials bundle, and discards both.
+func (b *Backup) Verify(ctx context.Context, request Request, scratchDir string) (Result, error) {
+	dir, err := os.MkdirTemp(scratchDir, "etcd-verify-")
+	if err != nil {
+		return Result{}, err
+	}
+	defer os.RemoveAll(dir)
+	result, err := b.Restore(ctx, request, filepath.Join(dir, "db"))
+	if err != nil {
+		return Result{}, err
+	}
+	bundle, _, err := b.Bundle(ctx, request)
+	if err != nil {
+		return Result{}, err
+	}
+	result.HasBundle = bundle != nil
+	return result, nil
+}
+
+// Export writes a snapshot that "etcdutl snapshot restore" accepts. The file appears only when it is complete.
+func (b *Backup) Export(ctx context.Context, request Request, path string) (Result, error) {
+	file, err := os.CreateTemp(filepath.Dir(path), ".etcd-export-")
+	if err != nil {
+		return Result{}, fmt.Errorf("cannot write %s: %w", path, err)
+	}
+	defer os.Remove(file.Name())
+	defer file.Close()
+	result, err := b.Restore(ctx, request, file.Name())
+	if err != nil {
+		return Result{}, err
+	}
+	sum := sha256.New()
+	if _, err := io.Copy(sum, file); err != nil {
+		return Result{}, err
+	}
+	_, err = file.Write(sum.Sum(nil))
+	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
+		return Result{}, blob.NameNoSpace(err)
+	}
+	return result, os.Rename(file.Name(), path)
+}
