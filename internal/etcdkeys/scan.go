@@ -30,8 +30,6 @@ type Range struct {
 	Prefix string
 	// After skips the keys up to and including this one.
 	After string
-	// KeysOnly leaves out the values.
-	KeysOnly bool
 }
 
 // Scan calls visit for each key in order, until visit returns false. It holds one page in memory at a time. Each page
@@ -40,7 +38,7 @@ func Scan(ctx context.Context, c *clientv3.Client, r Range, visit func(*mvccpb.K
 	request := &etcdserverpb.RangeRequest{
 		Key:      []byte(max(r.Prefix, r.After+"\x00")),
 		RangeEnd: []byte(clientv3.GetPrefixRangeEnd(r.Prefix)),
-		Limit:    firstPageKeys, KeysOnly: r.KeysOnly, Serializable: true,
+		Limit:    firstPageKeys, Serializable: true,
 	}
 	for {
 		page, err := read(ctx, c, request)

@@ -24,12 +24,17 @@ import (
 // query is an expression, and the words that show its labels.
 type query struct{ of, expr, words string }
 
+// extraFiles names the alerts and dashboards that a component has besides those with its own name.
+var extraFiles = map[string][]string{"master-operator": {"etcd"}}
+
 // Check the alerts and the dashboard of a program. It is for tests in a folder below cmd.
 func Check(t *testing.T, program string, exported ...prometheus.Collector) {
 	t.Helper()
 	known, asked := described(exported), map[string]bool{}
-	for _, q := range append(alerts(t, program), panels(t, program)...) {
-		q.mustFit(t, known, asked)
+	for _, name := range append([]string{program}, extraFiles[program]...) {
+		for _, q := range append(alerts(t, name), panels(t, name)...) {
+			q.mustFit(t, known, asked)
+		}
 	}
 	for name := range known {
 		if strings.HasPrefix(name, "metapilot_") && !asked[name] {

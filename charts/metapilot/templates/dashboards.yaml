@@ -1,6 +1,6 @@
 {{- if .Values.monitoring.dashboards }}
 {{- range $program, $values := dict "master-operator" .Values.masterOperator "workload-recommender" .Values.workloadRecommender
-  "cluster-scaler" .Values.clusterScaler "kvass" .Values.kvass }}
+  "cluster-scaler" .Values.clusterScaler "kvass" .Values.kvass "etcd" .Values.masterOperator }}
 {{- if $values.enabled }}
 ---
 apiVersion: v1
