@@ -186,7 +186,7 @@ type EtcdRestoreStatus struct {
 	//
 	// +optional
 	Previous *EtcdIdentity `json:"previous,omitempty"`
-	// SourceID is the identity of the cluster that the backup was taken from.
+	// SourceID is the identity that the backup carries, unless it is another cluster's.
 	//
 	// +optional
 	SourceID string `json:"sourceID,omitempty"`
@@ -198,10 +198,19 @@ type EtcdRestoreStatus struct {
 	//
 	// +optional
 	CredentialsRestored bool `json:"credentialsRestored,omitempty"`
+	// KeepLock is true if the members stay stopped should this restore fail, because their volumes may hold the data of
+	// different clusters. The next EtcdRestore takes the lock over.
+	//
+	// +optional
+	KeepLock bool `json:"keepLock,omitempty"`
 	// StartTime is when the restore started.
 	//
 	// +optional
 	StartTime *metav1.Time `json:"startTime,omitempty"`
+	// PhaseStartTime is when the current phase started.
+	//
+	// +optional
+	PhaseStartTime *metav1.Time `json:"phaseStartTime,omitempty"`
 	// CompletionTime is when it succeeded or failed.
 	//
 	// +optional

@@ -1,0 +1,135 @@
+// Package etcdbackup runs the agent and the restore drills of each EtcdBackup, and reports their state.
+package etcdbackup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/fluxcd/pkg/runtime/jitter"
+	"github.com/fluxcd/pkg/runtime/predicates"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/client-go/tools/events"
+	"k8s.io/utils/clock"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/apply"
+	"github.com/metapilot/metapilot/internal/conditions"
+	"github.com/metapilot/metapilot/operators/etcdbackup/plan"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/etcdcache"
+)
+
+const (
+	clusterIndex = "spec.clusterRef.name"
+	// conflictRetry follows a status write from a stale cache, and refusalRetry a write that admission has rejected.
+	conflictRetry, refusalRetry = 100 * time.Millisecond, 10 * time.Second
+)
+
+// Config holds the operator's settings for agent pods.
+type Config = agentrun.Config
+
+// Reconciler reconciles EtcdBackups. It needs no finalizer: its objects are garbage-collected, and stored backups stay.
+type Reconciler struct {
+	Client   client.Client    // reads come from the manager's cache
+	Direct   client.Reader    // reads users' Secrets and volumes
+	Cache    *etcdcache.Cache // holds the agents' objects
+	Recorder events.EventRecorder
+	Clock    clock.PassiveClock
+	Config   Config
+	Workers  int
+	// Locate replaces the address of agent pods in tests.
+	Locate agentrun.Locator
+
+	writes apply.History
+}
+
+// SetupWithManager registers the controller.
+func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
+	err := m.GetFieldIndexer().IndexField(context.Background(), &v1alpha1.EtcdBackup{}, clusterIndex,
+		func(o client.Object) []string { return []string{o.(*v1alpha1.EtcdBackup).Spec.ClusterRef.Name} })
+	if err != nil {
+		return err
+	}
+	b := ctrl.NewControllerManagedBy(m).Named("etcdbackup").
+		For(&v1alpha1.EtcdBackup{}, builder.WithPredicates(
+			predicate.Or(predicate.GenerationChangedPredicate{}, predicates.ReconcileRequestedPredicate{}))).
+		Watches(&v1alpha1.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(r.backupsOf)).
+		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers})
+	for _, kind := range []client.Object{&corev1.Pod{}, &corev1.Secret{}, &appsv1.Deployment{}} {
+		b = b.WatchesRawSource(r.Cache.Source(kind, handler.EnqueueRequestsFromMapFunc(backupOf)))
+	}
+	return b.Complete(r)
+}
+
+func (r *Reconciler) backupsOf(ctx context.Context, cluster client.Object) (requests []reconcile.Request) {
+	var backups v1alpha1.EtcdBackupList
+	err := r.Client.List(ctx, &backups, client.InNamespace(cluster.GetNamespace()),
+		client.MatchingFields{clusterIndex: cluster.GetName()})
+	if err != nil {
+		ctrl.LoggerFrom(ctx).Error(err, "Failed to list the EtcdBackups of a cluster")
+	}
+	for _, backup := range backups.Items {
+		requests = append(requests, reconcile.Request{NamespacedName: client.ObjectKeyFromObject(&backup)})
+	}
+	return requests
+}
+
+func backupOf(_ context.Context, o client.Object) []reconcile.Request {
+	labels := o.GetLabels()
+	if role := labels[agentrun.RoleLabel]; labels[agentrun.NameLabel] != agentrun.Name || role != backupRole && role != drillRole {
+		return nil
+	}
+	key := client.ObjectKey{Namespace: o.GetNamespace(), Name: labels[agentrun.InstanceLabel]}
+	return []reconcile.Request{{NamespacedName: key}}
+}
+
+// Reconcile observes, decides, acts and reports.
+func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
+	backup, err := agentrun.Find[v1alpha1.EtcdBackup](ctx, r.Client, request.NamespacedName)
+	if err != nil {
+		return reconcile.Result{}, err
+	}
+	if backup == nil || backup.DeletionTimestamp != nil {
+		forget(request.NamespacedName)
+		return reconcile.Result{}, nil
+	}
+	s, err := r.observe(ctx, backup)
+	if err != nil {
+		return reconcile.Result{}, fmt.Errorf("observing: %w", err)
+	}
+	p := plan.Decide(s.Observed)
+	actErr := r.act(ctx, s, p)
+	reportErr := r.report(ctx, backup, p, actErr)
+	switch {
+	case apierrors.IsConflict(reportErr):
+		return reconcile.Result{RequeueAfter: conflictRetry}, nil
+	case agentrun.IsRefused(actErr) && reportErr == nil:
+		return reconcile.Result{RequeueAfter: refusalRetry}, nil
+	case actErr != nil || reportErr != nil:
+		return reconcile.Result{}, errors.Join(actErr, reportErr)
+	}
+	return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(p.Recheck)}, nil
+}
+
+func (r *Reconciler) report(ctx context.Context, before *v1alpha1.EtcdBackup, p plan.Plan, actErr error) error {
+	after := before.DeepCopy()
+	after.Status = *p.Status.DeepCopy()
+	after.Status.ObservedGeneration = after.Generation
+	if actErr != nil {
+		p.Conditions = agentrun.WriteFailed(actErr)
+	}
+	conditions.Set(after, r.Clock.Now(), p.Conditions...)
+	measure(after, p.Latest)
+	return agentrun.PatchStatus(ctx, r.Client, r.Recorder, before, after)
+}

@@ -1,0 +1,151 @@
+package etcdbackup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"path"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/internal/etcdaccess"
+	"github.com/metapilot/metapilot/operators/etcdbackup/plan"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
+)
+
+const (
+	kind       = "EtcdBackup"
+	backupRole = "backup"
+	drillRole  = "drill"
+
+	templateAnnotation = "metapilot.io/template-hash"
+	startAnnotation    = "metapilot.io/started-at"
+	retryAnnotation    = "metapilot.io/retry"
+	retryPeriod        = 30 * time.Second
+)
+
+func agentName(b *v1alpha1.EtcdBackup) string  { return b.Name + "-backup" }
+func secretName(b *v1alpha1.EtcdBackup) string { return b.Name + "-backup-agent" }
+func drillName(b *v1alpha1.EtcdBackup) string  { return b.Name + "-drill" }
+
+func clusterKey(b *v1alpha1.EtcdBackup) client.ObjectKey {
+	return client.ObjectKey{Namespace: b.Namespace, Name: b.Spec.ClusterRef.Name}
+}
+
+func labels(b *v1alpha1.EtcdBackup, role string) map[string]string {
+	return agentrun.Labels(b.Spec.ClusterRef.Name, role, b.Name)
+}
+
+func secretMeta(b *v1alpha1.EtcdBackup) metav1.ObjectMeta {
+	return agentrun.OwnedMeta(b, kind, secretName(b), labels(b, backupRole))
+}
+
+// render sets the desired objects, or the problem that prevents it.
+func (r *Reconciler) render(ctx context.Context, s *state) (err error) {
+	if !s.active() {
+		return nil
+	}
+	b := s.Backup
+	if s.inputs, err = agentrun.ReadInputs(ctx, r.Direct, r.Config, b.Namespace, b.Spec.Storage); err != nil {
+		return err
+	}
+	_, invalid := parseSchedule("schedule", b.Spec.Schedule)
+	if s.SetupProblem = cmp.Or(invalid, s.SetupProblem, s.inputs.Problem); s.SetupProblem.Reason != "" {
+		return nil
+	}
+	var data map[string][]byte
+	if s.target, err = etcdaccess.Resolve(ctx, r.Client, s.Cluster); err == nil {
+		data, err = r.secretData(ctx, s)
+	}
+	if errors.Is(err, etcdaccess.ErrPending) || errors.Is(err, etcdaccess.ErrInvalid) {
+		s.SetupProblem = agentpod.Problem{
+			Reason: plan.ClusterUnavailableReason, Message: err.Error() + "; see the status of the EtcdCluster",
+		}
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	copies, _ := s.inputs.PullSecrets(secretMeta(b), s.target.Tenant)
+	for _, secret := range copies {
+		s.desired = append(s.desired, secret)
+	}
+	d := deployment(s, r.Config, data)
+	s.desired = append(s.desired, &corev1.Secret{ObjectMeta: secretMeta(b), Data: data}, d)
+	s.template = d.Spec.Template.Annotations[templateAnnotation]
+	return nil
+}
+
+func deployment(s *state, c Config, secret map[string][]byte) *appsv1.Deployment {
+	b, spec := s.Backup, agentSpec(s, c)
+	// The agent reloads its renewed certificate and the bundle. Any other change of a Secret restarts it.
+	fixed := maps.Clone(secret)
+	if !s.target.Imported {
+		delete(fixed, agentapi.CertFile)
+		delete(fixed, agentapi.KeyFile)
+		delete(fixed, v1alpha1.CredentialsBundleKey)
+	}
+	d := &appsv1.Deployment{
+		ObjectMeta: agentrun.OwnedMeta(b, kind, agentName(b), labels(b, backupRole)),
+		Spec: appsv1.DeploymentSpec{
+			Replicas: new(int32(1)), RevisionHistoryLimit: new(int32(1)),
+			Strategy: appsv1.DeploymentStrategy{Type: appsv1.RecreateDeploymentStrategyType},
+			Selector: &metav1.LabelSelector{MatchLabels: labels(b, backupRole)},
+			Template: corev1.PodTemplateSpec{Spec: spec, ObjectMeta: metav1.ObjectMeta{
+				Labels:      labels(b, backupRole),
+				Annotations: map[string]string{templateAnnotation: agentrun.Digest(spec, fixed, s.inputs.Secrets)},
+			}},
+		},
+	}
+	if s.CreateProblem.Reason != "" { // A change ends the ReplicaSet's back-off, which grows to over 16 minutes.
+		d.Annotations = map[string]string{retryAnnotation: s.Now.UTC().Truncate(retryPeriod).Format(time.RFC3339)}
+	}
+	return d
+}
+
+func agentSpec(s *state, c Config) corev1.PodSpec {
+	b, identity := s.Backup, s.Cluster.Status.Identity
+	pod := agentrun.NewPod(c, cmp.Or(b.Spec.MemoryLimit, new(resource.MustParse("256Mi"))))
+	pod.RestartPolicy = corev1.RestartPolicyAlways
+	_, pod.ImagePullSecrets = s.inputs.PullSecrets(secretMeta(b), s.target.Tenant)
+	options := agentapi.BackupOptions{
+		Server: pod.Serve(secretName(b), apiPrefix), Storage: pod.MountStorage(b.Spec.Storage, clusterKey(b), false),
+		EtcdCredentialsDir: pod.MountSecret("etcd", secretName(b)), ScratchDir: pod.MountScratch(),
+		Owner: identity.ID, Cluster: clusterKey(b).String(), ClusterID: identity.ClusterID,
+		Schedule: b.Spec.Schedule, DeltaInterval: plan.DeltaInterval(b), HashInterval: agentapi.DefaultHashInterval,
+		Chains: int(b.Spec.Retention.Chains), MaxAge: cmp.Or(b.Spec.Retention.MaxAge, &metav1.Duration{}).Duration,
+	}
+	// The desired members, unlike the current voters, do not change and restart the agent while one is replaced.
+	options.Endpoints = s.target.ClientURLs(s.target.Members)
+	if s.target.Imported {
+		options.Endpoints = s.target.Endpoints()
+	}
+	if b.Spec.Storage.EncryptionSecretRef != nil && !s.target.Imported {
+		options.BundleFile = path.Join(options.EtcdCredentialsDir, v1alpha1.CredentialsBundleKey)
+	}
+	pod.SetArgs(options.Args())
+	return pod.PodSpec
+}
+
+func drillPod(s *state, c Config, node string) *corev1.Pod {
+	b := s.Backup
+	pod := agentrun.NewPod(c, b.Spec.MemoryLimit)
+	pod.PinToNode(node)
+	_, pod.ImagePullSecrets = s.inputs.PullSecrets(secretMeta(b), s.target.Tenant)
+	pod.SetArgs(agentapi.PrepareOptions{
+		Storage: pod.MountStorage(b.Spec.Storage, clusterKey(b), true), ScratchDir: pod.MountScratch(),
+		Owner: s.Cluster.Status.Identity.ID, Drill: true,
+	}.Args())
+	meta := agentrun.OwnedMeta(b, kind, drillName(b), labels(b, drillRole))
+	meta.Annotations = map[string]string{startAnnotation: s.Now.UTC().Format(time.RFC3339)}
+	return &corev1.Pod{ObjectMeta: meta, Spec: pod.PodSpec}
+}

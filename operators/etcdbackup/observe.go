@@ -1,0 +1,236 @@
+package etcdbackup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	fluxmeta "github.com/fluxcd/pkg/apis/meta"
+	"github.com/robfig/cron/v3"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/internal/etcdaccess"
+	"github.com/metapilot/metapilot/operators/etcdbackup/plan"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
+)
+
+// state is the input of the plan, and the objects that are needed to carry it out.
+type state struct {
+	plan.Observed
+
+	// What exists.
+	deployment *appsv1.Deployment
+	secret     *corev1.Secret
+	drillPod   *corev1.Pod
+	agent      *agentapi.Client
+
+	// What should exist. It is set only if the cluster may be backed up and there is no SetupProblem.
+	target   etcdaccess.Target
+	inputs   agentrun.Inputs
+	desired  []client.Object
+	template string // hash of the agent's pod template
+	newDrill *corev1.Pod
+}
+
+func (r *Reconciler) observe(ctx context.Context, b *v1alpha1.EtcdBackup) (s *state, err error) {
+	s = &state{Observed: plan.Observed{Now: r.Clock.Now(), Backup: b}}
+	s.Request, _ = fluxmeta.ReconcileAnnotationValue(b.Annotations)
+	if s.Cluster, err = agentrun.Find[v1alpha1.EtcdCluster](ctx, r.Client, clusterKey(b)); err != nil {
+		return nil, err
+	}
+	for _, step := range []func(context.Context, *state) error{r.observeObjects, r.render, r.observeAgent, r.observeDrill} {
+		if err := step(ctx, s); err != nil {
+			return nil, err
+		}
+	}
+	return s, nil
+}
+
+func (r *Reconciler) observeObjects(ctx context.Context, s *state) (err error) {
+	b := s.Backup
+	if s.deployment, err = findOwn[appsv1.Deployment](ctx, r, s, agentName(b)); err != nil {
+		return err
+	}
+	if s.secret, err = findOwn[corev1.Secret](ctx, r, s, secretName(b)); err != nil || s.deployment == nil {
+		return err
+	}
+	for _, c := range s.deployment.Status.Conditions {
+		if c.Type == appsv1.DeploymentReplicaFailure && c.Status == corev1.ConditionTrue {
+			s.CreateProblem = agentpod.Refused("the agent's pod is rejected: " + c.Message)
+		}
+	}
+	return nil
+}
+
+// findOwn reads one of the agent's objects. The cache can lag and hides users' objects of the same name, so a miss is
+// confirmed by the API server before anything is created.
+func findOwn[T any, P interface {
+	*T
+	client.Object
+}](ctx context.Context, r *Reconciler, s *state, name string) (*T, error) {
+	key := client.ObjectKey{Namespace: s.Backup.Namespace, Name: name}
+	object, err := agentrun.Find[T, P](ctx, r.Cache, key)
+	if object == nil && err == nil && s.active() {
+		object, err = agentrun.Find[T, P](ctx, r.Direct, key)
+	}
+	if object == nil {
+		return nil, err
+	}
+	if owner := metav1.GetControllerOf(P(object)); owner == nil || owner.Kind != kind || owner.Name != s.Backup.Name {
+		s.SetupProblem = agentpod.Problem{Reason: plan.NameConflictReason, Message: fmt.Sprintf(
+			"the agent needs the name %s for a %T, but another object has it; rename that or the EtcdBackup", name, *object)}
+		return nil, nil
+	}
+	return object, nil
+}
+
+// active reports whether an agent should run.
+func (s *state) active() bool { return !s.Backup.Spec.Suspend && plan.Pause(s.Observed).Reason == "" }
+
+func (r *Reconciler) observeAgent(ctx context.Context, s *state) error {
+	var pods corev1.PodList
+	err := r.Cache.List(ctx, &pods, client.InNamespace(s.Backup.Namespace), client.MatchingLabels(labels(s.Backup, backupRole)))
+	if err != nil {
+		return fmt.Errorf("listing agent pods: %w", err)
+	}
+	live := slices.DeleteFunc(pods.Items, func(p corev1.Pod) bool {
+		return p.DeletionTimestamp != nil || p.Status.Phase == corev1.PodFailed || p.Status.Phase == corev1.PodSucceeded
+	})
+	if len(live) == 0 {
+		return nil
+	}
+	pod := slices.MaxFunc(live, func(a, b corev1.Pod) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
+	s.Agent = plan.Agent{
+		State: agentpod.StateOf(&pod, s.Now), Name: pod.Name, Outdated: pod.Annotations[templateAnnotation] != s.template,
+	}
+	if refusal := agentrun.ExitResult(&pod).Refusal; refusal != nil {
+		s.Agent.Problem = agentrun.AsProblem(refusal)
+	}
+	if s.Agent.Running && s.secret != nil {
+		if err := r.poll(ctx, s, &pod); err != nil {
+			ctrl.LoggerFrom(ctx).V(1).Info("The agent does not respond", "pod", pod.Name, "error", err.Error())
+		}
+	}
+	return nil
+}
+
+func (r *Reconciler) poll(ctx context.Context, s *state, pod *corev1.Pod) (err error) {
+	if s.agent, err = r.Locate.Connect(pod, apiTLS(s.secret.Data)); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, agentrun.CallTimeout)
+	defer cancel()
+	status, err := s.agent.Status(ctx)
+	if err != nil {
+		return err
+	}
+	s.Agent.Report = reportOf(status)
+	if schedule, problem := parseSchedule("schedule", s.Backup.Spec.Schedule); problem.Reason == "" && status.LastSnapshot != nil {
+		s.SnapshotDue = schedule.Next(status.LastSnapshot.Time.UTC())
+	}
+	return nil
+}
+
+func reportOf(status agentapi.BackupStatus) *plan.Report {
+	report := &plan.Report{
+		Refusal: agentrun.AsProblem(status.Refusal), ClusterID: status.ClusterID, Revision: status.Revision,
+		OldestRevision: status.OldestRevision, BackedUpUntil: status.BackedUpUntil,
+		IncludesCredentials: status.IncludesCredentials, HandledRequest: status.HandledRequest,
+	}
+	switch report.Refusal.Reason {
+	case agentapi.ReasonEtcdUnreachable:
+		report.EtcdUnreachable = true
+	case agentapi.ReasonStorageUnreachable, agentapi.ReasonConflict, agentapi.ReasonFailed:
+		report.Refusal.Transient = true
+	}
+	if last := status.LastSnapshot; last != nil {
+		report.LastSnapshot = &v1alpha1.BackupSnapshot{
+			Time: metav1.NewTime(last.Time.Truncate(time.Second)), Revision: last.Revision, SizeBytes: last.SizeBytes,
+		}
+	}
+	return report
+}
+
+func (r *Reconciler) observeDrill(ctx context.Context, s *state) (err error) {
+	b := s.Backup
+	key := client.ObjectKey{Namespace: b.Namespace, Name: drillName(b)}
+	if s.drillPod, err = agentrun.Find[corev1.Pod](ctx, r.Cache, key); err != nil {
+		return err
+	}
+	if s.drillPod != nil && s.drillPod.Labels[agentrun.RoleLabel] != drillRole {
+		s.drillPod = nil
+	}
+	if pod := s.drillPod; pod != nil {
+		s.Drill.State, s.Drill.Result = agentpod.StateOf(pod, s.Now), drillResult(agentrun.ExitResult(pod))
+		s.Drill.StartTime, _ = time.Parse(time.RFC3339, pod.Annotations[startAnnotation]) // Without it the drill times out.
+	}
+	s.observeDrillSchedule()
+	if s.desired == nil || !plan.DrillIsDue(s.Observed) {
+		return nil
+	}
+	node, problem, err := s.inputs.ShareVolume(ctx, r.Direct, key.Name)
+	if s.Drill.Blocked = problem; err != nil || problem.Reason != "" {
+		return err
+	}
+	s.newDrill = drillPod(s, r.Config, node)
+	s.Drill.Blocked, err = agentrun.CheckAdmission(ctx, r.Client, s.newDrill.DeepCopy())
+	return err
+}
+
+func (s *state) observeDrillSchedule() {
+	b := s.Backup
+	if b.Spec.DrillSchedule == "" {
+		return
+	}
+	schedule, problem := parseSchedule("drillSchedule", b.Spec.DrillSchedule)
+	if s.Drill.InvalidSchedule = problem; problem.Reason != "" {
+		return
+	}
+	last := b.CreationTimestamp
+	if b.Status.LastDrill != nil {
+		last = b.Status.LastDrill.Time
+	}
+	s.Drill.Due = schedule.Next(last.UTC())
+}
+
+func drillResult(result agentapi.Result) *v1alpha1.RestoreDrill {
+	if result.Refusal != nil {
+		return &v1alpha1.RestoreDrill{Message: agentpod.Truncate(result.Refusal.Error())}
+	}
+	if !result.Done {
+		return nil
+	}
+	rounded := func(d time.Duration) *metav1.Duration {
+		return &metav1.Duration{Duration: max(0, d).Round(time.Millisecond)}
+	}
+	return &v1alpha1.RestoreDrill{
+		Succeeded: true, Revision: result.Revision, Hash: result.Hash, RPO: rounded(result.StartTime.Sub(result.DataTime)),
+		Duration: rounded(time.Duration(result.Seconds * float64(time.Second))),
+	}
+}
+
+func parseSchedule(field, text string) (cron.Schedule, agentpod.Problem) {
+	var schedule cron.Schedule
+	err := errors.New("time zones are not supported")
+	if !strings.Contains(text, "TZ=") {
+		schedule, err = cron.ParseStandard(text)
+	}
+	if err == nil && schedule.Next(time.Unix(0, 0).UTC()).IsZero() {
+		err = errors.New("no date matches it")
+	}
+	if err != nil {
+		return nil, agentpod.Problem{Reason: plan.InvalidScheduleReason, Message: fmt.Sprintf(
+			`spec.%s %q is invalid: %v; use five cron fields in UTC, such as "0 */6 * * *"`, field, text, err)}
+	}
+	return schedule, agentpod.Problem{}
+}

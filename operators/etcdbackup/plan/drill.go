@@ -1,0 +1,50 @@
+package plan
+
+import (
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// drillTimeout ends a drill that hangs, so that the next one can run.
+const drillTimeout = 2 * time.Hour
+
+// DrillIsDue reports whether a drill should start. Missed drills result in a single one.
+func DrillIsDue(o Observed) bool {
+	return !o.Drill.Exists && !o.Drill.Due.IsZero() && !o.Now.Before(o.Drill.Due) && o.Backup.Status.LastSnapshot != nil
+}
+
+// planDrill starts a drill, records its result, and removes its pod once that result is stored.
+func (p *Plan) planDrill(o Observed) {
+	switch last := p.Status.LastDrill; {
+	case DrillIsDue(o) && o.Drill.Blocked.Reason != "":
+		p.recordDrill(o.Now, v1alpha1.RestoreDrill{Message: o.Drill.Blocked.Message})
+	case DrillIsDue(o):
+		p.Drill = Run
+	case !o.Drill.Exists:
+	case o.Drill.Terminating, last != nil && !last.Time.Time.Before(o.Drill.StartTime):
+		p.Drill = Remove
+	default:
+		p.followDrill(o.Drill, o.Now)
+	}
+}
+
+func (p *Plan) followDrill(drill Drill, now time.Time) {
+	switch {
+	case drill.Result != nil:
+		p.recordDrill(drill.StartTime, *drill.Result)
+	case drill.Problem.Reason != "" && !drill.Problem.Transient:
+		p.recordDrill(drill.StartTime, v1alpha1.RestoreDrill{Message: drill.Problem.Message})
+	case drill.Finished: // It was killed or evicted, which says nothing about the backup, and is still due.
+		p.Drill = Remove
+	case now.Sub(drill.StartTime) > drillTimeout:
+		p.recordDrill(drill.StartTime, v1alpha1.RestoreDrill{Message: "the drill did not finish within two hours"})
+	}
+}
+
+func (p *Plan) recordDrill(start time.Time, result v1alpha1.RestoreDrill) {
+	result.Time = metav1.NewTime(start.Truncate(time.Second))
+	p.Status.LastDrill = &result
+}

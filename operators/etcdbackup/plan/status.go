@@ -1,0 +1,113 @@
+package plan
+
+import (
+	"fmt"
+	"regexp"
+	"time"
+
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
+)
+
+// progressInterval is how often the status follows a healthy backup.
+const progressInterval = 5 * time.Minute
+
+// variable matches the parts of an error that differ between attempts: ports, request IDs and times.
+var variable = regexp.MustCompile(`\w*\d\w*`)
+
+func condition(conditionType string, status bool, reason, message string) metav1.Condition {
+	c := metav1.Condition{Type: conditionType, Status: metav1.ConditionFalse, Reason: reason, Message: message}
+	if status {
+		c.Status = metav1.ConditionTrue
+	}
+	return c
+}
+
+// health returns Ready first, and Reconciling or Stalled if there is a problem.
+func health(o Observed, problem agentpod.Problem) []metav1.Condition {
+	switch {
+	case o.Backup.Spec.Suspend: // As specified, and so not a reason for a Helm release to wait.
+		return []metav1.Condition{condition(v1alpha1.ReadyCondition, true, SuspendedReason,
+			"spec.suspend is set, so no backups are taken")}
+	case problem.Reason == "":
+		return []metav1.Condition{condition(v1alpha1.ReadyCondition, true, BackedUpReason, "the backup is current")}
+	}
+	if stored := apimeta.FindStatusCondition(o.Backup.Status.Conditions, v1alpha1.ReadyCondition); repeats(o, stored, problem) {
+		problem.Message = stored.Message
+	}
+	abnormal := v1alpha1.StalledCondition
+	if problem.Transient {
+		abnormal = v1alpha1.ReconcilingCondition
+	}
+	return []metav1.Condition{
+		condition(v1alpha1.ReadyCondition, false, problem.Reason, problem.Message),
+		condition(abnormal, true, problem.Reason, problem.Message),
+	}
+}
+
+// repeats reports whether the agent's refusal is the stored one, from another attempt.
+func repeats(o Observed, stored *metav1.Condition, problem agentpod.Problem) bool {
+	return stored != nil && stored.ObservedGeneration == o.Backup.Generation && stored.Reason == problem.Reason &&
+		o.Agent.Report != nil && o.Agent.Report.Refusal.Reason == problem.Reason &&
+		variable.ReplaceAllString(stored.Message, "") == variable.ReplaceAllString(problem.Message, "")
+}
+
+// notes returns the conditions that do not affect Ready.
+func notes(o Observed, status v1alpha1.EtcdBackupStatus) (all []metav1.Condition) {
+	switch drill := status.LastDrill; {
+	case drill == nil:
+	case drill.Succeeded:
+		all = append(all, condition(v1alpha1.DrillSucceededCondition, true, DrillPassedReason,
+			fmt.Sprintf("the last drill restored revision %d", drill.Revision)))
+	default:
+		all = append(all, condition(v1alpha1.DrillSucceededCondition, false, DrillFailedReason, drill.Message))
+	}
+	if report := o.Agent.Report; report != nil && report.LastSnapshot != nil {
+		status.IncludesCredentials = report.IncludesCredentials
+	}
+	const credentials = v1alpha1.CredentialsIncludedCondition
+	switch {
+	case o.Cluster == nil || o.Cluster.Spec.Imported != nil:
+		return all
+	case o.Backup.Spec.Storage.EncryptionSecretRef == nil:
+		return append(all, condition(credentials, false, NotEncryptedReason, "CAs and keys are not backed up without "+
+			"encryption, so a rebuilt cluster would reject the old credentials; set spec.storage.encryptionSecretRef"))
+	case status.IncludesCredentials:
+		return append(all, condition(credentials, true, EncryptedReason, "CAs and keys are stored, encrypted"))
+	}
+	return append(all, condition(credentials, false, NotStoredYetReason, "CAs and keys are not stored yet"))
+}
+
+// recordProgress copies the agent's progress to the status if that is written anyway, or has become too old.
+func (p *Plan) recordProgress(o Observed) {
+	p.Latest = p.Status
+	report := o.Agent.Report
+	if report == nil || report.LastSnapshot == nil {
+		return
+	}
+	latest := &p.Latest
+	latest.Revision, latest.OldestRevision = report.Revision, report.OldestRevision
+	latest.LastSnapshot, latest.IncludesCredentials = report.LastSnapshot, report.IncludesCredentials
+	if !report.BackedUpUntil.IsZero() {
+		latest.BackedUpUntil = new(metav1.NewTime(report.BackedUpUntil.Truncate(time.Second)))
+	}
+	if p.Agent == Remove || p.isNews(o.Backup.Status) || progressIsOld(o.Backup.Status, o.Now) {
+		p.Status = p.Latest
+	}
+}
+
+func progressIsOld(stored v1alpha1.EtcdBackupStatus, now time.Time) bool {
+	return stored.BackedUpUntil == nil || now.Sub(stored.BackedUpUntil.Time) >= progressInterval
+}
+
+// isNews reports whether more than the progress has changed.
+func (p *Plan) isNews(stored v1alpha1.EtcdBackupStatus) bool {
+	ready, latest := apimeta.FindStatusCondition(stored.Conditions, v1alpha1.ReadyCondition), p.Latest
+	return ready == nil || ready.Reason != p.Conditions[0].Reason ||
+		stored.LastSnapshot == nil || !stored.LastSnapshot.Time.Equal(&latest.LastSnapshot.Time) ||
+		stored.LastHandledReconcileAt != latest.LastHandledReconcileAt ||
+		stored.OldestRevision != latest.OldestRevision || stored.IncludesCredentials != latest.IncludesCredentials
+}

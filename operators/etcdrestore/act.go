@@ -1,0 +1,191 @@
+package etcdrestore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/etcdrestore/plan"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
+)
+
+// act runs the actions in order, and stops at the first that fails.
+func (r *Reconciler) act(ctx context.Context, s *state, p plan.Plan) error {
+	for _, action := range p.Actions {
+		ctrl.LoggerFrom(ctx).V(1).Info("Taking a step", "action", action.Verb, "ordinal", action.Ordinal)
+		if err := r.actions(ctx, s, p, action.Ordinal)[action.Verb](); err != nil {
+			return fmt.Errorf("step %s: %w", action.Verb, err)
+		}
+	}
+	return nil
+}
+
+func (r *Reconciler) actions(ctx context.Context, s *state, p plan.Plan, ordinal int32) map[plan.Verb]func() error {
+	uid := string(s.Restore.UID)
+	return map[plan.Verb]func() error{
+		plan.AddFinalizer: func() error {
+			return r.patch(ctx, s.Restore, func() {
+				controllerutil.AddFinalizer(s.Restore, plan.Finalizer)
+				metav1.SetMetaDataAnnotation(&s.Restore.ObjectMeta, plan.UIDAnnotation, uid)
+			})
+		},
+		plan.RemoveFinalizer: func() error {
+			return r.patch(ctx, s.Restore, func() { controllerutil.RemoveFinalizer(s.Restore, plan.Finalizer) })
+		},
+		plan.CreatePrepare:      func() error { return r.createPrepare(ctx, s) },
+		plan.DeletePrepare:      func() error { return agentrun.DeletePod(ctx, r.Client, s.preparePod, s.Prepare.Overdue) },
+		plan.CreateSeed:         func() error { return r.createSeed(ctx, s, ordinal) },
+		plan.DeleteSeed:         func() error { return agentrun.DeletePod(ctx, r.Client, s.seedPod, false) },
+		plan.DeleteSecrets:      func() error { return r.deleteSecrets(ctx, s) },
+		plan.RestoreCredentials: func() error { return r.restoreCredentials(ctx, s) },
+		plan.GenerateCAs:        func() error { return r.generateCAs(ctx, s) },
+		plan.Lock:               func() error { return r.lock(ctx, s) },
+		plan.Unlock:             func() error { return r.unlock(ctx, s) },
+		plan.HandOver:           func() error { return r.handOver(ctx, s, p.Identity, ordinal) },
+		plan.CreateClaim:        func() error { return r.createClaim(ctx, s, ordinal) },
+		plan.MarkClaim: func() error {
+			claim := s.claims[ordinal]
+			return r.patch(ctx, claim, func() { metav1.SetMetaDataAnnotation(&claim.ObjectMeta, plan.UIDAnnotation, uid) })
+		},
+		plan.DeleteClaim:      func() error { return r.delete(ctx, s.claims[ordinal]) },
+		plan.ForceDeletePod:   func() error { return agentrun.DeletePod(ctx, r.Client, s.pods[ordinal], true) },
+		plan.DeleteConfigMaps: func() error { return r.deleteConfigMaps(ctx, s) },
+	}
+}
+
+func optimistic(before client.Object) client.Patch {
+	return client.MergeFromWithOptions(before.DeepCopyObject().(client.Object), client.MergeFromWithOptimisticLock{})
+}
+
+func (r *Reconciler) patch(ctx context.Context, object client.Object, change func()) error {
+	patch := optimistic(object)
+	change()
+	return r.Client.Patch(ctx, object, patch, client.FieldOwner(agentrun.FieldManager))
+}
+
+// patchCluster changes the EtcdCluster's status, unless it has changed since it was observed.
+func (r *Reconciler) patchCluster(ctx context.Context, s *state, change func(*v1alpha1.EtcdClusterStatus)) error {
+	patch := optimistic(s.Cluster)
+	change(&s.Cluster.Status)
+	return r.Client.Status().Patch(ctx, s.Cluster, patch, client.FieldOwner(agentrun.FieldManager))
+}
+
+func (r *Reconciler) lock(ctx context.Context, s *state) error {
+	return r.patchCluster(ctx, s, func(status *v1alpha1.EtcdClusterStatus) {
+		status.Lock = &v1alpha1.EtcdLock{Kind: plan.LockKind, Name: s.Restore.Name, UID: string(s.Restore.UID)}
+		status.Replicas = new(int32(0))
+	})
+}
+
+// unlock lets the members start again with the volumes that they have.
+func (r *Reconciler) unlock(ctx context.Context, s *state) error {
+	return r.patchCluster(ctx, s, func(status *v1alpha1.EtcdClusterStatus) {
+		status.Lock, status.Replicas = nil, nil
+		for i, m := range s.Members {
+			if m.HasClaim {
+				status.Replicas = new(int32(i + 1))
+			}
+		}
+	})
+}
+
+func (r *Reconciler) handOver(ctx context.Context, s *state, identity v1alpha1.EtcdIdentity, ordinal int32) error {
+	return r.patchCluster(ctx, s, func(status *v1alpha1.EtcdClusterStatus) {
+		status.Identity, status.Replicas, status.Lock = &identity, new(ordinal+1), nil
+		status.Members, status.Leader, status.Endpoints = nil, "", []string{s.Names.ClientURL(ordinal)}
+	})
+}
+
+func (r *Reconciler) create(ctx context.Context, object client.Object) error {
+	return r.Client.Create(ctx, object, client.FieldOwner(agentrun.FieldManager))
+}
+
+func (r *Reconciler) delete(ctx context.Context, object client.Object) error {
+	var options []client.DeleteOption
+	if uid := object.GetUID(); uid != "" {
+		options = append(options, client.Preconditions{UID: &uid})
+	}
+	return client.IgnoreNotFound(r.Client.Delete(ctx, object, options...))
+}
+
+func (r *Reconciler) createPrepare(ctx context.Context, s *state) error {
+	secrets, _ := s.pullSecrets()
+	if s.tls == nil && !s.Restore.Spec.DryRun {
+		data, err := agentrun.NewTLS(s.Now)
+		if err != nil {
+			return err
+		}
+		meta := s.meta(s.Restore.Namespace, secretName(s.Restore), prepareRole)
+		secrets = append(secrets, &corev1.Secret{ObjectMeta: meta, Data: data})
+	}
+	for _, secret := range secrets {
+		if err := client.IgnoreAlreadyExists(r.create(ctx, secret)); err != nil {
+			return err
+		}
+	}
+	return r.create(ctx, r.newPreparePod(s))
+}
+
+func (r *Reconciler) createSeed(ctx context.Context, s *state, ordinal int32) error {
+	if s.tls != nil && s.Names.Namespace != s.Restore.Namespace {
+		secret := &corev1.Secret{ObjectMeta: s.meta(s.Names.Namespace, secretName(s.Restore), seedRole), Data: s.tls}
+		if err := r.put(ctx, secret); err != nil {
+			return err
+		}
+	}
+	return r.create(ctx, r.newSeedPod(s, ordinal, plan.RevisionFloor(s.Restore.Status)))
+}
+
+// put creates or replaces a Secret.
+func (r *Reconciler) put(ctx context.Context, secret *corev1.Secret) error {
+	err := r.create(ctx, secret)
+	if apierrors.IsAlreadyExists(err) {
+		return r.Client.Update(ctx, secret, client.FieldOwner(agentrun.FieldManager))
+	}
+	return err
+}
+
+func (r *Reconciler) createClaim(ctx context.Context, s *state, ordinal int32) error {
+	if s.claims[ordinal] != nil { // The previous claim is still being deleted.
+		return nil
+	}
+	claim, err := newClaim(s, ordinal)
+	if err != nil {
+		return err
+	}
+	return r.create(ctx, claim)
+}
+
+func (r *Reconciler) deleteSecrets(ctx context.Context, s *state) error {
+	if s.Restore.Spec.Backup == nil {
+		return nil
+	}
+	secrets, _ := s.pullSecrets()
+	for _, namespace := range []string{s.Restore.Namespace, s.Restore.Status.Namespace} {
+		if namespace != "" {
+			secrets = append(secrets, &corev1.Secret{ObjectMeta: s.meta(namespace, secretName(s.Restore), seedRole)})
+		}
+	}
+	var errs []error
+	for _, secret := range secrets {
+		errs = append(errs, r.delete(ctx, secret))
+	}
+	return errors.Join(errs...)
+}
+
+func (r *Reconciler) deleteConfigMaps(ctx context.Context, s *state) error {
+	var errs []error
+	for _, name := range []string{s.Names.BootstrapConfigMap(), s.Names.JoinConfigMap()} {
+		meta := metav1.ObjectMeta{Namespace: s.Names.Namespace, Name: name}
+		errs = append(errs, r.delete(ctx, &corev1.ConfigMap{ObjectMeta: meta}))
+	}
+	return errors.Join(errs...)
+}

@@ -1,0 +1,118 @@
+// Package etcdrestore carries out EtcdRestores. Restores are rare and destructive, so it polls the API server while one
+// runs and never decides on cached data.
+package etcdrestore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	fluxmeta "github.com/fluxcd/pkg/apis/meta"
+	"github.com/fluxcd/pkg/runtime/predicates"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/client-go/tools/events"
+	"k8s.io/utils/clock"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/conditions"
+	"github.com/metapilot/metapilot/internal/etcdaccess"
+	"github.com/metapilot/metapilot/operators/etcdrestore/plan"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
+)
+
+// A failed write is retried at a fixed interval: a growing back-off would keep a cluster stopped after the cause is gone.
+const conflictRetry, errorRetry = 100 * time.Millisecond, 3 * time.Second
+
+// Config holds the operator's settings for agent pods.
+type Config = agentrun.Config
+
+// Reconciler reconciles EtcdRestores.
+type Reconciler struct {
+	Client   client.Client // reads come from the cache
+	Direct   client.Reader
+	Recorder events.EventRecorder
+	Clock    clock.PassiveClock
+	Config   Config
+	Workers  int
+	// Dial and Locate replace the addresses of members and of agent pods in tests.
+	Dial   etcdaccess.Dialer
+	Locate agentrun.Locator
+}
+
+// SetupWithManager registers the controller.
+func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
+	return ctrl.NewControllerManagedBy(m).Named("etcdrestore").
+		For(&v1alpha1.EtcdRestore{}, builder.WithPredicates(
+			predicate.Or(predicate.GenerationChangedPredicate{}, predicates.ReconcileRequestedPredicate{}))).
+		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers}).
+		Complete(r)
+}
+
+// Reconcile takes one step of a restore.
+func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
+	recheck, err := r.step(ctx, request.NamespacedName)
+	switch {
+	case apierrors.IsConflict(err):
+		recheck = conflictRetry
+	case err != nil:
+		ctrl.LoggerFrom(ctx).Error(err, "Failed to take the next step of the restore")
+		recheck = errorRetry
+	}
+	return reconcile.Result{RequeueAfter: recheck}, nil
+}
+
+// step observes, decides, acts and reports.
+func (r *Reconciler) step(ctx context.Context, key client.ObjectKey) (time.Duration, error) {
+	restore, err := agentrun.Find[v1alpha1.EtcdRestore](ctx, r.Direct, key)
+	if err != nil {
+		return 0, err
+	}
+	if restore == nil {
+		forget(key)
+		return 0, nil
+	}
+	p := plan.Plan{Status: restore.Status}
+	if plan.Done(restore) {
+		return 0, r.report(ctx, restore, p)
+	}
+	s, err := r.observe(ctx, restore)
+	if err == nil {
+		p = plan.Decide(s.Observed)
+		err = r.act(ctx, s, p)
+	}
+	if apierrors.IsConflict(err) {
+		return 0, err
+	}
+	if err != nil {
+		p = plan.Plan{Status: restore.Status}
+		if restore.Status.CompletionTime == nil {
+			p.Conditions = agentrun.WriteFailed(err)
+		}
+	}
+	return p.Recheck, errors.Join(err, r.report(ctx, restore, p))
+}
+
+func (r *Reconciler) report(ctx context.Context, before *v1alpha1.EtcdRestore, p plan.Plan) error {
+	after := before.DeepCopy()
+	after.Status = *p.Status.DeepCopy()
+	after.Status.ObservedGeneration = after.Generation
+	if request, ok := fluxmeta.ReconcileAnnotationValue(after.Annotations); ok {
+		after.Status.LastHandledReconcileAt = request
+	}
+	if len(p.Conditions) == 0 {
+		p.Conditions = before.Status.Conditions
+	}
+	conditions.Set(after, r.Clock.Now(), p.Conditions...)
+	measure(after)
+	if err := agentrun.PatchStatus(ctx, r.Client, r.Recorder, before, after); err != nil {
+		return fmt.Errorf("writing the status: %w", err)
+	}
+	return nil
+}

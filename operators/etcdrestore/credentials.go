@@ -1,0 +1,63 @@
+package etcdrestore
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/operators/etcdrestore/plan"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
+)
+
+const caValidity = 10 * 365 * 24 * time.Hour
+
+// restoreCredentials passes a tenant's bundle to the tenant controller, or creates a standalone cluster's missing CAs.
+func (r *Reconciler) restoreCredentials(ctx context.Context, s *state) error {
+	data, err := s.prepare.Bundle(ctx)
+	if err != nil {
+		return fmt.Errorf("fetching the credentials from pod %s: %w", s.preparePod.Name, err)
+	}
+	if s.Cluster.Spec.Tenant != nil {
+		labels := map[string]string{v1alpha1.TenantLabel: s.Cluster.Name, v1alpha1.FleetLabel: s.Cluster.Namespace}
+		return r.put(ctx, &corev1.Secret{
+			ObjectMeta: agentrun.OwnedMeta(s.Restore, plan.LockKind, v1alpha1.RestoredCredentialsSecret(s.Cluster.Name), labels),
+			Data:       map[string][]byte{v1alpha1.CredentialsBundleKey: data},
+		})
+	}
+	bundle, err := agentrun.ParseCABundle(data)
+	if err != nil {
+		return err
+	}
+	if err := r.createCA(ctx, s, s.Names.ClientCASecret(), pki.Pair(bundle.Client)); err != nil {
+		return err
+	}
+	return r.createCA(ctx, s, s.Names.PeerCASecret(), pki.Pair(bundle.Peer))
+}
+
+func (r *Reconciler) generateCAs(ctx context.Context, s *state) error {
+	for _, name := range []string{s.Names.ClientCASecret(), s.Names.PeerCASecret()} {
+		ca, err := pki.NewAuthority(name, s.Now, caValidity)
+		if err != nil {
+			return err
+		}
+		if err := r.createCA(ctx, s, name, ca.Pair); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// createCA never replaces a CA. The Secret has no owner, because it must last as long as the volumes.
+func (r *Reconciler) createCA(ctx context.Context, s *state, name string, ca pki.Pair) error {
+	labels := map[string]string{v1alpha1.EtcdClusterLabel: s.Cluster.Name, agentrun.NameLabel: "etcd"}
+	return client.IgnoreAlreadyExists(r.create(ctx, &corev1.Secret{
+		ObjectMeta: metav1.ObjectMeta{Namespace: s.Names.Namespace, Name: name, Labels: labels}, Type: corev1.SecretTypeTLS,
+		Data: map[string][]byte{corev1.TLSCertKey: ca.Cert, corev1.TLSPrivateKeyKey: ca.Key},
+	}))
+}

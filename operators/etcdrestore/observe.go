@@ -1,0 +1,214 @@
+package etcdrestore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/internal/etcdaccess"
+	"github.com/metapilot/metapilot/internal/etcdnames"
+	"github.com/metapilot/metapilot/operators/etcdrestore/plan"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
+)
+
+// state is the input of the plan, and the objects that are needed to carry it out.
+type state struct {
+	plan.Observed
+
+	// target is nil unless the members are run by Metapilot and their namespace is known.
+	target   *etcdaccess.Target
+	tenant   *v1alpha1.TenantCluster
+	workload *appsv1.StatefulSet
+	pods     [etcdnames.MaxMembers]*corev1.Pod
+	claims   [etcdnames.MaxMembers]*corev1.PersistentVolumeClaim
+
+	storage    v1alpha1.BackupStorage
+	inputs     agentrun.Inputs
+	volumeNode string
+	tls        map[string][]byte
+	preparePod *corev1.Pod
+	prepare    *agentapi.Client
+	seedPod    *corev1.Pod
+}
+
+func (r *Reconciler) observe(ctx context.Context, restore *v1alpha1.EtcdRestore) (*state, error) {
+	s := &state{Observed: plan.Observed{Now: r.Clock.Now(), Restore: restore}}
+	for _, step := range []func(context.Context, *state) error{
+		r.observeCluster, r.observeTenant, r.observeOthers, r.observeWorkload, r.observeSource, r.observePrepare,
+		r.observeSeed,
+	} {
+		if err := step(ctx, s); err != nil {
+			return nil, err
+		}
+	}
+	return s, nil
+}
+
+func (s *state) key(name string) client.ObjectKey {
+	return client.ObjectKey{Namespace: s.Restore.Namespace, Name: name}
+}
+
+func (s *state) dataKey(name string) client.ObjectKey {
+	return client.ObjectKey{Namespace: s.Names.Namespace, Name: name}
+}
+
+func (s *state) clusterKey() client.ObjectKey { return s.key(s.Restore.Spec.ClusterRef.Name) }
+
+func (r *Reconciler) observeCluster(ctx context.Context, s *state) (err error) {
+	// These names suffice to clean up if the cluster is gone.
+	if i := strings.LastIndex(s.Restore.Status.Member, "-"); i > 0 {
+		s.Names = etcdnames.Cluster{Namespace: s.Restore.Status.Namespace, Name: s.Restore.Status.Member[:i]}
+	}
+	s.Cluster, err = agentrun.Find[v1alpha1.EtcdCluster](ctx, r.Direct, s.clusterKey())
+	if s.Cluster == nil || s.Cluster.Spec.Imported != nil {
+		return err
+	}
+	target, err := etcdaccess.Resolve(ctx, r.Direct, s.Cluster)
+	if errors.Is(err, etcdaccess.ErrPending) || errors.Is(err, etcdaccess.ErrInvalid) {
+		s.OwnerProblem = err.Error()
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	s.target, s.Names, s.InitialData = &target, target.Cluster, target.InitialData
+	workload := apimeta.FindStatusCondition(s.Cluster.Status.Conditions, v1alpha1.WorkloadReadyCondition)
+	if workload != nil && workload.Status == metav1.ConditionFalse {
+		s.OwnerProblem = workload.Message
+	}
+	return nil
+}
+
+func (r *Reconciler) observeTenant(ctx context.Context, s *state) (err error) {
+	if s.Cluster == nil || s.Cluster.Spec.Tenant == nil {
+		return nil
+	}
+	if s.tenant, err = agentrun.Find[v1alpha1.TenantCluster](ctx, r.Direct, s.clusterKey()); s.tenant == nil {
+		return err
+	}
+	s.InitialData = s.tenant.Spec.InitialData
+	if stalled := apimeta.FindStatusCondition(s.tenant.Status.Conditions, v1alpha1.StalledCondition); stalled != nil {
+		s.OwnerProblem = "the TenantCluster is stalled: " + stalled.Message
+	}
+	if name := s.tenant.Status.Namespace; name != "" && s.target == nil {
+		namespace, err := agentrun.Find[corev1.Namespace](ctx, r.Direct, client.ObjectKey{Name: name})
+		if err != nil {
+			return err
+		}
+		s.NoVolumes = namespace == nil
+	}
+	pending, err := agentrun.Find[corev1.Secret](ctx, r.Direct, s.key(v1alpha1.RestoredCredentialsSecret(s.tenant.Name)))
+	s.CredentialsPending = pending != nil
+	return err
+}
+
+func (r *Reconciler) observeOthers(ctx context.Context, s *state) error {
+	var restores v1alpha1.EtcdRestoreList
+	if err := r.Direct.List(ctx, &restores, client.InNamespace(s.Restore.Namespace)); err != nil {
+		return fmt.Errorf("listing EtcdRestores: %w", err)
+	}
+	s.Others = slices.DeleteFunc(restores.Items, func(other v1alpha1.EtcdRestore) bool {
+		return other.UID == s.Restore.UID || other.Spec.ClusterRef != s.Restore.Spec.ClusterRef
+	})
+	if s.Restore.Status.Phase != v1alpha1.RestoreVerifying {
+		return nil
+	}
+	var backups v1alpha1.EtcdBackupList // A namespace may hold one for each tenant of a fleet, so this list is cached.
+	err := r.Client.List(ctx, &backups, client.InNamespace(s.Restore.Namespace), client.UnsafeDisableDeepCopy)
+	for _, backup := range backups.Items {
+		if backup.Spec.ClusterRef == s.Restore.Spec.ClusterRef {
+			s.BackedUpRevision = max(s.BackedUpRevision, backup.Status.Revision)
+		}
+	}
+	return err
+}
+
+func (r *Reconciler) observeWorkload(ctx context.Context, s *state) (err error) {
+	if s.target == nil {
+		return nil
+	}
+	if s.workload, err = agentrun.Find[appsv1.StatefulSet](ctx, r.Direct, s.dataKey(s.Names.Name)); err != nil {
+		return err
+	}
+	if w := s.workload; w != nil && !s.ownsWorkload() {
+		s.workload, s.OwnerProblem = nil, fmt.Sprintf("StatefulSet %s does not belong to this cluster", w.Name)
+		return nil
+	} else if w != nil {
+		s.Workload = plan.Workload{Exists: true, Stopped: *w.Spec.Replicas == 0 && w.Status.ObservedGeneration >= w.Generation}
+	}
+	for i := range int32(etcdnames.MaxMembers) {
+		if err := r.observeMember(ctx, s, i); err != nil {
+			return err
+		}
+	}
+	s.NoVolumes = !slices.ContainsFunc(s.Members[:], func(m plan.Member) bool { return m.HasClaim })
+	r.probeMembers(ctx, s)
+	return nil
+}
+
+// ownsWorkload keeps a standalone cluster from replacing the volumes of an unrelated StatefulSet with its name.
+func (s *state) ownsWorkload() bool {
+	return s.target.Tenant != nil || s.workload.Labels[v1alpha1.EtcdClusterLabel] == s.Cluster.Name
+}
+
+func (r *Reconciler) observeMember(ctx context.Context, s *state, i int32) (err error) {
+	if s.pods[i], err = agentrun.Find[corev1.Pod](ctx, r.Direct, s.dataKey(s.Names.PodName(i))); err != nil {
+		return err
+	}
+	s.claims[i], err = agentrun.Find[corev1.PersistentVolumeClaim](ctx, r.Direct, s.dataKey(s.Names.ClaimName(i)))
+	if err != nil {
+		return err
+	}
+	m := &s.Members[i]
+	m.Pod = agentpod.StateOf(s.pods[i], s.Now)
+	if claim := s.claims[i]; claim != nil && claim.DeletionTimestamp == nil {
+		m.HasClaim, m.RestoredBy = true, claim.Annotations[plan.UIDAnnotation]
+	}
+	if m.Pod.Node == "" {
+		return nil
+	}
+	node, err := agentrun.Find[corev1.Node](ctx, r.Direct, client.ObjectKey{Name: m.Pod.Node})
+	m.NodeDown = node == nil || !slices.ContainsFunc(node.Status.Conditions, func(c corev1.NodeCondition) bool {
+		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
+	})
+	return err
+}
+
+// observeSource finds the storage of the backup, and checks what the prepare pod needs.
+func (r *Reconciler) observeSource(ctx context.Context, s *state) (err error) {
+	from := s.Restore.Spec.Backup
+	if from == nil {
+		return nil
+	}
+	if from.Storage != nil {
+		s.storage = *from.Storage
+	} else {
+		backup, err := agentrun.Find[v1alpha1.EtcdBackup](ctx, r.Direct, s.key(from.Name))
+		if backup == nil {
+			s.SourceProblem = agentpod.Problem{Reason: plan.BackupNotFoundReason, Message: fmt.Sprintf(
+				"EtcdBackup %s does not exist; create it, or create an EtcdRestore with spec.backup.storage", from.Name)}
+			return err
+		}
+		s.storage = backup.Spec.Storage
+		s.storage.Prefix = cmp.Or(s.storage.Prefix, s.key(backup.Spec.ClusterRef.Name).String())
+	}
+	if s.inputs, err = agentrun.ReadInputs(ctx, r.Direct, r.Config, s.Restore.Namespace, s.storage); err != nil {
+		return err
+	}
+	var shared agentpod.Problem
+	s.volumeNode, shared, err = s.inputs.ShareVolume(ctx, r.Direct, plan.PrepareName(s.Restore))
+	s.SourceProblem = cmp.Or(s.inputs.Problem, shared)
+	return err
+}

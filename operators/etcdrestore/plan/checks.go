@@ -1,0 +1,140 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/phase"
+)
+
+// checkRequest refuses what must not run. It is repeated until the lock is taken.
+func (d *decision) checkRequest() phase.Outcome {
+	return phase.First(d.checkCanceled, d.checkCluster, d.checkExclusive, d.checkUnchanged, d.checkQuorum,
+		d.checkConfirmed)
+}
+
+func (d *decision) checkCanceled() phase.Outcome {
+	if d.deleted() {
+		return d.fail(CanceledReason, "the EtcdRestore was deleted before it changed any data")
+	}
+	return phase.Proceed()
+}
+
+func (d *decision) checkCluster() phase.Outcome {
+	name := d.spec.ClusterRef.Name
+	switch {
+	case d.Cluster == nil && d.status.Previous != nil, d.status.Namespace != "" && d.status.Namespace != d.Names.Namespace:
+		return d.fail(ClusterUnavailableReason, "EtcdCluster %s was deleted during the restore", name)
+	case d.Cluster == nil:
+		return d.awaitOthers(ClusterUnavailableReason, fmt.Sprintf(
+			"EtcdCluster %s does not exist; create it or its TenantCluster, with initialData: Restore", name))
+	case d.Cluster.Spec.Imported != nil && !d.spec.DryRun:
+		return d.fail(ClusterImportedReason, "EtcdCluster %s is imported, so Metapilot cannot replace its data; export "+
+			"a snapshot with etcd-agent export, and restore it with etcdutl snapshot restore", name)
+	case d.Cluster.Spec.Imported != nil && d.spec.Backup == nil:
+		return d.fail(ClusterImportedReason, "EtcdCluster %s is imported; only a dry run of a backup is possible", name)
+	}
+	if d.status.Previous == nil {
+		d.status.Previous = new(d.identity())
+	}
+	return phase.Proceed()
+}
+
+// ReplacesData is false for requests that leave etcd running.
+func ReplacesData(r *v1alpha1.EtcdRestore) bool {
+	return !r.Spec.DryRun && (r.Spec.Backup == nil || !r.Spec.Backup.CredentialsOnly)
+}
+
+// checkExclusive allows one operation at a time. A second one fails instead of waiting: it was requested for data that
+// the first one replaces.
+func (d *decision) checkExclusive() phase.Outcome {
+	const busy = "%s %s is replacing the data of this cluster; wait for it or delete it, then create a new EtcdRestore"
+	if !ReplacesData(d.Restore) || d.holdsLock() {
+		return phase.Proceed()
+	}
+	lock := d.Cluster.Status.Lock
+	for _, other := range d.Others {
+		// Of two restores in Stopping, the one that gets the lock goes on.
+		ahead := other.Status.Phase == v1alpha1.RestoreSeeding || other.Status.Phase == v1alpha1.RestoreStarting
+		holder := lock != nil && lock.UID == string(other.UID)
+		if (ahead || holder) && !phase.Finished(other.Status.Phase) {
+			return d.fail(OperationInProgressReason, busy, LockKind, other.Name)
+		}
+	}
+	if lock != nil && lock.Kind != LockKind {
+		return d.fail(OperationInProgressReason, busy, lock.Kind, lock.Name)
+	}
+	return phase.Proceed()
+}
+
+func (d *decision) checkUnchanged() phase.Outcome {
+	if now := d.identity().ClusterID; now != d.status.Previous.ClusterID && ReplacesData(d.Restore) {
+		return d.fail(ClusterChangedReason, "the cluster ID has changed from %s to %s since this restore was requested; "+
+			"create a new EtcdRestore if it is still needed",
+			cmp.Or(d.status.Previous.ClusterID, UnknownClusterID), cmp.Or(now, UnknownClusterID))
+	}
+	return phase.Proceed()
+}
+
+func (d *decision) hasLeader() bool {
+	return slices.ContainsFunc(d.Members[:], func(m Member) bool { return m.HasLeader })
+}
+
+func (d *decision) checkQuorum() phase.Outcome {
+	switch {
+	case d.spec.Survivor == nil:
+		return phase.Proceed()
+	case !d.hasLeader() && !d.clusterReady():
+		return phase.Proceed()
+	case !d.hasLeader() && d.settling():
+		return d.wait("no member reports a leader; waiting for the EtcdCluster to confirm that quorum is lost")
+	}
+	return d.fail(ClusterHasQuorumReason, "the cluster has quorum, so recovery from one member could only lose writes; "+
+		"failed members are replaced automatically")
+}
+
+// checkConfirmed keeps a manifest that returns without its status from rolling back a cluster that has data.
+func (d *decision) checkConfirmed() phase.Outcome {
+	current := cmp.Or(d.identity().ClusterID, UnknownClusterID)
+	switch given := d.spec.ReplaceClusterID; {
+	case given == current:
+		return phase.Proceed()
+	case given != "":
+		return d.fail(ClusterChangedReason, "spec.replaceClusterID is %s, but the cluster ID is %s, so this restore may "+
+			"have run before; to discard the current data, create a new EtcdRestore with the current ID", given, current)
+	case !ReplacesData(d.Restore) || !d.needsConfirmation():
+		return phase.Proceed()
+	case !d.hasLeader() && d.settling():
+		return d.wait("spec.replaceClusterID is not set; waiting to see whether the EtcdCluster reports DataLost")
+	}
+	return d.fail(ConfirmationRequiredReason, "the cluster may still have data, which this restore would discard; to "+
+		"confirm, create a new EtcdRestore with spec.replaceClusterID: %q", current)
+}
+
+// needsConfirmation reports whether the request would discard data that may be good.
+func (d *decision) needsConfirmation() bool {
+	stalled := apimeta.FindStatusCondition(d.Cluster.Status.Conditions, v1alpha1.StalledCondition)
+	lost := stalled != nil && stalled.Reason == v1alpha1.DataLostReason && !d.servesRecordedData()
+	lost = lost || d.NoVolumes && d.Cluster.Status.Identity != nil && !d.hasLeader()
+	return d.spec.Survivor == nil && !lost && !d.awaitsRestore()
+}
+
+// servesRecordedData contradicts a DataLost condition that is out of date.
+func (d *decision) servesRecordedData() bool {
+	id := d.identity()
+	return slices.ContainsFunc(d.Members[:], func(m Member) bool {
+		return m.HasLeader && m.ClusterID == id.ClusterID && m.Revision >= id.Revision
+	})
+}
+
+// awaitsRestore reports whether the cluster was created for a restore and has never had data. A missing identity alone
+// does not prove that, because the EtcdCluster may have been recreated next to its volumes.
+func (d *decision) awaitsRestore() bool {
+	hasData := func(m Member) bool { return m.Revision > 0 || m.RestoredBy != "" }
+	return d.InitialData == v1alpha1.InitialDataRestore && d.Cluster.Status.Identity == nil &&
+		!slices.ContainsFunc(d.Members[:], hasData)
+}

@@ -1,0 +1,230 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
+	"github.com/metapilot/metapilot/operators/internal/phase"
+)
+
+// stop takes the lock and waits until no member runs. No data changes, so releasing the lock undoes it.
+func (d *decision) stop() phase.Outcome {
+	if d.holdsLock() {
+		return phase.First(d.checkCanceled, d.awaitStopped)
+	}
+	return phase.First(d.checkRequest, d.checkPrepared, d.takeLock)
+}
+
+// checkPrepared keeps the cluster running while the verified data is not at hand.
+func (d *decision) checkPrepared() phase.Outcome {
+	if d.spec.Backup == nil {
+		return phase.Proceed()
+	}
+	return phase.First(d.runPrepare, func() phase.Outcome {
+		if d.Prepare.Result.Hash != d.status.Hash {
+			return phase.Stall(SourceChangedReason, fmt.Sprintf("revision %d of the backup has changed since it was "+
+				"verified; delete this EtcdRestore and create a new one", d.status.Revision))
+		}
+		return phase.Proceed()
+	})
+}
+
+// takeLock takes a free lock, or one that an earlier EtcdRestore has left. The latter must never be released without
+// new data, which is recorded first.
+func (d *decision) takeLock() phase.Outcome {
+	if d.Cluster.Status.Lock != nil && !d.status.KeepLock {
+		d.status.KeepLock = true
+	} else {
+		d.do(Lock)
+	}
+	return d.wait("stopping the members")
+}
+
+// awaitStopped proceeds when no member can serve or write to the chosen volume. A pod on a node that is down never
+// terminates, and is passed over if it does not respond and has another volume.
+func (d *decision) awaitStopped() phase.Outcome {
+	if !d.Workload.Stopped {
+		return d.awaitOwner(WorkloadMissingReason, "waiting for the members' StatefulSet to scale to zero")
+	}
+	for i, m := range d.Members {
+		name := d.Names.PodName(int32(i))
+		switch {
+		case !m.Pod.Exists:
+		case !m.Pod.Overdue:
+			return d.wait("waiting for pod %s to terminate", name)
+		case !m.NodeDown || m.Revision > 0 || name == d.status.Member:
+			return d.stuck(name, m.Pod)
+		}
+	}
+	return phase.Proceed()
+}
+
+func (d *decision) stuck(name string, pod agentpod.State) phase.Outcome {
+	return phase.Stall(PodStuckReason, fmt.Sprintf("pod %s on node %s does not terminate and may still use its volume; "+
+		"repair the node, or power it off and run kubectl delete pod --force -n %s %s",
+		name, pod.Node, d.Names.Namespace, name))
+}
+
+// seed replaces the data of one member, and only then deletes the other volumes.
+func (d *decision) seed() phase.Outcome {
+	return phase.First(d.checkAbandoned, d.checkCluster, d.keepLocked, d.awaitStopped, d.seedVolume, d.removeOldCluster)
+}
+
+// checkAbandoned lets a deleted EtcdRestore complete if it can, because the volume may already have been replaced.
+func (d *decision) checkAbandoned() phase.Outcome {
+	if !d.deleted() || d.Seed.Running && !d.Seed.Terminating {
+		return phase.Proceed()
+	}
+	stalled := apimeta.FindStatusCondition(d.Restore.Status.Conditions, v1alpha1.StalledCondition)
+	if stalled == nil && d.Now.Sub(d.Restore.DeletionTimestamp.Time) < finishTimeout {
+		return phase.Proceed()
+	}
+	d.status.KeepLock = true
+	return d.fail(CanceledReason, "the EtcdRestore was deleted while it was replacing the data, and could not complete")
+}
+
+// keepLocked takes the lock again if the EtcdCluster has lost its status.
+func (d *decision) keepLocked() phase.Outcome {
+	switch lock := d.Cluster.Status.Lock; {
+	case d.holdsLock():
+		return phase.Proceed()
+	case lock != nil:
+		return d.fail(OperationInProgressReason, "%s %s has taken over the cluster", lock.Kind, lock.Name)
+	case d.Cluster.Status.Identity != nil && d.identity().ClusterID != d.status.Previous.ClusterID:
+		return d.checkUnchanged()
+	}
+	d.do(Lock)
+	return d.wait("stopping the members")
+}
+
+// seedVolume proceeds once the result of the seed pod is stored and the pod is gone.
+func (d *decision) seedVolume() phase.Outcome {
+	member, task := d.Members[d.ordinal()], d.Seed
+	seeded := d.status.ClusterID != "" && member.HasClaim && member.RestoredBy == d.uid
+	switch {
+	case task.Overdue:
+		return d.stuck(SeedName(d.Names), task.State)
+	case task.Exists && (seeded || task.Foreign || task.Stale || !member.HasClaim):
+		d.do(DeleteSeed)
+		return d.wait("waiting for pod %s to terminate", SeedName(d.Names))
+	case seeded:
+		return phase.Proceed()
+	case task.Result != nil:
+		return d.recordSeed(task.Result)
+	case task.Exists:
+		return d.awaitSeed()
+	}
+	d.status.ClusterID, d.status.NewRevision = "", 0 // A seeded volume may have been lost.
+	return phase.First(d.checkPrepared, d.createSeed)
+}
+
+func (d *decision) recordSeed(result *Result) phase.Outcome {
+	d.doFor(MarkClaim, d.ordinal())
+	d.status.ClusterID, d.status.NewRevision = result.ClusterID, result.NewRevision
+	if d.spec.Survivor != nil {
+		d.status.Revision = result.Revision
+	}
+	return d.wait("the volume of %s holds the restored data", d.status.Member)
+}
+
+func (d *decision) awaitSeed() phase.Outcome {
+	switch task := d.Seed; {
+	case task.Terminating:
+		return d.wait("waiting for pod %s to terminate", SeedName(d.Names))
+	case task.Refusal.Reason != "":
+		return d.fail(task.Refusal.Reason, "%s. The volume of %s was not changed", task.Refusal.Message, d.status.Member)
+	case task.Finished:
+		return d.replaceFinished(task, DeleteSeed)
+	case task.Problem.Reason == v1alpha1.UnschedulableReason && d.spec.Survivor == nil:
+		task.Problem.Message += fmt.Sprintf(". If the volume is bound to a lost node, delete PersistentVolumeClaim "+
+			"%s/%s; the restore creates a new one", d.Names.Namespace, d.Names.ClaimName(d.ordinal()))
+		return block(task.Problem)
+	case task.Problem.Reason != "":
+		return block(task.Problem)
+	}
+	return d.wait("writing the data to the volume of %s", d.status.Member)
+}
+
+func (d *decision) createSeed() phase.Outcome {
+	switch {
+	case d.Members[d.ordinal()].HasClaim:
+		d.doFor(CreateSeed, d.ordinal())
+		return d.wait("writing the data to the volume of %s", d.status.Member)
+	case d.spec.Survivor != nil:
+		return d.fail(NoSurvivorReason, "the volume of %s was deleted; choose another member, or restore from a backup",
+			d.status.Member)
+	}
+	d.doFor(CreateClaim, d.ordinal())
+	return d.wait("creating a volume for %s", d.status.Member)
+}
+
+// removeOldCluster makes sure that the other members can neither form the old cluster again nor a new one.
+func (d *decision) removeOldCluster() phase.Outcome {
+	d.do(DeleteConfigMaps)
+	for i, m := range d.Members {
+		ordinal := int32(i)
+		if ordinal != d.ordinal() && m.HasClaim {
+			d.doFor(DeleteClaim, ordinal)
+		}
+		if m.Pod.Exists {
+			d.doFor(ForceDeletePod, ordinal)
+		}
+	}
+	return phase.Proceed()
+}
+
+// start hands the cluster back to the membership controller, and waits until it serves.
+func (d *decision) start() phase.Outcome {
+	return phase.First(d.checkCluster, d.handOver, d.awaitServing)
+}
+
+func (d *decision) handOver() phase.Outcome {
+	if d.Prepare.Exists && !d.Prepare.Terminating {
+		d.do(DeletePrepare)
+	}
+	if !d.holdsLock() {
+		return phase.Proceed()
+	}
+	id := cmp.Or(d.status.Previous.ID, d.status.SourceID, d.Cluster.Namespace+"/"+d.Cluster.Name+"/"+d.uid)
+	if d.isTenant() {
+		id = d.Names.Namespace
+	}
+	d.plan.Identity = v1alpha1.EtcdIdentity{ID: id, ClusterID: d.status.ClusterID, Revision: d.status.NewRevision}
+	d.doFor(HandOver, d.ordinal())
+	return d.wait("starting the restored cluster")
+}
+
+func (d *decision) awaitServing() phase.Outcome {
+	serving := false
+	for _, m := range d.Members {
+		serving = serving || m.HasLeader && m.ClusterID == d.status.ClusterID
+	}
+	stalled := apimeta.FindStatusCondition(d.Cluster.Status.Conditions, v1alpha1.StalledCondition)
+	switch current := d.identity().ClusterID; {
+	case current != "" && current != d.status.ClusterID:
+		return d.fail(ClusterChangedReason, "the cluster ID is %s instead of the restored %s; create a new EtcdRestore "+
+			"if it is still needed", current, d.status.ClusterID)
+	case serving && d.clusterReady():
+		return phase.Succeed(RestoredReason, d.summary())
+	case d.deleted():
+		return phase.Succeed(RestoredReason, "the data was restored; the EtcdCluster reports when it serves")
+	case stalled != nil:
+		return d.awaitOthers(ClusterUnavailableReason, "the data was restored, but the cluster is stalled: "+stalled.Message)
+	}
+	return d.awaitOwner(ClusterUnavailableReason, "waiting for the restored cluster to serve")
+}
+
+func (d *decision) summary() string {
+	what := fmt.Sprintf("restored revision %d", d.status.Revision)
+	switch {
+	case d.spec.Empty:
+		what = "discarded all data"
+	case d.spec.Survivor != nil:
+		what += " from " + d.status.Member
+	}
+	return fmt.Sprintf("%s; the cluster serves from revision %d", what, d.status.NewRevision)
+}

@@ -1,0 +1,84 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/metapilot/metapilot/operators/internal/phase"
+)
+
+// chooseSurvivor records the named member, or else the one with the most recent data.
+func (d *decision) chooseSurvivor() phase.Outcome {
+	ordinal, found := d.mostRecent()
+	if name := d.spec.Survivor.Member; name != "" {
+		if ordinal, found = d.Names.Ordinal(name); !found || int(ordinal) >= len(d.Members) {
+			return d.fail(NoSurvivorReason, "%q is not a member; members have names such as %s", name, d.Names.PodName(0))
+		}
+		if why := d.unusable(d.Members[ordinal]); why != "" {
+			return d.fail(NoSurvivorReason, "member %s %s; choose another, or restore from a backup", name, why)
+		}
+	}
+	if !found {
+		return d.fail(NoSurvivorReason, "no member with intact data responds; set spec.survivor.member to one whose "+
+			"volume is intact, or restore from a backup")
+	}
+	d.status.Member, d.status.Revision = d.Names.PodName(ordinal), d.Members[ordinal].Revision
+	return phase.Proceed()
+}
+
+func (d *decision) unusable(m Member) string {
+	switch recorded := d.identity().ClusterID; {
+	case !m.HasClaim:
+		return "has no volume"
+	case m.NodeDown:
+		return "is on a node that is not ready"
+	case m.Corrupt:
+		return "has a CORRUPT alarm"
+	case m.ClusterID != "" && recorded != "" && m.ClusterID != recorded:
+		return "holds the data of another cluster"
+	}
+	return ""
+}
+
+func (d *decision) mostRecent() (ordinal int32, found bool) {
+	for i, m := range d.Members {
+		if m.Revision == 0 || d.unusable(m) != "" {
+			continue
+		}
+		best := d.Members[ordinal]
+		if !found || cmp.Or(cmp.Compare(m.Revision, best.Revision), cmp.Compare(m.RaftIndex, best.RaftIndex)) > 0 {
+			ordinal, found = int32(i), true
+		}
+	}
+	return ordinal, found
+}
+
+// survivorReport describes a recovery and what it may lose.
+func (d *decision) survivorReport() string {
+	member, revision, known := d.status.Member, d.status.Revision, d.knownRevision()
+	report := fmt.Sprintf("the cluster would be rebuilt from %s at revision %d", member, revision)
+	switch {
+	case revision == 0:
+		report = fmt.Sprintf("the cluster would be rebuilt from %s, which does not respond, so its revision is unknown; "+
+			"the cluster had reached revision %d", member, known)
+	case known > revision:
+		report += fmt.Sprintf("; the cluster had reached revision %d, so up to %d known revisions would be lost",
+			known, known-revision)
+	default:
+		report += "; no later revision is known, but writes that only the other members received would be lost"
+	}
+	if revision > 0 && d.BackedUpRevision > revision {
+		report += fmt.Sprintf("; the backup is more recent, at revision %d", d.BackedUpRevision)
+	}
+	var others []string
+	for i, m := range d.Members {
+		if name := d.Names.PodName(int32(i)); m.HasClaim && name != member {
+			others = append(others, name)
+		}
+	}
+	if len(others) > 0 {
+		report += "; the volumes of " + strings.Join(others, ", ") + " would be deleted"
+	}
+	return report
+}

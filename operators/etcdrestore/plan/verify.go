@@ -1,0 +1,224 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/phase"
+)
+
+// verify checks the request and its source while the cluster keeps running.
+func (d *decision) verify() phase.Outcome {
+	return phase.First(d.checkRequest, d.verifySource, d.reportDryRun, d.restoreCredentials, d.awaitWorkload, d.commit)
+}
+
+func (d *decision) verifySource() phase.Outcome {
+	switch {
+	case d.spec.Backup != nil:
+		return phase.First(d.runPrepare, d.checkOwner, d.checkCredentials, d.recordBackup)
+	case d.spec.Survivor != nil:
+		return d.chooseSurvivor()
+	}
+	return d.checkCredentials()
+}
+
+// runPrepare proceeds while a prepare pod serves the verified data, or has verified it in a dry run.
+func (d *decision) runPrepare() phase.Outcome {
+	task, verifying := d.Prepare, d.status.Phase == v1alpha1.RestoreVerifying
+	switch {
+	case task.Terminating || task.Foreign:
+		d.do(DeletePrepare)
+		return d.wait("waiting for the previous prepare pod to terminate")
+	case task.Result != nil:
+		return phase.Proceed()
+	case task.Refusal.Reason != "" && verifying:
+		return d.fail(task.Refusal.Reason, "%s. The cluster was not changed", task.Refusal.Message)
+	case task.Finished || task.Refusal.Reason != "":
+		return d.replaceFinished(task, DeletePrepare)
+	}
+	if problem := cmp.Or(d.SourceProblem, task.Problem); problem.Reason != "" {
+		return block(problem)
+	}
+	if !task.Exists {
+		d.do(CreatePrepare)
+	}
+	return d.wait("downloading and verifying the backup in pod %s", PrepareName(d.Restore))
+}
+
+// ExpectedOwner returns the identity that the backup must have. It is empty for a cluster that has none yet, which
+// accepts the backups of an EtcdCluster with its own namespace and name.
+func ExpectedOwner(o Observed) string {
+	if id := o.Cluster.Status.Identity; id != nil {
+		return id.ID
+	}
+	if o.Cluster.Spec.Tenant != nil && o.Workload.Exists {
+		return o.Names.Namespace
+	}
+	return ""
+}
+
+func (d *decision) foreign() bool {
+	source := d.Prepare.Result
+	if expected := ExpectedOwner(d.Observed); expected != "" {
+		return source.OwnerID != expected
+	}
+	return source.OwnerName != d.Cluster.Namespace+"/"+d.Cluster.Name
+}
+
+func (d *decision) checkOwner() phase.Outcome {
+	if source := d.Prepare.Result; d.foreign() && !d.spec.Backup.AllowForeign {
+		return d.fail(ForeignBackupReason, "the backup belongs to another cluster, %s with identity %s; check the "+
+			"storage prefix, or set spec.backup.allowForeign", source.OwnerName, source.OwnerID)
+	}
+	return phase.Proceed()
+}
+
+func (d *decision) checkCredentials() phase.Outcome {
+	const absent = "the backup has no CAs and keys, because it was taken without encryption"
+	backup := d.spec.Backup
+	tenantNeedsThem := d.isTenant() && !d.Workload.Exists && d.awaitsRestore()
+	switch {
+	case backup != nil && d.Prepare.Result.HasCredentials:
+	case backup != nil && backup.CredentialsOnly:
+		return d.fail(CredentialsMissingReason, absent+"; recover the Secrets from elsewhere")
+	case backup != nil && tenantNeedsThem:
+		return d.fail(CredentialsMissingReason, absent+"; create the tenant with initialData: Empty and restore with "+
+			"allowForeign, which invalidates its old credentials")
+	case tenantNeedsThem:
+		return d.fail(CredentialsMissingReason, "the tenant has no CAs and waits for those of a backup; to start "+
+			"without data, create it with initialData: Empty")
+	}
+	return phase.Proceed()
+}
+
+func (d *decision) recordBackup() phase.Outcome {
+	source := d.Prepare.Result
+	d.status.Revision, d.status.Hash = source.Revision, source.Hash
+	if !source.Time.IsZero() {
+		d.status.DataTime = new(metav1.NewTime(source.Time.Truncate(time.Second)))
+	}
+	if !d.foreign() {
+		d.status.SourceID = source.OwnerID
+	}
+	return phase.Proceed()
+}
+
+// knownRevision is the highest revision that the cluster is known to have reached.
+func (d *decision) knownRevision() int64 {
+	known := max(d.status.Previous.Revision, d.identity().Revision, d.BackedUpRevision)
+	for _, m := range d.Members {
+		known = max(known, m.Revision)
+	}
+	if d.Prepare.Result != nil && !d.foreign() {
+		known = max(known, d.Prepare.Result.LatestRevision)
+	}
+	return known
+}
+
+func (d *decision) reportDryRun() phase.Outcome {
+	if !d.spec.DryRun {
+		return phase.Proceed()
+	}
+	var report string
+	switch backup := d.spec.Backup; {
+	case d.spec.Survivor != nil:
+		return phase.Succeed(DryRunSucceededReason, "dry run: "+d.survivorReport())
+	case backup != nil && backup.CredentialsOnly:
+		return phase.Succeed(DryRunSucceededReason, "dry run: the backup has CAs and keys; missing ones would be restored")
+	case backup != nil:
+		report = fmt.Sprintf("the backup is intact, and revision %d would be restored", d.status.Revision)
+	default:
+		report = "all data would be discarded"
+	}
+	if known := d.knownRevision(); known > d.status.Revision {
+		report += fmt.Sprintf("; the cluster had reached revision %d", known)
+	}
+	if d.needsConfirmation() && d.Cluster.Spec.Imported == nil {
+		report += fmt.Sprintf("; the restore needs spec.replaceClusterID: %q",
+			cmp.Or(d.identity().ClusterID, UnknownClusterID))
+	}
+	return phase.Succeed(DryRunSucceededReason, "dry run: "+report)
+}
+
+// restoreCredentials installs missing CAs and keys. It never replaces existing ones.
+func (d *decision) restoreCredentials() phase.Outcome {
+	if verb := d.credentialsVerb(); verb != "" && !d.status.CredentialsRestored {
+		d.do(verb)
+		d.status.CredentialsRestored = true
+		return d.wait("restoring missing CAs and keys")
+	}
+	switch {
+	case ReplacesData(d.Restore):
+		return phase.Proceed()
+	case d.CredentialsPending:
+		return d.awaitOwner(CredentialsMissingReason, "waiting for the tenant controller to install the CAs and keys")
+	}
+	return phase.Succeed(CredentialsRestoredReason, "missing CAs and keys were restored; etcd was not changed")
+}
+
+func (d *decision) credentialsVerb() Verb {
+	isNew := !d.Workload.Exists && d.awaitsRestore()
+	stored := d.spec.Backup != nil && d.Prepare.Result.HasCredentials
+	switch {
+	case stored && !d.foreign():
+		return RestoreCredentials
+	case stored && isNew && d.isTenant(): // A new tenant has no other source of CAs.
+		return RestoreCredentials
+	case isNew && !d.isTenant():
+		return GenerateCAs
+	}
+	return ""
+}
+
+// awaitOwner waits for the controller of the tenant or the standalone workload, and quotes what stalls it.
+func (d *decision) awaitOwner(reason, message string) phase.Outcome {
+	if d.OwnerProblem == "" {
+		return d.wait("%s", message)
+	}
+	return d.awaitOthers(reason, message+": "+d.OwnerProblem)
+}
+
+func (d *decision) awaitWorkload() phase.Outcome {
+	if !d.Workload.Exists {
+		return d.awaitOwner(WorkloadMissingReason, "waiting for the members' StatefulSet")
+	}
+	return block(d.SeedRefused)
+}
+
+// commit records what the later phases need, because the members no longer respond then.
+func (d *decision) commit() phase.Outcome {
+	d.status.Namespace = d.Names.Namespace
+	d.status.Previous.Revision = d.knownRevision()
+	d.status.KeepLock = d.Cluster.Status.Lock != nil
+	if d.spec.Survivor == nil {
+		d.status.Member = d.Names.PodName(d.chooseVolume())
+	}
+	return phase.Proceed()
+}
+
+// chooseVolume picks the member that gets the data: the first whose node is up. Since the StatefulSet starts every
+// ordinal below it too, a low one is best. A member without a pod and a claim gets a new volume.
+func (d *decision) chooseVolume() int32 {
+	for i, m := range d.Members {
+		stranded := m.HasClaim && m.Pod.Problem.Reason == v1alpha1.UnschedulableReason
+		if !m.NodeDown && !stranded {
+			return int32(i)
+		}
+	}
+	return 0
+}
+
+// RevisionFloor returns a revision that the restored cluster must exceed. Without a recorded identity, an earlier
+// restore may have raised the revision above everything in the backup. The time in microseconds then takes the place of
+// the lost record, since no cluster makes a million writes a second.
+func RevisionFloor(status v1alpha1.EtcdRestoreStatus) int64 {
+	floor := max(status.Previous.Revision, status.Revision)
+	if status.Previous.ClusterID == "" {
+		floor = max(floor, status.StartTime.UnixMicro())
+	}
+	return floor
+}

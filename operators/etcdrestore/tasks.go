@@ -1,0 +1,118 @@
+package etcdrestore
+
+import (
+	"context"
+
+	corev1 "k8s.io/api/core/v1"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/operators/etcdrestore/plan"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
+)
+
+// findAgent reads an agent's pod. An unrelated pod of the same name is not returned, and so never deleted.
+func (r *Reconciler) findAgent(ctx context.Context, key client.ObjectKey, role string) (*corev1.Pod, error) {
+	pod, err := agentrun.Find[corev1.Pod](ctx, r.Direct, key)
+	if pod == nil || pod.Labels[agentrun.NameLabel] != agentrun.Name || pod.Labels[agentrun.RoleLabel] != role {
+		return nil, err
+	}
+	return pod, nil
+}
+
+// taskOf interprets a pod and the result with which it has exited.
+func (s *state) taskOf(pod *corev1.Pod) plan.Task {
+	task := plan.Task{State: agentpod.StateOf(pod, s.Now)}
+	if task.Foreign = pod.Annotations[plan.UIDAnnotation] != string(s.Restore.UID); task.Foreign {
+		return task
+	}
+	switch result := agentrun.ExitResult(pod); {
+	case result.Refusal == nil:
+		task.Result = resultOf(result)
+	case result.VolumeChanged, result.Refusal.Reason == agentapi.ReasonFailed,
+		result.Refusal.Reason == agentapi.ReasonSourceUnreachable:
+		task.Problem = agentrun.AsProblem(result.Refusal) // Not a verdict on the input, so it is retried.
+	default:
+		task.Refusal = agentrun.AsProblem(result.Refusal)
+	}
+	return task
+}
+
+func resultOf(r agentapi.Result) *plan.Result {
+	if !r.Done || r.Refusal != nil {
+		return nil
+	}
+	return &plan.Result{
+		Revision: r.Revision, Time: r.DataTime, Hash: r.Hash, OwnerID: r.Owner, OwnerName: r.Cluster,
+		LatestRevision: r.HighestRevision, HasCredentials: r.HasBundle, ClusterID: r.ClusterID, NewRevision: r.NewRevision,
+	}
+}
+
+func (r *Reconciler) observePrepare(ctx context.Context, s *state) (err error) {
+	if s.Restore.Spec.Backup == nil {
+		return nil
+	}
+	secret, err := agentrun.Find[corev1.Secret](ctx, r.Direct, s.key(secretName(s.Restore)))
+	if err != nil {
+		return err
+	}
+	if secret != nil {
+		s.tls = secret.Data
+	}
+	if s.preparePod, err = r.findAgent(ctx, s.key(plan.PrepareName(s.Restore)), prepareRole); s.preparePod == nil {
+		return err
+	}
+	s.Prepare = s.taskOf(s.preparePod)
+	if s.Restore.Spec.DryRun {
+		return nil
+	}
+	s.Prepare.Result = nil // Only a running agent serves the data.
+	s.Prepare.Foreign = s.Prepare.Foreign || secret == nil
+	if s.Prepare.Running && !s.Prepare.Foreign && !s.Prepare.Terminating {
+		if err := r.pollPrepare(ctx, s); err != nil {
+			ctrl.LoggerFrom(ctx).V(1).Info("The prepare agent does not respond", "error", err.Error())
+			s.Prepare.Problem = agentpod.Unreachable(s.preparePod.Name, s.Now.Sub(s.Prepare.Since))
+		}
+	}
+	return nil
+}
+
+func (r *Reconciler) pollPrepare(ctx context.Context, s *state) (err error) {
+	if s.prepare, err = r.Locate.Connect(s.preparePod, s.tls); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, agentrun.CallTimeout)
+	defer cancel()
+	result, err := s.prepare.Result(ctx)
+	s.Prepare.Result = resultOf(result)
+	return err
+}
+
+func (r *Reconciler) observeSeed(ctx context.Context, s *state) (err error) {
+	if s.Names.Namespace == "" {
+		return nil
+	}
+	if s.seedPod, err = r.findAgent(ctx, s.dataKey(plan.SeedName(s.Names)), seedRole); err != nil {
+		return err
+	}
+	if s.seedPod != nil {
+		s.Seed = s.taskOf(s.seedPod)
+		s.Seed.Stale = s.Seed.Result == nil && s.seedPod.Annotations[sourceAnnotation] != s.sourceUID()
+	}
+	if s.Restore.Status.Phase == v1alpha1.RestoreVerifying && s.workload != nil && plan.ReplacesData(s.Restore) {
+		// The members are not stopped unless the pod that replaces their data would be admitted.
+		s.SeedRefused, err = agentrun.CheckAdmission(ctx, r.Client, r.newSeedPod(s, 0, 0))
+	}
+	return err
+}
+
+// sourceUID identifies the prepare pod from which a seed pod can download.
+func (s *state) sourceUID() string {
+	if !s.Prepare.Running || s.Prepare.Terminating {
+		return ""
+	}
+	return string(s.preparePod.UID)
+}

@@ -1,0 +1,96 @@
+package agentrun
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"strconv"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
+)
+
+const (
+	// CallTimeout limits a request to an agent, so that an unreachable one does not occupy a worker.
+	CallTimeout = 3 * time.Second
+	// tlsValidity outlasts any agent. The certificate grants access to that agent only, and is deleted with it.
+	tlsValidity = 20 * 365 * 24 * time.Hour
+)
+
+// NewTLS returns the Secret data for mutual TLS with one agent. Its certificate serves both ends, and the key of its CA
+// is discarded.
+func NewTLS(now time.Time) (map[string][]byte, error) {
+	ca, err := pki.NewAuthority(Name+"-ca", now, tlsValidity)
+	if err != nil {
+		return nil, err
+	}
+	request := pki.Request{CommonName: Name, Hosts: []string{agentapi.ServerName}, Client: true, Validity: tlsValidity}
+	pair, err := ca.Issue(request, now)
+	return map[string][]byte{agentapi.CAFile: ca.Cert, agentapi.CertFile: pair.Cert, agentapi.KeyFile: pair.Key}, err
+}
+
+// Locator returns the host and port of the API of an agent pod. The nil Locator uses the pod's IP address.
+type Locator func(*corev1.Pod) string
+
+// URL returns the base URL of the agent in a pod.
+func (l Locator) URL(pod *corev1.Pod) string {
+	if l != nil {
+		return "https://" + l(pod)
+	}
+	return "https://" + net.JoinHostPort(pod.Status.PodIP, strconv.Itoa(agentapi.Port))
+}
+
+// Connect returns a client for the agent in a pod, given the data of NewTLS.
+func (l Locator) Connect(pod *corev1.Pod, tls map[string][]byte) (*agentapi.Client, error) {
+	if pod == nil || pod.Status.PodIP == "" {
+		return nil, errors.New("the agent pod has no IP address")
+	}
+	return agentapi.NewClient(l.URL(pod), tls[agentapi.CAFile], tls[agentapi.CertFile], tls[agentapi.KeyFile])
+}
+
+// ExitResult returns the result with which the agent in a pod has exited, or the zero value.
+func ExitResult(pod *corev1.Pod) agentapi.Result {
+	result, _ := agentapi.ParseResult(agentpod.TerminationMessage(pod)) // An agent that crashes leaves none.
+	return result
+}
+
+// AsProblem converts an agent's refusal, which may be nil.
+func AsProblem(refusal *agentapi.Refusal) agentpod.Problem {
+	if refusal == nil {
+		return agentpod.Problem{}
+	}
+	return agentpod.Problem{Reason: refusal.Reason, Message: agentpod.Truncate(refusal.Message)}
+}
+
+// IsRefused reports whether admission or RBAC has rejected a write.
+func IsRefused(err error) bool {
+	return apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err)
+}
+
+// CheckAdmission creates a pod as a dry run, and returns why it is rejected.
+func CheckAdmission(ctx context.Context, c client.Client, pod *corev1.Pod) (agentpod.Problem, error) {
+	err := client.IgnoreAlreadyExists(c.Create(ctx, pod, client.DryRunAll))
+	if IsRefused(err) {
+		return agentpod.Refused(fmt.Sprintf("pod %s is rejected: %v", pod.Name, err)), nil
+	}
+	return agentpod.Problem{}, err
+}
+
+// DeletePod deletes exactly this pod, which may be nil. With force it does not wait for the pod's node.
+func DeletePod(ctx context.Context, c client.Client, pod *corev1.Pod, force bool) error {
+	if pod == nil || pod.DeletionTimestamp != nil && !force {
+		return nil
+	}
+	options := []client.DeleteOption{client.Preconditions{UID: &pod.UID}}
+	if force {
+		options = append(options, client.GracePeriodSeconds(0))
+	}
+	return client.IgnoreNotFound(c.Delete(ctx, pod, options...))
+}
