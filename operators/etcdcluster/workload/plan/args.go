@@ -1,0 +1,80 @@
+package plan
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
+)
+
+// minorOf returns the minor version of "v3.6.8" or "3.6.8", or 0 if it is not known.
+func minorOf(version string) int {
+	_, rest, _ := strings.Cut(version, ".")
+	minor, _, _ := strings.Cut(rest, ".")
+	n, _ := strconv.Atoi(minor)
+	return n
+}
+
+// versionProblem compares the desired version with what all members have run, not with the previous spec, so that an
+// upgrade that did not complete can be reverted.
+func versionProblem(o Observed) problem {
+	current, desired := minorOf(o.Cluster.Status.Version), o.Cluster.Spec.Managed.Version
+	if good := templateHistory(o).Good; good != nil {
+		current = max(current, minorOf(good.Annotations[tenantplan.VersionAnnotation]))
+	}
+	if step := minorOf(desired) - current; current == 0 || step == 0 || step == 1 {
+		return problem{}
+	}
+	return problem{UnsupportedVersionChangeReason, fmt.Sprintf("the cluster runs etcd 3.%[1]d and cannot change to %[2]s, "+
+		"because only patch releases and the next minor version are supported; set spec.managed.version to a 3.%[1]d release",
+		current, desired)}
+}
+
+// forVersion translates flags of etcd 3.6 for an older version.
+func forVersion(flags map[string]string, version string) map[string]string {
+	if minorOf(version) >= 6 {
+		return flags
+	}
+	for _, name := range []string{"peer-skip-client-san-verification", "watch-progress-notify-interval"} {
+		if value, set := flags[name]; set {
+			flags["experimental-"+name] = value
+			delete(flags, name)
+		}
+	}
+	delete(flags, "feature-gates")
+	flags["experimental-initial-corrupt-check"] = "true"
+	return flags
+}
+
+// args returns the command line of a member, with the user's flags in place of the defaults.
+func args(ec *v1alpha1.EtcdCluster) ([]string, problem) {
+	spec := ec.Spec.Managed
+	flags := forVersion(podCluster(ec).Flags(Names(ec).ClusterToken(), serverDir, peerDir), spec.Version)
+	for _, arg := range spec.ExtraArgs {
+		if wrong := checkArg(arg.Name, spec.Version, flags); wrong != "" {
+			return nil, problem{InvalidExtraArgsReason, "spec.managed.extraArgs: " + wrong}
+		}
+		flags[arg.Name] = arg.Value
+	}
+	var all []string
+	for _, name := range slices.Sorted(maps.Keys(flags)) {
+		all = append(all, "--"+name+"="+flags[name])
+	}
+	return all, problem{}
+}
+
+func checkArg(name, version string, defaults map[string]string) string {
+	if why := etcdpod.ForbiddenFlag(name); why != "" {
+		return fmt.Sprintf("--%s is not allowed because it %s; remove it", name, why)
+	}
+	_, set := defaults[name]
+	if _, tunable := forVersion(etcdpod.TunableFlags(), version)[name]; set && !tunable {
+		return fmt.Sprintf("--%s is managed by Metapilot and cannot be overridden; remove it", name)
+	}
+	return tenantplan.UnknownEtcdFlag(version, name)
+}

@@ -1,0 +1,109 @@
+// Package plan decides what the workload of a standalone etcd cluster needs. It does no I/O.
+package plan
+
+import (
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/rollout"
+	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
+)
+
+// Config holds the operator's settings.
+type Config struct {
+	Images tenantplan.Images
+	// PullSecrets are copied to each cluster's namespace.
+	PullSecrets []types.NamespacedName
+	// OmitUserIDs leaves user and group IDs to the platform.
+	OmitUserIDs bool
+}
+
+// Observed is the state of a cluster's objects. It must not come from a cache: a stale view could bootstrap a cluster
+// twice, or restart two members at once.
+type Observed struct {
+	Cluster *v1alpha1.EtcdCluster
+	Now     time.Time
+	// RetryToken is the value of the reconcile request annotation.
+	RetryToken string
+	// Conflicts are the objects, as "Kind name", that have a name of the cluster's but belong to something else.
+	Conflicts []string
+	// Certificates are the existing CAs and certificates, by the name of their Secret.
+	Certificates map[string]Certificate
+	// PullSecrets are the sources of Config.PullSecrets that exist.
+	PullSecrets map[types.NamespacedName]*corev1.Secret
+	StatefulSet *appsv1.StatefulSet
+	Pods        []etcdpod.Pod
+	// Claims are the ordinals that have a PersistentVolumeClaim, in ascending order.
+	Claims []int32
+	// Bootstrap and Budget report whether the bootstrap ConfigMap and the PodDisruptionBudget exist.
+	Bootstrap, Budget bool
+	// Backup is the name of an EtcdBackup that has stored data of a cluster with this name.
+	Backup string
+	// Members is what the members report, by pod. They are probed only during a rollout.
+	Members map[string]Member
+	// Refusal is why admission rejects the StatefulSet's pods. It is checked only if one is missing or outdated.
+	Refusal string
+}
+
+// Certificate is the content of a Secret with a CA or a certificate.
+type Certificate struct {
+	// Invalid is why it cannot be used.
+	Invalid             string
+	NotBefore, NotAfter time.Time
+	// Uninitialized is true for a CA that has UninitializedAnnotation.
+	Uninitialized bool
+}
+
+// Member is the state of an etcd member.
+type Member struct {
+	Healthy, Leader bool
+}
+
+// Plan lists actions in the order in which the controller takes them.
+type Plan struct {
+	// MarkInitialized are the CA Secrets from which to remove UninitializedAnnotation.
+	MarkInitialized []string
+	Remove          []metav1.Object
+	Issue           []Issue
+	Apply           []metav1.Object
+	Restart         rollout.Step
+	// Condition is WorkloadReady.
+	Condition metav1.Condition
+	// Recheck is when to reconcile again if nothing changes.
+	Recheck time.Duration
+}
+
+// Reasons of the WorkloadReady condition, besides those that v1alpha1 defines.
+const (
+	// UpToDateReason means that the members run the spec.
+	UpToDateReason = "UpToDate"
+	// ProgressingReason means that the cluster is starting.
+	ProgressingReason = "Progressing"
+	// RollingOutReason means that members are being restarted with a new pod template.
+	RollingOutReason = "RollingOut"
+	// WaitingForRestoreReason means that the cluster gets its data from an EtcdRestore.
+	WaitingForRestoreReason = "WaitingForRestore"
+	// NameConflictReason means that another object has a name that the cluster needs.
+	NameConflictReason = "NameConflict"
+	// CAUnavailableReason means that a CA of an existing cluster is missing or invalid.
+	CAUnavailableReason = "CAUnavailable"
+	// InvalidExtraArgsReason means that a flag is unknown or not allowed.
+	InvalidExtraArgsReason = "InvalidExtraArgs"
+	// UnsupportedVersionChangeReason means that etcd cannot go from its current version to the desired one.
+	UnsupportedVersionChangeReason = "UnsupportedVersionChange"
+	// ImageUnknownReason means that the operator has no image for the version.
+	ImageUnknownReason = "ImageUnknown"
+	// RolledBackReason means that a member did not start with the spec, and runs the previous one again.
+	RolledBackReason = "RolledBack"
+	// StartFailedReason means that the pods of a new cluster do not start.
+	StartFailedReason = "StartFailed"
+)
+
+// problem is a reason and message for WorkloadReady=False. The zero value is no problem.
+type problem struct{ reason, message string }

@@ -1,0 +1,109 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/rollout"
+	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+)
+
+const (
+	// failureGrace is how long a pod of a new cluster may fail before a user has to act.
+	failureGrace = 30 * time.Second
+	// startTimeout is the same for a pod that shows no failure, such as one that waits for a node.
+	startTimeout = 5 * time.Minute
+)
+
+var waitingForRestore = problem{
+	WaitingForRestoreReason, "spec.managed.initialData is Restore, so the cluster does not start empty; create an EtcdRestore",
+}
+
+func awaitsRestore(o Observed) bool {
+	return o.Cluster.Spec.Managed.InitialData == v1alpha1.InitialDataRestore && o.Cluster.Status.Identity == nil
+}
+
+func rollbackProblem(h etcdpod.History) problem {
+	if h.Rejected == nil {
+		return problem{}
+	}
+	return problem{RolledBackReason, "the members keep their previous settings, because one did not start with the new " +
+		"ones: " + h.Rejected.Message + "; correct spec.managed, or set the annotation reconcile.fluxcd.io/requestedAt to retry"}
+}
+
+func admissionProblem(o Observed, hash string) problem {
+	if o.Refusal == "" || deployedHash(o) != hash {
+		return problem{}
+	}
+	return problem{v1alpha1.FailedCreateReason, "admission rejects new member pods: " + o.Refusal +
+		"; change spec.managed, or the quota or policy that rejects them"}
+}
+
+// startProblem explains a cluster that does not serve yet. Single failed members are the membership controller's job.
+func startProblem(o Observed, isNew bool) problem {
+	_, hasClientSecret := o.Certificates[ClientSecret(o.Cluster)]
+	switch lock := o.Cluster.Status.Lock; {
+	case lock != nil:
+		return problem{ProgressingReason, fmt.Sprintf("%s %s has stopped the cluster", lock.Kind, lock.Name)}
+	case readyPods(o) > 0 && hasClientSecret:
+		return problem{}
+	case readyPods(o) > 0 && !isNew:
+		return problem{ProgressingReason, "creating Secret " + ClientSecret(o.Cluster)}
+	case !isNew && allEmpty(o):
+		return noDataProblem(o)
+	}
+	return cmp.Or(failedStart(o), problem{ProgressingReason, "waiting for the members to start" + unreadyPods(o)})
+}
+
+func allEmpty(o Observed) bool {
+	return len(o.Pods) > 0 && !slices.ContainsFunc(o.Pods, func(p etcdpod.Pod) bool { return !p.Empty })
+}
+
+func noDataProblem(o Observed) problem {
+	if awaitsRestore(o) {
+		return waitingForRestore
+	}
+	return problem{v1alpha1.DataLostReason, "no member has data, and the cluster does not start empty because it has " +
+		"been initialized before; create an EtcdRestore"}
+}
+
+func failedStart(o Observed) problem {
+	if o.Cluster.Status.Identity != nil {
+		return problem{}
+	}
+	for _, pod := range o.Pods {
+		age := o.Now.Sub(pod.Since)
+		if !pod.Ready && !pod.Empty && (pod.Failing && age >= failureGrace || !pod.Running && age >= startTimeout) {
+			return problem{StartFailedReason, fmt.Sprintf(
+				"pod %s does not start: %s; check spec.managed and the pod's events", pod.Name, pod.Problem)}
+		}
+	}
+	return problem{}
+}
+
+func unreadyPods(o Observed) string {
+	var details strings.Builder
+	for _, pod := range o.Pods {
+		if !pod.Ready {
+			details.WriteString("; " + pod.Name + ": " + pod.Problem)
+		}
+	}
+	return details.String()
+}
+
+func rolloutProblem(o Observed, hash string, h etcdpod.History, next rollout.Step) problem {
+	outdated := slices.ContainsFunc(o.Pods, func(p etcdpod.Pod) bool { return p.Hash != hash })
+	switch {
+	case next.Restart != "":
+		return problem{RollingOutReason, "restarting " + next.Restart}
+	case outdated:
+		return problem{RollingOutReason, cmp.Or(next.Wait, "updating the StatefulSet") + unreadyPods(o)}
+	case h.Good != nil && h.Good.Annotations[etcdpod.HashAnnotation] != hash:
+		return problem{RollingOutReason, "waiting for all members to be ready" + unreadyPods(o)}
+	}
+	return problem{}
+}
