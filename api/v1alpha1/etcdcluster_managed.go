@@ -31,7 +31,7 @@ type ManagedEtcd struct {
 	//
 	// +kubebuilder:default={}
 	// +kubebuilder:validation:XValidation:rule="(has(self.class) ? self.class : '') == (has(oldSelf.class) ? oldSelf.class : '')",message="class is immutable"
-	// +kubebuilder:validation:XValidation:rule="quantity(string(self.size)).compareTo(quantity(string(oldSelf.size))) >= 0",message="size cannot be decreased, because volumes do not shrink"
+	// +kubebuilder:validation:XValidation:rule="!has(self.size) || !has(oldSelf.size) || quantity(string(self.size)).compareTo(quantity(string(oldSelf.size))) >= 0",message="size cannot be decreased, because volumes do not shrink"
 	// +optional
 	Storage EtcdStorage `json:"storage,omitempty"`
 	// Resources are the requests and limits of each member. Requests default to 100m CPU and 256Mi of memory; there are

@@ -325,8 +325,8 @@ spec:
                       rule: '(has(self.class) ? self.class : '''') == (has(oldSelf.class)
                         ? oldSelf.class : '''')'
                     - message: size cannot be decreased, because volumes do not shrink
-                      rule: quantity(string(self.size)).compareTo(quantity(string(oldSelf.size)))
-                        >= 0
+                      rule: '!has(self.size) || !has(oldSelf.size) || quantity(string(self.size)).compareTo(quantity(string(oldSelf.size)))
+                        >= 0'
                   version:
                     description: |-
                       Version is an etcd 3.6 version, such as v3.6.8, or a 3.5 version from v3.5.32 on. Changing it restarts one member

@@ -138,6 +138,18 @@ spec:
                 description: Managed runs a standalone cluster in the EtcdCluster's
                   namespace.
                 properties:
+                  deletionPolicy:
+                    description: |-
+                      DeletionPolicy is what deleting the EtcdCluster does to its volumes and CAs: Retain or Delete. If unset, they are
+                      retained, and a new EtcdCluster of the same name adopts them.
+                    enum:
+                    - Delete
+                    - Retain
+                    - BackupAndDelete
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be Retain or Delete
+                      rule: self != 'BackupAndDelete'
                   extraArgs:
                     description: ExtraArgs are additional command-line flags for etcd.
                     items:
@@ -167,9 +179,36 @@ spec:
                     - name
                     x-kubernetes-list-type: map
                   image:
-                    description: Image overrides the etcd image.
+                    description: Image overrides the etcd image. It must contain the
+                      specified version, with etcd on its PATH.
                     maxLength: 512
                     type: string
+                    x-kubernetes-validations:
+                    - message: must be an image reference without scheme or spaces,
+                        such as registry.example.org/name:tag
+                      rule: self.matches('^[a-zA-Z0-9._:/@-]*$') && !self.contains('//')
+                  imagePullSecrets:
+                    description: ImagePullSecrets name Secrets in the same namespace,
+                      in addition to those of the master-operator.
+                    items:
+                      description: PullSecretRef refers to an image pull secret.
+                      properties:
+                        name:
+                          description: Name is the name of a Secret of type kubernetes.io/dockerconfigjson.
+                          maxLength: 200
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be the name of a Secret in the TenantCluster's
+                              namespace
+                            rule: self.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')
+                      required:
+                      - name
+                      type: object
+                    maxItems: 8
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
                   initialData:
                     description: InitialData is Restore for a cluster that is rebuilt
                       from a backup. If unset, a new cluster starts empty.
@@ -186,9 +225,79 @@ spec:
                     x-kubernetes-validations:
                     - message: must be 1, 3 or 5
                       rule: self in [1, 3, 5]
+                  resources:
+                    description: |-
+                      Resources are the requests and limits of each member. Requests default to 100m CPU and 256Mi of memory; there are
+                      no default limits.
+                    properties:
+                      limits:
+                        description: Limits are the resource limits. Unset values
+                          come from the preset.
+                        properties:
+                          cpu:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: CPU is in cores, such as 500m. At least 10m.
+                            pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
+                          memory:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: Memory is in bytes, such as 512Mi. At least
+                              32Mi.
+                            pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
+                        type: object
+                        x-kubernetes-validations:
+                        - message: cpu must be at least 10m
+                          rule: '!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity(''10m''))
+                            >= 0'
+                        - message: memory must be at least 32Mi
+                          rule: '!has(self.memory) || quantity(string(self.memory)).compareTo(quantity(''32Mi''))
+                            >= 0'
+                      requests:
+                        description: Requests are the resource requests. Unset values
+                          come from the preset.
+                        properties:
+                          cpu:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: CPU is in cores, such as 500m. At least 10m.
+                            pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
+                          memory:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: Memory is in bytes, such as 512Mi. At least
+                              32Mi.
+                            pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
+                        type: object
+                        x-kubernetes-validations:
+                        - message: cpu must be at least 10m
+                          rule: '!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity(''10m''))
+                            >= 0'
+                        - message: memory must be at least 32Mi
+                          rule: '!has(self.memory) || quantity(string(self.memory)).compareTo(quantity(''32Mi''))
+                            >= 0'
+                    type: object
+                    x-kubernetes-validations:
+                    - message: requests.cpu must not be above limits.cpu
+                      rule: '!has(self.requests) || !has(self.limits) || !has(self.requests.cpu)
+                        || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu)))
+                        <= 0'
+                    - message: requests.memory must not be above limits.memory
+                      rule: '!has(self.requests) || !has(self.limits) || !has(self.requests.memory)
+                        || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory)))
+                        <= 0'
                   storage:
                     default: {}
-                    description: Storage configures the volume of each member.
+                    description: Storage configures the volume of each member. The
+                      size can grow; the class is immutable.
                     properties:
                       class:
                         description: Class is the name of the StorageClass. If unset,
@@ -211,10 +320,23 @@ spec:
                           rule: type(self) == string && isQuantity(self) && quantity(self).compareTo(quantity('1Gi'))
                             >= 0
                     type: object
+                    x-kubernetes-validations:
+                    - message: class is immutable
+                      rule: '(has(self.class) ? self.class : '''') == (has(oldSelf.class)
+                        ? oldSelf.class : '''')'
+                    - message: size cannot be decreased, because volumes do not shrink
+                      rule: '!has(self.size) || !has(oldSelf.size) || quantity(string(self.size)).compareTo(quantity(string(oldSelf.size)))
+                        >= 0'
                   version:
-                    description: Version is the etcd version, such as v3.6.14.
+                    description: |-
+                      Version is an etcd 3.6 version, such as v3.6.8, or a 3.5 version from v3.5.32 on. Changing it restarts one member
+                      at a time. A cluster that runs 3.6 cannot go back to 3.5.
                     maxLength: 32
                     type: string
+                    x-kubernetes-validations:
+                    - message: must be an etcd 3.6 version with a leading v, such
+                        as v3.6.8, or a 3.5 version from v3.5.32 on
+                      rule: self.matches('^v3[.](6[.](0|[1-9][0-9]{0,2})|5[.](3[2-9]|[4-9][0-9]))$')
                 required:
                 - version
                 type: object

@@ -312,6 +312,11 @@ spec:
               hash:
                 description: Hash is the hash of the restored keys and values.
                 type: string
+              keepLock:
+                description: |-
+                  KeepLock is true if the members stay stopped should this restore fail, because their volumes may hold the data of
+                  different clusters. The next EtcdRestore takes the lock over.
+                type: boolean
               lastHandledReconcileAt:
                 description: |-
                   LastHandledReconcileAt is the last value of the reconcile.fluxcd.io/requestedAt annotation that the controller
@@ -336,6 +341,10 @@ spec:
               phase:
                 description: Phase is Verifying, Stopping, Seeding, Starting, Succeeded
                   or Failed.
+                type: string
+              phaseStartTime:
+                description: PhaseStartTime is when the current phase started.
+                format: date-time
                 type: string
               previous:
                 description: |-
@@ -363,8 +372,8 @@ spec:
                 format: int64
                 type: integer
               sourceID:
-                description: SourceID is the identity of the cluster that the backup
-                  was taken from.
+                description: SourceID is the identity that the backup carries, unless
+                  it is another cluster's.
                 type: string
               startTime:
                 description: StartTime is when the restore started.
