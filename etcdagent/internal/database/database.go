@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"runtime/debug"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -53,22 +54,28 @@ func open(path string, readOnly bool) (*bolt.DB, error) {
 }
 
 // transact runs one transaction on the file. Changes are not synced.
-func transact(path string, writable bool, run func(*bolt.Tx) error) error {
+func transact(path string, writable bool, run func(*bolt.Tx) error) (err error) {
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
+	defer func() { // bbolt panics or faults on a damaged file.
+		if cause := recover(); cause != nil {
+			err = fmt.Errorf("the etcd database is damaged: %v", cause)
+		}
+	}()
 	db, err := open(path, !writable)
 	if err != nil {
 		return err
 	}
+	defer func() { err = errors.Join(err, db.Close()) }()
 	begin := db.View
 	if writable {
 		begin = db.Update
 	}
-	err = begin(func(tx *bolt.Tx) error {
+	return begin(func(tx *bolt.Tx) error {
 		if tx.Bucket(keyBucket) == nil || tx.Bucket(metaBucket) == nil {
 			return errors.New("the file is not an etcd database")
 		}
 		return run(tx)
 	})
-	return errors.Join(err, db.Close())
 }
 
 // Revision returns the revision at which etcd would start from the file.

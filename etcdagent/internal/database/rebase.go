@@ -2,8 +2,9 @@ package database
 
 import (
 	"bytes"
-	"encoding/binary"
+	"encoding/json"
 	"errors"
+	"strconv"
 
 	bolt "go.etcd.io/bbolt"
 )
@@ -57,15 +58,15 @@ func CopyVersions(path, original string) error {
 	})
 }
 
-// ConsistentIndex returns the index of the last raft entry that was applied to the database.
-func ConsistentIndex(path string) (index uint64, err error) {
-	err = transact(path, false, func(tx *bolt.Tx) error {
-		if value := tx.Bucket(metaBucket).Get(raftKeys[0]); len(value) == 8 {
-			index = binary.BigEndian.Uint64(value)
-		}
-		return nil
+// IsLearner reports whether the database lists a member as a learner.
+func IsLearner(path string, id uint64) (bool, error) {
+	var member struct {
+		IsLearner bool `json:"isLearner"`
+	}
+	err := transact(path, false, func(tx *bolt.Tx) error {
+		return json.Unmarshal(tx.Bucket(membersBucket).Get(strconv.AppendUint(nil, id, 16)), &member)
 	})
-	return index, err
+	return member.IsLearner, err
 }
 
 func transfer(source, target string, run func(from, to *bolt.Tx) error) error {

@@ -1,0 +1,113 @@
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"runtime/debug"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/metapilot/metapilot/etcdagent/backup"
+	"github.com/metapilot/metapilot/etcdagent/prepare"
+	"github.com/metapilot/metapilot/etcdagent/seed"
+	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/internal/version"
+)
+
+const (
+	terminationLog = "/dev/termination-log"
+	// maxMessageBytes keeps a result below the kubelet's limit of 4096 bytes.
+	maxMessageBytes = 1500
+	// backupMemoryLimit makes the garbage collector work harder before the agent passes 128 MiB.
+	backupMemoryLimit = 80 << 20
+)
+
+func rootCommand() *cobra.Command {
+	root := &cobra.Command{
+		Use: "etcd-agent", Short: "Back up and restore etcd", SilenceUsage: true, SilenceErrors: true,
+		Version: version.String(),
+	}
+	root.AddCommand(backupCommand(), prepareCommand(), seedCommand())
+	return root
+}
+
+func logger(cmd *cobra.Command) *slog.Logger {
+	return slog.New(slog.NewJSONHandler(cmd.ErrOrStderr(), nil))
+}
+
+func backupCommand() *cobra.Command {
+	var o agentapi.BackupOptions
+	cmd := &cobra.Command{
+		Use: "backup", Short: "Store full snapshots and continuous deltas", Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if os.Getenv("GOMEMLIMIT") == "" {
+				debug.SetMemoryLimit(backupMemoryLimit)
+			}
+			agent, err := backup.New(o, logger(cmd))
+			if err == nil {
+				err = agent.Run(cmd.Context())
+			}
+			if err != nil {
+				return report(cmd, "", agentapi.Result{}, err)
+			}
+			return nil
+		},
+	}
+	o.Register(cmd.Flags())
+	return cmd
+}
+
+func prepareCommand() *cobra.Command {
+	var o agentapi.PrepareOptions
+	cmd := &cobra.Command{
+		Use: "prepare", Short: "Restore a backup into scratch space, and serve the result", Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			result, err := prepare.Run(cmd.Context(), o, logger(cmd))
+			return report(cmd, o.ResultFile, result, err)
+		},
+	}
+	o.Register(cmd.Flags())
+	return cmd
+}
+
+func seedCommand() *cobra.Command {
+	var o agentapi.SeedOptions
+	cmd := &cobra.Command{
+		Use: "seed", Short: "Replace a stopped member's data with a new one-member cluster", Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			result, err := seed.Run(cmd.Context(), o, logger(cmd))
+			return report(cmd, o.ResultFile, result, err)
+		},
+	}
+	o.Register(cmd.Flags())
+	return cmd
+}
+
+// report prints the result and makes it the termination message. A run that a signal has interrupted has no result,
+// so that it is retried instead of being taken for a refusal.
+func report(cmd *cobra.Command, path string, result agentapi.Result, cause error) error {
+	if cause != nil && cmd.Context().Err() != nil {
+		return errors.New("interrupted")
+	}
+	result.Done, result.Progress = true, ""
+	if refusal := agentapi.AsRefusal(cause); refusal != nil {
+		message := strings.ToValidUTF8(refusal.Message[:min(len(refusal.Message), maxMessageBytes)], "")
+		result.Refusal = &agentapi.Refusal{Reason: refusal.Reason, Message: message}
+	}
+	data, err := json.Marshal(result)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintln(cmd.OutOrStdout(), string(data))
+	if _, err := os.Stat(terminationLog); path == "" && err == nil {
+		path = terminationLog
+	}
+	if path == "" {
+		return cause
+	}
+	return errors.Join(cause, os.WriteFile(path, data, 0o600))
+}

@@ -1,0 +1,152 @@
+package backup
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/metapilot/metapilot/etcdagent/internal/source"
+	"github.com/metapilot/metapilot/etcdagent/internal/store"
+	"github.com/metapilot/metapilot/internal/agentapi"
+)
+
+// history is how etcd's history relates to the backup's.
+type history int
+
+const (
+	// historyMatches: etcd has the backup's last revision, with the same content.
+	historyMatches history = iota
+	// historyContinues: etcd has everything after that revision, but its content cannot be compared.
+	historyContinues
+	// historyUnknown: the backup cannot be continued, and needs a new snapshot.
+	historyUnknown
+	historyDiffers
+)
+
+const overlapTimeout = time.Minute
+
+// admit refuses a cluster that contradicts the backup, and otherwise claims the store. It reports whether the
+// timeline can be continued.
+func (s *session) admit(ctx context.Context, catalog *store.Catalog, mark source.Mark) (bool, error) {
+	if problem := s.checkIdentity(catalog, mark); problem != "" {
+		return false, mismatch(problem)
+	}
+	if s.head.Timeline == "" || s.head.ClusterID != mark.ClusterID {
+		return false, s.claim(ctx)
+	}
+	found, err := s.compareHistory(ctx, catalog, mark)
+	if err != nil {
+		return false, err
+	}
+	// A member that starts empty has the same cluster ID. The head remembers that, because the evidence is gone once
+	// the new history is longer than the backup's and has been compacted.
+	diverged := found == historyDiffers || s.head.Diverged && found != historyMatches
+	if !diverged || !s.head.Diverged {
+		s.head.Diverged = diverged
+		if err := s.claim(ctx); err != nil {
+			return false, err
+		}
+	}
+	if diverged {
+		return false, mismatch(fmt.Sprintf("etcd is at revision %d, and its history is not the one that was backed up "+
+			"to revision %d", mark.Revision, s.head.Revision))
+	}
+	return found != historyUnknown, nil
+}
+
+func mismatch(problem string) error {
+	return agentapi.Refuse(agentapi.ReasonClusterMismatch,
+		"%s; restore the cluster, or choose another prefix to back up its present data", problem)
+}
+
+func (s *session) checkIdentity(catalog *store.Catalog, mark source.Mark) string {
+	want := s.options.ClusterID
+	switch {
+	case want != "" && mark.ClusterID != want:
+		return fmt.Sprintf("etcd has the cluster ID %s instead of %s", mark.ClusterID, want)
+	case mark.Revision < s.options.MinRevision:
+		return fmt.Sprintf("etcd is at revision %d, but had reached %d", mark.Revision, s.options.MinRevision)
+	case s.head.Timeline == "" || mark.ClusterID == s.head.ClusterID:
+		return ""
+	case want == "" && mark.Revision <= s.head.Revision:
+		return fmt.Sprintf("etcd has the cluster ID %s and revision %d, but the backup has %s and %d",
+			mark.ClusterID, mark.Revision, s.head.ClusterID, s.head.Revision)
+	}
+	for _, snapshot := range catalog.Snapshots {
+		if snapshot.ClusterID == mark.ClusterID && snapshot.ID < s.head.Snapshot {
+			return fmt.Sprintf("etcd has the cluster ID %s, which %s has replaced", mark.ClusterID, s.head.ClusterID)
+		}
+	}
+	return ""
+}
+
+func (s *session) compareHistory(ctx context.Context, catalog *store.Catalog, mark source.Mark) (history, error) {
+	if mark.Revision < catalog.End(s.head.Timeline).Revision {
+		return historyDiffers, nil
+	}
+	latest, found := catalog.Find(s.head.Snapshot)
+	compacted, err := s.member.Compacted(ctx, s.head.Revision)
+	if err != nil || compacted || !found || latest.KeyID != s.store.Keys.ID() {
+		return historyUnknown, err
+	}
+	if s.head.Digest != "" {
+		return s.compareDigest(ctx)
+	}
+	return s.compareHash(ctx)
+}
+
+// compareDigest reads the backup's last revision from etcd again.
+func (s *session) compareDigest(ctx context.Context) (history, error) {
+	watchCtx, cancel := context.WithTimeout(ctx, overlapTimeout)
+	defer cancel()
+	digest, errComplete := s.store.Keys.NewDigest(), errors.New("complete")
+	// A compaction at exactly this revision removes some of its events, or all of them.
+	if compacted, err := s.member.Compacted(ctx, s.head.Revision-1); err != nil || compacted {
+		return historyContinues, err
+	}
+	err := s.member.Watch(watchCtx, s.head.Revision, func(batch source.Batch) error {
+		for _, event := range batch.Events {
+			if event.Kv.ModRevision > s.head.Revision {
+				return errComplete
+			}
+			record, err := eventRecord(event)
+			if err = errors.Join(err, record.Encode(digest)); err != nil {
+				return err
+			}
+		}
+		if batch.Partial {
+			return nil
+		}
+		return errComplete
+	})
+	if errors.Is(err, errComplete) && hex.EncodeToString(digest.Sum(nil)) == s.head.Digest {
+		return historyMatches, nil
+	}
+	if compacted, _ := s.member.Compacted(ctx, s.head.Revision-1); compacted {
+		return historyUnknown, errRestart
+	}
+	if !errors.Is(err, errComplete) {
+		return historyUnknown, err
+	}
+	return historyDiffers, nil
+}
+
+// compareHash is for a backup that ends with a snapshot.
+func (s *session) compareHash(ctx context.Context) (history, error) {
+	recorded := s.head.Checkpoint
+	if recorded.Revision != s.head.Revision {
+		return historyContinues, nil
+	}
+	live, err := s.member.Hash(ctx, recorded.Revision)
+	switch {
+	case errors.Is(err, source.ErrCompacted):
+		return historyContinues, nil
+	case err != nil || live.CompactRevision != recorded.CompactRevision:
+		return historyContinues, err
+	case live != recorded:
+		return historyDiffers, nil
+	}
+	return historyMatches, nil
+}

@@ -1,0 +1,236 @@
+// Package backup continuously backs up an etcd cluster.
+//
+// The agent works in sessions. A session reads the store, connects to one member, checks that both agree, and then
+// writes until anything fails. All progress is in the store, so a failure and a restart are handled alike.
+package backup
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"log/slog"
+	"net/http"
+	"os"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/robfig/cron/v3"
+
+	"github.com/metapilot/metapilot/etcdagent/internal/blob"
+	"github.com/metapilot/metapilot/etcdagent/internal/format"
+	"github.com/metapilot/metapilot/etcdagent/internal/server"
+	"github.com/metapilot/metapilot/internal/agentapi"
+)
+
+const (
+	minRetryDelay = 100 * time.Millisecond
+	maxRetryDelay = 2 * time.Second
+	// maxSnapshotDelay limits the backoff of failed snapshots, which are costly for etcd.
+	maxSnapshotDelay = 2 * time.Minute
+	maxRequestLength = 1024
+)
+
+// Options configure an Agent.
+type Options = agentapi.BackupOptions
+
+// Status is the state of an Agent.
+type Status = agentapi.BackupStatus
+
+// Agent backs up one cluster to one store.
+type Agent struct {
+	options  Options
+	schedule cron.Schedule
+	log      *slog.Logger
+	metrics  *metrics
+	writerID string
+
+	// These belong to the current session.
+	nextEndpoint  int
+	rival         rival
+	snapshotDelay time.Duration
+	snapshotAfter time.Time
+	hashedAt      time.Time
+
+	mu              sync.Mutex
+	status          Status
+	snapshotRefusal *agentapi.Refusal
+	request         string
+}
+
+// New validates the options.
+func New(o Options, log *slog.Logger) (*Agent, error) {
+	if problem := checkOptions(o); problem != "" {
+		return nil, agentapi.Refuse(agentapi.ReasonInvalidConfig, "%s", problem)
+	}
+	if o.ClusterID != "" {
+		id, err := strconv.ParseUint(o.ClusterID, 16, 64)
+		if err != nil {
+			return nil, agentapi.Refuse(agentapi.ReasonInvalidConfig, "--cluster-id %q is not hexadecimal", o.ClusterID)
+		}
+		o.ClusterID = strconv.FormatUint(id, 16)
+	}
+	schedule, err := parseSchedule(o.Schedule)
+	if err != nil {
+		return nil, err
+	}
+	a := &Agent{options: o, schedule: schedule, log: log, writerID: rand.Text(), hashedAt: time.Now()}
+	a.metrics = newMetrics(o.Cluster, a.Status)
+	return a, nil
+}
+
+func checkOptions(o Options) string {
+	switch {
+	case o.Owner == "":
+		return "--owner is required"
+	case len(o.Endpoints) == 0:
+		return "--endpoints is required"
+	case o.DeltaInterval < 0 || o.HashInterval < 0 || o.MaxAge < 0 || o.Chains < 0:
+		return "--delta-interval, --hash-interval, --max-age and --chains must not be negative"
+	}
+	return ""
+}
+
+// parseSchedule returns nil for an empty schedule: snapshots are then taken only when needed or requested.
+func parseSchedule(text string) (cron.Schedule, error) {
+	if text = strings.TrimSpace(text); text == "" {
+		return nil, nil
+	}
+	schedule, err := cron.ParseStandard("CRON_TZ=UTC " + text)
+	if err != nil {
+		return nil, agentapi.Refuse(agentapi.ReasonInvalidConfig, "invalid schedule %q: %v", text, err)
+	}
+	if schedule.Next(time.Now()).IsZero() {
+		return nil, agentapi.Refuse(agentapi.ReasonInvalidConfig, "the schedule %q never occurs", text)
+	}
+	return schedule, nil
+}
+
+// Run serves and backs up until the context ends. Failures to back up are retried, and reported in the status.
+func (a *Agent) Run(ctx context.Context) error {
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET "+agentapi.StatusPath, func(w http.ResponseWriter, _ *http.Request) {
+		server.WriteJSON(w, a.Status())
+	})
+	mux.HandleFunc("POST "+agentapi.SnapshotPath, func(w http.ResponseWriter, r *http.Request) {
+		request := r.URL.Query().Get("request")
+		if request == "" || len(request) > maxRequestLength {
+			http.Error(w, "the parameter request must have 1 to 1024 characters", http.StatusBadRequest)
+			return
+		}
+		a.RequestSnapshot(request)
+		w.WriteHeader(http.StatusAccepted)
+	})
+	return server.Run(ctx, a.options.Server, mux, a.metrics.registry, a.runSessions)
+}
+
+func (a *Agent) runSessions(ctx context.Context) error {
+	delay := minRetryDelay
+	for {
+		start := time.Now()
+		err := a.runSession(ctx)
+		if ctx.Err() != nil {
+			return nil
+		}
+		a.reportFailure(blob.NameNoSpace(err))
+		if delay = min(2*delay, maxRetryDelay); time.Since(start) > 2*maxRetryDelay {
+			delay = minRetryDelay
+		}
+		if sleep(ctx, delay) != nil {
+			return nil
+		}
+	}
+}
+
+// Status returns what is durably stored.
+func (a *Agent) Status() Status {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	status := a.status
+	if status.Refusal == nil {
+		status.Refusal = a.snapshotRefusal
+	}
+	return status
+}
+
+// RequestSnapshot takes a snapshot, unless the request is the one that was handled last.
+func (a *Agent) RequestSnapshot(request string) {
+	a.locked(func() { a.request = request })
+}
+
+func (a *Agent) pendingRequest() (request string) {
+	a.locked(func() { request = a.request })
+	return request
+}
+
+func (a *Agent) locked(run func()) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	run()
+}
+
+func (a *Agent) reportFailure(err error) {
+	refusal := agentapi.AsRefusal(err)
+	if refusal == nil || errors.Is(err, errRestart) {
+		return
+	}
+	a.metrics.failures.WithLabelValues(refusal.Reason).Inc()
+	a.locked(func() {
+		if last := a.status.Refusal; last == nil || last.Reason != refusal.Reason {
+			a.log.Error("backup interrupted; retrying", "reason", refusal.Reason, "error", refusal.Message)
+		}
+		a.status.Refusal = refusal
+	})
+}
+
+// reportHead publishes a head that is in the store.
+func (a *Agent) reportHead(head format.Head, latest format.Manifest) {
+	a.locked(func() {
+		a.status.ClusterID, a.status.HandledRequest = latest.ClusterID, head.Request
+		a.status.IncludesCredentials = head.Credentials
+		a.status.Revision, a.status.BackedUpUntil = max(head.Revision, latest.Revision), later(head.Until, latest.Until)
+		a.status.LastSnapshot = &agentapi.Snapshot{Time: latest.Time, Revision: latest.Revision, SizeBytes: latest.SizeBytes}
+		if a.status.OldestRevision == 0 {
+			a.status.OldestRevision = latest.Revision
+		}
+	})
+}
+
+func (a *Agent) reportProgress() {
+	a.locked(func() {
+		if a.status.Refusal != nil {
+			a.log.Info("backup resumed")
+		}
+		a.status.Refusal = nil
+	})
+}
+
+// scratchFile returns a file without a name, so that a kill leaves nothing behind.
+func (a *Agent) scratchFile() (*os.File, error) {
+	file, err := os.CreateTemp(a.options.ScratchDir, "etcd-agent-")
+	if err != nil {
+		return nil, err
+	}
+	if err := os.Remove(file.Name()); err != nil {
+		file.Close()
+		return nil, err
+	}
+	return file, nil
+}
+
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(d):
+		return nil
+	}
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}

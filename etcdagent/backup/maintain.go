@@ -1,0 +1,120 @@
+package backup
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"time"
+
+	"github.com/metapilot/metapilot/etcdagent/internal/format"
+	"github.com/metapilot/metapilot/etcdagent/internal/source"
+)
+
+const (
+	maintenanceInterval = 250 * time.Millisecond
+	auditInterval       = 5 * time.Minute
+)
+
+// maintain does everything but the deltas, one task at a time.
+func (s *session) maintain(ctx context.Context) error {
+	auditedAt := time.Now()
+	for {
+		err := s.runDueTasks(ctx)
+		if err == nil && time.Since(auditedAt) > auditInterval {
+			auditedAt, err = time.Now(), s.auditAgain(ctx)
+		}
+		if err == nil && s.options.DeltaInterval == 0 {
+			s.reportProgress()
+		}
+		if err == nil {
+			err = sleep(ctx, maintenanceInterval)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+func (s *session) runDueTasks(ctx context.Context) error {
+	if keys, err := format.LoadKeys(s.options.Storage.KeyFile); err != nil {
+		return err
+	} else if keys.ID() != s.store.Keys.ID() {
+		s.log.Info("the encryption key has changed; a new snapshot follows")
+		return errRestart
+	}
+	if err := s.storeBundle(ctx); err != nil {
+		return err
+	}
+	if s.snapshotIsDue() {
+		var startTimeline func(format.Position)
+		if s.options.DeltaInterval == 0 { // Nothing connects one snapshot to the next.
+			startTimeline = func(format.Position) {}
+		}
+		return s.snapshotWithBackoff(ctx, startTimeline)
+	}
+	if every := s.options.HashInterval; every > 0 && s.options.DeltaInterval > 0 && time.Since(s.hashedAt) > every {
+		return s.recordHash(ctx)
+	}
+	return nil
+}
+
+func (s *session) snapshotIsDue() bool {
+	head, latest := s.state()
+	request, now := s.pendingRequest(), time.Now()
+	requested := request != "" && request != head.Request
+	scheduled := s.schedule != nil && !s.schedule.Next(latest.Time).After(now)
+	return (requested || scheduled) && now.After(s.snapshotAfter)
+}
+
+// storeBundle uploads the credentials bundle if it has changed. A bundle that disappears stays in the store.
+func (s *session) storeBundle(ctx context.Context) error {
+	if s.options.BundleFile == "" || len(s.store.Keys) == 0 {
+		return nil
+	}
+	bundle, err := os.ReadFile(s.options.BundleFile)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if len(bundle) == 0 || bytes.Equal(bundle, s.bundle) {
+		return nil
+	}
+	if err := s.store.PutBundle(ctx, s.origin.Owner, bundle); err != nil {
+		return err
+	}
+	s.bundle = bundle
+	return s.updateHead(ctx, func(head *format.Head) { head.Credentials = true })
+}
+
+// recordHash gets etcd's hash at the last stored revision. The head and the next delta carry it.
+func (s *session) recordHash(ctx context.Context) error {
+	s.hashedAt = time.Now()
+	head, _ := s.state()
+	if head.Checkpoint.Revision >= head.Revision {
+		return nil
+	}
+	checkpoint, err := s.member.Hash(ctx, head.Revision)
+	if errors.Is(err, source.ErrCompacted) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	s.liveHash.Store(&checkpoint)
+	return s.updateHead(ctx, func(head *format.Head) { head.Checkpoint = checkpoint })
+}
+
+// auditAgain notices objects that something else has removed, such as a lifecycle rule of the bucket.
+func (s *session) auditAgain(ctx context.Context) error {
+	catalog, err := s.store.Catalog(ctx)
+	if err != nil {
+		return err
+	}
+	s.bundle = nil // Store it again.
+	intact, err := s.audit(ctx, catalog)
+	if err == nil && !intact {
+		s.log.Warn("the latest chain is incomplete; a new snapshot follows")
+		return errRestart
+	}
+	return err
+}

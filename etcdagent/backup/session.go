@@ -1,0 +1,235 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/metapilot/metapilot/etcdagent/internal/format"
+	"github.com/metapilot/metapilot/etcdagent/internal/source"
+	"github.com/metapilot/metapilot/etcdagent/internal/store"
+	"github.com/metapilot/metapilot/internal/agentapi"
+)
+
+// takeoverDelay is how long another agent's head must be unchanged before a displaced agent writes again.
+const takeoverDelay = 30 * time.Second
+
+// errRestart ends a session without a failure.
+var errRestart = errors.New("restarting the session")
+
+// session writes one timeline from one member.
+type session struct {
+	*Agent
+	store  *store.Store
+	member *source.Member
+	origin format.Origin
+	// lastID is the highest snapshot ID in use, and bundle is the credentials bundle as it was stored.
+	lastID string
+	bundle []byte
+	// liveHash is the last hash between snapshots, for the next delta.
+	liveHash atomic.Pointer[format.Checkpoint]
+
+	// headMu serializes writes of the head, and guards the fields below.
+	headMu sync.Mutex
+	head   format.Head
+	latest format.Manifest
+	// streamed is the end of the stored deltas. The head follows it once the timeline's snapshot is committed.
+	streamed format.Position
+}
+
+// rival is what an agent has seen of another that writes to its store. A new agent takes over at once, because its
+// predecessor has normally ended. An agent that is displaced waits for the other to stop.
+type rival struct {
+	claimed bool
+	written time.Time
+	seenAt  time.Time
+}
+
+func (a *Agent) runSession(ctx context.Context) error {
+	s := &session{Agent: a}
+	catalog, intact, err := s.openStore(ctx)
+	if err != nil {
+		return err
+	}
+	mark, err := s.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer s.member.Close()
+	resume, err := s.admit(ctx, catalog, mark)
+	if err != nil {
+		return err
+	}
+	group, ctx := errgroup.WithContext(ctx)
+	startStream := func(from format.Position) {
+		if a.options.DeltaInterval > 0 {
+			group.Go(func() error { return s.stream(ctx, from) })
+		}
+	}
+	group.Go(func() error {
+		if resume && intact {
+			startStream(s.head.Position)
+		} else if err := s.snapshotWithBackoff(ctx, startStream); err != nil {
+			return err
+		}
+		return s.maintain(ctx)
+	})
+	if err := group.Wait(); !errors.Is(err, source.ErrCompacted) {
+		return err
+	}
+	a.log.Warn("etcd has compacted changes that are not backed up; a new snapshot follows")
+	return errRestart
+}
+
+// openStore reads the head, and reports whether the latest chain is complete.
+func (s *session) openStore(ctx context.Context) (catalog *store.Catalog, intact bool, err error) {
+	if s.store, err = store.Open(s.options.Storage); err != nil {
+		return nil, false, err
+	}
+	if catalog, err = s.store.Catalog(ctx); err != nil {
+		return nil, false, err
+	}
+	s.head, s.lastID = catalog.Head, catalog.LastID
+	readable := catalog.Readable()
+	if catalog.HeadDamage != nil && len(readable) > 0 { // The manifests still say what etcd must not contradict.
+		newest := readable[len(readable)-1]
+		s.head = format.Head{Origin: newest.Origin, Position: newest.Position, Snapshot: newest.ID, Checkpoint: newest.Checkpoint}
+	}
+	if err := s.checkOwner(readable); err != nil {
+		return nil, false, err
+	}
+	if intact, err = s.audit(ctx, catalog); err != nil {
+		return nil, false, err
+	}
+	if intact {
+		latest, _ := catalog.Find(s.head.Snapshot)
+		s.latest = latest.Manifest
+		s.reportHead(s.head, s.latest)
+	} else {
+		s.locked(func() { s.status = Status{Refusal: s.status.Refusal} })
+	}
+	return catalog, intact, s.checkRival()
+}
+
+func (s *session) checkOwner(snapshots []store.Snapshot) error {
+	owners := []string{s.head.Owner}
+	for _, snapshot := range snapshots {
+		owners = append(owners, snapshot.Owner)
+	}
+	for _, owner := range owners {
+		if owner != "" && owner != s.options.Owner {
+			return agentapi.Refuse(agentapi.ReasonForeign,
+				"%s holds the backup of %q, not of %q; choose another prefix", s.store, owner, s.options.Owner)
+		}
+	}
+	return nil
+}
+
+func (s *session) checkRival() error {
+	if !s.rival.claimed || s.head.Writer == "" || s.head.Writer == s.writerID {
+		return nil
+	}
+	if !s.head.Written.Equal(s.rival.written) {
+		s.rival.written, s.rival.seenAt = s.head.Written, time.Now()
+	}
+	if time.Since(s.rival.seenAt) < takeoverDelay {
+		return s.conflict()
+	}
+	return nil
+}
+
+func (s *session) conflict() error {
+	return agentapi.Refuse(agentapi.ReasonConflict, "another agent writes to %s; give each backup its own prefix", s.store)
+}
+
+// audit reports whether the objects that the head needs are all there.
+func (s *session) audit(ctx context.Context, catalog *store.Catalog) (bool, error) {
+	if readable := catalog.Readable(); len(readable) > 0 {
+		s.locked(func() { s.status.OldestRevision = readable[0].Revision })
+	}
+	latest, found := catalog.Find(catalog.Head.Snapshot)
+	if !found || latest.StoredBytes != latest.SizeBytes {
+		return false, nil
+	}
+	deltas, err := s.store.Deltas(ctx, latest.Timeline, latest.Revision)
+	_, reached := store.Contiguous(deltas, latest.Revision)
+	return reached >= catalog.Head.Revision, err
+}
+
+// connect tries each member once. It starts after the one used last, which may be why the last session ended.
+func (s *session) connect(ctx context.Context) (mark source.Mark, err error) {
+	endpoints := s.options.Endpoints
+	for range endpoints {
+		endpoint := endpoints[s.nextEndpoint%len(endpoints)]
+		s.nextEndpoint++
+		if s.member, err = source.Connect(ctx, endpoint, s.options.EtcdCredentialsDir); err != nil {
+			continue
+		}
+		if mark, err = s.member.Mark(ctx); err == nil {
+			s.origin = format.Origin{Owner: s.options.Owner, Cluster: s.options.Cluster, ClusterID: mark.ClusterID}
+			return mark, nil
+		}
+		s.member.Close()
+	}
+	return mark, err
+}
+
+// claim makes this agent the writer.
+func (s *session) claim(ctx context.Context) error {
+	head := s.head
+	head.Owner, head.Cluster = s.origin.Owner, s.origin.Cluster
+	head.Credentials = head.Credentials && len(s.store.Keys) > 0
+	if err := s.putHead(ctx, head); err != nil {
+		return err
+	}
+	s.rival.claimed = true
+	return nil
+}
+
+func (s *session) putHead(ctx context.Context, head format.Head) error {
+	head.Writer, head.Written = s.writerID, time.Now().UTC()
+	if err := s.store.PutDocument(ctx, store.HeadName, head); err != nil {
+		return err
+	}
+	s.head = head
+	return nil
+}
+
+// updateHead applies a change and writes the head, unless another agent has taken over. The change runs under headMu.
+func (s *session) updateHead(ctx context.Context, change func(*format.Head)) error {
+	s.headMu.Lock()
+	defer s.headMu.Unlock()
+	var stored format.Head
+	if err := s.store.GetDocument(ctx, store.HeadName, &stored); err != nil && store.IsDamage(err) {
+		s.log.Warn("the head was removed or damaged; a new snapshot follows", "error", err)
+		return errRestart
+	} else if err != nil {
+		return err
+	}
+	if stored.Writer != s.writerID {
+		return s.conflict()
+	}
+	head := s.head
+	change(&head)
+	if s.streamed.Timeline != "" && s.streamed.Timeline == head.Timeline {
+		head.Position = s.streamed
+	}
+	if err := s.putHead(ctx, head); err != nil {
+		return err
+	}
+	if s.latest.ID != "" {
+		s.reportHead(head, s.latest)
+	}
+	return nil
+}
+
+// state returns the head and the manifest that it names.
+func (s *session) state() (format.Head, format.Manifest) {
+	s.headMu.Lock()
+	defer s.headMu.Unlock()
+	return s.head, s.latest
+}

@@ -1,0 +1,134 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"time"
+
+	"github.com/metapilot/metapilot/etcdagent/internal/blob"
+	"github.com/metapilot/metapilot/etcdagent/internal/database"
+	"github.com/metapilot/metapilot/etcdagent/internal/format"
+	"github.com/metapilot/metapilot/etcdagent/internal/source"
+	"github.com/metapilot/metapilot/etcdagent/internal/store"
+	"github.com/metapilot/metapilot/internal/agentapi"
+)
+
+// snapshotWithBackoff takes a snapshot. If startTimeline is not nil, the snapshot starts a new timeline, and the
+// function is called before the upload, so that a slow upload cannot lose deltas to a compaction.
+func (s *session) snapshotWithBackoff(ctx context.Context, startTimeline func(format.Position)) error {
+	if err := sleep(ctx, time.Until(s.snapshotAfter)); err != nil {
+		return err
+	}
+	err := blob.NameNoSpace(s.snapshot(ctx, startTimeline))
+	if err != nil {
+		s.snapshotDelay = min(max(2*s.snapshotDelay, time.Second), maxSnapshotDelay)
+		s.snapshotAfter = time.Now().Add(s.snapshotDelay)
+		if ctx.Err() == nil && !errors.Is(err, errRestart) {
+			s.locked(func() { s.snapshotRefusal = agentapi.AsRefusal(err) })
+		}
+		return err
+	}
+	s.snapshotDelay, s.hashedAt = 0, time.Now()
+	s.locked(func() { s.snapshotRefusal = nil })
+	s.reportProgress()
+	return s.prune(ctx)
+}
+
+func (s *session) snapshot(ctx context.Context, startTimeline func(format.Position)) error {
+	request := s.pendingRequest()
+	file, err := s.scratchFile()
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	manifest, err := s.receiveSnapshot(ctx, file)
+	if err != nil {
+		return err
+	}
+	head, _ := s.state()
+	if manifest.Timeline = head.Timeline; startTimeline != nil {
+		manifest.Timeline, manifest.Previous = manifest.ID, head.Position
+		startTimeline(manifest.Position)
+	}
+	if err := s.upload(ctx, file, &manifest); err != nil {
+		return err
+	}
+	s.log.Info("stored a snapshot", "id", manifest.ID, "revision", manifest.Revision, "bytes", manifest.SizeBytes)
+	return s.updateHead(ctx, func(head *format.Head) {
+		if head.Timeline != manifest.Timeline {
+			head.Origin, head.Position, head.Diverged = manifest.Origin, manifest.Position, false
+		}
+		if request != "" {
+			head.Request = request
+		}
+		head.Snapshot, head.Checkpoint, s.latest = manifest.ID, manifest.Checkpoint, manifest
+	})
+}
+
+// receiveSnapshot writes to a file first. That reveals the exact revision, and keeps etcd's read transaction short.
+func (s *session) receiveSnapshot(ctx context.Context, file *os.File) (format.Manifest, error) {
+	mark, err := s.member.Mark(ctx)
+	if err != nil {
+		return format.Manifest{}, err
+	}
+	head, _ := s.state()
+	if mark.ClusterID != s.origin.ClusterID || mark.ClusterID == head.ClusterID && mark.Revision < head.Revision {
+		return format.Manifest{}, errRestart // The next session names the mismatch.
+	}
+	received, err := s.member.Snapshot(ctx, file)
+	if err != nil {
+		return format.Manifest{}, err
+	}
+	revision, err := database.Revision(fmt.Sprint("/dev/fd/", file.Fd()))
+	if err != nil {
+		return format.Manifest{}, err
+	}
+	if revision < mark.Revision {
+		return format.Manifest{}, fmt.Errorf("etcd's snapshot has revision %d, but it had reached %d", revision, mark.Revision)
+	}
+	checkpoint, err := s.member.Hash(ctx, revision)
+	if err != nil && !errors.Is(err, source.ErrCompacted) {
+		return format.Manifest{}, err
+	}
+	s.lastID = store.NextID(s.lastID)
+	return format.Manifest{
+		ID: s.lastID, Origin: s.origin, Position: format.Position{Revision: revision, Until: mark.Time},
+		Time: received.Time, EtcdVersion: received.EtcdVersion, DatabaseBytes: received.Size,
+		KeyID: s.store.Keys.ID(), Checkpoint: checkpoint,
+	}, nil
+}
+
+// upload stores the data, reads it back, and commits it. Retention relies on that check.
+func (s *session) upload(ctx context.Context, file *os.File, manifest *format.Manifest) (err error) {
+	if err := s.storeBundle(ctx); err != nil {
+		return err
+	}
+	name := store.SnapshotName(manifest.ID)
+	manifest.SizeBytes, err = s.store.PutObject(ctx, name, manifest.Owner, io.NewSectionReader(file, 0, manifest.DatabaseBytes))
+	if err == nil {
+		err = s.store.ReadObject(ctx, name, manifest.Owner, nil)
+	}
+	if err == nil {
+		err = s.updateHead(ctx, func(*format.Head) {}) // Another agent may have taken over during the upload.
+	}
+	if err != nil {
+		_ = s.store.Delete(ctx, []string{name}) // If this fails too, retention removes it.
+		return err
+	}
+	s.metrics.uploaded.WithLabelValues("snapshot").Add(float64(manifest.SizeBytes))
+	return s.store.PutDocument(ctx, store.ManifestName(manifest.ID), manifest)
+}
+
+// prune applies retention. Its failure does not stop the backup: a bucket may forbid deletion on purpose.
+func (s *session) prune(ctx context.Context) error {
+	_, latest := s.state()
+	retention := store.Retention{Chains: s.options.Chains, MaxAge: s.options.MaxAge}
+	if err := s.store.Prune(ctx, retention, latest.ID, time.Now()); err != nil && ctx.Err() == nil {
+		s.metrics.failures.WithLabelValues("RetentionFailed").Inc()
+		s.log.Warn("cannot remove old chains; retrying after the next snapshot", "error", err)
+	}
+	return s.auditAgain(ctx)
+}

@@ -1,0 +1,269 @@
+package backup
+
+import (
+	"context"
+	"encoding/hex"
+	"hash"
+	"io"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/metapilot/metapilot/etcdagent/internal/format"
+	"github.com/metapilot/metapilot/etcdagent/internal/source"
+	"github.com/metapilot/metapilot/internal/agentapi"
+)
+
+const (
+	maxMarkInterval = time.Second
+	// maxSegmentBytes ends a delta early. If the previous one is still uploading, the watch waits.
+	maxSegmentBytes = 32 << 20
+	// stallTimeout ends a watch that delivers nothing although etcd is ahead of it.
+	stallTimeout    = 15 * time.Second
+	maxPendingMarks = 600
+	maxCachedLeases = 1 << 16
+)
+
+// cut is a position, and the delta that leads to it unless nothing has changed.
+type cut struct {
+	position format.Position
+	segment  *segment
+}
+
+// streamer turns the watch into deltas. It runs in one goroutine.
+type streamer struct {
+	*session
+	// position has the last revision received, and the last mark that it satisfies.
+	position format.Position
+	// partial is true while that revision may have more events.
+	partial bool
+	digest  hash.Hash
+	segment *segment
+	// marks are those that the watch has not reached yet.
+	marks    []source.Mark
+	leases   map[int64]int64
+	recorded format.Checkpoint
+
+	lastCut, lastEvent time.Time
+}
+
+func (s *session) stream(ctx context.Context, from format.Position) error {
+	group, ctx := errgroup.WithContext(ctx)
+	batches, marks, cuts := make(chan source.Batch), make(chan source.Mark), make(chan cut)
+	group.Go(func() error {
+		return s.member.Watch(ctx, from.Revision+1, func(batch source.Batch) error { return send(ctx, batches, batch) })
+	})
+	group.Go(func() error { return s.makeMarks(ctx, from.Revision, marks) })
+	group.Go(func() error { return s.uploadCuts(ctx, cuts) })
+	group.Go(func() error {
+		r := &streamer{session: s, position: from, digest: s.store.Keys.NewDigest(), leases: map[int64]int64{}}
+		r.lastEvent = time.Now()
+		return r.run(ctx, batches, marks, cuts)
+	})
+	return group.Wait()
+}
+
+func send[T any](ctx context.Context, to chan<- T, value T) error {
+	select {
+	case to <- value:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// makeMarks tolerates one failure in a row, which a leader election can cause.
+func (s *session) makeMarks(ctx context.Context, revision int64, marks chan<- source.Mark) error {
+	for failed := false; ; {
+		mark, err := s.member.Mark(ctx)
+		switch {
+		case err != nil && failed:
+			return err
+		case err != nil:
+		case mark.ClusterID != s.origin.ClusterID || mark.Revision < revision:
+			return errRestart // The next session names the mismatch.
+		default:
+			revision = mark.Revision
+			_ = send(ctx, marks, mark) // If the context has ended, sleep reports it.
+		}
+		failed = err != nil
+		if err := sleep(ctx, min(s.options.DeltaInterval, maxMarkInterval)); err != nil {
+			return err
+		}
+	}
+}
+
+func (r *streamer) run(ctx context.Context, batches <-chan source.Batch, marks <-chan source.Mark, cuts chan<- cut) error {
+	defer func() {
+		if r.segment != nil {
+			r.segment.file.Close()
+		}
+	}()
+	for {
+		var err error
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case batch := <-batches:
+			err = r.addBatch(ctx, batch)
+		case mark := <-marks:
+			err = r.addMark(mark)
+		}
+		if err == nil && !r.partial && r.cutIsDue(r.confirmMarks()) {
+			err = r.cut(ctx, cuts)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+func (r *streamer) addMark(mark source.Mark) error {
+	if len(r.marks) == 0 {
+		r.lastEvent = time.Now()
+	} else if time.Since(r.lastEvent) > stallTimeout {
+		return agentapi.Refuse(agentapi.ReasonEtcdUnreachable,
+			"etcd is at revision %d, but its watch has stopped at %d", mark.Revision, r.position.Revision)
+	}
+	if len(r.marks) < maxPendingMarks {
+		r.marks = append(r.marks, mark)
+	}
+	return nil
+}
+
+// confirmMarks advances the position's time to the last mark whose revision has been received.
+func (r *streamer) confirmMarks() (advanced bool) {
+	for len(r.marks) > 0 && r.marks[0].Revision <= r.position.Revision {
+		r.position.Until, r.marks, advanced = r.marks[0].Time, r.marks[1:], true
+	}
+	return advanced
+}
+
+// cutIsDue prefers the moment at which a mark is confirmed, because the delta's time is then the most recent.
+func (r *streamer) cutIsDue(confirmed bool) bool {
+	interval, elapsed := r.options.DeltaInterval, time.Since(r.lastCut)
+	if confirmed {
+		return elapsed >= interval-min(interval, maxMarkInterval)/2
+	}
+	return r.segment != nil && (r.segment.rawBytes >= maxSegmentBytes || elapsed >= interval+maxMarkInterval)
+}
+
+// cut hands the delta to the uploader, and waits until that has finished the previous one.
+func (r *streamer) cut(ctx context.Context, cuts chan<- cut) error {
+	if r.segment != nil {
+		r.segment.delta.Last, r.position.Digest = r.position.Revision, hex.EncodeToString(r.digest.Sum(nil))
+	}
+	if err := send(ctx, cuts, cut{r.position, r.segment}); err != nil {
+		return err
+	}
+	r.segment, r.lastCut, r.lastEvent = nil, time.Now(), time.Now()
+	return nil
+}
+
+func (r *streamer) addBatch(ctx context.Context, batch source.Batch) error {
+	seen := time.Now()
+	for _, event := range batch.Events {
+		if event.Kv.ModRevision != r.position.Revision {
+			if err := r.startRevision(event.Kv.ModRevision, seen); err != nil {
+				return err
+			}
+		}
+		if err := r.addEvent(ctx, event); err != nil {
+			return err
+		}
+	}
+	r.partial, r.lastEvent = batch.Partial, time.Now()
+	return nil
+}
+
+func (r *streamer) startRevision(revision int64, seen time.Time) (err error) {
+	if revision != r.position.Revision+1 { // Older etcd versions skip a deletion at the compacted revision.
+		return source.ErrCompacted
+	}
+	if r.segment == nil {
+		if r.segment, err = r.newSegment(r.position.Timeline, revision); err != nil {
+			return err
+		}
+		if err := r.addCheckpoint(); err != nil {
+			return err
+		}
+	}
+	r.position.Revision = revision
+	r.digest.Reset()
+	return r.segment.add(format.Revision{Number: revision, Seen: seen, After: r.position.Until}.Record())
+}
+
+func (r *streamer) addCheckpoint() error {
+	checkpoint := r.liveHash.Load()
+	if checkpoint == nil || *checkpoint == r.recorded {
+		return nil
+	}
+	r.recorded = *checkpoint
+	return r.segment.add(checkpoint.Record())
+}
+
+func (r *streamer) addEvent(ctx context.Context, event *mvccpb.Event) error {
+	if r.segment == nil {
+		return agentapi.Refuse(agentapi.ReasonFailed, "etcd has sent revision %d in separate responses", r.position.Revision)
+	}
+	if event.Kv.Lease != 0 {
+		if err := r.addLease(ctx, event.Kv.Lease); err != nil {
+			return err
+		}
+	}
+	record, err := eventRecord(event)
+	if err != nil {
+		return err
+	}
+	_ = record.Encode(r.digest) // A hash never fails.
+	return r.segment.add(record)
+}
+
+// addLease records a lease with each use, because a watch does not report grants and a restore may start anywhere.
+func (r *streamer) addLease(ctx context.Context, id int64) (err error) {
+	ttl, cached := r.leases[id]
+	if !cached {
+		if ttl, err = r.member.LeaseTTL(ctx, id); err != nil {
+			return err
+		}
+		if len(r.leases) >= maxCachedLeases {
+			clear(r.leases)
+		}
+		r.leases[id] = ttl
+	}
+	return r.segment.add(format.Lease{ID: id, TTL: ttl}.Record())
+}
+
+func (s *session) uploadCuts(ctx context.Context, cuts <-chan cut) error {
+	for {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case c := <-cuts:
+			if err := s.uploadCut(ctx, c); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+func (s *session) uploadCut(ctx context.Context, c cut) error {
+	if g := c.segment; g != nil {
+		defer g.file.Close()
+		if err := g.finish(); err != nil {
+			return err
+		}
+		if err := s.store.Put(ctx, g.delta.Name(), io.NewSectionReader(g.file, 0, g.delta.Size), g.delta.Size); err != nil {
+			return err
+		}
+		s.metrics.uploaded.WithLabelValues("delta").Add(float64(g.delta.Size))
+	}
+	if err := s.updateHead(ctx, func(*format.Head) { s.streamed = c.position }); err != nil {
+		return err
+	}
+	if head, _ := s.state(); head.Timeline == c.position.Timeline {
+		s.reportProgress()
+	}
+	return nil
+}

@@ -1,0 +1,120 @@
+// Package prepare restores a backup into scratch space, and serves the result to the seed and the operator.
+package prepare
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"os"
+	"path/filepath"
+	"sync"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/metapilot/metapilot/etcdagent/internal/server"
+	"github.com/metapilot/metapilot/etcdagent/restore"
+	"github.com/metapilot/metapilot/internal/agentapi"
+)
+
+// Options configure Run.
+type Options = agentapi.PrepareOptions
+
+type preparer struct {
+	options Options
+	log     *slog.Logger
+	path    string
+
+	mu     sync.Mutex
+	result restore.Result
+	bundle []byte
+}
+
+// Run restores, and then serves until the context ends. A drill, or a run without a listener, returns at once.
+func Run(ctx context.Context, o Options, log *slog.Logger) (restore.Result, error) {
+	if o.ScratchDir == "" {
+		dir, err := os.MkdirTemp("", "etcd-prepare-")
+		if err != nil {
+			return restore.Result{}, err
+		}
+		defer os.RemoveAll(dir)
+		o.ScratchDir = dir
+	}
+	// A fixed name, so that a restarted container reuses the space.
+	p := &preparer{options: o, log: log, path: filepath.Join(o.ScratchDir, "restored.db")}
+	defer os.Remove(p.path)
+	err := server.Run(ctx, o.Server, p.routes(), prometheus.NewRegistry(), func(ctx context.Context) error {
+		if err := p.prepare(ctx); err != nil || o.Drill || o.Server.Listen == "" {
+			return err
+		}
+		<-ctx.Done()
+		return nil
+	})
+	result, _ := p.state()
+	return result, err
+}
+
+func (p *preparer) prepare(ctx context.Context) error {
+	o := p.options
+	backup, err := restore.Open(o.Storage)
+	if err != nil {
+		return err
+	}
+	request := restore.Request{
+		Revision: o.Revision, Time: o.Time, Owner: o.Owner, Cluster: o.Cluster, AllowForeign: o.AllowForeign,
+		Progress: func(step string) {
+			p.log.Info(step)
+			p.setState(restore.Result{Progress: step}, nil)
+		},
+	}
+	bundle, result, err := backup.Bundle(ctx, request)
+	switch {
+	case err != nil:
+		return err
+	case o.CredentialsOnly && bundle == nil:
+		return agentapi.Refuse(agentapi.ReasonMissingBundle, "the backup has no credentials; they are stored only with encryption")
+	case !o.CredentialsOnly:
+		if result, err = backup.Restore(ctx, request, p.path); err != nil {
+			return err
+		}
+	}
+	result.Done, result.HasBundle = true, bundle != nil
+	p.log.Info("verified the backup", "revision", result.Revision, "hash", result.Hash)
+	p.setState(result, bundle)
+	return nil
+}
+
+func (p *preparer) setState(result restore.Result, bundle []byte) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.result, p.bundle = result, bundle
+}
+
+func (p *preparer) state() (restore.Result, []byte) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.result, p.bundle
+}
+
+func (p *preparer) routes() http.Handler {
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET "+agentapi.ResultPath, func(w http.ResponseWriter, _ *http.Request) {
+		result, _ := p.state()
+		server.WriteJSON(w, result)
+	})
+	mux.HandleFunc("GET "+agentapi.BundlePath, func(w http.ResponseWriter, _ *http.Request) {
+		_, bundle := p.state()
+		if bundle == nil {
+			http.Error(w, "there is no credentials bundle", http.StatusNotFound)
+			return
+		}
+		_, _ = w.Write(bundle) // It fails only if the client has gone.
+	})
+	mux.HandleFunc("GET "+agentapi.SnapshotPath, func(w http.ResponseWriter, r *http.Request) {
+		if result, _ := p.state(); result.SizeBytes == 0 {
+			http.Error(w, "there is no restored database", http.StatusNotFound)
+			return
+		}
+		http.ServeFile(w, r, p.path)
+	})
+	return mux
+}

@@ -1,0 +1,97 @@
+package seed
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"time"
+
+	"github.com/metapilot/metapilot/etcdagent/internal/database"
+	"github.com/metapilot/metapilot/etcdagent/internal/mounted"
+	"github.com/metapilot/metapilot/internal/agentapi"
+)
+
+const (
+	chunkBytes = 32 << 20
+	// chunkTimeout ends a download that has stalled.
+	chunkTimeout = 2 * time.Minute
+)
+
+// download copies the database from the prepare agent. TLS protects it on the way.
+func download(ctx context.Context, o Options, v volume, path string) (Result, error) {
+	client, err := newClient(o)
+	if err != nil {
+		return Result{}, err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	result, err := client.Result(ctx)
+	if err != nil {
+		return Result{}, unreachable(err)
+	}
+	body, err := client.Database(ctx)
+	if err != nil {
+		return Result{}, unreachable(err)
+	}
+	defer body.Close()
+	if err := v.makeSpace(result.SizeBytes); err != nil {
+		return Result{}, err
+	}
+	if err := save(body, path, result.SizeBytes, cancel); err != nil {
+		if _, local := errors.AsType[*fs.PathError](err); !local {
+			err = unreachable(err)
+		}
+		return Result{}, err
+	}
+	if revision, err := database.Revision(path); err != nil || revision != result.Revision {
+		return Result{}, unreachable(errors.Join(errors.New("the database is not the one that was announced"), err))
+	}
+	return result, nil
+}
+
+func newClient(o Options) (*agentapi.Client, error) {
+	ca, caErr := mounted.Text(o.TLSDir, agentapi.CAFile)
+	cert, certErr := mounted.Text(o.TLSDir, agentapi.CertFile)
+	key, keyErr := mounted.Text(o.TLSDir, agentapi.KeyFile)
+	client, err := agentapi.NewClient(o.PrepareURL, []byte(ca), []byte(cert), []byte(key))
+	if err = errors.Join(caErr, certErr, keyErr, err); err != nil || o.PrepareURL == "" {
+		return nil, agentapi.Refuse(agentapi.ReasonInvalidConfig,
+			"--from=prepare needs --prepare-url, and --tls-dir with ca.crt, tls.crt and tls.key: %v", err)
+	}
+	return client, nil
+}
+
+func unreachable(err error) error {
+	return agentapi.Refuse(agentapi.ReasonSourceUnreachable, "cannot download the database from the prepare agent: %v", err)
+}
+
+// save syncs in the background while it receives, so that the final sync has little left to do.
+func save(body io.Reader, path string, size int64, abort func()) error {
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	stalled := time.AfterFunc(chunkTimeout, abort)
+	defer stalled.Stop()
+	buffer, synced := make([]byte, 1<<20), make(chan error, 1)
+	synced <- nil
+	for ; size > 0; stalled.Reset(chunkTimeout) {
+		n := int(min(size, int64(len(buffer))))
+		if _, err := io.ReadFull(body, buffer[:n]); err != nil {
+			return err
+		}
+		if _, err := file.Write(buffer[:n]); err != nil {
+			return err
+		}
+		if size -= int64(n); size%chunkBytes < int64(n) && len(synced) > 0 {
+			if err := <-synced; err != nil {
+				return err
+			}
+			go func() { synced <- file.Sync() }()
+		}
+	}
+	return <-synced
+}

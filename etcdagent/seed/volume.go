@@ -1,0 +1,161 @@
+package seed
+
+import (
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"go.etcd.io/etcd/server/v3/storage/datadir"
+
+	"github.com/metapilot/metapilot/etcdagent/internal/blob"
+	"github.com/metapilot/metapilot/internal/agentapi"
+)
+
+const (
+	markerName = "restore.json"
+	// walBytes is the space for etcd's current and next WAL file, with a margin.
+	walBytes = 160 << 20
+)
+
+// volume has the directories of a seed. A directory is complete once it has the marker of this restore.
+type volume struct {
+	restoreID string
+	// data is in use, staging is the next, old is the previous, and discarded is being removed to make space.
+	data, staging, old, discarded string
+}
+
+type marker struct {
+	RestoreID string `json:"restoreID"`
+	Result    Result `json:"result"`
+}
+
+func newVolume(dataDir, restoreID string) volume {
+	dir := filepath.Clean(dataDir)
+	return volume{restoreID, dir, dir + ".staging", dir + ".old", dir + ".discarded"}
+}
+
+func (v volume) readMarker(dir string) (Result, bool) {
+	var m marker
+	data, err := os.ReadFile(filepath.Join(dir, markerName))
+	found := err == nil && json.Unmarshal(data, &m) == nil && m.RestoreID == v.restoreID
+	return m.Result, found
+}
+
+// writeMarker makes the staging directory durable, and then marks it as complete.
+func (v volume) writeMarker(result Result) error {
+	err := filepath.WalkDir(v.staging, func(path string, _ fs.DirEntry, err error) error {
+		return errors.Join(err, blob.Sync(path))
+	})
+	if err != nil {
+		return err
+	}
+	data, err := json.Marshal(marker{v.restoreID, result})
+	if err != nil {
+		return err
+	}
+	path := filepath.Join(v.staging, markerName)
+	return errors.Join(os.WriteFile(path, data, 0o600), blob.Sync(path), blob.Sync(v.staging))
+}
+
+// isLocked reports whether a running etcd holds the lock on a database.
+func isLocked(path string) bool {
+	file, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	return errors.Is(syscall.Flock(int(file.Fd()), syscall.LOCK_SH|syscall.LOCK_NB), syscall.EWOULDBLOCK)
+}
+
+func (v volume) swap() error {
+	if exists(v.data) {
+		if err := os.RemoveAll(v.old); err != nil {
+			return err
+		}
+		if err := os.Rename(v.data, v.old); err != nil {
+			return err
+		}
+	}
+	return os.Rename(v.staging, v.data)
+}
+
+// finish keeps the old data only if etcd is left with the space to defragment.
+func (v volume) finish(result Result) (Result, error) {
+	if err := errors.Join(blob.Sync(filepath.Dir(v.data)), os.RemoveAll(v.discarded)); err != nil {
+		return Result{}, err
+	}
+	if v.free() < size(datadir.ToBackendFileName(v.data))+2*walBytes {
+		if err := os.RemoveAll(v.old); err != nil {
+			return Result{}, err
+		}
+	}
+	result.KeptOldData = exists(v.old)
+	return result, nil
+}
+
+// makeSpace removes earlier data until a database of the given size fits, but only if that is enough.
+func (v volume) makeSpace(databaseBytes int64) error {
+	need := databaseBytes + walBytes
+	if err := v.removeOldIfShort(need); err != nil || v.free() >= need {
+		return err
+	}
+	if available := v.free() + size(v.data) + size(v.discarded); available < need {
+		return v.noSpace(need, available)
+	}
+	if exists(v.data) { // Renaming first means that etcd never starts on a part of it.
+		if err := errors.Join(os.RemoveAll(v.discarded), os.Rename(v.data, v.discarded)); err != nil {
+			return err
+		}
+	}
+	// The empty directory remains as evidence for changed.
+	return errors.Join(os.RemoveAll(datadir.ToMemberDir(v.discarded)), blob.Sync(filepath.Dir(v.data)))
+}
+
+func (v volume) removeOldIfShort(need int64) error {
+	if v.free() >= need {
+		return nil
+	}
+	return os.RemoveAll(v.old)
+}
+
+func (v volume) noSpace(need, available int64) error {
+	return agentapi.Refuse(agentapi.ReasonNoSpace, "the restore needs %d MiB on the volume of %s, which has %d MiB; "+
+		"expand the volume", need>>20, v.data, available>>20)
+}
+
+// changed reports whether the previous data has left its place.
+func (v volume) changed() bool {
+	_, swapped := v.readMarker(v.data)
+	_, staged := v.readMarker(v.staging)
+	return swapped || !exists(v.data) && (staged || exists(v.discarded))
+}
+
+// freeBytes is replaced in tests, which cannot mount a small volume.
+var freeBytes = func(dir string) int64 {
+	var stat syscall.Statfs_t
+	if syscall.Statfs(dir, &stat) != nil || stat.Blocks == 0 {
+		return 1 << 60 // Unknown must not be a reason to remove data.
+	}
+	return int64(stat.Bavail) * int64(stat.Bsize)
+}
+
+func (v volume) free() int64 { return freeBytes(filepath.Dir(v.data)) }
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+// size returns the size of a file or directory, as far as it is readable.
+func size(path string) (total int64) {
+	_ = filepath.Walk(path, func(_ string, info fs.FileInfo, err error) error {
+		if err == nil && !info.IsDir() {
+			total += info.Size()
+		}
+		return nil
+	})
+	return total
+}
