@@ -104,12 +104,10 @@ release: ## Package the CLI and the charts with checksums into dist/; [REGISTRY=
 assets: bin/metacluster ## Build etcd and the Kubernetes control plane for integration tests
 	bin/metacluster assets bin/assets
 
-KINDS := clusterscalers scalingpolicies tenantclusters # that are read from files, or rendered
-
 .PHONY: generate
 generate: bin/controller-gen bin/crd-ref-docs ## Regenerate CRDs, deep copies, the API and metrics references, module files and formatting
 	bin/controller-gen object crd paths=./api/... output:crd:dir=charts/metapilot-crds/templates
-	cp $(KINDS:%=charts/metapilot-crds/templates/metapilot.io_%.yaml) internal/manifest/kinds
+	cp charts/metapilot-crds/templates/*.yaml internal/manifest/kinds
 	bin/crd-ref-docs --log-level=error --source-path=api/v1alpha1 --config=hack/codegen/apidocs/config.yaml \
 		--templates-dir=hack/codegen/apidocs/templates --renderer=markdown --max-depth=20 --output-path=docs/reference/api.md
 	cd hack/codegen && go run ./metricsdoc ../..
@@ -147,6 +145,11 @@ bench-rescue: bin/metacluster ## Recovery from ten seeded storms, compared with 
 	bin/metacluster up --tenant-version v1.36.3 && bin/metacluster install
 	cd e2e && go run ./bench/rescue -out ../bench $(ARGS)
 
+.PHONY: bench-etcd
+bench-etcd: assets bin/weed ## Member replacement, backup RPO and cost, and restore time compared with etcdutl; needs micromamba
+	bin/metacluster up && bin/metacluster install
+	cd e2e && go run ./bench/etcd -out ../bench $(ARGS)
+
 .PHONY: bench-fleet
 bench-fleet: assets ## cluster-scaler footprint and latency with 100, 1,000 and 10,000 tenants (an hour); SIZES=100,1000 picks some
 	cd e2e && go run ./bench/fleet -out ../bench $(if $(SIZES),-sizes $(SIZES)) $(ARGS)
@@ -181,6 +184,12 @@ bin/golangci-lint: PACKAGE := github.com/golangci/golangci-lint/v2/cmd/golangci-
 bin/gotestsum bin/golangci-lint: hack/tools/go.mod
 	@echo "compiling $(@F) (up to 5 min the first time)"
 	cd hack/tools && go build -o ../../$@ $(PACKAGE)
+
+# The S3 server of the etcd suite and benchmark.
+bin/weed:
+	@command -v micromamba >/dev/null || { echo "install micromamba, or put SeaweedFS's weed binary at bin/weed"; exit 1; }
+	micromamba create -qy -p "$(CURDIR)/bin/seaweedfs" -c conda-forge seaweedfs=4.18
+	ln -sf seaweedfs/bin/weed $@
 
 bin/helm: e2e/components/helm/go.mod
 	cd e2e/components/helm && go build -o ../../../$@ helm.sh/helm/v4/cmd/helm
