@@ -1,0 +1,191 @@
+package etcdcluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/internal/etcdnames"
+	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
+)
+
+const (
+	requestTimeout = 10 * time.Second
+	// rewriteTimeout is for requests that rewrite the database.
+	rewriteTimeout = 10 * time.Minute
+	// notYetRetry follows a refusal that time resolves, and failureRetry any other error.
+	notYetRetry  = time.Second
+	failureRetry = 5 * time.Second
+	// learnerGraceSeconds is the time to shut down for a pod that does not serve.
+	learnerGraceSeconds = 1
+)
+
+// act executes the plan and returns the least time before the next reconcile. Errors are reported in an event and in
+// the next status. They cause no exponential back-off, which would delay a repair.
+func (s *session) act(ctx context.Context, p plan.Plan) time.Duration {
+	var wait time.Duration
+	for _, action := range p.Expansions {
+		if err := s.run(ctx, p, action); err != nil {
+			wait = failureRetry
+		}
+	}
+	for _, action := range p.Actions {
+		if err := s.run(ctx, p, action); isNotYet(err) {
+			return notYetRetry
+		} else if err != nil {
+			return failureRetry
+		}
+	}
+	return wait
+}
+
+// isNotYet recognizes expected refusals: etcd accepts a change only after its members have been connected for 5 seconds,
+// and promotes only a learner that has caught up.
+func isNotYet(err error) bool {
+	return apierrors.IsConflict(err) || slices.ContainsFunc(
+		[]error{rpctypes.ErrUnhealthy, rpctypes.ErrMemberLearnerNotReady, rpctypes.ErrMemberNotEnoughStarted},
+		func(expected error) bool { return errors.Is(err, expected) })
+}
+
+// run executes one action and records its outcome.
+func (s *session) run(ctx context.Context, p plan.Plan, action plan.Action) error {
+	err := s.execute(ctx, action)
+	s.state.record(action, err, s.Clock.Now())
+	operation := string(action.Operation)
+	switch {
+	case err == nil:
+		countOperation(s.cluster, action.Operation)
+		ctrl.LoggerFrom(ctx).Info("Changed the etcd cluster", "operation", operation, "subject", action.Name)
+		s.Recorder.Eventf(s.cluster, nil, corev1.EventTypeNormal, operation, operation, "%s", eventNote(p, action))
+	case !isNotYet(err):
+		ctrl.LoggerFrom(ctx).Error(err, "Failed to change the etcd cluster", "operation", operation, "subject", action.Name)
+		s.Recorder.Eventf(s.cluster, nil, corev1.EventTypeWarning, operation+"Failed", operation, "%s",
+			shorten(action.Name+": "+describeError(err)))
+	}
+	return err
+}
+
+// record keeps the outcome of an action for the next decisions.
+func (s *state) record(action plan.Action, err error, now time.Time) {
+	h := &s.history
+	switch action.Operation {
+	case plan.ExpandClaim:
+		if apierrors.IsForbidden(err) || apierrors.IsInvalid(err) {
+			h.ExpansionRefused, h.ExpansionError = now, err.Error()
+		}
+		return
+	case plan.Defragment:
+		h.Defragmented[action.MemberID] = now
+	case plan.Compact:
+		if h.Compacted, h.CompactedRevision = now, action.Number; err != nil {
+			h.CompactedRevision = 0
+		}
+	case plan.Disarm: // The next alarm is handled without delay.
+		h.Compacted, h.Defragmented = time.Time{}, map[uint64]time.Time{}
+	default:
+	}
+	if h.LastError = ""; err != nil {
+		h.LastError = fmt.Sprintf("%s %s: %s", action.Operation, action.Name, describeError(err))
+	}
+}
+
+func (s *session) execute(ctx context.Context, action plan.Action) error {
+	object := metav1.ObjectMeta{Namespace: s.target.Namespace, Name: action.Name}
+	same := client.Preconditions{UID: (*types.UID)(&action.UID)}
+	switch action.Operation {
+	case plan.GrantJoin:
+		return s.grantJoin(ctx, action)
+	case plan.RevokeJoin:
+		return client.IgnoreNotFound(s.Client.Delete(ctx, &corev1.ConfigMap{ObjectMeta: object}, same))
+	case plan.DeleteClaim:
+		return client.IgnoreNotFound(s.Client.Delete(ctx, &corev1.PersistentVolumeClaim{ObjectMeta: object}, same))
+	case plan.DeletePod:
+		grace := client.GracePeriodSeconds(learnerGraceSeconds)
+		if action.Force {
+			grace = 0
+		}
+		return client.IgnoreNotFound(s.Client.Delete(ctx, &corev1.Pod{ObjectMeta: object}, same, grace))
+	case plan.ExpandClaim:
+		patch := fmt.Appendf(nil, `{"metadata":{"uid":%q},"spec":{"resources":{"requests":{"storage":%q}}}}`,
+			action.UID, resource.NewQuantity(action.Number, resource.BinarySI))
+		return s.Client.Patch(ctx, &corev1.PersistentVolumeClaim{ObjectMeta: object}, client.RawPatch(types.MergePatchType, patch))
+	default:
+		return s.request(ctx, action)
+	}
+}
+
+// grantJoin creates the join ConfigMap, which goes away with the StatefulSet at the latest.
+func (s *session) grantJoin(ctx context.Context, action plan.Action) error {
+	owner := &appsv1.StatefulSet{}
+	if err := s.Direct.Get(ctx, s.key(s.target.Name), owner); err != nil {
+		return err
+	}
+	return s.Client.Create(ctx, &corev1.ConfigMap{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: s.target.Namespace, Name: s.target.JoinConfigMap(), Labels: owner.Labels,
+			Annotations:     map[string]string{learnerAnnotation: strconv.FormatUint(action.MemberID, 16)},
+			OwnerReferences: []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "StatefulSet", Name: owner.Name, UID: owner.UID}},
+		},
+		Data: map[string]string{etcdnames.InitialClusterKey: action.Value, etcdnames.InitialClusterStateKey: "existing"},
+	})
+}
+
+// request sends an action to etcd.
+func (s *session) request(ctx context.Context, action plan.Action) error {
+	timeout := requestTimeout
+	if action.Operation == plan.Defragment || action.Operation == plan.Compact {
+		timeout = rewriteTimeout
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	c, err := s.connect(ctx, action.Endpoint)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	return rpctypes.Error(send(ctx, c, action))
+}
+
+// send uses the gRPC stubs for the long requests, since the client's own methods would wait for an unreachable member
+// until the timeout.
+func send(ctx context.Context, c *clientv3.Client, action plan.Action) (err error) {
+	switch action.Operation {
+	case plan.AddLearner:
+		_, err = c.MemberAddAsLearner(ctx, []string{action.Value})
+	case plan.Promote:
+		_, err = c.MemberPromote(ctx, action.MemberID)
+	case plan.RemoveMember:
+		_, err = c.MemberRemove(ctx, action.MemberID)
+	case plan.MoveLeader:
+		_, err = c.MoveLeader(ctx, action.MemberID)
+	case plan.Disarm:
+		alarm := etcdserverpb.AlarmType(etcdserverpb.AlarmType_value[action.Value])
+		_, err = c.AlarmDisarm(ctx, &clientv3.AlarmMember{MemberID: action.MemberID, Alarm: alarm})
+	case plan.Defragment:
+		_, err = etcdserverpb.NewMaintenanceClient(c.ActiveConnection()).Defragment(ctx, &etcdserverpb.DefragmentRequest{})
+	case plan.Compact:
+		request := &etcdserverpb.CompactionRequest{Revision: action.Number, Physical: true}
+		_, err = etcdserverpb.NewKVClient(c.ActiveConnection()).Compact(ctx, request)
+		if errors.Is(rpctypes.Error(err), rpctypes.ErrCompacted) {
+			err = nil
+		}
+	default:
+		err = fmt.Errorf("unknown operation %s", action.Operation)
+	}
+	return err
+}

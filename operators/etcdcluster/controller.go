@@ -1,0 +1,121 @@
+// Package etcdcluster is the controller of EtcdClusters. It reports their state, changes their members, and keeps their
+// databases and volumes in order. Pods and certificates are the job of the tenant controller or of package workload.
+package etcdcluster
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/fluxcd/pkg/runtime/jitter"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/client-go/tools/events"
+	"k8s.io/utils/clock"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/etcdaccess"
+	"github.com/metapilot/metapilot/internal/etcdnames"
+	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
+	"github.com/metapilot/metapilot/operators/internal/etcdcache"
+)
+
+const (
+	defaultInterval = 30 * time.Second
+	// defaultWorkers allows for workers that wait for a defragmentation or an unreachable member.
+	defaultWorkers = 16
+	// conflictRetry is the time that the cache gets to catch up.
+	conflictRetry = 200 * time.Millisecond
+)
+
+// Reconciler reconciles EtcdClusters.
+type Reconciler struct {
+	// Client reads from the manager's cache, which holds the objects of tenants.
+	Client client.Client
+	// Cache holds the objects of standalone clusters.
+	Cache *etcdcache.Cache
+	// Direct reads from the API server.
+	Direct   client.Reader
+	Recorder events.EventRecorder
+	Clock    clock.PassiveClock
+	// Workers is the number of clusters that are reconciled at the same time. Defaults to 16.
+	Workers int
+	// Interval is how often a healthy cluster is probed. Defaults to 30 seconds.
+	Interval time.Duration
+	// Dialer optionally replaces the network dialer for connections to etcd.
+	Dialer etcdaccess.Dialer
+
+	// peerURL optionally replaces the peer URLs, which etcd dials itself, with addresses that need no cluster DNS.
+	peerURL func(etcdnames.Cluster, int32) string
+	states  sync.Map // client.ObjectKey -> *state
+}
+
+// Reconcile observes a cluster, stores its status, and then takes one step.
+func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
+	ec := &v1alpha1.EtcdCluster{}
+	if err := r.Client.Get(ctx, request.NamespacedName, ec); client.IgnoreNotFound(err) != nil {
+		return reconcile.Result{}, err
+	} else if err != nil || !ec.DeletionTimestamp.IsZero() {
+		r.forget(request.NamespacedName)
+		return reconcile.Result{}, nil
+	}
+	s := &session{Reconciler: r, cluster: ec, state: r.stateOf(ec)}
+	p, err := s.decide(ctx)
+	if err != nil {
+		return reconcile.Result{}, fmt.Errorf("observing: %w", err)
+	}
+	if err := s.report(ctx, p); apierrors.IsConflict(err) {
+		return reconcile.Result{RequeueAfter: conflictRetry}, nil
+	} else if err != nil {
+		return reconcile.Result{}, client.IgnoreNotFound(err)
+	}
+	interval := cmp.Or(r.Interval, defaultInterval)
+	if p.AtRest {
+		s.state.history.LastError = ""
+		return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(interval)}, nil
+	}
+	return reconcile.Result{RequeueAfter: min(interval, max(p.Recheck, s.act(ctx, p)))}, nil
+}
+
+// session is one reconcile of one cluster.
+type session struct {
+	*Reconciler
+
+	cluster     *v1alpha1.EtcdCluster
+	state       *state
+	target      etcdaccess.Target
+	credentials etcdaccess.Credentials
+}
+
+// decide uses the remembered workload only to confirm that a cluster is still at rest. Anything else is decided from
+// objects that were just read from the API server.
+func (s *session) decide(ctx context.Context) (plan.Plan, error) {
+	o, err := s.observe(ctx)
+	if err != nil {
+		return plan.Plan{}, err
+	}
+	if s.target.Imported || s.target.Name == "" {
+		o.Probes = s.probe(ctx, o)
+		return plan.Decide(o), nil
+	}
+	if remembered, ok := s.rememberedWorkload(ctx); ok {
+		o.Workload = remembered
+		o.Probes = s.probe(ctx, o)
+		if p := plan.Decide(o); p.AtRest {
+			return p, nil
+		}
+	}
+	s.state.workloadRead = time.Time{}
+	if o.Workload, err = s.readWorkload(ctx); err != nil {
+		return plan.Plan{}, err
+	}
+	o.Probes = s.probe(ctx, o)
+	p := plan.Decide(o)
+	if p.AtRest {
+		s.state.workload, s.state.workloadRead = o.Workload, o.Now
+	}
+	return p, nil
+}

@@ -1,0 +1,95 @@
+package etcdcluster
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// States of a feature.
+const (
+	featureFailing  = "Failing"
+	featurePending  = "Pending"
+	featureHealthy  = "Healthy"
+	featureDisabled = "Disabled"
+)
+
+// precedence decides which of several objects represents a feature.
+var precedence = []string{featureFailing, featurePending, featureHealthy, featureDisabled}
+
+// featureObject is the state of one EtcdBackup or EtcdInspection. Its message has only names and reasons, because the
+// object's own messages change too often to be copied.
+type featureObject struct {
+	cluster, state, message string
+}
+
+func featureOf(o client.Object) featureObject {
+	switch o := o.(type) {
+	case *v1alpha1.EtcdBackup:
+		return newFeatureObject("EtcdBackup "+o.Name, o.Spec.ClusterRef, o.Spec.Suspend, o.Status.Conditions)
+	case *v1alpha1.EtcdInspection:
+		f := newFeatureObject("EtcdInspection "+o.Name, o.Spec.ClusterRef, o.Spec.Suspend, o.Status.Conditions)
+		if f.state == featureHealthy && o.Status.Severity == "Critical" {
+			f.state, f.message = featureFailing, "EtcdInspection "+o.Name+" has critical findings"
+		}
+		return f
+	}
+	return featureObject{}
+}
+
+func newFeatureObject(name string, ref v1alpha1.EtcdClusterRef, suspended bool, all []metav1.Condition) featureObject {
+	ready := apimeta.FindStatusCondition(all, v1alpha1.ReadyCondition)
+	switch {
+	case suspended:
+		return featureObject{ref.Name, featureDisabled, name + " is suspended"}
+	case ready == nil || ready.Status == metav1.ConditionUnknown:
+		return featureObject{ref.Name, featurePending, name + " has not reported yet"}
+	case ready.Status == metav1.ConditionTrue:
+		return featureObject{ref.Name, featureHealthy, name + " is ready"}
+	}
+	return featureObject{ref.Name, featureFailing, name + " is not ready: " + ready.Reason}
+}
+
+func (s *session) features(ctx context.Context) ([]v1alpha1.EtcdFeature, error) {
+	var backups v1alpha1.EtcdBackupList
+	var inspections v1alpha1.EtcdInspectionList
+	for _, list := range []client.ObjectList{&backups, &inspections} {
+		err := s.Client.List(ctx, list, client.InNamespace(s.cluster.Namespace),
+			client.MatchingFields{clusterIndex: s.cluster.Name}, client.UnsafeDisableDeepCopy)
+		if err != nil {
+			return nil, fmt.Errorf("listing backups and inspections: %w", err)
+		}
+	}
+	var backupStates, inspectionStates []featureObject
+	for i := range backups.Items {
+		backupStates = append(backupStates, featureOf(&backups.Items[i]))
+	}
+	for i := range inspections.Items {
+		inspectionStates = append(inspectionStates, featureOf(&inspections.Items[i]))
+	}
+	monitoring := v1alpha1.EtcdFeature{Name: "Monitoring", State: featureHealthy, Message: "the members' state is exported"}
+	if !ptr.Deref(s.cluster.Spec.Monitoring, true) {
+		monitoring.State, monitoring.Message = featureDisabled, "spec.monitoring is false"
+	}
+	return []v1alpha1.EtcdFeature{
+		monitoring, summarize("Backup", "EtcdBackup", backupStates), summarize("Inspections", "EtcdInspection", inspectionStates),
+	}, nil
+}
+
+func summarize(name, kind string, objects []featureObject) v1alpha1.EtcdFeature {
+	if len(objects) == 0 {
+		return v1alpha1.EtcdFeature{Name: name, State: featureDisabled, Message: "no " + kind + " refers to this cluster"}
+	}
+	worst := slices.MinFunc(objects, func(a, b featureObject) int {
+		return cmp.Or(slices.Index(precedence, a.state)-slices.Index(precedence, b.state), cmp.Compare(a.message, b.message))
+	})
+	return v1alpha1.EtcdFeature{Name: name, State: worst.state, Message: worst.message}
+}

@@ -1,0 +1,137 @@
+package plan
+
+import (
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// Plan is the result of Decide. The caller stores Status with an optimistic lock first, and acts only if the
+// EtcdCluster that it observed was current.
+type Plan struct {
+	// Status is the new status, with the stored conditions and features.
+	Status v1alpha1.EtcdClusterStatus
+	// Conditions are the conditions to set.
+	Conditions []metav1.Condition
+	// Actions run in order, up to the first that fails.
+	Actions []Action
+	// Expansions are independent of Actions and of each other.
+	Expansions []Action
+	// ApplyingSpec is true while the members or pods do not match the spec yet.
+	ApplyingSpec bool
+	// AtRest is true if the cluster is healthy and there is nothing to do.
+	AtRest bool
+	// Recheck is when to observe a cluster again that is not at rest.
+	Recheck time.Duration
+	// DesiredMembers and HealthyMembers count voters.
+	DesiredMembers, HealthyMembers int
+	// Quota is the smallest known database quota among the members, or 0.
+	Quota int64
+}
+
+// Operation is the type of an Action. It is also the reason of its event.
+type Operation string
+
+// Operations on etcd.
+const (
+	AddLearner   Operation = "AddLearner"
+	Promote      Operation = "Promote"
+	RemoveMember Operation = "RemoveMember"
+	MoveLeader   Operation = "MoveLeader"
+	Defragment   Operation = "Defragment"
+	Compact      Operation = "Compact"
+	Disarm       Operation = "Disarm"
+)
+
+// Operations on Kubernetes objects.
+const (
+	GrantJoin   Operation = "GrantJoin"
+	RevokeJoin  Operation = "RevokeJoin"
+	DeletePod   Operation = "DeletePod"
+	DeleteClaim Operation = "DeleteClaim"
+	ExpandClaim Operation = "ExpandClaim"
+)
+
+// Action is one change. Each operation uses only some of the fields.
+type Action struct {
+	Operation Operation
+	// Name is the member or object concerned.
+	Name string
+	// UID is the precondition for changing an object.
+	UID string
+	// Force deletes a pod without waiting for its node.
+	Force bool
+	// Endpoint is the member to send the request to.
+	Endpoint string
+	// MemberID is the member concerned; for MoveLeader, the new leader.
+	MemberID uint64
+	// Value is the peer URL of AddLearner, the initial cluster of GrantJoin, or the alarm type of Disarm.
+	Value string
+	// Number is the revision of Compact, or the bytes of ExpandClaim.
+	Number int64
+}
+
+// step is what one concern wants to do or report. The zero value means that it has nothing to do.
+type step struct {
+	Problem
+	actions []Action
+}
+
+func (s step) isSet() bool { return s.Reason != "" }
+
+func progress(reason, message string, actions ...Action) step {
+	return step{Problem: Problem{Reason: reason, Message: message}, actions: actions}
+}
+
+func stall(reason, message string) step {
+	return step{Problem: Problem{Reason: reason, Message: message, Stalled: true}}
+}
+
+// firstOf returns the first step that is set.
+func firstOf(concerns ...func() step) step {
+	for _, concern := range concerns {
+		if s := concern(); s.isSet() {
+			return s
+		}
+	}
+	return step{}
+}
+
+// Reasons of conditions, besides those in the API package.
+const (
+	ServingReason            = "Serving"
+	PendingReason            = "Pending"
+	InvalidReason            = "InvalidConfiguration"
+	BootstrappingReason      = "Bootstrapping"
+	WaitingForRestoreReason  = "WaitingForRestore"
+	RestoringReason          = "Restoring"
+	RestoreAbandonedReason   = "RestoreAbandoned"
+	NoQuorumReason           = "NoQuorum"
+	UnreachableReason        = "Unreachable"
+	MemberUnhealthyReason    = "MemberUnhealthy"
+	UnknownMemberReason      = "UnknownMember"
+	WaitingForTemplateReason = "WaitingForTemplate"
+	WaitingForClientsReason  = "WaitingForClients"
+	PausedReason             = "Paused"
+	ClearingAlarmReason      = "ClearingAlarm"
+	CleaningUpReason         = "CleaningUp"
+	HealthyReason            = "Healthy"
+	MemberCountReason        = "MemberCountDiffers"
+	SpreadReason             = "Spread"
+	SingleMemberReason       = "SingleMember"
+	SharedNodeReason         = "SharedNode"
+	SharedZoneReason         = "SharedZone"
+	NotScheduledReason       = "NotScheduled"
+	SizedReason              = "Sized"
+	ExpandingReason          = "Expanding"
+	ExpansionRefusedReason   = "ExpansionRefused"
+)
+
+// Reasons of the WorkloadReady condition that this controller interprets. With any other reason, False means Stalled.
+const (
+	ProgressingReason  = "Progressing"
+	RollingOutReason   = "RollingOut"
+	NameConflictReason = "NameConflict"
+)

@@ -1,0 +1,109 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// LastErrorPrefix separates the message of a condition from the error of the last action.
+const LastErrorPrefix = "; the last attempt failed: "
+
+func is(conditionType, reason, message string) metav1.Condition {
+	return metav1.Condition{Type: conditionType, Status: metav1.ConditionTrue, Reason: reason, Message: message}
+}
+
+func isNot(conditionType, reason, message string) metav1.Condition {
+	return metav1.Condition{Type: conditionType, Status: metav1.ConditionFalse, Reason: reason, Message: message}
+}
+
+// conditions returns all conditions but WorkloadReady.
+func (c *cluster) conditions(s step) []metav1.Condition {
+	if c.History.LastError != "" && (len(s.actions) > 0 || s.Reason == v1alpha1.NoSpaceReason) {
+		s.Message += LastErrorPrefix + c.History.LastError
+	}
+	all := []metav1.Condition{c.ready(s), c.available(), c.membersHealthy()}
+	switch s = c.withWorkload(s); {
+	case s.Stalled:
+		all = append(all, is(v1alpha1.StalledCondition, s.Reason, s.Message), isNot(v1alpha1.ReadyCondition, s.Reason, s.Message))
+	case s.isSet():
+		all = append(all, is(v1alpha1.ReconcilingCondition, s.Reason, s.Message))
+	}
+	if len(c.Workload.Slots) > 0 {
+		all = append(all, c.quorumSpread(), c.volumesSized())
+	}
+	return all
+}
+
+// withWorkload returns the workload's problem if it matters more than the step.
+func (c *cluster) withWorkload(s step) step {
+	workload := c.workloadProblem()
+	if !s.isSet() || (workload.Stalled && !s.Stalled && len(s.actions) == 0 && c.Cluster.Status.Lock == nil) {
+		return workload
+	}
+	return s
+}
+
+func (c *cluster) isApplyingSpec() bool {
+	_, joining := c.learner()
+	return !c.imported() && (joining || len(c.members) != int(c.Desired) || c.workloadProblem().isSet())
+}
+
+func (c *cluster) ready(s step) metav1.Condition {
+	switch workload := c.workloadProblem(); {
+	case c.source == nil || c.identity == nil || c.Workload.Bootstrapping:
+		return isNot(v1alpha1.ReadyCondition, s.Reason, s.Message)
+	case len(c.source.Alarms) > 0:
+		return isNot(v1alpha1.ReadyCondition, ClearingAlarmReason,
+			"etcd has raised a "+c.source.Alarms[0].Type+" alarm and rejects writes")
+	case workload.Reason == ProgressingReason && c.isNew(): // Applications have no credentials yet.
+		return isNot(v1alpha1.ReadyCondition, workload.Reason, workload.Message)
+	}
+	return is(v1alpha1.ReadyCondition, ServingReason, "etcd has quorum and its data")
+}
+
+// isNew reports whether the cluster is on its way to being ready for the first time.
+func (c *cluster) isNew() bool {
+	ready := apimeta.FindStatusCondition(c.Cluster.Status.Conditions, v1alpha1.ReadyCondition)
+	return ready == nil || slices.Contains([]string{PendingReason, BootstrappingReason, ProgressingReason}, ready.Reason)
+}
+
+func (c *cluster) available() metav1.Condition {
+	if c.source == nil {
+		return isNot(v1alpha1.AvailableCondition, NoQuorumReason, "no member served a linearizable read")
+	}
+	return is(v1alpha1.AvailableCondition, ServingReason, "etcd serves linearizable reads")
+}
+
+func (c *cluster) membersHealthy() metav1.Condition {
+	const conditionType = v1alpha1.MembersHealthyCondition
+	count := fmt.Sprintf("%d of %d members vote and are healthy", len(c.healthyVoters()), c.desiredCount())
+	if c.isComplete() {
+		return is(conditionType, HealthyReason, count)
+	}
+	if summary := c.unhealthySummary(); summary != "" {
+		return isNot(conditionType, MemberUnhealthyReason, count+"; "+summary)
+	}
+	return isNot(conditionType, MemberCountReason, count)
+}
+
+// workloadProblem translates the condition that the workload controller of a standalone cluster maintains.
+func (c *cluster) workloadProblem() step {
+	if c.Cluster.Spec.Managed == nil {
+		return step{}
+	}
+	workload := apimeta.FindStatusCondition(c.Cluster.Status.Conditions, v1alpha1.WorkloadReadyCondition)
+	switch {
+	case workload == nil || workload.ObservedGeneration != c.Cluster.Generation:
+		return progress(ProgressingReason, "waiting for the spec to be applied to the pods")
+	case workload.Status == metav1.ConditionTrue:
+		return step{}
+	case workload.Reason == ProgressingReason || workload.Reason == RollingOutReason:
+		return progress(workload.Reason, workload.Message)
+	}
+	return stall(workload.Reason, workload.Message)
+}

@@ -1,0 +1,83 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// corruption handles a CORRUPT alarm. etcd's periodic check blames a follower even if the leader is the one that
+// differs, so the members' digests decide which is replaced.
+func (c *cluster) corruption() step {
+	alarms := c.alarms(CorruptAlarm)
+	if len(alarms) == 0 {
+		return step{}
+	}
+	if c.imported() {
+		return stall(v1alpha1.CorruptReason, "etcd has raised a CORRUPT alarm and rejects writes; compare the members with "+
+			"\"etcdctl endpoint hashkv --cluster\", replace the one that differs, and run \"etcdctl alarm disarm\"")
+	}
+	agreeing, differing := c.compareDigests()
+	if len(agreeing) < max(c.quorum(), 2) {
+		return c.unverifiable(len(agreeing) + len(differing))
+	}
+	if len(differing) > 0 {
+		return c.replaceCorrupt(differing[0], agreeing, "its data differs from that of the majority")
+	}
+	blamed, found := c.find(func(m member) bool { return !m.Learner && slices.Contains(alarms, Alarm{m.ID, CorruptAlarm}) })
+	// An even number of voters means that the corrupt one has just been removed.
+	if found && (len(c.voters())%2 == 1 || !blamed.healthy) {
+		return c.replaceCorrupt(blamed, agreeing, "etcd has raised a CORRUPT alarm for it")
+	}
+	if len(agreeing) < len(c.voters()) {
+		return c.unverifiable(len(agreeing))
+	}
+	return progress(c.joinReason(), "clearing the CORRUPT alarm, because all members hold the same data", c.disarm(alarms)...)
+}
+
+// compareDigests splits the voters that reported a digest into the largest group that agrees, and the rest.
+func (c *cluster) compareDigests() (agreeing, differing []member) {
+	hashed := c.filter(func(m member) bool { return !m.Learner && m.healthy && m.probe.Digest != "" })
+	counts, common := map[string]int{}, ""
+	for _, m := range hashed {
+		if counts[m.probe.Digest]++; counts[m.probe.Digest] > counts[common] {
+			common = m.probe.Digest
+		}
+	}
+	for _, m := range hashed {
+		if m.probe.Digest == common {
+			agreeing = append(agreeing, m)
+		} else {
+			differing = append(differing, m)
+		}
+	}
+	return agreeing, differing
+}
+
+func (c *cluster) unverifiable(compared int) step {
+	if compared < len(c.voters()) {
+		return progress(ClearingAlarmReason, "etcd has raised a CORRUPT alarm; waiting for all members to report their hash")
+	}
+	return stall(v1alpha1.CorruptReason, fmt.Sprintf("etcd has raised a CORRUPT alarm and rejects writes, and no majority of "+
+		"members confirms which data is right; create an EtcdRestore in namespace %s with spec.clusterRef.name: %s and either "+
+		"spec.backup.name: <EtcdBackup>, or spec.survivor.member: <a member that you trust>", c.Cluster.Namespace, c.Cluster.Name))
+}
+
+func (c *cluster) replaceCorrupt(m member, agreeing []member, why string) step {
+	s := c.replace(m, why)
+	if len(s.actions) > 0 { // Neither the request nor the leadership may go to another corrupt member.
+		s.actions = []Action{c.remove(m, slices.DeleteFunc(agreeing, func(other member) bool { return other.ID == m.ID }))}
+	}
+	return s
+}
+
+func (c *cluster) disarm(alarms []Alarm) []Action {
+	var actions []Action
+	for _, a := range alarms {
+		actions = append(actions, Action{
+			Operation: Disarm, Name: a.Type, Value: a.Type, MemberID: a.MemberID, Endpoint: c.source.Endpoint,
+		})
+	}
+	return actions
+}

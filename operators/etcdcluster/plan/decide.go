@@ -1,0 +1,159 @@
+package plan
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// Intervals at which a cluster that is not at rest is observed.
+const (
+	afterAction = 200 * time.Millisecond
+	quickly     = time.Second
+	slowly      = 10 * time.Second
+	// quickPeriod is how long after the last change of a condition a cluster is observed quickly.
+	quickPeriod = 3 * time.Minute
+)
+
+// Decide returns the status of a cluster and the next actions.
+func Decide(o Observed) Plan {
+	c := newCluster(o)
+	p := Plan{Status: *o.Cluster.Status.DeepCopy()}
+	if o.Cluster.Status.Lock != nil {
+		return c.locked(p)
+	}
+	loss := c.checkIdentity(&p.Status)
+	s := firstOf(func() step { return loss }, c.withoutQuorum, c.bootstrap, c.nextChange)
+	p.Actions, p.Expansions = s.actions, c.expansions()
+	p.Status.Replicas = c.replicas(loss.isSet())
+	c.report(&p, s)
+	p.AtRest = !s.isSet() && c.isComplete() && len(p.Expansions) == 0 && len(c.growingClaims()) == 0
+	p.Recheck = c.recheck(p, s)
+	return p
+}
+
+// locked stops the members for the holder of the lock.
+func (c *cluster) locked(p Plan) Plan {
+	lock := p.Status.Lock
+	s := progress(RestoringReason, fmt.Sprintf("%s %s has stopped the members to replace their data", lock.Kind, lock.Name))
+	if c.LockAbandoned {
+		s = stall(RestoreAbandonedReason, fmt.Sprintf("%s %s was deleted or failed while it replaced the data, so the "+
+			"members stay stopped; create a new EtcdRestore", lock.Kind, lock.Name))
+	}
+	p.Status.Replicas = new(int32)
+	c.report(&p, s)
+	for i := range p.Status.Members {
+		p.Status.Members[i].UnhealthySince = nil // The time in which a member is stopped is not held against it.
+	}
+	p.Recheck = slowly
+	return p
+}
+
+// bootstrap waits until the workload's controller has withdrawn the permission to start empty.
+func (c *cluster) bootstrap() step {
+	if !c.Workload.Bootstrapping {
+		return step{}
+	}
+	return progress(BootstrappingReason, "the members are forming a new cluster")
+}
+
+// nextChange returns the most urgent step for a cluster that has quorum and its data.
+func (c *cluster) nextChange() step {
+	concerns := []func() step{c.corruption, c.noSpace, c.defragmentation}
+	if !c.imported() {
+		concerns = []func() step{c.staleGrant, c.corruption, c.noSpace, c.membership, c.cleanUp, c.defragmentation}
+	}
+	// A concern that can only wait must not hold up a later one, which may be what it waits for.
+	var reported step
+	for _, concern := range concerns {
+		s := c.unlessPaused(concern())
+		if len(s.actions) > 0 {
+			if reported.Stalled {
+				s.Problem = reported.Problem
+			}
+			return s
+		}
+		if !reported.isSet() || (s.Stalled && !reported.Stalled) {
+			reported = s
+		}
+	}
+	return firstOf(func() step { return reported }, c.unhealthyMember)
+}
+
+func (c *cluster) unlessPaused(s step) step {
+	switch {
+	case !c.Cluster.Spec.Maintenance.Paused || len(s.actions) == 0:
+		return s
+	case s.Stalled:
+		return step{Problem: s.Problem}
+	case len(c.source.Alarms) == 0 && (s.Reason == v1alpha1.DefragmentingReason || s.Reason == CleaningUpReason):
+		return step{}
+	}
+	message := "spec.maintenance.paused blocks the next step: " + s.Message
+	switch {
+	case len(c.alarms(CorruptAlarm)) > 0:
+		return stall(v1alpha1.CorruptReason, "etcd has raised a CORRUPT alarm and rejects writes, and "+message)
+	case len(c.alarms(NoSpaceAlarm)) > 0:
+		return stall(v1alpha1.NoSpaceReason, "etcd has raised a NOSPACE alarm and rejects writes, and "+message)
+	}
+	return progress(PausedReason, message)
+}
+
+func (c *cluster) unhealthyMember() step {
+	if c.imported() || len(c.healthyVoters()) == len(c.voters()) {
+		return step{}
+	}
+	return progress(MemberUnhealthyReason, c.unhealthySummary())
+}
+
+// replicas is the number of pods that the members need.
+func (c *cluster) replicas(dataLost bool) *int32 {
+	stored := c.Cluster.Status.Replicas
+	if c.imported() || (stored == nil && c.identity == nil) {
+		return nil
+	}
+	current := c.Workload.Replicas
+	if stored != nil {
+		current = *stored
+	}
+	needed := c.neededReplicas()
+	switch {
+	case c.source != nil && !dataLost:
+		needed = max(needed, min(current, c.Desired))
+	case current > 0: // Without quorum the member list may be outdated, so no pod is given up.
+		needed = max(needed, current)
+	default:
+		needed = max(needed, c.Desired)
+	}
+	return &needed
+}
+
+// neededReplicas covers all voters, and a learner once it may join: started earlier, its pod would only crash.
+func (c *cluster) neededReplicas() int32 {
+	var needed int32
+	for _, m := range c.members {
+		if !m.Learner || m.Name != "" || c.isGranted(m) {
+			needed = max(needed, m.ordinal+1)
+		}
+	}
+	return needed
+}
+
+func (c *cluster) recheck(p Plan, s step) time.Duration {
+	if len(p.Actions)+len(p.Expansions) > 0 {
+		return afterAction
+	}
+	if s.Stalled || !s.isSet() {
+		return slowly
+	}
+	for _, stored := range c.Cluster.Status.Conditions {
+		if !c.hasElapsed(stored.LastTransitionTime.Time, quickPeriod) {
+			return quickly
+		}
+	}
+	if g := c.Workload.Grant; g != nil && !c.hasElapsed(g.Created, quickPeriod) {
+		return quickly
+	}
+	return slowly
+}

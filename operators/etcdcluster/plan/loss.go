@@ -1,0 +1,254 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+const defaultReplaceAfter = 10 * time.Minute
+
+// checkIdentity records the identity, or reports that the cluster serves other data than it had.
+func (c *cluster) checkIdentity(status *v1alpha1.EtcdClusterStatus) step {
+	status.Identity = c.identity
+	if loss := status.DataLoss; loss != nil && (c.identity == nil || loss.Expected != *c.identity) {
+		status.DataLoss = nil
+	}
+	if c.source != nil {
+		c.compareWithSource(status)
+	}
+	if loss := status.DataLoss; loss != nil {
+		return c.dataLost(fmt.Sprintf("etcd went back from revision %d to %d", loss.Expected.Revision, loss.Revision))
+	}
+	if c.source != nil && c.identity != nil && !c.isRecorded(c.source) {
+		return c.dataLost(fmt.Sprintf("etcd has cluster ID %s instead of %s", hex(c.source.ClusterID), c.identity.ClusterID))
+	}
+	return step{}
+}
+
+func (c *cluster) compareWithSource(status *v1alpha1.EtcdClusterStatus) {
+	found := v1alpha1.EtcdIdentity{ClusterID: hex(c.source.ClusterID), Revision: c.revision()}
+	switch {
+	case c.identity == nil:
+		if found.ID = c.newIdentityID(); found.ID == "" {
+			return
+		}
+	case c.identity.ClusterID == "" || c.Cluster.Annotations[v1alpha1.AcceptDataLossAnnotation] == c.lossToken():
+		found.ID, status.DataLoss = c.identity.ID, nil
+	case status.DataLoss != nil || !c.isRecorded(c.source):
+		return
+	case found.Revision < c.identity.Revision:
+		status.DataLoss = &v1alpha1.EtcdDataLoss{Expected: *c.identity, Revision: found.Revision}
+		return
+	default:
+		found.ID = c.identity.ID
+	}
+	c.identity, status.Identity = &found, &found
+}
+
+// newIdentityID is empty while a new cluster has members that have never started.
+func (c *cluster) newIdentityID() string {
+	if c.imported() {
+		return fmt.Sprintf("%s/%s/%s", c.Cluster.Namespace, c.Cluster.Name, hex(c.source.ClusterID))
+	}
+	if _, unstarted := c.find(func(m member) bool { return m.Name == "" }); unstarted && c.Workload.Bootstrapping {
+		return ""
+	}
+	return c.NewIdentityID
+}
+
+// revision is the highest that a linearizable read has confirmed. A lagging member's revision proves nothing.
+func (c *cluster) revision() int64 {
+	var highest int64
+	for _, p := range c.Probes {
+		if p.Linearized && p.ClusterID == c.source.ClusterID {
+			highest = max(highest, p.Revision)
+		}
+	}
+	return highest
+}
+
+func (c *cluster) lossToken() string {
+	return fmt.Sprintf("%s-%d", c.identity.ClusterID, c.identity.Revision)
+}
+
+func (c *cluster) dataLost(evidence string) step {
+	remedy := c.restoreRemedy()
+	if c.imported() {
+		remedy = "check spec.imported.endpoints, or restore the cluster where it runs"
+	}
+	return stall(v1alpha1.DataLostReason, fmt.Sprintf("%s, so data was lost; %s. To keep the data that etcd serves now, "+
+		"annotate this EtcdCluster with %s=%s", evidence, remedy, v1alpha1.AcceptDataLossAnnotation, c.lossToken()))
+}
+
+func (c *cluster) restoreRemedy() string {
+	return fmt.Sprintf("create an EtcdRestore in namespace %s with spec.clusterRef.name: %s and either spec.backup.name: "+
+		"<EtcdBackup>, or spec.empty: true to start without data", c.Cluster.Namespace, c.Cluster.Name)
+}
+
+// withoutQuorum explains why no member served a linearizable read.
+func (c *cluster) withoutQuorum() step {
+	if c.source != nil {
+		return step{}
+	}
+	return firstOf(c.notStarted, c.beyondRepair, c.stillBeyondRepair, c.unavailable)
+}
+
+func (c *cluster) notStarted() step {
+	switch {
+	case c.identity != nil || c.imported():
+		return step{}
+	case c.AwaitsRestore:
+		return progress(WaitingForRestoreReason, "initialData is Restore, so the cluster waits for an EtcdRestore")
+	case !c.Workload.Exists && c.Unresolved == nil && !c.HadData:
+		return progress(PendingReason, fmt.Sprintf("waiting for StatefulSet %s/%s", c.Names.Namespace, c.Names.Name))
+	}
+	return c.bootstrap()
+}
+
+// beyondRepair reports a cluster that cannot regain quorum by itself.
+func (c *cluster) beyondRepair() step {
+	if len(c.Workload.Slots) == 0 {
+		return step{}
+	}
+	if c.hasLostAllClaims() {
+		return stall(v1alpha1.DataLostReason, "the PersistentVolumeClaims of all members were deleted; bring them back, or "+
+			c.restoreRemedy())
+	}
+	voters := c.presumedVoters()
+	lost, causes := c.withCause(voters, c.dataGone)
+	if len(lost) > 0 && len(lost) == len(voters) {
+		return stall(v1alpha1.DataLostReason, fmt.Sprintf("no member has usable data (%s); %s", causes, c.restoreRemedy()))
+	}
+	if len(c.members) == 0 { // Any one of the pods may be a cluster of its own, as it is after a restore.
+		return step{}
+	}
+	lost, causes = c.withCause(voters, c.neverReturns)
+	if len(voters)-len(lost) < c.quorum() {
+		return c.quorumLost(lost, causes)
+	}
+	full := c.filter(func(m member) bool { return m.Pod.crashedWith(DiskFull) })
+	if len(voters)-len(lost)-len(full) < c.quorum() {
+		return c.diskFull(full)
+	}
+	return step{}
+}
+
+func (c *cluster) hasLostAllClaims() bool {
+	hasClaim := slices.ContainsFunc(c.Workload.Slots, func(s Slot) bool { return s.Claim != nil })
+	return !hasClaim && (c.identity != nil || c.HadData)
+}
+
+// presumedVoters are the known voters, or else all pods.
+func (c *cluster) presumedVoters() []member {
+	if len(c.members) > 0 {
+		return c.voters()
+	}
+	var all []member
+	for i, slot := range c.Workload.Slots[:min(int(c.Workload.Replicas), len(c.Workload.Slots))] {
+		all = append(all, member{Slot: slot, ordinal: int32(i), name: c.Names.PodName(int32(i))})
+	}
+	return all
+}
+
+func (c *cluster) withCause(members []member, cause func(member) string) (affected []member, summary string) {
+	var causes []string
+	for _, m := range members {
+		if why := cause(m); why != "" {
+			affected, causes = append(affected, m), append(causes, m.name+": "+why)
+		}
+	}
+	return affected, strings.Join(causes, "; ")
+}
+
+func (c *cluster) quorumLost(lost []member, causes string) step {
+	remedy := "bring the members back, or " + c.restoreRemedy()
+	if len(lost) < len(c.voters()) {
+		survivors := slices.DeleteFunc(names(c.voters()), func(name string) bool { return slices.Contains(names(lost), name) })
+		remedy = fmt.Sprintf("create an EtcdRestore in namespace %s with spec.clusterRef.name: %s and either spec.survivor: {} "+
+			"to continue from the data of %s, or spec.backup.name: <EtcdBackup>. Try it with spec.dryRun: true first",
+			c.Cluster.Namespace, c.Cluster.Name, strings.Join(survivors, " or "))
+	}
+	return stall(v1alpha1.QuorumLostReason, fmt.Sprintf("%d of %d members are lost (%s), so the quorum cannot return; %s",
+		len(lost), len(c.voters()), causes, remedy))
+}
+
+// stillBeyondRepair keeps the diagnosis while crashing containers restart and briefly show no evidence.
+func (c *cluster) stillBeyondRepair() step {
+	stalled := apimeta.FindStatusCondition(c.Cluster.Status.Conditions, v1alpha1.StalledCondition)
+	final := []string{v1alpha1.DataLostReason, v1alpha1.QuorumLostReason, v1alpha1.NoSpaceReason}
+	if stalled == nil || !slices.Contains(final, stalled.Reason) || len(c.members) == 0 {
+		return step{}
+	}
+	return stall(stalled.Reason, stalled.Message)
+}
+
+func (c *cluster) unavailable() step {
+	if c.Unresolved != nil {
+		return step{Problem: *c.Unresolved}
+	}
+	if len(c.members) > 0 && !c.imported() {
+		return progress(NoQuorumReason, "etcd has no quorum: "+c.unhealthySummary())
+	}
+	var failures []string
+	for _, p := range c.Probes {
+		if p.Error == "" {
+			return progress(NoQuorumReason, "etcd has no quorum: "+p.Endpoint+" responds, but serves no linearizable read")
+		}
+		failures = append(failures, p.Endpoint+": "+p.Error)
+	}
+	if len(failures) == 0 {
+		return progress(UnreachableReason, "no member is running")
+	}
+	return progress(UnreachableReason, "no member responds: "+strings.Join(failures, "; "))
+}
+
+// dataGone returns the evidence that a member's data no longer exists or cannot be used.
+func (c *cluster) dataGone(m member) string {
+	switch {
+	case m.probe != nil || m.ordinal == noOrdinal:
+		return ""
+	case m.Pod.crashedWith(EmptyVolume):
+		return "its volume is empty"
+	case m.Pod.crashedWith(DamagedData) && m.Pod.Restarts > 0:
+		return "its WAL or database is damaged"
+	case c.identity == nil || m.ID == 0 || m.Pod.running():
+		return "" // A claim that is missing may be one that is not created yet.
+	}
+	return volumeGone(m.Claim)
+}
+
+func volumeGone(claim *Claim) string {
+	switch {
+	case claim == nil || claim.Terminating:
+		return "its PersistentVolumeClaim was deleted"
+	case claim.Lost:
+		return "its PersistentVolume was deleted"
+	case !claim.Bound:
+		return "its PersistentVolumeClaim is new"
+	}
+	return ""
+}
+
+// neverReturns returns the evidence that a member will not come back by itself.
+func (c *cluster) neverReturns(m member) string {
+	if why := c.dataGone(m); why != "" {
+		return why
+	}
+	if m.probe == nil && m.Node.Down && c.hasElapsed(m.unhealthySince, c.replaceAfter()) {
+		return fmt.Sprintf("its node %s has been down for more than %s", m.Node.Name, c.replaceAfter())
+	}
+	return ""
+}
+
+func (c *cluster) replaceAfter() time.Duration {
+	if d := c.Cluster.Spec.Maintenance.ReplaceAfter; d != nil {
+		return d.Duration
+	}
+	return defaultReplaceAfter
+}

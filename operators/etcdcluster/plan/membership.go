@@ -1,0 +1,211 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+const (
+	// rejoinGrace is the time that members get to reconnect after the quorum has returned.
+	rejoinGrace = 30 * time.Second
+	// clientGrace is the longest that a scale-down waits for the API servers to leave a member.
+	clientGrace = 10 * time.Minute
+)
+
+// membership returns the next step toward the desired members. Lost voters go first, because etcd accepts no new
+// member while it cannot reach the existing ones.
+func (c *cluster) membership() step {
+	if unknown, found := c.find(func(m member) bool { return m.ordinal == noOrdinal }); found {
+		return progress(UnknownMemberReason, fmt.Sprintf("member %s has no pod in this cluster, so no members are added or "+
+			"removed; remove it with: etcdctl member remove %s", unknown.name, hex(unknown.ID)))
+	}
+	if len(c.healthyVoters()) < c.quorum() {
+		return step{}
+	}
+	if len(c.alarms(CorruptAlarm)) > 0 { // A new member might copy corrupt data, and then outvote the good copy.
+		return c.removeLost()
+	}
+	return firstOf(c.removeLost, c.advanceLearner, c.addLearner, c.removeExcess, c.evacuate, c.restartForDiagnosis,
+		c.fullVolumes)
+}
+
+func (c *cluster) removeLost() step {
+	for _, m := range c.voters() {
+		if why := c.needsReplacement(m); why != "" {
+			return c.replace(m, why)
+		}
+	}
+	return step{}
+}
+
+// needsReplacement returns why a voter is given up. A crash for any other cause, such as an invalid flag, an OOM kill
+// or a failed image pull, would repeat on a new volume.
+func (c *cluster) needsReplacement(m member) string {
+	if m.healthy {
+		return ""
+	}
+	if why := c.dataGone(m); why != "" {
+		return why
+	}
+	if m.Pod.crashedWith(DiskFull) && m.Pod.Restarts > 0 && c.fitsNewVolume(m) {
+		return "its volume is full, although the database would fit"
+	}
+	if !c.hasHadQuorumFor(min(rejoinGrace, c.replaceAfter())) {
+		return ""
+	}
+	if why := c.neverReturns(m); why != "" {
+		return why
+	}
+	return c.unresponsive(m)
+}
+
+func (c *cluster) unresponsive(m member) string {
+	limit := c.replaceAfter()
+	if m.Pod.running() && c.hasElapsed(m.Pod.RunningSince, limit) && c.hasElapsed(m.unhealthySince, limit) &&
+		!c.isLeader(m) {
+		return fmt.Sprintf("it has been running but unhealthy for more than %s", limit)
+	}
+	return ""
+}
+
+func (c *cluster) hasHadQuorumFor(d time.Duration) bool {
+	available := apimeta.FindStatusCondition(c.Cluster.Status.Conditions, v1alpha1.AvailableCondition)
+	return available != nil && available.Status == metav1.ConditionTrue && c.hasElapsed(available.LastTransitionTime.Time, d)
+}
+
+// replace removes a voter, after which its ordinal is filled like any missing one.
+func (c *cluster) replace(m member, why string) step {
+	if !c.Workload.Joinable {
+		return c.waitForTemplate()
+	}
+	others := slices.DeleteFunc(c.healthyVoters(), func(other member) bool { return other.ID == m.ID })
+	if len(others) < c.quorum() {
+		return progress(MemberUnhealthyReason, fmt.Sprintf("%s has to be replaced, because %s; waiting for %d other healthy "+
+			"members", m.name, why, c.quorum()))
+	}
+	return progress(v1alpha1.ReplacingMemberReason, fmt.Sprintf("replacing %s, because %s", m.name, why), c.remove(m, others))
+}
+
+// remove returns the next action that takes a voter out. The first of the others succeeds it as the leader.
+func (c *cluster) remove(m member, others []member) Action {
+	if c.isLeader(m) && m.probe != nil {
+		return moveLeader(m, others[0])
+	}
+	return Action{Operation: RemoveMember, Name: m.name, MemberID: m.ID, Endpoint: others[0].endpoint}
+}
+
+func moveLeader(from, to member) Action {
+	return Action{Operation: MoveLeader, Name: to.name, MemberID: to.ID, Endpoint: from.endpoint}
+}
+
+func (c *cluster) waitForTemplate() step {
+	return progress(WaitingForTemplateReason, fmt.Sprintf("waiting for StatefulSet %s/%s to get a pod template with which "+
+		"a new member can join", c.Names.Namespace, c.Names.Name))
+}
+
+func (c *cluster) addLearner() step {
+	for i, slot := range c.Workload.Slots[:c.Desired] {
+		if c.isListed(int32(i)) {
+			continue
+		}
+		if !c.Workload.Joinable {
+			return c.waitForTemplate()
+		}
+		name := c.Names.PodName(int32(i))
+		return progress(c.joinReason(), "adding "+name+" as a learner",
+			Action{Operation: AddLearner, Name: name, Value: slot.PeerURL, Endpoint: c.leaderEndpoint()})
+	}
+	return step{}
+}
+
+// joinReason distinguishes the second half of a replacement from a scale-up.
+func (c *cluster) joinReason() string {
+	stored := apimeta.FindStatusCondition(c.Cluster.Status.Conditions, v1alpha1.ReconcilingCondition)
+	if stored != nil && stored.Reason == v1alpha1.ReplacingMemberReason {
+		return stored.Reason
+	}
+	return v1alpha1.ScalingUpReason
+}
+
+// removeExcess removes one voter whose ordinal is not desired: an unhealthy one if there is one, or else the highest.
+func (c *cluster) removeExcess() step {
+	excess := c.filter(func(m member) bool { return m.ordinal >= c.Desired })
+	if len(excess) == 0 {
+		return step{}
+	}
+	m := excess[len(excess)-1]
+	if i := slices.IndexFunc(excess, func(m member) bool { return !m.healthy }); i >= 0 {
+		m = excess[i]
+	}
+	others := slices.DeleteFunc(c.healthyVoters(), func(other member) bool { return other.ID == m.ID })
+	_, doomed := c.find(func(other member) bool { return other.ordinal < c.Desired && isDoomed(other) })
+	if doomed {
+		return step{}
+	}
+	if m.healthy && len(others) < len(c.voters())-1 {
+		return progress(MemberUnhealthyReason, "the scale-down waits for all members to be healthy: "+c.unhealthySummary())
+	}
+	if m.healthy && c.awaitsClients() {
+		return progress(WaitingForClientsReason, "waiting for the API servers to stop using "+m.name)
+	}
+	return progress(v1alpha1.ScalingDownReason, "removing "+m.name, c.remove(m, others))
+}
+
+func (c *cluster) awaitsClients() bool {
+	since := apimeta.FindStatusCondition(c.Cluster.Status.Conditions, v1alpha1.ReconcilingCondition)
+	return c.MembersInUse > c.Desired && (since == nil || !c.hasElapsed(since.LastTransitionTime.Time, clientGrace))
+}
+
+// isDoomed reports whether a member will lose its data when its pod ends.
+func isDoomed(m member) bool { return m.Claim != nil && (m.Claim.Terminating || m.Claim.Lost) }
+
+// evacuate replaces a member that still runs on a deleted volume, while the others can supply its data.
+func (c *cluster) evacuate() step {
+	m, found := c.find(isDoomed)
+	if !found || len(c.healthyVoters()) < len(c.members) {
+		return step{}
+	}
+	if len(c.members) < 3 {
+		return progress(MemberUnhealthyReason, fmt.Sprintf("the volume of %s is being deleted, and its data will be lost when "+
+			"the pod ends; raise the number of members to 3 now, so that the data is copied", m.name))
+	}
+	return c.replace(m, "its volume is being deleted")
+}
+
+// restartForDiagnosis recreates a crashing pod that predates the join ConfigMap. It may report no termination message,
+// and with an empty volume it could bootstrap a second cluster.
+func (c *cluster) restartForDiagnosis() step {
+	m, found := c.find(func(m member) bool {
+		return !m.healthy && m.Pod.crashedWith(OtherFault) && m.Pod.Restarts > 1 && !m.Pod.Joinable && !m.Pod.Terminating
+	})
+	if !found || !c.Workload.Joinable {
+		return step{}
+	}
+	return progress(MemberUnhealthyReason, "recreating the crashing pod "+m.name+" from the current template",
+		Action{Operation: DeletePod, Name: m.name, UID: m.Pod.UID})
+}
+
+// cleanUp deletes the claims of members that a scale-down has removed.
+func (c *cluster) cleanUp() step {
+	if !c.isComplete() {
+		return step{}
+	}
+	for i := c.Desired; int(i) < len(c.Workload.Slots); i++ {
+		slot := c.Workload.Slots[i]
+		switch {
+		case c.isListed(i):
+		case i < c.Workload.Replicas:
+			return progress(v1alpha1.ScalingDownReason, "waiting for the StatefulSet to remove "+c.Names.PodName(i))
+		case slot.Claim != nil && !slot.Claim.Terminating:
+			return progress(CleaningUpReason, "deleting the volume of the removed member "+c.Names.PodName(i),
+				Action{Operation: DeleteClaim, Name: c.Names.ClaimName(i), UID: slot.Claim.UID})
+		}
+	}
+	return step{}
+}

@@ -1,0 +1,144 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/rollout"
+)
+
+const (
+	mebibyte = 1 << 20
+	// defaultQuota is etcd's own default.
+	defaultQuota = 2048 * mebibyte
+	// largestRequest is etcd's default limit for one request.
+	largestRequest = 3 * mebibyte / 2
+	// minWaste is the least gain that is worth blocking a member for.
+	minWaste            = 16 * mebibyte
+	defaultWastePercent = 50
+	// defragmentRetry and recoveryRetry space out attempts on one member, routinely and during a NOSPACE alarm.
+	defragmentRetry = 10 * time.Minute
+	recoveryRetry   = time.Minute
+)
+
+func (c *cluster) readOnly() bool { return c.imported() && !c.Cluster.Spec.Imported.AllowMaintenance }
+
+// defragmentation defragments members whose database file is mostly unused.
+func (c *cluster) defragmentation() step {
+	if c.readOnly() || c.RollingOut || !c.isComplete() || len(c.source.Alarms) > 0 {
+		return step{}
+	}
+	percent := int64(cmp.Or(c.Cluster.Spec.Maintenance.DefragmentAbovePercent, defaultWastePercent))
+	return c.defragmentNext(c.members, func(m member) bool {
+		waste := m.probe.Size - m.probe.SizeInUse
+		return waste >= minWaste && waste*100 > m.probe.Size*percent && hasSpaceToDefragment(m) &&
+			c.hasElapsed(c.History.Defragmented[m.ID], defragmentRetry)
+	})
+}
+
+// defragmentNext defragments one of the healthy members that is due, and the leader last: a member serves nothing while
+// it is defragmented, as if it were restarted.
+func (c *cluster) defragmentNext(members []member, due func(member) bool) step {
+	var gate []rollout.Member
+	for _, m := range members {
+		gate = append(gate, rollout.Member{Name: hex(m.ID), Outdated: due(m), Healthy: m.healthy, Leader: c.isLeader(m)})
+	}
+	next := rollout.Next(gate)
+	m, found := c.find(func(m member) bool { return hex(m.ID) == next.Restart })
+	if !found {
+		return step{}
+	}
+	action := Action{Operation: Defragment, Name: m.name, MemberID: m.ID, Endpoint: m.endpoint}
+	if next.MoveLeader {
+		action = moveLeader(m, members[slices.IndexFunc(members, func(other member) bool { return other.ID != m.ID })])
+	}
+	return progress(v1alpha1.DefragmentingReason, "defragmenting "+m.name, action)
+}
+
+// noSpace recovers from a NOSPACE alarm: compact if the history is in the way, defragment, disarm. It does not wait for
+// a rollout or for an unhealthy member, because the cluster rejects writes meanwhile.
+func (c *cluster) noSpace() step {
+	alarms, members := c.alarms(NoSpaceAlarm), c.healthyVoters()
+	if len(alarms) == 0 || len(members) == 0 || len(c.alarms(CorruptAlarm)) > 0 {
+		return step{}
+	}
+	if c.readOnly() {
+		return stall(v1alpha1.NoSpaceReason, "etcd has raised a NOSPACE alarm and rejects writes; set "+
+			"spec.imported.allowMaintenance to true, or compact, defragment and disarm it with etcdctl")
+	}
+	oversized := slices.DeleteFunc(slices.Clone(members), func(m member) bool { return fitsQuota(m, m.probe.Size) })
+	if len(oversized) == 0 {
+		return progress(ClearingAlarmReason, "clearing the NOSPACE alarm, because the database fits its quota", c.disarm(alarms)...)
+	}
+	s := firstOf(
+		func() step { return c.compaction(oversized) },
+		func() step { return c.defragmentNext(members, c.needsShrinking) })
+	if !s.isSet() || (c.wasStalledWith(v1alpha1.NoSpaceReason) && slices.ContainsFunc(oversized, liveDataExceedsQuota)) {
+		s.Problem = c.quotaExceeded(oversized[0]).Problem
+	}
+	return s
+}
+
+func (c *cluster) wasStalledWith(reason string) bool {
+	stalled := apimeta.FindStatusCondition(c.Cluster.Status.Conditions, v1alpha1.StalledCondition)
+	return stalled != nil && stalled.Reason == reason
+}
+
+// fitsQuota reports whether a database of the given size leaves enough headroom that the alarm does not return at once.
+func fitsQuota(m member, size int64) bool {
+	quota := cmp.Or(m.probe.Quota, defaultQuota)
+	return quota < 0 || size <= quota-min(quota/2, max(quota/20, largestRequest))
+}
+
+func liveDataExceedsQuota(m member) bool { return !fitsQuota(m, m.probe.SizeInUse) }
+
+// compaction drops the history if defragmenting alone is not enough. It is sent to every member, because a request
+// waits only for the compaction on the member that receives it.
+func (c *cluster) compaction(oversized []member) step {
+	if !slices.ContainsFunc(oversized, liveDataExceedsQuota) || c.revision() == c.History.CompactedRevision ||
+		!c.hasElapsed(c.History.Compacted, recoveryRetry) {
+		return step{}
+	}
+	var actions []Action
+	for _, m := range c.healthyVoters() {
+		actions = append(actions, Action{Operation: Compact, Name: m.name, Endpoint: m.endpoint, Number: c.revision()})
+	}
+	return progress(ClearingAlarmReason, "compacting the history, because etcd has raised a NOSPACE alarm", actions...)
+}
+
+// needsShrinking is also true once after each compaction, because etcd updates the size in use only with later writes.
+func (c *cluster) needsShrinking(m member) bool {
+	if fitsQuota(m, m.probe.Size) || !hasSpaceToDefragment(m) {
+		return false
+	}
+	last := c.History.Defragmented[m.ID]
+	return last.Before(c.History.Compacted) || (!liveDataExceedsQuota(m) && c.hasElapsed(last, recoveryRetry))
+}
+
+func (c *cluster) quotaExceeded(m member) step {
+	const alarm = "etcd has raised a NOSPACE alarm and rejects writes"
+	if !hasSpaceToDefragment(m) {
+		return stall(v1alpha1.NoSpaceReason, fmt.Sprintf("%s, and the volume of %s is too small to defragment it; raise %s",
+			alarm, m.name, c.specField("storage.size")))
+	}
+	remedy := "raise quota-backend-bytes in " + c.specField("extraArgs")
+	if c.imported() {
+		remedy = "restart the members with a higher --quota-backend-bytes"
+	}
+	return stall(v1alpha1.NoSpaceReason, fmt.Sprintf("%s, and compacting and defragmenting did not bring %s far enough below "+
+		"its quota of %d bytes; %s, or delete data. The alarm is then cleared automatically",
+		alarm, m.name, cmp.Or(m.probe.Quota, defaultQuota), remedy))
+}
+
+// specField names a field where the user sets it.
+func (c *cluster) specField(field string) string {
+	if c.Cluster.Spec.Tenant != nil {
+		return "spec.etcd." + field + " of the TenantCluster"
+	}
+	return "spec.managed." + field
+}

@@ -1,0 +1,102 @@
+package plan
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+const (
+	// walBytes is the usual size of the WAL: five segments and a preallocated one.
+	walBytes       = 6 * 64 * mebibyte
+	expansionRetry = 5 * time.Minute
+)
+
+// hasSpaceToDefragment reports whether the volume can hold the copy that etcd writes. It is true if that is unknown.
+func hasSpaceToDefragment(m member) bool {
+	if m.Claim == nil || m.Claim.CapacityBytes == 0 {
+		return true
+	}
+	return m.probe.Size+m.probe.SizeInUse+walBytes <= m.Claim.CapacityBytes
+}
+
+// fitsNewVolume reports whether a replacement would have space for the snapshot that it receives and for the database.
+// A volume that is being expanded is given the time for it.
+func (c *cluster) fitsNewVolume(m member) bool {
+	return m.Claim != nil && !isGrowing(m.Claim) && 2*c.source.Size+walBytes <= m.Claim.RequestedBytes
+}
+
+func isGrowing(claim *Claim) bool {
+	return claim != nil && claim.Bound && !claim.Terminating && claim.CapacityBytes < claim.RequestedBytes
+}
+
+// fullVolumes reports voters whose volume is full and that a replacement would not help.
+func (c *cluster) fullVolumes() step {
+	full := c.filter(func(m member) bool {
+		return !m.healthy && m.Pod != nil && m.Pod.Fault == DiskFull && !c.fitsNewVolume(m)
+	})
+	if len(full) == 0 {
+		return step{}
+	}
+	return c.diskFull(full)
+}
+
+func (c *cluster) diskFull(members []member) step {
+	return stall(v1alpha1.NoSpaceReason, fmt.Sprintf("%s cannot run, because no space is left on the volume; raise %s, or free "+
+		"space on the volume", strings.Join(names(members), " and "), c.specField("storage.size")))
+}
+
+// smallClaims are the claims that request less than is desired. Only a bound claim can be expanded.
+func (c *cluster) smallClaims() []Action {
+	var actions []Action
+	for i, slot := range c.Workload.Slots {
+		ordinal, claim := int32(i), slot.Claim
+		if claim == nil || !claim.Bound || claim.Terminating || claim.RequestedBytes >= c.VolumeBytes {
+			continue
+		}
+		if ordinal < c.Desired {
+			actions = append(actions, Action{
+				Operation: ExpandClaim, Name: c.Names.ClaimName(ordinal), UID: claim.UID, Number: c.VolumeBytes,
+			})
+		}
+	}
+	return actions
+}
+
+// expansions need no quorum, since a full volume may be why there is none.
+func (c *cluster) expansions() []Action {
+	if !c.Workload.Exists || !c.hasElapsed(c.History.ExpansionRefused, expansionRetry) {
+		return nil
+	}
+	return c.smallClaims()
+}
+
+func (c *cluster) growingClaims() []string {
+	var growing []string
+	for i, slot := range c.Workload.Slots {
+		if isGrowing(slot.Claim) {
+			growing = append(growing, c.Names.ClaimName(int32(i)))
+		}
+	}
+	return growing
+}
+
+func (c *cluster) volumesSized() metav1.Condition {
+	small, pending := c.smallClaims(), c.growingClaims()
+	if len(small) > 0 && c.History.ExpansionError != "" {
+		return isNot(v1alpha1.VolumesSizedCondition, ExpansionRefusedReason, fmt.Sprintf("a volume cannot be expanded: %s. "+
+			"Check that its StorageClass has allowVolumeExpansion: true, or set %s back", c.History.ExpansionError,
+			c.specField("storage.size")))
+	}
+	for _, action := range small {
+		pending = append(pending, action.Name)
+	}
+	if len(pending) > 0 {
+		return isNot(v1alpha1.VolumesSizedCondition, ExpandingReason, "waiting for the expansion of "+strings.Join(pending, ", "))
+	}
+	return is(v1alpha1.VolumesSizedCondition, SizedReason, "no volume is smaller than desired")
+}

@@ -1,0 +1,83 @@
+package etcdcluster
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	fluxmeta "github.com/fluxcd/pkg/apis/meta"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
+)
+
+// workloadMaxAge is how long the claims, nodes and ConfigMaps of a cluster at rest are not read again.
+const workloadMaxAge = 5 * time.Minute
+
+// state is what the process remembers of a cluster to save requests. Nothing depends on it for safety. Only the worker
+// that reconciles the cluster uses it.
+type state struct {
+	uid     types.UID
+	history plan.History
+	// statusWritten is when the status was last written, or when this process first saw the cluster.
+	statusWritten time.Time
+	// inputs summarizes the spec and the reconcile request that were last seen.
+	inputs string
+	series map[series]float64
+
+	workload plan.Workload
+	// workloadRead is when the workload was read, and zero unless the cluster was at rest then.
+	workloadRead time.Time
+}
+
+func (r *Reconciler) stateOf(ec *v1alpha1.EtcdCluster) *state {
+	key := client.ObjectKeyFromObject(ec)
+	stored, _ := r.states.Load(key)
+	if s, ok := stored.(*state); ok && s.uid == ec.UID {
+		return s
+	}
+	r.forget(key)
+	s := &state{uid: ec.UID, statusWritten: r.Clock.Now(), history: plan.History{Defragmented: map[uint64]time.Time{}}}
+	r.states.Store(key, s)
+	return s
+}
+
+// forget drops the state and the metrics of a cluster.
+func (r *Reconciler) forget(key client.ObjectKey) {
+	stored, _ := r.states.LoadAndDelete(key)
+	if s, ok := stored.(*state); ok {
+		s.export(key, nil)
+		forgetOperations(key)
+	}
+}
+
+// noteInputs makes a new spec, or a request to reconcile, read the workload again and retry a refused expansion.
+func (s *session) noteInputs() {
+	request, _ := fluxmeta.ReconcileAnnotationValue(s.cluster.Annotations)
+	inputs := fmt.Sprint(s.target.Cluster, s.cluster.Generation, s.target.Members, s.target.Storage.Size.Value(), request)
+	if inputs != s.state.inputs {
+		s.state.inputs, s.state.workloadRead = inputs, time.Time{}
+		s.state.history.ExpansionRefused, s.state.history.ExpansionError = time.Time{}, ""
+	}
+}
+
+// rememberedWorkload returns the workload as it was last read, if that is recent and its pods still exist.
+func (s *session) rememberedWorkload(ctx context.Context) (plan.Workload, bool) {
+	if s.Clock.Since(s.state.workloadRead) > workloadMaxAge {
+		return plan.Workload{}, false
+	}
+	for i, slot := range s.state.workload.Slots {
+		if slot.Pod == nil {
+			continue
+		}
+		pod := &corev1.Pod{}
+		err := s.cached().Get(ctx, s.key(s.target.PodName(int32(i))), pod, client.UnsafeDisableDeepCopy)
+		if err != nil || string(pod.UID) != slot.Pod.UID || !pod.DeletionTimestamp.IsZero() {
+			return plan.Workload{}, false
+		}
+	}
+	return s.state.workload, true
+}

@@ -1,0 +1,76 @@
+package etcdcluster
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/etcdnames"
+	"github.com/metapilot/metapilot/operators/internal/etcdcache"
+)
+
+// clusterIndex indexes EtcdBackups and EtcdInspections by the cluster that they refer to.
+const clusterIndex = "etcdcluster.clusterRef"
+
+// SetupWithManager registers the controller.
+func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
+	b := ctrl.NewControllerManagedBy(m).Named("etcdcluster").
+		For(&v1alpha1.EtcdCluster{}, onChange(clusterInputs)).
+		Watches(&v1alpha1.TenantCluster{}, &handler.EnqueueRequestForObject{}, onChange(tenantInputs)).
+		Watches(&corev1.Pod{}, handler.EnqueueRequestsFromMapFunc(clusterOfTenantPod)).
+		WatchesRawSource(r.Cache.Source(&corev1.Pod{}, etcdcache.EnqueueCluster())).
+		WithOptions(controller.Options{MaxConcurrentReconciles: cmp.Or(r.Workers, defaultWorkers)})
+	for _, kind := range []client.Object{&v1alpha1.EtcdBackup{}, &v1alpha1.EtcdInspection{}} {
+		index := func(o client.Object) []string { return []string{featureOf(o).cluster} }
+		if err := m.GetFieldIndexer().IndexField(context.Background(), kind, clusterIndex, index); err != nil {
+			return fmt.Errorf("indexing %T: %w", kind, err)
+		}
+		b = b.Watches(kind, handler.EnqueueRequestsFromMapFunc(clusterOfFeature),
+			onChange(func(o client.Object) any { return []string{featureOf(o).cluster, featureOf(o).state} }))
+	}
+	return b.Complete(r)
+}
+
+// onChange passes an update only if it changes the inputs, so that status writes cause no probes.
+func onChange[T client.Object](inputs func(T) any) builder.Predicates {
+	return builder.WithPredicates(predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
+		before, isBefore := e.ObjectOld.(T)
+		after, isAfter := e.ObjectNew.(T)
+		return !isBefore || !isAfter || !equality.Semantic.DeepEqual(inputs(before), inputs(after))
+	}})
+}
+
+func clusterInputs(ec *v1alpha1.EtcdCluster) any {
+	workload := apimeta.FindStatusCondition(ec.Status.Conditions, v1alpha1.WorkloadReadyCondition)
+	return []any{ec.UID, ec.Generation, ec.Annotations, ec.Status.Lock, workload}
+}
+
+func tenantInputs(tc *v1alpha1.TenantCluster) any {
+	return []any{tc.Spec.Etcd, tc.Status.Namespace}
+}
+
+func clusterOfTenantPod(_ context.Context, pod client.Object) []reconcile.Request {
+	labels := pod.GetLabels()
+	key := client.ObjectKey{Namespace: labels[v1alpha1.FleetLabel], Name: labels[v1alpha1.TenantLabel]}
+	if labels[v1alpha1.ComponentLabel] != etcdnames.TenantName || key.Namespace == "" || key.Name == "" {
+		return nil
+	}
+	return []reconcile.Request{{NamespacedName: key}}
+}
+
+func clusterOfFeature(_ context.Context, o client.Object) []reconcile.Request {
+	return []reconcile.Request{{NamespacedName: client.ObjectKey{Namespace: o.GetNamespace(), Name: featureOf(o).cluster}}}
+}
