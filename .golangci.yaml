@@ -46,7 +46,8 @@ linters:
           list-mode: strict
           files:
             - "${config-path}/operators/*/plan/**.go"
-            - "${config-path}/operators/internal/etcdpod/**.go"
+            - "${config-path}/operators/internal/{agentpod,etcdpod,phase}/**.go"
+            - "${config-path}/internal/etcdinspect/check/**.go"
             - "${config-path}/recommender/{model,estimator}/**.go"
             - "${config-path}/scaler/{model,plan,estimator,cause,fleet,policy,replay}/**.go"
             - "${config-path}/scaler/internal/convert/**.go"
@@ -69,6 +70,7 @@ linters:
             - k8s.io/autoscaler/vertical-pod-autoscaler/pkg/recommender/util$
             - github.com/metapilot/metapilot/api/v1alpha1
             - github.com/metapilot/metapilot/internal/etcdnames
+            - github.com/metapilot/metapilot/internal/render
             - github.com/metapilot/metapilot/internal/rollout
             - github.com/metapilot/metapilot/internal/units
             - github.com/metapilot/metapilot/kvass/assign

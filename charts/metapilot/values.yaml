@@ -17,8 +17,8 @@ pods:
   nodeSelector: {}
   # Tolerations.
   tolerations: []
-  # Run Metapilot's pods and tenant pods as user 65532. Set it to `false` on OpenShift, which assigns user and group IDs
-  # itself.
+  # Run Metapilot's pods, tenant pods and etcd pods as user 65532. Set it to `false` on OpenShift, which assigns user
+  # and group IDs itself.
   fixedUserIDs: true
 
 # Logging of the master-operator, the workload-recommender and the cluster-scaler.
@@ -44,12 +44,15 @@ monitoring:
   # Extra labels on the ServiceMonitors and the PrometheusRule, to match your Prometheus's selectors.
   labels: {}
 
-# Runs the control planes of TenantClusters.
+# Runs the control planes of TenantClusters, and etcd clusters with their backups, restores and inspections.
 masterOperator:
   # Install the master-operator.
   enabled: true
   # Full image reference. Overrides `images.repository` and `images.tag`.
   image: ""
+  # Full image reference of etcd-agent, which runs backups and restores. Defaults to `etcd-agent` in
+  # `images.repository`, or else next to `image` with the same tag.
+  agentImage: ""
   # One replica is the leader; the others are standbys.
   replicas: 2
   # Extra flags; see `master-operator --help`.
@@ -65,14 +68,15 @@ masterOperator:
   # Whether to install the MutatingAdmissionPolicy for in-place resizing of tenants: `enabled`, `disabled`, or `auto`
   # (on Kubernetes 1.36 and later).
   sizingPolicy: auto
-  # Images of tenant control planes.
+  # Images of tenant control planes and standalone etcd clusters.
   tenantImages:
     # Registry of the images. If empty, only versions listed in `exact` can run.
     repository: registry.k8s.io
     # Images for specific versions, such as `kubernetes@v1.36.3: example.org/kubernetes:v1.36.3`. A key starts with
     # `kubernetes`, `etcd` or a component name such as `kube-apiserver`.
     exact: {}
-    # Names of image pull Secrets in the release namespace. They are copied to every tenant's namespace.
+    # Names of image pull Secrets in the release namespace. They are copied to the namespace of every tenant,
+    # standalone etcd cluster and etcd-agent. Set them if the etcd-agent image is private.
     pullSecrets: []
 
 # Collects resource usage and writes recommendations to WorkloadProfiles.

@@ -10,16 +10,23 @@ stage: tenants
 defaults:
   # A key of `presets`. The preset overrides `defaults.spec`, and a tenant's own `spec` overrides both.
   preset: small
-  # Labels on each TenantCluster and ClusterScaler.
+  # Labels on the objects of each tenant and etcd cluster.
   labels: {}
-  # TenantCluster spec; see docs/reference/api.md.
+  # TenantCluster spec, such as `deletionPolicy`, `initialData` and `etcd.members` (1, 3 or 5); see
+  # docs/reference/api.md.
   spec: {}
   # ClusterScaler spec; see docs/reference/api.md.
   scaler: {}
+  # EtcdBackup spec without `clusterRef`, also for `etcdClusters`. A cluster is backed up once `storage` is set, unless
+  # `enabled` is `false`. `/<namespace>/<name>` is appended to a `storage.prefix` that is set here. `drillSchedule`
+  # turns on restore drills.
+  backup: {}
+  # EtcdInspection spec without `clusterRef`, also for `etcdClusters`. Set `enabled: true` or any field to inspect a
+  # cluster, and `enabled: false` to exempt one.
+  inspection: {}
 
 # TenantCluster specs by expected cluster size. They do not set pod resources, which the ClusterScaler decides.
-# `etcd.members` and `etcd.storage` are immutable, so a tenant cannot switch to a preset in which they differ: keep its
-# preset and set the other changes in its `spec`.
+# Volumes do not shrink, so a tenant that switches to a smaller preset keeps its `etcd.storage.size` in its `spec`.
 presets:
   # Up to 100 nodes: the TenantCluster defaults.
   small: {}
@@ -71,9 +78,13 @@ presets:
       - {name: kube-api-qps, value: "300"}
       - {name: kube-api-burst, value: "300"}
 
-# Tenants by name, each with `preset`, `labels`, `spec` and `scaler` as in `defaults`. Removing an entry does not delete
-# the tenant.
+# Tenants by name, each with `preset`, `labels`, `spec`, `scaler`, `backup` and `inspection` as in `defaults`. Removing
+# an entry does not delete the tenant.
 tenants: {}
+
+# Standalone and imported etcd clusters by name, each with an EtcdCluster `spec` (`managed` or `imported`), and with
+# `labels`, `backup` and `inspection` as in `defaults`. Removing an entry does not delete the cluster.
+etcdClusters: {}
 
 # ScalingPolicy specs for the namespace, by name; see docs/reference/api.md.
 policies: {}

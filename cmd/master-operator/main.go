@@ -1,4 +1,4 @@
-// Command master-operator runs the operators: it keeps tenants running.
+// Command master-operator runs the operators: it keeps tenants and etcd clusters running.
 package main
 
 import (

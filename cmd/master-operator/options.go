@@ -19,6 +19,7 @@ type options struct {
 	images plan.Images
 	policy bool // the MutatingAdmissionPolicy of the chart gives pods their sizes
 
+	agentImage   string
 	pullSecrets  []types.NamespacedName
 	fixedUserIDs bool
 	jitter       program.Jitter
@@ -33,13 +34,17 @@ func (o *options) flagSet() *pflag.FlagSet {
 	f.StringArrayVar(&o.imageFlags, "image", nil,
 		"Image for one version, as <name>@<version>=<image>. The name is etcd, a component such as kube-apiserver, "+
 			"or kubernetes for an image with all Kubernetes components. May be repeated.")
+	f.StringVar(&o.agentImage, "etcd-agent-image", "",
+		"Image of etcd-agent, which runs backups and restores. EtcdBackups and EtcdRestores need it.")
 	f.BoolVar(&o.policy, "sizing-policy", true,
 		"Set pod resources through the MutatingAdmissionPolicy sizing.metapilot.io. "+
 			"If false, resources are part of the pod template, and every resize restarts the pods.")
 	f.StringArrayVar(&o.pullSecretFlags, "image-pull-secret", nil,
-		"Image pull secret for all tenants, as <namespace>/<name>. It is copied to their namespaces. May be repeated.")
+		"Image pull secret for all tenants, standalone etcd clusters and etcd agents, as <namespace>/<name>. "+
+			"It is copied to their namespaces. May be repeated.")
 	f.BoolVar(&o.fixedUserIDs, "fixed-user-ids", true,
-		"Run tenant pods as user and group 65532. Set to false on OpenShift, which assigns the IDs itself.")
+		"Run the pods of tenants, standalone etcd clusters and etcd agents as user and group 65532. "+
+			"Set to false on OpenShift, which assigns the IDs itself.")
 	o.jitter.Register(f)
 	o.Register(f, "TenantClusters")
 	return f

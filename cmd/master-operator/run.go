@@ -7,6 +7,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 
 	"github.com/metapilot/metapilot/internal/program"
+	etcdplan "github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
+	"github.com/metapilot/metapilot/operators/etcdfleet"
 	"github.com/metapilot/metapilot/operators/tenantcluster"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
@@ -19,6 +21,9 @@ func run(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
+	if err := requireCRDs(m.GetRESTMapper()); err != nil {
+		return err
+	}
 	r := &tenantcluster.Reconciler{
 		Client: m.GetClient(), Direct: m.GetAPIReader(), Recorder: m.GetEventRecorder(tenantcluster.Owner), Clock: clock.RealClock{},
 		Config:  plan.Config{Images: o.images, SizeInTemplate: !o.policy, PullSecrets: o.pullSecrets, OmitUserIDs: !o.fixedUserIDs},
@@ -29,6 +34,13 @@ func run(ctx context.Context, o options) error {
 	}
 	sizer := &tenantcluster.Sizer{Client: m.GetClient(), Clock: clock.RealClock{}, Workers: o.Workers, StoreOnly: r.Config.SizeInTemplate}
 	if err := sizer.SetupWithManager(m); err != nil {
+		return err
+	}
+	err = etcdfleet.SetupWithManager(m, tenantcluster.Owner, etcdfleet.Options{
+		Pods:       etcdplan.Config{Images: o.images, PullSecrets: o.pullSecrets, OmitUserIDs: !o.fixedUserIDs},
+		AgentImage: o.agentImage, Workers: o.Workers,
+	})
+	if err != nil {
 		return err
 	}
 	return program.Run(ctx, m)

@@ -60,6 +60,7 @@ func TestAPIServerTakesTheCharts(t *testing.T) {
 		{Metapilot, everything},
 		{Metapilot, values(t, string(prometheus))},
 		{Region, values(t, tenants)},
+		{Region, values(t, etcdFleet)},
 		{Region, values(t, "stage: autopilot")},
 		{Region, values(t, "{stage: kvass, kvass: {image: example.org/kvass}}")},
 	} {

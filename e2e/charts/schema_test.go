@@ -20,10 +20,21 @@ func TestSchemaKnowsTheKinds(t *testing.T) {
 		t.Fatal(err)
 	}
 	defs := schema["$defs"].(map[string]any)
-	for kind, plural := range map[string]string{"TenantCluster": "tenantclusters", "ClusterScaler": "clusterscalers", "ScalingPolicy": "scalingpolicies"} {
+	for kind, plural := range map[string]string{
+		"TenantCluster": "tenantclusters", "ClusterScaler": "clusterscalers", "ScalingPolicy": "scalingpolicies",
+		"EtcdCluster": "etcdclusters", "EtcdBackup": "etcdbackups", "EtcdInspection": "etcdinspections",
+	} {
 		defs[kind] = valuesOf(specOf(t, plural), false)
 	}
-	delete(defs["TenantCluster"].(map[string]any)["properties"].(map[string]any), "sizing") // is the ClusterScaler's
+	fields := func(kind string) map[string]any { return defs[kind].(map[string]any)["properties"].(map[string]any) }
+	// Controllers own these.
+	delete(fields("TenantCluster"), "sizing")
+	delete(fields("TenantCluster"), "identity")
+	delete(fields("EtcdCluster"), "tenant")
+	for _, kind := range []string{"EtcdBackup", "EtcdInspection"} {
+		delete(fields(kind), "clusterRef")
+		fields(kind)["enabled"] = map[string]any{"type": "boolean"}
+	}
 	out, err := json.MarshalIndent(schema, "", " ")
 	if err != nil {
 		t.Fatal(err)

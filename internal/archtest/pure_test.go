@@ -9,12 +9,12 @@ import (
 // pureRooms are the folders, and all below them, whose code is a function of its arguments: same input, same bytes. part and addon of
 // the meta cluster are not among them although they only render: they name types of network, supervisor and pki, which do real work.
 var pureRooms = []string{
-	"operators/*/plan", "operators/*/*/plan", "operators/internal/etcdpod",
+	"operators/*/plan", "operators/*/*/plan", "operators/internal/etcdpod", "operators/internal/agentpod", "operators/internal/phase",
 	"recommender/model", "recommender/estimator",
 	"scaler/model", "scaler/plan", "scaler/estimator", "scaler/cause", "scaler/fleet", "scaler/report", "scaler/sizetable", "scaler/fit", "scaler/replay", "scaler/policy", "scaler/record",
 	"scaler/internal/convert",
 	"kvass/assign", "gitops/report", "internal/render",
-	"internal/rollout", "internal/units", "internal/etcdnames",
+	"internal/rollout", "internal/units", "internal/etcdnames", "internal/etcdinspect/check",
 	"e2e/metacluster/supervisor/plan",
 }
 

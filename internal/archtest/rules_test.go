@@ -41,15 +41,16 @@ var components = []string{"operators", "recommender", "scaler", "kvass", "gitops
 // -> api. e2e and hack use the whole product from outside, so they have the same rights as cmd.
 var importable = map[string][]string{
 	"api":         {},
+	"charts":      {},
 	"internal":    {"api"},
 	"operators":   {"internal", "api"},
 	"recommender": {"internal", "api"},
 	"scaler":      {"internal", "api"},
 	"kvass":       {"internal", "api"},
-	"gitops":      {"internal", "api"},
+	"gitops":      {"charts", "internal", "api"},
 	"etcdagent":   {"internal", "api"},
 	"forecast":    append([]string{"internal", "api"}, components...),
-	"cmd":         append([]string{"forecast", "internal", "api"}, components...),
+	"cmd":         append([]string{"charts", "forecast", "internal", "api"}, components...),
 	"e2e":         append([]string{"forecast", "internal", "api"}, components...),
 	"hack":        append([]string{"forecast", "internal", "api"}, components...),
 }

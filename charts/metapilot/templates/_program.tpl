@@ -272,3 +272,14 @@ spec:
 {{- end }}
 {{- end }}
 {{- end }}
+
+{{/* The image of etcd-agent; empty if the values do not determine one. Takes the chart's context. */}}
+{{- define "metapilot.agentImage" -}}
+{{- $operator := .Values.masterOperator -}}
+{{- $tagged := "(^|/)master-operator(:[^/@]+)(@.*)?$" -}}
+{{- if or $operator.agentImage .Values.images.repository -}}
+{{ include "metapilot.image" (dict "root" . "image" "etcd-agent" "values" (dict "image" $operator.agentImage)) }}
+{{- else if regexMatch $tagged ($operator.image | default "") -}}
+{{ regexReplaceAll $tagged $operator.image "${1}etcd-agent${2}" }}
+{{- end -}}
+{{- end }}

@@ -1,6 +1,9 @@
 {{- with .Values.masterOperator }}
 {{- if .enabled }}
 {{- $args := list (printf "--image-repository=%s" .tenantImages.repository) (printf "--sizing-policy=%s" (include "metapilot.sizing" $)) }}
+{{- with include "metapilot.agentImage" $ }}
+{{- $args = append $args (printf "--etcd-agent-image=%s" .) }}
+{{- end }}
 {{- range $of, $image := .tenantImages.exact }}
 {{- $args = append $args (printf "--image=%s=%s" $of $image) }}
 {{- end }}
@@ -25,9 +28,20 @@ metadata:
 rules:
 - {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [get, list, watch, update, patch]}
 - {apiGroups: [metapilot.io], resources: [tenantclusters/status, tenantclusters/finalizers], verbs: [get, update, patch]}
+# It creates and deletes the EtcdCluster of each tenant.
+- {apiGroups: [metapilot.io], resources: [etcdclusters], verbs: [get, list, watch, create, patch, delete]}
+- {apiGroups: [metapilot.io], resources: [etcdbackups, etcdrestores], verbs: [get, list, watch, update, patch]}
+- {apiGroups: [metapilot.io], resources: [etcdinspections], verbs: [get, list, watch]}
+- {apiGroups: [metapilot.io], resources: [etcdclusters/status, etcdbackups/status, etcdrestores/status, etcdinspections/status], verbs: [update, patch]}
+# For owner references that block deletion.
+- {apiGroups: [metapilot.io], resources: [etcdbackups/finalizers, etcdrestores/finalizers], verbs: [update]}
+# To expand the volumes of etcd members, and to replace lost ones.
+- {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list, create, patch, delete]}
+# For the zones of etcd members.
+- {apiGroups: [""], resources: [nodes], verbs: [get]}
 - {apiGroups: [""], resources: [namespaces, services, configmaps, secrets], verbs: [get, list, watch, create, update, patch, delete]}
 - {apiGroups: [""], resources: [pods], verbs: [get, list, watch, patch, delete, deletecollection]}
-# For dry runs of replacement pods, and for the preflight pod that tries a new image of etcd.
+# For dry runs of replacement pods, the preflight pod that tries a new image of etcd, and the pods of restores.
 - {apiGroups: [""], resources: [pods], verbs: [create]}
 - {apiGroups: [""], resources: [resourcequotas, limitranges], verbs: [get, list, watch]}
 # A StatefulSet reports rejected pods only in events.

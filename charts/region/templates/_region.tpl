@@ -24,3 +24,51 @@
 {{- end -}}
 {{- toYaml $spec -}}
 {{- end }}
+
+{{- /* Keeps an object when Helm, Flux or Argo CD would prune it. */}}
+{{- define "region.keep" -}}
+annotations:
+  helm.sh/resource-policy: keep
+  argocd.argoproj.io/sync-options: Prune=false,Delete=false
+{{- end }}
+
+{{- /* The EtcdBackup and EtcdInspection of a tenant or of an entry of etcdClusters. */}}
+{{- define "region.etcd" -}}
+{{- $backup := include "region.backup" . | fromYaml }}
+{{- $inspection := mergeOverwrite (dict) (deepCopy (.root.Values.defaults.inspection | default dict)) (.entry.inspection | default dict) }}
+{{- range $kind, $spec := dict "EtcdBackup" $backup "EtcdInspection" $inspection }}
+{{- if and $spec (dig "enabled" true $spec) }}
+---
+apiVersion: metapilot.io/v1alpha1
+kind: {{ $kind }}
+metadata:
+  name: {{ $.name | quote }}
+  namespace: {{ $.root.Release.Namespace | quote }}
+  {{- if eq $kind "EtcdBackup" }}
+  {{- include "region.keep" $ | nindent 2 }}
+  {{- end }}
+  labels:
+    {{- $.labels | nindent 4 }}
+spec:
+  {{- set (omit $spec "enabled") "clusterRef" (dict "name" $.name) | toYaml | nindent 2 }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- /* The backup values of an entry, merged over the defaults. */}}
+{{- define "region.backup" -}}
+{{- $backup := deepCopy (.root.Values.defaults.backup | default dict) -}}
+{{- $own := deepCopy (.entry.backup | default dict) -}}
+{{- with $backup.storage -}}
+  {{- if dig "storage" "s3" nil $own }}{{ $_ := unset . "volume" }}{{ end -}}
+  {{- if dig "storage" "volume" nil $own }}{{ $_ := unset . "s3" }}{{ end -}}
+  {{- if .prefix -}}
+    {{- $_ := set . "prefix" (printf "%s/%s/%s" (trimSuffix "/" .prefix) $.root.Release.Namespace $.name) -}}
+  {{- end -}}
+{{- end -}}
+{{- $_ := mergeOverwrite $backup $own -}}
+{{- if and $backup (dig "enabled" true $backup) (not (dig "storage" "s3" nil $backup)) (not (dig "storage" "volume" nil $backup)) -}}
+{{- fail (printf "%s.%s.backup has no storage: set storage.s3 or storage.volume there or in defaults.backup, or set enabled to false" .path .name) -}}
+{{- end -}}
+{{- toYaml $backup -}}
+{{- end }}

@@ -3,7 +3,7 @@ apiVersion: metapilot.io/v1alpha1
 kind: ScalingPolicy
 metadata:
   name: autopilot
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "region.labels" (dict "root" .) | nindent 4 }}
 spec:

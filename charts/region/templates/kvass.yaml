@@ -8,7 +8,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: prometheus
-  namespace: {{ $.Release.Namespace }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- $labels | nindent 4 }}
 data:
@@ -19,7 +19,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: prometheus
-  namespace: {{ $.Release.Namespace }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- $labels | nindent 4 }}
 ---
@@ -42,14 +42,14 @@ metadata:
     {{- $labels | nindent 4 }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: metapilot:prometheus}
 subjects:
-- {kind: ServiceAccount, name: prometheus, namespace: {{ $.Release.Namespace }}}
+- {kind: ServiceAccount, name: prometheus, namespace: {{ $.Release.Namespace | quote }}}
 ---
 # Gives each shard a DNS name for the coordinator, even before the shard is ready.
 apiVersion: v1
 kind: Service
 metadata:
   name: prometheus
-  namespace: {{ $.Release.Namespace }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- $labels | nindent 4 }}
 spec:
@@ -64,7 +64,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: prometheus
-  namespace: {{ $.Release.Namespace }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- $labels | nindent 4 }}
 spec:
@@ -82,7 +82,7 @@ spec:
       {{- with .pullSecrets }}
       imagePullSecrets:
         {{- range . }}
-        - name: {{ . }}
+        - name: {{ . | quote }}
         {{- end }}
       {{- end }}
       securityContext: {runAsNonRoot: true, {{ if dig "fixedUserIDs" true . }}runAsUser: 65532, fsGroup: 65532, {{ end }}seccompProfile: {type: RuntimeDefault}}
@@ -131,13 +131,13 @@ spec:
       volumes:
       - {name: tenants, emptyDir: {}}
       - {name: config, configMap: {name: prometheus}}
-      - {name: token, secret: {secretName: {{ .tokenSecret }}}}
+      - {name: token, secret: {secretName: {{ .tokenSecret | quote }}}}
   volumeClaimTemplates:
   - metadata: {name: data}
     spec:
       accessModes: [ReadWriteOnce]
       {{- with .storage.class }}
-      storageClassName: {{ . }}
+      storageClassName: {{ . | quote }}
       {{- end }}
       resources: {requests: {storage: {{ .storage.size }}}}
 {{- end }}

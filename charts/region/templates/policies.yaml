@@ -4,9 +4,9 @@ apiVersion: metapilot.io/v1alpha1
 kind: ScalingPolicy
 metadata:
   name: bring-up
-  namespace: {{ .Release.Namespace }}
+  namespace: {{ .Release.Namespace | quote }}
   # Kept on uninstall, like the ClusterScalers, which would otherwise leave dry-run mode.
-  annotations: {helm.sh/resource-policy: keep}
+  {{- include "region.keep" $ | nindent 2 }}
   labels:
     {{- include "region.labels" (dict "root" .) | nindent 4 }}
 spec:
@@ -17,8 +17,8 @@ spec:
 apiVersion: metapilot.io/v1alpha1
 kind: ScalingPolicy
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace }}
+  name: {{ $name | quote }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- include "region.labels" (dict "root" $) | nindent 4 }}
 spec:

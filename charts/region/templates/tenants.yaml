@@ -5,10 +5,10 @@
 apiVersion: metapilot.io/v1alpha1
 kind: TenantCluster
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace }}
+  name: {{ $name | quote }}
+  namespace: {{ $.Release.Namespace | quote }}
   # Removing a tenant from Git by mistake must not delete it.
-  annotations: {helm.sh/resource-policy: keep}
+  {{- include "region.keep" $ | nindent 2 }}
   labels:
     {{- $labels | nindent 4 }}
 spec:
@@ -17,12 +17,13 @@ spec:
 apiVersion: metapilot.io/v1alpha1
 kind: ClusterScaler
 metadata:
-  name: {{ $name }}
-  namespace: {{ $.Release.Namespace }}
-  annotations: {helm.sh/resource-policy: keep}
+  name: {{ $name | quote }}
+  namespace: {{ $.Release.Namespace | quote }}
+  {{- include "region.keep" $ | nindent 2 }}
   labels:
     {{- $labels | nindent 4 }}
 spec:
   {{- mergeOverwrite (dict) (deepCopy $.Values.defaults.scaler) (deepCopy ($tenant.scaler | default dict)) | toYaml | nindent 2 }}
+{{- include "region.etcd" (dict "root" $ "path" "tenants" "name" $name "entry" $tenant "labels" $labels) }}
 {{- end }}
 {{- end }}

@@ -1,6 +1,6 @@
 // Command volume-provisioner gives out local volumes: a folder on the node where the first pod of a claim is scheduled, removed when
 // the claim is deleted. One instance runs on every node and cares only for its own node's volumes. The work with claims and volumes
-// is done by the sig-storage provisioner library. It does not enforce a volume's size.
+// is done by the sig-storage provisioner library. It does not enforce a volume's size, and grants every expansion.
 package main
 
 import (
@@ -42,7 +42,11 @@ func run(ctx context.Context, root, node string) error {
 	if err != nil {
 		return err
 	}
-	controller.NewProvisionController(ctx, client, provisionerName, folders{root: root, node: node},
+	provisioner := folders{root: root, node: node}
+	if err := provisioner.watchExpansions(ctx, client); err != nil {
+		return err
+	}
+	controller.NewProvisionController(ctx, client, provisionerName, provisioner,
 		controller.LeaderElection(false), // each instance has a node of its own
 		controller.RetryIntervalMax(retryMax),
 	).Run(ctx)

@@ -8,6 +8,7 @@ metadata: {name: "metapilot:volume-provisioner"}
 rules:
 - {apiGroups: [""], resources: [persistentvolumes], verbs: [get, list, watch, create, delete, update, patch]}
 - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list, watch, update]}
+- {apiGroups: [""], resources: [persistentvolumeclaims/status], verbs: [patch]}
 - {apiGroups: [""], resources: [nodes], verbs: [get]}
 - {apiGroups: [""], resources: [events], verbs: [create, patch, update]}
 - {apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch, update]}
@@ -52,3 +53,4 @@ metadata:
 provisioner: metapilot.io/local-folder
 volumeBindingMode: WaitForFirstConsumer
 reclaimPolicy: Delete
+allowVolumeExpansion: true

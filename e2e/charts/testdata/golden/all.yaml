@@ -256,6 +256,22 @@ data:
 apiVersion: v1
 kind: ConfigMap
 metadata:
+  name: etcd-dashboard
+  namespace: metapilot-system
+  labels:
+    app.kubernetes.io/name: metapilot
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+    grafana_dashboard: "1"
+data:
+  etcd.json: |-
+    {"editable":true,"graphTooltip":1,"panels":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":4,"x":0,"y":0},"id":1,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"count(metapilot_etcd_cluster_ready{namespace=~\"$namespace\", name=~\"$cluster\"})","legendFormat":"","refId":"A"}],"title":"Clusters","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Run metapilot etcd status -A for the causes.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"red","value":1}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":4,"x":4,"y":0},"id":2,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"count(metapilot_etcd_cluster_ready{namespace=~\"$namespace\", name=~\"$cluster\"} == 0) or vector(0)","legendFormat":"","refId":"A"}],"title":"Not ready","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"red","value":1}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":4,"x":8,"y":0},"id":3,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"count(metapilot_etcd_cluster_stalled{namespace=~\"$namespace\", name=~\"$cluster\"} == 1) or vector(0)","legendFormat":"","refId":"A"}],"title":"Stalled","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"red","value":1}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":4,"x":12,"y":0},"id":4,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"count(metapilot_etcd_backup_ready{namespace=~\"$namespace\", cluster=~\"$cluster\"} == 0) or vector(0)","legendFormat":"","refId":"A"}],"title":"Failing backups","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Run metapilot etcd inspect -A.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"red","value":1}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":4,"x":16,"y":0},"id":5,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(metapilot_etcd_inspection_findings{namespace=~\"$namespace\", cluster=~\"$cluster\", level=\"Critical\"}) or vector(0)","legendFormat":"","refId":"A"}],"title":"Critical findings","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"orange","value":1}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":4,"x":20,"y":0},"id":6,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum(metapilot_etcd_inspection_check_unknown{namespace=~\"$namespace\", cluster=~\"$cluster\"}) or vector(0)","legendFormat":"","refId":"A"}],"title":"Checks that cannot run","type":"stat"},{"collapsed":false,"gridPos":{"h":1,"w":24,"x":0,"y":4},"id":7,"title":"Members","type":"row"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":8,"x":0,"y":5},"id":8,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"metapilot_etcd_cluster_stalled{namespace=~\"$namespace\", name=~\"$cluster\"} == 1","legendFormat":"{{namespace}}/{{name}}: {{reason}}","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"1 - metapilot_etcd_cluster_has_quorum{namespace=~\"$namespace\", name=~\"$cluster\"} > 0","legendFormat":"{{namespace}}/{{name}}: no quorum","refId":"B"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"metapilot_etcd_member_alarm{namespace=~\"$namespace\", name=~\"$cluster\"} == 1","legendFormat":"{{namespace}}/{{name}} {{member}}: {{alarm}}","refId":"C"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"1 - metapilot_etcd_cluster_quorum_spread{namespace=~\"$namespace\", name=~\"$cluster\"} > 0","legendFormat":"{{namespace}}/{{name}}: quorum on one node or zone","refId":"D"}],"title":"Clusters that need attention","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":8,"x":8,"y":5},"id":9,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"metapilot_etcd_cluster_members_desired{namespace=~\"$namespace\", name=~\"$cluster\"} - metapilot_etcd_cluster_members_healthy{namespace=~\"$namespace\", name=~\"$cluster\"} > 0","legendFormat":"{{namespace}}/{{name}}: missing","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"1 - metapilot_etcd_member_healthy{namespace=~\"$namespace\", name=~\"$cluster\"} > 0","legendFormat":"{{namespace}}/{{name}} {{member}}","refId":"B"}],"title":"Missing and unhealthy members","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"How often one member has gained or lost the leadership, as far as the operator saw.","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":8,"x":16,"y":5},"id":10,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max by (namespace, name) (changes(metapilot_etcd_member_leader{namespace=~\"$namespace\", name=~\"$cluster\"}[1h])) > 0","legendFormat":"{{namespace}}/{{name}}","refId":"A"}],"title":"Leader changes per hour","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":8,"x":0,"y":13},"id":11,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (operation) (increase(metapilot_etcd_cluster_operations_total{namespace=~\"$namespace\", name=~\"$cluster\"}[1h]))","legendFormat":"{{operation}}","refId":"A"}],"title":"Repairs and maintenance per hour","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"The 20 highest. A restore shows as a spike.","fieldConfig":{"defaults":{"min":0,"unit":"ops"},"overrides":[]},"gridPos":{"h":8,"w":8,"x":8,"y":13},"id":12,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"topk(20, rate(metapilot_etcd_cluster_revision{namespace=~\"$namespace\", name=~\"$cluster\"}[$__rate_interval]))","legendFormat":"{{namespace}}/{{name}}","refId":"A"}],"title":"Revisions per second","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"The 20 highest.","fieldConfig":{"defaults":{"min":0,"unit":"percentunit"},"overrides":[]},"gridPos":{"h":8,"w":8,"x":16,"y":13},"id":13,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"topk(20, max by (namespace, name) (metapilot_etcd_member_db_size_bytes{namespace=~\"$namespace\", name=~\"$cluster\"}) / max by (namespace, name) (metapilot_etcd_cluster_quota_bytes{namespace=~\"$namespace\", name=~\"$cluster\"}))","legendFormat":"{{namespace}}/{{name}}","refId":"A"}],"title":"Quota used","type":"timeseries"},{"collapsed":false,"gridPos":{"h":1,"w":24,"x":0,"y":21},"id":14,"title":"Data","type":"row"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"The 20 highest.","fieldConfig":{"defaults":{"min":0,"unit":"bytes"},"overrides":[]},"gridPos":{"h":8,"w":8,"x":0,"y":22},"id":15,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"topk(20, max by (namespace, name) (metapilot_etcd_member_db_size_bytes{namespace=~\"$namespace\", name=~\"$cluster\"}))","legendFormat":"{{namespace}}/{{name}}","refId":"A"}],"title":"Database size","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"The 20 highest.","fieldConfig":{"defaults":{"min":0,"unit":"percentunit"},"overrides":[]},"gridPos":{"h":8,"w":8,"x":8,"y":22},"id":16,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"topk(20, 1 - metapilot_etcd_member_db_size_in_use_bytes{namespace=~\"$namespace\", name=~\"$cluster\"} / metapilot_etcd_member_db_size_bytes{namespace=~\"$namespace\", name=~\"$cluster\"})","legendFormat":"{{namespace}}/{{name}} {{member}}","refId":"A"}],"title":"Unused share of the database file","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":8,"x":16,"y":22},"id":17,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"metapilot_etcd_inspection_findings{namespace=~\"$namespace\", cluster=~\"$cluster\"}","legendFormat":"{{namespace}}/{{cluster}} {{check}}: {{level}}","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"metapilot_etcd_inspection_check_unknown{namespace=~\"$namespace\", cluster=~\"$cluster\"} > 0","legendFormat":"{{namespace}}/{{cluster}} {{check}}: Unknown","refId":"B"}],"title":"Findings","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"The 20 highest. Needs an EtcdInspection.","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":8,"x":0,"y":30},"id":18,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"topk(20, metapilot_etcd_inspection_resource_keys{namespace=~\"$namespace\", cluster=~\"$cluster\"})","legendFormat":"{{namespace}}/{{cluster}} {{resource}}","refId":"A"}],"title":"Keys by resource","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"The 20 highest. Needs an EtcdInspection.","fieldConfig":{"defaults":{"min":0,"unit":"bytes"},"overrides":[]},"gridPos":{"h":8,"w":8,"x":8,"y":30},"id":19,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"topk(20, metapilot_etcd_inspection_resource_bytes{namespace=~\"$namespace\", cluster=~\"$cluster\"})","legendFormat":"{{namespace}}/{{cluster}} {{resource}}","refId":"A"}],"title":"Size by resource","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"The 20 highest. Needs an EtcdInspection.","fieldConfig":{"defaults":{"min":0,"unit":"wps"},"overrides":[]},"gridPos":{"h":8,"w":8,"x":16,"y":30},"id":20,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"topk(20, metapilot_etcd_inspection_resource_writes_per_second{namespace=~\"$namespace\", cluster=~\"$cluster\"})","legendFormat":"{{namespace}}/{{cluster}} {{resource}}","refId":"A"}],"title":"Writes by resource","type":"timeseries"},{"collapsed":false,"gridPos":{"h":1,"w":24,"x":0,"y":38},"id":21,"title":"Backups","type":"row"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"The 20 highest. The operator refreshes the time every 30 seconds.","fieldConfig":{"defaults":{"min":0,"unit":"s"},"overrides":[]},"gridPos":{"h":8,"w":8,"x":0,"y":39},"id":22,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"topk(20, time() - metapilot_etcd_backup_backed_up_until_timestamp_seconds{namespace=~\"$namespace\", cluster=~\"$cluster\"})","legendFormat":"{{namespace}}/{{name}}","refId":"A"}],"title":"Age of the backed-up data (RPO)","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"The 20 highest.","fieldConfig":{"defaults":{"min":0,"unit":"s"},"overrides":[]},"gridPos":{"h":8,"w":8,"x":8,"y":39},"id":23,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"topk(20, time() - metapilot_etcd_backup_last_snapshot_timestamp_seconds{namespace=~\"$namespace\", cluster=~\"$cluster\"})","legendFormat":"{{namespace}}/{{name}}","refId":"A"}],"title":"Age of the last snapshot","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"The 20 highest.","fieldConfig":{"defaults":{"min":0,"unit":"bytes"},"overrides":[]},"gridPos":{"h":8,"w":8,"x":16,"y":39},"id":24,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"topk(20, metapilot_etcd_backup_last_snapshot_bytes{namespace=~\"$namespace\", cluster=~\"$cluster\"})","legendFormat":"{{namespace}}/{{name}}","refId":"A"}],"title":"Snapshot size","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":8,"x":0,"y":47},"id":25,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"1 - metapilot_etcd_backup_ready{namespace=~\"$namespace\", cluster=~\"$cluster\"} > 0","legendFormat":"{{namespace}}/{{name}}: not ready","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"metapilot_etcd_backup_suspended{namespace=~\"$namespace\", cluster=~\"$cluster\"} == 1","legendFormat":"{{namespace}}/{{name}}: suspended","refId":"B"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"1 - metapilot_etcd_backup_drill_succeeded{namespace=~\"$namespace\", cluster=~\"$cluster\"} > 0","legendFormat":"{{namespace}}/{{name}}: drill failed","refId":"C"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"metapilot_etcd_restore_stalled{namespace=~\"$namespace\", cluster=~\"$cluster\"} == 1","legendFormat":"{{namespace}}/{{name}}: restore stalled","refId":"D"}],"title":"Backups and restores that need attention","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"The 20 highest.","fieldConfig":{"defaults":{"min":0,"unit":"ops"},"overrides":[]},"gridPos":{"h":8,"w":8,"x":8,"y":47},"id":26,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"topk(20, rate(metapilot_etcd_backup_revision{namespace=~\"$namespace\", cluster=~\"$cluster\"}[$__rate_interval]))","legendFormat":"{{namespace}}/{{name}}","refId":"A"}],"title":"Backed-up revisions per second","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"The 10 highest of each.","fieldConfig":{"defaults":{"min":0,"unit":"s"},"overrides":[]},"gridPos":{"h":8,"w":8,"x":16,"y":47},"id":27,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"topk(10, metapilot_etcd_backup_drill_duration_seconds{namespace=~\"$namespace\", cluster=~\"$cluster\"})","legendFormat":"{{namespace}}/{{name}}: duration","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"topk(10, metapilot_etcd_backup_drill_rpo_seconds{namespace=~\"$namespace\", cluster=~\"$cluster\"})","legendFormat":"{{namespace}}/{{name}}: RPO","refId":"B"}],"title":"Restore drills","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"The 20 highest.","fieldConfig":{"defaults":{"min":0,"unit":"s"},"overrides":[]},"gridPos":{"h":8,"w":8,"x":0,"y":55},"id":28,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"topk(20, time() - metapilot_etcd_backup_drill_timestamp_seconds{namespace=~\"$namespace\", cluster=~\"$cluster\"})","legendFormat":"{{namespace}}/{{name}}","refId":"A"}],"title":"Age of the last drill","type":"timeseries"}],"refresh":"30s","schemaVersion":41,"tags":["metapilot"],"templating":{"list":[{"label":"Data source","name":"datasource","query":"prometheus","type":"datasource"},{"allValue":".*","current":{"text":"All","value":"$__all"},"datasource":{"type":"prometheus","uid":"${datasource}"},"includeAll":true,"label":"Namespace","multi":true,"name":"namespace","query":"label_values(metapilot_etcd_cluster_ready, namespace)","refresh":2,"sort":1,"type":"query"},{"allValue":".*","current":{"text":"All","value":"$__all"},"datasource":{"type":"prometheus","uid":"${datasource}"},"includeAll":true,"label":"Cluster","multi":true,"name":"cluster","query":"label_values(metapilot_etcd_cluster_ready{namespace=~\"$namespace\"}, name)","refresh":2,"sort":1,"type":"query"}]},"time":{"from":"now-6h","to":"now"},"timezone":"browser","title":"Metapilot / etcd","uid":"metapilot-etcd"}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
   name: kvass-dashboard
   namespace: metapilot-system
   labels:
@@ -403,9 +419,20 @@ metadata:
 rules:
 - {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [get, list, watch, update, patch]}
 - {apiGroups: [metapilot.io], resources: [tenantclusters/status, tenantclusters/finalizers], verbs: [get, update, patch]}
+# It creates and deletes the EtcdCluster of each tenant.
+- {apiGroups: [metapilot.io], resources: [etcdclusters], verbs: [get, list, watch, create, patch, delete]}
+- {apiGroups: [metapilot.io], resources: [etcdbackups, etcdrestores], verbs: [get, list, watch, update, patch]}
+- {apiGroups: [metapilot.io], resources: [etcdinspections], verbs: [get, list, watch]}
+- {apiGroups: [metapilot.io], resources: [etcdclusters/status, etcdbackups/status, etcdrestores/status, etcdinspections/status], verbs: [update, patch]}
+# For owner references that block deletion.
+- {apiGroups: [metapilot.io], resources: [etcdbackups/finalizers, etcdrestores/finalizers], verbs: [update]}
+# To expand the volumes of etcd members, and to replace lost ones.
+- {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list, create, patch, delete]}
+# For the zones of etcd members.
+- {apiGroups: [""], resources: [nodes], verbs: [get]}
 - {apiGroups: [""], resources: [namespaces, services, configmaps, secrets], verbs: [get, list, watch, create, update, patch, delete]}
 - {apiGroups: [""], resources: [pods], verbs: [get, list, watch, patch, delete, deletecollection]}
-# For dry runs of replacement pods, and for the preflight pod that tries a new image of etcd.
+# For dry runs of replacement pods, the preflight pod that tries a new image of etcd, and the pods of restores.
 - {apiGroups: [""], resources: [pods], verbs: [create]}
 - {apiGroups: [""], resources: [resourcequotas, limitranges], verbs: [get, list, watch]}
 # A StatefulSet reports rejected pods only in events.
@@ -1084,6 +1111,7 @@ spec:
         args:
           - --image-repository=
           - --sizing-policy=true
+          - --etcd-agent-image=registry.example.org/metapilot/etcd-agent:v1
           - --image=etcd@v3.6.14=registry.example.org/etcd:v3.6.14
           - --image=kubernetes@v1.36.3=registry.example.org/kubernetes:v1.36.3
           - --image-pull-secret=metapilot-system/mirror
@@ -1225,7 +1253,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicy
 metadata:
   name: sizing.metapilot.io
-  annotations: {helm.sh/resource-policy: keep}
+  annotations: {helm.sh/resource-policy: keep, argocd.argoproj.io/sync-options: "Prune=false,Delete=false"}
   labels:
     app.kubernetes.io/name: sizing-policy
     app.kubernetes.io/instance: metapilot
@@ -1280,7 +1308,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicyBinding
 metadata:
   name: sizing.metapilot.io
-  annotations: {helm.sh/resource-policy: keep}
+  annotations: {helm.sh/resource-policy: keep, argocd.argoproj.io/sync-options: "Prune=false,Delete=false"}
   labels:
     app.kubernetes.io/name: sizing-policy
     app.kubernetes.io/instance: metapilot
@@ -1362,6 +1390,153 @@ spec:
       for: 1h
       labels:
         severity: info
+  - name: etcd
+    rules:
+    - alert: MetapilotTenantStalled
+      annotations:
+        description: It needs manual action, even if it still serves. Run metapilot
+          -n {{ $labels.namespace }} status {{ $labels.name }} for the cause and the
+          remedy.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilottenantstalled
+        summary: Tenant {{ $labels.namespace }}/{{ $labels.name }} is stalled.
+      expr: metapilot_tenant_stalled == 1
+      for: 15m
+      labels:
+        severity: warning
+    - alert: MetapilotEtcdStalled
+      annotations:
+        description: The operator cannot repair it alone. Run metapilot -n {{ $labels.namespace
+          }} etcd status {{ $labels.name }} for the cause and the remedy.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdstalled
+        summary: 'EtcdCluster {{ $labels.namespace }}/{{ $labels.name }} is stalled:
+          {{ $labels.reason }}.'
+      expr: metapilot_etcd_cluster_stalled == 1
+      for: 2m
+      labels:
+        severity: critical
+    - alert: MetapilotEtcdNoQuorum
+      annotations:
+        description: It has accepted no writes for 5 minutes, or the operator cannot
+          reach it. Run metapilot -n {{ $labels.namespace }} etcd status {{ $labels.name
+          }}.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdnoquorum
+        summary: EtcdCluster {{ $labels.namespace }}/{{ $labels.name }} has no quorum.
+      expr: metapilot_etcd_cluster_has_quorum == 0 unless on (namespace, name) metapilot_etcd_cluster_stalled
+        == 1
+      for: 5m
+      labels:
+        severity: critical
+    - alert: MetapilotEtcdMembersUnhealthy
+      annotations:
+        description: It has quorum, but tolerates fewer failures. Run metapilot -n {{
+          $labels.namespace }} etcd status {{ $labels.name }}.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdmembersunhealthy
+        summary: EtcdCluster {{ $labels.namespace }}/{{ $labels.name }} has fewer healthy
+          members than desired.
+      expr: metapilot_etcd_cluster_members_healthy < metapilot_etcd_cluster_members_desired
+        and on (namespace, name) metapilot_etcd_cluster_has_quorum == 1
+      for: 15m
+      labels:
+        severity: warning
+    - alert: MetapilotEtcdAlarm
+      annotations:
+        description: The cluster rejects writes until the alarm is cleared. Run metapilot
+          -n {{ $labels.namespace }} etcd inspect {{ $labels.name }}.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdalarm
+        summary: Member {{ $labels.member }} of EtcdCluster {{ $labels.namespace }}/{{
+          $labels.name }} has the {{ $labels.alarm }} alarm.
+      expr: metapilot_etcd_member_alarm == 1
+      for: 5m
+      labels:
+        severity: critical
+    - alert: MetapilotEtcdNearQuota
+      annotations:
+        description: At 100% it rejects writes. Run metapilot -n {{ $labels.namespace
+          }} etcd inspect {{ $labels.name }} to see what takes the space.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdnearquota
+        summary: EtcdCluster {{ $labels.namespace }}/{{ $labels.name }} uses more than
+          80% of its quota.
+      expr: max by (namespace, name) (metapilot_etcd_member_db_size_bytes) / max by
+        (namespace, name) (metapilot_etcd_cluster_quota_bytes > 0) > 0.8
+      for: 15m
+      labels:
+        severity: warning
+    - alert: MetapilotEtcdBackupFailing
+      annotations:
+        description: Recent changes could not be restored. Run metapilot -n {{ $labels.namespace
+          }} etcd status {{ $labels.cluster }} for the cause.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdbackupfailing
+        summary: EtcdBackup {{ $labels.namespace }}/{{ $labels.name }} is not current.
+      expr: metapilot_etcd_backup_ready == 0
+      for: 15m
+      labels:
+        severity: critical
+    - alert: MetapilotEtcdDrillFailed
+      annotations:
+        description: The backup may not be restorable. Run metapilot -n {{ $labels.namespace
+          }} etcd restore {{ $labels.cluster }} --backup {{ $labels.name }} --dry-run.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcddrillfailed
+        summary: The last restore drill of EtcdBackup {{ $labels.namespace }}/{{ $labels.name
+          }} failed.
+      expr: metapilot_etcd_backup_drill_succeeded == 0
+      for: 5m
+      labels:
+        severity: critical
+    - alert: MetapilotEtcdRestoreStalled
+      annotations:
+        description: The cluster may be stopped meanwhile. Run metapilot -n {{ $labels.namespace
+          }} etcd status {{ $labels.cluster }} for the cause and the remedy.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdrestorestalled
+        summary: EtcdRestore {{ $labels.namespace }}/{{ $labels.name }} needs manual
+          action.
+      expr: metapilot_etcd_restore_stalled == 1
+      for: 2m
+      labels:
+        severity: critical
+    - alert: MetapilotEtcdCriticalFinding
+      annotations:
+        description: Data or availability is at risk. Run metapilot -n {{ $labels.namespace
+          }} etcd status {{ $labels.cluster }} for the finding and its remedy.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdcriticalfinding
+        summary: The {{ $labels.check }} check of EtcdCluster {{ $labels.namespace }}/{{
+          $labels.cluster }} has a critical finding.
+      expr: metapilot_etcd_inspection_findings{level="Critical"} > 0
+      for: 6m
+      labels:
+        severity: critical
+    - alert: MetapilotEtcdWarningFinding
+      annotations:
+        description: It has lasted 30 minutes. Run metapilot -n {{ $labels.namespace
+          }} etcd status {{ $labels.cluster }} for the finding and its remedy.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdwarningfinding
+        summary: The {{ $labels.check }} check of EtcdCluster {{ $labels.namespace }}/{{
+          $labels.cluster }} has a warning.
+      expr: metapilot_etcd_inspection_findings{level="Warning"} > 0
+      for: 30m
+      labels:
+        severity: warning
+    - alert: MetapilotEtcdChecksNotRunning
+      annotations:
+        description: They have not covered EtcdCluster {{ $labels.cluster }} for an
+          hour. The status of the EtcdInspection has the cause.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdchecksnotrunning
+        summary: Some checks of EtcdInspection {{ $labels.namespace }}/{{ $labels.name
+          }} cannot run.
+      expr: sum by (namespace, name, cluster) (metapilot_etcd_inspection_check_unknown)
+        > 0
+      for: 60m
+      labels:
+        severity: warning
+    - alert: MetapilotEtcdInspectionOverdue
+      annotations:
+        description: Its findings about EtcdCluster {{ $labels.cluster }} are outdated.
+          Check its Ready condition and the master-operator.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdinspectionoverdue
+        summary: EtcdInspection {{ $labels.namespace }}/{{ $labels.name }} is overdue.
+      expr: time() - metapilot_etcd_inspection_due_timestamp_seconds > 1800
+      for: 15m
+      labels:
+        severity: warning
   - name: kvass
     rules:
     - alert: KvassNoLeader

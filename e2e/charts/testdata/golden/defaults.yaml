@@ -241,9 +241,20 @@ metadata:
 rules:
 - {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [get, list, watch, update, patch]}
 - {apiGroups: [metapilot.io], resources: [tenantclusters/status, tenantclusters/finalizers], verbs: [get, update, patch]}
+# It creates and deletes the EtcdCluster of each tenant.
+- {apiGroups: [metapilot.io], resources: [etcdclusters], verbs: [get, list, watch, create, patch, delete]}
+- {apiGroups: [metapilot.io], resources: [etcdbackups, etcdrestores], verbs: [get, list, watch, update, patch]}
+- {apiGroups: [metapilot.io], resources: [etcdinspections], verbs: [get, list, watch]}
+- {apiGroups: [metapilot.io], resources: [etcdclusters/status, etcdbackups/status, etcdrestores/status, etcdinspections/status], verbs: [update, patch]}
+# For owner references that block deletion.
+- {apiGroups: [metapilot.io], resources: [etcdbackups/finalizers, etcdrestores/finalizers], verbs: [update]}
+# To expand the volumes of etcd members, and to replace lost ones.
+- {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list, create, patch, delete]}
+# For the zones of etcd members.
+- {apiGroups: [""], resources: [nodes], verbs: [get]}
 - {apiGroups: [""], resources: [namespaces, services, configmaps, secrets], verbs: [get, list, watch, create, update, patch, delete]}
 - {apiGroups: [""], resources: [pods], verbs: [get, list, watch, patch, delete, deletecollection]}
-# For dry runs of replacement pods, and for the preflight pod that tries a new image of etcd.
+# For dry runs of replacement pods, the preflight pod that tries a new image of etcd, and the pods of restores.
 - {apiGroups: [""], resources: [pods], verbs: [create]}
 - {apiGroups: [""], resources: [resourcequotas, limitranges], verbs: [get, list, watch]}
 # A StatefulSet reports rejected pods only in events.
@@ -659,6 +670,7 @@ spec:
         args:
           - --image-repository=registry.k8s.io
           - --sizing-policy=true
+          - --etcd-agent-image=registry.example.org/metapilot/etcd-agent:0.1.0
         ports:
         - name: metrics
           containerPort: 8080
@@ -769,7 +781,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicy
 metadata:
   name: sizing.metapilot.io
-  annotations: {helm.sh/resource-policy: keep}
+  annotations: {helm.sh/resource-policy: keep, argocd.argoproj.io/sync-options: "Prune=false,Delete=false"}
   labels:
     app.kubernetes.io/name: sizing-policy
     app.kubernetes.io/instance: metapilot
@@ -824,7 +836,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicyBinding
 metadata:
   name: sizing.metapilot.io
-  annotations: {helm.sh/resource-policy: keep}
+  annotations: {helm.sh/resource-policy: keep, argocd.argoproj.io/sync-options: "Prune=false,Delete=false"}
   labels:
     app.kubernetes.io/name: sizing-policy
     app.kubernetes.io/instance: metapilot

@@ -1,0 +1,29 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// requireCRDs fails at once, where the manager would wait for its caches for half an hour.
+func requireCRDs(mapper apimeta.RESTMapper) error {
+	var missing []string
+	for _, kind := range []string{"TenantCluster", "EtcdCluster", "EtcdBackup", "EtcdRestore", "EtcdInspection"} {
+		_, err := mapper.RESTMapping(v1alpha1.GroupVersion.WithKind(kind).GroupKind(), v1alpha1.GroupVersion.Version)
+		if apimeta.IsNoMatchError(err) {
+			missing = append(missing, kind)
+		} else if err != nil {
+			return fmt.Errorf("discovering the %s CRD: %w", kind, err)
+		}
+	}
+	if len(missing) > 0 {
+		return errors.New("missing CRDs: " + strings.Join(missing, ", ") +
+			"; install or upgrade the metapilot-crds chart before the metapilot chart")
+	}
+	return nil
+}

@@ -1,0 +1,51 @@
+// Package etcdfleet registers the controllers of the etcd kinds, which share a cache and their settings.
+package etcdfleet
+
+import (
+	"errors"
+
+	"k8s.io/utils/clock"
+	ctrl "sigs.k8s.io/controller-runtime"
+
+	"github.com/metapilot/metapilot/operators/etcdbackup"
+	"github.com/metapilot/metapilot/operators/etcdcluster/workload"
+	"github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
+	"github.com/metapilot/metapilot/operators/etcdinspection"
+	"github.com/metapilot/metapilot/operators/etcdrestore"
+	"github.com/metapilot/metapilot/operators/internal/etcdcache"
+)
+
+// Options configure the controllers.
+type Options struct {
+	// Pods configures the members of standalone clusters. Its pull secrets and user ID setting also apply to agents.
+	Pods plan.Config
+	// AgentImage is the image of etcd-agent.
+	AgentImage string
+	// Workers is the number of objects that each controller reconciles at the same time.
+	Workers int
+}
+
+// SetupWithManager registers the controllers. The name is the source of their events.
+func SetupWithManager(m ctrl.Manager, name string, o Options) error {
+	cache, err := etcdcache.New(m)
+	if err != nil {
+		return err
+	}
+	cached, direct, recorder, now := m.GetClient(), m.GetAPIReader(), m.GetEventRecorder(name), clock.RealClock{}
+	agents := etcdbackup.Config{Image: o.AgentImage, PullSecrets: o.Pods.PullSecrets, OmitUserIDs: o.Pods.OmitUserIDs}
+	for _, controller := range []interface{ SetupWithManager(ctrl.Manager) error }{
+		&workload.Reconciler{
+			Client: cached, Direct: direct, Cache: cache, Recorder: recorder, Clock: now, Config: o.Pods, Workers: o.Workers,
+		},
+		&etcdbackup.Reconciler{
+			Client: cached, Direct: direct, Cache: cache, Recorder: recorder, Clock: now, Config: agents, Workers: o.Workers,
+		},
+		&etcdrestore.Reconciler{
+			Client: cached, Direct: direct, Recorder: recorder, Clock: now, Config: agents, Workers: o.Workers,
+		},
+		&etcdinspection.Reconciler{Client: cached, Direct: direct, Recorder: recorder, Clock: now, Workers: o.Workers},
+	} {
+		err = errors.Join(err, controller.SetupWithManager(m))
+	}
+	return err
+}
