@@ -19,12 +19,12 @@ import (
 // collectCertificates reads the certificates that the members serve, and those in the cluster's Secrets. The peer
 // certificates of an imported cluster are out of reach.
 func (c *collection) collectCertificates(ctx context.Context, d *check.Data) {
+	eachMember(c.members, func(m *member) { m.chain, m.chainError = c.servedChain(ctx, m) })
 	for _, m := range c.members {
-		chain, err := c.servedChain(ctx, m)
-		if err != nil {
-			d.CertificateErrors = append(d.CertificateErrors, fmt.Sprintf("the certificate of %s: %v", m.Name, err))
+		if m.chainError != nil {
+			d.CertificateErrors = append(d.CertificateErrors, fmt.Sprintf("the certificate of %s: %v", m.Name, m.chainError))
 		}
-		for i, certificate := range chain {
+		for i, certificate := range m.chain {
 			if i == 0 {
 				addCertificate(d, m.Name+" server certificate", certificate)
 			} else if c.target.Imported {

@@ -26,7 +26,7 @@ func (c *collection) hash(ctx context.Context) check.Hashes {
 	if len(voters) < 2 {
 		return check.Hashes{}
 	}
-	ctx, cancel := context.WithTimeout(ctx, cmp.Or(c.ScanTimeout, DefaultScanTimeout))
+	ctx, cancel := context.WithTimeout(ctx, c.ScanTimeout)
 	defer cancel()
 	var differed bool
 	cause := errors.New("a difference could not be confirmed")

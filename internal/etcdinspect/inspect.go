@@ -81,6 +81,7 @@ func (in Inspector) Collect(
 	if err != nil {
 		return nil, err
 	}
+	in.Window, in.ScanTimeout = cmp.Or(in.Window, DefaultWindow), cmp.Or(in.ScanTimeout, DefaultScanTimeout)
 	c := &collection{Inspector: in, keyPrefix: spec.KeyPrefix}
 	if c.target, err = etcdaccess.Resolve(ctx, in.Reader, ec); err != nil {
 		return nil, err
@@ -114,11 +115,11 @@ func (c *collection) collectFromMembers(ctx context.Context, d *check.Data, inpu
 	if inputs.Has(check.MetricsInput) {
 		eachMember(c.responding(), func(m *member) { c.scrape(ctx, m) })
 	}
-	switch window := cmp.Or(c.Window, DefaultWindow); {
+	switch {
 	case inputs.Has(check.WritesInput):
-		d.Writes = c.sampleWrites(ctx, window)
+		d.Writes = c.sampleWrites(ctx, c.Window)
 	case inputs.Has(check.MetricsInput | check.HashesInput):
-		pause(ctx, window)
+		pause(ctx, c.Window)
 	}
 	eachMember(c.responding(), func(m *member) {
 		m.readAgain(ctx)
@@ -153,7 +154,10 @@ func (c *collection) refreshScan(ctx context.Context, inputs check.Input, s *sca
 	if inputs.Has(check.KeyspaceInput) {
 		s.keyspace = c.scanKeys(ctx)
 	}
-	s.validUntil = start.Add(scanPauseFactor * time.Since(start))
+	// A failure is retried in the next inspection, unless the database is too large for the timeout.
+	if took := time.Since(start); s.hashes.Error == "" && s.keyspace.Error == "" || took >= c.ScanTimeout {
+		s.validUntil = start.Add(scanPauseFactor * took)
+	}
 }
 
 func (c *collection) dial(ctx context.Context, _, address string) (net.Conn, error) {

@@ -267,6 +267,40 @@ func TestExpiredServerCertificateIsNamed(t *testing.T) {
 	})
 }
 
+func TestScanThatTimesOutDoesNotPass(t *testing.T) {
+	t.Parallel()
+	vm := importCluster(etcdtest.Start(t, etcdtest.Options{}))
+	ec := &v1alpha1.EtcdCluster{Spec: v1alpha1.EtcdClusterSpec{Imported: &v1alpha1.ImportedEtcd{Endpoints: vm.endpoints}}}
+	data, err := Inspector{Reader: vm, ScanTimeout: time.Nanosecond}.
+		Collect(t.Context(), ec, &v1alpha1.EtcdInspectionSpec{Checks: []string{"large-objects"}}, &History{})
+	if must(t, err); !strings.Contains(data.Keyspace.Error, "timed out") {
+		t.Errorf("got %+v", data)
+	}
+}
+
+func TestHistoryKeepsAnHourOfOneProcess(t *testing.T) {
+	var history History
+	scrape := func(minute int, processStart float64) []check.Metrics {
+		m := &member{Member: check.Member{ID: 1, Metrics: check.Metrics{
+			Time: time.Unix(int64(60*minute), 0), Values: map[string]float64{check.StartTimeMetric: processStart},
+		}}}
+		history.exchangeScrapes([]*member{m})
+		return m.Earlier
+	}
+	for minute := 0; minute < 200; minute += 5 {
+		scrape(minute, 1)
+	}
+	if earlier := scrape(200, 1); len(earlier) != 12 {
+		t.Errorf("got %d earlier scrapes, want 12", len(earlier))
+	}
+	if earlier := scrape(500, 1); len(earlier) != 1 {
+		t.Errorf("after a long interval: got %d earlier scrapes, want 1", len(earlier))
+	}
+	if earlier := scrape(505, 2); len(earlier) != 0 {
+		t.Errorf("after a restart: got %d earlier scrapes", len(earlier))
+	}
+}
+
 func TestResourcesAreBounded(t *testing.T) {
 	counts := map[string]int{}
 	for i := range 2 * maxResources {

@@ -29,14 +29,13 @@ func (c *collection) scanKeys(ctx context.Context) check.Keyspace {
 	if m == nil {
 		return check.Keyspace{Error: errNoMember.Error()}
 	}
-	timeout := cmp.Or(c.ScanTimeout, DefaultScanTimeout)
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := context.WithTimeout(ctx, c.ScanTimeout)
 	defer cancel()
 	t := tally{prefix: c.keyPrefix, Keyspace: check.Keyspace{Resources: map[string]check.Usage{}}}
 	err := etcdkeys.Scan(ctx, m.client, etcdkeys.Range{}, t.add)
 	switch deadline, _ := ctx.Deadline(); {
 	case err != nil && !time.Now().Before(deadline):
-		t.Error = fmt.Sprintf("the scan timed out after %s and %s", timeout, render.Count(t.keys, "key"))
+		t.Error = fmt.Sprintf("the scan timed out after %s and %s", c.ScanTimeout, render.Count(t.keys, "key"))
 	case err != nil:
 		t.Error = m.Name + ": " + err.Error()
 	}

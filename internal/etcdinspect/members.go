@@ -2,6 +2,7 @@ package etcdinspect
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"regexp"
@@ -26,6 +27,9 @@ type member struct {
 	client   *clientv3.Client
 	// listed is true once the member has been found in etcd's member list.
 	listed bool
+	// chain is the certificate that the member serves, with its CAs.
+	chain      []*x509.Certificate
+	chainError error
 }
 
 // discover connects to the endpoints and compares them with etcd's member list. It returns why there is no list, if so.

@@ -106,18 +106,16 @@ func tunnel(connection httpstream.Connection, port string, pipe net.Conn, opened
 	if opened <- err; err != nil {
 		return
 	}
-	done := make(chan error, 3)
+	done := make(chan struct{}, 3)
+	relay := func(to io.Writer, from io.Reader) {
+		_, _ = io.Copy(to, from) // An error ends the connection, as the end of the data does.
+		done <- struct{}{}
+	}
+	go relay(data, pipe)
+	go relay(pipe, data)
 	go func() {
-		_, err := io.Copy(data, pipe)
-		done <- err
-	}()
-	go func() {
-		_, err := io.Copy(pipe, data)
-		done <- err
-	}()
-	go func() {
-		if n, err := io.Copy(io.Discard, failures); n > 0 {
-			done <- err
+		if n, _ := io.Copy(io.Discard, failures); n > 0 {
+			done <- struct{}{}
 		}
 	}()
 	<-done
