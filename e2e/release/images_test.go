@@ -102,7 +102,7 @@ func TestImagesArePushedWithACredentialHelperAndRun(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, program := range []string{"master-operator", "workload-recommender", "cluster-scaler", "kvass"} {
+	for _, program := range []string{"master-operator", "workload-recommender", "cluster-scaler", "kvass", "etcd-agent"} {
 		tag := must(name.NewTag(host + "/team/" + program + ":v1.2.3-rc.1"))
 		auth := remote.WithAuthFromKeychain(authn.DefaultKeychain)
 		index := must(remote.Index(tag, auth))

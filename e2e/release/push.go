@@ -16,7 +16,9 @@ import (
 )
 
 // servers are the programs that run in a cluster.
-var servers = []string{component.MasterOperator, component.WorkloadRecommender, component.ClusterScaler, component.Kvass}
+var servers = []string{
+	component.MasterOperator, component.WorkloadRecommender, component.ClusterScaler, component.Kvass, component.EtcdAgent,
+}
 
 // pushImages builds everything before the first push, so that a compile error does not publish half a release.
 // Credentials come from Docker's configuration, including its credential helpers.

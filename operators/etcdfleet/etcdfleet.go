@@ -8,6 +8,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"github.com/metapilot/metapilot/operators/etcdbackup"
+	"github.com/metapilot/metapilot/operators/etcdcluster"
 	"github.com/metapilot/metapilot/operators/etcdcluster/workload"
 	"github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
 	"github.com/metapilot/metapilot/operators/etcdinspection"
@@ -34,6 +35,9 @@ func SetupWithManager(m ctrl.Manager, name string, o Options) error {
 	cached, direct, recorder, now := m.GetClient(), m.GetAPIReader(), m.GetEventRecorder(name), clock.RealClock{}
 	agents := etcdbackup.Config{Image: o.AgentImage, PullSecrets: o.Pods.PullSecrets, OmitUserIDs: o.Pods.OmitUserIDs}
 	for _, controller := range []interface{ SetupWithManager(ctrl.Manager) error }{
+		&etcdcluster.Reconciler{
+			Client: cached, Direct: direct, Cache: cache, Recorder: recorder, Clock: now, Workers: o.Workers,
+		},
 		&workload.Reconciler{
 			Client: cached, Direct: direct, Cache: cache, Recorder: recorder, Clock: now, Config: o.Pods, Workers: o.Workers,
 		},

@@ -39,6 +39,7 @@ const (
 	ClusterScaler       = "cluster-scaler"
 	WorkloadRecommender = "workload-recommender"
 	Kvass               = "kvass"
+	EtcdAgent           = "etcd-agent"
 	VPARecommender      = "vpa-recommender"
 	VPAUpdater          = "vpa-updater"
 	VPAAdmission        = "vpa-admission-controller"
@@ -80,6 +81,7 @@ func All() []Component {
 		own(ClusterScaler, "scaler"),
 		own(WorkloadRecommender, "recommender"),
 		own(Kvass, "kvass"),
+		own(EtcdAgent, "etcdagent"),
 		rival(VPARecommender, "recommender"),
 		rival(VPAUpdater, "updater"),
 		rival(VPAAdmission, "admission-controller"),

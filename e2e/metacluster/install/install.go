@@ -62,11 +62,12 @@ func Load(ctx context.Context, c *cluster.Cluster, r *progress.Reporter) error {
 	if err != nil {
 		return err
 	}
-	built, err := cluster.Build(ctx, store, r, programs...)
+	images := append([]string{component.EtcdAgent}, programs...) // The master-operator starts the agents.
+	built, err := cluster.Build(ctx, store, r, images...)
 	if err != nil {
 		return err
 	}
-	for _, name := range programs {
+	for _, name := range images {
 		if err := c.Load(ctx, r, built[name]); err != nil {
 			return err
 		}
@@ -84,6 +85,7 @@ func Values(images map[string]string) map[string]any {
 	return map[string]any{
 		"masterOperator": map[string]any{
 			"replicas": 1, "image": images[component.MasterOperator], "tenantImages": map[string]any{"exact": exact},
+			"agentImage": images[component.EtcdAgent],
 		},
 		"workloadRecommender": map[string]any{
 			"replicas": 1, "image": images[component.WorkloadRecommender], "args": []any{"--period=15s", "--status-period=30s"},
