@@ -1,5 +1,56 @@
 package v1alpha1
 
+// TenantIdentity identifies an initialized tenant. A tenant that has one never starts empty or with new CAs.
+type TenantIdentity struct {
+	// Namespace is where the control plane runs. An existing namespace is adopted only if its labels name this
+	// TenantCluster.
+	//
+	// +kubebuilder:validation:MaxLength=63
+	// +kubebuilder:validation:Pattern=`^tc-[a-z0-9-]+-[0-9a-f]{8}$`
+	Namespace string `json:"namespace"`
+	// Credentials are the digests of the CA certificates and of the public service account key, by Secret name.
+	//
+	// +kubebuilder:validation:MaxProperties=16
+	// +optional
+	Credentials map[string]string `json:"credentials,omitempty"`
+}
+
+// RegenerateCredentialsAnnotation on a TenantCluster lists, separated by commas, the Secrets of CAs and signing keys
+// that may be replaced: a missing one is generated, and a changed one is accepted. Everything that the old one signed
+// becomes invalid. The master-operator removes each name once it has recorded the replacement.
+const RegenerateCredentialsAnnotation = "metapilot.io/regenerate-credentials"
+
+// FinalBackupCondition is true once a TenantCluster with the policy BackupAndDelete has stored its last snapshot.
+const FinalBackupCondition = "FinalBackupStored"
+
+// Reasons that concern a tenant's identity and data. DataLostReason is shared with EtcdCluster.
+const (
+	// CredentialsLostReason means that an initialized tenant lacks a CA or its signing key, and has no copy of it.
+	CredentialsLostReason = "CredentialsLost"
+	// CredentialsChangedReason means that a CA or the signing key is not the recorded one.
+	CredentialsChangedReason = "CredentialsChanged"
+	// RestoredCredentialsRejectedReason means that the credentials from a backup are invalid or another tenant's.
+	RestoredCredentialsRejectedReason = "RestoredCredentialsRejected"
+	// NamespaceLostReason means that the namespace of an initialized tenant does not exist.
+	NamespaceLostReason = "NamespaceLost"
+	// NamespaceNotOwnedReason means that the tenant's identity names a namespace that is not labeled as its own.
+	NamespaceNotOwnedReason = "NamespaceNotOwned"
+	// NamespaceConflictReason means that several namespaces are labeled as the tenant's.
+	NamespaceConflictReason = "NamespaceConflict"
+	// WaitingForRestoreReason means that a cluster with initialData Restore has no data yet.
+	WaitingForRestoreReason = "WaitingForRestore"
+	// EtcdRestoringReason means that an EtcdRestore has stopped the tenant's etcd.
+	EtcdRestoringReason = "EtcdRestoring"
+	// EtcdClusterConflictReason means that the EtcdCluster with the tenant's name is a managed or imported one.
+	EtcdClusterConflictReason = "EtcdClusterConflict"
+	// EtcdRolledBackReason means that etcd did not start with a new template, and runs the previous one.
+	EtcdRolledBackReason = "RolledBack"
+	// FinalBackupPendingReason means that the deletion waits for the last snapshot.
+	FinalBackupPendingReason = "FinalBackupPending"
+	// FinalBackupFailedReason means that the deletion is blocked, because no last snapshot can be stored.
+	FinalBackupFailedReason = "FinalBackupFailed"
+)
+
 // DeletionPolicy is what deleting a TenantCluster does to its data.
 //
 // +kubebuilder:validation:Enum=Delete;Retain;BackupAndDelete

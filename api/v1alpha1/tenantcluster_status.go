@@ -18,6 +18,10 @@ type TenantClusterStatus struct {
 	//
 	// +optional
 	Namespace string `json:"namespace,omitempty"`
+	// Identity is a copy of spec.identity, from which that is restored if the spec is replaced.
+	//
+	// +optional
+	Identity *TenantIdentity `json:"identity,omitempty"`
 	// Version is the Kubernetes version that all API servers run.
 	//
 	// +optional
@@ -88,7 +92,12 @@ type EtcdStatus struct {
 	//
 	// +optional
 	ReadyMembers string `json:"readyMembers,omitempty"`
-	// Identity is a copy of the EtcdCluster's status.identity, so that the loss of either object does not lose it.
+	// MembersInUse is the number of members that API servers connect to. A scale-down waits for it to drop.
+	//
+	// +optional
+	MembersInUse int32 `json:"membersInUse,omitempty"`
+	// Identity is a copy of the EtcdCluster's status.identity, so that the loss of either object does not lose it. Its
+	// revision may lag.
 	//
 	// +optional
 	Identity *EtcdIdentity `json:"identity,omitempty"`

@@ -13,6 +13,7 @@ import (
 // +kubebuilder:subresource:scale:specpath=.spec.replicas,statuspath=.status.replicas,selectorpath=.status.selector
 // +kubebuilder:resource:shortName=tc,categories=metapilot
 // +kubebuilder:metadata:annotations="helm.sh/resource-policy=keep"
+// +kubebuilder:metadata:annotations="argocd.argoproj.io/sync-options=Prune=false,Delete=false"
 // +kubebuilder:printcolumn:name="Version",type=string,JSONPath=`.status.version`
 // +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`
 // +kubebuilder:printcolumn:name="Members",type=string,JSONPath=`.status.etcd.readyMembers`
@@ -67,6 +68,12 @@ type TenantClusterSpec struct {
 	//
 	// +optional
 	ControlPlaneEndpoint *Endpoint `json:"controlPlaneEndpoint,omitempty"`
+
+	// Identity is recorded by the master-operator once the tenant has data. It is in the spec so that it survives an
+	// export or a restore without status. Omit it from the manifest of a new tenant.
+	//
+	// +optional
+	Identity *TenantIdentity `json:"identity,omitempty"`
 
 	// Expose configures how clients reach the API servers. Immutable.
 	//
@@ -243,16 +250,18 @@ type Etcd struct {
 	// +kubebuilder:validation:MaxLength=512
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-zA-Z0-9._:/@-]*$') && !self.contains('//')",message="must be an image reference without scheme or spaces, such as registry.example.org/name:tag"
 	Image string `json:"image,omitempty"`
-	// Members is the number of members: 1, or 3 to tolerate the loss of one. Defaults to 1. Immutable.
+	// Members is the number of members: 1, 3 to tolerate the loss of one, or 5 to tolerate the loss of two. Defaults
+	// to 1. A change restarts no member.
 	//
 	// +kubebuilder:default=1
-	// +kubebuilder:validation:XValidation:rule="self in [1, 3]",message="must be 1, or 3 to tolerate the loss of one member"
-	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="etcd.members is immutable; create a new TenantCluster"
+	// +kubebuilder:validation:XValidation:rule="self in [1, 3, 5]",message="must be 1, or 3 to tolerate the loss of one member, or 5 to tolerate the loss of two"
 	Members int32 `json:"members,omitempty"`
-	// Storage configures the volume of each member. Immutable.
+	// Storage configures the volume of each member. The size can grow if the StorageClass allows volume expansion. The
+	// class is immutable.
 	//
 	// +kubebuilder:default={}
-	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="etcd.storage is immutable, like a StatefulSet's volume claim templates; create a new TenantCluster"
+	// +kubebuilder:validation:XValidation:rule="self.?class.orValue('') == oldSelf.?class.orValue('')",message="etcd.storage.class is immutable; create a new TenantCluster"
+	// +kubebuilder:validation:XValidation:rule="!has(self.size) || !has(oldSelf.size) || type(self.size) != string || !isQuantity(self.size) || quantity(self.size).compareTo(quantity(oldSelf.size)) >= 0",message="etcd.storage.size cannot be lowered, because volumes cannot shrink"
 	Storage EtcdStorage `json:"storage,omitempty"`
 	// ExtraArgs are additional command-line flags for etcd.
 	//

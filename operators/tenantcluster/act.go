@@ -35,21 +35,35 @@ func (r *Reconciler) act(ctx context.Context, tc *v1alpha1.TenantCluster, v *vau
 	if p.Release {
 		return false, r.release(ctx, v)
 	}
+	if err := r.record(ctx, tc, p.Record); err != nil {
+		return true, ignoreConflict(err)
+	}
 	for _, repair := range []func(context.Context, *v1alpha1.TenantCluster, *vault) (bool, error){r.rescue, r.mark} {
 		if changed, err = repair(ctx, tc, v); changed || err != nil {
 			return changed, err
 		}
 	}
-	if len(p.Objects) > 0 { // the namespace comes first, everything else lies in it
-		if changed, err = r.apply(ctx, p.Objects[:1]); err != nil {
-			return changed, err
-		}
+	if changed, err = r.ensureNamespace(ctx, tc, p.Objects[0].(client.Object)); err != nil { // everything else lies in it
+		return changed, err
 	}
-	problem := errors.Join(r.issue(ctx, tc, v, p), r.publish(ctx, tc, p.Endpoint))
-	applied, applyErr := r.apply(ctx, p.Objects)
+	if err := r.setBootstrap(ctx, tc, p); err != nil {
+		return true, ignoreConflict(err)
+	}
+	more, err := r.converge(ctx, tc, v, p)
+	return changed || more || p.EndBootstrap, err
+}
+
+// converge takes the steps of a plan that do not depend on each other's success.
+func (r *Reconciler) converge(ctx context.Context, tc *v1alpha1.TenantCluster, v *vault, p plan.Plan) (bool, error) {
+	problem := r.issue(ctx, tc, v, p)
+	if problem == nil {
+		problem = r.storeBundle(ctx, tc, v, p)
+	}
+	problem = errors.Join(problem, r.publish(ctx, tc, p.Endpoint), r.createEtcdCluster(ctx, p.EtcdCluster))
+	applied, applyErr := r.apply(ctx, p.Objects[1:])
 	removed, removeErr := r.prune(ctx, p.Unwanted)
 	problem = errors.Join(problem, applyErr, removeErr, r.startPreflight(ctx, p.Preflight), r.restart(ctx, tc, v, p))
-	return changed || applied || removed || len(p.Issue) > 0, problem
+	return applied || removed || len(p.Issue) > 0, problem
 }
 
 func (r *Reconciler) apply(ctx context.Context, objects []metav1.Object) (changed bool, problem error) {

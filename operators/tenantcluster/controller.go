@@ -7,7 +7,6 @@ import (
 	"sync"
 
 	"github.com/fluxcd/pkg/runtime/jitter"
-	"github.com/fluxcd/pkg/runtime/predicates"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
@@ -57,7 +56,8 @@ type Reconciler struct {
 func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	b := ctrl.NewControllerManagedBy(m).Named("tenantcluster").
 		For(&v1alpha1.TenantCluster{}, builder.WithPredicates(
-			predicate.Or(predicate.GenerationChangedPredicate{}, predicates.ReconcileRequestedPredicate{}))).
+			predicate.Or(predicate.GenerationChangedPredicate{}, predicate.AnnotationChangedPredicate{}))).
+		Watches(&v1alpha1.EtcdCluster{}, &handler.EnqueueRequestForObject{}, builder.WithPredicates(etcdClusterChanged)).
 		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers})
 	for _, object := range Watched() {
 		b = b.Watches(object, handler.EnqueueRequestsFromMapFunc(tenantOf))
@@ -100,19 +100,43 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		r.admitted.Delete(request.NamespacedName)
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
-	if !tc.DeletionTimestamp.IsZero() {
+	obs := plan.Observed{Now: r.Clock.Now(), Tenant: tc, Deployments: map[string]plan.Deployment{}}
+	if err := r.requestFinalBackup(ctx, &obs); err != nil {
+		return retry(err)
+	}
+	if !tc.DeletionTimestamp.IsZero() && !awaitsFinalBackup(tc) {
 		return r.remove(ctx, tc)
 	}
-	if err := r.keep(ctx, tc); err != nil {
-		return reconcile.Result{}, err
+	location, err := r.locate(ctx, &obs)
+	if err != nil {
+		return retry(err)
 	}
-	obs, vault, err := r.observe(ctx, tc)
+	if location.Stalled() {
+		p := plan.Unplaced(obs, location)
+		return r.finish(ctx, obs, p, false, r.createEtcdCluster(ctx, p.EtcdCluster))
+	}
+	vault, err := r.observe(ctx, &obs)
 	if err != nil {
 		return reconcile.Result{}, fmt.Errorf("observing: %w", err)
 	}
 	p, checkErr := r.decide(ctx, obs)
 	changed, actErr := r.act(ctx, tc, vault, p)
-	actErr = errors.Join(checkErr, actErr)
+	return r.finish(ctx, obs, p, changed, errors.Join(checkErr, actErr))
+}
+
+// retry ends a reconcile that could not go on. A conflict only means that the cache is behind.
+func retry(err error) (reconcile.Result, error) {
+	if apierrors.IsConflict(err) {
+		return reconcile.Result{RequeueAfter: settle}, nil
+	}
+	return reconcile.Result{}, err
+}
+
+// finish reports the outcome of a reconcile and schedules the next.
+func (r *Reconciler) finish(
+	ctx context.Context, obs plan.Observed, p plan.Plan, changed bool, actErr error,
+) (reconcile.Result, error) {
+	tc := obs.Tenant
 	reportErr := r.report(ctx, tc, p, actErr)
 	measure(tc, obs.Function)
 	if isRefusal(actErr) {

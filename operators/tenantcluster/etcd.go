@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/etcdnames"
 	"github.com/metapilot/metapilot/internal/pki"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
@@ -26,8 +27,15 @@ const (
 	maxLag = 1000
 )
 
+// memberURLs are the client URLs of the first members, by pod.
+func memberURLs(tc *v1alpha1.TenantCluster, members int32) map[string]string {
+	sized := *tc
+	sized.Spec.Etcd.Members = members
+	return plan.MemberURLs(&sized)
+}
+
 // askMembers asks each etcd member how it is. A member that does not answer is not healthy.
-func (r *Reconciler) askMembers(ctx context.Context, tc *v1alpha1.TenantCluster, v *vault) []plan.Member {
+func (r *Reconciler) askMembers(ctx context.Context, tc *v1alpha1.TenantCluster, v *vault, members int32) []plan.Member {
 	ctx, cancel := context.WithTimeout(ctx, memberLimit)
 	defer cancel()
 	trust, err := r.identify(v, plan.EtcdClientCA, etcdIdentity)
@@ -39,7 +47,7 @@ func (r *Reconciler) askMembers(ctx context.Context, tc *v1alpha1.TenantCluster,
 		lock sync.Mutex
 		work sync.WaitGroup
 	)
-	for pod, url := range plan.MemberURLs(tc) {
+	for pod, url := range memberURLs(tc, members) {
 		work.Go(func() {
 			m := askMember(ctx, pod, clientv3.Config{Endpoints: []string{url}, TLS: trust, Logger: zap.NewNop()})
 			lock.Lock()
@@ -64,6 +72,7 @@ func askMember(ctx context.Context, pod string, config clientv3.Config) plan.Mem
 		return m
 	}
 	m.Leader, m.DBSize = status.Leader == status.Header.MemberId, status.DbSize
+	m.ClusterID, m.Revision = status.Header.ClusterId, status.Header.Revision
 	m.Healthy = status.Leader != 0 && !status.IsLearner && status.RaftIndex-status.RaftAppliedIndex < maxLag
 	for _, said := range status.Errors {
 		if strings.Contains(said, "alarm") {
@@ -79,7 +88,8 @@ func (r *Reconciler) moveLeader(ctx context.Context, tc *v1alpha1.TenantCluster,
 	if err != nil {
 		return err
 	}
-	c, err := clientv3.New(clientv3.Config{Endpoints: []string{plan.MemberURLs(tc)[pod]}, TLS: trust, Logger: zap.NewNop()})
+	url := memberURLs(tc, etcdnames.MaxMembers)[pod]
+	c, err := clientv3.New(clientv3.Config{Endpoints: []string{url}, TLS: trust, Logger: zap.NewNop()})
 	if err != nil {
 		return err
 	}

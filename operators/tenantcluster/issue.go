@@ -31,8 +31,8 @@ func (r *Reconciler) issue(ctx context.Context, tc *v1alpha1.TenantCluster, v *v
 }
 
 func (r *Reconciler) make(v *vault, request plan.Request, p plan.Plan) (map[string][]byte, error) {
-	if kept := v.secrets[request.Name+keptSuffix]; kept != nil && request.Kind != plan.Leaf {
-		return maps.Clone(kept.Data), nil
+	if request.From != "" {
+		return maps.Clone(v.copies[request.From][request.Name]), nil
 	}
 	switch request.Kind {
 	case plan.SigningKey:
@@ -89,7 +89,8 @@ func (r *Reconciler) secret(tc *v1alpha1.TenantCluster, request plan.Request) *c
 	s := &corev1.Secret{Type: corev1.SecretTypeTLS}
 	s.Name, s.Namespace, s.Labels = request.Name, plan.Namespace(tc), plan.Labels(tc)
 	s.Labels[kindLabel] = string(request.Kind)
-	s.Annotations = map[string]string{requestAnnotation: request.Key()}
+	s.Annotations = plan.KeepAnnotations()
+	s.Annotations[requestAnnotation] = request.Key()
 	if request.Kind != plan.Leaf {
 		immutable := true
 		s.Immutable, s.Finalizers = &immutable, []string{keepFinalizer}

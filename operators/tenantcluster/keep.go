@@ -128,5 +128,6 @@ func (r *Reconciler) release(ctx context.Context, v *vault) error {
 func copyOf(s *corev1.Secret) *corev1.Secret {
 	kept := &corev1.Secret{Type: s.Type, Data: maps.Clone(s.Data), Immutable: s.Immutable} // s is the cache's
 	kept.Name, kept.Namespace, kept.Labels = s.Name+keptSuffix, s.Namespace, maps.Clone(s.Labels)
+	kept.Annotations = plan.KeepAnnotations()
 	return kept
 }

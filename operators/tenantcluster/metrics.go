@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -18,6 +19,10 @@ var (
 	tenantReady = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "metapilot_tenant_ready",
 		Help: "1 if the tenant's control plane is serving, else 0. Unlike Ready, it stays 1 while a serving tenant is stalled.",
+	}, tenantLabels)
+	tenantStalled = prometheus.NewGaugeVec(prometheus.GaugeOpts{
+		Name: "metapilot_tenant_stalled",
+		Help: "1 if the tenant is Stalled and needs a user, else 0.",
 	}, tenantLabels)
 	tenantNotAfter = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "metapilot_tenant_certificate_not_after_timestamp_seconds",
@@ -35,7 +40,7 @@ var (
 )
 
 func init() {
-	metrics.Registry.MustRegister(tenantReady, tenantNotAfter, tenantDatabase, canarySeconds)
+	metrics.Registry.MustRegister(tenantReady, tenantStalled, tenantNotAfter, tenantDatabase, canarySeconds)
 }
 
 // measure publishes what was seen of a tenant.
@@ -45,6 +50,11 @@ func measure(tc *v1alpha1.TenantCluster, f plan.Function) {
 		ready = 1
 	}
 	tenantReady.WithLabelValues(tc.Namespace, tc.Name).Set(ready)
+	stalled := 0.0
+	if apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.StalledCondition) {
+		stalled = 1
+	}
+	tenantStalled.WithLabelValues(tc.Namespace, tc.Name).Set(stalled)
 	if all := tc.Status.Certificates; len(all) > 0 {
 		first := slices.MinFunc(all, func(a, b v1alpha1.CertificateStatus) int { return a.NotAfter.Compare(b.NotAfter.Time) })
 		tenantNotAfter.WithLabelValues(tc.Namespace, tc.Name).Set(float64(first.NotAfter.Unix()))
@@ -67,7 +77,7 @@ func largest(members []plan.Member) (size int64) {
 
 // forget takes a tenant that is gone out of the metrics.
 func forget(tc *v1alpha1.TenantCluster) {
-	for _, gauge := range []*prometheus.GaugeVec{tenantReady, tenantNotAfter, tenantDatabase} {
+	for _, gauge := range []*prometheus.GaugeVec{tenantReady, tenantStalled, tenantNotAfter, tenantDatabase} {
 		gauge.DeleteLabelValues(tc.Namespace, tc.Name)
 	}
 }

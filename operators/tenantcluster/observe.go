@@ -9,27 +9,30 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/operators/internal/etcdpod"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
 // observe reads all that a decision needs: objects from the cache, credentials, and, once an API server is ready, the tenant itself.
-func (r *Reconciler) observe(ctx context.Context, tc *v1alpha1.TenantCluster) (plan.Observed, *vault, error) {
-	obs := plan.Observed{Now: r.Clock.Now(), Tenant: tc, Deployments: map[string]plan.Deployment{}}
-	v, err := r.open(ctx, tc)
+func (r *Reconciler) observe(ctx context.Context, obs *plan.Observed) (*vault, error) {
+	v, err := r.open(ctx, obs.Tenant)
 	if err != nil {
-		return obs, nil, err
+		return nil, err
 	}
-	obs.Credentials = v.credentials(tc, obs.Now)
+	if err := r.observeCopies(ctx, obs, v); err != nil {
+		return nil, err
+	}
+	obs.Credentials = v.credentials(obs.Tenant, obs.Now)
 	for _, look := range []func(context.Context, *plan.Observed) error{
 		r.observeNamespace, r.observeSizing, r.observeService, r.observeDeployments, r.observePods, r.observeEtcd,
-		r.observePullSecrets,
+		r.observeBootstrap, r.observeClaims, r.observePullSecrets,
 	} {
-		if err := look(ctx, &obs); err != nil {
-			return obs, nil, err
+		if err := look(ctx, obs); err != nil {
+			return nil, err
 		}
 	}
-	obs.Function = r.try(ctx, obs, v)
-	return obs, v, nil
+	obs.Function = r.try(ctx, *obs, v)
+	return v, nil
 }
 
 // get reads an object of the tenant's namespace; what is not there stays empty.
@@ -84,6 +87,7 @@ func deploymentOf(d appsv1.Deployment) plan.Deployment {
 		Updated: d.Status.UpdatedReplicas, Ready: d.Status.ReadyReplicas, Total: d.Status.Replicas,
 		Current: d.Status.ObservedGeneration >= d.Generation,
 		Hash:    d.Spec.Template.Annotations[plan.HashAnnotation], CreateFailure: deploymentCreateFailure(d),
+		EtcdServers: plan.CountEtcdServers(d.Spec.Template.Spec),
 	}
 }
 
@@ -95,7 +99,7 @@ func (r *Reconciler) observeEtcd(ctx context.Context, obs *plan.Observed) error 
 	obs.EtcdHash = s.Spec.Template.Annotations[plan.HashAnnotation]
 	obs.Etcd = plan.StatefulSet{
 		Version: s.Spec.Template.Annotations[plan.VersionAnnotation], StartDigest: plan.StartDigest(s.Spec.Template.Spec),
-		CreateFailure: r.etcdCreateFailure(ctx, obs, &s),
+		CreateFailure: r.etcdCreateFailure(ctx, obs, &s), Spec: &s.Spec, History: etcdpod.ReadHistory(s.Annotations),
 	}
 	return nil
 }
@@ -113,6 +117,10 @@ func (r *Reconciler) observePods(ctx context.Context, obs *plan.Observed) error 
 			pod := podOf(&list.Items[i], component)
 			if !r.Config.SizeInTemplate {
 				pod.Unsized = unsized(&list.Items[i], obs.Tenant, component)
+			}
+			if component == plan.Etcd {
+				member := etcdpod.ReadPod(&list.Items[i])
+				pod.Empty, obs.EtcdPods = member.Empty, append(obs.EtcdPods, member)
 			}
 			obs.Pods = append(obs.Pods, pod)
 		}

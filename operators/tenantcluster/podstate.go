@@ -19,7 +19,8 @@ func podOf(p *corev1.Pod, component string) plan.Pod {
 	pod := plan.Pod{
 		Name: p.Name, Component: component, UID: string(p.UID), Hash: p.Annotations[plan.HashAnnotation],
 		Terminating: !p.DeletionTimestamp.IsZero(), Since: p.CreationTimestamp.Time,
-		Finished: p.Status.Phase == corev1.PodFailed || p.Status.Phase == corev1.PodSucceeded,
+		Finished:    p.Status.Phase == corev1.PodFailed || p.Status.Phase == corev1.PodSucceeded,
+		EtcdServers: plan.CountEtcdServers(p.Spec),
 	}
 	detail := p.Status.Message
 	for _, c := range p.Status.Conditions {

@@ -2,6 +2,7 @@ package tenantcluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -29,13 +30,16 @@ const (
 	canaryKey  = "nonce"
 )
 
+var errNoDefaultRoles = errors.New("ClusterRole cluster-admin is missing in the tenant; API servers create it at startup")
+
 // try uses the tenant as a user does, through its Service, once an API server is ready; and asks etcd's members once one runs, beside it:
 // a member that does not answer takes no time from the canary. What fails is a finding, not an error.
 func (r *Reconciler) try(ctx context.Context, obs plan.Observed, v *vault) plan.Function {
 	var members []plan.Member
 	var work sync.WaitGroup
 	if slices.ContainsFunc(obs.Pods, func(p plan.Pod) bool { return p.Component == plan.Etcd && p.Running }) {
-		work.Go(func() { members = r.askMembers(ctx, obs.Tenant, v) })
+		count := max(obs.Tenant.Spec.Etcd.Members, plan.EtcdReplicas(obs))
+		work.Go(func() { members = r.askMembers(ctx, obs.Tenant, v, count) })
 	}
 	var f plan.Function
 	if obs.Deployments[plan.APIServer].Ready > 0 && obs.Tenant.Spec.ControlPlaneEndpoint != nil {
@@ -58,7 +62,7 @@ func (r *Reconciler) use(whole context.Context, tc *v1alpha1.TenantCluster, v *v
 	defer api.Close()
 	start := time.Now()
 	if err := r.sing(ctx, tc, v, api); err != nil {
-		f.Fault = err.Error()
+		f.Fault, f.NoDefaultRoles = err.Error(), errors.Is(err, errNoDefaultRoles)
 	}
 	f.Took = time.Since(start)
 	f.Controller = lease(ctx, api, plan.ControllerManager, r.Clock.Now())
@@ -80,6 +84,9 @@ func (r *Reconciler) sing(ctx context.Context, tc *v1alpha1.TenantCluster, v *va
 		return err
 	}
 	defer root.Close()
+	if _, err := root.RbacV1().ClusterRoles().Get(ctx, "cluster-admin", metav1.GetOptions{}); apierrors.IsNotFound(err) {
+		return errNoDefaultRoles
+	}
 	if err := bootstrap(ctx, root); err != nil {
 		return fmt.Errorf("creating RBAC bindings for the admin user and the operator: %w", err)
 	}

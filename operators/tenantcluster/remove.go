@@ -21,7 +21,7 @@ const (
 	page     = int64(500)
 )
 
-// remove takes the tenant away and lets the TenantCluster go when nothing is left: objects, pods, volumes.
+// remove applies the deletion policy, and lets the TenantCluster go when nothing is left: objects, pods, volumes.
 func (r *Reconciler) remove(ctx context.Context, tc *v1alpha1.TenantCluster) (reconcile.Result, error) {
 	if !controllerutil.ContainsFinalizer(tc, Finalizer) {
 		return reconcile.Result{}, nil
@@ -40,30 +40,66 @@ func (r *Reconciler) remove(ctx context.Context, tc *v1alpha1.TenantCluster) (re
 	return reconcile.Result{}, client.IgnoreNotFound(r.Client.Patch(ctx, tc, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})))
 }
 
-// clear says what is left; empty if nothing is.
+// clear says what is left; empty if nothing is. A namespace that is not the tenant's own is not touched.
 func (r *Reconciler) clear(ctx context.Context, tc *v1alpha1.TenantCluster) (string, error) {
-	v, err := r.open(ctx, tc)
+	if left, err := r.removeEtcdCluster(ctx, tc); left != "" || err != nil {
+		return left, err
+	}
+	namespace := plan.Namespace(tc)
+	state, err := r.namespaceState(ctx, r.Direct, tc, namespace)
 	if err != nil {
 		return "", err
 	}
-	if kubeconfig := v.secrets[plan.Admin]; kubeconfig != nil {
-		if err := r.drop(ctx, kubeconfig); err != nil {
-			return "", err
-		}
+	switch {
+	case tc.Spec.DeletionPolicy == v1alpha1.DeletionPolicyRetain && state == plan.NamespaceOwned:
+		return "", r.removeKeepFinalizers(ctx, namespace)
+	case tc.Spec.DeletionPolicy == v1alpha1.DeletionPolicyRetain:
+		return "", nil
 	}
-	if err := r.release(ctx, v); err != nil {
+	if err := r.removeFleetSecrets(ctx, tc); err != nil || state == plan.NamespaceForeign {
 		return "", err
 	}
-	if left, err := r.clearNamespace(ctx, plan.Namespace(tc)); left != "" || err != nil {
-		return left, err
+	if state == plan.NamespaceMissing {
+		return r.volumesLeft(ctx, namespace)
 	}
-	return r.volumesLeft(ctx, plan.Namespace(tc))
+	if err := r.removeKeepFinalizers(ctx, namespace); err != nil {
+		return "", err
+	}
+	return r.clearNamespace(ctx, namespace)
+}
+
+// removeFleetSecrets deletes the tenant's Secrets next to the TenantCluster.
+func (r *Reconciler) removeFleetSecrets(ctx context.Context, tc *v1alpha1.TenantCluster) error {
+	kubeconfig, err := r.ownKubeconfig(ctx, tc)
+	if err == nil && kubeconfig != nil {
+		err = r.drop(ctx, kubeconfig)
+	}
+	if err != nil {
+		return err
+	}
+	return r.discardRestored(ctx, tc)
+}
+
+// removeKeepFinalizers lets a namespace be deleted without the operator. The Secrets stay.
+func (r *Reconciler) removeKeepFinalizers(ctx context.Context, namespace string) error {
+	var secrets corev1.SecretList
+	if err := r.Direct.List(ctx, &secrets, client.InNamespace(namespace)); err != nil {
+		return err
+	}
+	for i := range secrets.Items {
+		if s := &secrets.Items[i]; controllerutil.RemoveFinalizer(s, keepFinalizer) {
+			if err := r.Client.Update(ctx, s); client.IgnoreNotFound(err) != nil {
+				return fmt.Errorf("removing the finalizer from Secret %s: %w", client.ObjectKeyFromObject(s), err)
+			}
+		}
+	}
+	return nil
 }
 
 func (r *Reconciler) clearNamespace(ctx context.Context, name string) (string, error) {
 	ns := &corev1.Namespace{}
 	if err := r.Direct.Get(ctx, client.ObjectKey{Name: name}, ns); err != nil {
-		return "", client.IgnoreNotFound(err)
+		return "namespace " + name, client.IgnoreNotFound(err)
 	}
 	if ns.DeletionTimestamp.IsZero() {
 		if err := r.Client.Delete(ctx, ns); err != nil {

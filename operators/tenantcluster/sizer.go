@@ -43,6 +43,7 @@ func (s *Sizer) SetupWithManager(m ctrl.Manager) error {
 	specChanged := builder.WithPredicates(predicate.GenerationChangedPredicate{})
 	b := ctrl.NewControllerManagedBy(m).Named("tenantcluster-size").
 		For(&v1alpha1.TenantCluster{}, specChanged).
+		Watches(&v1alpha1.EtcdCluster{}, &handler.EnqueueRequestForObject{}, builder.WithPredicates(etcdClusterChanged)).
 		WithOptions(controller.Options{
 			MaxConcurrentReconciles: s.Workers,
 			RateLimiter:             workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](20*time.Millisecond, maxSizerBackoff),
@@ -67,6 +68,9 @@ func (s *Sizer) Reconcile(ctx context.Context, request reconcile.Request) (recon
 	err := s.Client.Get(ctx, client.ObjectKey{Name: plan.Namespace(tc)}, &ns)
 	if err != nil || !tc.DeletionTimestamp.IsZero() || !ns.DeletionTimestamp.IsZero() {
 		return reconcile.Result{}, client.IgnoreNotFound(err) // the namespace's coming wakes us
+	}
+	if !plan.OwnsNamespace(tc, ns.Name, ns.Labels) {
+		return reconcile.Result{}, nil
 	}
 	components, err := s.load(ctx, tc, &ns)
 	if err != nil {

@@ -26,6 +26,8 @@ type sizedComponent struct {
 	stored   plan.StoredSize
 	owner    client.Object // nil before the workload exists
 	pods     []corev1.Pod  // shared with the cache; without finished pods
+	// etcdCluster is set for etcd, if the tenant has one.
+	etcdCluster *v1alpha1.EtcdCluster
 
 	progress     map[string]podresize.Progress // by pod
 	requeueAfter time.Duration
@@ -67,6 +69,12 @@ func (s *Sizer) load(ctx context.Context, tc *v1alpha1.TenantCluster, ns *corev1
 		}
 		if c.owner, err = workloadOf(ctx, s.Client, ns.Name, name); err != nil {
 			return nil, err
+		}
+		if set, isEtcd := c.owner.(*appsv1.StatefulSet); isEtcd {
+			c.replicas = int(*set.Spec.Replicas) // It follows the membership, not the spec.
+			if c.etcdCluster, err = etcdClusterOf(ctx, s.Client, tc); err != nil {
+				return nil, err
+			}
 		}
 		if _, found := stored[name]; !found {
 			if c.stored, err = s.initialSize(ctx, ns.Name, c); err != nil {

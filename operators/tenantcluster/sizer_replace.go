@@ -59,15 +59,16 @@ func (s *Sizer) reportRefusal(ctx context.Context, c *sizedComponent) (problem e
 
 // toReplace returns the pods that need a replacement and may be deleted now. A container that does not run serves
 // nobody, and neither does a stuck one, unless it is an etcd member that the others need. Pods that run are in doubt,
-// and are replaced one at a time.
+// and are replaced one at a time. etcd members wait for a restore, and running ones also for a membership change.
 func (c *sizedComponent) toReplace(tc *v1alpha1.TenantCluster) (all []*corev1.Pod) {
 	doubtful, r := map[string]bool{}, c.replacement()
 	for i := range c.pods {
 		pod, p := &c.pods[i], c.progress[c.pods[i].Name]
-		status := podresize.Status(pod, c.name)
+		running := isRunning(pod, c.name)
 		switch {
 		case p.Step != podresize.Recreate || r.Covers(pod):
-		case status == nil || status.State.Running == nil:
+		case !plan.MayRestartMember(tc, c.etcdCluster, !running):
+		case !running:
 			all = append(all, pod)
 		case p.Stuck && (c.name != plan.Etcd || c.quorumSurvivesWithout(pod)):
 			all = append(all, pod)
@@ -78,7 +79,16 @@ func (c *sizedComponent) toReplace(tc *v1alpha1.TenantCluster) (all []*corev1.Po
 	if len(all) > 0 {
 		return all
 	}
-	return replaceable(tc, c.pods, doubtful)
+	current := *tc
+	if c.name == plan.Etcd {
+		current.Spec.Etcd.Members = int32(c.replicas)
+	}
+	return replaceable(&current, c.pods, doubtful)
+}
+
+func isRunning(pod *corev1.Pod, container string) bool {
+	status := podresize.Status(pod, container)
+	return status != nil && status.State.Running != nil
 }
 
 // quorumSurvivesWithout reports whether deleting an unready etcd member costs no quorum. An unready member may still

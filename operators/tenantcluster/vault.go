@@ -44,11 +44,14 @@ const (
 type vault struct {
 	secrets     map[string]*corev1.Secret
 	authorities map[string]*pki.Authority
+	copies      map[string]secretsData // by the source of the copies
 }
 
 // open reads the Secrets of the tenant from the cache.
 func (r *Reconciler) open(ctx context.Context, tc *v1alpha1.TenantCluster) (*vault, error) {
-	v := &vault{secrets: map[string]*corev1.Secret{}, authorities: map[string]*pki.Authority{}}
+	v := &vault{
+		secrets: map[string]*corev1.Secret{}, authorities: map[string]*pki.Authority{}, copies: map[string]secretsData{},
+	}
 	var list corev1.SecretList
 	if err := r.Client.List(ctx, &list, client.InNamespace(plan.Namespace(tc)), client.UnsafeDisableDeepCopy); err != nil {
 		return nil, err

@@ -3,6 +3,7 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   annotations:
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
     controller-gen.kubebuilder.io/version: v0.21.0
     helm.sh/resource-policy: keep
   name: tenantclusters.metapilot.io
@@ -256,18 +257,20 @@ spec:
                       rule: self.matches('^[a-zA-Z0-9._:/@-]*$') && !self.contains('//')
                   members:
                     default: 1
-                    description: 'Members is the number of members: 1, or 3 to tolerate
-                      the loss of one. Defaults to 1. Immutable.'
+                    description: |-
+                      Members is the number of members: 1, 3 to tolerate the loss of one, or 5 to tolerate the loss of two. Defaults
+                      to 1. A change restarts no member.
                     format: int32
                     type: integer
                     x-kubernetes-validations:
-                    - message: must be 1, or 3 to tolerate the loss of one member
-                      rule: self in [1, 3]
-                    - message: etcd.members is immutable; create a new TenantCluster
-                      rule: self == oldSelf
+                    - message: must be 1, or 3 to tolerate the loss of one member,
+                        or 5 to tolerate the loss of two
+                      rule: self in [1, 3, 5]
                   storage:
                     default: {}
-                    description: Storage configures the volume of each member. Immutable.
+                    description: |-
+                      Storage configures the volume of each member. The size can grow if the StorageClass allows volume expansion. The
+                      class is immutable.
                     properties:
                       class:
                         description: Class is the name of the StorageClass. If unset,
@@ -291,9 +294,12 @@ spec:
                             >= 0
                     type: object
                     x-kubernetes-validations:
-                    - message: etcd.storage is immutable, like a StatefulSet's volume
-                        claim templates; create a new TenantCluster
-                      rule: self == oldSelf
+                    - message: etcd.storage.class is immutable; create a new TenantCluster
+                      rule: self.?class.orValue('') == oldSelf.?class.orValue('')
+                    - message: etcd.storage.size cannot be lowered, because volumes
+                        cannot shrink
+                      rule: type(self.size) != string || !isQuantity(self.size) ||
+                        quantity(self.size).compareTo(quantity(oldSelf.size)) >= 0
                   version:
                     description: |-
                       Version is an etcd 3.6 version, such as v3.6.14. If unset, an existing tenant keeps its version, and a new one
@@ -340,6 +346,28 @@ spec:
                 - message: expose is immutable, because kubeconfigs refer to the endpoint;
                     create a new TenantCluster
                   rule: self == oldSelf
+              identity:
+                description: |-
+                  Identity is recorded by the master-operator once the tenant has data. It is in the spec so that it survives an
+                  export or a restore without status. Omit it from the manifest of a new tenant.
+                properties:
+                  credentials:
+                    additionalProperties:
+                      type: string
+                    description: Credentials are the digests of the CA certificates
+                      and of the public service account key, by Secret name.
+                    maxProperties: 16
+                    type: object
+                  namespace:
+                    description: |-
+                      Namespace is where the control plane runs. An existing namespace is adopted only if its labels name this
+                      TenantCluster.
+                    maxLength: 63
+                    pattern: ^tc-[a-z0-9-]+-[0-9a-f]{8}$
+                    type: string
+                required:
+                - namespace
+                type: object
               imagePullSecrets:
                 description: |-
                   ImagePullSecrets refers to Secrets with registry credentials in the TenantCluster's namespace. The
@@ -949,8 +977,9 @@ spec:
                 description: Etcd is the state of the etcd cluster.
                 properties:
                   identity:
-                    description: Identity is a copy of the EtcdCluster's status.identity,
-                      so that the loss of either object does not lose it.
+                    description: |-
+                      Identity is a copy of the EtcdCluster's status.identity, so that the loss of either object does not lose it. Its
+                      revision may lag.
                     properties:
                       clusterID:
                         description: ClusterID is etcd's cluster ID in hexadecimal.
@@ -975,6 +1004,11 @@ spec:
                     description: Members is the desired number of members.
                     format: int32
                     type: integer
+                  membersInUse:
+                    description: MembersInUse is the number of members that API servers
+                      connect to. A scale-down waits for it to drop.
+                    format: int32
+                    type: integer
                   readyMembers:
                     description: ReadyMembers is the number of healthy and desired
                       members, such as "3/3".
@@ -989,6 +1023,27 @@ spec:
                   ExternalManagedControlPlane is always true: the control plane does not run on the tenant's machines. It is part
                   of the Cluster API control plane contract.
                 type: boolean
+              identity:
+                description: Identity is a copy of spec.identity, from which that
+                  is restored if the spec is replaced.
+                properties:
+                  credentials:
+                    additionalProperties:
+                      type: string
+                    description: Credentials are the digests of the CA certificates
+                      and of the public service account key, by Secret name.
+                    maxProperties: 16
+                    type: object
+                  namespace:
+                    description: |-
+                      Namespace is where the control plane runs. An existing namespace is adopted only if its labels name this
+                      TenantCluster.
+                    maxLength: 63
+                    pattern: ^tc-[a-z0-9-]+-[0-9a-f]{8}$
+                    type: string
+                required:
+                - namespace
+                type: object
               initialization:
                 description: Initialization follows the Cluster API control plane
                   contract.

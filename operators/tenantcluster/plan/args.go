@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/etcdnames"
 )
 
 // Folders inside the containers.
@@ -77,6 +78,7 @@ func componentArgs(o Observed, component string) []string {
 // POD_NAME is expanded by the kubelet from the container's environment.
 const podName = "$(POD_NAME)"
 
+// etcdFlags are the flags that the released templates were hashed with. forbidEmptyStart replaces two of them.
 func etcdFlags(t *v1alpha1.TenantCluster) flags {
 	return etcdAddresses(t).add(etcdTrust()).add(etcdPresetS()).add(flags{"name": podName, "data-dir": etcdFolder + "/data"})
 }
@@ -89,7 +91,7 @@ func etcdAddresses(t *v1alpha1.TenantCluster) flags {
 		"listen-peer-urls":            fmt.Sprintf("https://0.0.0.0:%d", peerPort),
 		"initial-advertise-peer-urls": fmt.Sprintf("https://%s:%d", own, peerPort),
 		"listen-metrics-urls":         fmt.Sprintf("http://0.0.0.0:%d", metricsPort),
-		"initial-cluster":             join(t, func(i int32) string { return fmt.Sprintf("%s=https://%s:%d", memberPod(i), memberHost(t, i), peerPort) }),
+		"initial-cluster":             etcdnames.ForTenant(Namespace(t)).InitialCluster(t.Spec.Etcd.Members),
 		"initial-cluster-state":       "new",
 		"initial-cluster-token":       Namespace(t),
 	}
@@ -119,7 +121,7 @@ func apiServerIdentity(o Observed) flags {
 	return apiServerTrust().add(frontProxyFlags()).add(serviceAccountFlags(t)).add(flags{
 		"advertise-address":           o.Address,
 		"secure-port":                 fmt.Sprint(apiPort),
-		"etcd-servers":                join(t, func(i int32) string { return fmt.Sprintf("https://%s:%d", memberHost(t, i), clientPort) }),
+		"etcd-servers":                strings.Join(etcdnames.ForTenant(Namespace(t)).ClientURLs(etcdServers(o)), ","),
 		"service-cluster-ip-range":    cidrs(t.Spec.Network.ServiceCIDRs),
 		"authorization-mode":          "Node,RBAC",
 		"enable-admission-plugins":    "NodeRestriction",

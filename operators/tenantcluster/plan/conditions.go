@@ -29,6 +29,13 @@ func summarize(o Observed, parts []metav1.Condition, stall fault) []metav1.Condi
 			conditionFalse(v1alpha1.ReadyCondition, stall.reason, stall.message),
 		}
 	}
+	if AwaitsFinalBackup(o.Tenant) {
+		const message = "the tenant will be deleted once its EtcdBackups have stored a final snapshot"
+		return []metav1.Condition{
+			conditionTrue(v1alpha1.ReconcilingCondition, v1alpha1.FinalBackupPendingReason, message),
+			conditionFalse(v1alpha1.ReadyCondition, v1alpha1.FinalBackupPendingReason, message),
+		}
+	}
 	for _, conditionType := range servingConditions {
 		if c := findCondition(parts, conditionType); c.Status != metav1.ConditionTrue {
 			return []metav1.Condition{

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/etcdnames"
 )
 
 // Authorities and the signing key; each is a Secret of the tenant's namespace.
@@ -71,6 +72,7 @@ type Request struct {
 	Why           string // why it has to be made
 	Renewal       bool   // what is there can still be used, or nothing of the tenant rests on it
 	Beside        bool   // the tenant works as well without it
+	From          string // the Source of the copy from which a CA or signing key is restored; empty to generate it
 }
 
 // Key is the same for requests that ask for the same, whatever the reason.
@@ -134,9 +136,10 @@ func beside(r Request) Request {
 	return r
 }
 
+// etcdHosts covers the largest cluster, so that a new member never waits for a certificate.
 func etcdHosts(t *v1alpha1.TenantCluster) []string {
 	hosts := []string{"localhost", "127.0.0.1"}
-	for i := range t.Spec.Etcd.Members {
+	for i := range int32(etcdnames.MaxMembers) {
 		hosts = append(hosts, memberHost(t, i))
 	}
 	return hosts
@@ -164,22 +167,35 @@ func apiHosts(o Observed) []string {
 	return slices.Compact(hosts)
 }
 
-// toIssue are the requests whose credential is missing, cannot be used, was made for something else or ends soon. What an authority
-// signed goes with it.
+// toIssue are the requests whose credential is missing, cannot be used, was made for something else or ends soon. What a
+// new CA signed is reissued with it. Certificates are left alone while their CA is lost, invalid or being restored.
 func toIssue(o Observed) []Request {
-	renewed := map[string]bool{}
+	generated := map[string]bool{}
 	var all []Request
 	for _, r := range credentials(o) {
-		if r.Why, r.Renewal = whyIssue(o, r); r.Why == "" && renewed[r.Signer] {
+		if r.Why, r.Renewal = whyIssue(o, r); r.Why == "" && generated[r.Signer] {
 			r.Why = "its CA " + r.Signer + " is new"
 		}
 		r.Renewal = r.Renewal || r.Beside
-		if r.Why != "" {
-			renewed[r.Name] = true
+		possible := false
+		switch {
+		case r.Why == "":
+		case r.Kind == Leaf:
+			possible = generated[r.Signer] || usable(o, r.Signer) && !keepsKubeconfig(o, r)
+		default:
+			r.From, possible = sourceOf(o, r.Name)
+			generated[r.Name] = possible && r.From == ""
+		}
+		if possible {
 			all = append(all, r)
 		}
 	}
 	return all
+}
+
+// keepsKubeconfig protects a kubeconfig that may belong to the tenant's other namespace.
+func keepsKubeconfig(o Observed, r Request) bool {
+	return r.Name == Admin && len(o.OtherNamespaces) > 0 && o.Credentials[Admin].Fault != ""
 }
 
 func whyIssue(o Observed, r Request) (why string, renewal bool) {
@@ -187,7 +203,7 @@ func whyIssue(o Observed, r Request) (why string, renewal bool) {
 	switch {
 	case !there:
 		return "it is missing", false
-	case r.Kind != Leaf: // an authority is never replaced: all that it signed would fall with it; see brokenAuthority
+	case r.Kind != Leaf: // an authority is never replaced: all that it signed would fall with it; see credentialsFault
 		return "", false
 	case have.Fault != "":
 		return have.Fault, false
@@ -198,18 +214,6 @@ func whyIssue(o Observed, r Request) (why string, renewal bool) {
 		return fmt.Sprintf("it expires in %s", left.Round(time.Second)), true
 	}
 	return "", false
-}
-
-// brokenAuthority names an authority or signing key that cannot be used. Only a person can say that all that hangs on it may go.
-func brokenAuthority(o Observed) fault {
-	for _, r := range credentials(o) {
-		if have, there := o.Credentials[r.Name]; there && r.Kind != Leaf && have.Fault != "" {
-			return fault{"AuthorityBroken", fmt.Sprintf("Secret %s in %s is invalid (%s); restore it from a backup, "+
-				"or remove its finalizer and delete it to generate a new one, which invalidates everything that it signed",
-				r.Name, Namespace(o.Tenant), have.Fault)}
-		}
-	}
-	return fault{}
 }
 
 // trusted is whether all authorities and signing keys that the program rests on are known: without them its template would be another one.

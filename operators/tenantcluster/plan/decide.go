@@ -27,28 +27,40 @@ const (
 	slowMemberGrace = 5 * time.Minute
 )
 
-// Decide says what to do for a tenant.
+// Decide says what to do for a tenant that Locate has placed in its namespace.
 func Decide(o Observed, c Config) Plan {
-	o = withEtcdVersion(o, c)
-	p := Plan{Namespace: Namespace(o.Tenant), Issue: toIssue(o), Endpoint: endpoint(o)}
+	o = withoutChangedCredentials(withEtcdVersion(o, c))
+	p := Plan{Namespace: Namespace(o.Tenant), Issue: toIssue(o), Endpoint: endpoint(o), Record: record(o)}
 	if o.Terminating {
 		p.Issue, p.Release = nil, true
-		p.Status = status(o, p, fault{"NamespaceTerminating",
-			"namespace " + p.Namespace + " is being deleted; the tenant will be recreated once it is gone"})
+		p.Status = status(o, p, terminatingFault(o))
 		p.Recheck = repairPeriod
 		return p
 	}
+	p.EtcdCluster, p.Bootstrap, p.EndBootstrap = missingEtcdCluster(o), bootstrap(o), o.BootstrapExists && initialized(o)
+	p.WriteBundle, p.DiscardRestored = initialized(o) && credentialsComplete(o), restoredIsSpent(o)
 	var wrong fault
 	check := requiredPreflight(o, c)
 	p.Preflight = pendingPreflight(o, check)
 	p.Objects, wrong = render(o, c, p.Preflight)
-	p.Unwanted = slices.Concat(unwantedBudgets(o.Tenant), unwantedPreflights(o, check), unwantedPullSecrets(o, c))
+	p.Unwanted = slices.Concat(
+		unwantedBudgets(o), unwantedPreflights(o, check), unwantedPullSecrets(o, c), apiServerToRestart(o))
 	if p.Preflight == nil { // no restart into a template that is about to change
 		p.Restart = restart(o)
 	}
-	p.Status = status(o, p, cmp.Or(wrong, preflightFault(o, p.Preflight), startFault(o), o.Sizing.fault()))
+	p.Status = status(o, p, cmp.Or(
+		finalBackupFault(o), credentialsFault(o), dataLoss(o), namespaceConflict(o), wrong,
+		preflightFault(o, p.Preflight), etcdClusterFault(o), startFault(o), o.Sizing.fault()))
 	p.Recheck = recheck(o, p)
 	return p
+}
+
+func terminatingFault(o Observed) fault {
+	next := "the tenant will be recreated once it is gone"
+	if initialized(o) {
+		next = "the tenant's data and CAs are deleted with it, and have to be restored from a backup"
+	}
+	return fault{"NamespaceTerminating", "namespace " + Namespace(o.Tenant) + " is being deleted; " + next}
 }
 
 // recheck: while nothing of the tenant can be asked, changes in the meta cluster wake the operator. Events, pull secrets
@@ -58,7 +70,7 @@ func recheck(o Observed, p Plan) time.Duration {
 	if o.Function.Asked || len(o.Function.Members) > 0 {
 		wait = min(wait, askAgain(p.Status))
 	}
-	if !Serving(p.Status.Conditions) {
+	if !Serving(p.Status.Conditions) || AwaitsFinalBackup(o.Tenant) {
 		wait = min(wait, diagnosePeriod)
 	}
 	return wait
@@ -95,7 +107,7 @@ func endpoint(o Observed) *v1alpha1.Endpoint {
 // restart replaces outdated etcd pods, one at a time.
 func restart(o Observed) *Restart {
 	step := rollout.Next(members(o))
-	if step.Restart == "" {
+	if step.Restart == "" || !MayRestartMember(o.Tenant, o.EtcdCluster, member(o, step.Restart).Broken) {
 		return nil
 	}
 	r := &Restart{Pod: step.Restart, MoveLeader: step.MoveLeader, Reason: "its pod template changed"}
@@ -110,7 +122,7 @@ func restart(o Observed) *Restart {
 // members joins what Kubernetes says of etcd's pods with what etcd says of its members.
 func members(o Observed) []rollout.Member {
 	var all []rollout.Member
-	for i := range o.Tenant.Spec.Etcd.Members {
+	for i := range EtcdReplicas(o) {
 		all = append(all, member(o, memberPod(i)))
 	}
 	return all

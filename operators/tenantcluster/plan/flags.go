@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/metapilot/metapilot/operators/internal/etcdpod"
 )
 
 // known holds the flags of each component and minor version (hack/known-flags).
@@ -20,15 +22,8 @@ var tunable = map[string][]string{
 	Scheduler:         {"kube-api-qps", "kube-api-burst", "profiling"},
 }
 
-// dangerous are flags that no tenant survives.
+// dangerous are flags that no tenant survives. etcdpod has those of etcd.
 var dangerous = map[string]map[string]string{
-	Etcd: {
-		"force-new-cluster":       "resets the cluster membership on every start",
-		"wal-dir":                 "moves the WAL off the persistent volume",
-		"unsafe-no-fsync":         "loses data on a power failure",
-		"discovery-srv":           "overrides the member list that Metapilot manages",
-		"listen-client-http-urls": "serves clients without certificate authentication",
-	},
 	APIServer: {
 		"etcd-prefix":            "hides all existing data",
 		"etcd-servers-overrides": "points to an etcd that Metapilot does not manage",
@@ -54,7 +49,11 @@ func checkArg(o Observed, component, version, name string, flagsOf []string) str
 	if !slices.Contains(flagsOf, name) {
 		return fmt.Sprintf("%s %s has no flag --%s%s", component, version, name, didYouMean(name, flagsOf))
 	}
-	if why, refused := dangerous[component][name]; refused {
+	why := dangerous[component][name]
+	if component == Etcd {
+		why = etcdpod.ForbiddenFlag(name)
+	}
+	if why != "" {
 		return fmt.Sprintf("--%s is not allowed because it %s; remove it", name, why)
 	}
 	if _, set := ours(o, component)[name]; set && !slices.Contains(tunable[component], name) {

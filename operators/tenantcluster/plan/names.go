@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -31,8 +32,14 @@ const (
 	partOf         = "metapilot-tenant"
 )
 
-// Namespace is where the tenant runs.
+// Namespace is where the tenant runs, or is meant to. Users can write the spec, so the caller checks with
+// OwnsNamespace before it touches an existing namespace.
 func Namespace(t *v1alpha1.TenantCluster) string {
+	return cmp.Or(recordedNamespace(t), derivedNamespace(t))
+}
+
+// derivedNamespace is the namespace of a new tenant.
+func derivedNamespace(t *v1alpha1.TenantCluster) string {
 	uid := strings.ReplaceAll(string(t.UID), "-", "")
 	return "tc-" + t.Name + "-" + uid[:min(uidInName, len(uid))]
 }
@@ -91,11 +98,11 @@ func MemberURLs(t *v1alpha1.TenantCluster) map[string]string {
 	return urls
 }
 
-// join builds a comma-separated list over the etcd members.
-func join(t *v1alpha1.TenantCluster, one func(int32) string) string {
-	var all []string
-	for i := range t.Spec.Etcd.Members {
-		all = append(all, one(i))
+// KeepAnnotations keep Argo CD from pruning an object. Its label-based tracking takes every object with the label
+// app.kubernetes.io/instance for part of the Application of that name.
+func KeepAnnotations() map[string]string {
+	return map[string]string{
+		"argocd.argoproj.io/sync-options":    "Prune=false,Delete=false",
+		"argocd.argoproj.io/compare-options": "IgnoreExtraneous",
 	}
-	return strings.Join(all, ",")
 }

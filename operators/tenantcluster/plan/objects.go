@@ -31,22 +31,18 @@ func render(o Observed, c Config, pending *Preflight) ([]metav1.Object, fault) {
 	secrets, first := pullSecretCopies(o, c)
 	all = append(all, secrets...)
 	for _, component := range Components {
-		if !due(o, component) || !trusted(o, programOf(o, component)) || heldBack(o, component, pending) {
-			continue
-		}
-		object, wrong := workload(o, c, component)
-		if wrong.reason == "" {
+		object, wrong := workload(o, c, component, pending)
+		if object != nil {
 			all = append(all, withRetry(o, component, object))
-		} else if first.reason == "" {
-			first = wrong
 		}
+		first = cmp.Or(first, wrong)
 	}
-	return append(all, budgets(t)...), cmp.Or(brokenAuthority(o), first)
+	return append(all, budgets(o)...), first
 }
 
-// heldBack reports whether a component's workload has to stay as it is for now.
+// heldBack reports whether a component's pod template has to stay as it is for now.
 func heldBack(o Observed, component string, pending *Preflight) bool {
-	return component == Etcd && pending != nil || awaitsAPIServers(o, component)
+	return component == Etcd && pending != nil || awaitsAPIServers(o, component) || !trusted(o, programOf(o, component))
 }
 
 const (
@@ -58,7 +54,7 @@ const (
 // otherwise its back-off, which grows to over 16 minutes, would prolong the outage after the cause is gone.
 func withRetry(o Observed, component string, workload metav1.Object) metav1.Object {
 	if createFailure(o, component).Message != "" {
-		workload.SetAnnotations(map[string]string{retryAnnotation: o.Now.UTC().Truncate(retryPeriod).Format(time.RFC3339)})
+		workload.GetAnnotations()[retryAnnotation] = o.Now.UTC().Truncate(retryPeriod).Format(time.RFC3339)
 	}
 	return workload
 }
@@ -66,11 +62,14 @@ func withRetry(o Observed, component string, workload metav1.Object) metav1.Obje
 // due tells whether it is time for a component: at the birth of a tenant each waits for what it would otherwise look for in vain, with a
 // growing pause between its tries. What is there stays, whatever it waits for.
 func due(o Observed, component string) bool {
-	if _, there := o.Deployments[component]; there || component == Etcd {
+	if component == Etcd { // A bootstrap ConfigMap that came back with a restore must be gone before any pod starts.
+		return o.Etcd.Spec != nil || !o.BootstrapExists || !initialized(o)
+	}
+	if _, there := o.Deployments[component]; there {
 		return true
 	}
-	if component == APIServer {
-		return readyPods(o, Etcd) > o.Tenant.Spec.Etcd.Members/2
+	if component == APIServer { // No client may write while an empty member could still bootstrap.
+		return readyPods(o, Etcd) >= quorum(o) && !o.BootstrapExists && dataLoss(o) == fault{}
 	}
 	return o.Deployments[APIServer].Ready > 0
 }
@@ -84,8 +83,29 @@ func readyPods(o Observed, component string) (n int32) {
 	return n
 }
 
-// workload is the Deployment or StatefulSet of a component, unless its flags are wrong or it has no image.
-func workload(o Observed, c Config, component string) (metav1.Object, fault) {
+// workload is the Deployment or StatefulSet of a component; nil if it is to be left as it is. etcd's StatefulSet follows
+// the membership even while its template cannot be updated.
+func workload(o Observed, c Config, component string, pending *Preflight) (metav1.Object, fault) {
+	if !due(o, component) {
+		return nil, fault{}
+	}
+	var pods *corev1.PodTemplateSpec
+	var wrong fault
+	if !heldBack(o, component, pending) {
+		pods, wrong = checkedTemplate(o, c, component)
+	}
+	if component == Etcd {
+		set, rolledBack := etcdWorkload(o, pods)
+		return set, cmp.Or(wrong, rolledBack)
+	}
+	if pods == nil {
+		return nil, wrong
+	}
+	return deployment(o.Tenant, *pods, component), fault{}
+}
+
+// checkedTemplate is the pod template of a component, unless its flags are wrong or it has no image.
+func checkedTemplate(o Observed, c Config, component string) (*corev1.PodTemplateSpec, fault) {
 	pods, err := template(o, c, component)
 	if err != nil {
 		return nil, fault{"ImageUnknown", err.Error()}
@@ -93,18 +113,16 @@ func workload(o Observed, c Config, component string) (metav1.Object, fault) {
 	if wrong := checkArgs(o, component); wrong != "" {
 		return nil, fault{"InvalidExtraArgs", wrong}
 	}
-	if component == Etcd {
-		return statefulSet(o.Tenant, pods), fault{}
-	}
-	return deployment(o.Tenant, pods, component), fault{}
+	return &pods, fault{}
 }
 
 func meta(t *v1alpha1.TenantCluster, name, component string) metav1.ObjectMeta {
-	return metav1.ObjectMeta{Name: name, Namespace: Namespace(t), Labels: labels(t, component)}
+	return metav1.ObjectMeta{Name: name, Namespace: Namespace(t), Labels: labels(t, component), Annotations: KeepAnnotations()}
 }
 
 func namespace(t *v1alpha1.TenantCluster) *corev1.Namespace {
 	ns := &corev1.Namespace{TypeMeta: typeMeta("v1", "Namespace"), ObjectMeta: metav1.ObjectMeta{Name: Namespace(t), Labels: labels(t, "")}}
+	ns.Annotations = KeepAnnotations()
 	for _, mode := range []string{"enforce", "warn"} {
 		ns.Labels["pod-security.kubernetes.io/"+mode] = "restricted"
 	}
@@ -166,23 +184,10 @@ current-context: tenant
 	}
 }
 
-func statefulSet(t *v1alpha1.TenantCluster, pods corev1.PodTemplateSpec) *appsv1.StatefulSet {
-	return &appsv1.StatefulSet{
-		TypeMeta: typeMeta("apps/v1", "StatefulSet"), ObjectMeta: meta(t, Etcd, Etcd),
-		Spec: appsv1.StatefulSetSpec{
-			Replicas: &t.Spec.Etcd.Members, ServiceName: Etcd, Selector: &metav1.LabelSelector{MatchLabels: selector(Etcd)},
-			PodManagementPolicy:  appsv1.ParallelPodManagement,
-			UpdateStrategy:       appsv1.StatefulSetUpdateStrategy{Type: appsv1.OnDeleteStatefulSetStrategyType}, // see restart
-			Template:             pods,
-			VolumeClaimTemplates: []corev1.PersistentVolumeClaim{claim(t)},
-		},
-	}
-}
-
 func claim(t *v1alpha1.TenantCluster) corev1.PersistentVolumeClaim {
 	pvc := corev1.PersistentVolumeClaim{
 		TypeMeta:   typeMeta("v1", "PersistentVolumeClaim"),
-		ObjectMeta: metav1.ObjectMeta{Name: dataVolume, Labels: labels(t, Etcd)},
+		ObjectMeta: metav1.ObjectMeta{Name: dataVolume, Labels: labels(t, Etcd), Annotations: KeepAnnotations()},
 		Spec: corev1.PersistentVolumeClaimSpec{
 			AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
 			Resources:   corev1.VolumeResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceStorage: t.Spec.Etcd.Storage.Size}},
@@ -211,25 +216,33 @@ func deployment(t *v1alpha1.TenantCluster, pods corev1.PodTemplateSpec, componen
 
 // budgets keep drains from taking too much at once. A whole number for etcd: a percentage or maxUnavailable would be counted anew from the
 // pods that are left (cozystack/etcd-operator#351). A single pod has none, or its node could never be drained.
-func budgets(t *v1alpha1.TenantCluster) []metav1.Object {
+func budgets(o Observed) []metav1.Object {
 	var all []metav1.Object
 	for _, component := range Components {
-		if n := PodCount(t, component); n > 1 {
-			all = append(all, budget(t, component, n))
+		if n := budgetedPods(o, component); n > 1 {
+			all = append(all, budget(o.Tenant, component, n))
 		}
 	}
 	return all
 }
 
 // unwantedBudgets are those of components that have one pod now.
-func unwantedBudgets(t *v1alpha1.TenantCluster) []metav1.Object {
+func unwantedBudgets(o Observed) []metav1.Object {
 	var all []metav1.Object
 	for _, component := range Components {
-		if PodCount(t, component) == 1 {
-			all = append(all, budget(t, component, 1))
+		if budgetedPods(o, component) == 1 {
+			all = append(all, budget(o.Tenant, component, 1))
 		}
 	}
 	return all
+}
+
+// budgetedPods is the number of pods that a disruption budget is sized for. For etcd only voters count.
+func budgetedPods(o Observed, component string) int32 {
+	if component == Etcd {
+		return voters(o)
+	}
+	return replicas(o.Tenant, component)
 }
 
 // PodCount is how many pods a component has when nothing is missing.

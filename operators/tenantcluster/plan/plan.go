@@ -3,11 +3,13 @@ package plan
 import (
 	"time"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/etcdpod"
 )
 
 // Config is how the operator was started.
@@ -44,6 +46,28 @@ type Observed struct {
 	UnusedPullSecrets []string
 	// PreflightRefusal is why admission refuses the preflight pod. The caller finds it by a dry run, and decides again.
 	PreflightRefusal string
+
+	// EtcdCluster is the EtcdCluster with the tenant's name, of whatever mode; nil if there is none.
+	EtcdCluster *v1alpha1.EtcdCluster
+	// EtcdPods are the members' pods, as the rollback needs them.
+	EtcdPods []etcdpod.Pod
+	// BootstrapExists is true while the ConfigMap exists that lets empty members form a cluster.
+	BootstrapExists bool
+	// Claims are etcd's PersistentVolumeClaims; nil if they were not read, because all members are ready.
+	Claims *Claims
+	// Copies are the places from which a missing CA or signing key can be restored, in the order of preference.
+	Copies []CredentialCopy
+	// OtherNamespaces are further namespaces that are labeled as this tenant's.
+	OtherNamespaces []string
+	// Backups are the tenant's EtcdBackups. They are read only while its deletion waits for them.
+	Backups []v1alpha1.EtcdBackup
+}
+
+// Claims summarizes etcd's PersistentVolumeClaims.
+type Claims struct {
+	Count  int32
+	Span   int32     // highest ordinal plus one
+	Newest time.Time // creation time
 }
 
 // StatefulSet is the state of etcd's StatefulSet; the zero value if there is none.
@@ -51,6 +75,9 @@ type StatefulSet struct {
 	Version       string // of the template
 	StartDigest   string // of the template
 	CreateFailure CreateFailure
+
+	Spec    *appsv1.StatefulSetSpec
+	History etcdpod.History
 }
 
 // Credential is what a Secret of the tenant holds, as far as it was checked.
@@ -73,6 +100,7 @@ type Deployment struct {
 
 	Hash          string // of the template
 	CreateFailure CreateFailure
+	EtcdServers   int32 // number of members in the template's --etcd-servers
 }
 
 // rolled is whether all pods are of the newest template.
@@ -97,6 +125,9 @@ type Pod struct {
 	LastExit  Exit
 	Completed bool // its container has exited with code 0
 	Finished  bool // it is in phase Failed or Succeeded, and will not run again
+
+	Empty       bool  // an etcd member that exited because it has no data
+	EtcdServers int32 // number of members in an API server's --etcd-servers
 }
 
 // Function is what was seen when the tenant was used through its Service.
@@ -108,6 +139,8 @@ type Function struct {
 	Prober     string        // why the cluster-scaler's probe could not be let in; empty if it could, or nobody tried
 	Members    []Member      // etcd's own view
 	Took       time.Duration // of write, read and watch together
+
+	NoDefaultRoles bool // the ClusterRoles that API servers create at their start are missing
 }
 
 // Member is an etcd member as it answered itself.
@@ -117,6 +150,9 @@ type Member struct {
 	Leader  bool
 	Alarm   string // such as NOSPACE; etcd raises it for the whole cluster
 	DBSize  int64  // bytes
+
+	ClusterID uint64
+	Revision  int64
 }
 
 // Plan is what to do.
@@ -131,6 +167,19 @@ type Plan struct {
 	Preflight *Preflight
 	Status    v1alpha1.TenantClusterStatus
 	Recheck   time.Duration // when to look again; what happens in between wakes the operator earlier
+
+	// Record must be stored before anything else is done.
+	Record *Record
+	// Bootstrap is applied before Objects, and only if an uncached read confirms that the tenant has no identity.
+	Bootstrap *corev1.ConfigMap
+	// EndBootstrap deletes that ConfigMap.
+	EndBootstrap bool
+	// EtcdCluster is to be created.
+	EtcdCluster *v1alpha1.EtcdCluster
+	// WriteBundle is true if the CAs and the signing key are complete and may be copied to the credentials bundle.
+	WriteBundle bool
+	// DiscardRestored deletes the Secret with restored credentials, once Issue has succeeded.
+	DiscardRestored bool
 }
 
 // Restart replaces one etcd pod.

@@ -267,6 +267,9 @@ func describe(p Plan) string {
 	if p.Restart != nil {
 		fmt.Fprintf(&out, "restart %s moveLeader=%t: %s\n", p.Restart.Pod, p.Restart.MoveLeader, p.Restart.Reason)
 	}
+	if p.Bootstrap != nil {
+		fmt.Fprintf(&out, "bootstrap %s\n", p.Bootstrap.Data["INITIAL_CLUSTER"])
+	}
 	var names []string
 	for _, o := range p.Objects {
 		names = append(names, strings.TrimPrefix(fmt.Sprintf("%T", o), "*v1.")+"/"+o.GetName())

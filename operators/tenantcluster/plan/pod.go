@@ -113,6 +113,10 @@ func templateAt(o Observed, c Config, component string, r revision) (corev1.PodT
 	if r >= revisionPlatforms {
 		adaptToPlatforms(&t.Spec.Containers[0])
 	}
+	if component == Etcd && r >= revisionEtcdFleet {
+		t.Spec.TopologySpreadConstraints = append(t.Spec.TopologySpreadConstraints, spread(Etcd, corev1.LabelTopologyZone))
+		forbidEmptyStart(o.Tenant, &t)
+	}
 	raw, err := json.Marshal(t)
 	if err != nil {
 		return t, fmt.Errorf("encoding the pod template of %s: %w", component, err)
@@ -145,7 +149,8 @@ func podSpec(p program) corev1.PodSpec {
 	no := false
 	return corev1.PodSpec{
 		AutomountServiceAccountToken: &no, EnableServiceLinks: &no, TerminationGracePeriodSeconds: &p.grace,
-		SecurityContext: unprivileged(), TopologySpreadConstraints: spread(p.component), Volumes: volumes(p),
+		SecurityContext: unprivileged(), Volumes: volumes(p),
+		TopologySpreadConstraints: []corev1.TopologySpreadConstraint{spread(p.component, corev1.LabelHostname)},
 	}
 }
 
@@ -157,12 +162,12 @@ func unprivileged() *corev1.PodSecurityContext {
 	}
 }
 
-// spread puts pods of a component on different nodes where there are enough.
-func spread(component string) []corev1.TopologySpreadConstraint {
-	return []corev1.TopologySpreadConstraint{{
-		MaxSkew: 1, TopologyKey: corev1.LabelHostname, WhenUnsatisfiable: corev1.ScheduleAnyway,
+// spread puts pods of a component on different nodes, or in different zones, where there are enough.
+func spread(component, topologyKey string) corev1.TopologySpreadConstraint {
+	return corev1.TopologySpreadConstraint{
+		MaxSkew: 1, TopologyKey: topologyKey, WhenUnsatisfiable: corev1.ScheduleAnyway,
 		LabelSelector: &metav1.LabelSelector{MatchLabels: selector(component)},
-	}}
+	}
 }
 
 func volumes(p program) []corev1.Volume {

@@ -54,6 +54,9 @@ func requiredPreflight(o Observed, c Config) *corev1.Pod {
 	if err != nil || t.Annotations[HashAnnotation] == o.EtcdHash || StartDigest(t.Spec) == o.Etcd.StartDigest {
 		return nil
 	}
+	if r := o.Etcd.History.Rejected; r != nil && r.Hash == t.Annotations[HashAnnotation] {
+		return nil // It has passed before. Another preflight would only delay the rollback.
+	}
 	return preflightPod(o, t.Spec)
 }
 

@@ -57,6 +57,9 @@ func (p problem) needsUser(now time.Time) bool {
 // startFault is the first problem that needs a user. Components are in starting order, so it is the root cause.
 // A refused size explains a refused pod or a lack of memory, but must not hide any other problem.
 func startFault(o Observed) fault {
+	if restoreLock(o) != nil { // Nothing can start while etcd is stopped.
+		return fault{}
+	}
 	for _, component := range Components {
 		for _, p := range problems(o, component) {
 			if !p.needsUser(o.Now) {
@@ -112,7 +115,7 @@ func dependencyReady(o Observed, component string, since time.Time) bool {
 	}
 	dependency, needed := APIServer, int32(1)
 	if component == APIServer {
-		dependency, needed = Etcd, o.Tenant.Spec.Etcd.Members/2+1
+		dependency, needed = Etcd, quorum(o)
 	}
 	for _, pod := range activePods(o, dependency) {
 		if pod.Ready && !pod.Since.After(since) {
@@ -149,6 +152,10 @@ func crashProblem(pod Pod, component string, p problem) (problem, bool) {
 	}
 	p.reason = v1alpha1.CrashLoopReason
 	p.remedy = fmt.Sprintf("check spec.%s.extraArgs, the image, and kubectl logs --previous of the pod", field[component])
+	if pod.Empty { // Its replacement gets as much time as a new node would.
+		p.capacity = true
+		p.remedy = "the member has no data and has not been replaced; check the status of the tenant's EtcdCluster"
+	}
 	if pod.LastExit.Reason == "OOMKilled" || pod.LastExit.Code == exitKilled {
 		p.capacity = true
 		p.remedy = "it probably needs more memory: see metapilot explain, or add a ClusterScaler if the tenant has none"

@@ -20,7 +20,7 @@ func random(seed uint64) *world {
 	w.c.SizeInTemplate = r.IntN(4) == 0
 	s := &w.o.Tenant.Spec
 	s.Version = []string{"v1.36.3", "v1.36.0"}[r.IntN(2)]
-	s.Etcd.Members = []int32{1, 3}[r.IntN(2)]
+	s.Etcd.Members = []int32{1, 3, 5}[r.IntN(3)]
 	n := 1 + r.Int32N(5)
 	s.Replicas = &n
 	if r.IntN(2) == 0 {

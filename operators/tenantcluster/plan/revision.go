@@ -18,8 +18,10 @@ const (
 	// revisionPlatforms adds NET_BIND_SERVICE for kube-apiserver, longer probe timeouts, termination messages from
 	// logs, and the operator's per-component images, pull secrets and user ID switch.
 	revisionPlatforms
+	// revisionEtcdFleet spreads etcd over zones, and has no member list in etcd's template.
+	revisionEtcdFleet
 
-	latestRevision = revisionPlatforms
+	latestRevision = revisionEtcdFleet
 )
 
 // outageBeforeUpgrade is how long a component that used to work must fail to start before it gets the latest revision.
@@ -30,13 +32,32 @@ const outageBeforeUpgrade = 5 * time.Minute
 func template(o Observed, c Config, component string) (corev1.PodTemplateSpec, error) {
 	if deployed := deployedHash(o, component); deployed != "" && !cannotStart(o, component) {
 		for r := revisionInitial; r < latestRevision; r++ {
-			t, err := templateAt(o, c.at(r), component, r)
-			if err == nil && t.Annotations[HashAnnotation] == deployed {
+			if t, found := releasedTemplate(o, c.at(r), component, r, deployed); found {
 				return t, nil
 			}
 		}
 	}
 	return templateAt(o, c, component, latestRevision)
+}
+
+// releasedTemplate renders an older revision, and reports whether it has the given hash. etcd's hash then covered the
+// number of members at creation, 1 or 3, which may have changed since. Its template is also protected against an empty
+// start without a new hash: running pods stay, and every pod that is created from now on is protected.
+func releasedTemplate(o Observed, c Config, component string, r revision, hash string) (corev1.PodTemplateSpec, bool) {
+	if component != Etcd {
+		t, err := templateAt(o, c, component, r)
+		return t, err == nil && t.Annotations[HashAnnotation] == hash
+	}
+	tenant := *o.Tenant
+	o.Tenant = &tenant
+	for _, members := range []int32{1, 3} {
+		tenant.Spec.Etcd.Members = members
+		if t, err := templateAt(o, c, Etcd, r); err == nil && t.Annotations[HashAnnotation] == hash {
+			forbidEmptyStart(&tenant, &t)
+			return t, true
+		}
+	}
+	return corev1.PodTemplateSpec{}, false
 }
 
 // at drops the operator settings that a revision did not know, so that they can be set during an upgrade.

@@ -3,6 +3,7 @@ package plan
 import (
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -137,8 +138,51 @@ func checkTemplates(t *testing.T, p Plan, released map[string]corev1.PodTemplate
 			if got.Spec.Containers[0].ReadinessProbe.TimeoutSeconds != probeTimeout {
 				t.Errorf("%s did not get the latest revision", component)
 			}
+		case component == Etcd:
+			checkAdoptedEtcd(t, got, released[Etcd])
 		case !equality.Semantic.DeepEqual(got, released[component]):
 			t.Errorf("%s would be restarted: got\n%+v\nreleased\n%+v", component, got, released[component])
+		}
+	}
+}
+
+// checkAdoptedEtcd allows only the protection against an empty start, which must not change the hash that restarts pods.
+func checkAdoptedEtcd(t *testing.T, got, released corev1.PodTemplateSpec) {
+	t.Helper()
+	checkProtected(t, got)
+	got, want := *got.DeepCopy(), *released.DeepCopy()
+	for _, c := range []*corev1.Container{&got.Spec.Containers[0], &want.Spec.Containers[0]} {
+		c.EnvFrom, c.TerminationMessagePolicy = nil, ""
+		c.Args = slices.DeleteFunc(c.Args, func(arg string) bool {
+			return strings.HasPrefix(arg, "--initial-cluster=") || strings.HasPrefix(arg, "--initial-cluster-state=")
+		})
+	}
+	if !equality.Semantic.DeepEqual(got, want) {
+		t.Errorf("etcd would be restarted: got\n%+v\nreleased\n%+v", got, want)
+	}
+}
+
+func checkProtected(t *testing.T, pods corev1.PodTemplateSpec) {
+	t.Helper()
+	c := pods.Spec.Containers[0]
+	if !slices.Contains(c.Args, "--initial-cluster=$(INITIAL_CLUSTER)") || len(c.EnvFrom) != 2 ||
+		strings.Contains(strings.Join(c.Args, " "), "--initial-cluster-state") {
+		t.Errorf("an empty member could start with %v and %v", c.Args, c.EnvFrom)
+	}
+}
+
+// The hash is that of a tenant with three members, as the second release rendered it.
+func TestUpgradeKeepsEtcdOfTheSecondRelease(t *testing.T) {
+	const released = "558f5247dff35472"
+	w := newWorld()
+	w.o.Tenant.Spec.Etcd.Members = 3
+	w.run()
+	w.o.EtcdHash = released
+	for _, w.o.Tenant.Spec.Etcd.Members = range []int32{3, 5, 1} {
+		pods := templatesOf(Decide(w.o, w.c))[Etcd]
+		checkProtected(t, pods)
+		if got := pods.Annotations[HashAnnotation]; got != released {
+			t.Errorf("with %d members the hash is %s, which restarts etcd", w.o.Tenant.Spec.Etcd.Members, got)
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/rollout"
 )
 
 // status says how the tenant is. It keeps nothing in mind: conditions keep their times as long as their status stays.
@@ -23,7 +24,7 @@ func status(o Observed, p Plan, wrong fault) v1alpha1.TenantClusterStatus {
 		Selector: metav1.FormatLabelSelector(&metav1.LabelSelector{MatchLabels: selector(APIServer)}),
 		Etcd:     etcdStatus(o), Initialization: t.Status.Initialization, ExternalManagedControlPlane: true,
 		KubeconfigSecretRef: t.Status.KubeconfigSecretRef, Sizes: sizes(t), Certificates: certificateStatus(o),
-		Conditions: slices.Clone(t.Status.Conditions),
+		Conditions: slices.Clone(t.Status.Conditions), Identity: identity(o),
 	}
 	if d := o.Deployments[APIServer]; d.rolled() {
 		s.Version = d.Version
@@ -57,19 +58,20 @@ func etcdStatus(o Observed) v1alpha1.EtcdStatus {
 	return v1alpha1.EtcdStatus{
 		Version: cmp.Or(o.Etcd.Version, o.Tenant.Status.Etcd.Version),
 		Members: members, ReadyMembers: fmt.Sprintf("%d/%d", healthy, members), Leader: leader,
+		MembersInUse: membersInUse(o), Identity: etcdIdentityCopy(o),
 	}
 }
 
 // conditionsOf returns all conditions of a tenant. wrong is what stalls it, if anything.
 func conditionsOf(o Observed, p Plan, wrong fault) []metav1.Condition {
 	parts := []metav1.Condition{
-		certificates(p), etcdHealthy(o), available(o), componentsHealthy(o), kubeconfigReady(o, p),
+		certificates(o, p), etcdHealthy(o), available(o), componentsHealthy(o), kubeconfigReady(o, p),
 		sizeApplied(o), rollingOut(o, p),
 	}
 	return slices.Concat(parts, proberAdmitted(o), summarize(o, parts, wrong))
 }
 
-func certificates(p Plan) metav1.Condition {
+func certificates(o Observed, p Plan) metav1.Condition {
 	var lacking, renewed []string
 	for _, r := range p.Issue {
 		if r.Renewal {
@@ -78,7 +80,10 @@ func certificates(p Plan) metav1.Condition {
 			lacking = append(lacking, r.Name)
 		}
 	}
-	switch {
+	switch lost := lostCredentials(o); {
+	case len(lost) > 0:
+		return conditionFalse(v1alpha1.CertificatesAvailableCondition, v1alpha1.CredentialsLostReason,
+			"missing CAs and keys: "+strings.Join(lost, ", "))
 	case len(lacking) > 0:
 		return conditionFalse(v1alpha1.CertificatesAvailableCondition, "Issuing", "issuing certificates: "+strings.Join(lacking, ", "))
 	case len(renewed) > 0:
@@ -111,8 +116,14 @@ func etcdHealthy(o Observed) metav1.Condition {
 
 func available(o Observed) metav1.Condition {
 	failing := !o.Function.Asked || o.Function.Fault != ""
+	lock, lost := restoreLock(o), dataLoss(o)
 	switch {
-	case failing && readyPods(o, Etcd) <= o.Tenant.Spec.Etcd.Members/2: // API servers cannot work without it
+	case lock != nil:
+		return conditionFalse(v1alpha1.AvailableCondition, v1alpha1.EtcdRestoringReason,
+			fmt.Sprintf("%s %s is replacing the data", lock.Kind, lock.Name))
+	case lost.reason != "": // An empty etcd passes the canary.
+		return conditionFalse(v1alpha1.AvailableCondition, lost.reason, lost.message)
+	case failing && readyPods(o, Etcd) < quorum(o): // API servers cannot work without it
 		return conditionFalse(v1alpha1.AvailableCondition, "EtcdNotReady", notReady(o, Etcd))
 	case !o.Function.Asked:
 		return conditionFalse(v1alpha1.AvailableCondition, "APIServerNotReady", notReady(o, APIServer))
@@ -204,11 +215,9 @@ func absentPods(o Observed) (all []string) {
 // rollingOut lists the components that have pods of an older template.
 func rollingOut(o Observed, p Plan) metav1.Condition {
 	var rolling []string
-	for _, m := range members(o) {
-		if m.Outdated || m.Ending || p.Preflight != nil || templatePending(o, p, Etcd) {
-			rolling = append(rolling, Etcd)
-			break
-		}
+	outdated := slices.ContainsFunc(members(o), func(m rollout.Member) bool { return m.Outdated || m.Ending })
+	if outdated || scaling(o) || p.Preflight != nil || templatePending(o, p, Etcd) {
+		rolling = append(rolling, Etcd)
 	}
 	for _, component := range Components[1:] {
 		if !o.Deployments[component].rolled() || templatePending(o, p, component) {

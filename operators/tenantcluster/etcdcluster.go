@@ -1,0 +1,163 @@
+package tenantcluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/etcdnames"
+	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
+)
+
+// etcdClusterChanged ignores revisions and sizes. Each reconcile writes a canary, which changes them again.
+var etcdClusterChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
+	return !equality.Semantic.DeepEqual(relevantStatus(e.ObjectOld), relevantStatus(e.ObjectNew))
+}}
+
+func relevantStatus(o client.Object) v1alpha1.EtcdClusterStatus {
+	s := o.(*v1alpha1.EtcdCluster).Status
+	relevant := v1alpha1.EtcdClusterStatus{Replicas: s.Replicas, Lock: s.Lock}
+	if s.Identity != nil {
+		relevant.Identity = &v1alpha1.EtcdIdentity{ClusterID: s.Identity.ClusterID}
+	}
+	for _, m := range s.Members {
+		relevant.Members = append(relevant.Members, v1alpha1.EtcdMember{ID: m.ID, Role: m.Role, Healthy: m.Healthy})
+	}
+	for _, c := range s.Conditions {
+		relevant.Conditions = append(relevant.Conditions, metav1.Condition{Type: c.Type, Status: c.Status, Reason: c.Reason})
+	}
+	return relevant
+}
+
+// etcdClusterOf reads the EtcdCluster with the tenant's name; nil if there is none.
+func etcdClusterOf(ctx context.Context, reader client.Reader, tc *v1alpha1.TenantCluster) (*v1alpha1.EtcdCluster, error) {
+	cluster := &v1alpha1.EtcdCluster{}
+	if err := reader.Get(ctx, client.ObjectKeyFromObject(tc), cluster); err != nil {
+		return nil, client.IgnoreNotFound(err)
+	}
+	return cluster, nil
+}
+
+// createEtcdCluster never updates: the rest of the spec is the user's.
+func (r *Reconciler) createEtcdCluster(ctx context.Context, cluster *v1alpha1.EtcdCluster) error {
+	if cluster == nil {
+		return nil
+	}
+	if err := r.Client.Create(ctx, cluster, client.FieldOwner(Owner)); client.IgnoreAlreadyExists(err) != nil {
+		return fmt.Errorf("creating EtcdCluster %s: %w", client.ObjectKeyFromObject(cluster), err)
+	}
+	return nil
+}
+
+// removeEtcdCluster deletes the tenant's EtcdCluster, and names it while it is still there.
+func (r *Reconciler) removeEtcdCluster(ctx context.Context, tc *v1alpha1.TenantCluster) (left string, err error) {
+	cluster, err := etcdClusterOf(ctx, r.Direct, tc)
+	if cluster == nil || cluster.Spec.Tenant == nil {
+		return "", err
+	}
+	if len(cluster.Finalizers) > 0 {
+		left = "EtcdCluster " + cluster.Name
+	}
+	return left, client.IgnoreNotFound(r.Client.Delete(ctx, cluster, client.Preconditions{UID: &cluster.UID}))
+}
+
+func bootstrapKey(tc *v1alpha1.TenantCluster) client.ObjectKey {
+	names := etcdnames.ForTenant(plan.Namespace(tc))
+	return client.ObjectKey{Namespace: names.Namespace, Name: names.BootstrapConfigMap()}
+}
+
+// observeBootstrap bypasses the cache while the ConfigMap's absence would let etcd or its first client be created.
+func (r *Reconciler) observeBootstrap(ctx context.Context, obs *plan.Observed) error {
+	var reader client.Reader = r.Client
+	if _, hasClients := obs.Deployments[plan.APIServer]; !hasClients || obs.Etcd.Spec == nil {
+		reader = r.Direct
+	}
+	err := reader.Get(ctx, bootstrapKey(obs.Tenant), &corev1.ConfigMap{})
+	obs.BootstrapExists = err == nil
+	return client.IgnoreNotFound(err)
+}
+
+// setBootstrap writes or deletes the bootstrap ConfigMap.
+func (r *Reconciler) setBootstrap(ctx context.Context, tc *v1alpha1.TenantCluster, p plan.Plan) error {
+	if key := bootstrapKey(tc); p.EndBootstrap {
+		configMap := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}
+		return client.IgnoreNotFound(r.Client.Delete(ctx, configMap))
+	}
+	if p.Bootstrap == nil {
+		return nil
+	}
+	// The identity is stored before the ConfigMap is deleted, but the cache may show only the deletion so far.
+	current := &v1alpha1.TenantCluster{}
+	if err := r.Direct.Get(ctx, client.ObjectKeyFromObject(tc), current); err != nil {
+		return err
+	}
+	if current.UID != tc.UID || plan.HasHadData(current) {
+		resource := v1alpha1.GroupVersion.WithResource("tenantclusters").GroupResource()
+		return apierrors.NewConflict(resource, tc.Name, errStaleTenant)
+	}
+	_, err := r.apply(ctx, []metav1.Object{p.Bootstrap})
+	return err
+}
+
+var errStaleTenant = errors.New("it has been initialized meanwhile")
+
+// observeClaims reads etcd's claims, which are not cached, while a member is down or the tenant is being adopted. It
+// also protects them against pruning, which the immutable claim template of an older StatefulSet does not.
+func (r *Reconciler) observeClaims(ctx context.Context, obs *plan.Observed) error {
+	tc := obs.Tenant
+	allReady := len(obs.EtcdPods) > 0 && !slices.ContainsFunc(obs.EtcdPods, func(p etcdpod.Pod) bool { return !p.Ready })
+	if !plan.HasHadData(tc) || allReady && obs.Etcd.Spec != nil && tc.Status.Identity != nil {
+		return nil
+	}
+	names := etcdnames.ForTenant(plan.Namespace(tc))
+	var list corev1.PersistentVolumeClaimList
+	if err := r.Direct.List(ctx, &list, client.InNamespace(names.Namespace)); err != nil {
+		return err
+	}
+	obs.Claims = &plan.Claims{}
+	for i := range list.Items {
+		claim := &list.Items[i]
+		ordinal, ours := names.Ordinal(strings.TrimPrefix(claim.Name, etcdnames.DataVolume+"-"))
+		if ours && ordinal < etcdnames.MaxMembers {
+			addClaim(obs.Claims, ordinal, claim.CreationTimestamp.Time)
+			r.protectClaim(ctx, claim)
+		}
+	}
+	return nil
+}
+
+func addClaim(claims *plan.Claims, ordinal int32, created time.Time) {
+	claims.Count, claims.Span = claims.Count+1, max(claims.Span, ordinal+1)
+	if created.After(claims.Newest) {
+		claims.Newest = created
+	}
+}
+
+func (r *Reconciler) protectClaim(ctx context.Context, claim *corev1.PersistentVolumeClaim) {
+	before := claim.DeepCopy()
+	for key, value := range plan.KeepAnnotations() {
+		metav1.SetMetaDataAnnotation(&claim.ObjectMeta, key, value)
+	}
+	if maps.Equal(before.Annotations, claim.Annotations) {
+		return
+	}
+	err := r.Client.Patch(ctx, claim, client.MergeFrom(before), client.FieldOwner(Owner))
+	if client.IgnoreNotFound(err) != nil { // It must not hold up repairs.
+		ctrl.LoggerFrom(ctx).Error(err, "Failed to annotate a claim against pruning", "claim", client.ObjectKeyFromObject(claim))
+	}
+}

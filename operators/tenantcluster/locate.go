@@ -1,0 +1,196 @@
+package tenantcluster
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/conditions"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
+)
+
+// locate finds the tenant's namespace and stores the result. Unless the Location is stalled, plan.Namespace then names a
+// namespace that the tenant owns or may create. It also observes the EtcdCluster and other namespaces.
+func (r *Reconciler) locate(ctx context.Context, obs *plan.Observed) (plan.Location, error) {
+	tc := obs.Tenant
+	var reader client.Reader = r.Client
+	if tc.Status.Namespace == "" { // Whether the tenant is new is decided once, so no cache may hide the evidence.
+		reader = r.Direct
+	}
+	evidence, err := r.gatherEvidence(ctx, reader, obs)
+	if err != nil {
+		return plan.Location{}, fmt.Errorf("looking for existing objects of the tenant: %w", err)
+	}
+	state, err := r.namespaceState(ctx, reader, tc, plan.Candidate(tc, evidence))
+	if err == nil && state == plan.NamespaceMissing {
+		evidence.Restored, _, err = restoredCredentials(ctx, r.Direct, tc)
+	}
+	if err == nil && evidence.Restored != nil { // They may name the namespace.
+		state, err = r.namespaceState(ctx, reader, tc, plan.Candidate(tc, evidence))
+	}
+	if err != nil {
+		return plan.Location{}, err
+	}
+	location := plan.Locate(tc, evidence, state)
+	obs.OtherNamespaces = slices.DeleteFunc(evidence.Namespaces, func(name string) bool { return name == location.Namespace })
+	if !location.Stalled() {
+		if err := r.storeLocation(ctx, tc, location); err != nil {
+			return location, err
+		}
+	}
+	return location, r.keep(ctx, tc)
+}
+
+func (r *Reconciler) gatherEvidence(ctx context.Context, reader client.Reader, obs *plan.Observed) (plan.Evidence, error) {
+	tc := obs.Tenant
+	e := plan.Evidence{Reconciled: controllerutil.ContainsFinalizer(tc, Finalizer)}
+	var err error
+	if e.Namespaces, err = labeledNamespaces(ctx, reader, tc); err != nil {
+		return e, err
+	}
+	if obs.EtcdCluster, err = etcdClusterOf(ctx, reader, tc); err != nil {
+		return e, err
+	}
+	if c := obs.EtcdCluster; c != nil && c.Spec.Tenant != nil && c.Status.Identity != nil {
+		e.EtcdID = c.Status.Identity.ID
+	}
+	if tc.Status.Namespace != "" {
+		return e, nil
+	}
+	kubeconfig, err := r.ownKubeconfig(ctx, tc)
+	if e.Kubeconfig = kubeconfig != nil; e.Kubeconfig {
+		if _, ca, err := leafOf(kubeconfig); err == nil && len(ca) > 0 {
+			e.KubeconfigCA = digest(ca)
+		}
+	}
+	return e, err
+}
+
+// labeledNamespaces lists the tenant's namespaces that are not being deleted.
+func labeledNamespaces(ctx context.Context, reader client.Reader, tc *v1alpha1.TenantCluster) (names []string, err error) {
+	var list corev1.NamespaceList
+	err = reader.List(ctx, &list, client.UnsafeDisableDeepCopy,
+		client.MatchingLabels{v1alpha1.TenantLabel: tc.Name, v1alpha1.FleetLabel: tc.Namespace})
+	for i := range list.Items {
+		if ns := &list.Items[i]; ns.DeletionTimestamp.IsZero() && plan.IsNamespaceName(tc, ns.Name) {
+			names = append(names, ns.Name)
+		}
+	}
+	return names, err
+}
+
+// ownKubeconfig reads the admin kubeconfig Secret; nil if there is none that the operator has written.
+func (r *Reconciler) ownKubeconfig(ctx context.Context, tc *v1alpha1.TenantCluster) (*corev1.Secret, error) {
+	s := &corev1.Secret{}
+	err := r.Direct.Get(ctx, client.ObjectKey{Namespace: tc.Namespace, Name: plan.KubeconfigSecret(tc.Name)}, s)
+	if _, issued := s.Annotations[requestAnnotation]; !issued && s.Labels[v1alpha1.TenantLabel] != tc.Name {
+		return nil, client.IgnoreNotFound(err)
+	}
+	return s, nil
+}
+
+// namespaceState finds out whose a namespace is. The cache has only namespaces with the tenant label, so a missing one
+// is read again. One that is missing still belongs to another TenantCluster whose status names it.
+func (r *Reconciler) namespaceState(
+	ctx context.Context, reader client.Reader, tc *v1alpha1.TenantCluster, name string,
+) (plan.NamespaceState, error) {
+	if !plan.IsNamespaceName(tc, name) {
+		return plan.NamespaceForeign, nil
+	}
+	var ns corev1.Namespace
+	err := reader.Get(ctx, client.ObjectKey{Name: name}, &ns)
+	if apierrors.IsNotFound(err) {
+		err = r.Direct.Get(ctx, client.ObjectKey{Name: name}, &ns)
+	}
+	if err == nil && plan.OwnsNamespace(tc, name, ns.Labels) {
+		return plan.NamespaceOwned, nil
+	}
+	if !apierrors.IsNotFound(err) {
+		return plan.NamespaceForeign, err
+	}
+	var tenants v1alpha1.TenantClusterList
+	if err := r.Client.List(ctx, &tenants, client.UnsafeDisableDeepCopy); err != nil {
+		return plan.NamespaceForeign, err
+	}
+	for i := range tenants.Items {
+		if other := &tenants.Items[i]; other.Status.Namespace == name && other.Namespace != tc.Namespace {
+			return plan.NamespaceForeign, nil
+		}
+	}
+	return plan.NamespaceMissing, nil
+}
+
+// storeLocation writes status.namespace before anything is created. A restored tenant gets its identity first, because a
+// namespace in the status without an identity marks a new tenant.
+func (r *Reconciler) storeLocation(ctx context.Context, tc *v1alpha1.TenantCluster, l plan.Location) error {
+	if l.Identity != nil && !equality.Semantic.DeepEqual(l.Identity, tc.Spec.Identity) {
+		before := tc.DeepCopy()
+		tc.Spec.Identity = l.Identity
+		if err := r.patchIdentity(ctx, before, tc); err != nil {
+			return err
+		}
+	}
+	if tc.Status.Namespace == l.Namespace {
+		return nil
+	}
+	reason, message := "Creating", "creating the control plane in namespace "+l.Namespace
+	if l.Identity != nil {
+		reason, message = "Adopting", "adopting the control plane in namespace "+l.Namespace
+	}
+	before := tc.DeepCopy()
+	tc.Status.Namespace, tc.Status.ObservedGeneration = l.Namespace, tc.Generation
+	conditions.Set(tc, r.Clock.Now(),
+		conditions.IsNot(v1alpha1.ReadyCondition, reason, message), conditions.Is(v1alpha1.ReconcilingCondition, reason, message))
+	return r.patchStatus(ctx, before, tc)
+}
+
+// record stores the tenant's identity. tc keeps its generation, which is the one that the plan's status describes.
+func (r *Reconciler) record(ctx context.Context, tc *v1alpha1.TenantCluster, record *plan.Record) error {
+	if record == nil {
+		return nil
+	}
+	after := tc.DeepCopy()
+	after.Spec.Identity = record.Identity
+	delete(after.Annotations, v1alpha1.RegenerateCredentialsAnnotation)
+	if record.Regenerate != "" {
+		metav1.SetMetaDataAnnotation(&after.ObjectMeta, v1alpha1.RegenerateCredentialsAnnotation, record.Regenerate)
+	}
+	if err := r.patchIdentity(ctx, tc, after); err != nil {
+		return err
+	}
+	tc.Spec.Identity, tc.Annotations, tc.ResourceVersion = record.Identity, after.Annotations, after.ResourceVersion
+	return nil
+}
+
+func (r *Reconciler) patchIdentity(ctx context.Context, before, after *v1alpha1.TenantCluster) error {
+	patch := client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})
+	if err := r.Client.Patch(ctx, after, patch, client.FieldOwner(Owner)); err != nil {
+		return fmt.Errorf("writing spec.identity: %w", err)
+	}
+	return nil
+}
+
+// ensureNamespace creates or repairs the tenant's namespace. An apply would take over one that has appeared meanwhile.
+func (r *Reconciler) ensureNamespace(ctx context.Context, tc *v1alpha1.TenantCluster, wanted client.Object) (bool, error) {
+	state, err := r.namespaceState(ctx, r.Client, tc, wanted.GetName())
+	switch {
+	case err != nil:
+		return false, err
+	case state == plan.NamespaceOwned:
+		return r.apply(ctx, []metav1.Object{wanted})
+	case state == plan.NamespaceForeign:
+		return false, fmt.Errorf("namespace %s is no longer labeled as this tenant's", wanted.GetName())
+	}
+	if err := r.Client.Create(ctx, wanted, client.FieldOwner(Owner)); err != nil {
+		return false, fmt.Errorf("creating namespace %s: %w", wanted.GetName(), err)
+	}
+	return true, nil
+}

@@ -1,0 +1,107 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// revisionCopyStep bounds how far the revision in the tenant's status lags. Copying every change would write the status
+// after each canary.
+const revisionCopyStep = 10000
+
+// dataLoss explains why an initialized tenant does not have its data. The EtcdCluster is the authority on that, but
+// it may itself be lost or not have noticed yet, and the tenant must not be Ready meanwhile.
+func dataLoss(o Observed) fault {
+	if restoreLock(o) != nil || !initialized(o) {
+		return fault{}
+	}
+	t := o.Tenant
+	if f := etcdClusterFault(o); f.reason == v1alpha1.DataLostReason {
+		return f
+	}
+	cause := cmp.Or(missingData(o), replacedData(o))
+	switch {
+	case cause == "":
+		return fault{}
+	case awaitsFirstRestore(t) && knownEtcdIdentity(o) == nil:
+		return fault{v1alpha1.WaitingForRestoreReason,
+			"spec.initialData is Restore, and etcd has no data yet; create an EtcdRestore for EtcdCluster " + t.Name}
+	}
+	return fault{v1alpha1.DataLostReason, fmt.Sprintf("the tenant has had data, but %s; restore the volumes, or create "+
+		"an EtcdRestore for EtcdCluster %s: with spec.backup, or with spec.empty to start again without data", cause, t.Name)}
+}
+
+// missingData describes an etcd that cannot start for lack of data.
+func missingData(o Observed) string {
+	pods := activePods(o, Etcd)
+	switch {
+	case readyPods(o, Etcd) > 0:
+		return ""
+	case o.Claims != nil && o.Claims.Count == 0:
+		return "etcd has no PersistentVolumeClaim in namespace " + Namespace(o.Tenant)
+	case len(pods) > 0 && len(pods) >= int(EtcdReplicas(o)) && !slices.ContainsFunc(pods, func(p Pod) bool { return !p.Empty }):
+		return "the volumes of all etcd members are empty"
+	}
+	return ""
+}
+
+// replacedData describes an etcd that serves other data than the recorded. The record was read before the members
+// were probed, so the leader cannot be behind it.
+func replacedData(o Observed) string {
+	known := knownEtcdIdentity(o)
+	i := slices.IndexFunc(o.Function.Members, func(m Member) bool { return m.Leader && m.Healthy })
+	if known == nil || i < 0 {
+		return ""
+	}
+	leader := o.Function.Members[i]
+	if id, err := strconv.ParseUint(known.ClusterID, 16, 64); err == nil && id != leader.ClusterID {
+		return fmt.Sprintf("etcd has the cluster ID %x instead of %s", leader.ClusterID, known.ClusterID)
+	}
+	if !slices.ContainsFunc(o.Function.Members, func(m Member) bool { return m.Revision >= known.Revision }) {
+		return fmt.Sprintf("etcd is behind revision %d, which it had reached", known.Revision)
+	}
+	return ""
+}
+
+// knownEtcdIdentity is the EtcdCluster's identity, unless the tenant's copy knows of a later revision of that cluster.
+func knownEtcdIdentity(o Observed) *v1alpha1.EtcdIdentity {
+	current, copied := etcdClusterStatus(o).Identity, o.Tenant.Status.Etcd.Identity
+	if current == nil || copied != nil && copied.ClusterID == current.ClusterID && copied.Revision > current.Revision {
+		return copied
+	}
+	return current
+}
+
+// etcdIdentityCopy is the identity for the tenant's status.
+func etcdIdentityCopy(o Observed) *v1alpha1.EtcdIdentity {
+	known, copied := knownEtcdIdentity(o), o.Tenant.Status.Etcd.Identity
+	if !initialized(o) {
+		return nil
+	}
+	if copied != nil && copied.ClusterID == known.ClusterID &&
+		known.Revision-copied.Revision < min(copied.Revision, revisionCopyStep) {
+		return copied
+	}
+	return known
+}
+
+// apiServerToRestart returns an API server to replace after an EtcdRestore has emptied etcd on request. API servers
+// create the default RBAC roles only when they start.
+func apiServerToRestart(o Observed) []metav1.Object {
+	pods := activePods(o, APIServer)
+	if !o.Function.NoDefaultRoles || len(pods) == 0 || !o.Deployments[APIServer].rolled() ||
+		!isTrue(etcdClusterStatus(o).Conditions, v1alpha1.ReadyCondition) || dataLoss(o).reason != "" {
+		return nil
+	}
+	if slices.ContainsFunc(o.Pods, func(p Pod) bool { return p.Component == APIServer && p.Terminating }) {
+		return nil
+	}
+	return []metav1.Object{&corev1.Pod{TypeMeta: typeMeta("v1", "Pod"), ObjectMeta: meta(o.Tenant, pods[0].Name, APIServer)}}
+}

@@ -1,0 +1,66 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// finalBackupGrace is how long the final snapshot may take before the tenant is Stalled. The deletion keeps waiting.
+const finalBackupGrace = 10 * time.Minute
+
+// AwaitsFinalBackup reports whether a deleted tenant has to keep running until its last snapshot is stored.
+func AwaitsFinalBackup(t *v1alpha1.TenantCluster) bool {
+	return !t.DeletionTimestamp.IsZero() && t.Spec.DeletionPolicy == v1alpha1.DeletionPolicyBackupAndDelete &&
+		HasHadData(t) && !isTrue(t.Status.Conditions, v1alpha1.FinalBackupCondition)
+}
+
+// FinalBackupRequest is the value of the reconcile request annotation that asks an EtcdBackup for the last snapshot.
+func FinalBackupRequest(t *v1alpha1.TenantCluster) string { return "deletion-of-" + string(t.UID) }
+
+// ActiveBackups selects the EtcdBackups of a tenant that take snapshots.
+func ActiveBackups(t *v1alpha1.TenantCluster, all []v1alpha1.EtcdBackup) []v1alpha1.EtcdBackup {
+	return slices.DeleteFunc(slices.Clone(all), func(b v1alpha1.EtcdBackup) bool {
+		return b.Spec.ClusterRef.Name != t.Name || b.Spec.Suspend || !b.DeletionTimestamp.IsZero()
+	})
+}
+
+// FinalBackupStored reports whether the tenant has active EtcdBackups, and all have stored the last snapshot.
+func FinalBackupStored(t *v1alpha1.TenantCluster, active []v1alpha1.EtcdBackup) bool {
+	return len(active) > 0 && !slices.ContainsFunc(active, func(b v1alpha1.EtcdBackup) bool {
+		return b.Status.LastHandledReconcileAt != FinalBackupRequest(t) || b.Status.LastSnapshot == nil ||
+			isTrue(b.Status.Conditions, v1alpha1.StalledCondition)
+	})
+}
+
+// finalBackupFault explains why the deletion of a tenant is blocked.
+func finalBackupFault(o Observed) fault {
+	t := o.Tenant
+	if !AwaitsFinalBackup(t) {
+		return fault{}
+	}
+	blocked := func(cause, remedy string) fault {
+		return fault{v1alpha1.FinalBackupFailedReason, fmt.Sprintf(
+			"the deletion is blocked, because spec.deletionPolicy is BackupAndDelete and %s; %s, or set "+
+				"spec.deletionPolicy to Retain or Delete", cause, remedy)}
+	}
+	if len(o.Backups) == 0 {
+		return blocked("the tenant has no EtcdBackup that is not suspended", "create or resume one")
+	}
+	for i, b := range o.Backups {
+		overdue := o.Now.Sub(t.DeletionTimestamp.Time) >= finalBackupGrace && !FinalBackupStored(t, o.Backups[i:i+1])
+		if !overdue && !isTrue(b.Status.Conditions, v1alpha1.StalledCondition) {
+			continue
+		}
+		cause := "EtcdBackup " + b.Name + " has not stored the final snapshot"
+		if c := findCondition(b.Status.Conditions, v1alpha1.ReadyCondition); c != nil && c.Status != metav1.ConditionTrue {
+			cause += ": " + c.Message
+		}
+		return blocked(cause, "repair that EtcdBackup")
+	}
+	return fault{}
+}

@@ -1,0 +1,218 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// Sources of a CredentialCopy.
+const (
+	// SourceKept are the copies of Secrets that a user has just deleted.
+	SourceKept = "kept"
+	// SourceBundle is the credentials bundle in the tenant's namespace.
+	SourceBundle = "bundle"
+	// SourceRestored is the bundle that an EtcdRestore has handed over.
+	SourceRestored = "restored"
+)
+
+// CredentialCopy describes copies of CAs and signing keys.
+type CredentialCopy struct {
+	Source string
+	// Namespace is the namespace that the copies were taken from; "" if that was a tenant with another name or fleet.
+	Namespace string
+	// Digests has an entry for every valid copy, by Secret name.
+	Digests map[string]string
+	// Fault is why the source cannot be read.
+	Fault string
+}
+
+// Record is what the operator stores in the TenantCluster, in one write.
+type Record struct {
+	Identity *v1alpha1.TenantIdentity
+	// Regenerate is what remains of RegenerateCredentialsAnnotation; "" removes it.
+	Regenerate string
+}
+
+// changedFault marks a valid CA or signing key that is not the recorded one.
+const changedFault = "it is not the one that spec.identity records"
+
+// AuthorityNames are the names of the Secrets with the CAs and the signing key.
+func AuthorityNames() []string {
+	return []string{CA, FrontProxyCA, EtcdClientCA, EtcdPeerCA, ServiceAccount}
+}
+
+// HasHadData reports whether the TenantCluster itself shows that the tenant must never start empty.
+func HasHadData(t *v1alpha1.TenantCluster) bool {
+	return t.Spec.Identity != nil || t.Status.Identity != nil || t.Status.Etcd.Identity != nil ||
+		t.Status.Initialization.ControlPlaneInitialized || t.Spec.InitialData == v1alpha1.InitialDataRestore ||
+		Namespace(t) != derivedNamespace(t)
+}
+
+// initialized reports whether the tenant has, or has had, an etcd cluster that clients may have written to.
+func initialized(o Observed) bool {
+	_, hasClients := o.Deployments[APIServer]
+	// The EtcdCluster may get its identity before the last member has started.
+	hasIdentity := etcdClusterStatus(o).Identity != nil && !o.BootstrapExists
+	return HasHadData(o.Tenant) || hasClients || hasIdentity || formed(o)
+}
+
+// awaitsFirstRestore reports whether the tenant was created to be restored, and has not served yet.
+func awaitsFirstRestore(t *v1alpha1.TenantCluster) bool {
+	return t.Spec.InitialData == v1alpha1.InitialDataRestore && !t.Status.Initialization.ControlPlaneInitialized
+}
+
+// recordedDigests returns a new map with the recorded digests. The spec is written first, so it wins.
+func recordedDigests(t *v1alpha1.TenantCluster) map[string]string {
+	digests := map[string]string{}
+	for _, identity := range []*v1alpha1.TenantIdentity{t.Status.Identity, t.Spec.Identity} {
+		if identity != nil && identity.Namespace == Namespace(t) {
+			maps.Copy(digests, identity.Credentials)
+		}
+	}
+	return digests
+}
+
+// toRegenerate lists the CAs and keys that the user allows to be replaced.
+func toRegenerate(t *v1alpha1.TenantCluster) []string {
+	listed := strings.FieldsFunc(t.Annotations[v1alpha1.RegenerateCredentialsAnnotation], func(r rune) bool {
+		return r == ',' || r == ' '
+	})
+	return slices.DeleteFunc(AuthorityNames(), func(name string) bool { return !slices.Contains(listed, name) })
+}
+
+// withoutChangedCredentials marks the CAs and keys that contradict the identity as invalid, so that nothing is signed
+// or rolled out with them.
+func withoutChangedCredentials(o Observed) Observed {
+	recorded, allowed := recordedDigests(o.Tenant), toRegenerate(o.Tenant)
+	o.Credentials = maps.Clone(o.Credentials)
+	for _, name := range AuthorityNames() {
+		changed := usable(o, name) && recorded[name] != "" && recorded[name] != o.Credentials[name].Digest
+		if changed && !slices.Contains(allowed, name) {
+			o.Credentials[name] = Credential{Fault: changedFault}
+		}
+	}
+	return o
+}
+
+func usable(o Observed, name string) bool {
+	c, exists := o.Credentials[name]
+	return exists && c.Fault == ""
+}
+
+func credentialsComplete(o Observed) bool {
+	return !slices.ContainsFunc(AuthorityNames(), func(name string) bool { return !usable(o, name) })
+}
+
+// identity is the tenant's identity; nil before it is initialized.
+func identity(o Observed) *v1alpha1.TenantIdentity {
+	if !initialized(o) {
+		return nil
+	}
+	digests := recordedDigests(o.Tenant)
+	for _, name := range AuthorityNames() {
+		if usable(o, name) {
+			digests[name] = o.Credentials[name].Digest
+		}
+	}
+	return &v1alpha1.TenantIdentity{Namespace: Namespace(o.Tenant), Credentials: digests}
+}
+
+// record returns nil if the spec has the current identity.
+func record(o Observed) *Record {
+	t, current := o.Tenant, identity(o)
+	if current == nil || equality.Semantic.DeepEqual(current, t.Spec.Identity) {
+		return nil
+	}
+	recorded := recordedDigests(t)
+	pending := slices.DeleteFunc(toRegenerate(t), func(name string) bool {
+		return current.Credentials[name] != recorded[name]
+	})
+	return &Record{Identity: current, Regenerate: strings.Join(pending, ",")}
+}
+
+// sourceOf returns the copy from which a missing CA or signing key is restored, or "" if it is generated. It returns
+// false if neither is possible.
+func sourceOf(o Observed, name string) (source string, possible bool) {
+	if slices.Contains(toRegenerate(o.Tenant), name) {
+		return "", true
+	}
+	recorded := recordedDigests(o.Tenant)[name]
+	for _, c := range o.Copies {
+		digest := c.Digests[name]
+		if digest != "" && (digest == recorded || recorded == "" && c.Namespace == Namespace(o.Tenant)) {
+			return c.Source, true
+		}
+	}
+	return "", !initialized(o)
+}
+
+// lostCredentials lists the missing CAs and keys that can be neither restored nor generated.
+func lostCredentials(o Observed) []string {
+	return slices.DeleteFunc(AuthorityNames(), func(name string) bool {
+		_, exists := o.Credentials[name]
+		_, possible := sourceOf(o, name)
+		return exists || possible
+	})
+}
+
+func restoredCopy(o Observed) (CredentialCopy, bool) {
+	if i := slices.IndexFunc(o.Copies, func(c CredentialCopy) bool { return c.Source == SourceRestored }); i >= 0 {
+		return o.Copies[i], true
+	}
+	return CredentialCopy{}, false
+}
+
+// restoredIsSpent reports whether restored credentials exist, and nothing will need them after this plan.
+func restoredIsSpent(o Observed) bool {
+	_, exists := restoredCopy(o)
+	return exists && credentialsFault(o) == fault{}
+}
+
+// credentialsFault explains a CA or signing key that is lost, changed or invalid. Only a user can decide to give up
+// everything that depends on it.
+func credentialsFault(o Observed) fault {
+	t := o.Tenant
+	if lost := lostCredentials(o); len(lost) > 0 {
+		if restored, exists := restoredCopy(o); exists {
+			return rejectedFault(t, cmp.Or(restored.Fault, "they do not have this tenant's "+strings.Join(lost, ", ")))
+		}
+		return fault{v1alpha1.CredentialsLostReason, fmt.Sprintf(
+			"namespace %s lacks the Secrets %s, and an initialized tenant gets no new CAs or keys by itself; restore "+
+				"the Secrets, or create an EtcdRestore from an encrypted backup with spec.backup.credentialsOnly; or %s",
+			Namespace(t), strings.Join(lost, ", "), regenerateRemedy(t, lost))}
+	}
+	for _, name := range AuthorityNames() {
+		switch why := o.Credentials[name].Fault; why {
+		case "":
+		case changedFault:
+			return fault{v1alpha1.CredentialsChangedReason, fmt.Sprintf(
+				"Secret %s in %s has changed: %s; delete it to have the recorded one restored from its copy or a backup, "+
+					"or accept it with the annotation %s=%s on the TenantCluster",
+				name, Namespace(t), why, v1alpha1.RegenerateCredentialsAnnotation, name)}
+		default:
+			return fault{"AuthorityBroken", fmt.Sprintf(
+				"Secret %s in %s is invalid (%s); delete it to have it restored from its copy or a backup",
+				name, Namespace(t), why)}
+		}
+	}
+	return fault{}
+}
+
+func rejectedFault(t *v1alpha1.TenantCluster, why string) fault {
+	return fault{v1alpha1.RestoredCredentialsRejectedReason, fmt.Sprintf(
+		"the credentials in Secret %s are rejected: %s; delete the Secret and restore from this tenant's own backup",
+		v1alpha1.RestoredCredentialsSecret(t.Name), why)}
+}
+
+func regenerateRemedy(t *v1alpha1.TenantCluster, names []string) string {
+	return fmt.Sprintf("generate new ones, which invalidates all that the old ones signed, with "+
+		"\"kubectl annotate --overwrite tenantcluster %s --namespace %s %s=%s\"",
+		t.Name, t.Namespace, v1alpha1.RegenerateCredentialsAnnotation, strings.Join(names, ","))
+}

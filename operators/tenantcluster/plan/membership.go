@@ -1,0 +1,159 @@
+package plan
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// claimSettle is how long after the newest of too few claims a stopped etcd waits for the others. A restore creates them
+// one by one, and the StatefulSet would put empty ones in their place.
+const claimSettle = 10 * time.Second
+
+// missingEtcdCluster returns the EtcdCluster to create; nil if there is one. It has no owner reference, which would
+// have it garbage-collected after a restore with new UIDs.
+func missingEtcdCluster(o Observed) *v1alpha1.EtcdCluster {
+	if o.EtcdCluster != nil {
+		return nil
+	}
+	t := o.Tenant
+	return &v1alpha1.EtcdCluster{
+		ObjectMeta: metav1.ObjectMeta{Namespace: t.Namespace, Name: t.Name, Labels: Labels(t), Annotations: KeepAnnotations()},
+		Spec:       v1alpha1.EtcdClusterSpec{Tenant: &v1alpha1.TenantEtcd{}},
+	}
+}
+
+// etcdClusterStatus is empty unless the tenant has its EtcdCluster.
+func etcdClusterStatus(o Observed) v1alpha1.EtcdClusterStatus {
+	if c := o.EtcdCluster; c != nil && c.Spec.Tenant != nil {
+		return c.Status
+	}
+	return v1alpha1.EtcdClusterStatus{}
+}
+
+func restoreLock(o Observed) *v1alpha1.EtcdLock { return etcdClusterStatus(o).Lock }
+
+// etcdClusterFault passes on why the tenant's EtcdCluster is stalled.
+func etcdClusterFault(o Observed) fault {
+	if c := o.EtcdCluster; c != nil && c.Spec.Tenant == nil {
+		return fault{v1alpha1.EtcdClusterConflictReason, "EtcdCluster " + c.Name + " is a managed or imported one, so " +
+			"the tenant's etcd is neither repaired nor backed up; recreate that EtcdCluster under another name"}
+	}
+	stalled := findCondition(etcdClusterStatus(o).Conditions, v1alpha1.StalledCondition)
+	if stalled == nil || stalled.Status != metav1.ConditionTrue {
+		return fault{}
+	}
+	return fault{stalled.Reason, "EtcdCluster " + o.Tenant.Name + ": " + stalled.Message}
+}
+
+// EtcdReplicas is the number of pods that etcd's StatefulSet needs now. The membership controller sets the pace.
+func EtcdReplicas(o Observed) int32 {
+	var deployed int32
+	if s := o.Etcd.Spec; s != nil && s.Replicas != nil {
+		deployed = *s.Replicas
+	}
+	wanted := o.Tenant.Spec.Etcd.Members
+	if o.Claims != nil {
+		wanted = max(wanted, o.Claims.Span)
+	}
+	wanted = cmp.Or(deployed, wanted)
+	switch status := etcdClusterStatus(o); {
+	case status.Replicas != nil:
+		wanted = *status.Replicas
+	case status.Lock != nil:
+		wanted = deployed
+	}
+	if deployed == 0 && awaitsClaims(o, wanted) {
+		return 0
+	}
+	return wanted
+}
+
+// awaitsClaims reports whether starting pods now would create empty claims where a restore may yet bring the real ones.
+func awaitsClaims(o Observed, replicas int32) bool {
+	c := o.Claims
+	if c == nil || !HasHadData(o.Tenant) || len(activePods(o, Etcd)) > 0 {
+		return false
+	}
+	return c.Count == 0 || c.Count < replicas && o.Now.Sub(c.Newest) < claimSettle
+}
+
+// voters is the number of voting members, as far as it is known.
+func voters(o Observed) int32 {
+	var n int32
+	for _, m := range etcdClusterStatus(o).Members {
+		if m.ID != "" && m.Role != "Learner" {
+			n++
+		}
+	}
+	return cmp.Or(n, EtcdReplicas(o), o.Tenant.Spec.Etcd.Members)
+}
+
+func quorum(o Observed) int32 { return voters(o)/2 + 1 }
+
+// scaling reports whether etcd or its clients have yet to reach the desired number of members.
+func scaling(o Observed) bool {
+	members := o.Tenant.Spec.Etcd.Members
+	return EtcdReplicas(o) != members || etcdServers(o) != members
+}
+
+// MayRestartMember reports whether an etcd pod may be deleted without getting in the way of the membership controller
+// or a restore. A broken member serves nobody, and may need a new pod to finish joining. The cluster may be nil.
+func MayRestartMember(t *v1alpha1.TenantCluster, c *v1alpha1.EtcdCluster, broken bool) bool {
+	status := etcdClusterStatus(Observed{EtcdCluster: c})
+	if status.Lock != nil || broken {
+		return status.Lock == nil
+	}
+	if status.Replicas != nil && *status.Replicas != t.Spec.Etcd.Members {
+		return false
+	}
+	if r := findCondition(status.Conditions, v1alpha1.ReconcilingCondition); r != nil &&
+		slices.Contains([]string{"ScalingUp", "ScalingDown", "ReplacingMember", "Defragmenting"}, r.Reason) {
+		return false
+	}
+	return !slices.ContainsFunc(status.Members, func(m v1alpha1.EtcdMember) bool { return m.Role == "Learner" })
+}
+
+// etcdServers is the number of members that API servers should connect to. They leave members before those are removed,
+// and get new ones in one rollout, once all of them vote.
+func etcdServers(o Observed) int32 {
+	wanted, deployed := o.Tenant.Spec.Etcd.Members, o.Deployments[APIServer].EtcdServers
+	if deployed == 0 || wanted <= deployed {
+		return wanted
+	}
+	for i := range wanted {
+		if !member(o, memberPod(i)).Healthy {
+			return deployed
+		}
+	}
+	return wanted
+}
+
+// membersInUse is the highest number of members that an API server connects to, also one that is still draining.
+func membersInUse(o Observed) int32 {
+	n := o.Deployments[APIServer].EtcdServers
+	for _, pod := range o.Pods {
+		if !pod.Finished {
+			n = max(n, pod.EtcdServers)
+		}
+	}
+	return n
+}
+
+// CountEtcdServers returns the number of members in the --etcd-servers of an API server's pod; 0 for other pods.
+func CountEtcdServers(spec corev1.PodSpec) int32 {
+	for _, c := range spec.Containers {
+		for _, arg := range c.Args {
+			if servers, found := strings.CutPrefix(arg, "--etcd-servers="); found && c.Name == APIServer {
+				return int32(strings.Count(servers, ",") + 1)
+			}
+		}
+	}
+	return 0
+}

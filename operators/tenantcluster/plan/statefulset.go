@@ -1,0 +1,103 @@
+package plan
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+)
+
+// formationGrace is how long a new cluster that has a quorum waits for its other members. They then join as learners.
+const formationGrace = time.Minute
+
+// requestedAtAnnotation requests a reconcile. A new value also retries a template that was rolled back.
+const requestedAtAnnotation = "reconcile.fluxcd.io/requestedAt"
+
+func etcdPods(t *v1alpha1.TenantCluster) etcdpod.Cluster {
+	return etcdpod.Cluster{Namespace: Namespace(t), Name: Etcd}
+}
+
+// forbidEmptyStart makes a member without data start only while the bootstrap or the join ConfigMap permits it.
+func forbidEmptyStart(t *v1alpha1.TenantCluster, pods *corev1.PodTemplateSpec) {
+	i := slices.IndexFunc(pods.Spec.Containers, func(c corev1.Container) bool { return c.Name == Etcd })
+	if i < 0 {
+		return
+	}
+	c := &pods.Spec.Containers[i]
+	c.Args = slices.DeleteFunc(c.Args, func(arg string) bool { return strings.HasPrefix(arg, "--initial-cluster-state=") })
+	for j, arg := range c.Args {
+		if strings.HasPrefix(arg, "--initial-cluster=") {
+			c.Args[j] = "--initial-cluster=$(" + etcdpod.InitialClusterKey + ")"
+		}
+	}
+	c.EnvFrom = etcdPods(t).EnvFrom()
+	c.TerminationMessagePolicy = corev1.TerminationMessageFallbackToLogsOnError // The log shows that data is missing.
+}
+
+// formed reports whether the members have formed a cluster, so that none of them has to bootstrap any more.
+func formed(o Observed) bool {
+	if readyPods(o, Etcd) == 0 {
+		return false
+	}
+	var settled int32
+	for _, pod := range activePods(o, Etcd) {
+		if pod.Ready && (!o.BootstrapExists || o.Now.Sub(pod.Since) >= formationGrace) {
+			settled++
+		}
+	}
+	return readyPods(o, Etcd) >= EtcdReplicas(o) || settled >= quorum(o)
+}
+
+// bootstrap returns the ConfigMap that lets a new tenant's members form a cluster; nil if it is not to be written.
+func bootstrap(o Observed) *corev1.ConfigMap {
+	if initialized(o) || o.BootstrapExists && o.Etcd.Spec != nil {
+		return nil
+	}
+	configMap := etcdPods(o.Tenant).BootstrapConfigMap(EtcdReplicas(o), labels(o.Tenant, Etcd))
+	configMap.Annotations = KeepAnnotations()
+	return configMap
+}
+
+// etcdWorkload returns etcd's StatefulSet with the desired template or, if that has failed to start, with the last good
+// one. Without a desired template the deployed one stays; without either there is no StatefulSet.
+func etcdWorkload(o Observed, desired *corev1.PodTemplateSpec) (metav1.Object, fault) {
+	t, deployed := o.Tenant, o.Etcd.Spec
+	if desired == nil {
+		if deployed == nil {
+			return nil, fault{}
+		}
+		desired = deployed.Template.DeepCopy()
+		forbidEmptyStart(t, desired)
+	}
+	replicas := EtcdReplicas(o)
+	pods, history := etcdpod.ChooseTemplate(etcdpod.Rollout{
+		Desired: *desired, History: o.Etcd.History, Pods: o.EtcdPods, Replicas: replicas,
+		RetryToken: t.Annotations[requestedAtAnnotation], Now: o.Now,
+	})
+	set := &appsv1.StatefulSet{
+		TypeMeta: typeMeta("apps/v1", "StatefulSet"), ObjectMeta: meta(t, Etcd, Etcd),
+		Spec: appsv1.StatefulSetSpec{
+			Replicas: &replicas, ServiceName: Etcd, Selector: &metav1.LabelSelector{MatchLabels: selector(Etcd)},
+			PodManagementPolicy:  appsv1.ParallelPodManagement,
+			UpdateStrategy:       appsv1.StatefulSetUpdateStrategy{Type: appsv1.OnDeleteStatefulSetStrategyType}, // see restart
+			Template:             pods,
+			VolumeClaimTemplates: []corev1.PersistentVolumeClaim{claim(t)},
+		},
+	}
+	set.Annotations[etcdpod.HistoryAnnotation] = history.Annotation()
+	if deployed != nil { // Claim templates are immutable. The membership controller expands the claims.
+		set.Spec.VolumeClaimTemplates = deployed.VolumeClaimTemplates
+	}
+	if history.Rejected == nil {
+		return set, fault{}
+	}
+	return set, fault{v1alpha1.EtcdRolledBackReason, "etcd was rolled back to its previous image and flags, because a " +
+		"member did not start with the new ones: " + history.Rejected.Message + "; correct spec.etcd, or set the " +
+		"annotation " + requestedAtAnnotation + " to a new value to retry"}
+}
