@@ -40,6 +40,7 @@ func (r *Reconciler) locate(ctx context.Context, obs *plan.Observed) (plan.Locat
 		return plan.Location{}, err
 	}
 	location := plan.Locate(tc, evidence, state)
+	obs.NamespaceMissing = state == plan.NamespaceMissing
 	obs.OtherNamespaces = slices.DeleteFunc(evidence.Namespaces, func(name string) bool { return name == location.Namespace })
 	if !location.Stalled() {
 		if err := r.storeLocation(ctx, tc, location); err != nil {
@@ -97,19 +98,24 @@ func (r *Reconciler) ownKubeconfig(ctx context.Context, tc *v1alpha1.TenantClust
 	return s, nil
 }
 
-// namespaceState finds out whose a namespace is. The cache has only namespaces with the tenant label, so a missing one
-// is read again. One that is missing still belongs to another TenantCluster whose status names it.
+// readNamespace reads a missing namespace again, because the cache has only those with the tenant label.
+func (r *Reconciler) readNamespace(ctx context.Context, reader client.Reader, name string) (*corev1.Namespace, error) {
+	ns := &corev1.Namespace{}
+	err := reader.Get(ctx, client.ObjectKey{Name: name}, ns)
+	if apierrors.IsNotFound(err) {
+		err = r.Direct.Get(ctx, client.ObjectKey{Name: name}, ns)
+	}
+	return ns, err
+}
+
+// namespaceState finds out whose a namespace is. A missing one still belongs to a TenantCluster whose status names it.
 func (r *Reconciler) namespaceState(
 	ctx context.Context, reader client.Reader, tc *v1alpha1.TenantCluster, name string,
 ) (plan.NamespaceState, error) {
 	if !plan.IsNamespaceName(tc, name) {
 		return plan.NamespaceForeign, nil
 	}
-	var ns corev1.Namespace
-	err := reader.Get(ctx, client.ObjectKey{Name: name}, &ns)
-	if apierrors.IsNotFound(err) {
-		err = r.Direct.Get(ctx, client.ObjectKey{Name: name}, &ns)
-	}
+	ns, err := r.readNamespace(ctx, reader, name)
 	if err == nil && plan.OwnsNamespace(tc, name, ns.Labels) {
 		return plan.NamespaceOwned, nil
 	}
@@ -179,16 +185,11 @@ func (r *Reconciler) patchIdentity(ctx context.Context, before, after *v1alpha1.
 }
 
 // ensureNamespace creates or repairs the tenant's namespace. An apply would take over one that has appeared meanwhile.
-func (r *Reconciler) ensureNamespace(ctx context.Context, tc *v1alpha1.TenantCluster, wanted client.Object) (bool, error) {
-	state, err := r.namespaceState(ctx, r.Client, tc, wanted.GetName())
-	switch {
-	case err != nil:
-		return false, err
-	case state == plan.NamespaceOwned:
-		return r.apply(ctx, []metav1.Object{wanted})
-	case state == plan.NamespaceForeign:
-		return false, fmt.Errorf("namespace %s is no longer labeled as this tenant's", wanted.GetName())
+func (r *Reconciler) ensureNamespace(ctx context.Context, p plan.Plan) (bool, error) {
+	if !p.CreateNamespace {
+		return r.apply(ctx, p.Objects[:1])
 	}
+	wanted := p.Objects[0].(client.Object)
 	if err := r.Client.Create(ctx, wanted, client.FieldOwner(Owner)); err != nil {
 		return false, fmt.Errorf("creating namespace %s: %w", wanted.GetName(), err)
 	}

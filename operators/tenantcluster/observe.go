@@ -5,6 +5,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -40,10 +41,13 @@ func (r *Reconciler) get(ctx context.Context, obs *plan.Observed, name string, i
 	return client.IgnoreNotFound(r.Client.Get(ctx, client.ObjectKey{Namespace: plan.Namespace(obs.Tenant), Name: name}, into))
 }
 
+// observeNamespace takes a namespace that has vanished since it was located for terminating, so that it is not recreated.
 func (r *Reconciler) observeNamespace(ctx context.Context, obs *plan.Observed) error {
-	var ns corev1.Namespace
-	err := r.Client.Get(ctx, client.ObjectKey{Name: plan.Namespace(obs.Tenant)}, &ns)
-	obs.Terminating = !ns.DeletionTimestamp.IsZero()
+	if obs.NamespaceMissing {
+		return nil
+	}
+	ns, err := r.readNamespace(ctx, r.Client, plan.Namespace(obs.Tenant))
+	obs.Terminating = apierrors.IsNotFound(err) || !ns.DeletionTimestamp.IsZero()
 	return client.IgnoreNotFound(err)
 }
 

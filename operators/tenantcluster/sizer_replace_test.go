@@ -11,6 +11,37 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
+func TestMembersAreNotReplacedAgainstTheMembershipController(t *testing.T) {
+	tc := &v1alpha1.TenantCluster{Spec: v1alpha1.TenantClusterSpec{Etcd: v1alpha1.Etcd{Members: 3}}}
+	learner := v1alpha1.EtcdClusterStatus{Members: []v1alpha1.EtcdMember{{Role: "Learner"}}}
+	for name, test := range map[string]struct {
+		status        v1alpha1.EtcdClusterStatus
+		running, want bool
+	}{
+		"at rest":                    {running: true, want: true},
+		"a learner joins":            {status: learner, running: true},
+		"scaling":                    {status: v1alpha1.EtcdClusterStatus{Replicas: new(int32(2))}, running: true},
+		"a learner that cannot run":  {status: learner, want: true},
+		"a restore has stopped etcd": {status: v1alpha1.EtcdClusterStatus{Lock: &v1alpha1.EtcdLock{}}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := &sizedComponent{
+				name: plan.Etcd, replicas: 3, progress: map[string]podresize.Progress{"a": {Step: podresize.Recreate}},
+				pods:        []corev1.Pod{podIn("a", ""), podIn("b", ""), podIn("c", "")},
+				etcdCluster: &v1alpha1.EtcdCluster{Spec: v1alpha1.EtcdClusterSpec{Tenant: &v1alpha1.TenantEtcd{}}, Status: test.status},
+			}
+			if test.running {
+				c.pods[0].Status.ContainerStatuses = []corev1.ContainerStatus{
+					{Name: plan.Etcd, State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}},
+				}
+			}
+			if got := len(c.toReplace(tc)) > 0; got != test.want {
+				t.Errorf("replaced: %t, want %t", got, test.want)
+			}
+		})
+	}
+}
+
 func TestStuckPodsAreReplacedWithoutCostingQuorum(t *testing.T) {
 	tc := &v1alpha1.TenantCluster{Spec: v1alpha1.TenantClusterSpec{Etcd: v1alpha1.Etcd{Members: 3}}}
 	for name, test := range map[string]struct{ component, pods, want string }{

@@ -39,6 +39,20 @@ func TestOnAPIServer(t *testing.T) {
 	t.Run("refused pods are reported", func(t *testing.T) { refusedPodsAreReported(t, c) })
 	t.Run("refused objects are reported", func(t *testing.T) { refusedObjectsAreReported(t, c) })
 	t.Run("delete leaves nothing", func(t *testing.T) { leavesNothing(t, c) })
+	for name, test := range map[string]func(*testing.T, client.Client){
+		"a retained tenant is adopted":          retainedTenantIsAdopted,
+		"another tenant's namespace is refused": foreignNamespaceIsRefused,
+		"a lost namespace is rebuilt":           lostNamespaceIsRebuilt,
+		"a tenant is rebuilt from its bundle":   tenantIsRebuiltFromBundle,
+		"lost CAs are not replaced silently":    lostCredentialsAreNotReplaced,
+		"the workload follows the EtcdCluster":  workloadFollowsEtcdCluster,
+		"deletion waits for the final backup":   deletionWaitsForBackup,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			test(t, c)
+		})
+	}
 }
 
 // startOperator runs the operator until the test ends, and returns a client without a cache.
@@ -87,7 +101,7 @@ func startOperator(t *testing.T, config *rest.Config) client.Client {
 func eventually(t *testing.T, why func() string) {
 	t.Helper()
 	last := ""
-	for deadline := time.Now().Add(30 * time.Second); time.Now().Before(deadline); {
+	for deadline := time.Now().Add(2 * time.Minute); time.Now().Before(deadline); {
 		if last = why(); last == "" {
 			return
 		}

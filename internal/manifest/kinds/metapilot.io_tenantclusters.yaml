@@ -295,11 +295,13 @@ spec:
                     type: object
                     x-kubernetes-validations:
                     - message: etcd.storage.class is immutable; create a new TenantCluster
-                      rule: self.?class.orValue('') == oldSelf.?class.orValue('')
+                      rule: has(self.class) == has(oldSelf.class) && (!has(self.class)
+                        || self.class == oldSelf.class)
                     - message: etcd.storage.size cannot be lowered, because volumes
                         cannot shrink
-                      rule: type(self.size) != string || !isQuantity(self.size) ||
-                        quantity(self.size).compareTo(quantity(oldSelf.size)) >= 0
+                      rule: '!has(self.size) || !has(oldSelf.size) || type(self.size)
+                        != string || !isQuantity(self.size) || quantity(self.size).compareTo(quantity(oldSelf.size))
+                        >= 0'
                   version:
                     description: |-
                       Version is an etcd 3.6 version, such as v3.6.14. If unset, an existing tenant keeps its version, and a new one

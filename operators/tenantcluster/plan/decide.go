@@ -39,6 +39,7 @@ func Decide(o Observed, c Config) Plan {
 	}
 	p.EtcdCluster, p.Bootstrap, p.EndBootstrap = missingEtcdCluster(o), bootstrap(o), o.BootstrapExists && initialized(o)
 	p.WriteBundle, p.DiscardRestored = initialized(o) && credentialsComplete(o), restoredIsSpent(o)
+	p.CreateNamespace = o.NamespaceMissing
 	var wrong fault
 	check := requiredPreflight(o, c)
 	p.Preflight = pendingPreflight(o, check)

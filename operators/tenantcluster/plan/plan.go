@@ -57,6 +57,8 @@ type Observed struct {
 	Claims *Claims
 	// Copies are the places from which a missing CA or signing key can be restored, in the order of preference.
 	Copies []CredentialCopy
+	// NamespaceMissing is true if Locate has placed the tenant in a namespace that does not exist yet.
+	NamespaceMissing bool
 	// OtherNamespaces are further namespaces that are labeled as this tenant's.
 	OtherNamespaces []string
 	// Backups are the tenant's EtcdBackups. They are read only while its deletion waits for them.
@@ -170,6 +172,8 @@ type Plan struct {
 
 	// Record must be stored before anything else is done.
 	Record *Record
+	// CreateNamespace is true if the first of Objects, the namespace, is to be created and not only repaired.
+	CreateNamespace bool
 	// Bootstrap is applied before Objects, and only if an uncached read confirms that the tenant has no identity.
 	Bootstrap *corev1.ConfigMap
 	// EndBootstrap deletes that ConfigMap.

@@ -1,0 +1,153 @@
+package plan
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	policyv1 "k8s.io/api/policy/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+)
+
+func (w *world) deploy(set *appsv1.StatefulSet) {
+	pods := set.Spec.Template
+	w.o.EtcdHash = pods.Annotations[HashAnnotation]
+	w.o.Etcd = StatefulSet{
+		Version: pods.Annotations[VersionAnnotation], StartDigest: StartDigest(pods.Spec),
+		Spec: &set.Spec, History: etcdpod.ReadHistory(set.Annotations),
+	}
+}
+
+func (w *world) syncEtcdPods() {
+	w.o.EtcdPods = nil
+	for _, p := range activePods(w.o, Etcd) {
+		w.o.EtcdPods = append(w.o.EtcdPods, etcdpod.Pod{
+			Name: p.Name, Hash: p.Hash, Ready: p.Ready, Running: p.Running, Since: p.Since, Problem: p.Why, Failing: p.Restarts >= 2,
+		})
+	}
+}
+
+// setMembers stands in for the membership controller. Members beyond the voters are learners.
+func (w *world) setMembers(replicas, voting int32) {
+	status := &w.o.EtcdCluster.Status
+	status.Replicas, status.Members, w.o.Function.Members = &replicas, nil, nil
+	var pods []Pod
+	for i := range replicas {
+		name, role := memberPod(i), "Follower"
+		if i >= voting {
+			role = "Learner"
+		}
+		status.Members = append(status.Members, v1alpha1.EtcdMember{Name: name, ID: name, Role: role})
+		w.o.Function.Members = append(w.o.Function.Members, Member{Pod: name, Healthy: i < voting})
+		pods = append(pods, Pod{Name: name, Component: Etcd, Hash: w.o.EtcdHash, Running: true, Ready: i < voting})
+	}
+	w.o.Pods = append(pods, activePods(w.o, APIServer)...)
+	w.syncEtcdPods()
+}
+
+func TestScalingRestartsNoMember(t *testing.T) {
+	w := servingWorld(1)
+	hash := w.o.EtcdHash
+	for _, step := range []struct {
+		desired, replicas, voting int32
+		want                      string
+	}{
+		{1, 1, 1, "replicas=1 minAvailable=0 servers=1"},
+		{3, 1, 1, "replicas=1 minAvailable=0 servers=1"},
+		{3, 2, 1, "replicas=2 minAvailable=0 servers=1"},
+		{3, 3, 2, "replicas=3 minAvailable=2 servers=1"},
+		{3, 3, 3, "replicas=3 minAvailable=2 servers=3"},
+		{5, 5, 5, "replicas=5 minAvailable=3 servers=5"},
+		{1, 5, 5, "replicas=5 minAvailable=3 servers=1"},
+		{1, 1, 1, "replicas=1 minAvailable=0 servers=1"},
+	} {
+		w.o.Tenant.Spec.Etcd.Members = step.desired
+		w.setMembers(step.replicas, step.voting)
+		api, minAvailable := w.o.Deployments[APIServer], 0
+		p := w.step()
+		if p.Status.Etcd.MembersInUse != api.EtcdServers {
+			t.Errorf("%+v: membersInUse is %d before the API servers have left %d", step, p.Status.Etcd.MembersInUse, api.EtcdServers)
+		}
+		for _, object := range p.Objects {
+			if b, ok := object.(*policyv1.PodDisruptionBudget); ok && b.Name == Etcd {
+				minAvailable = b.Spec.MinAvailable.IntValue()
+			}
+		}
+		api.EtcdServers = CountEtcdServers(templatesOf(p)[APIServer].Spec)
+		w.o.Deployments[APIServer] = api
+		got := fmt.Sprintf("replicas=%d minAvailable=%d servers=%d", *w.o.Etcd.Spec.Replicas, minAvailable, api.EtcdServers)
+		if got != step.want || w.o.EtcdHash != hash || p.Restart != nil || len(p.Issue) > 0 {
+			t.Fatalf("%+v: got %s\n%s", step, got, describe(p))
+		}
+	}
+}
+
+func TestRolloutWaitsForMembership(t *testing.T) {
+	w := servingWorld(3)
+	w.setMembers(3, 3)
+	w.o.Pods[1].Hash = "outdated"
+	if w.step().Restart == nil {
+		t.Fatal("an outdated member is not restarted")
+	}
+	w.o.Tenant.Spec.Etcd.Members = 5
+	if r := w.step().Restart; r != nil {
+		t.Errorf("%s is restarted during a scale-up", r.Pod)
+	}
+	w.o.Pods[1].Ready, w.o.Pods[1].Running = false, false
+	if w.step().Restart == nil {
+		t.Error("a broken member is not restarted during a scale-up")
+	}
+	w.o.EtcdCluster.Status.Lock = &v1alpha1.EtcdLock{}
+	if r := w.step().Restart; r != nil {
+		t.Errorf("%s is restarted during a restore", r.Pod)
+	}
+}
+
+func TestFlagThatDoesNotStartIsRolledBack(t *testing.T) {
+	w := servingWorld(1)
+	good, member := w.o.EtcdHash, w.o.Pods[0]
+	w.o.Tenant.Spec.Etcd.ExtraArgs = []v1alpha1.Arg{{Name: "election-timeout", Value: "1"}}
+	w.o.Preflights = []Pod{{Name: w.step().Preflight.Pod.Name, Completed: true}}
+	w.step()
+	w.o.Preflights = nil
+	if w.o.EtcdHash == good || w.step().Restart == nil {
+		t.Fatal("the flag is not rolled out")
+	}
+
+	w.o.Pods[0].Hash = w.o.EtcdHash
+	w.fail(Etcd, time.Minute, Pod{Waiting: "CrashLoopBackOff", Restarts: 3, Why: "--election-timeout is too low"})
+	w.syncEtcdPods()
+	w.step()
+	if p := w.step(); w.o.EtcdHash != good || p.Restart == nil {
+		t.Fatalf("the member does not get the previous template back\n%s", describe(p))
+	}
+
+	w.o.Pods[0] = member
+	w.syncEtcdPods()
+	p := w.step()
+	stalled := findCondition(p.Status.Conditions, v1alpha1.StalledCondition)
+	if w.o.EtcdHash != good || stalled == nil || !strings.Contains(stalled.Message, "--election-timeout is too low") {
+		t.Fatalf("the rollback does not last, or its cause is not reported\n%s", describe(p))
+	}
+	w.o.Tenant.Spec.Etcd.ExtraArgs = nil
+	if p := w.step(); !isTrue(p.Status.Conditions, v1alpha1.ReadyCondition) || p.Restart != nil {
+		t.Errorf("after the flag is removed\n%s", describe(p))
+	}
+}
+
+func TestAPIServersRestartOnlyAfterAnIntendedEmptyStart(t *testing.T) {
+	w := servingWorld(1)
+	w.o.Function.Fault, w.o.Function.NoDefaultRoles = "no roles", true
+	w.o.EtcdCluster.Status.Conditions = append(w.o.EtcdCluster.Status.Conditions, conditionTrue("Ready", "Healthy", ""))
+	if len(apiServerToRestart(w.o)) != 1 {
+		t.Error("no API server is restarted to recreate the default roles")
+	}
+	w.o.Function.Members[0].Revision = 1
+	if len(apiServerToRestart(w.o)) != 0 {
+		t.Error("an API server is restarted on lost data")
+	}
+}
