@@ -33,7 +33,7 @@ func coordinatorCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use: "coordinator", Short: "Discover targets and assign them to shards", Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			if err := o.check(); err != nil {
+			if err := errors.Join(o.check(), o.checkLastGood()); err != nil {
 				return err
 			}
 			return run(c.Context(), o)
@@ -52,7 +52,11 @@ func run(ctx context.Context, o *options) error {
 	}
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	provider, candidate, err := o.surroundings(log)
+	kube, err := o.kubernetesClient()
+	if err != nil {
+		return err
+	}
+	provider, candidate, err := o.surroundings(kube, log)
 	if err != nil {
 		return err
 	}
@@ -66,6 +70,7 @@ func run(ctx context.Context, o *options) error {
 	}
 	c := coordinator.New(o.Options, coordinator.Deps{
 		Discovery: found, Estimator: estimate.New(ctx, log, o.estimate), Shards: provider, HTTP: client, Log: log, Registry: registry,
+		LastGood: o.lastGoodStore(kube),
 	})
 	if err := c.Follow(ctx, o.config); err != nil {
 		return err
@@ -103,18 +108,29 @@ func campaign(ctx context.Context, candidate lead.Candidate, c *coordinator.Coor
 	return nil
 }
 
-// surroundings are where shards come from, and who else may lead.
-func (o *options) surroundings(log *slog.Logger) (shards.Provider, lead.Candidate, error) {
-	var client kubernetes.Interface
-	if len(o.sets) > 0 || o.leaderLease != "" {
-		c, err := clientcmd.BuildConfigFromFlags("", o.kubeconfig)
-		if err != nil {
-			return nil, nil, fmt.Errorf("loading the kubeconfig: %w", err)
-		}
-		if client, err = kubernetes.NewForConfig(c); err != nil {
-			return nil, nil, err
-		}
+// kubernetesClient returns nil if no flag needs the API server.
+func (o *options) kubernetesClient() (kubernetes.Interface, error) {
+	if len(o.sets) == 0 && o.leaderLease == "" && o.lastGoodSecret == "" {
+		return nil, nil
 	}
+	config, err := clientcmd.BuildConfigFromFlags("", o.kubeconfig)
+	if err != nil {
+		return nil, fmt.Errorf("loading the kubeconfig: %w", err)
+	}
+	return kubernetes.NewForConfig(config)
+}
+
+// lastGoodStore returns nil without --config.last-good-secret.
+func (o *options) lastGoodStore(client kubernetes.Interface) coordinator.Store {
+	namespace, name, found := strings.Cut(o.lastGoodSecret, "/")
+	if !found {
+		return nil
+	}
+	return coordinator.SecretStore{Client: client, Namespace: namespace, Name: name}
+}
+
+// surroundings are where shards come from, and who else may lead.
+func (o *options) surroundings(client kubernetes.Interface, log *slog.Logger) (shards.Provider, lead.Candidate, error) {
 	candidate, err := o.candidate(client)
 	if o.shardsFile != "" {
 		return shards.Static{Path: o.shardsFile}, candidate, err

@@ -28,6 +28,9 @@ func (o *options) flags(f *pflag.FlagSet) {
 	f.StringVar(&o.Kept, "config.last-good-file", "",
 		"File that stores the last good configuration, used when --config.file is invalid at startup. "+
 			"Defaults to <leader.file>.config, or to none with --leader.lease.")
+	f.StringVar(&o.lastGoodSecret, "config.last-good-secret", "",
+		"Existing Secret (namespace/name) that stores the last good configuration instead of a file, "+
+			"so that it outlives the pod. Needs the RBAC verbs get and patch.")
 	f.StringVar(&o.listen, "web.listen-address", "127.0.0.1:9096",
 		"Address of the status page and API. A non-loopback address requires a token or mTLS.")
 	f.StringVar(&o.view, "storage.mode", string(assign.Dedup),

@@ -21,16 +21,17 @@ type options struct {
 	access   wire.Access
 	view     string
 
-	shardsFile  string
-	sets        []string
-	command     string
-	folder      string
-	namespace   string
-	port        int
-	scheme      string
-	kubeconfig  string
-	leaderFile  string
-	leaderLease string
+	shardsFile     string
+	sets           []string
+	command        string
+	folder         string
+	namespace      string
+	port           int
+	scheme         string
+	kubeconfig     string
+	leaderFile     string
+	leaderLease    string
+	lastGoodSecret string // namespace/name
 }
 
 func (o *options) check() error {
@@ -79,6 +80,18 @@ func (o *options) shares() error {
 		if !(share > 0 && share <= 1) { // what is no number, too
 			return fmt.Errorf("invalid --%s %v: expected a ratio above 0 and at most 1, such as 0.8", name, share)
 		}
+	}
+	return nil
+}
+
+func (o *options) checkLastGood() error {
+	namespace, name, _ := strings.Cut(o.lastGoodSecret, "/")
+	switch {
+	case o.lastGoodSecret == "":
+	case namespace == "" || name == "" || strings.Contains(name, "/"):
+		return fmt.Errorf("invalid --config.last-good-secret %q: expected namespace/name", o.lastGoodSecret)
+	case o.Kept != "":
+		return errors.New("set only one of --config.last-good-file and --config.last-good-secret")
 	}
 	return nil
 }

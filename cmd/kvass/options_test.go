@@ -10,8 +10,10 @@ import (
 func TestFlagsThatContradictEachOther(t *testing.T) {
 	for flags, want := range map[string]string{
 		"": "exactly one of --shards.file, --shards.statefulset or --shards.command",
-		"--shards.command=run --shards.file=shards.yml":                "exactly one of",
-		"--shards.command=run":                                         "such as --shards.max=4",
+		"--shards.command=run --shards.file=shards.yml":                 "exactly one of",
+		"--shards.file=shards.yml --config.last-good-secret=saved":      "expected namespace/name",
+		"--shards.file=s --config.last-good-secret=a/b --config.kept=c": "set only one of --config.last-good-file and",
+		"--shards.command=run": "such as --shards.max=4",
 		"--shards.command=run --shards.max=4 --leader.lease=a/b":       "use --leader.file",
 		"--shards.command=run --shards.max=1 --shards.min=2":           "--shards.max 1 is less than --shards.min 2",
 		"--shards.file=shards.yml --leader.file=a --leader.lease=a/b":  "--leader.file and --leader.lease are mutually exclusive",

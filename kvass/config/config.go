@@ -75,6 +75,13 @@ func Again(path string, raw []byte, parts []Part) (_ *File, err error) {
 	})
 }
 
+// FromText is like [Again], but reads the files of scrape_config_files from the disk.
+func FromText(path string, raw []byte) (_ *File, err error) {
+	defer strange(path, &err)
+	f := &File{Path: path, Raw: raw, seen: map[string]os.FileInfo{path: nil}}
+	return f, f.parse(f.readParts)
+}
+
 // parse the main file, and the others as they are given.
 func (f *File) parse(others func(*config.Config) error) error {
 	c, err := f.load()
@@ -84,6 +91,7 @@ func (f *File) parse(others func(*config.Config) error) error {
 	c.SetDirectory(filepath.Dir(f.Path))
 	f.Jobs, f.own, f.Names = c.ScrapeConfigs, len(c.ScrapeConfigs), names(c.ScrapeConfigs)
 	f.warnLocal(f.Path, f.Jobs)
+	f.reviewRules(f.Path, f.Jobs)
 	if err := others(c); err != nil {
 		return err
 	}
@@ -201,6 +209,7 @@ func (f *File) add(path string, raw []byte, global config.GlobalConfig) error {
 	f.Jobs = append(f.Jobs, jobs.ScrapeConfigs...)
 	f.Parts = append(f.Parts, Part{Path: path, Raw: raw, jobs: jobs.ScrapeConfigs})
 	f.warnLocal(path, jobs.ScrapeConfigs)
+	f.reviewRules(path, jobs.ScrapeConfigs)
 	return nil
 }
 

@@ -291,7 +291,7 @@ func (e *edit) absolutePath(n *yaml.Node) {
 		path = n.Alias
 	}
 	whole := config.JoinDir(e.folder, path.Value)
-	if path.Kind != yaml.ScalarNode || whole == path.Value {
+	if path.Kind != yaml.ScalarNode || path.ShortTag() == "!!null" || whole == path.Value {
 		return
 	}
 	if strings.Trim(strings.ToLower(whole), "abcdefghijklmnopqrstuvwxyz0123456789/._-*") != "" || path.Style != 0 {

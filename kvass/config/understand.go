@@ -27,8 +27,12 @@ func (f *File) understand(path string, raw []byte, read func([]byte) error) erro
 			f.Warnings, f.Blind = append(f.Warnings, warnings...), f.Blind || blind
 			return nil
 		}
+		fields := unknown.FindAllStringSubmatch(err.Error(), -1)
+		if err := checkApplied(path, d, fields); err != nil {
+			return err
+		}
 		e := &edit{document: d}
-		for _, field := range unknown.FindAllStringSubmatch(err.Error(), -1) {
+		for _, field := range fields {
 			if warning, lacks := e.without(path, number(field[1]), field[2]); warning != "" {
 				warnings, blind = append(warnings, warning), blind || lacks
 			}
@@ -162,6 +166,9 @@ func fault(path string, d *document, err error, read func([]byte) error) error {
 		return errors.Join(all...)
 	}
 	text := Redact(err.Error())
+	if strings.HasSuffix(text, "is not a valid hostname") {
+		text += ": write a target as host:port, and set scheme and metrics_path (vmagent's URL targets are not supported)"
+	}
 	if d.root == nil {
 		return fmt.Errorf("%s: %s", path, text)
 	}

@@ -52,6 +52,8 @@ type Deps struct {
 	HTTP      *http.Client // for sidecars
 	Log       *slog.Logger
 	Registry  prometheus.Registerer
+	// LastGood is optional. If set, it is used instead of the file Options.Kept.
+	LastGood Store
 }
 
 // Coordinator of shards.

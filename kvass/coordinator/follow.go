@@ -3,14 +3,8 @@ package coordinator
 import (
 	"bytes"
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"time"
-
-	"github.com/google/renameio/v2"
 
 	"github.com/metapilot/metapilot/kvass/config"
 )
@@ -36,14 +30,16 @@ type edited struct {
 	now   *config.File // as it could be read last
 	good  *config.File // the last one that a shard's server has read, or that none has refused
 	since time.Time    // when now became another one than that
+
+	saveFailed time.Time // When saving good failed; zero if it is saved.
 }
 
 // Follow the user's configuration. While it is broken, or shards refuse it, the last good one stays in use. If none is kept from before, a broken one is an error at the start.
 func (c *Coordinator) Follow(ctx context.Context, path string) error {
-	e := &edited{path: path, good: c.recall(path)}
+	e := &edited{path: path, good: c.loadLastGood(ctx, path)}
 	if err := e.read(); err != nil && e.good == nil {
 		return fmt.Errorf("%w; fix the file: there is no saved configuration to fall back to "+
-			"(set --config.last-good-file to save one)", err)
+			"(set --config.last-good-file or --config.last-good-secret to save one)", err)
 	}
 	if e.good == nil {
 		c.trust(e)
@@ -62,6 +58,9 @@ func (c *Coordinator) Follow(ctx context.Context, path string) error {
 				return
 			case <-tick.C:
 				c.reload(e)
+				if !e.saveFailed.IsZero() && time.Since(e.saveFailed) >= saveRetry {
+					c.save(e)
+				}
 			}
 		}
 	}()
@@ -187,44 +186,17 @@ func (e *edited) loses() bool {
 	return false
 }
 
-// kept is a configuration on the disk.
-type kept struct {
-	Raw   []byte        `json:"raw"`
-	Parts []config.Part `json:"parts"`
-}
-
 // trust the file as it is, also after a restart.
 func (c *Coordinator) trust(e *edited) {
 	e.good = e.now
-	if c.Kept == "" {
-		return
-	}
-	raw, err := json.Marshal(kept{e.now.Raw, e.now.Parts})
-	if err == nil {
-		err = renameio.WriteFile(c.Kept, raw, 0o600) // it may hold secrets
-	}
-	if err != nil {
-		c.Log.Error("Failed to save the last good configuration; a restart with an invalid file may fail",
-			"error", err)
-	}
+	c.save(e)
 }
 
-// recall what was kept; nil if there is nothing that can be used.
-func (c *Coordinator) recall(path string) *config.File {
-	var last kept
-	raw, err := os.ReadFile(c.Kept)
-	if c.Kept == "" || errors.Is(err, fs.ErrNotExist) {
-		return nil
+// saveRetry is the time after which a failed save is repeated.
+const saveRetry = time.Minute
+
+func (c *Coordinator) save(e *edited) {
+	if e.saveFailed = (time.Time{}); !c.saveLastGood(e.good) {
+		e.saveFailed = time.Now()
 	}
-	if err == nil {
-		err = json.Unmarshal(raw, &last)
-	}
-	if err == nil {
-		var f *config.File
-		if f, err = config.Again(path, last.Raw, last.Parts); err == nil {
-			return f
-		}
-	}
-	c.Log.Error("Failed to load the last good configuration", "file", c.Kept, "error", err)
-	return nil
 }

@@ -1,0 +1,93 @@
+package config
+
+import (
+	"fmt"
+	"slices"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// position identifies a field as the library's errors do.
+type position struct {
+	line int
+	name string
+}
+
+// checkApplied rejects unknown fields in relabel_configs and service discovery. The coordinator evaluates those
+// sections and removes them from the shards' configuration, so an unknown field would be ignored and change which
+// targets are scraped. unknownFields are matches of the expression unknown.
+func checkApplied(path string, d *document, unknownFields [][]string) error {
+	if d.root == nil || len(unknownFields) == 0 {
+		return nil
+	}
+	sections := appliedFields(d.root)
+	for _, field := range unknownFields {
+		if section, found := sections[position{number(field[1]), field[2]}]; found {
+			return fmt.Errorf("%s:%s: unsupported field %s in %s: kvass evaluates this section itself, and ignoring "+
+				"the field could change the targets; correct or remove it (vmagent's extensions are not supported)",
+				path, field[1], field[2], section)
+		}
+	}
+	return nil
+}
+
+// appliedFields maps each field that the coordinator evaluates to the name of its section.
+func appliedFields(root *yaml.Node) map[position]string {
+	fields, visited := map[position]string{}, map[*yaml.Node]bool{}
+	var collect func(n *yaml.Node, section string)
+	collect = func(n *yaml.Node, section string) {
+		if n = resolve(n); visited[n] {
+			return
+		}
+		visited[n] = true
+		for i, child := range n.Content {
+			if n.Kind == yaml.MappingNode && i%2 == 0 {
+				fields[position{child.Line, child.Value}] = section
+			}
+			collect(child, section)
+		}
+	}
+	for _, section := range entries(root, nil) {
+		switch section.key.Value {
+		case "global": // vmagent prepends global relabel_configs to those of each job.
+			for _, e := range entries(section.value, nil) {
+				if applied(e.key.Value) {
+					fields[position{e.key.Line, e.key.Value}] = "global"
+				}
+			}
+		case "scrape_configs":
+			for _, e := range entries(section.value, nil) {
+				if applied(e.key.Value) {
+					collect(e.value, e.key.Value)
+				}
+			}
+		}
+	}
+	return fields
+}
+
+type entry struct{ key, value *yaml.Node }
+
+// entries returns the entries of a mapping or of a list of mappings, including merged ones. parents breaks cycles.
+func entries(n *yaml.Node, parents []*yaml.Node) (all []entry) {
+	if n = resolve(n); slices.Contains(parents, n) {
+		return nil
+	}
+	parents = append(parents, n)
+	for i, child := range n.Content {
+		switch {
+		case n.Kind == yaml.SequenceNode, i%2 == 1 && n.Content[i-1].ShortTag() == "!!merge":
+			all = append(all, entries(child, parents)...)
+		case i%2 == 1:
+			all = append(all, entry{n.Content[i-1], child})
+		}
+	}
+	return all
+}
+
+func resolve(n *yaml.Node) *yaml.Node {
+	if n.Kind == yaml.AliasNode {
+		return n.Alias
+	}
+	return n
+}

@@ -1,0 +1,108 @@
+package coordinator
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"time"
+
+	"github.com/google/renameio/v2"
+
+	"github.com/metapilot/metapilot/kvass/config"
+)
+
+// Store keeps the last good configuration across restarts. The data may contain secrets.
+type Store interface {
+	// Load returns nil if nothing was saved.
+	Load(ctx context.Context) ([]byte, error)
+	// Save returns [ErrTooLarge] if the data does not fit.
+	Save(ctx context.Context, data []byte) error
+}
+
+// ErrTooLarge means that a [Store] cannot hold a configuration.
+var ErrTooLarge = errors.New("the configuration is too large to save")
+
+const storeTimeout = 10 * time.Second
+
+// savedConfig is the stored form of a configuration.
+type savedConfig struct {
+	Raw   []byte        `json:"raw"`
+	Parts []config.Part `json:"parts"`
+	// PartsOmitted means that the files of scrape_config_files did not fit. Their current content is used.
+	PartsOmitted bool `json:"partsOmitted,omitempty"`
+}
+
+// fileStore is the path of a file. If it is empty, nothing is saved.
+type fileStore string
+
+func (s fileStore) Load(context.Context) ([]byte, error) {
+	data, err := os.ReadFile(string(s))
+	if s == "" || errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	return data, err
+}
+
+func (s fileStore) Save(_ context.Context, data []byte) error {
+	if s == "" {
+		return nil
+	}
+	return renameio.WriteFile(string(s), data, 0o600)
+}
+
+func (c *Coordinator) store() Store {
+	if c.LastGood != nil {
+		return c.LastGood
+	}
+	return fileStore(c.Kept)
+}
+
+// saveLastGood logs a failure instead of returning it, because scraping does not depend on it.
+func (c *Coordinator) saveLastGood(f *config.File) bool {
+	ctx, cancel := context.WithTimeout(context.Background(), storeTimeout)
+	defer cancel()
+	save := func(saved savedConfig) error {
+		data, err := json.Marshal(saved)
+		if err != nil {
+			return err
+		}
+		return c.store().Save(ctx, data)
+	}
+	err := save(savedConfig{Raw: f.Raw, Parts: f.Parts})
+	if errors.Is(err, ErrTooLarge) {
+		err = save(savedConfig{Raw: f.Raw, PartsOmitted: true})
+	}
+	if err != nil {
+		c.Log.Error("Failed to save the last good configuration; a restart with an invalid file may fail", "error", err)
+	}
+	return err == nil
+}
+
+// loadLastGood returns nil if no usable configuration was saved.
+func (c *Coordinator) loadLastGood(ctx context.Context, path string) *config.File {
+	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
+	defer cancel()
+	f, err := load(ctx, c.store(), path)
+	if err != nil {
+		c.Log.Error("Failed to load the last good configuration", "error", err)
+		return nil
+	}
+	return f
+}
+
+func load(ctx context.Context, store Store, path string) (*config.File, error) {
+	data, err := store.Load(ctx)
+	if err != nil || data == nil {
+		return nil, err
+	}
+	var saved savedConfig
+	if err := json.Unmarshal(data, &saved); err != nil {
+		return nil, err
+	}
+	if saved.PartsOmitted {
+		return config.FromText(path, saved.Raw)
+	}
+	return config.Again(path, saved.Raw, saved.Parts)
+}
