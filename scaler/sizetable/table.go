@@ -1,6 +1,7 @@
 package sizetable
 
 import (
+	"cmp"
 	_ "embed"
 	"errors"
 	"fmt"
@@ -54,7 +55,10 @@ const version = 1
 func Parse(text []byte) (Table, error) {
 	var t Table
 	if err := yaml.UnmarshalStrict(text, &t); err != nil {
-		return Table{}, fmt.Errorf("parsing the size table: %w", err)
+		return Table{}, fmt.Errorf("parsing the size table: %w", cmp.Or(invalidQuantities(text), err))
+	}
+	if err := checkSingleDocument(text); err != nil {
+		return Table{}, err
 	}
 	if t.Version != version {
 		return Table{}, fmt.Errorf("unsupported size table version %d: set version: %d", t.Version, version)
@@ -63,6 +67,9 @@ func Parse(text []byte) (Table, error) {
 		return Table{}, errors.New("the size table has no components: add rows for at least one, such as kube-apiserver")
 	}
 	for _, name := range names(t.Components) {
+		if err := checkComponent(name); err != nil {
+			return Table{}, err
+		}
 		if err := check(t.Components[name]); err != nil {
 			return Table{}, fmt.Errorf("components.%s%w", name, err)
 		}
