@@ -48,7 +48,8 @@ func resample(h *snapshot.Header, c *model.Container, r model.Resource) []int32 
 		for slot := start / shortSlot; slot*shortSlot < start+int64(h.StepSeconds); slot++ {
 			peak = max(peak, peakAt(day, newestShort-slot))
 		}
-		if peak < 0 {
+		// A 3-hour peak says nothing about the part of its slot before the first sample.
+		if peak < 0 && start >= usage.First() {
 			peak = peakAt(week, newestLong-start/longSlot)
 		}
 		steps[i] = -1

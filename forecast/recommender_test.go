@@ -171,3 +171,17 @@ func near(got int32, want int) bool {
 	}
 	return int(got)*100 >= want*98 && int(got)*98 <= want*100+100
 }
+
+func TestCheckpointHasNoUsageBeforeItsFirstSample(t *testing.T) {
+	c, first := learned.NewContainer(), monday.Add(170*time.Minute) // Late in a 3-hour slot.
+	for _, r := range []learned.Resource{learned.CPU, learned.Memory} {
+		c.Add(first, r, learned.Sample{Replica: "a", At: first, Amount: 1 << 20})
+	}
+	h := weekHeader()
+	cpu, memory, err := Recommender{}.Remembered(h, c.Save())
+	for _, usage := range [][]int32{cpu, memory} {
+		if got := slices.IndexFunc(usage, func(used int32) bool { return used >= 0 }); err != nil || got != 170/5 {
+			t.Errorf("usage starts in step %d (%v), want %d", got, err, 170/5)
+		}
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 	"unicode/utf8"
 
 	"k8s.io/client-go/tools/clientcmd"
@@ -18,6 +19,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/render"
 	"github.com/metapilot/metapilot/internal/testenv"
+	"github.com/metapilot/metapilot/scaler/record"
 	"github.com/metapilot/metapilot/scaler/snapshot"
 )
 
@@ -70,7 +72,7 @@ status:
 ---
 apiVersion: metapilot.io/v1alpha1
 kind: ScalingRecord
-metadata: {name: checkout-1, namespace: eu-1-general}
+metadata: {name: checkout-1, namespace: eu-1-general, labels: {SCALER: checkout}}
 spec:
   scaler: checkout
   component: kube-controller-manager
@@ -117,7 +119,8 @@ type cli func(t *testing.T, args string) (string, string)
 func TestCommandsOnAnAPIServer(t *testing.T) {
 	env := testenv.Start(t, testenv.Options{CRDs: []string{"../../charts/metapilot-crds/templates"}})
 	c := connected(t, env.Config)
-	create(t, c, strings.NewReplacer("LONG", longMessage, "COMPONENT", v1alpha1.ComponentLabel).Replace(typicalFleet))
+	create(t, c, strings.NewReplacer("LONG", longMessage, "COMPONENT", v1alpha1.ComponentLabel, "SCALER", record.ScalerLabel).Replace(typicalFleet))
+	setCreationTime(t, env, "eu-1-general/checkout", time.Now().AddDate(0, 0, -30))
 
 	// The kubeconfig has no current context, so every command depends on --context.
 	config, err := clientcmd.Load(env.KubeConfig)
@@ -137,6 +140,7 @@ func TestCommandsOnAnAPIServer(t *testing.T) {
 	t.Run("filters", func(t *testing.T) { testFilters(t, run) })
 	t.Run("JSON and YAML", func(t *testing.T) { testStructuredOutput(t, run) })
 	t.Run("Prometheus", func(t *testing.T) { testPrometheus(t, run) })
+	t.Run("young tenant", func(t *testing.T) { testYoungTenant(t, run, env) })
 	t.Run("override during a rollout", func(t *testing.T) { testOverrideDuringRollout(t, run, c) })
 }
 

@@ -252,6 +252,7 @@ func TestSnapshotOfAFleetIsSimulated(t *testing.T) {
 	env := testenv.Start(t, testenv.Options{CRDs: []string{"../../charts/metapilot-crds/templates"}})
 	c := connected(t, env.Config)
 	plant(t, c)
+	setCreationTime(t, env, "fleet/shop", time.Now().AddDate(0, 0, -30))
 	folder := t.TempDir()
 	user, err := env.ControlPlane.AddUser(envtest.User{Name: "reader", Groups: []string{"system:masters"}}, nil)
 	must(t, err)

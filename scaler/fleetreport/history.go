@@ -3,8 +3,10 @@ package fleetreport
 import (
 	"context"
 	"fmt"
+	"slices"
+	"time"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -32,72 +34,69 @@ func (r Reader) Charts(ctx context.Context, of *v1alpha1.FleetReport, m Measured
 				continue
 			}
 			drawn[key] = true
-			all, err := r.histories(ctx, key, of, m)
+			all, created, err := r.histories(ctx, key, of, m)
 			if err != nil {
 				return nil, err
 			}
+			from := slices.MaxFunc([]time.Time{of.Spec.From.Time, created}, time.Time.Compare)
 			for j := range all {
-				charts = append(charts, report.ChartOf(&all[j], of.Spec.From.Time, of.Spec.To.Time))
+				charts = append(charts, report.ChartOf(&all[j], from, of.Spec.To.Time))
 			}
 		}
 	}
 	return charts, nil
 }
 
-// histories of what one ClusterScaler looks after; none if it has gone since.
-func (r Reader) histories(ctx context.Context, key client.ObjectKey, of *v1alpha1.FleetReport, m Measured) ([]report.History, error) {
+// histories returns those of a ClusterScaler's components, and when its tenant was created. There are none if the
+// ClusterScaler is gone, or if the tenant is newer than the report.
+func (r Reader) histories(
+	ctx context.Context, key client.ObjectKey, of *v1alpha1.FleetReport, m Measured,
+) (all []report.History, created time.Time, err error) {
 	var cs v1alpha1.ClusterScaler
 	if err := r.Client.Get(ctx, key, &cs); err != nil {
-		return nil, client.IgnoreNotFound(err)
+		return nil, created, client.IgnoreNotFound(err)
+	}
+	home, created, err := r.home(ctx, &cs)
+	if err != nil || created.After(of.Spec.To.Time) {
+		return nil, created, err
 	}
 	records := map[string][]*v1alpha1.ScalingRecord{}
 	list := &v1alpha1.ScalingRecordList{}
-	err := r.Each(ctx, list, func() {
+	err = r.Each(ctx, list, func() {
 		for i := range list.Items {
 			one := list.Items[i].DeepCopy()
 			records[one.Spec.Component] = append(records[one.Spec.Component], one)
 		}
 	}, client.InNamespace(key.Namespace), client.MatchingLabels{record.ScalerLabel: key.Name})
 	if err != nil {
-		return nil, fmt.Errorf("listing the ScalingRecords of %s: %w", key, err)
+		return nil, created, fmt.Errorf("listing the ScalingRecords of %s: %w", key, err)
 	}
 	tenant := scalerTarget(&cs)
-	var all []report.History
 	for i := range cs.Status.Components {
 		c := &cs.Status.Components[i]
 		all = append(all, report.History{
 			Namespace: key.Namespace, Tenant: tenant, Scaler: key.Name, Component: c.Name, Container: containerOf(&cs, c.Name), Size: plan.SizeOf(c.Size), Records: records[c.Name],
 		})
 	}
-	return all, r.measure(ctx, &cs, of, m, all)
+	if m != nil && len(all) > 0 && home != "" {
+		if err := m.Measure(ctx, home, &of.Spec, all); err != nil {
+			of.Status.Unknown = append(of.Status.Unknown, fmt.Sprintf("usage in namespace %s is missing or incomplete: %v", home, err))
+		}
+	}
+	return all, created, nil
 }
 
-// measure adds what was measured, if anything measures.
-func (r Reader) measure(ctx context.Context, cs *v1alpha1.ClusterScaler, of *v1alpha1.FleetReport, m Measured, all []report.History) error {
-	if m == nil || len(all) == 0 {
-		return nil
-	}
-	home, err := r.home(ctx, cs)
-	if err != nil || home == "" {
-		return err
-	}
-	if err := m.Measure(ctx, home, &of.Spec, all); err != nil {
-		of.Status.Unknown = append(of.Status.Unknown, fmt.Sprintf("usage in namespace %s is missing or incomplete: %v", home, err))
-	}
-	return nil
-}
-
-// home is the namespace that the pods run in; empty if it is not known.
-func (r Reader) home(ctx context.Context, cs *v1alpha1.ClusterScaler) (string, error) {
+// home returns the namespace of the pods and the tenant's creation time. Each is empty if it is not known.
+func (r Reader) home(ctx context.Context, cs *v1alpha1.ClusterScaler) (string, time.Time, error) {
 	if len(cs.Spec.Workloads) > 0 {
-		return cs.Namespace, nil
+		return cs.Namespace, time.Time{}, nil
 	}
 	var tc v1alpha1.TenantCluster
 	err := r.Client.Get(ctx, client.ObjectKey{Namespace: cs.Namespace, Name: scalerTarget(cs)}, &tc)
-	if apierrors.IsNotFound(err) {
-		return "", nil
+	if apimeta.IsNoMatchError(err) {
+		err = nil
 	}
-	return tc.Status.Namespace, err
+	return tc.Status.Namespace, tc.CreationTimestamp.Time, client.IgnoreNotFound(err)
 }
 
 // containerOf a component: it has the name of a tenant's component, and of a workload's the one that is named, if one is.

@@ -13,6 +13,7 @@ type Lessons func(now time.Time, k model.Kill) int64
 // advice of a snapshot as a WorkloadProfile, with what the kills of this run have taught.
 type advice struct {
 	header  *snapshot.Header
+	skipped time.Duration // From the start of the snapshot to that of the replay.
 	of      *snapshot.Advice
 	begin   func() Lessons
 	lessons Lessons
@@ -31,9 +32,10 @@ func (a *advice) Profile(now time.Time, _ *model.Sample, kills []model.Kill) *mo
 		}
 		a.floor = a.lessons(now, k)
 	}
-	at := int(now.Sub(a.header.From) / (time.Duration(a.header.AdviceSeconds) * time.Second))
+	interval := time.Duration(a.header.AdviceSeconds) * time.Second
+	at := int(now.Sub(a.header.From) / interval)
 	switch {
-	case at == 0:
+	case at <= int(a.skipped/interval):
 		a.told.Unknown = "its history is too short"
 		return &a.told
 	case at == a.at && len(kills) == 0:
@@ -56,7 +58,7 @@ func (a *advice) recommend(into *model.Recommendation, from *snapshot.Advised, u
 		}
 		return 0
 	}
-	*into = model.Recommendation{Target: in(from.Target), Upper: in(from.Upper), Uncapped: in(from.Uncapped), Peak: in(from.Peak), Since: a.header.From}
+	*into = model.Recommendation{Target: in(from.Target), Upper: in(from.Upper), Uncapped: in(from.Uncapped), Peak: in(from.Peak), Since: a.header.From.Add(a.skipped)}
 	if from.Uncapped == nil {
 		into.Uncapped = into.Target
 	}

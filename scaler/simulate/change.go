@@ -22,45 +22,30 @@ func (c *Change) apply(before []v1alpha1.ScalingPolicy) []v1alpha1.ScalingPolicy
 	return append(withoutNamed(before, c.Policies), c.Policies...)
 }
 
-// scaler in its place; the same one if nothing is said of it.
-func (c *Change) scaler(cs *v1alpha1.ClusterScaler) *v1alpha1.ClusterScaler {
-	for i := range c.Scalers {
-		if n := &c.Scalers[i]; n.Namespace == cs.Namespace && n.Name == cs.Name {
-			return n
-		}
-	}
-	return cs
-}
-
-// reaches counts for whom each object of a change was.
-type reaches struct{ policies, scalers []int }
-
-func (c *Change) reach(r *reaches, old, cs *v1alpha1.ClusterScaler) {
+// nobody returns a warning for each object of the change that is not among those that applied to a ClusterScaler.
+func (c *Change) nobody(applied map[objectKey]bool) (all []string) {
 	for i := range c.Policies {
-		if policy.Reaches(&c.Policies[i], cs) {
-			r.policies[i]++
-		}
-	}
-	for i := range c.Scalers {
-		if cs == &c.Scalers[i] && cs != old {
-			r.scalers[i]++
-		}
-	}
-}
-
-// nobody says which objects were for nobody.
-func (c *Change) nobody(r *reaches) (all []string) {
-	for i, n := range r.policies {
-		if p := &c.Policies[i]; n == 0 {
+		if p := &c.Policies[i]; !applied[objectKey{"ScalingPolicy", p.Namespace, p.Name}] {
 			all = append(all, fmt.Sprintf("%s selects no ClusterScaler; check its namespace and selector", policy.Name(p)))
 		}
 	}
-	for i, n := range r.scalers {
-		if cs := &c.Scalers[i]; n == 0 {
+	for i := range c.Scalers {
+		if cs := &c.Scalers[i]; !applied[objectKey{"ClusterScaler", cs.Namespace, cs.Name}] {
 			all = append(all, fmt.Sprintf("ClusterScaler %s/%s is not in the snapshot; check its name and namespace", cs.Namespace, cs.Name))
 		}
 	}
 	return all
+}
+
+type objectKey struct{ kind, namespace, name string }
+
+// appliedObjects returns a ClusterScaler and the ScalingPolicies that select it.
+func appliedObjects(cs *v1alpha1.ClusterScaler, layers *policy.Layers) map[objectKey]bool {
+	applied := map[objectKey]bool{{"ClusterScaler", cs.Namespace, cs.Name}: true}
+	for _, p := range layers.Policies() {
+		applied[objectKey{"ScalingPolicy", p.Namespace, p.Name}] = true
+	}
+	return applied
 }
 
 // layersOf a ClusterScaler. It alone knows how what people say is merged.

@@ -3,6 +3,7 @@ package simulate
 import (
 	"cmp"
 	"reflect"
+	"slices"
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -83,10 +84,13 @@ func needsOf(h *snapshot.Header, c *snapshot.Component) []replay.Need {
 
 func (s *Simulation) run(h *snapshot.Header, c *snapshot.Component, needs []replay.Need, by rules) course {
 	when, way := calendar.New(), course{from: plan.SizeOf(c.Began)}
+	// The replay starts with the first sample, because the component may not have existed before it.
+	first := max(slices.IndexFunc(needs, func(n replay.Need) bool { return !n.Unknown }), 0)
+	skipped := time.Duration(first) * h.Step()
 	run := replay.New(replay.Component{
 		Name: c.Name, Quorum: c.Quorum, Replaced: c.Replaced, GoMemLimit: c.GoMemLimit, Replicas: int(c.Replicas), Size: plan.SizeOf(c.Began),
 	}, replay.Config{
-		From: h.From, Policy: replay.Always(by.policy), Profile: &advice{header: h, of: &c.Advice, begin: s.Lessons},
+		From: h.From.Add(skipped), Policy: replay.Always(by.policy), Profile: &advice{header: h, skipped: skipped, of: &c.Advice, begin: s.Lessons},
 		Freeze: func(now time.Time) model.Freeze { return when.Freeze(by.layers, now) },
 		Windows: func(now time.Time) model.Maintenance {
 			m, _ := when.Maintenance(by.layers, now)
@@ -98,7 +102,7 @@ func (s *Simulation) run(h *snapshot.Header, c *snapshot.Component, needs []repl
 			}
 		},
 	})
-	for _, need := range needs {
+	for _, need := range needs[first:] {
 		step := run.Go(h.Step(), need)
 		if step.Kills > 0 && way.killed.IsZero() {
 			way.killed = step.At

@@ -121,7 +121,11 @@ func byName(all []v1alpha1.ClusterScaler) map[string]*v1alpha1.ClusterScaler {
 
 // withoutNamed are the policies whose names none of the others has.
 func withoutNamed(all, others []v1alpha1.ScalingPolicy) []v1alpha1.ScalingPolicy {
+	named := make(map[[2]string]bool, len(others))
+	for i := range others {
+		named[[2]string{others[i].Namespace, others[i].Name}] = true
+	}
 	return slices.DeleteFunc(slices.Clone(all), func(p v1alpha1.ScalingPolicy) bool {
-		return slices.ContainsFunc(others, func(n v1alpha1.ScalingPolicy) bool { return n.Namespace == p.Namespace && n.Name == p.Name })
+		return named[[2]string{p.Namespace, p.Name}]
 	})
 }

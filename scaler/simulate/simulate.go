@@ -1,10 +1,12 @@
 package simulate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -28,7 +30,7 @@ type Simulation struct {
 
 // outcome of one ClusterScaler.
 type outcome struct {
-	reaches          reaches
+	applied          map[objectKey]bool
 	old, new         replay.Totals
 	components       int
 	ruled, differing int
@@ -49,11 +51,12 @@ func (s *Simulation) Run(ctx context.Context, r *snapshot.Reader, c *Change) (*r
 	d := &report.Difference{From: r.From, To: r.To, Usage: r.Usage}
 	before := policiesIn(r.Policies)
 	after := c.apply(before)
-	sum := outcome{reaches: reaches{make([]int, len(c.Policies)), make([]int, len(c.Scalers))}, downs: map[time.Time]int{}}
+	scalers := byName(c.Scalers)
+	sum := outcome{applied: map[objectKey]bool{}, downs: map[time.Time]int{}}
 	sum.was.add(wrongAlone(before, r.From)...)
 	sum.wrong.add(wrongAlone(after, r.From)...)
 	var err error
-	d.Scalers, err = each(ctx, s, r, func(of *snapshot.Scaler) outcome { return s.one(&r.Header, of, c, before, after) }, sum.add)
+	d.Scalers, err = each(ctx, s, r, func(of *snapshot.Scaler) outcome { return s.one(&r.Header, of, scalers, before, after) }, sum.add)
 	if err != nil {
 		return nil, err
 	}
@@ -107,15 +110,17 @@ func replayed[T any](ctx context.Context, workers int, batch []*snapshot.Scaler,
 }
 
 // one ClusterScaler by both.
-func (s *Simulation) one(h *snapshot.Header, of *snapshot.Scaler, c *Change, before, after []v1alpha1.ScalingPolicy) outcome {
-	o := outcome{reaches: reaches{make([]int, len(c.Policies)), make([]int, len(c.Scalers))}, downs: map[time.Time]int{}}
+func (s *Simulation) one(
+	h *snapshot.Header, of *snapshot.Scaler, scalers map[string]*v1alpha1.ClusterScaler, before, after []v1alpha1.ScalingPolicy,
+) outcome {
+	o := outcome{downs: map[time.Time]int{}}
 	if of.Partial {
 		o.partial = 1
 	}
 	old := scalerIn(of)
-	next := c.scaler(old)
-	c.reach(&o.reaches, old, next)
+	next := cmp.Or(scalers[of.Namespace+"/"+of.Name], old)
 	said, says := layersOf(old, before), layersOf(next, after)
+	o.applied = appliedObjects(next, says)
 	o.was.add(wrongTogether(old, said, h.From)...)
 	o.wrong.add(wrongTogether(next, says, h.From)...)
 	o.unplayed.add(unplayedPause(h.From, said, says)...)
@@ -151,12 +156,7 @@ func (s *Simulation) one(h *snapshot.Header, of *snapshot.Scaler, c *Change, bef
 }
 
 func (o *outcome) add(other *outcome) {
-	for i, n := range other.reaches.policies {
-		o.reaches.policies[i] += n
-	}
-	for i, n := range other.reaches.scalers {
-		o.reaches.scalers[i] += n
-	}
+	maps.Copy(o.applied, other.applied)
 	o.old.Add(&other.old)
 	o.new.Add(&other.new)
 	o.components, o.ruled, o.differing = o.components+other.components, o.ruled+other.ruled, o.differing+other.differing
@@ -173,10 +173,11 @@ func (o *outcome) add(other *outcome) {
 
 // conclude what all outcomes come to.
 func (s *Simulation) conclude(d *report.Difference, c *Change, sum *outcome) error {
-	nobody := c.nobody(&sum.reaches)
+	nobody := c.nobody(sum.applied)
 	switch {
 	case len(nobody) > 0 && len(nobody) == len(c.Policies)+len(c.Scalers):
-		return fmt.Errorf("the new policy applies to nothing in the snapshot: %s", strings.Join(nobody, "; "))
+		return fmt.Errorf("the new policy applies to nothing in the snapshot: %s",
+			strings.Join(nobody[:min(len(nobody), max(s.Top, 1))], "; "))
 	case sum.components == 0 && len(sum.unknown) > 0:
 		return fmt.Errorf("no usage data for any component (%d in total); for example, %s", len(sum.unknown), sum.unknown[0])
 	case sum.components == 0:
@@ -202,6 +203,8 @@ func (s *Simulation) conclude(d *report.Difference, c *Change, sum *outcome) err
 	if sum.partial > 0 {
 		d.Unknown = append(d.Unknown, snapshot.PartialWarning(sum.partial))
 	}
-	d.Unknown = append(d.Unknown, nobody...)
+	var unused sayings
+	unused.add(nobody...)
+	d.Unknown = append(d.Unknown, unused.since(&sayings{}, max(s.Top, 1))...)
 	return nil
 }

@@ -146,6 +146,7 @@ func (s *Summary) count(one *Scaler) {
 // scaler with all that is known of its components. A Prometheus that does not answer ends the snapshot, for it would be waited for at each of them.
 func (g *Gatherer) scaler(ctx context.Context, h *Header, in *place, at *home, cs *v1alpha1.ClusterScaler) (*Scaler, error) {
 	s := scalerOf(cs)
+	s.Created = in.created[s.Tenant]
 	profiles, err := at.profiles()
 	if err != nil {
 		return nil, err
@@ -164,7 +165,7 @@ func (g *Gatherer) scaler(ctx context.Context, h *Header, in *place, at *home, c
 		}
 	}
 	for i := range s.Components {
-		g.measure(h, &s.Components[i], profiles[workload{target.PartOf(cs, s.Components[i].Name).Kind, s.Components[i].Name}], &asked[i])
+		g.measure(h, s.Created, &s.Components[i], profiles[workload{target.PartOf(cs, s.Components[i].Name).Kind, s.Components[i].Name}], &asked[i])
 	}
 	return s, ctx.Err()
 }

@@ -58,7 +58,7 @@ func componentOf(h *Header, cs *v1alpha1.ClusterScaler, c *v1alpha1.ScaledCompon
 }
 
 // measure finds the usage of a component, and what would have been recommended by it; or says why nothing is known.
-func (g *Gatherer) measure(h *Header, c *Component, p *profile, asked *report.History) {
+func (g *Gatherer) measure(h *Header, created time.Time, c *Component, p *profile, asked *report.History) {
 	container := asked.Container
 	switch {
 	case g.Usage != nil:
@@ -78,8 +78,7 @@ func (g *Gatherer) measure(h *Header, c *Component, p *profile, asked *report.Hi
 			return
 		}
 	}
-	if !slices.ContainsFunc(c.Memory, known) || !slices.ContainsFunc(c.CPU, known) {
-		c.Unknown, c.CPU, c.Memory = "it has no usage samples in this period", nil, nil
+	if c.dropBefore(h, created); c.Unknown != "" {
 		return
 	}
 	spec, algorithm := &v1alpha1.WorkloadProfileSpec{}, ""
@@ -113,4 +112,22 @@ func stepped(h *Header, points []report.Point, unit int64) []int32 {
 		}
 	}
 	return all
+}
+
+// dropBefore removes the usage and OOM kills that precede a tenant's creation. Those belong to an earlier tenant of the
+// same name. It sets Unknown if no usage remains.
+func (c *Component) dropBefore(h *Header, created time.Time) {
+	for i := 0; i < min(len(c.CPU), len(c.Memory)) && h.From.Add(time.Duration(i)*h.Step()).Before(created); i++ {
+		c.CPU[i], c.Memory[i] = -1, -1
+	}
+	c.Kills = slices.DeleteFunc(c.Kills, func(k Kill) bool { return k.At.Before(created) })
+	switch {
+	case !created.Before(h.To):
+		c.Unknown = "the tenant was created after the end of this period"
+	case !slices.ContainsFunc(c.Memory, known) || !slices.ContainsFunc(c.CPU, known):
+		c.Unknown = "it has no usage samples in this period"
+	default:
+		return
+	}
+	c.CPU, c.Memory = nil, nil
 }

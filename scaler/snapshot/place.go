@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 
@@ -16,8 +17,13 @@ import (
 
 // place is a namespace of ClusterScalers, with what they are joined with there.
 type place struct {
-	homes map[string]string // where the pods of a TenantCluster run
-	past  map[pastKey]*past
+	homes   map[string]string // where the pods of a TenantCluster run
+	past    map[pastKey]*past
+	created map[string]time.Time // By the name of the TenantCluster.
+}
+
+func newPlace() *place {
+	return &place{homes: map[string]string{}, past: map[pastKey]*past{}, created: map[string]time.Time{}}
 }
 
 type pastKey struct {
@@ -39,7 +45,7 @@ func (g *Gatherer) places(ctx context.Context, h *Header, before map[string]*pla
 		namespace := all[i].Namespace
 		if known[namespace] == nil {
 			if known[namespace] = before[namespace]; known[namespace] == nil {
-				known[namespace], missing = &place{homes: map[string]string{}, past: map[pastKey]*past{}}, append(missing, namespace)
+				known[namespace], missing = newPlace(), append(missing, namespace)
 			}
 		}
 	}
@@ -53,6 +59,7 @@ func (g *Gatherer) fill(ctx context.Context, h *Header, p *place, namespace stri
 	if err := g.list(ctx, "TenantClusters", namespace, tenants, func() {
 		for i := range tenants.Items {
 			p.homes[strings.Clone(tenants.Items[i].Name)] = strings.Clone(tenants.Items[i].Status.Namespace)
+			p.created[strings.Clone(tenants.Items[i].Name)] = tenants.Items[i].CreationTimestamp.UTC()
 		}
 	}); err != nil {
 		return err

@@ -48,6 +48,8 @@ type Scaler struct {
 	Tenant     string                     `json:"tenant,omitempty"` // empty for workloads
 	Spec       v1alpha1.ClusterScalerSpec `json:"spec"`
 	Components []Component                `json:"components,omitempty"`
+	// Created is when the TenantCluster was created. It is zero for workloads.
+	Created time.Time `json:"created,omitzero"`
 	// Partial is set if Prometheus flagged the usage data as incomplete.
 	Partial bool `json:"partial,omitempty"`
 }
