@@ -85,21 +85,14 @@ func (r *Reconciler) lock(ctx context.Context, s *state) error {
 	})
 }
 
-// unlock lets the members start again with the volumes that they have.
+// unlock leaves it to the membership controller to start the members again.
 func (r *Reconciler) unlock(ctx context.Context, s *state) error {
-	return r.patchCluster(ctx, s, func(status *v1alpha1.EtcdClusterStatus) {
-		status.Lock, status.Replicas = nil, nil
-		for i, m := range s.Members {
-			if m.HasClaim {
-				status.Replicas = new(int32(i + 1))
-			}
-		}
-	})
+	return r.patchCluster(ctx, s, func(status *v1alpha1.EtcdClusterStatus) { status.Lock = nil })
 }
 
 func (r *Reconciler) handOver(ctx context.Context, s *state, identity v1alpha1.EtcdIdentity, ordinal int32) error {
 	return r.patchCluster(ctx, s, func(status *v1alpha1.EtcdClusterStatus) {
-		status.Identity, status.Replicas, status.Lock = &identity, new(ordinal+1), nil
+		status.Identity, status.Replicas, status.Lock, status.DataLoss = &identity, new(ordinal+1), nil, nil
 		status.Members, status.Leader, status.Endpoints = nil, "", []string{s.Names.ClientURL(ordinal)}
 	})
 }

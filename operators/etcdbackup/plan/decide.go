@@ -60,7 +60,7 @@ func Pause(o Observed) agentpod.Problem {
 	switch {
 	case status.Lock != nil:
 		return waiting(ClusterLockedReason, "paused while %s %s replaces the data", status.Lock.Kind, status.Lock.Name)
-	case stalled != nil && stalled.Reason == v1alpha1.DataLostReason:
+	case status.DataLoss != nil, stalled != nil && stalled.Reason == v1alpha1.DataLostReason:
 		return agentpod.Problem{Reason: ClusterDataLostReason, Message: fmt.Sprintf(
 			"EtcdCluster %s has lost its data, so backups are paused to keep the stored ones; create an EtcdRestore", name)}
 	case status.Identity == nil:

@@ -37,7 +37,7 @@ func (p *Plan) followDrill(drill Drill, now time.Time) {
 		p.recordDrill(drill.StartTime, *drill.Result)
 	case drill.Problem.Reason != "" && !drill.Problem.Transient:
 		p.recordDrill(drill.StartTime, v1alpha1.RestoreDrill{Message: drill.Problem.Message})
-	case drill.Finished: // It was killed or evicted, which says nothing about the backup, and is still due.
+	case drill.Finished: // It was killed, which says nothing about the backup, and is still due.
 		p.Drill = Remove
 	case now.Sub(drill.StartTime) > drillTimeout:
 		p.recordDrill(drill.StartTime, v1alpha1.RestoreDrill{Message: "the drill did not finish within two hours"})

@@ -34,7 +34,7 @@ func (d *decision) checkCluster() phase.Outcome {
 			"EtcdCluster %s does not exist; create it or its TenantCluster, with initialData: Restore", name))
 	case d.Cluster.Spec.Imported != nil && !d.spec.DryRun:
 		return d.fail(ClusterImportedReason, "EtcdCluster %s is imported, so Metapilot cannot replace its data; export "+
-			"a snapshot with etcd-agent export, and restore it with etcdutl snapshot restore", name)
+			"a snapshot with metapilot etcd export, and restore it with etcdutl snapshot restore", name)
 	case d.Cluster.Spec.Imported != nil && d.spec.Backup == nil:
 		return d.fail(ClusterImportedReason, "EtcdCluster %s is imported; only a dry run of a backup is possible", name)
 	}
@@ -117,10 +117,16 @@ func (d *decision) checkConfirmed() phase.Outcome {
 
 // needsConfirmation reports whether the request would discard data that may be good.
 func (d *decision) needsConfirmation() bool {
-	stalled := apimeta.FindStatusCondition(d.Cluster.Status.Conditions, v1alpha1.StalledCondition)
-	lost := stalled != nil && stalled.Reason == v1alpha1.DataLostReason && !d.servesRecordedData()
-	lost = lost || d.NoVolumes && d.Cluster.Status.Identity != nil && !d.hasLeader()
-	return d.spec.Survivor == nil && !lost && !d.awaitsRestore()
+	return d.spec.Survivor == nil && !d.hasLostData() && !d.awaitsRestore()
+}
+
+func (d *decision) hasLostData() bool {
+	status := d.Cluster.Status
+	if status.DataLoss != nil || d.NoVolumes && status.Identity != nil && !d.hasLeader() {
+		return true
+	}
+	stalled := apimeta.FindStatusCondition(status.Conditions, v1alpha1.StalledCondition)
+	return stalled != nil && stalled.Reason == v1alpha1.DataLostReason && !d.servesRecordedData()
 }
 
 // servesRecordedData contradicts a DataLost condition that is out of date.

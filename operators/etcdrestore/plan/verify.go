@@ -161,7 +161,7 @@ func (d *decision) restoreCredentials() phase.Outcome {
 }
 
 func (d *decision) credentialsVerb() Verb {
-	isNew := !d.Workload.Exists && d.awaitsRestore()
+	isNew := !d.Workload.Exists && d.Cluster.Status.Identity == nil && (d.NoVolumes || d.awaitsRestore())
 	stored := d.spec.Backup != nil && d.Prepare.Result.HasCredentials
 	switch {
 	case stored && !d.foreign():
@@ -213,11 +213,12 @@ func (d *decision) chooseVolume() int32 {
 }
 
 // RevisionFloor returns a revision that the restored cluster must exceed. Without a recorded identity, an earlier
-// restore may have raised the revision above everything in the backup. The time in microseconds then takes the place of
-// the lost record, since no cluster makes a million writes a second.
+// restore may have raised the revision above everything in the backup; after an abandoned restore, the members could
+// not be asked for theirs. The time in microseconds then takes the place of the missing record, since no cluster makes
+// a million writes a second.
 func RevisionFloor(status v1alpha1.EtcdRestoreStatus) int64 {
 	floor := max(status.Previous.Revision, status.Revision)
-	if status.Previous.ClusterID == "" {
+	if status.Previous.ClusterID == "" || status.KeepLock {
 		floor = max(floor, status.StartTime.UnixMicro())
 	}
 	return floor

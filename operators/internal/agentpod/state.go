@@ -64,7 +64,7 @@ type State struct {
 	Node string `json:"node"`
 	// Since is when the pod's container entered its current state, or else when the pod was created.
 	Since time.Time `json:"since"`
-	// Problem is why the pod does not start, or why it has failed. A pod that was killed or evicted has none.
+	// Problem is why the pod does not start, or why it has failed. A pod that was killed has none.
 	Problem Problem `json:"problem"`
 }
 
@@ -80,6 +80,9 @@ func StateOf(pod *corev1.Pod, now time.Time) State {
 	s.Overdue = s.Terminating && now.Sub(pod.DeletionTimestamp.Time) >= overdueAfter
 	status := agentStatus(pod)
 	switch end := status.State.Terminated; {
+	case pod.Status.Reason == "Evicted":
+		s.Problem = Problem{Reason: AgentFailedReason, Message: fmt.Sprintf("pod %s was evicted: %s; it needs ephemeral "+
+			"storage for one copy of the database", pod.Name, Truncate(pod.Status.Message))}
 	case status.State.Running != nil:
 		s.Running, s.Since = !s.Finished, status.State.Running.StartedAt.Time
 	case end != nil:
@@ -119,7 +122,8 @@ func exitProblem(pod string, end *corev1.ContainerStateTerminated) Problem {
 	switch {
 	case end.Reason == "OOMKilled":
 		return Problem{Reason: AgentFailedReason, Message: "pod " + pod + " was OOM-killed; set a higher spec.memoryLimit"}
-	case end.ExitCode == 0, end.ExitCode == exitKilled, end.ExitCode == exitTerminated:
+	case end.ExitCode == 0, end.ExitCode == exitKilled, end.ExitCode == exitTerminated,
+		strings.HasSuffix(strings.TrimSpace(end.Message), "etcd-agent: interrupted"):
 		return Problem{}
 	}
 	lines := strings.Split(strings.TrimSpace(end.Message), "\n")

@@ -1,0 +1,34 @@
+base:
+  restore: {spec: {backup: {name: b}}}
+  cluster: {status: {identity: null, conditions: null}}
+  names: {Namespace: "", Name: ""}
+  initialData: Restore
+  workload: {exists: false}
+  members: []
+  prepare: {exists: true, running: true, result: {revision: 90, ownerID: prod-ns, ownerName: fleet/prod, hasCredentials: true}}
+cases:
+- name: the credentials come first
+  want: Verifying Reconciling/Verifying [RestoreCredentials]
+  status: '"sourceID":"prod-ns","credentialsRestored":true'
+- name: a rejected bundle is quoted
+  given: {restore: {status: {credentialsRestored: true}}, ownerProblem: the bundle is rejected, now: "2026-01-01T00:05:00Z"}
+  want: Verifying Stalled/WorkloadMissing []
+  message: the bundle is rejected
+- name: the restore goes on once the StatefulSet exists
+  given: {restore: {status: {credentialsRestored: true}}, workload: {exists: true}, names: {Namespace: prod-ns, Name: etcd}}
+  want: Stopping Reconciling/Stopping []
+- name: the backup of another name
+  given: {prepare: {result: {ownerName: fleet/staging}}}
+  want: Failed Stalled/ForeignBackup []
+- name: a tenant cannot be rebuilt without its CAs
+  given: {prepare: {result: {hasCredentials: false}}}
+  want: Failed Stalled/CredentialsMissing []
+- name: a standalone cluster gets new CAs from an unencrypted backup
+  given: {cluster: {spec: {tenant: null, managed: {}}}, prepare: {result: {hasCredentials: false}}}
+  want: Verifying Reconciling/Verifying [GenerateCAs]
+- name: a standalone clone does not share the CAs of the original
+  given:
+    cluster: {spec: {tenant: null, managed: {}}}
+    restore: {spec: {backup: {allowForeign: true}}}
+    prepare: {result: {ownerName: fleet/staging}}
+  want: Verifying Reconciling/Verifying [GenerateCAs]

@@ -1,0 +1,76 @@
+base:
+  restore:
+    spec: {backup: {name: b}, replaceClusterID: a1}
+    status: {phase: Seeding, member: etcd-0, namespace: prod-ns, hash: h, previous: {id: prod-ns, clusterID: a1}}
+  cluster: {status: {lock: {kind: EtcdRestore, name: r, uid: u1}, conditions: null}}
+  workload: {stopped: true}
+  members:
+  - {pod: {exists: false}, revision: 0, hasLeader: false}
+  - {pod: {exists: false}, revision: 0, hasLeader: false}
+  - {pod: {exists: false}, revision: 0, hasLeader: false}
+  prepare: {exists: true, running: true, result: {hash: h}}
+cases:
+- name: the cluster is not stopped while the verified data is gone
+  given: {restore: {status: {phase: Stopping}}, cluster: {status: {lock: null}}, prepare: {exists: false, result: null}}
+  want: Stopping Reconciling/Stopping [CreatePrepare]
+- name: a silent pod on a node that is down is passed over
+  given: {restore: {status: {phase: Stopping}}, members: [{}, {nodeDown: true, pod: {exists: true, overdue: true}}]}
+  want: Seeding Reconciling/Seeding []
+- name: a member that still responds is not
+  given: {members: [{}, {nodeDown: true, revision: 120, pod: {exists: true, overdue: true}}]}
+  want: Seeding Stalled/PodStuck []
+- name: nor is the pod that has the chosen volume
+  given: {members: [{nodeDown: true, pod: {exists: true, overdue: true, node: n1}}]}
+  want: Seeding Stalled/PodStuck []
+  message: kubectl delete pod --force -n prod-ns etcd-0
+- name: a lost volume is created
+  given: {members: [{hasClaim: false}]}
+  want: Seeding Reconciling/Seeding [CreateClaim]
+- name: a volume that is bound to a lost node
+  given: {seed: {exists: true, problem: {reason: Unschedulable}}}
+  want: Seeding Stalled/Unschedulable []
+  message: delete PersistentVolumeClaim prod-ns/data-etcd-0
+- name: the pod of another restore goes first
+  given: {seed: {exists: true, foreign: true}}
+  want: Seeding Reconciling/Seeding [DeleteSeed]
+- name: a backup that changed after it was verified
+  given: {prepare: {result: {hash: other}}}
+  want: Seeding Stalled/SourceChanged []
+- name: a refusal of the backup no longer ends the restore
+  given: {prepare: {result: null, finished: true, refusal: {reason: StorageUnreachable}}}
+  want: Seeding Stalled/StorageUnreachable [DeletePrepare]
+- name: the result is stored before any volume is deleted
+  given: {seed: {exists: true, finished: true, result: {clusterID: b2, newRevision: 999}}}
+  want: Seeding Reconciling/Seeding [MarkClaim]
+  status: '"clusterID":"b2"'
+- name: then the old cluster is removed
+  given:
+    restore: {status: {clusterID: b2}}
+    members: [{restoredBy: u1}, {}, {nodeDown: true, pod: {exists: true, overdue: true}}]
+  want: Starting Reconciling/Starting [DeleteConfigMaps DeleteClaim:1 DeleteClaim:2 ForceDeletePod:2]
+- name: a seeded volume that was replaced is seeded again
+  given: {restore: {status: {clusterID: b2}}}
+  want: Seeding Reconciling/Seeding [CreateSeed]
+- name: a deleted restore completes if it can
+  given: {restore: {metadata: {deletionTimestamp: "2026-01-01T00:00:09Z"}}}
+  want: Seeding Reconciling/Seeding [CreateSeed]
+- name: a deleted restore that is stalled leaves the cluster stopped
+  given: {restore: {metadata: {deletionTimestamp: "2026-01-01T00:00:09Z"}, status: {conditions: [{type: Stalled}]}}}
+  want: Failed Stalled/Canceled []
+  message: The members stay stopped
+  status: '"keepLock":true'
+- name: a failure releases the lock
+  given: {restore: {status: {phase: Failed}}}
+  want: Failed - [DeletePrepare DeleteSecrets Unlock RemoveFinalizer]
+- name: unless the volumes may disagree
+  given: {restore: {status: {phase: Failed, keepLock: true}}}
+  want: Failed - [DeletePrepare DeleteSecrets RemoveFinalizer]
+- name: a recreated tenant is not touched
+  given: {names: {Namespace: prod-new}, cluster: {status: {lock: null, identity: null}}}
+  want: Failed Stalled/ClusterUnavailable []
+- name: an old Ready condition is not success
+  given:
+    restore: {status: {phase: Starting, clusterID: b2}}
+    cluster: {status: {lock: null, identity: {clusterID: b2}, conditions: [{type: Ready, status: "True"}]}}
+    prepare: {exists: false}
+  want: Starting Reconciling/Starting []

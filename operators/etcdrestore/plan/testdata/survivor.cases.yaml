@@ -1,0 +1,43 @@
+base:
+  restore: {spec: {survivor: {}, dryRun: true}}
+  cluster: {status: {conditions: [{type: Stalled, reason: QuorumLost}]}}
+  members:
+  - {hasLeader: false, revision: 0, clusterID: ""}
+  - {hasLeader: false, revision: 95}
+  - {hasLeader: false, revision: 97}
+cases:
+- name: the dry run names the member, its revision and the loss
+  want: Succeeded Ready/DryRunSucceeded []
+  message: >-
+    rebuilt from etcd-2 at revision 97; the cluster had reached revision 100, so up to 3 known revisions would be lost;
+    the volumes of etcd-0, etcd-1 would be deleted
+- name: a more recent backup is mentioned
+  given: {backedUpRevision: 110}
+  want: Succeeded Ready/DryRunSucceeded []
+  message: the backup is more recent, at revision 110
+- name: a corrupt member is passed over
+  given: {members: [{}, {}, {corrupt: true}], restore: {spec: {dryRun: false}}}
+  want: Stopping Reconciling/Stopping []
+  status: '"revision":95,"member":"etcd-1"'
+- name: a named member need not respond
+  given: {restore: {spec: {survivor: {member: etcd-0}}}}
+  want: Succeeded Ready/DryRunSucceeded []
+  message: its revision is unknown
+- name: a named member without a volume
+  given: {restore: {spec: {survivor: {member: etcd-4}}}}
+  want: Failed Stalled/NoSurvivor []
+- name: a name that is no member
+  given: {restore: {spec: {survivor: {member: etcd-7}}}}
+  want: Failed Stalled/NoSurvivor []
+- name: no member responds
+  given: {members: [{}]}
+  want: Failed Stalled/NoSurvivor []
+- name: the cluster has quorum
+  given: {members: [{}, {hasLeader: true}]}
+  want: Failed Stalled/ClusterHasQuorum []
+- name: quorum returns before the lock is taken
+  given: {members: [{}, {hasLeader: true}], restore: {spec: {dryRun: false}, status: {phase: Stopping}}}
+  want: Failed Stalled/ClusterHasQuorum []
+- name: silent members of a Ready cluster prove nothing
+  given: {cluster: {status: {conditions: [{type: Ready, status: "True"}]}}}
+  want: Verifying Reconciling/Verifying []

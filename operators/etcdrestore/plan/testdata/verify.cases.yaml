@@ -1,0 +1,117 @@
+base:
+  restore: {spec: {backup: {name: b}, replaceClusterID: a1}}
+  prepare:
+    exists: true
+    running: true
+    result: {revision: 90, latestRevision: 130, hash: h, ownerID: prod-ns, ownerName: fleet/prod}
+cases:
+- name: a new restore only adds its finalizer
+  given: {restore: {metadata: {finalizers: null, annotations: null}, status: {phase: ""}}}
+  want: Verifying Reconciling/Verifying [AddFinalizer]
+- name: the backup is verified first
+  given: {prepare: {exists: false, running: false, result: null}}
+  want: Verifying Reconciling/Verifying [CreatePrepare]
+- name: a verified backup records the highest revision anywhere
+  want: Stopping Reconciling/Stopping []
+  status: '"member":"etcd-0","namespace":"prod-ns","previous":{"id":"prod-ns","clusterID":"a1","revision":130}'
+- name: a volume on a node that is down is avoided
+  given: {members: [{nodeDown: true}, {}, {}]}
+  want: Stopping Reconciling/Stopping []
+  status: '"member":"etcd-1"'
+- name: the agent's refusal is final and keeps its name
+  given: {prepare: {finished: true, result: null, refusal: {reason: MissingDelta, message: 5 to 9 are missing}}}
+  want: Failed Stalled/MissingDelta []
+  message: 5 to 9 are missing. The cluster was not changed
+- name: a killed agent is replaced at once
+  given: {prepare: {finished: true, result: null}}
+  want: Verifying Reconciling/Verifying [DeletePrepare]
+- name: a crashed agent is reported before it is replaced
+  given: {prepare: {finished: true, result: null, since: "2026-01-01T00:00:05Z", problem: {reason: AgentFailed}}}
+  want: Verifying Stalled/AgentFailed []
+- name: a missing Secret creates no pod
+  given: {prepare: {exists: false, result: null}, sourceProblem: {reason: SecretInvalid}}
+  want: Verifying Stalled/SecretInvalid []
+- name: a seed pod that would be rejected keeps the cluster running
+  given: {seedRefused: {reason: FailedCreate}}
+  want: Verifying Stalled/FailedCreate []
+- name: a foreign backup
+  given: {prepare: {result: {ownerID: other}}}
+  want: Failed Stalled/ForeignBackup []
+- name: an allowed foreign backup does not bring its CAs
+  given: {restore: {spec: {backup: {allowForeign: true}}}, prepare: {result: {ownerID: other, hasCredentials: true}}}
+  want: Stopping Reconciling/Stopping []
+- name: an imported cluster
+  given: {cluster: {spec: {tenant: null, imported: {}}}}
+  want: Failed Stalled/ClusterImported []
+  message: metapilot etcd export
+- name: the backup of an imported cluster can be verified
+  given: {cluster: {spec: {tenant: null, imported: {}}}, restore: {spec: {dryRun: true}}}
+  want: Succeeded Ready/DryRunSucceeded []
+- name: a missing cluster may still be created
+  given: {cluster: null}
+  want: Verifying Reconciling/ClusterUnavailable []
+- name: a cluster that stays missing
+  given: {cluster: null, now: "2026-01-01T00:05:00Z"}
+  want: Verifying Stalled/ClusterUnavailable []
+- name: a dry run installs nothing and names the confirmation
+  given: {restore: {spec: {dryRun: true, replaceClusterID: ""}}, prepare: {result: {hasCredentials: true}}}
+  want: Succeeded Ready/DryRunSucceeded []
+  message: 'revision 90 would be restored; the cluster had reached revision 130; the restore needs spec.replaceClusterID: "a1"'
+
+- name: a live cluster needs a confirmation
+  given: {restore: {spec: {replaceClusterID: ""}}}
+  want: Failed Stalled/ConfirmationRequired []
+  message: 'spec.replaceClusterID: "a1"'
+- name: a manifest that returns from Git names an earlier cluster
+  given: {restore: {spec: {replaceClusterID: 9f}}}
+  want: Failed Stalled/ClusterChanged []
+- name: a copy from Velero never runs
+  given: {restore: {metadata: {uid: u2}, status: {phase: ""}}}
+  want: Failed Stalled/AlreadyRun []
+- name: lost data needs no confirmation
+  given:
+    restore: {spec: {replaceClusterID: ""}}
+    cluster: {status: {conditions: [{type: Stalled, reason: DataLost}]}}
+    members: []
+  want: Stopping Reconciling/Stopping []
+- name: a DataLost condition that the members contradict
+  given: {restore: {spec: {replaceClusterID: ""}}, cluster: {status: {conditions: [{type: Stalled, reason: DataLost}]}}}
+  want: Failed Stalled/ConfirmationRequired []
+- name: a cluster that is only down is not replaced without a confirmation
+  given: {restore: {spec: {replaceClusterID: ""}}, members: [{hasLeader: false}], now: "2026-01-01T00:05:00Z"}
+  want: Failed Stalled/ConfirmationRequired []
+- name: a recreated EtcdCluster next to restored volumes is not waiting for a rebuild
+  given:
+    restore: {spec: {replaceClusterID: ""}}
+    cluster: {status: {identity: null}}
+    initialData: Restore
+    members: [{revision: 0, hasLeader: false, restoredBy: u0}]
+    now: "2026-01-01T00:05:00Z"
+  want: Failed Stalled/ConfirmationRequired []
+  message: '"unknown"'
+- name: another restore is running
+  given: {others: [{metadata: {name: first, uid: u0}, status: {phase: Starting}}]}
+  want: Failed Stalled/OperationInProgress []
+  message: EtcdRestore first
+- name: another restore has finished meanwhile
+  given: {restore: {spec: {replaceClusterID: ""}, status: {previous: {clusterID: 9f}}}}
+  want: Failed Stalled/ClusterChanged []
+- name: an abandoned lock is taken over for good
+  given: {cluster: {status: {lock: {kind: EtcdRestore, name: gone, uid: u0}}}, members: []}
+  want: Stopping Reconciling/Stopping []
+  status: '"keepLock":true'
+
+- name: credentials only waits for the tenant controller
+  given:
+    restore: {spec: {replaceClusterID: "", backup: {credentialsOnly: true}}, status: {credentialsRestored: true}}
+    prepare: {result: {hasCredentials: true}}
+    credentialsPending: true
+  want: Verifying Reconciling/Verifying []
+- name: credentials only never stops etcd
+  given:
+    restore: {spec: {replaceClusterID: "", backup: {credentialsOnly: true}}, status: {credentialsRestored: true}}
+    prepare: {result: {hasCredentials: true}}
+  want: Succeeded Ready/CredentialsRestored []
+- name: credentials only from an unencrypted backup
+  given: {restore: {spec: {backup: {credentialsOnly: true}}}}
+  want: Failed Stalled/CredentialsMissing []
