@@ -14,7 +14,9 @@ import (
 
 func TestProblemsOfAPod(t *testing.T) {
 	const pull = `containerStatuses: [{name: agent, image: x/y, state: {waiting: {reason: ImagePullBackOff}}}]`
-	exited := func(how string) string { return `containerStatuses: [{name: agent, state: {terminated: {` + how + `}}}]` }
+	exited := func(how string) string {
+		return `containerStatuses: [{name: agent, state: {terminated: {` + how + `}}}]`
+	}
 	for _, c := range []struct {
 		status          string
 		age             time.Duration

@@ -1,0 +1,183 @@
+package etcdrestore_test
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/internal/etcdtest"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
+)
+
+// node stands in for the Deployment controller and the kubelet. It runs the real etcd-agent with each pod's arguments,
+// and translates only mount paths and addresses.
+type node struct {
+	t      *testing.T
+	client client.Client
+	binary string
+	// volumes maps the name of a claim to its directory. endpoint is where etcd listens.
+	volumes  map[string]string
+	endpoint string
+
+	mu        sync.Mutex
+	processes map[types.UID]*process
+}
+
+type process struct {
+	cmd             *exec.Cmd
+	address, result string
+	log             bytes.Buffer
+	exited          chan struct{}
+}
+
+func (p *process) hasExited() bool {
+	select {
+	case <-p.exited:
+		return true
+	default:
+		return false
+	}
+}
+
+// locate is the agentrun.Locator.
+func (n *node) locate(pod *corev1.Pod) string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return cmp.Or(n.processes[pod.UID], &process{address: "127.0.0.1:0"}).address
+}
+
+func (n *node) sync(ctx context.Context) error {
+	var deployments appsv1.DeploymentList
+	var pods corev1.PodList
+	agents := client.MatchingLabels{agentrun.NameLabel: agentrun.Name}
+	if err := errors.Join(n.client.List(ctx, &deployments, agents), n.client.List(ctx, &pods, agents)); err != nil {
+		return err
+	}
+	wanted := map[string]*corev1.Pod{}
+	for _, d := range deployments.Items {
+		pod := &corev1.Pod{ObjectMeta: d.Spec.Template.ObjectMeta, Spec: d.Spec.Template.Spec}
+		pod.Namespace, pod.Name = d.Namespace, d.Name+"-"+pod.Annotations["metapilot.io/template-hash"]
+		wanted[pod.Name] = pod
+	}
+	var errs []error
+	exists := map[types.UID]bool{}
+	for _, pod := range pods.Items {
+		if pod.Labels[agentrun.RoleLabel] == "backup" && wanted[pod.Name] == nil {
+			errs = append(errs, n.client.Delete(ctx, &pod))
+			continue
+		}
+		delete(wanted, pod.Name)
+		exists[pod.UID] = true
+		errs = append(errs, n.syncPod(ctx, &pod))
+	}
+	n.stop(exists)
+	for _, pod := range wanted {
+		errs = append(errs, n.client.Create(ctx, pod))
+	}
+	return errors.Join(errs...)
+}
+
+// stop ends the processes of all other pods.
+func (n *node) stop(keep map[types.UID]bool) {
+	for uid, p := range n.processes {
+		if !keep[uid] && !p.hasExited() {
+			p.cmd.Process.Signal(syscall.SIGTERM)
+			<-p.exited
+		}
+	}
+}
+
+func (n *node) syncPod(ctx context.Context, pod *corev1.Pod) error {
+	p, state := n.processes[pod.UID], corev1.ContainerState{}
+	switch {
+	case p == nil:
+		return n.start(ctx, pod)
+	case pod.Status.Phase == corev1.PodPending:
+		pod.Status.Phase, state.Running = corev1.PodRunning, &corev1.ContainerStateRunning{StartedAt: metav1.Now()}
+	case pod.Status.Phase == corev1.PodRunning && p.hasExited():
+		message, _ := os.ReadFile(p.result)
+		state.Terminated = &corev1.ContainerStateTerminated{
+			ExitCode: int32(p.cmd.ProcessState.ExitCode()), FinishedAt: metav1.Now(), Message: cmp.Or(string(message), p.log.String()),
+		}
+		pod.Status.Phase = map[bool]corev1.PodPhase{true: corev1.PodSucceeded, false: corev1.PodFailed}[p.cmd.ProcessState.Success()]
+	default:
+		return nil
+	}
+	pod.Status.PodIP = "127.0.0.1"
+	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: pod.Spec.Containers[0].Name, State: state}}
+	return n.client.Status().Update(ctx, pod)
+}
+
+func (n *node) start(ctx context.Context, pod *corev1.Pod) error {
+	p := &process{address: etcdtest.Address(n.t), result: filepath.Join(n.t.TempDir(), "result"), exited: make(chan struct{})}
+	container := pod.Spec.Containers[0]
+	paths := []string{"=:8443", "=" + p.address, "=:8080", "=" + etcdtest.Address(n.t), "$$", "$"}
+	for i, mount := range container.VolumeMounts {
+		dir, err := n.mount(ctx, pod, pod.Spec.Volumes[i])
+		if err != nil {
+			return err
+		}
+		paths = append(paths, "="+mount.MountPath, "="+dir)
+	}
+	var args []string
+	for _, arg := range container.Args {
+		if strings.HasPrefix(arg, "--endpoints=") {
+			arg = "--endpoints=" + n.endpoint
+		}
+		args = append(args, strings.NewReplacer(paths...).Replace(arg))
+	}
+	if args[0] != "backup" {
+		args = append(args, "--result-file="+p.result)
+	}
+	p.cmd = exec.Command(n.binary, args...)
+	p.cmd.Stderr, p.cmd.SysProcAttr = &p.log, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	if err := p.cmd.Start(); err != nil {
+		return err
+	}
+	go func() {
+		p.cmd.Wait()
+		close(p.exited)
+	}()
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.processes[pod.UID] = p
+	return nil
+}
+
+func (n *node) mount(ctx context.Context, pod *corev1.Pod, volume corev1.Volume) (string, error) {
+	if claim := volume.PersistentVolumeClaim; claim != nil {
+		key := client.ObjectKey{Namespace: pod.Namespace, Name: claim.ClaimName}
+		return n.volumes[claim.ClaimName], n.client.Get(ctx, key, &corev1.PersistentVolumeClaim{})
+	}
+	dir := n.t.TempDir()
+	if volume.Secret == nil {
+		return dir, nil
+	}
+	secret := &corev1.Secret{}
+	err := n.client.Get(ctx, client.ObjectKey{Namespace: pod.Namespace, Name: volume.Secret.SecretName}, secret)
+	files := secret.Data
+	if len(volume.Secret.Items) > 0 {
+		files = map[string][]byte{}
+		for _, item := range volume.Secret.Items {
+			files[item.Path] = secret.Data[item.Key]
+		}
+	}
+	for name, data := range files {
+		err = errors.Join(err, os.WriteFile(filepath.Join(dir, name), data, 0o400))
+	}
+	return dir, err
+}
