@@ -19,12 +19,7 @@ import (
 // the blocking bounds that a policy for the whole cell cannot change. If some snapshots are unusable, it returns the
 // results of the others together with the error.
 func BlockingBounds(ctx context.Context, cells []gitops.Cell, c *Config) (bounds map[string][]proposal.Bound, skipped []string, err error) {
-	current, _, _, err := buildInventories(cells, cells)
-	if err != nil {
-		return nil, nil, err
-	}
-	search := newBoundSearch(c, &current.Revision, cells)
-	files, err := c.listSnapshots(search.regions)
+	files, err := c.listSnapshots(regionNames(cells))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -32,16 +27,30 @@ func BlockingBounds(ctx context.Context, cells []gitops.Cell, c *Config) (bounds
 		return nil, nil, fmt.Errorf("no snapshots found in %s; run metapilot snapshot -o %s",
 			c.Folder, path.Join(c.Folder, "<region>"+snapshotExtension))
 	}
+	bounds, matches := map[string][]proposal.Bound{}, snapshotMatches{}
+	for _, group := range groupRegions(cells) {
+		some := group.cells(cells)
+		current, _, _, invalid := buildInventories(some, some)
+		if invalid != nil {
+			return nil, nil, invalid
+		}
+		search := newBoundSearch(c, &current.Revision, some)
+		for _, file := range filesFor(files, group) {
+			matches.record(file.name, search.replay(ctx, &file))
+		}
+		search.skipMixedBounds()
+		maps.Copy(bounds, search.blocking)
+		skipped = append(skipped, search.skipped...)
+	}
 	for _, file := range files {
-		if fileErr := search.replay(ctx, &file); fileErr != nil {
+		if fileErr := matches[file.name]; fileErr != nil {
 			err = errors.Join(err, fmt.Errorf("%s: %w", path.Join(c.Folder, file.name), fileErr))
 		}
 	}
-	search.skipMixedBounds()
-	return search.blocking, search.skipped, err
+	return bounds, skipped, err
 }
 
-// boundSearch is the state of one call of BlockingBounds.
+// boundSearch is the state of BlockingBounds for one group of regions.
 type boundSearch struct {
 	*Config
 	revision      *simulate.Revision
@@ -64,8 +73,11 @@ func newBoundSearch(c *Config, revision *simulate.Revision, cells []gitops.Cell)
 	for i := range cells {
 		if cells[i].Err != nil {
 			s.brokenRegions = append(s.brokenRegions, cells[i].Region)
-		} else if cells[i].Region != "" {
-			s.cells[cells[i].Namespace] = cells[i].Name
+		}
+	}
+	for namespace, cell := range cellsByNamespace(cells) {
+		if cell.Err == nil {
+			s.cells[namespace] = cell.Name
 		}
 	}
 	return s
@@ -84,6 +96,9 @@ func (s *boundSearch) replay(ctx context.Context, file *snapshotFile) error {
 	}
 	if err := s.checkAge(&r.Header); err != nil {
 		return err
+	}
+	if r.Header.Usage == SampleUsage {
+		s.skipped = append(s.skipped, path.Join(s.Folder, file.name)+": "+sampleWarning)
 	}
 	matched, unmatched := false, ""
 	err = s.Simulation.Bounds(ctx, r, s.revision, func(b *simulate.Bound) {

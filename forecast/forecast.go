@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -31,7 +33,33 @@ type Config struct {
 
 // Compare adds the effects of changing the old cells to the next ones to the report.
 func Compare(ctx context.Context, old, next []gitops.Cell, c *Config, r *report.Report) error {
+	files, err := c.listSnapshots(regionNames(old, next))
+	if err != nil {
+		return err
+	}
+	failed := regionNames(slices.DeleteFunc(slices.Concat(old, next), func(c gitops.Cell) bool { return c.Err == nil }))
 	old, next = comparableCells(old, next, r)
+	matches := snapshotMatches{}
+	for _, group := range groupRegions(old, next) {
+		f := &comparison{
+			Config: c, report: r, files: filesFor(files, group), matches: matches,
+			sizes: map[objectKey]map[string]componentSize{}, inSnapshot: map[objectKey]bool{},
+		}
+		if err := f.compare(ctx, group.cells(old), group.cells(next)); err != nil {
+			return err
+		}
+	}
+	for _, file := range files {
+		// The tenants of a region that fails to render are unknown, so its snapshot cannot be expected to match.
+		if err := matches[file.name]; err != nil && !slices.ContainsFunc(failed, file.covers) {
+			r.Red = append(r.Red, fmt.Sprintf("%s: %v", path.Join(c.Folder, file.name), err))
+		}
+	}
+	return nil
+}
+
+func (f *comparison) compare(ctx context.Context, old, next []gitops.Cell) error {
+	r := f.report
 	before, after, retained, rejected := buildInventories(old, next)
 	if before == nil {
 		return rejected
@@ -41,11 +69,8 @@ func Compare(ctx context.Context, old, next []gitops.Cell, c *Config, r *report.
 		r.Warnings = append(r.Warnings, fmt.Sprintf("%s removed from Git will keep running until deleted with kubectl: %s",
 			render.Count(len(retained), "tenant"), abbreviate(retained)))
 	}
-	r.Warnings = append(r.Warnings, expiredProposals(after, c.At)...)
-	f := &comparison{
-		Config: c, report: r, before: before, after: after, regions: regionsByNamespace(old, next),
-		sizes: map[objectKey]map[string]componentSize{}, inSnapshot: map[objectKey]bool{},
-	}
+	r.Warnings = append(r.Warnings, expiredProposals(after, f.At)...)
+	f.before, f.after, f.regions = before, after, regionsByNamespace(old, next)
 	if err := f.replaySnapshots(ctx); err != nil {
 		return err
 	}
@@ -53,10 +78,12 @@ func Compare(ctx context.Context, old, next []gitops.Cell, c *Config, r *report.
 	return nil
 }
 
-// comparison is the state of one call of Compare.
+// comparison is the state for one group of regions.
 type comparison struct {
 	*Config
 	report        *report.Report
+	files         []snapshotFile
+	matches       snapshotMatches
 	before, after *inventory
 	regions       map[string]string                      // By namespace.
 	sizes         map[objectKey]map[string]componentSize // From snapshots, by tenant and component.
@@ -83,47 +110,28 @@ func expiredProposals(in *inventory, now time.Time) (warnings []string) {
 
 // comparableCells treats a cell that fails to render in either revision as unchanged, because its effects are unknown.
 func comparableCells(old, next []gitops.Cell, r *report.Report) (before, after []gitops.Cell) {
-	for i := range old {
-		before = append(before, old[i])
-		if renderError(next, old[i].Name) != nil {
-			after = append(after, old[i])
-		}
-	}
-	for i := range next {
-		if next[i].Err != nil {
-			continue
-		}
-		after = append(after, next[i])
-		if err := renderError(old, next[i].Name); err != nil {
-			before = append(before, next[i])
-			r.Unknown = append(r.Unknown, fmt.Sprintf("changes in cell %s are unknown, because its old revision fails to render: %s",
-				next[i].Name, errorMessages(err)[0]))
-		}
-	}
-	return before, after
-}
-
-// renderError returns the error of the named cell. An unreadable region or base is one cell, named after its folder.
-func renderError(cells []gitops.Cell, name string) error {
-	folder, _, _ := strings.Cut(name, "/")
-	for i := range cells {
-		if cells[i].Err != nil && (cells[i].Name == name || cells[i].Name == folder) {
-			return cells[i].Err
-		}
-	}
-	return nil
-}
-
-func regionsByNamespace(revisions ...[]gitops.Cell) map[string]string {
-	regions := map[string]string{}
-	for _, cells := range revisions {
-		for i := range cells {
-			if cells[i].Region != "" {
-				regions[cells[i].Namespace] = cells[i].Region
+	unknown, rendered := gitops.UnknownCells(old, next), map[string]bool{}
+	oldErrors := gitops.UnknownCells(old, slices.DeleteFunc(slices.Clone(next), func(c gitops.Cell) bool { return c.Err != nil }))
+	for _, c := range old {
+		if c.Err == nil && oldErrors[c.Name] == nil {
+			before, rendered[c.Name] = append(before, c), true
+			if unknown[c.Name] != nil {
+				after = append(after, c)
 			}
 		}
 	}
-	return regions
+	for _, c := range next {
+		if c.Err != nil || unknown[c.Name] != nil && rendered[c.Name] {
+			continue
+		}
+		after = append(after, c)
+		if err := oldErrors[c.Name]; err != nil {
+			before = append(before, c)
+			r.Unknown = append(r.Unknown, fmt.Sprintf("changes in cell %s are unknown, because its old revision fails to render: %s",
+				c.Name, errorMessages(err)[0]))
+		}
+	}
+	return before, after
 }
 
 // errorMessages returns one message for each of the joined errors.

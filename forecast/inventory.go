@@ -33,18 +33,18 @@ type inventory struct {
 	objects map[string]*unstructured.Unstructured // By kind, namespace and name, with defaults applied.
 }
 
-// buildInventories returns what the cluster holds before and after the change. An object stays as it was if Helm
-// retains it after its removal from Git, or if the API server would reject the update. Retained lists the tenants of
+// buildInventories returns what the cluster holds before and after the change. An object stays as it was if it
+// is retained after its removal from Git, or if the API server would reject the update. Retained lists the tenants of
 // the first case, and rejected the errors of the second. The inventories are nil if the CRDs cannot be loaded.
 func buildInventories(old, next []gitops.Cell) (before, after *inventory, retained []string, rejected error) {
 	before, after = newInventory(), newInventory()
 	oldObjects, newObjects := metapilotObjects(old), metapilotObjects(next)
 	for _, key := range sortedKeys(oldObjects) {
 		o := oldObjects[key]
-		if err := manifest.Change(nil, o); err != nil {
+		if err := manifest.Default(o); err != nil {
 			return nil, nil, nil, err
 		}
-		if newObjects[key] == nil && o.GetAnnotations()["helm.sh/resource-policy"] == "keep" {
+		if newObjects[key] == nil && gitops.Retained(o) {
 			newObjects[key] = o
 			if o.GetKind() == "TenantCluster" {
 				retained = append(retained, o.GetNamespace()+"/"+o.GetName())
@@ -54,15 +54,28 @@ func buildInventories(old, next []gitops.Cell) (before, after *inventory, retain
 	}
 	for _, key := range sortedKeys(newObjects) {
 		o := newObjects[key]
-		if o != oldObjects[key] {
-			for _, message := range errorMessages(manifest.Change(oldObjects[key], o)) {
-				rejected = errors.Join(rejected, fmt.Errorf("the API server would reject %s: %s", key, message))
-				o = oldObjects[key]
-			}
+		if old := oldObjects[key]; o != old && manifest.Change(old, o) != nil {
+			rejected, o = errors.Join(rejected, updateErrors(next, key, old, o)), old
 		}
 		rejected = errors.Join(rejected, after.add(key, o))
 	}
 	return before, after, retained, rejected
+}
+
+// updateErrors returns the reasons for which the API server would reject an update, each with its file and line.
+func updateErrors(cells []gitops.Cell, key string, old, next *unstructured.Unstructured) error {
+	problems, err := manifest.Validate(next, old)
+	for _, p := range problems {
+		where := ""
+		for i := 0; i < len(cells) && where == ""; i++ {
+			where = cells[i].Locate(next, p.Field)
+		}
+		if where != "" {
+			where += ": "
+		}
+		err = errors.Join(err, fmt.Errorf("%sthe API server would reject %s: %s", where, key, p))
+	}
+	return err
 }
 
 func newInventory() *inventory {

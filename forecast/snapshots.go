@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -29,12 +28,11 @@ type snapshotFile struct {
 }
 
 // listSnapshots assigns each snapshot to regions by its file name.
-func (c *Config) listSnapshots(regionsByNamespace map[string]string) (files []snapshotFile, err error) {
+func (c *Config) listSnapshots(regions []string) (files []snapshotFile, err error) {
 	if c.Snapshots == nil {
 		return nil, nil
 	}
 	names, err := fs.Glob(c.Snapshots, "*"+snapshotExtension)
-	regions := slices.Collect(maps.Values(regionsByNamespace))
 	for _, name := range names {
 		file := snapshotFile{name: name, covers: func(r string) bool { return !slices.Contains(names, r+snapshotExtension) }}
 		if region := strings.TrimSuffix(name, snapshotExtension); slices.Contains(regions, region) {
@@ -44,6 +42,16 @@ func (c *Config) listSnapshots(regionsByNamespace map[string]string) (files []sn
 	}
 	return files, err
 }
+
+// filesFor returns the snapshots that are not specific to a region outside the group.
+func filesFor(files []snapshotFile, group regionGroup) []snapshotFile {
+	return slices.DeleteFunc(slices.Clone(files), func(f snapshotFile) bool { return f.region != "" && !slices.Contains(group, f.region) })
+}
+
+// SampleUsage is the source of usage in the header of a snapshot that holds generated data.
+const SampleUsage = "sample"
+
+const sampleWarning = "this is sample data, not recorded usage; replace it with the output of metapilot snapshot"
 
 // mismatchError explains a snapshot without any ClusterScaler of its regions. Example names one that it has instead.
 func (s *snapshotFile) mismatchError(example string) error {
@@ -66,11 +74,7 @@ func (c *Config) checkAge(h *snapshot.Header) error {
 
 // replaySnapshots replays every snapshot under both revisions. An unusable snapshot is an error in the report.
 func (f *comparison) replaySnapshots(ctx context.Context) error {
-	files, err := f.listSnapshots(f.regions)
-	if err != nil {
-		return err
-	}
-	for _, file := range files {
+	for _, file := range f.files {
 		replay := snapshotReplay{comparison: f, file: file, path: path.Join(f.Folder, file.name), noUsage: map[string]int{}}
 		if err := replay.run(ctx); err != nil {
 			if ctx.Err() != nil {
@@ -79,7 +83,7 @@ func (f *comparison) replaySnapshots(ctx context.Context) error {
 			f.report.Red = append(f.report.Red, fmt.Sprintf("%s: %v", replay.path, err))
 		}
 	}
-	f.reportMissingSnapshots(files)
+	f.reportMissingSnapshots(f.files)
 	return nil
 }
 
@@ -137,8 +141,13 @@ func (p *snapshotReplay) run(ctx context.Context) error {
 	case err != nil:
 		return err
 	case p.matched == 0:
-		return p.file.mismatchError(p.unmatched)
+		p.matches.record(p.file.name, p.file.mismatchError(p.unmatched))
+		return nil
 	}
+	if mismatch, seen := p.matches[p.file.name]; seen && mismatch == nil { // Another group has counted its pods.
+		p.fleet = report.Fleet{}
+	}
+	p.matches.record(p.file.name, nil)
 	p.addToReport(&r.Header, findings)
 	return nil
 }
@@ -195,7 +204,9 @@ func (p *snapshotReplay) addToReport(h *snapshot.Header, findings *simulate.Find
 	for _, problem := range findings.Wrong {
 		r.Warnings = append(r.Warnings, "new policy problem: "+problem)
 	}
-	if err := p.checkAge(h); err != nil {
+	if h.Usage == SampleUsage {
+		r.Warnings = append(r.Warnings, p.path+": "+sampleWarning)
+	} else if err := p.checkAge(h); err != nil {
 		r.Warnings = append(r.Warnings, fmt.Sprintf("%s: %v", p.path, err))
 	}
 	if p.partial > 0 {

@@ -1,10 +1,11 @@
 package gitops
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
-	"io/fs"
 	"path"
+	"slices"
 	"strings"
 	"sync"
 	"text/template"
@@ -14,6 +15,7 @@ import (
 	yamlv3 "go.yaml.in/yaml/v3"
 	"helm.sh/helm/v4/pkg/chart/common"
 	"helm.sh/helm/v4/pkg/chart/loader/archive"
+	"helm.sh/helm/v4/pkg/chart/v2/loader"
 	"helm.sh/helm/v4/pkg/ignore"
 )
 
@@ -25,47 +27,97 @@ type chartFolder struct {
 	texts    any                // of the schema
 }
 
-// chart of a folder, read once for all cells.
-func (r *repository) chart(folder string) (*chartFolder, error) {
-	folder = path.Clean(folder)
-	once, _ := r.charts.LoadOrStore(folder, sync.OnceValues(func() (*chartFolder, error) { return loadChart(r.tree, folder) }))
+// chart loads a chart's folder or archive once for all releases.
+func (r *repository) chart(name string) (*chartFolder, error) {
+	once, _ := r.charts.LoadOrStore(name, sync.OnceValues(func() (*chartFolder, error) {
+		files, err := r.chartFiles(name, nil)
+		c := &chartFolder{files: files, defaults: layer{place: place{file: name + "/values.yaml", root: &yamlv3.Node{}}}}
+		for _, f := range files {
+			err = errors.Join(err, c.know(f.Name, f.Data))
+		}
+		return c, err
+	}))
 	return once.(func() (*chartFolder, error))()
 }
 
-func loadChart(tree fs.FS, folder string) (*chartFolder, error) {
-	if _, err := fs.Stat(tree, path.Join(folder, "Chart.yaml")); err != nil {
+// chartFiles returns the files of a chart and of its dependencies in this repository. Parents are the charts that
+// depend on it.
+func (r *repository) chartFiles(folder string, parents []string) (files []*archive.BufferedFile, err error) {
+	r.use(folder)
+	if strings.HasSuffix(folder, ".tgz") {
+		packed, err := r.readBytes(folder)
+		if err != nil {
+			return nil, err
+		}
+		return archive.LoadArchiveFiles(bytes.NewReader(packed))
+	}
+	if !r.exists(path.Join(folder, "Chart.yaml")) {
 		return nil, fmt.Errorf("no chart found in %s; set the path to a chart directory, such as ./%s/region", folder, chartsFolder)
 	}
-	c := &chartFolder{defaults: layer{place: place{file: folder + "/values.yaml", root: &yamlv3.Node{}}}}
-	ignored, err := ignoredBy(tree, folder)
+	if slices.Contains(parents, folder) {
+		return nil, fmt.Errorf("the chart %s depends on itself", folder)
+	}
+	if files, err = r.readChartFolder(folder); err != nil {
+		return nil, err
+	}
+	return r.addDependencies(files, folder, parents)
+}
+
+func (r *repository) readChartFolder(folder string) (files []*archive.BufferedFile, err error) {
+	ignored, err := r.helmIgnore(folder)
 	if err != nil {
 		return nil, err
 	}
-	err = fs.WalkDir(tree, folder, func(name string, e fs.DirEntry, err error) error {
-		if err != nil || name == folder {
-			return err
-		}
-		info, err := e.Info()
+	walkErr := r.walk(folder, func(name string, isDir bool) bool {
 		inside := strings.TrimPrefix(name, folder+"/")
-		switch {
-		case err != nil:
-			return err
-		case ignored.Ignore(inside, info) && e.IsDir():
-			return fs.SkipDir
-		case ignored.Ignore(inside, info) || e.IsDir():
-			return nil
+		if info, statErr := r.stat(name); statErr == nil && ignored.Ignore(inside, info) {
+			return false
 		}
-		text, err := fs.ReadFile(tree, name)
-		c.files = append(c.files, &archive.BufferedFile{Name: inside, Data: text})
-		return errors.Join(err, c.know(inside, text))
+		if !isDir {
+			read := r.readBytes
+			if isYAML(name) {
+				read = r.readText
+			}
+			text, readErr := read(name)
+			files = append(files, &archive.BufferedFile{Name: inside, Data: bytes.TrimPrefix(text, []byte("\ufeff"))})
+			err = errors.Join(err, readErr)
+		}
+		return true
 	})
-	return c, err
+	return files, errors.Join(err, walkErr)
 }
 
-func ignoredBy(tree fs.FS, folder string) (*ignore.Rules, error) {
+// addDependencies adds those with a file:// repository, as helm dependency build does, unless they are there already.
+func (r *repository) addDependencies(files []*archive.BufferedFile, folder string, parents []string) ([]*archive.BufferedFile, error) {
+	c, err := loader.LoadFiles(files)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", folder, err)
+	}
+	present := map[string]bool{}
+	for _, sub := range c.Dependencies() {
+		present[sub.Name()] = true
+	}
+	for _, d := range c.Metadata.Dependencies {
+		reference, local := strings.CutPrefix(d.Repository, "file://")
+		if !local || present[d.Name] {
+			continue
+		}
+		present[d.Name] = true
+		inner, err := r.chartFiles(r.join(folder, reference), append(slices.Clip(parents), folder))
+		if err != nil {
+			return nil, err
+		}
+		for _, f := range inner {
+			files = append(files, &archive.BufferedFile{Name: path.Join("charts", d.Name, f.Name), Data: f.Data})
+		}
+	}
+	return files, nil
+}
+
+func (r *repository) helmIgnore(folder string) (*ignore.Rules, error) {
 	rules := ignore.Empty()
-	if text, err := fs.ReadFile(tree, path.Join(folder, ignore.HelmIgnore)); err == nil {
-		if rules, err = ignore.Parse(strings.NewReader(string(text))); err != nil {
+	if text, err := r.readBytes(path.Join(folder, ignore.HelmIgnore)); err == nil {
+		if rules, err = ignore.Parse(bytes.NewReader(text)); err != nil {
 			return nil, fmt.Errorf("%s/%s: %w", folder, ignore.HelmIgnore, err)
 		}
 	}

@@ -1,83 +1,208 @@
 package gitops
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
-	"path"
 	"slices"
 	"strings"
-
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// clusters are what Flux is told to apply, a cell for each meta cluster: another path there takes regions away. Flux's own files, in folders below, are no matter of ours.
-func (r *repository) clusters() (all []*draft) {
-	files, _ := fs.Glob(r.tree, clusterFolder+"/*/*.yaml") // the pattern is a good one
-	for _, file := range files {
-		name := path.Dir(file)
-		if len(all) == 0 || all[len(all)-1].Name != name {
-			all = append(all, &draft{Cell: Cell{Name: name, Namespace: name}, on: []string{name}})
+// skipAnnotation, set to "true", leaves out what a Kustomization, HelmRelease or Application applies.
+const skipAnnotation = "metapilot.io/skip-render"
+
+// maxNesting limits Kustomizations and Applications that apply further ones.
+const maxNesting = 20
+
+// cluster is what one meta cluster gets.
+type cluster struct {
+	result
+	name     string
+	configs  map[string]object // ConfigMaps, Secrets and GitRepositories, by kind, namespace and name.
+	fallback *cluster          // Has the configs of the parts of a repository whose cluster is unknown.
+	settled  bool              // No further configs are expected.
+}
+
+func newCluster(name string) *cluster { return &cluster{name: name, configs: map[string]object{}} }
+
+func (c *cluster) index(objects []object) {
+	for _, o := range objects {
+		if kind := o.GetKind(); kind == "ConfigMap" || kind == "Secret" || isGitRepository(&o) {
+			c.configs[kind+" "+o.GetNamespace()+"/"+o.GetName()] = o
 		}
-		d := all[len(all)-1]
-		objects, err := r.file(file)
-		d.written, d.Err = append(d.written, objects...), errors.Join(d.Err, err)
-		for _, o := range objects {
-			if o.GetKind() == "Kustomization" && strings.HasPrefix(o.GetAPIVersion(), "kustomize.toolkit.fluxcd.io/") {
-				d.follow(o)
+	}
+}
+
+func (c *cluster) addResult(built result) {
+	c.index(built.objects)
+	c.objects, c.failures = append(c.objects, built.objects...), append(c.failures, built.failures...)
+}
+
+func (c *cluster) config(kind, namespace, name string) (object, bool) {
+	o, found := c.configs[kind+" "+namespace+"/"+name]
+	if !found && c.fallback != nil {
+		return c.fallback.config(kind, namespace, name)
+	}
+	return o, found
+}
+
+// alternatives lists the objects that a wrong name may mean: those with the same first word, or else all.
+func (c *cluster) alternatives(kind, namespace, name string) string {
+	word, _, _ := strings.Cut(name, "-")
+	var all, similar []string
+	for _, key := range slices.Sorted(maps.Keys(c.configs)) {
+		if other, here := strings.CutPrefix(key, kind+" "+namespace+"/"); here {
+			all = append(all, other)
+			if strings.HasPrefix(other, word+"-") {
+				similar = append(similar, other)
 			}
 		}
 	}
-	return all
-}
-
-// asWritten are the fields of a Kustomization that leave what it applies as its files have it.
-var asWritten = []string{
-	"decryption", "deletionPolicy", "dependsOn", "force", "healthCheckExprs", "healthChecks", "interval", "path", "prune", "retryInterval", "serviceAccountName", "sourceRef", "suspend", "timeout", "wait",
-}
-
-// follow a Kustomization to the folder that it applies. Of one with cells nothing else is followed; others may do what they like.
-func (d *draft) follow(o object) {
-	folder, _, _ := unstructured.NestedString(o.Object, "spec", "path")
-	folder = strings.TrimPrefix(path.Clean("/"+folder), "/")
-	d.applies = append(d.applies, folder)
-	if !slices.ContainsFunc([]string{baseFolder, regionsFolder}, func(ours string) bool { return within(ours, folder) || within(folder, ours) }) {
-		return
+	if len(all) == 0 {
+		return "add it to this repository, " + skipRemedy
 	}
-	spec, _, _ := unstructured.NestedMap(o.Object, "spec")
-	for _, field := range slices.Sorted(maps.Keys(spec)) {
-		if !slices.Contains(asWritten, field) {
-			where, _ := o.at("spec", field)
-			d.wrong(fmt.Errorf("%s: spec.%s of Kustomization %s is not supported, so its effect cannot be reviewed; "+
-				"make the change in the files under ./%s", where, field, o.GetName(), folder))
+	return "available: " + cmp.Or(strings.Join(similar, ", "), strings.Join(all, ", "))
+}
+
+// isDeployer reports whether an object makes Flux or Argo CD apply files. HelmReleases are rendered later, by cell.
+func isDeployer(o *object) bool {
+	return isFluxKustomization(o) || isApplication(o) || o.is("argoproj.io", "ApplicationSet") ||
+		o.is("fluxcd.controlplane.io", "ResourceSet")
+}
+
+// skipNote returns a warning if the object has the skip annotation.
+func skipNote(o *object) string {
+	if stringAt(o, "metadata", "annotations", skipAnnotation) != "true" {
+		return ""
+	}
+	return o.errorAt("", "%s %s is not rendered, because it has the annotation %s", o.GetKind(), o.GetName(), skipAnnotation).Error()
+}
+
+// deployment is everything that one root folder leads to.
+type deployment struct {
+	repo     *repository
+	folder   string
+	files    []string // The manifests of the root.
+	clusters map[string]*cluster
+	pending  []pendingDeployer
+	seen     map[string]bool
+	local    bool // A deployer applies files of this repository.
+	warnings []string
+}
+
+type pendingDeployer struct {
+	object
+	cluster *cluster
+}
+
+// deploy follows the Kustomizations and Applications among a root folder's objects, and those that they apply.
+func (r *repository) deploy(folder string, built result) *deployment {
+	d := &deployment{repo: r, folder: folder, clusters: map[string]*cluster{}, seen: map[string]bool{}}
+	home := d.cluster(regionName(folder))
+	home.index(built.objects)
+	d.add(home, d.selfManaged(home, built), []string{folder}, "")
+	for settled := false; len(d.pending) > 0; {
+		settled = !d.applyPending(settled)
+	}
+	return d
+}
+
+// applyPending reports whether it made progress. Until the clusters are settled, a Kustomization whose variables are
+// missing is put back.
+func (d *deployment) applyPending(settled bool) (progress bool) {
+	pending := d.pending
+	d.pending = nil
+	for _, p := range pending {
+		p.cluster.settled = settled
+		if d.apply(p.cluster, &p.object) {
+			progress = true
+		} else {
+			d.pending = append(d.pending, p)
 		}
 	}
+	return progress
 }
 
-// within a folder, or the folder itself; the whole repository has no name.
-func within(name, folder string) bool {
-	return folder == "" || strings.HasPrefix(name+"/", folder+"/")
-}
-
-// spread what a folder has over the meta clusters whose Flux applies it. A repository need not say which; where it does, Flux takes away what is left out.
-func spread(drafts []*draft, folder string, clusters []*draft) {
-	var on []string
-	told := len(clusters) > 0
-	for _, c := range clusters {
-		told = told && c.Err == nil
-		if slices.ContainsFunc(c.applies, func(applied string) bool { return within(folder, applied) }) {
-			on = append(on, c.Name)
-		}
-	}
-	for _, d := range drafts {
-		d.on = on
-		if len(on) > 0 {
+// selfManaged returns the root folder as its own Flux Kustomization builds it, if it has one.
+func (d *deployment) selfManaged(home *cluster, built result) result {
+	for _, o := range built.objects {
+		if !isFluxKustomization(&o) || d.repo.fromRoot(stringAt(&o, "spec", "path")) != d.folder {
 			continue
 		}
-		if d.on = []string{""}; told && !d.bare() {
-			d.wrong(fmt.Errorf("no Kustomization in %s/*/*.yaml applies %s, so Flux would prune its objects; add one with path: ./%s",
-				clusterFolder, folder, folder))
+		home.settled = true
+		if own, _, err := d.repo.applyFlux(home, &o); err == nil {
+			d.seen[deployerKey(home, &o)], d.local = true, true
+			return own
 		}
 	}
+	return built
+}
+
+func (d *deployment) cluster(name string) *cluster {
+	if d.clusters[name] == nil {
+		d.clusters[name] = newCluster(name)
+	}
+	return d.clusters[name]
+}
+
+// deployerKey identifies a deployer. An Application may get its namespace only when it applies itself.
+func deployerKey(c *cluster, o *object) string {
+	if isFluxKustomization(o) {
+		return c.name + " " + identity(o.Unstructured, "")
+	}
+	return fmt.Sprint(c.name, o.GetKind(), o.GetName(), o.Object["spec"])
+}
+
+// add gives a cluster what the last scope of via applies. The name is for the cell of its failures.
+func (d *deployment) add(c *cluster, built result, via []string, name string) {
+	for i := range built.failures {
+		built.failures[i].scope, built.failures[i].name = via[len(via)-1], name
+	}
+	applied := map[place]bool{}
+	for i := range built.objects {
+		o := &built.objects[i]
+		o.via, applied[o.place] = via, o.root != nil && o.layers == nil
+		if isDeployer(o) && !d.seen[deployerKey(c, o)] {
+			d.seen[deployerKey(c, o)], d.pending = true, append(d.pending, pendingDeployer{*o, c})
+		}
+	}
+	// The root folder's own objects only bootstrap a deployer that applies the same manifests.
+	home := d.cluster(regionName(d.folder))
+	home.objects = slices.DeleteFunc(home.objects, func(o object) bool { return len(o.via) == 1 && applied[o.place] })
+	c.addResult(built)
+}
+
+// apply returns false if the deployer has to wait for others.
+func (d *deployment) apply(c *cluster, o *object) bool {
+	if note := skipNote(o); note != "" {
+		d.warnings = append(d.warnings, note)
+		return true
+	}
+	built, destination, err := d.build(c, o)
+	if errors.Is(err, errNotAppliedYet) && !c.settled {
+		return false
+	}
+	if err != nil {
+		built = result{failures: []failure{{err: err}}}
+	}
+	d.local = d.local || err == nil
+	via := append(slices.Clip(o.via), d.folder+" "+identity(o.Unstructured, ""))
+	d.add(d.cluster(cmp.Or(destination, c.name)), built, via, strings.ToLower(o.GetKind())+"/"+o.GetName())
+	return true
+}
+
+func (d *deployment) build(c *cluster, o *object) (built result, destination string, err error) {
+	switch {
+	case len(o.via) > maxNesting:
+		err = o.errorAt("", "%s %s is nested more than %d levels deep; check whether it applies itself", o.GetKind(), o.GetName(), maxNesting)
+	case isFluxKustomization(o):
+		return d.repo.applyFlux(c, o)
+	case isApplication(o):
+		return d.repo.applyArgo(o)
+	default:
+		err = o.errorAt("", "%s %s cannot be rendered, because its templates are not expanded; commit what it generates, %s",
+			o.GetKind(), o.GetName(), skipRemedy)
+	}
+	return built, "", err
 }

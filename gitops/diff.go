@@ -21,23 +21,50 @@ type Change struct {
 
 // Diff of two fleets by cells, kinds and names. Of a cell that is not rendered in one of them nothing is known, and nothing said: its Err has to be told.
 func Diff(before, after *Fleet) (all []Change) {
-	pairs, unknown := map[string]*[2]Cell{}, map[string]bool{}
+	pairs, unknown := map[string]*[2]Cell{}, UnknownCells(before.Cells, after.Cells)
 	for i, f := range []*Fleet{before, after} {
 		for _, c := range f.Cells {
 			if pairs[c.Name] == nil {
 				pairs[c.Name] = &[2]Cell{}
 			}
 			pairs[c.Name][i] = c
-			unknown[c.Name] = unknown[c.Name] || c.Err != nil
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(pairs)) {
-		region, _, _ := strings.Cut(name, "/")
-		if !unknown[name] && !unknown[region] {
+		if unknown[name] == nil {
 			all = append(all, changes(pairs[name][0], pairs[name][1])...)
 		}
 	}
+	all = withoutMoves(all)
+	for i := range all {
+		all[i].Old, all[i].New = mask(all[i].Old, all[i].New)
+	}
 	return all
+}
+
+// withoutMoves drops the objects that only move to another cell, as when a folder is renamed.
+func withoutMoves(all []Change) (kept []Change) {
+	removed, moved := map[string][]int{}, map[int]bool{}
+	for i := range all {
+		if c := &all[i]; c.New == nil {
+			key := identity(c.Old, c.Namespace)
+			removed[key] = append(removed[key], i)
+		}
+	}
+	for i := range all {
+		if c := &all[i]; c.Old == nil {
+			from := removed[identity(c.New, c.Namespace)]
+			if j := slices.IndexFunc(from, func(j int) bool { return !moved[j] && reflect.DeepEqual(all[j].Old, c.New) }); j >= 0 {
+				moved[i], moved[from[j]] = true, true
+			}
+		}
+	}
+	for i := range all {
+		if !moved[i] {
+			kept = append(kept, all[i])
+		}
+	}
+	return kept
 }
 
 // changes of a cell.
@@ -58,7 +85,6 @@ func changes(before, after Cell) (all []Change) {
 	for _, key := range slices.Sorted(maps.Keys(byKey)) {
 		c := byKey[key]
 		if !reflect.DeepEqual(c.Old, c.New) {
-			c.Old, c.New = mask(c.Old, c.New)
 			all = append(all, *c)
 		}
 	}
@@ -118,7 +144,7 @@ func (c *Change) String() string {
 	}
 	if c.New == nil {
 		to = "/dev/null"
-		if c.Old.GetAnnotations()["helm.sh/resource-policy"] == "keep" {
+		if Retained(c.Old) {
 			to += " (kept in the cluster until deleted manually)"
 		}
 	}
@@ -133,4 +159,12 @@ func (c *Change) String() string {
 
 func lines(text string) []string {
 	return slices.Collect(strings.Lines(text))
+}
+
+// Retained reports whether an object is marked to stay in the cluster when it is removed from Git.
+func Retained(o *unstructured.Unstructured) bool {
+	const fluxPrune = "kustomize.toolkit.fluxcd.io/prune"
+	annotations := o.GetAnnotations()
+	return annotations["helm.sh/resource-policy"] == "keep" || annotations[fluxPrune] == "disabled" ||
+		o.GetLabels()[fluxPrune] == "disabled" || strings.Contains(annotations["argocd.argoproj.io/sync-options"], "Prune=false")
 }

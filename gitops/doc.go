@@ -1,10 +1,13 @@
-// Package gitops renders the repository of a provider: what Flux would apply if its files were committed as they are.
+// Package gitops renders a GitOps repository: the objects that Flux, Argo CD or kubectl would apply from its files.
 //
-// It owns the layout of such a repository, and how its layers of values become objects. It asks no cluster and no network, and knows no clock: the same
-// files give the same bytes. What it cannot follow is an error, never left out.
+// It reads folders of manifests, kustomizations, Flux Kustomizations and HelmReleases, and Argo CD Applications.
+// Rendering uses no cluster, network, clock or other program, so the same files give the same bytes. Anything that
+// cannot be rendered is an error.
 //
-//	base/                     what all regions share: Metapilot itself, and values of products, versions and environments
+// A repository with the fleet layout gets cells that are named after its folders:
+//
+//	base/                     shared by all regions: Metapilot, and values of products, versions and environments
 //	regions/<region>/         cells: a product in a region
-//	charts/                   what HelmReleases of both install
-//	clusters/<meta cluster>/  which of these folders Flux of a meta cluster applies
+//	charts/                   the charts that HelmReleases install
+//	clusters/<meta cluster>/  the Flux Kustomizations of a meta cluster
 package gitops

@@ -4,142 +4,169 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
-	"strconv"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// draft is a cell with what is written of it.
+// defaultNamespace is where kubectl puts an object that has none.
+const defaultNamespace = "default"
+
+// draft is a cell of one meta cluster, before its HelmReleases are rendered.
 type draft struct {
 	Cell
+	cluster  *cluster
+	layered  bool // It follows the fleet layout's rules for layers of values.
 	written  []object
 	releases []*release
-	on       []string // meta clusters that it comes to; one without a name if nobody says which
-	applies  []string // folders, where it is what Flux of a meta cluster applies
+	warnings []string
 }
 
-// bare: it has layers alone, which are no cell.
-func (d *draft) bare() bool {
-	return d.Err == nil && !slices.ContainsFunc(d.written, func(o object) bool { return !isLayer(o) })
-}
-
-// draftsOf a region, one for each namespace that something comes to.
-func draftsOf(region string, objects []object) (all []*draft) {
-	byNamespace := map[string]*draft{}
-	for _, o := range objects {
-		namespace, _, _ := unstructured.NestedString(o.Object, "spec", "targetNamespace")
-		if namespace == "" || !isRelease(o) {
-			namespace = o.GetNamespace()
-		}
-		d := byNamespace[namespace]
-		if d == nil {
-			name := cmp.Or(region, baseFolder) + "/" + strings.TrimPrefix(namespace, region+"-")
-			d = &draft{Cell: Cell{Name: name, Region: region, Namespace: namespace}}
-			all, byNamespace[namespace] = append(all, d), d
-		}
-		d.written = append(d.written, o)
+func (d *draft) fail(err error) {
+	if err != nil {
+		d.Err = errors.Join(d.Err, err)
 	}
-	for _, d := range all {
-		d.know()
+}
+
+// draftsOf groups a cluster's objects and failures by cell.
+func (r *repository) draftsOf(c *cluster) (all []*draft) {
+	byName := map[string]*draft{}
+	draftOf := func(cell Cell) *draft {
+		if byName[cell.Name] == nil {
+			cell.files = &r.source
+			byName[cell.Name] = &draft{Cell: cell, cluster: c}
+			all = append(all, byName[cell.Name])
+		}
+		return byName[cell.Name]
+	}
+	for _, o := range c.objects {
+		cell, layered := r.cellOf(c, &o)
+		d := draftOf(cell)
+		d.written, d.layered = append(d.written, o), layered
+		for _, scope := range o.via {
+			if !slices.Contains(d.scopes, scope) {
+				d.scopes = append(d.scopes, scope)
+			}
+		}
+	}
+	for _, f := range c.failures {
+		for _, cell := range r.failedCells(c, f) {
+			d := draftOf(cell)
+			d.failedScopes = append(d.failedScopes, cell.failedScopes...)
+			d.fail(f.err)
+		}
+	}
+	if byName[baseFolder] != nil && r.fleetLayout {
+		withoutBase(all)
 	}
 	return all
 }
 
-func isRelease(o object) bool {
-	return o.GetKind() == "HelmRelease" && strings.HasPrefix(o.GetAPIVersion(), "helm.toolkit.fluxcd.io/")
-}
-
-// isLayer: it has values, and is nothing by itself.
-func isLayer(o object) bool { return o.GetKind() == "ConfigMap" && layerKind(o.GetName()) >= 0 }
-
-func layerKind(name string) int {
-	kind, _, _ := strings.Cut(name, "-")
-	return slices.Index(layerKinds, kind)
-}
-
-// layerKinds in their order: what a later one says goes before what an earlier one says.
-var layerKinds = []string{"product", "version", "environment", "region"}
-
-// know what the cell is of, by the layers that its releases name.
-func (d *draft) know() {
-	region := d.Region
-	is := []*string{&d.Product, &d.Version, &d.Environment, &region}
-	for _, o := range d.written {
-		refs, _, _ := unstructured.NestedSlice(o.Object, "spec", "valuesFrom")
-		last := 0
-		for i, ref := range refs {
-			m, _ := ref.(map[string]any)
-			name, _ := m["name"].(string)
-			kind := layerKind(name)
-			if kind < 0 {
-				continue
-			}
-			_, says, _ := strings.Cut(name, "-")
-			where, _ := o.at("spec", "valuesFrom", strconv.Itoa(i))
-			switch {
-			case kind < last:
-				d.wrong(fmt.Errorf("%s: %s would override the %s layer; list layers in the order %s",
-					where, name, layerKinds[last], strings.Join(layerKinds, ", ")))
-			case *is[kind] != "" && *is[kind] != says:
-				d.wrong(fmt.Errorf("%s: %s does not match the cell's %s, which is %s", where, name, layerKinds[kind], *is[kind]))
-			}
-			last, *is[kind] = kind, says
+func (r *repository) cellOf(c *cluster, o *object) (cell Cell, layered bool) {
+	namespace := o.GetNamespace()
+	if isRelease(o) {
+		namespace = cmp.Or(stringAt(o, "spec", "targetNamespace"), namespace)
+	} else if o.GetKind() == "Namespace" {
+		namespace = o.GetName()
+	}
+	if r.fleetLayout {
+		if cell = fleetCell(o, namespace); cell.Name != "" {
+			return cell, true
 		}
 	}
+	namespace = cmp.Or(namespace, defaultNamespace)
+	return Cell{Name: c.name + "/" + namespace, Region: c.name, Namespace: namespace}, false
 }
 
-func (d *draft) wrong(err error) { d.Err = errors.Join(d.Err, err) }
+func (r *repository) failedCells(c *cluster, f failure) []Cell {
+	if r.fleetLayout {
+		if cells := r.failedFleetCells(f); len(cells) > 0 {
+			return cells
+		}
+	}
+	cell := Cell{Name: c.name, Region: c.name, failedScopes: []string{f.scope}}
+	if f.name != "" {
+		cell.Name += "/" + f.name
+	}
+	return []Cell{cell}
+}
 
-// render all that is written of the cell.
-func (d *draft) render(r *repository, shared map[string]object) {
-	for _, o := range d.written {
-		switch {
+// render installs the draft's releases and validates all objects.
+func (d *draft) render(r *repository) {
+	if d.layered {
+		d.identifyLayers()
+	}
+	for i := range d.written {
+		switch o := &d.written[i]; {
 		case isRelease(o):
-			d.install(r, o, shared)
-		case !isLayer(o):
-			if err := judge(o.Unstructured, []layer{{place: o.place}}); err != nil {
-				d.wrong(err)
-			}
-			d.Objects = append(d.Objects, o.Unstructured)
+			d.install(r, o)
+		case !d.layered || !isLayer(o):
+			d.origins = append(d.origins, *o)
 		}
 	}
-	if d.Err != nil {
-		d.Objects = nil
+	for i := range d.origins {
+		d.fail(r.validate(&d.origins[i]))
 	}
 }
 
-// install what a release brings, and the release itself: its gates are of interest, too. Its values are seen by what they do.
-func (d *draft) install(r *repository, o object, shared map[string]object) {
-	release, err := releaseOf(o)
-	if err != nil {
-		d.wrong(err)
+// install adds a release and its objects. The release is shown without its values, which show in those objects.
+func (d *draft) install(r *repository, o *object) {
+	shown := *o
+	shown.Unstructured = o.DeepCopy()
+	if note := skipNote(o); note != "" {
+		d.warnings, d.origins = append(d.warnings, note), append(d.origins, shown)
 		return
 	}
-	d.releases = append(d.releases, release)
-	objects, err := r.render(release, shared)
-	if err != nil {
-		d.wrong(err)
-		return
-	}
-	shown := o.DeepCopy()
 	unstructured.RemoveNestedField(shown.Object, "spec", "values")
-	d.Objects = append(append(d.Objects, shown), objects...)
+	hr, err := decode(*o)
+	if err != nil {
+		d.fail(err)
+		return
+	}
+	d.releases = append(d.releases, &release{hr, o})
+	objects, err := r.install(d.cluster, &release{hr, o})
+	d.fail(err)
+	for i := range objects {
+		if inner := &objects[i]; (isDeployer(inner) || isRelease(inner)) && skipNote(inner) == "" {
+			d.fail(o.errorAt("", "the chart of HelmRelease %s contains the %s %s, which is not rendered; move it into a file, %s",
+				o.GetName(), inner.GetKind(), inner.GetName(), skipRemedy))
+		}
+	}
+	d.origins = append(append(d.origins, shown), objects...)
 }
 
-// claim objects for cells: what two of them bring to one meta cluster, both would write over and over.
-func claim(drafts []*draft) {
-	owner := map[string]*draft{}
+// identity distinguishes the objects of one cluster. The namespace is for an object that has none.
+func identity(o *unstructured.Unstructured, namespace string) string {
+	if namespace = cmp.Or(o.GetNamespace(), namespace); unnamespaced[o.GetKind()] {
+		namespace = ""
+	}
+	return o.GroupVersionKind().GroupKind().String() + " " + namespace + "/" + o.GetName()
+}
+
+// claimObjects fills in the cells of one cluster. Two definitions of an object would overwrite each other, which is
+// harmless only for equal copies of a foreign kind, such as a Namespace.
+func claimObjects(drafts []*draft) {
+	type claim struct {
+		*object
+		cell string
+	}
+	claims := map[string]claim{}
 	for _, d := range drafts {
-		for _, o := range d.Objects {
-			namespace := cmp.Or(o.GetNamespace(), d.Namespace)
-			if unnamespaced[o.GetKind()] {
-				namespace = ""
-			}
-			if first := taken(owner, d.on, fmt.Sprintf("%s %s/%s", o.GroupVersionKind().GroupKind(), namespace, o.GetName()), d); first != nil {
-				d.wrong(fmt.Errorf("%s %s/%s is defined in both cell %s and cell %s; remove one definition",
-					o.GetKind(), o.GetNamespace(), o.GetName(), first.Name, d.Name))
+		if d.Err != nil {
+			continue
+		}
+		for i := range d.origins {
+			o := &d.origins[i]
+			key := identity(o.Unstructured, d.Namespace)
+			first, taken := claims[key]
+			switch {
+			case !taken:
+				claims[key], d.Objects = claim{o, d.Name}, append(d.Objects, o.Unstructured)
+			case isOurs(o) || !reflect.DeepEqual(first.Object, o.Object):
+				where, _ := first.at()
+				d.fail(o.errorAt("", "%s %s/%s is also defined at %s, in cell %s; remove one definition",
+					o.GetKind(), cmp.Or(o.GetNamespace(), d.Namespace), o.GetName(), where, first.cell))
 			}
 		}
 		if d.Err != nil {
@@ -148,30 +175,20 @@ func claim(drafts []*draft) {
 	}
 }
 
-// taken by whom on one of the meta clusters, or nil: then it is whose it is said to be.
-func taken[T any](by map[string]*T, on []string, what string, whose *T) (first *T) {
-	for _, cluster := range on {
-		key := cluster + " " + what
-		if by[key] == nil {
-			by[key] = whose
-		} else {
-			first = cmp.Or(first, by[key])
-		}
-	}
-	return first
-}
-
-// apart has each HelmRelease keep a Helm release of its own. Two that keep the same one replace by turns what the other has installed, tenants and all.
-func apart(drafts []*draft) {
-	kept := map[string]*release{}
+// claimReleases requires a Helm release for each HelmRelease of one cluster. Two that share one would take turns in
+// removing what the other has installed.
+func claimReleases(drafts []*draft) {
+	claims := map[string]*release{}
 	for _, d := range drafts {
 		for _, r := range d.releases {
 			key := r.GetStorageNamespace() + "/" + r.GetReleaseName()
-			if other := taken(kept, d.on, key, r); other != nil {
-				where, _ := r.at("spec", "releaseName")
-				d.wrong(fmt.Errorf("%s: HelmReleases %s and %s both use the Helm release %s and would overwrite each other; "+
-					"set storageNamespace: %s", where, other.Name, r.Name, key, r.GetReleaseNamespace()))
+			if claims[key] == nil {
+				claims[key] = r
+				continue
 			}
+			where, _ := r.origin.at("spec", "releaseName")
+			d.fail(fmt.Errorf("%s: HelmReleases %s and %s both use the Helm release %s and would overwrite each other; "+
+				"set storageNamespace: %s", where, claims[key].Name, r.Name, key, r.GetReleaseNamespace()))
 		}
 	}
 }
@@ -181,4 +198,5 @@ var unnamespaced = map[string]bool{
 	"Namespace": true, "ClusterRole": true, "ClusterRoleBinding": true, "CustomResourceDefinition": true, "PriorityClass": true, "StorageClass": true, "APIService": true,
 	"MutatingAdmissionPolicy": true, "MutatingAdmissionPolicyBinding": true, "ValidatingAdmissionPolicy": true, "ValidatingAdmissionPolicyBinding": true,
 	"MutatingWebhookConfiguration": true, "ValidatingWebhookConfiguration": true,
+	"PersistentVolume": true, "IngressClass": true, "RuntimeClass": true, "CSIDriver": true, "ClusterIssuer": true,
 }

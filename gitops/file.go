@@ -2,9 +2,7 @@ package gitops
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
-	"io/fs"
 	"regexp"
 	"strconv"
 	"strings"
@@ -12,30 +10,9 @@ import (
 	yamlv3 "go.yaml.in/yaml/v3"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/json"
-	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/internal/manifest"
 )
-
-// largest file: what is in it becomes a ConfigMap or a HelmRelease, and an API server takes no more of one.
-const largest = 1 << 20
-
-// read a file that people write.
-func read(tree fs.FS, name string) ([]byte, error) {
-	info, err := fs.Stat(tree, name)
-	if err != nil {
-		return nil, err
-	}
-	if info.Size() > largest {
-		return nil, fmt.Errorf("%s is %.1f MiB, over the 1 MiB limit for a Kubernetes object; split or shorten it",
-			name, float64(info.Size())/largest)
-	}
-	text, err := fs.ReadFile(tree, name)
-	if err != nil {
-		return nil, err
-	}
-	return text, unfinished(name, text)
-}
 
 // unfinished merges parse as YAML where a text spans lines.
 func unfinished(name string, text []byte) error {
@@ -100,36 +77,48 @@ func child(n *yamlv3.Node, step string) (key, value *yamlv3.Node) {
 	return nil, nil
 }
 
-// object with where it is written.
+// object is a Kubernetes object with its origin.
 type object struct {
 	*unstructured.Unstructured
 	place
+	entry     string            // The file or kustomization folder that was built to produce it.
+	via       []string          // The scopes that apply it, outermost first.
+	patches   []string          // Files that may have changed it since it was read, in the order of their application.
+	generated map[string]string // For a generated ConfigMap or Secret, the file of each key.
+	layers    []layer           // For the output of a chart, its values.
+	homes     []Home
 }
 
-// parse the objects of a file.
-func parse(name string, text []byte) (all []object, err error) {
-	for _, d := range manifest.Documents(text) {
-		var root yamlv3.Node
-		raw, wrong := yaml.YAMLToJSONStrict(d)
-		if wrong == nil {
-			wrong = yamlv3.Unmarshal(d, &root)
-		}
-		if wrong != nil {
-			err = errors.Join(err, located(name, 0, wrong))
-			continue
-		}
-		if string(raw) == "null" {
-			continue
-		}
-		o := object{&unstructured.Unstructured{}, place{file: name, root: &root}}
-		where, _ := o.at()
-		if json.Unmarshal(raw, &o.Object) != nil || o.GetKind() == "" || o.GetAPIVersion() == "" || o.GetName() == "" {
-			err = errors.Join(err, fmt.Errorf("%s: not a Kubernetes object; apiVersion, kind and metadata.name are required", where))
-			continue
-		}
-		all = append(all, o)
+// parse returns the objects of a file.
+func parse(name string, text []byte) ([]object, error) {
+	decoded, err := manifest.Decode(name, text)
+	all := make([]object, len(decoded))
+	for i, o := range decoded {
+		all[i] = object{Unstructured: o.Unstructured, place: place{file: name, root: o.Node}, entry: name}
 	}
 	return all, err
+}
+
+func (o *object) is(group, kind string) bool {
+	return o.GetKind() == kind && strings.HasPrefix(o.GetAPIVersion(), group+"/")
+}
+
+// errorAt returns an error that starts with the position of a field, given as a dotted path.
+func (o *object) errorAt(field, format string, args ...any) error {
+	where, _ := o.at(fieldSteps(field)...)
+	return fmt.Errorf("%s: %w", where, fmt.Errorf(format, args...))
+}
+
+// decodeSpec fills a struct with the fields of the object's spec that it has.
+func (o *object) decodeSpec(into any) error {
+	raw, err := json.Marshal(o.Object["spec"])
+	if err == nil {
+		err = json.Unmarshal(raw, into)
+	}
+	if err != nil {
+		return o.errorAt("spec", "%s %s: %w", o.GetKind(), o.GetName(), err)
+	}
+	return nil
 }
 
 var yamlLine = regexp.MustCompile(`^(?:yaml: )?(?:unmarshal errors:\s*)?line (\d+): `)

@@ -3,9 +3,8 @@ package gitops
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"io/fs"
-	"path"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -13,30 +12,37 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// Folders of a repository.
-const (
-	baseFolder    = "base"
-	clusterFolder = "clusters"
-	chartsFolder  = "charts"
-	regionsFolder = "regions"
-)
-
-// Cell is a product in a region: all that comes to its namespace.
+// Cell is what one region puts into one namespace. In the fleet layout that is a product. In other repositories a
+// region is a top-level kustomization, a folder of manifests, a Flux cluster or an Argo CD destination.
 type Cell struct {
-	// Name is that of the region, and what the namespace has after it: eu-1/general of eu-1-general. That of what all regions share begins with base, and of a
-	// region whose files cannot be read there is one cell of its name.
+	// Name is REGION/NAMESPACE, such as prod/fleet. The fleet layout omits the region from the namespace, as in
+	// eu-1/general, and has base/NAMESPACE and clusters/NAME for what is in no region. A region whose files cannot be
+	// read is one cell with the region's name.
 	Name string
-	// Empty for what all regions share.
+	// Region is empty for what all regions share. The others are set only in the fleet layout.
 	Region, Product, Environment, Version string
 	Namespace                             string
 	// Objects in the order in which Helm makes them, and the HelmReleases that bring them, without their values.
 	Objects []*unstructured.Unstructured
 	// Err is all that is wrong with the cell. It has no objects then.
 	Err error
+
+	origins      []object
+	files        *source
+	scopes       []string // The root folders, Kustomizations and Applications that apply its objects.
+	failedScopes []string // Those whose failure it stands for.
 }
 
-// Fleet is all cells of a repository by their names.
-type Fleet struct{ Cells []Cell }
+// Fleet is all cells of a repository, ordered by name.
+type Fleet struct {
+	Cells []Cell
+	// Warnings name what is deliberately not rendered.
+	Warnings []string
+	// OtherFiles are the YAML and JSON files that are no manifests, and that nothing refers to.
+	OtherFiles []string
+
+	used, roots map[string]bool
+}
 
 // Rendered is how many cells have nothing wrong with them.
 func (f *Fleet) Rendered() (n int) {
@@ -77,74 +83,113 @@ func split(err error) (all []error) {
 	return all
 }
 
-// Render every cell of a repository. The error is of what no cell can do without; what is wrong with one cell is said there.
-func Render(tree fs.FS) (*Fleet, error) {
-	r := &repository{tree: tree}
-	for _, folder := range []string{baseFolder, regionsFolder} {
-		if _, err := fs.Stat(tree, folder); err != nil {
-			return nil, fmt.Errorf("not a fleet repository (expected directories %s, %s and %s): %w", baseFolder, regionsFolder, chartsFolder, err)
-		}
-	}
-	regions, err := fs.ReadDir(tree, regionsFolder)
-	if err != nil {
+// ErrNoManifests is returned together with an empty fleet.
+var ErrNoManifests = errors.New("found no Kubernetes manifests, kustomizations or Helm charts; " +
+	"check the directory, or create a repository with metapilot gitops init")
+
+// Render renders every cell of a repository. The error is for the repository as a whole; each cell has its own.
+func Render(tree fs.FS) (*Fleet, error) { return RenderAfter(tree, &Fleet{}) }
+
+// RenderAfter renders a later revision of a repository. Unlike Render, it can tell a base that is no longer used,
+// whose objects are removed, from a folder that is applied by itself.
+func RenderAfter(tree fs.FS, previous *Fleet) (*Fleet, error) {
+	return renderSource(newSource(tree), previous)
+}
+
+func renderSource(s source, previous *Fleet) (*Fleet, error) {
+	r := &repository{source: s, files: map[string]*parsedFile{}, used: &sync.Map{}}
+	if err := r.scan(); err != nil {
 		return nil, err
 	}
-	clusters := r.clusters()
-	base, broken := r.objects(baseFolder)
-	drafts := draftsOf("", base)
-	if broken != nil {
-		drafts = []*draft{{Cell: Cell{Name: baseFolder, Err: broken}}}
+	if len(r.manifests)+len(r.kustomizations)+len(r.chartFolders) == 0 {
+		return &Fleet{}, ErrNoManifests
 	}
-	spread(drafts, baseFolder, clusters)
-	for _, region := range regions {
-		some := r.region(region.Name())
-		spread(some, path.Join(regionsFolder, region.Name()), clusters)
-		if broken != nil { // and with it all layers of values
-			withoutBase(some)
+	r.findOwnURLs()
+	roots := r.findRoots(previous)
+	var deployments []*deployment
+	if r.fleetLayout = r.hasFleetLayout(); r.fleetLayout {
+		deployments = r.deployFleet()
+	} else {
+		deployments = r.deployAll(roots)
+	}
+	f := r.finish(r.clustersOf(deployments))
+	for _, d := range deployments {
+		f.roots[d.folder] = true
+	}
+	return f, nil
+}
+
+// finish turns clusters into cells.
+func (r *repository) finish(clusters []*cluster) *Fleet {
+	var drafts [][]*draft
+	for _, c := range clusters {
+		drafts = append(drafts, r.draftsOf(c))
+	}
+	if r.fleetLayout {
+		rest, pruned := r.unappliedParts(clusters)
+		unapplied := r.draftsOf(rest)
+		for _, d := range unapplied {
+			if pruned && !d.bare() {
+				d.fail(r.prunedError(d))
+			}
 		}
-		drafts = append(drafts, some...)
+		clusters, drafts = append(clusters, rest), append(drafts, unapplied)
 	}
-	return finish(r, append(drafts, clusters...)), nil
+	r.renderDrafts(slices.Concat(drafts...))
+	for _, some := range drafts {
+		slices.SortFunc(some, func(a, b *draft) int { return cmp.Compare(a.Name, b.Name) })
+		claimReleases(some)
+		claimObjects(some)
+	}
+	r.warnOfUnapplied(clusters)
+	return r.fleetOf(mergeCopies(slices.Concat(drafts...)))
 }
 
-// errNoBase is what is wrong with all regions then.
-var errNoBase = fmt.Errorf("%s cannot be read", baseFolder)
-
-func withoutBase(drafts []*draft) {
-	for _, d := range drafts {
-		if !d.bare() {
-			d.Err = cmp.Or(d.Err, errNoBase)
-		}
-		d.written = nil
-	}
-}
-
-// region by the name of its folder or file.
-func (r *repository) region(file string) []*draft {
-	name := strings.TrimSuffix(file, ".yaml")
-	objects, err := r.objects(path.Join(regionsFolder, file))
-	if err != nil { // nobody knows which cells it has
-		return []*draft{{Cell: Cell{Name: name, Region: name, Err: err}}}
-	}
-	return draftsOf(name, objects)
-}
-
-// finish drafts side by side: they share nothing but what is read.
-func finish(r *repository, drafts []*draft) *Fleet {
-	shared := layersOf(drafts)
+// renderDrafts works concurrently. Drafts share only what they read.
+func (r *repository) renderDrafts(drafts []*draft) {
 	var all sync.WaitGroup
+	slots := make(chan struct{}, runtime.GOMAXPROCS(0))
 	for _, d := range drafts {
-		all.Go(func() { d.render(r, shared) })
+		slots <- struct{}{}
+		all.Go(func() {
+			d.render(r)
+			<-slots
+		})
 	}
 	all.Wait()
-	slices.SortFunc(drafts, func(a, b *draft) int { return cmp.Compare(a.Name, b.Name) })
-	apart(drafts)
-	claim(drafts)
-	f := &Fleet{}
+}
+
+func (r *repository) fleetOf(drafts []*draft) *Fleet {
+	f := &Fleet{Warnings: r.warnings, used: map[string]bool{}, roots: map[string]bool{}}
 	for _, d := range drafts {
-		if len(d.Objects) > 0 || d.Err != nil { // and not layers alone
+		f.Warnings = append(f.Warnings, d.warnings...)
+		if len(d.Objects) > 0 || d.Err != nil { // Layers of values alone are no cell.
 			f.Cells = append(f.Cells, d.Cell)
 		}
 	}
+	slices.SortFunc(f.Cells, func(a, b Cell) int { return cmp.Compare(a.Name, b.Name) })
+	slices.Sort(f.Warnings)
+	f.Warnings, f.OtherFiles = slices.Compact(f.Warnings), slices.DeleteFunc(r.otherFiles, r.isUsed)
+	r.used.Range(func(name, _ any) bool {
+		f.used[name.(string)] = true
+		return true
+	})
 	return f
+}
+
+// UnknownCells returns the names of the cells that cannot be compared, because they, or something that applies objects
+// to them, fail to render in one of the revisions. The value is that error.
+func UnknownCells(revisions ...[]Cell) map[string]error {
+	all, unknown := slices.Concat(revisions...), map[string]error{}
+	for i := range all {
+		failed := &all[i]
+		for j := 0; failed.Err != nil && j < len(all); j++ {
+			c := &all[j]
+			if strings.HasPrefix(c.Name+"/", failed.Name+"/") ||
+				slices.ContainsFunc(failed.failedScopes, func(scope string) bool { return slices.Contains(c.scopes, scope) }) {
+				unknown[c.Name] = cmp.Or(unknown[c.Name], failed.Err)
+			}
+		}
+	}
+	return unknown
 }

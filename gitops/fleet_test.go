@@ -75,13 +75,14 @@ func written(t testing.TB, f *Fleet, only string) string {
 //
 // The first two print what is wrong, or what changes in the clusters.
 func TestScenarios(t *testing.T) {
+	unchanged := example(t)
+	before := render(t, unchanged)
+	if err := before.Err(); err != nil {
+		t.Fatal(err)
+	}
 	datadriven.Walk(t, "testdata/scenarios", func(t *testing.T, name string) {
 		datadriven.RunTest(t, name, func(t *testing.T, d *datadriven.TestData) string {
-			tree := example(t)
-			before := render(t, tree)
-			if err := before.Err(); err != nil {
-				t.Fatal(err)
-			}
+			tree := maps.Clone(unchanged)
 			switch d.Cmd {
 			case "render":
 				return written(t, before, d.CmdArgs[0].Key)

@@ -31,7 +31,7 @@ func (n *NewRegion) File(tree fs.FS) (name string, text []byte, err error) {
 		return "", nil, fmt.Errorf("region %q: %s", n.Name, strings.Join(wrong, "; "))
 	}
 	name = path.Join(regionsFolder, n.Name, "region.yaml")
-	for _, taken := range []string{path.Dir(name), path.Dir(name) + ".yaml"} {
+	for _, taken := range []string{path.Dir(name), path.Dir(name) + ".yaml", path.Dir(name) + ".yml"} {
 		if _, err := fs.Stat(tree, taken); !errors.Is(err, fs.ErrNotExist) {
 			return "", nil, errors.Join(fmt.Errorf("region %s already exists in %s; edit it or choose another name", n.Name, taken), err)
 		}

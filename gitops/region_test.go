@@ -72,7 +72,7 @@ func TestUsageIsWaitedForOnce(t *testing.T) {
 func TestFailedReleasesAreTriedAgain(t *testing.T) {
 	for _, c := range render(t, example(t)).Cells {
 		for _, o := range c.Objects {
-			if !isRelease(object{Unstructured: o}) {
+			if !isRelease(&object{Unstructured: o}) {
 				continue
 			}
 			hr, err := decode(object{Unstructured: o})
@@ -150,4 +150,23 @@ func evaluated(t *testing.T, expression string, object map[string]any) bool {
 		t.Fatal(err)
 	}
 	return result.Value().(bool)
+}
+
+func TestUnreadyTenantDoesNotRollBackItsCell(t *testing.T) {
+	for _, o := range render(t, example(t)).Cells {
+		if o.Region == "" {
+			continue
+		}
+		hr, err := decode(object{Unstructured: o.Objects[0]})
+		if err != nil || hr.GetInstall().GetRetry(false) == nil || hr.GetUpgrade().GetRetry(false) == nil {
+			t.Errorf("a failed release of cell %s is remediated instead of retried: %v", o.Name, err)
+		}
+	}
+	healthy := healthOf(t, "us-1-general", "TenantCluster", "current")
+	for rollingOut, want := range map[string]bool{"True": false, "False": true} {
+		conditions := []any{map[string]any{"type": "Ready", "status": "True"}, map[string]any{"type": "RollingOut", "status": rollingOut}}
+		if got := evaluated(t, healthy, map[string]any{"status": map[string]any{"conditions": conditions}}); got != want {
+			t.Errorf("a ready tenant with RollingOut=%s is healthy: %v", rollingOut, got)
+		}
+	}
 }

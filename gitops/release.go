@@ -1,53 +1,28 @@
 package gitops
 
 import (
+	"cmp"
+	"embed"
 	"errors"
 	"fmt"
-	"maps"
-	"path"
 	"regexp"
 	"strings"
 
 	helmv2 "github.com/fluxcd/helm-controller/api/v2"
-	"helm.sh/helm/v4/pkg/chart/common"
-	"helm.sh/helm/v4/pkg/chart/common/util"
-	chart "helm.sh/helm/v4/pkg/chart/v2"
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
-	chartutil "helm.sh/helm/v4/pkg/chart/v2/util"
-	"helm.sh/helm/v4/pkg/engine"
-	releaseutil "helm.sh/helm/v4/pkg/release/v1/util"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"helm.sh/helm/v4/pkg/strvals"
 	"sigs.k8s.io/json"
-	"sigs.k8s.io/yaml"
-
-	"github.com/metapilot/metapilot/internal/manifest"
 )
 
-// release is a HelmRelease, with where it is written.
+// release is a Flux HelmRelease.
 type release struct {
 	*helmv2.HelmRelease
-	place
+	origin *object
 }
+
+func isRelease(o *object) bool { return o.is("helm.toolkit.fluxcd.io", "HelmRelease") }
 
 var unknownField = regexp.MustCompile(`unknown field "(.*)"`)
-
-// releaseOf an object that Flux would take, and that can be rendered as Flux does.
-func releaseOf(o object) (*release, error) {
-	hr, err := decode(o)
-	if err != nil {
-		return nil, err
-	}
-	where, _ := o.at("spec")
-	switch {
-	case hr.Spec.Chart == nil || hr.Spec.Chart.Spec.SourceRef.Kind != "GitRepository":
-		return nil, fmt.Errorf("%s: the chart of HelmRelease %s is not in this repository, so it cannot be reviewed; "+
-			"copy it to %s and set chart.spec.sourceRef.kind to GitRepository", where, hr.Name, chartsFolder)
-	case len(hr.Spec.PostRenderers) > 0 || hr.Spec.CommonMetadata != nil || len(hr.Spec.Chart.Spec.ValuesFiles) > 0:
-		return nil, fmt.Errorf("%s: postRenderers, commonMetadata and valuesFiles are not supported; use the values of HelmRelease %s",
-			where, hr.Name)
-	}
-	return &release{hr, o.place}, nil
-}
 
 // decode a HelmRelease, with all fields that there are not.
 func decode(o object) (*helmv2.HelmRelease, error) {
@@ -70,103 +45,131 @@ func decode(o object) (*helmv2.HelmRelease, error) {
 	return hr, err
 }
 
-// render what helm-controller would install.
-func (r *repository) render(release *release, shared map[string]object) ([]*unstructured.Unstructured, error) {
-	layers, err := r.layers(release, shared)
+// install returns what helm-controller would install.
+func (r *repository) install(c *cluster, hr *release) ([]object, error) {
+	in, err := r.newInstallation(c, hr)
 	if err != nil {
 		return nil, err
 	}
-	c, err := r.chart(release.Spec.Chart.Spec.Chart)
-	if err != nil {
-		where, _ := release.at("spec", "chart", "spec", "chart")
-		return nil, fmt.Errorf("%s: %w", where, err)
-	}
-	layers = append([]layer{c.defaults}, layers...)
-	installed, values, err := c.prepare(release, layers[1:])
-	if err == nil {
-		err = c.check(values["Values"], layers)
-	}
-	if err != nil {
-		return nil, err
-	}
-	files, err := engine.Engine{CustomTemplateFuncs: steady}.Render(installed, values)
-	if err != nil {
-		return nil, release.failed(err, layers)
-	}
-	return objectsOf(files, layers)
-}
-
-// prepare a chart for a release. It is read anew, for Helm writes into it.
-func (c *chartFolder) prepare(release *release, layers []layer) (*chart.Chart, common.Values, error) {
-	installed, err := loader.LoadFiles(c.files)
-	if err != nil {
-		return nil, nil, fmt.Errorf("%s: %w", path.Dir(c.defaults.file), err)
-	}
-	values := map[string]any{}
-	for _, l := range layers {
-		values = loader.MergeMaps(values, l.values)
-	}
-	if err := chartutil.ProcessDependencies(installed, values); err != nil {
-		return nil, nil, fmt.Errorf("%s: %w", path.Dir(c.defaults.file), err)
-	}
-	all, err := util.ToRenderValuesWithSchemaValidation(installed, values, common.ReleaseOptions{
-		Name: release.GetReleaseName(), Namespace: release.GetReleaseNamespace(), Revision: 1, IsInstall: true,
-	}, able, true)
-	if err != nil {
-		where, _ := release.at()
-		return nil, nil, fmt.Errorf("%s: values of HelmRelease %s: %w", where, release.Name, err)
-	}
-	return installed, all, nil
-}
-
-var byChart = regexp.MustCompile(`(?s)execution error at \([^)]*\): (([^ :]+): .*)`)
-
-// failed rendering, told where the value is that the chart itself finds wrong, if it says which.
-func (r *release) failed(err error, layers []layer) error {
-	if says := byChart.FindStringSubmatch(err.Error()); says != nil {
-		return fmt.Errorf("%s: %s", blame(layers, strings.Split(says[2], ".")...), says[1])
-	}
-	where, _ := r.at()
-	return fmt.Errorf("%s: HelmRelease %s: %w", where, r.Name, err)
-}
-
-// objectsOf rendered files, in the order in which Helm makes them. Those of our kinds are checked as an API server does.
-func objectsOf(files map[string]string, layers []layer) (all []*unstructured.Unstructured, err error) {
-	maps.DeleteFunc(files, func(name, _ string) bool { return strings.HasSuffix(name, "NOTES.txt") })
-	hooks, manifests, err := releaseutil.SortManifests(files, nil, releaseutil.InstallOrder)
-	if err != nil {
-		return nil, fmt.Errorf("the chart renders invalid YAML: %w", err)
-	}
-	for _, h := range hooks {
-		manifests = append(manifests, releaseutil.Manifest{Name: h.Path, Content: h.Manifest})
-	}
-	for _, m := range manifests {
-		o, wrong := objectOf(m)
-		if wrong == nil {
-			wrong = judge(o, layers)
+	for i := range hr.Spec.ValuesFrom {
+		if err := hr.addValuesFrom(c, in, i); err != nil {
+			return nil, err
 		}
-		all, err = append(all, o), errors.Join(err, wrong)
 	}
-	return all, err
-}
-
-func objectOf(m releaseutil.Manifest) (*unstructured.Unstructured, error) {
-	o := &unstructured.Unstructured{}
-	raw, err := yaml.YAMLToJSONStrict([]byte(m.Content))
-	if err == nil {
-		err = o.UnmarshalJSON(raw)
+	if hr.Spec.Values != nil {
+		in.add(inlineLayer(hr.origin, hr.GetValues(), "spec", "values"))
 	}
+	objects, err := in.render()
 	if err != nil {
-		return nil, fmt.Errorf("%s does not render a Kubernetes object: %w", m.Name, err)
+		return nil, err
 	}
-	return o, nil
+	return r.postRender(hr, objects)
 }
 
-// judge an object as an API server does.
-func judge(o *unstructured.Unstructured, layers []layer) error {
-	refused, err := manifest.Check(o)
-	for _, wrong := range refused {
-		err = errors.Join(err, fmt.Errorf("%s: %s %s: %w", suspect(layers, wrong), o.GetKind(), o.GetName(), wrong))
+func (r *repository) newInstallation(c *cluster, hr *release) (*installation, error) {
+	o := hr.origin
+	if hr.Spec.Chart == nil {
+		return nil, o.errorAt("spec.chartRef", "HelmRelease %s cannot be rendered, because its chart is not in this repository; "+
+			"copy it here and refer to it in spec.chart, %s", hr.Name, skipRemedy)
 	}
+	spec := &hr.Spec.Chart.Spec
+	ref := sourceRef{Kind: spec.SourceRef.Kind, Name: spec.SourceRef.Name, Namespace: spec.SourceRef.Namespace}
+	s, err := r.fluxSource(c, o, "spec.chart.spec.sourceRef", ref)
+	if err != nil {
+		return nil, err
+	}
+	in := &installation{
+		owner: o, name: hr.GetReleaseName(), namespace: cmp.Or(hr.GetReleaseNamespace(), defaultNamespace),
+		skipCRDs:   hr.GetInstall().CRDs == helmv2.Skip,
+		skipSchema: hr.GetInstall().DisableSchemaValidation && hr.GetUpgrade().DisableSchemaValidation,
+	}
+	if in.chart, err = r.chart(s.fromRoot(spec.Chart)); err != nil {
+		return nil, o.errorAt("spec.chart.spec.chart", "%w", err)
+	}
+	for _, reference := range spec.ValuesFiles { // Together they replace the chart's values.yaml.
+		name := s.fromRoot(reference)
+		if spec.IgnoreMissingValuesFiles && !s.exists(name) {
+			continue
+		}
+		l, err := s.fileLayer(name)
+		if err != nil {
+			return nil, o.errorAt("spec.chart.spec.valuesFiles", "%w", err)
+		}
+		in.defaults, in.layers = loader.MergeMaps(in.defaults, l.values), append(in.layers, l)
+	}
+	return in, nil
+}
+
+func (hr *release) addValuesFrom(c *cluster, in *installation, index int) error {
+	ref, field := &hr.Spec.ValuesFrom[index], fmt.Sprintf("spec.valuesFrom[%d]", index)
+	config, found := c.config(ref.Kind, hr.Namespace, ref.Name)
+	if !found {
+		if ref.Optional {
+			return nil
+		}
+		return hr.origin.errorAt(field, "%s %s not found; %s", ref.Kind, ref.Name, c.alternatives(ref.Kind, hr.Namespace, ref.Name))
+	}
+	data, err := dataOf(&config)
+	if err != nil {
+		return hr.origin.errorAt(field, "%w", err)
+	}
+	key := ref.GetValuesKey()
+	text, found := data[key]
+	switch {
+	case !found && ref.Optional:
+		return nil
+	case !found:
+		return config.errorAt("", "%s %s has no key %s", ref.Kind, ref.Name, key)
+	case ref.TargetPath != "":
+		in.add(layer{place: hr.origin.place, values: hr.GetValues()}) // Flux merges them first, so that a path can index their lists.
+		if err := setValue(in.values, ref.TargetPath, text, ref.Literal); err != nil {
+			return hr.origin.errorAt(field, "cannot set %s: %w", ref.TargetPath, err)
+		}
+		return nil
+	}
+	l, err := textLayer(valuesPlace(&config, key), text)
+	in.add(l)
 	return err
+}
+
+func valuesPlace(config *object, key string) place {
+	if file := config.generated[key]; file != "" {
+		return place{file: file}
+	}
+	if config.GetKind() == "Secret" {
+		return embeddedPlace(config, "stringData", key)
+	}
+	return embeddedPlace(config, "data", key)
+}
+
+// setValue works like helm's --set, --set-string for a quoted value, and --set-literal.
+func setValue(values map[string]any, path, value string, literal bool) error {
+	if literal {
+		return strvals.ParseLiteralInto(path+"="+value, values)
+	}
+	if unquoted := strings.Trim(value, `'"`); len(unquoted) <= len(value)-2 && value[0] == value[len(value)-1] {
+		return strvals.ParseIntoString(path+"="+unquoted, values)
+	}
+	return strvals.ParseInto(path+"="+value, values)
+}
+
+// noFiles is an empty file system.
+var noFiles embed.FS
+
+// postRender applies the release's postRenderers and commonMetadata.
+func (r *repository) postRender(hr *release, objects []object) ([]object, error) {
+	var spec struct {
+		PostRenderers []struct {
+			Kustomize fluxTransforms `json:"kustomize"`
+		} `json:"postRenderers"`
+		CommonMetadata *commonMetadata `json:"commonMetadata"`
+	}
+	err := hr.origin.decodeSpec(&spec)
+	for i := 0; err == nil && i < len(spec.PostRenderers); i++ {
+		if change := spec.PostRenderers[i].Kustomize.overlay(hr.origin.file); change != nil {
+			objects, err = r.transform(&source{top: noFiles, prefix: "."}, ".", objects, change)
+		}
+	}
+	spec.CommonMetadata.apply(objects, hr.origin.file)
+	return objects, err
 }

@@ -44,10 +44,42 @@ func Open(ctx context.Context, folder, revision string) (*Tree, error) {
 	} else {
 		err = t.archived(ctx, top, revision)
 	}
-	if err == nil {
-		t.FS, err = fs.Sub(t.FS, filepath.ToSlash(inside))
+	if err != nil {
+		return t, err
 	}
+	sub := &subtree{top: t.FS, prefix: filepath.ToSlash(inside), remotes: remoteURLs(ctx, top)}
+	sub.FS, err = fs.Sub(sub.top, sub.prefix)
+	t.FS = sub
 	return t, err
+}
+
+// subtree is a folder of a Git repository. Its manifests may refer to files elsewhere in that repository.
+type subtree struct {
+	fs.FS
+	top     fs.FS
+	prefix  string
+	remotes []string
+}
+
+// remoteURLs returns the network addresses of a repository's remotes. A folder outside Git has none.
+func remoteURLs(ctx context.Context, top string) (urls []string) {
+	out, _ := git(ctx, top, "config", "--local", "--get-regexp", `^remote\..*\.url$`)
+	for line := range strings.Lines(string(out)) {
+		_, url, _ := strings.Cut(strings.TrimSpace(line), " ")
+		if isRemote(url) && !strings.HasPrefix(url, "file:") {
+			urls = append(urls, url)
+		}
+	}
+	return urls
+}
+
+// Unborn reports whether a folder is in a Git repository whose current branch has no commit yet.
+func Unborn(ctx context.Context, folder string) bool {
+	if _, err := git(ctx, folder, "symbolic-ref", "--quiet", "HEAD"); err != nil {
+		return false
+	}
+	_, err := git(ctx, folder, "rev-parse", "--quiet", "--verify", "HEAD")
+	return err != nil
 }
 
 // checkout is the Git repository that a folder is in, or the folder.
@@ -81,7 +113,7 @@ func (t *Tree) archived(ctx context.Context, top, revision string) error {
 		return fmt.Errorf("parsing the commit time of %s: %w", revision, err)
 	}
 	t.Commit = commit
-	packed, err := git(ctx, top, "archive", "--format=zip", "-0", commit)
+	packed, err := pack(ctx, top, commit)
 	if err != nil {
 		return err
 	}
@@ -119,7 +151,7 @@ func linked(files *zip.Reader) (fs.FS, error) {
 			if err != nil {
 				return nil, err
 			}
-			l.to[f.Name] = path.Join(path.Dir(f.Name), string(target))
+			l.to[f.Name] = string(target)
 		}
 	}
 	return l, nil
@@ -140,8 +172,22 @@ func (l links) Open(name string) (fs.File, error) {
 func (l links) follow(name string) (next string, linked bool) {
 	for at := name; at != "." && at != "/"; at = path.Dir(at) {
 		if to, is := l.to[at]; is {
+			if !path.IsAbs(to) {
+				to = path.Join(path.Dir(at), to)
+			}
 			return path.Join(to, strings.TrimPrefix(name, at)), true
 		}
 	}
 	return name, false
 }
+
+// ReadLink returns the target of a link whose path contains no other link.
+func (l links) ReadLink(name string) (string, error) {
+	if to, is := l.to[name]; is {
+		return to, nil
+	}
+	return "", &fs.PathError{Op: "readlink", Path: name, Err: fs.ErrInvalid}
+}
+
+// Lstat describes a file whose path contains no other link.
+func (l links) Lstat(name string) (fs.FileInfo, error) { return fs.Stat(l.FS, name) }

@@ -95,3 +95,25 @@ func TestLinks(t *testing.T) {
 		}
 	}
 }
+
+func TestFolderOfARepository(t *testing.T) {
+	folder := repositoryWith(t, map[string]string{
+		"../.gitattributes":            "*.yaml export-ignore",
+		"../common/kustomization.yaml": "resources: [web.yaml]",
+		"../common/web.yaml":           "{apiVersion: metapilot.io/v1alpha1, kind: ClusterScaler, metadata: {name: web}, spec: {}}",
+		"prod/kustomization.yaml":      "{namespace: fleet, resources: [../../common]}",
+		"flux.yaml": "{apiVersion: kustomize.toolkit.fluxcd.io/v1, kind: Kustomization, metadata: {name: prod, namespace: flux-system}, " +
+			"spec: {path: ./fleet/prod}}",
+	})
+	for _, revision := range []string{"", "HEAD"} {
+		tree, err := Open(t.Context(), folder, revision)
+		if err != nil {
+			t.Fatal(err)
+		}
+		f := render(t, tree)
+		const want = "main/fleet: ClusterScaler fleet/web spec: {}\nmain/flux-system: Kustomization flux-system/prod\n"
+		if got := summary(f, Diff(&Fleet{}, f)); got != want {
+			t.Errorf("revision %q renders\n%s", revision, got)
+		}
+	}
+}

@@ -1,19 +1,19 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
 
 	"github.com/google/renameio/v2"
 	"github.com/spf13/cobra"
-	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/gitops"
+	"github.com/metapilot/metapilot/gitops/report"
 )
 
 // repositoryOptions are the flags of all commands about a provider's repository.
@@ -23,113 +23,60 @@ func gitopsCommand() *cobra.Command {
 	var ro repositoryOptions
 	cmd := &cobra.Command{
 		Use:   "gitops",
-		Short: "Preview and review changes to a GitOps fleet repository",
-		Long: `Preview and review changes to a GitOps fleet repository before Flux applies them.
+		Short: "Preview and review changes to a GitOps repository",
+		Long: `Preview and review changes to a GitOps repository before they are applied.
 
-These commands need no cluster access, and their output is deterministic. A cell is one product in
-one region, such as eu-1/general.`,
+The repository may have folders of manifests, kustomize bases and overlays, Flux Kustomizations and
+HelmReleases, and Argo CD Applications. These commands need no cluster or network, and their output
+is deterministic. A cell is what one region, overlay or cluster puts into one namespace, such as
+eu-1/general or prod/fleet.`,
 		Example: `  metapilot gitops diff
   metapilot gitops report origin/main HEAD`,
 	}
-	cmd.PersistentFlags().StringVarP(&ro.folder, "repository", "C", ".", "Directory that contains base, regions and charts.")
-	cmd.AddCommand(initRegionCommand(&ro), renderCommand(&ro), diffCommand(&ro), impactReportCommand(&ro), proposeCommand(&ro))
+	cmd.PersistentFlags().StringVarP(&ro.folder, "repository", "C", ".", "Directory of the repository, or a directory in it.")
+	cmd.AddCommand(initCommand(&ro), initRegionCommand(&ro), renderCommand(&ro), diffCommand(&ro), impactReportCommand(&ro), proposeCommand(&ro))
 	return cmd
 }
 
-// fleet of a revision; of the folder as it is if that is empty.
-func (ro *repositoryOptions) fleet(ctx context.Context, revision string) (*gitops.Fleet, error) {
-	tree, err := gitops.Open(ctx, ro.folder, revision)
+// revision is a rendered revision of the repository.
+type revision struct {
+	*gitops.Fleet
+	name string // Empty for the working tree.
+	tree *gitops.Tree
+}
+
+func (r *revision) describe() report.Revision {
+	return report.Revision{Name: cmp.Or(r.name, "working tree"), Commit: r.tree.Commit, Time: r.tree.Time}
+}
+
+// render returns an empty fleet together with gitops.ErrNoManifests.
+func (ro *repositoryOptions) render(ctx context.Context, name string, previous *gitops.Fleet) (*revision, error) {
+	tree, err := gitops.Open(ctx, ro.folder, name)
 	if err != nil {
 		return nil, err
 	}
-	f, err := gitops.Render(tree)
-	if err != nil && revision != "" {
-		return nil, fmt.Errorf("revision %s: %w", revision, err)
+	r := &revision{name: name, tree: tree}
+	r.Fleet, err = gitops.RenderAfter(tree, previous)
+	if err != nil && name != "" {
+		err = fmt.Errorf("revision %s: %w", name, err)
 	}
-	return f, err
+	return r, err
 }
 
-func renderCommand(ro *repositoryOptions) *cobra.Command {
-	var revision string
-	cmd := &cobra.Command{
-		Use:     "render [CELL]",
-		Short:   "Print the rendered manifests of all cells, or of one",
-		Example: "  metapilot gitops render eu-1/general",
-		Args:    cobra.MaximumNArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			f, err := ro.fleet(cmd.Context(), revision)
-			if err != nil {
-				return err
-			}
-			return writeFleet(cmd.OutOrStdout(), cmd.ErrOrStderr(), f, strings.Join(args, ""))
-		},
+// renderBoth renders the revisions of "[FROM [TO]]". One of them may be empty, as before the first commit.
+func (ro *repositoryOptions) renderBoth(ctx context.Context, args []string) (before, after *revision, err error) {
+	names := []string{"HEAD", ""}
+	copy(names, args)
+	if len(args) == 0 && gitops.Unborn(ctx, ro.folder) {
+		before = &revision{Fleet: &gitops.Fleet{}, name: "no commit yet", tree: &gitops.Tree{}}
+	} else if before, err = ro.render(ctx, names[0], &gitops.Fleet{}); err != nil && !errors.Is(err, gitops.ErrNoManifests) {
+		return nil, nil, err
 	}
-	cmd.Flags().StringVar(&revision, "revision", "", "Git revision to render. Defaults to the working tree.")
-	return cmd
-}
-
-// writeFleet or one cell of it. What is wrong anywhere is an error: a render that lacks a cell is none.
-func writeFleet(out, info io.Writer, f *gitops.Fleet, only string) error {
-	var names []string
-	for _, c := range f.Cells {
-		names = append(names, c.Name)
-		if only != "" && only != c.Name {
-			continue
-		}
-		for _, o := range c.Objects {
-			raw, err := yaml.Marshal(o.Object)
-			if err != nil {
-				return fmt.Errorf("%s %s of cell %s: %w", o.GetKind(), o.GetName(), c.Name, err)
-			}
-			fmt.Fprintf(out, "---\n# %s\n%s", c.Name, raw)
-		}
-		if only != "" {
-			return c.Err
-		}
+	after, err = ro.render(ctx, names[1], before.Fleet)
+	if errors.Is(err, gitops.ErrNoManifests) && len(before.Cells) > 0 {
+		err = nil
 	}
-	if only != "" {
-		return fmt.Errorf("cell %s not found; available: %s", only, strings.Join(names, ", "))
-	}
-	return complete(info, f, "")
-}
-
-// complete says how many cells were rendered, and fails if that is not all.
-func complete(info io.Writer, f *gitops.Fleet, of string) error {
-	fmt.Fprintf(info, "%d of %d cells rendered%s\n", f.Rendered(), len(f.Cells), of)
-	return f.Err()
-}
-
-func diffCommand(ro *repositoryOptions) *cobra.Command {
-	return &cobra.Command{
-		Use:   "diff [FROM [TO]]",
-		Short: "Show the difference in rendered manifests between two Git revisions",
-		Long: `Show the difference in rendered manifests between two Git revisions. FROM defaults to HEAD, and TO
-to the working tree. Secret values are masked.`,
-		Example: "  metapilot gitops diff\n  metapilot gitops diff origin/main HEAD",
-		Args:    cobra.MaximumNArgs(2),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			from, to := revisionArgs(args)
-			before, err := ro.fleet(cmd.Context(), from)
-			if err != nil {
-				return err
-			}
-			after, err := ro.fleet(cmd.Context(), to)
-			if err != nil {
-				return err
-			}
-			for _, c := range gitops.Diff(before, after) {
-				fmt.Fprint(cmd.OutOrStdout(), c.String())
-			}
-			return errors.Join(complete(cmd.ErrOrStderr(), before, " before"), complete(cmd.ErrOrStderr(), after, " after"))
-		},
-	}
-}
-
-// revisionArgs returns the revisions of "[FROM [TO]]". The empty revision is the working tree.
-func revisionArgs(args []string) (from, to string) {
-	revisions := []string{"HEAD", ""}
-	copy(revisions, args)
-	return revisions[0], revisions[1]
+	return before, after, err
 }
 
 func initRegionCommand(ro *repositoryOptions) *cobra.Command {
@@ -164,6 +111,9 @@ func (ro *repositoryOptions) begin(ctx context.Context, n *gitops.NewRegion) (st
 	tree, err := gitops.Open(ctx, ro.folder, "")
 	if err != nil {
 		return "", err
+	}
+	if _, err := os.Stat(filepath.Join(ro.folder, "charts", "region")); err != nil {
+		return "", fmt.Errorf("%s has no charts/region, which a region installs; create a repository with metapilot gitops init", ro.folder)
 	}
 	name, text, err := n.File(tree)
 	if err != nil {

@@ -36,14 +36,23 @@ func programs(t *testing.T, others map[string]string) {
 func TestPageOfFleets(t *testing.T) {
 	provider(t) // for who commits
 	programs(t, map[string]string{
-		"go": `[ "$1" = install ] && [ -d "$2" ]`,
 		"flux": `set -e
 for arg; do case "$arg" in --url=*) url="${arg#*=}";; --branch=*) branch="${arg#*=}";; --path=*) path="${arg#*=}";; esac; done
 git clone --quiet --branch "$branch" "$url" "$HOME/bootstrap"
 cd "$HOME/bootstrap/$path"
 grep -q 'path: ./regions' *.yaml
 mkdir flux-system
-echo 'kind: GitRepository' > flux-system/gotk-sync.yaml
+cat > flux-system/gotk-sync.yaml <<END
+apiVersion: source.toolkit.fluxcd.io/v1
+kind: GitRepository
+metadata: {name: flux-system, namespace: flux-system}
+spec: {url: "$url", ref: {branch: $branch}}
+---
+apiVersion: kustomize.toolkit.fluxcd.io/v1
+kind: Kustomization
+metadata: {name: flux-system, namespace: flux-system}
+spec: {path: ./$path, sourceRef: {kind: GitRepository, name: flux-system}}
+END
 git add --all
 git commit --quiet --message "Add Flux"
 git push --quiet`,
@@ -61,7 +70,7 @@ git push --quiet`,
 	for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(string(page), -1) {
 		commands += block[1]
 	}
-	out := sh(t, "../..", "bash", "-euo", "pipefail", "-c", commands+"metapilot gitops diff\n")
+	out := sh(t, t.TempDir(), "bash", "-euo", "pipefail", "-c", commands+"metapilot gitops diff\n")
 	for _, want := range []string{"\n+++ TenantCluster ap-1-general/first\n", "\n+++ ScalingPolicy us-1-general/emergency\n"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("there is no %q in\n%s", want, out)
@@ -69,6 +78,17 @@ git push --quiet`,
 	}
 	if files := sh(t, remote, "git", "ls-tree", "-r", "--name-only", "main"); !strings.Contains(files, "clusters/main/flux-system/gotk-sync.yaml") || !strings.Contains(files, "regions/ap-1/region.yaml") {
 		t.Errorf("Flux finds in the remote repository\n%s", files)
+	}
+}
+
+func TestQuickStartOfTheREADME(t *testing.T) {
+	provider(t) // For the author of the commit.
+	programs(t, nil)
+	page, err := os.ReadFile("../../README.md")
+	must(t, err)
+	commands := regexp.MustCompile("(?s)```sh\n(metapilot gitops init.*?)```").FindSubmatch(page)
+	if out := sh(t, t.TempDir(), "bash", "-euc", string(commands[1])); !strings.Contains(out, "Scaled down") {
+		t.Errorf("the first report shows no effect:\n%s", out)
 	}
 }
 

@@ -3,10 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
-	"io/fs"
-	"maps"
 	"path"
-	"slices"
 	"strings"
 	"time"
 
@@ -35,9 +32,10 @@ func proposeCommand(ro *repositoryOptions) *cobra.Command {
 		Long: `Create a branch for each cell in which policy bounds keep tenants from the sizes that they need,
 based on the regions' snapshots. Sizes themselves are never stored in Git.
 
-Each branch has one commit, which adds a ScalingPolicy with an expiry date to the cell's values.
-After that date, metapilot gitops report warns about it. The command prints the branch names. It
-does not push, change the working tree, or overwrite a branch with manual commits.`,
+Each branch has one commit, which adds a ScalingPolicy with an expiry date to the cell's Helm values,
+or as a file beside its manifests. After that date, metapilot gitops report warns about it. The
+command prints the branch names. It does not push, change the working tree, or overwrite a branch
+with manual commits.`,
 		Example: "  metapilot gitops propose | xargs --no-run-if-empty git push --force origin",
 		Args:    cobra.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return po.run(cmd) },
@@ -47,8 +45,8 @@ does not push, change the working tree, or overwrite a branch with manual commit
 	f.StringVar(&po.revision, "revision", "HEAD", "Git revision that the branches start from.")
 	f.Int64Var(&po.limits.Least, "min-change-percent", 10, "Smallest change to a bound that is proposed.")
 	f.Int64Var(&po.limits.Most, "max-change-percent", 100, "Largest change to a bound in one proposal.")
-	f.DurationVar(&po.lasts, "expires-after", 30*24*time.Hour, "Time from the revision until a proposal expires.")
-	f.StringVar(&po.branches, "branch-prefix", "proposals", "Branches are named PREFIX/REGION/PRODUCT.")
+	durationVar(f, &po.lasts, "expires-after", 30*24*time.Hour, "Time from the revision until a proposal expires.")
+	f.StringVar(&po.branches, "branch-prefix", "proposals", "Branches are named PREFIX/CELL.")
 	aliasFlag(f, "least", "min-change-percent")
 	aliasFlag(f, "most", "max-change-percent")
 	aliasFlag(f, "lasts", "expires-after")
@@ -100,7 +98,7 @@ func (po *proposalOptions) run(cmd *cobra.Command) error {
 			continue
 		}
 		proposed++
-		if wrong := po.propose(cmd, tree, c, bounds); wrong != nil {
+		if wrong := po.propose(cmd, tree, fleet, c, bounds); wrong != nil {
 			err = errors.Join(err, fmt.Errorf("cell %s: %w", c.Name, wrong))
 		}
 	}
@@ -111,9 +109,9 @@ func (po *proposalOptions) run(cmd *cobra.Command) error {
 }
 
 // propose a change of one cell.
-func (po *proposalOptions) propose(cmd *cobra.Command, tree *gitops.Tree, c *gitops.Cell, bounds []proposal.Bound) error {
+func (po *proposalOptions) propose(cmd *cobra.Command, tree *gitops.Tree, fleet *gitops.Fleet, c *gitops.Cell, bounds []proposal.Bound) error {
 	until := tree.Time.Add(po.lasts)
-	file, text, err := written(tree, c, bounds, until)
+	files, err := proposalFiles(tree, fleet, c, bounds, until)
 	if err != nil {
 		return err
 	}
@@ -122,7 +120,7 @@ func (po *proposalOptions) propose(cmd *cobra.Command, tree *gitops.Tree, c *git
 		lines = append(lines, bounds[i].String())
 	}
 	b := gitops.Branch{
-		Name: path.Join(po.branches, c.Name), Base: tree, Files: map[string][]byte{file: text},
+		Name: path.Join(po.branches, c.Name), Base: tree, Files: files,
 		Message: strings.Join(lines, "\n"), Trailer: "Proposed-Until: " + until.UTC().Format(time.DateOnly),
 	}
 	if err := b.Write(cmd.Context(), po.repository.folder); err != nil {
@@ -133,32 +131,4 @@ func (po *proposalOptions) propose(cmd *cobra.Command, tree *gitops.Tree, c *git
 		fmt.Fprintf(cmd.ErrOrStderr(), "%s: %s\n", c.Name, line)
 	}
 	return nil
-}
-
-// written into the file of the region that has the cell.
-func written(tree fs.FS, c *gitops.Cell, bounds []proposal.Bound, until time.Time) (file string, text []byte, err error) {
-	files := map[string]bool{}
-	for _, pattern := range []string{"regions/" + c.Region + ".yaml", "regions/" + c.Region + "/*.yaml", "regions/" + c.Region + "/*.yml"} {
-		some, err := fs.Glob(tree, pattern)
-		if err != nil {
-			return "", nil, err
-		}
-		for _, one := range some {
-			files[one] = true
-		}
-	}
-	for _, file := range slices.Sorted(maps.Keys(files)) {
-		before, err := fs.ReadFile(tree, file)
-		if err != nil {
-			return "", nil, err
-		}
-		text, err := proposal.Write(before, c.Namespace, bounds, until)
-		if !errors.Is(err, proposal.ErrNoCell) {
-			if err != nil {
-				err = fmt.Errorf("%s: %w", file, err)
-			}
-			return file, text, err
-		}
-	}
-	return "", nil, fmt.Errorf("no file in regions/%s defines the cell's tenants", c.Region)
 }

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -74,7 +73,7 @@ if pods would restart, components would be under-provisioned, or tenants would b
 
 func addSnapshotFlags(f *pflag.FlagSet, directory *string, maxAge *time.Duration, maxAgeUsage string) {
 	f.StringVar(directory, "snapshots", "", "Directory with snapshots. Defaults to "+snapshotsFolder+" in the repository.")
-	f.DurationVar(maxAge, "max-snapshot-age", staleAfter, maxAgeUsage)
+	durationVar(f, maxAge, "max-snapshot-age", staleAfter, maxAgeUsage)
 	aliasFlag(f, "stale", "max-snapshot-age")
 }
 
@@ -106,8 +105,7 @@ func (co *changeOptions) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	from, to := revisionArgs(args)
-	r, err := co.compare(cmd, from, to)
+	r, err := co.compare(cmd, args)
 	if err != nil {
 		return err
 	}
@@ -136,18 +134,16 @@ func writeReport(stdout io.Writer, output string, r *report.Report, l report.Lim
 }
 
 // compare two revisions.
-func (co *changeOptions) compare(cmd *cobra.Command, from, to string) (*report.Report, error) {
+func (co *changeOptions) compare(cmd *cobra.Command, args []string) (*report.Report, error) {
 	ctx := cmd.Context()
-	old, before, err := co.render(ctx, from)
+	old, next, err := co.repository.renderBoth(ctx, args)
 	if err != nil {
 		return nil, err
 	}
-	next, after, err := co.render(ctx, to)
-	if err != nil {
-		return nil, err
-	}
+	before, after := old.Fleet, next.Fleet
 	r := &report.Report{
-		Old: revisionOf(from, old), New: revisionOf(to, next), Expected: len(after.Cells), Rendered: after.Rendered(), Effects: []report.Effect{}, Manifests: []report.Manifest{},
+		Old: old.describe(), New: next.describe(), Expected: len(after.Cells), Rendered: after.Rendered(),
+		Warnings: after.Warnings, Effects: []report.Effect{}, Manifests: []report.Manifest{},
 	}
 	for _, c := range after.Cells {
 		if c.Err != nil {
@@ -157,7 +153,7 @@ func (co *changeOptions) compare(cmd *cobra.Command, from, to string) (*report.R
 	for _, c := range gitops.Diff(before, after) {
 		r.Manifests = append(r.Manifests, report.Manifest{Cell: c.Cell, Object: fmt.Sprintf("%s %s/%s", c.Kind, c.Namespace, c.Name), Diff: c.String()})
 	}
-	config, err := configOf(cmd, next, co.snapshots)
+	config, err := configOf(cmd, next.tree, co.snapshots)
 	if err != nil {
 		return nil, err
 	}
@@ -167,25 +163,6 @@ func (co *changeOptions) compare(cmd *cobra.Command, from, to string) (*report.R
 	}
 	r.Sort()
 	return r, nil
-}
-
-func (co *changeOptions) render(ctx context.Context, revision string) (*gitops.Tree, *gitops.Fleet, error) {
-	tree, err := gitops.Open(ctx, co.repository.folder, revision)
-	if err != nil {
-		return nil, nil, err
-	}
-	fleet, err := gitops.Render(tree)
-	if err != nil {
-		return nil, nil, fmt.Errorf("%s: %w", revisionOf(revision, tree).Name, err)
-	}
-	return tree, fleet, nil
-}
-
-func revisionOf(name string, t *gitops.Tree) report.Revision {
-	if name == "" {
-		name = "working tree"
-	}
-	return report.Revision{Name: name, Commit: t.Commit, Time: t.Time}
 }
 
 // configOf a forecast by snapshots in a folder, or in the repository if none is named, which may have none.

@@ -56,10 +56,14 @@ func merged(old []said, bounds []Bound) []said {
 
 // entry of a policy. Its selector and its priority bring it before all others of the cell but what a ClusterScaler says itself.
 func entry(spaces int, name string, all []said) string {
-	text := indented(spaces, name+":") +
+	return indented(spaces, name+":") +
 		indented(spaces+2, "priority: 1000") +
 		indented(spaces+2, "selector: {matchLabels: {app.kubernetes.io/part-of: metapilot-region}}") +
-		indented(spaces+2, "components:")
+		componentLines(spaces+2, all)
+}
+
+func componentLines(spaces int, all []said) string {
+	text := indented(spaces, "components:")
 	for i := 0; i < len(all); {
 		component := all[i].component
 		var bounds []string
@@ -71,7 +75,7 @@ func entry(spaces int, name string, all []said) string {
 			}
 			bounds = append(bounds, which+": {"+strings.Join(amounts, ", ")+"}")
 		}
-		text += indented(spaces+2, "- {name: "+component+", bounds: {"+strings.Join(bounds, ", ")+"}}")
+		text += indented(spaces, "- {name: "+component+", bounds: {"+strings.Join(bounds, ", ")+"}}")
 	}
 	return text
 }

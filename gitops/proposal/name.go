@@ -13,10 +13,10 @@ func Name(until time.Time) string { return prefix + until.UTC().Format(time.Date
 
 // Until when a policy of this name is proposed; not ok if it is none.
 func Until(policy string) (until time.Time, ok bool) {
-	day, proposed := strings.CutPrefix(policy, prefix)
+	_, day, proposed := strings.Cut(policy, prefix) // Kustomize may add a prefix and a suffix.
 	if !proposed {
 		return until, false
 	}
-	until, err := time.Parse(time.DateOnly, day)
+	until, err := time.Parse(time.DateOnly, day[:min(len(day), len(time.DateOnly))])
 	return until, err == nil
 }

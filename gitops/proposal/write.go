@@ -1,15 +1,16 @@
 package proposal
 
 import (
+	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"time"
 
 	"go.yaml.in/yaml/v3"
-
-	"github.com/metapilot/metapilot/internal/manifest"
 )
 
 // ErrNoCell is told of a file that has no release of tenants of the namespace.
@@ -22,6 +23,46 @@ func Write(file []byte, namespace string, bounds []Bound, until time.Time) ([]by
 	if err != nil {
 		return nil, err
 	}
+	return writeInto(file, values, bounds, until)
+}
+
+// WriteValues is like [Write] for any values of the region chart: the mapping with tenants that starts in a line.
+func WriteValues(file []byte, line int, bounds []Bound, until time.Time) ([]byte, error) {
+	roots, err := documents(file)
+	for _, root := range roots {
+		if values := valuesAt(root, line); values != nil {
+			return writeInto(file, values, bounds, until)
+		}
+	}
+	return nil, cmp.Or(err, ErrNoCell)
+}
+
+func valuesAt(n *yaml.Node, line int) *yaml.Node {
+	if key, _ := child(n, "tenants"); key != nil && n.Content[0].Line == line {
+		return n
+	}
+	for _, inner := range n.Content {
+		if values := valuesAt(inner, line); values != nil {
+			return values
+		}
+	}
+	return nil
+}
+
+// documents returns the top nodes of a file, up to the first syntax error.
+func documents(file []byte) (roots []*yaml.Node, err error) {
+	for decoder := yaml.NewDecoder(bytes.NewReader(file)); ; {
+		var document yaml.Node
+		if err := decoder.Decode(&document); errors.Is(err, io.EOF) {
+			return roots, nil
+		} else if err != nil {
+			return roots, err
+		}
+		roots = append(roots, document.Content...)
+	}
+}
+
+func writeInto(file []byte, values *yaml.Node, bounds []Bound, until time.Time) ([]byte, error) {
 	lines := strings.SplitAfter(string(file), "\n")
 	if lines[len(lines)-1] != "" {
 		lines[len(lines)-1] += "\n"
@@ -60,22 +101,16 @@ func among(lines []string, at, policies *yaml.Node, bounds []Bound, until time.T
 
 // valuesOf the release that brings tenants to a namespace.
 func valuesOf(file []byte, namespace string) (*yaml.Node, error) {
-	for _, d := range manifest.Documents(file) {
-		var root yaml.Node
-		if err := yaml.Unmarshal(d, &root); err != nil {
-			return nil, err
-		}
-		if len(root.Content) == 0 {
-			continue
-		}
-		_, spec := child(root.Content[0], "spec")
+	roots, err := documents(file)
+	for _, root := range roots {
+		_, spec := child(root, "spec")
 		_, values := child(spec, "values")
 		_, tenants := child(values, "tenants")
 		if _, target := child(spec, "targetNamespace"); tenants != nil && target != nil && target.Value == namespace {
 			return values, nil
 		}
 	}
-	return nil, ErrNoCell
+	return nil, cmp.Or(err, ErrNoCell)
 }
 
 // child of a mapping by its key.
@@ -105,6 +140,9 @@ func lastLine(n *yaml.Node) int {
 
 // spliced lines: those from one to before another give way to a text. Lines are counted from one.
 func spliced(lines []string, from, to int, text string) []byte {
+	if strings.HasSuffix(lines[0], "\r\n") {
+		text = strings.ReplaceAll(text, "\n", "\r\n")
+	}
 	return []byte(strings.Join(lines[:from-1], "") + text + strings.Join(lines[to-1:], ""))
 }
 

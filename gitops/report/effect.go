@@ -78,10 +78,10 @@ func size(x int64) int64 { return max(x, -x) }
 
 // together is what happens to the same component for more than one reason, told once and as the riskiest.
 func together(all []Effect) (merged []Effect) {
-	known := map[[3]string]int{}
+	known := map[[4]string]int{}
 	merged = make([]Effect, 0, len(all)) // none is an empty list in JSON
 	for _, e := range all {
-		key := [3]string{e.Namespace, e.Name, e.Component}
+		key := [4]string{e.Region, e.Namespace, e.Name, e.Component}
 		i, again := known[key]
 		if !again || e.Component == "" {
 			known[key] = len(merged)

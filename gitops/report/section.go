@@ -48,8 +48,16 @@ func unlessZero(n int64, text string) string {
 
 // tables returns one table for each kind of effect that occurs.
 func (r *Report) tables() (tables []render.Table) {
+	regions, ambiguous := map[string]string{}, false
+	for _, e := range r.Effects {
+		region, seen := regions[e.Namespace]
+		regions[e.Namespace], ambiguous = e.Region, ambiguous || seen && region != e.Region
+	}
 	for kind := range kinds {
 		if effects := r.of(kind); len(effects) > 0 {
+			for i := 0; ambiguous && i < len(effects); i++ { // Several regions use the same namespace.
+				effects[i].Name += " (" + effects[i].Region + ")"
+			}
 			tables = append(tables, effectTable(kind, effects))
 		}
 	}

@@ -8,8 +8,10 @@ import (
 
 // Renderers maps the name of each output format to its renderer.
 var Renderers = map[string]func(io.Writer, *Report, Limits) error{
-	"markdown": Markdown, "html": HTML, "json": JSON, "table": Table, "wide": wideTable,
+	"markdown": Markdown, "html": HTML, "json": JSON, "table": Table, "wide": wideTable, "yaml": writeYAML,
 }
+
+func writeYAML(out io.Writer, r *Report, _ Limits) error { return render.YAML(out, r) }
 
 // JSON writes the complete report, regardless of limits.
 func JSON(out io.Writer, r *Report, _ Limits) error { return render.JSON(out, r) }

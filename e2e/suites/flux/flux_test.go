@@ -25,7 +25,7 @@ const applied = 8 * time.Minute
 const example, second = "us-1", "us-2"
 
 // A provider's repository brings up a region, and one more file a second one: kinds, then programs, then tenants, then scalers that act. What those decide
-// outlives each time that Flux applies Git again, and a bad commit is taken back while the tenant serves.
+// outlives each time that Flux applies Git again, and a bad commit is reverted while the tenant serves.
 func TestFluxBringsUpRegions(t *testing.T) {
 	s := scenario.NewOwn(t)
 	t.Cleanup(func() { restore(s) })
@@ -50,7 +50,7 @@ func TestFluxBringsUpRegions(t *testing.T) {
 	awaitDecision(tenant)
 	prober := hosted.Probe(tenant)
 	sizeStays(tenant)
-	badCommitIsTakenBack(r, tenant, file)
+	badCommitIsReverted(r, tenant, file)
 	tenant.MustRemember("probe")
 	prober.MustHaveSeenNoFailure(200)
 }
@@ -106,22 +106,26 @@ func sizeStays(tc *hosted.Tenant) {
 	}
 }
 
-// badCommitIsTakenBack pushes a flag that no API server knows. Flux goes back to the release before, and no pod has been touched.
-func badCommitIsTakenBack(r *repository, tc *hosted.Tenant, file string) {
+// badCommitIsReverted pushes a flag that no API server knows. The release fails without a rollback, which would undo
+// the commit for the cell's other tenants. After git revert, the tenant has the pods that it had before.
+func badCommitIsReverted(r *repository, tc *hosted.Tenant, file string) {
 	tc.Helper()
 	pods := tc.Identities()
 	r.replace(file, "first: {spec: {", "first: {spec: {apiServer: {extraArgs: [{name: event-tll, value: 2h}]}, ")
 	r.push("A typo")
 	release := second + "-general"
-	awaitCondition(r.Scenario, release, "Remediated", "True RollbackSucceeded")
-	if flags := tc.Get("{.spec.apiServer.extraArgs}"); flags != "" {
-		tc.Errorf("after the rollback the tenant still has the flags %s", flags)
-	}
-	tc.AwaitReady()
-	if now := tc.Identities(); now != pods {
-		tc.Errorf("a bad commit and its rollback changed the tenant's pods from %s to %s", pods, now)
+	awaitCondition(r.Scenario, release, "Released", "False UpgradeFailed")
+	if flags := tc.Get("{.spec.apiServer.extraArgs}"); !strings.Contains(flags, "event-tll") {
+		tc.Errorf("the failed release was rolled back: the tenant has the flags %q", flags)
 	}
 	r.git("revert", "--no-edit", "HEAD")
 	r.publishAll()
 	awaitRelease(r.Scenario, release)
+	if flags := tc.Get("{.spec.apiServer.extraArgs}"); flags != "" {
+		tc.Errorf("after the revert the tenant still has the flags %s", flags)
+	}
+	tc.AwaitReady()
+	if now := tc.Identities(); now != pods {
+		tc.Errorf("a bad commit and its revert changed the tenant's pods from %s to %s", pods, now)
+	}
 }

@@ -4,6 +4,14 @@ metadata: {name: region-eu-1, namespace: flux-system, labels: {reconcile.fluxcd.
 data:
   values.yaml: |
     labels: {region: eu-1}
+    defaults:
+      inspection: {enabled: true}
+      backup:
+        enabled: false # create the bucket and both Secrets in each cell's namespace, then remove this line
+        storage:
+          s3: {bucket: etcd-backups-eu-1, endpoint: https://s3.example.org, secretRef: {name: backup-s3}}
+          encryptionSecretRef: {name: backup-key}
+        drillSchedule: "30 3 * * 0"
 ---
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
@@ -15,14 +23,14 @@ spec:
   releaseName: general
   targetNamespace: eu-1-general
   storageNamespace: eu-1-general
-  timeout: 30m # must cover a rollout of all tenants, or a healthy upgrade is rolled back
-  install: {createNamespace: true, remediation: {retries: -1}} # retry until tenants are ready; they are kept between attempts
-  upgrade: {remediation: {retries: 1}} # roll back, then retry once
+  timeout: 30m # must cover a rollout of all tenants, or a healthy upgrade is reported as failed
+  install: {createNamespace: true, strategy: {name: RetryOnFailure}}
+  upgrade: {strategy: {name: RetryOnFailure}} # no rollback: one unready tenant must not undo the change for the others
   healthCheckExprs:
   - apiVersion: metapilot.io/v1alpha1
     kind: TenantCluster
     failed: "status.conditions.exists(c, c.type == 'Stalled' && c.status == 'True')"
-    current: "status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')"
+    current: "status.conditions.exists(c, c.type == 'Ready' && c.status == 'True') && !status.conditions.exists(c, c.type == 'RollingOut' && c.status == 'True')"
   # Wait for usage metrics only at installation, so that a later metrics API outage does not fail an upgrade.
   - apiVersion: metapilot.io/v1alpha1
     kind: ClusterScaler
@@ -67,14 +75,14 @@ spec:
   releaseName: analytics
   targetNamespace: eu-1-analytics
   storageNamespace: eu-1-analytics
-  timeout: 30m # must cover a rollout of all tenants, or a healthy upgrade is rolled back
-  install: {createNamespace: true, remediation: {retries: -1}} # retry until tenants are ready; they are kept between attempts
-  upgrade: {remediation: {retries: 1}} # roll back, then retry once
+  timeout: 30m # must cover a rollout of all tenants, or a healthy upgrade is reported as failed
+  install: {createNamespace: true, strategy: {name: RetryOnFailure}}
+  upgrade: {strategy: {name: RetryOnFailure}} # no rollback: one unready tenant must not undo the change for the others
   healthCheckExprs:
   - apiVersion: metapilot.io/v1alpha1
     kind: TenantCluster
     failed: "status.conditions.exists(c, c.type == 'Stalled' && c.status == 'True')"
-    current: "status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')"
+    current: "status.conditions.exists(c, c.type == 'Ready' && c.status == 'True') && !status.conditions.exists(c, c.type == 'RollingOut' && c.status == 'True')"
   # Wait for usage metrics only at installation, so that a later metrics API outage does not fail an upgrade.
   - apiVersion: metapilot.io/v1alpha1
     kind: ClusterScaler

@@ -15,14 +15,14 @@ spec:
   releaseName: general
   targetNamespace: us-1-general
   storageNamespace: us-1-general
-  timeout: 30m # must cover a rollout of all tenants, or a healthy upgrade is rolled back
-  install: {createNamespace: true, remediation: {retries: -1}} # retry until tenants are ready; they are kept between attempts
-  upgrade: {remediation: {retries: 1}} # roll back, then retry once
+  timeout: 30m # must cover a rollout of all tenants, or a healthy upgrade is reported as failed
+  install: {createNamespace: true, strategy: {name: RetryOnFailure}}
+  upgrade: {strategy: {name: RetryOnFailure}} # no rollback: one unready tenant must not undo the change for the others
   healthCheckExprs:
   - apiVersion: metapilot.io/v1alpha1
     kind: TenantCluster
     failed: "status.conditions.exists(c, c.type == 'Stalled' && c.status == 'True')"
-    current: "status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')"
+    current: "status.conditions.exists(c, c.type == 'Ready' && c.status == 'True') && !status.conditions.exists(c, c.type == 'RollingOut' && c.status == 'True')"
   # Wait for usage metrics only at installation, so that a later metrics API outage does not fail an upgrade.
   - apiVersion: metapilot.io/v1alpha1
     kind: ClusterScaler

@@ -1,0 +1,149 @@
+package forecast
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/gitops"
+)
+
+// regionGroup is a set of regions that can be on the same meta cluster.
+type regionGroup []string
+
+// cells returns those of the group's regions, and those that all regions share.
+func (g regionGroup) cells(all []gitops.Cell) []gitops.Cell {
+	return slices.DeleteFunc(slices.Clone(all), func(c gitops.Cell) bool { return c.Region != "" && !slices.Contains(g, c.Region) })
+}
+
+// groupRegions separates regions that define the same object, such as the overlays staging and prod of one base. They
+// must be meant for different meta clusters. Most repositories are one group.
+func groupRegions(revisions ...[]gitops.Cell) []regionGroup {
+	conflicts := regionConflicts(revisions)
+	groups := []regionGroup{nil}
+	var rest []string
+	for _, region := range regionNames(revisions...) {
+		if len(conflicts[region]) == 0 {
+			rest = append(rest, region)
+			continue
+		}
+		best := closestGroups(groups, region, conflicts[region])
+		if len(best) == 0 {
+			best, groups = []int{len(groups)}, append(groups, nil)
+		}
+		groups[best[0]] = append(groups[best[0]], region)
+	}
+	anchors := slices.Clone(groups)
+	for _, region := range rest {
+		best := closestGroups(anchors, region, nil)
+		if hasTenants(revisions, region) { // Policies alone may be shared, but a tenant must be counted once.
+			best = best[:1]
+		}
+		for _, i := range best {
+			groups[i] = append(slices.Clip(groups[i]), region)
+		}
+	}
+	return groups
+}
+
+func regionNames(revisions ...[]gitops.Cell) []string {
+	names := map[string]bool{}
+	for _, c := range slices.Concat(revisions...) {
+		names[c.Region] = true
+	}
+	delete(names, "")
+	return slices.Sorted(maps.Keys(names))
+}
+
+// regionConflicts returns, for each region, those that define one of its objects in the same revision.
+func regionConflicts(revisions [][]gitops.Cell) map[string]map[string]bool {
+	conflicts := map[string]map[string]bool{}
+	for _, cells := range revisions {
+		owners := map[string][]string{}
+		for _, c := range cells {
+			if conflicts[c.Region] == nil {
+				conflicts[c.Region] = map[string]bool{}
+			}
+			for _, key := range objectKeys(&c) {
+				for _, other := range owners[key] {
+					conflicts[c.Region][other], conflicts[other][c.Region] = true, true
+				}
+				owners[key] = append(owners[key], c.Region)
+			}
+		}
+	}
+	return conflicts
+}
+
+// objectKeys identifies the Metapilot objects of a cell that belongs to a region.
+func objectKeys(c *gitops.Cell) (keys []string) {
+	for _, o := range c.Objects {
+		if c.Region != "" && strings.HasPrefix(o.GetAPIVersion(), v1alpha1.GroupVersion.Group+"/") {
+			keys = append(keys, o.GetKind()+" "+cmp.Or(o.GetNamespace(), c.Namespace)+"/"+o.GetName())
+		}
+	}
+	return keys
+}
+
+// closestGroups returns the groups without a conflict whose regions have the most words in common with a region's
+// name. That puts prod/policies together with prod/tenants.
+func closestGroups(groups []regionGroup, region string, conflicts map[string]bool) (best []int) {
+	most := 0
+	for i, g := range groups {
+		if slices.ContainsFunc(g, func(other string) bool { return conflicts[other] }) {
+			continue
+		}
+		words := strings.Split(strings.Join(g, "-"), "-")
+		shared := len(slices.DeleteFunc(strings.Split(region, "-"), func(word string) bool { return !slices.Contains(words, word) }))
+		if shared > most {
+			most, best = shared, nil
+		}
+		if shared == most {
+			best = append(best, i)
+		}
+	}
+	return best
+}
+
+func hasTenants(revisions [][]gitops.Cell, region string) bool {
+	return slices.ContainsFunc(slices.Concat(revisions...), func(c gitops.Cell) bool { return c.Region == region && holdsTenants(&c) })
+}
+
+func holdsTenants(c *gitops.Cell) bool {
+	for _, o := range c.Objects {
+		if kind := o.GetKind(); kind == "ClusterScaler" || kind == "TenantCluster" {
+			return true
+		}
+	}
+	return false
+}
+
+// cellsByNamespace returns the cell of a region that stands for each namespace: one with tenants, if there is one.
+func cellsByNamespace(revisions ...[]gitops.Cell) map[string]*gitops.Cell {
+	cells := map[string]*gitops.Cell{}
+	for _, c := range slices.Concat(revisions...) {
+		if other := cells[c.Namespace]; c.Region != "" && (other == nil || holdsTenants(&c) || !holdsTenants(other)) {
+			cells[c.Namespace] = &c
+		}
+	}
+	return cells
+}
+
+func regionsByNamespace(revisions ...[]gitops.Cell) map[string]string {
+	regions := map[string]string{}
+	for namespace, c := range cellsByNamespace(revisions...) {
+		regions[namespace] = c.Region
+	}
+	return regions
+}
+
+// snapshotMatches records, by file, why a snapshot has matched no group of regions. It is nil once one has matched.
+type snapshotMatches map[string]error
+
+func (m snapshotMatches) record(file string, mismatch error) {
+	if _, seen := m[file]; !seen || mismatch == nil {
+		m[file] = mismatch
+	}
+}

@@ -1,0 +1,141 @@
+package gitops
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"helm.sh/helm/v4/pkg/chart/common"
+	"helm.sh/helm/v4/pkg/chart/common/util"
+	chart "helm.sh/helm/v4/pkg/chart/v2"
+	"helm.sh/helm/v4/pkg/chart/v2/loader"
+	chartutil "helm.sh/helm/v4/pkg/chart/v2/util"
+	"helm.sh/helm/v4/pkg/engine"
+	releaseutil "helm.sh/helm/v4/pkg/release/v1/util"
+	"k8s.io/apimachinery/pkg/runtime"
+)
+
+// installation is a chart with the values of one release.
+type installation struct {
+	owner                *object // The HelmRelease or Application.
+	chart                *chartFolder
+	name, namespace      string
+	skipCRDs, skipSchema bool
+	defaults             map[string]any // If not nil, they replace the chart's values.yaml.
+	layers               []layer
+	values               map[string]any // The layers, merged.
+}
+
+// add merges a copy of the layer's values, because Helm modifies them.
+func (in *installation) add(l layer) {
+	in.layers, in.values = append(in.layers, l), loader.MergeMaps(in.values, runtime.DeepCopyJSON(l.values))
+}
+
+func (in *installation) errorf(err error) error {
+	return in.owner.errorAt("", "%s %s: %w", in.owner.GetKind(), in.owner.GetName(), err)
+}
+
+// render returns the objects that Helm would install, in its order.
+func (in *installation) render() ([]object, error) {
+	installed, values, err := in.prepare()
+	if err != nil {
+		return nil, in.errorf(err)
+	}
+	layers := append([]layer{in.chart.defaults}, in.layers...)
+	if !in.skipSchema {
+		if err := in.chart.check(values["Values"], layers); err != nil {
+			return nil, err
+		}
+	}
+	files, err := engine.Engine{CustomTemplateFuncs: steady}.Render(installed, values)
+	if says := byChart.FindStringSubmatch(fmt.Sprint(err)); says != nil {
+		return nil, fmt.Errorf("%s: %s", blame(layers, strings.Split(says[2], ".")...), says[1])
+	}
+	if err != nil {
+		return nil, in.errorf(err)
+	}
+	objects, err := in.objects(installed, files)
+	if err != nil {
+		return nil, in.errorf(err)
+	}
+	homes := in.homes()
+	for i := range objects {
+		o := &objects[i]
+		o.place, o.entry, o.via, o.layers, o.homes = in.owner.place, in.owner.entry, in.owner.via, layers, homes
+	}
+	return objects, nil
+}
+
+// byChart matches a chart's own error message that starts with the path of a value.
+var byChart = regexp.MustCompile(`(?s)execution error at \([^)]*\): (([^ :]+): .*)`)
+
+// prepare loads the chart again for each release, because Helm modifies it.
+func (in *installation) prepare() (*chart.Chart, common.Values, error) {
+	installed, err := loader.LoadFiles(in.chart.files)
+	if err != nil {
+		return nil, nil, err
+	}
+	if in.defaults != nil {
+		installed.Values = in.defaults
+	}
+	if err := checkChart(installed); err != nil {
+		return nil, nil, err
+	}
+	if err := chartutil.ProcessDependencies(installed, in.values); err != nil {
+		return nil, nil, err
+	}
+	options := common.ReleaseOptions{Name: in.name, Namespace: in.namespace, Revision: 1, IsInstall: true}
+	values, err := util.ToRenderValuesWithSchemaValidation(installed, in.values, options, able, true)
+	return installed, values, err
+}
+
+// checkChart rejects what helm install rejects before it renders.
+func checkChart(c *chart.Chart) error {
+	if c.Metadata.Type == "library" {
+		return fmt.Errorf("%s is a library chart, which cannot be installed", c.Name())
+	}
+	for _, d := range c.Metadata.Dependencies {
+		if !slices.ContainsFunc(c.Dependencies(), func(sub *chart.Chart) bool { return sub.Name() == d.Name }) {
+			return fmt.Errorf("the dependency %s of chart %s is not in this repository; run helm dependency build and commit the result",
+				d.Name, c.Name())
+		}
+	}
+	return nil
+}
+
+func (in *installation) objects(installed *chart.Chart, files map[string]string) (all []object, err error) {
+	maps.DeleteFunc(files, func(name, _ string) bool { return strings.HasSuffix(name, "NOTES.txt") })
+	hooks, manifests, err := releaseutil.SortManifests(files, nil, releaseutil.InstallOrder)
+	if err != nil {
+		return nil, fmt.Errorf("the chart renders invalid YAML: %w", err)
+	}
+	var crds []releaseutil.Manifest
+	for _, crd := range installed.CRDObjects() {
+		if !in.skipCRDs {
+			crds = append(crds, releaseutil.Manifest{Name: crd.Filename, Content: string(crd.File.Data)})
+		}
+	}
+	for _, h := range hooks {
+		manifests = append(manifests, releaseutil.Manifest{Name: h.Path, Content: h.Manifest})
+	}
+	for _, m := range append(crds, manifests...) {
+		objects, failed := parse("the output of "+m.Name, []byte(m.Content))
+		all, err = append(all, objects...), errors.Join(err, failed)
+	}
+	return all, err
+}
+
+// homes returns the places for new policies: the values that define tenants, then the folder of the release itself.
+func (in *installation) homes() (homes []Home) {
+	for _, l := range slices.Backward(in.layers) {
+		if l.values["tenants"] != nil && l.root != nil && l.above == 0 {
+			if n, _, _ := descend(l.root); len(n.Content) > 0 {
+				homes = append(homes, Home{Values: l.file, Line: n.Content[0].Line})
+			}
+		}
+	}
+	return append(homes, in.owner.homes...)
+}
