@@ -1,0 +1,51 @@
+package main
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/metapilot/metapilot/e2e/bench"
+)
+
+type options struct {
+	// sizes are in MiB. The last one provides the restore ratio.
+	sizes  []int
+	phase  time.Duration
+	rounds int
+	out    string
+}
+
+func parseFlags() (options, error) {
+	var o options
+	sizes := flag.String("sizes", "100,1024", "amounts of data in MiB")
+	seconds := flag.Int("seconds", 5, "duration of each period of writes")
+	flag.IntVar(&o.rounds, "rounds", 3, "repetitions of the throughput and restore measurements")
+	flag.StringVar(&o.out, "out", "../bench", "folder for etcd.json")
+	flag.Parse()
+	for text := range strings.SplitSeq(*sizes, ",") {
+		size, err := strconv.Atoi(strings.TrimSpace(text))
+		if err != nil || size < 1 {
+			return o, fmt.Errorf("-sizes: %q is not a positive number", text)
+		}
+		o.sizes = append(o.sizes, size)
+	}
+	if o.phase = time.Duration(*seconds) * time.Second; o.phase <= 0 || o.rounds < 1 {
+		return o, errors.New("-seconds and -rounds must be positive")
+	}
+	return o, nil
+}
+
+// checkZeros fails the benchmark if a requirement does not hold. Other rows are aims.
+func checkZeros(rows []bench.Row) error {
+	for _, row := range rows {
+		required := row.Metric == "restore_hash_mismatches" || row.Metric == "lost_acked_writes"
+		if required && row.Holds != nil && !*row.Holds {
+			return fmt.Errorf("%s is not 0", row.Metric)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,117 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"go.etcd.io/etcd/etcdutl/v3/snapshot"
+	"go.uber.org/zap"
+
+	"github.com/metapilot/metapilot/etcdagent/restore"
+	"github.com/metapilot/metapilot/internal/agentapi"
+)
+
+const (
+	// etcdutlCommand makes this binary run the code of "etcdutl snapshot restore" in a process of its own.
+	etcdutlCommand = "etcdutl-snapshot-restore"
+	peerURL        = "http://127.0.0.1:2380"
+)
+
+func etcdutlRestore(path, dataDir string) error {
+	return snapshot.NewV3(zap.NewNop()).Restore(snapshot.RestoreConfig{
+		SnapshotPath: path, OutputDataDir: dataDir, Name: "default", PeerURLs: []string{peerURL},
+		InitialCluster: "default=" + peerURL, RevisionBump: 1_000_000_000, MarkCompacted: true,
+	})
+}
+
+func (t *trial) measureRestores(ctx context.Context) error {
+	want, err := t.source.contentHash(ctx)
+	if err = errors.Join(err, t.stopBackup()); err != nil {
+		return err
+	}
+	backup, err := restore.Open(t.storage)
+	if err != nil {
+		return err
+	}
+	exported := filepath.Join(t.dir, "exported.db")
+	defer os.Remove(exported)
+	if _, err := backup.Export(ctx, restore.Request{}, exported); err != nil {
+		return err
+	}
+	for range t.options.rounds {
+		if err := t.restoreBothWays(ctx, exported, want); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (t *trial) restoreBothWays(ctx context.Context, exported, want string) error {
+	dir := filepath.Join(t.dir, "restored")
+	defer os.RemoveAll(dir)
+	self, err := os.Executable()
+	if err = errors.Join(err, os.Mkdir(dir, 0o700)); err != nil {
+		return err
+	}
+	syscall.Sync() // Neither side waits for earlier writes.
+	seconds, err := timeCommand(ctx, self, etcdutlCommand, exported, filepath.Join(dir, "etcdutl"))
+	if err != nil {
+		return err
+	}
+	t.etcdutlSeconds = append(t.etcdutlSeconds, seconds)
+	syscall.Sync()
+	dataDir := filepath.Join(dir, "data")
+	if err := t.prepareAndSeed(ctx, dir, dataDir); err != nil {
+		return err
+	}
+	restored, err := t.startEtcd(ctx, dataDir)
+	if err != nil {
+		return err
+	}
+	defer restored.stop()
+	got, err := restored.contentHash(ctx)
+	if got != want {
+		t.mismatches++
+	}
+	return err
+}
+
+func (t *trial) prepareAndSeed(ctx context.Context, scratchDir, dataDir string) error {
+	server, api, err := t.newServer()
+	if err != nil {
+		return err
+	}
+	start := time.Now()
+	prepare, err := t.start(t.agent, agentapi.PrepareOptions{Storage: t.storage, Server: server, ScratchDir: scratchDir}.Args()...)
+	if err != nil {
+		return err
+	}
+	defer prepare.kill()
+	err = prepare.await(ctx, "prepare", func(ctx context.Context) bool {
+		result, _ := api.Result(ctx)
+		return result.Done
+	})
+	if err != nil {
+		return err
+	}
+	seconds, err := timeCommand(ctx, t.agent, agentapi.SeedOptions{
+		From: agentapi.FromPrepare, PrepareURL: "https://" + server.Listen, TLSDir: t.tlsDir,
+		RestoreID: "bench", DataDir: dataDir, Name: "default", PeerURL: peerURL,
+	}.Args()...)
+	t.seedSeconds, t.restoreSeconds = append(t.seedSeconds, seconds), append(t.restoreSeconds, time.Since(start).Seconds())
+	return err
+}
+
+func timeCommand(ctx context.Context, binary string, args ...string) (float64, error) {
+	start := time.Now()
+	if out, err := exec.CommandContext(ctx, binary, args...).CombinedOutput(); err != nil {
+		return 0, fmt.Errorf("%s: %w\n%s", args[0], err, out)
+	}
+	return time.Since(start).Seconds(), nil
+}
