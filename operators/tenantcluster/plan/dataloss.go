@@ -35,7 +35,8 @@ func dataLoss(o Observed) fault {
 			"spec.initialData is Restore, and etcd has no data yet; create an EtcdRestore for EtcdCluster " + t.Name}
 	}
 	return fault{v1alpha1.DataLostReason, fmt.Sprintf("the tenant has had data, but %s; restore the volumes, or create "+
-		"an EtcdRestore for EtcdCluster %s: with spec.backup, or with spec.empty to start again without data", cause, t.Name)}
+		"an EtcdRestore with \"metapilot etcd restore %s --namespace %s\"; add --empty to start again without data",
+		cause, t.Name, t.Namespace)}
 }
 
 // missingData describes an etcd that cannot start for lack of data.
@@ -70,10 +71,15 @@ func replacedData(o Observed) string {
 	return ""
 }
 
-// knownEtcdIdentity is the EtcdCluster's identity, unless the tenant's copy knows of a later revision of that cluster.
+// knownEtcdIdentity is the EtcdCluster's identity, unless the tenant's copy knows of a later revision of that cluster
+// and no user has accepted the loss.
 func knownEtcdIdentity(o Observed) *v1alpha1.EtcdIdentity {
 	current, copied := etcdClusterStatus(o).Identity, o.Tenant.Status.Etcd.Identity
-	if current == nil || copied != nil && copied.ClusterID == current.ClusterID && copied.Revision > current.Revision {
+	if current == nil {
+		return copied
+	}
+	accepted := o.EtcdCluster.Annotations[v1alpha1.AcceptDataLossAnnotation] != ""
+	if !accepted && copied != nil && copied.ClusterID == current.ClusterID && copied.Revision > current.Revision {
 		return copied
 	}
 	return current
@@ -85,7 +91,7 @@ func etcdIdentityCopy(o Observed) *v1alpha1.EtcdIdentity {
 	if !initialized(o) {
 		return nil
 	}
-	if copied != nil && copied.ClusterID == known.ClusterID &&
+	if copied != nil && copied.ClusterID == known.ClusterID && known.Revision >= copied.Revision &&
 		known.Revision-copied.Revision < min(copied.Revision, revisionCopyStep) {
 		return copied
 	}

@@ -246,6 +246,19 @@ func TestTenantWithOtherDataIsNeverReady(t *testing.T) {
 	}
 }
 
+func TestAcceptedDataLossEndsTheStall(t *testing.T) {
+	w := servingWorld(1)
+	w.o.Function.Members[0].Revision = 80
+	w.step()
+	w.o.EtcdCluster.Annotations[v1alpha1.AcceptDataLossAnnotation] = "c1-500"
+	w.o.EtcdCluster.Status.Identity = &v1alpha1.EtcdIdentity{ClusterID: "c1", Revision: 80}
+	w.step()
+	delete(w.o.EtcdCluster.Annotations, v1alpha1.AcceptDataLossAnnotation)
+	if p := w.step(); !isTrue(p.Status.Conditions, v1alpha1.ReadyCondition) {
+		t.Error(describe(p))
+	}
+}
+
 func TestBootstrapEndsBeforeTheFirstClient(t *testing.T) {
 	w := newWorld()
 	w.o.Tenant.Spec.Etcd.Members = 3

@@ -16,6 +16,9 @@ import (
 // one by one, and the StatefulSet would put empty ones in their place.
 const claimSettle = 10 * time.Second
 
+// learnerRole is the role of an EtcdMember that does not vote yet.
+const learnerRole = "Learner"
+
 // missingEtcdCluster returns the EtcdCluster to create; nil if there is one. It has no owner reference, which would
 // have it garbage-collected after a restore with new UIDs.
 func missingEtcdCluster(o Observed) *v1alpha1.EtcdCluster {
@@ -88,7 +91,7 @@ func awaitsClaims(o Observed, replicas int32) bool {
 func voters(o Observed) int32 {
 	var n int32
 	for _, m := range etcdClusterStatus(o).Members {
-		if m.ID != "" && m.Role != "Learner" {
+		if m.ID != "" && m.Role != learnerRole {
 			n++
 		}
 	}
@@ -113,11 +116,13 @@ func MayRestartMember(t *v1alpha1.TenantCluster, c *v1alpha1.EtcdCluster, broken
 	if status.Replicas != nil && *status.Replicas != t.Spec.Etcd.Members {
 		return false
 	}
-	if r := findCondition(status.Conditions, v1alpha1.ReconcilingCondition); r != nil &&
-		slices.Contains([]string{"ScalingUp", "ScalingDown", "ReplacingMember", "Defragmenting"}, r.Reason) {
+	busy := []string{
+		v1alpha1.ScalingUpReason, v1alpha1.ScalingDownReason, v1alpha1.ReplacingMemberReason, v1alpha1.DefragmentingReason,
+	}
+	if r := findCondition(status.Conditions, v1alpha1.ReconcilingCondition); r != nil && slices.Contains(busy, r.Reason) {
 		return false
 	}
-	return !slices.ContainsFunc(status.Members, func(m v1alpha1.EtcdMember) bool { return m.Role == "Learner" })
+	return !slices.ContainsFunc(status.Members, func(m v1alpha1.EtcdMember) bool { return m.Role == learnerRole })
 }
 
 // etcdServers is the number of members that API servers should connect to. They leave members before those are removed,
