@@ -87,15 +87,7 @@ func (w *world) observe(r *v1alpha1.EtcdRestore) plan.Observed {
 			o.Others = append(o.Others, *other)
 		}
 	}
-	for i, data := range w.volumes {
-		m := plan.Member{Pod: agentpod.State{Exists: w.running[i]}, HasClaim: data != "", RestoredBy: w.marks[i]}
-		if w.running[i] && data != "" && data != blank {
-			m.Revision, m.ClusterID, m.HasLeader = seenByUsers, data, data != original || !w.quorumLost
-		}
-		if o.Members[i] = m; m.HasLeader && w.cluster.Status.Lock == nil {
-			o.Cluster.Status.Conditions = []metav1.Condition{{Type: "Ready", Status: "True"}}
-		}
-	}
+	w.observeMembers(&o)
 	if prepare := w.prepares[r.UID]; prepare != nil {
 		o.Prepare = *prepare
 	}
@@ -105,6 +97,18 @@ func (w *world) observe(r *v1alpha1.EtcdRestore) plan.Observed {
 		}
 	}
 	return o
+}
+
+func (w *world) observeMembers(o *plan.Observed) {
+	for i, data := range w.volumes {
+		m := plan.Member{Pod: agentpod.State{Exists: w.running[i]}, HasClaim: data != "", RestoredBy: w.marks[i]}
+		if w.running[i] && data != "" && data != blank {
+			m.Revision, m.ClusterID, m.HasLeader = seenByUsers, data, data != original || !w.quorumLost
+		}
+		if o.Members[i] = m; m.HasLeader && w.cluster.Status.Lock == nil {
+			o.Cluster.Status.Conditions = []metav1.Condition{{Type: "Ready", Status: "True"}}
+		}
+	}
 }
 
 // reconcile runs one plan. The operator may be killed before any action, or before it stores the status.
