@@ -104,7 +104,9 @@ func (r *Reconciler) observeSeed(ctx context.Context, s *state) (err error) {
 	}
 	if s.Restore.Status.Phase == v1alpha1.RestoreVerifying && s.workload != nil && plan.ReplacesData(s.Restore) {
 		// The members are not stopped unless the pod that replaces their data would be admitted.
-		s.SeedRefused, err = agentrun.CheckAdmission(ctx, r.Client, r.newSeedPod(s, 0, 0))
+		if s.SeedRefused = r.Config.Problem(); s.SeedRefused.Reason == "" {
+			s.SeedRefused, err = agentrun.CheckAdmission(ctx, r.Client, r.newSeedPod(s, 0, 0))
+		}
 	}
 	return err
 }

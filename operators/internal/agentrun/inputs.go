@@ -32,7 +32,7 @@ type Inputs struct {
 
 // ReadInputs reads and checks what an agent needs in order to reach a storage. The reader must not be a narrowed cache.
 func ReadInputs(ctx context.Context, r client.Reader, c Config, namespace string, s v1alpha1.BackupStorage) (Inputs, error) {
-	var in Inputs
+	in := Inputs{Problem: c.Problem()}
 	if s.S3 != nil && s.S3.SecretRef != nil {
 		key := client.ObjectKey{Namespace: namespace, Name: s.S3.SecretRef.Name}
 		if err := in.readSecret(ctx, r, key, agentapi.AccessKeyIDFile, agentapi.SecretAccessKeyFile); err != nil {

@@ -52,6 +52,17 @@ type Config struct {
 	OmitUserIDs bool
 }
 
+// Problem returns why no agent can run with these settings.
+func (c Config) Problem() agentpod.Problem {
+	if c.Image != "" {
+		return agentpod.Problem{}
+	}
+	return agentpod.Problem{
+		Reason:  v1alpha1.ImagePullFailedReason,
+		Message: "the master-operator has no image for etcd-agent; set its flag --etcd-agent-image",
+	}
+}
+
 // Labels returns the labels of an agent's objects.
 func Labels(cluster, role, instance string) map[string]string {
 	return map[string]string{v1alpha1.EtcdClusterLabel: cluster, NameLabel: Name, RoleLabel: role, InstanceLabel: instance}
