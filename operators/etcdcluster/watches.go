@@ -59,7 +59,7 @@ func clusterInputs(ec *v1alpha1.EtcdCluster) any {
 }
 
 func tenantInputs(tc *v1alpha1.TenantCluster) any {
-	return []any{tc.Spec.Etcd, tc.Status.Namespace}
+	return []any{tc.Spec.Etcd, tc.Status.Namespace, tc.Status.Etcd.MembersInUse}
 }
 
 func clusterOfTenantPod(_ context.Context, pod client.Object) []reconcile.Request {
