@@ -44,7 +44,7 @@ seed:
 	@echo "SEED=$(SEED)"
 
 .PHONY: test
-test: seed assets bin/gotestsum ## Unit, property and integration tests; SEED=<n> repeats a run
+test: seed assets bin/gotestsum bin/helm ## Unit, property and integration tests; SEED=<n> repeats a run
 	$(GOTESTSUM) --jsonfile bin/test.json -- $(TEST_FLAGS) $(UNITS)
 	cd e2e && $(GOTESTSUM) --jsonfile ../bin/test-e2e.json -- $(TEST_FLAGS) $(E2E_UNITS)
 	cd hack/codegen && $(GOTESTSUM) -- -count=1 ./...
