@@ -33,12 +33,12 @@ type ManagedEtcd struct {
 	// +kubebuilder:validation:XValidation:rule="(has(self.class) ? self.class : '') == (has(oldSelf.class) ? oldSelf.class : '')",message="class is immutable"
 	// +kubebuilder:validation:XValidation:rule="!has(self.size) || !has(oldSelf.size) || quantity(string(self.size)).compareTo(quantity(string(oldSelf.size))) >= 0",message="size cannot be decreased, because volumes do not shrink"
 	// +optional
-	Storage EtcdStorage `json:"storage,omitempty"`
+	Storage EtcdStorage `json:"storage,omitzero"`
 	// Resources are the requests and limits of each member. Requests default to 100m CPU and 256Mi of memory; there are
 	// no default limits.
 	//
 	// +optional
-	Resources Resources `json:"resources,omitempty"`
+	Resources Resources `json:"resources,omitzero"`
 	// InitialData is Restore for a cluster that is rebuilt from a backup. If unset, a new cluster starts empty.
 	//
 	// +optional

@@ -59,6 +59,7 @@ func (c *cluster) checks() []check {
 		{"install-permissions", c.checkInstallPermissions, Warn},
 		{"crds", c.checkCRDs, Fail},
 		{"controllers", c.checkControllers, Fail},
+		{"etcd-agent", c.checkAgentImage, Warn},
 		{"leases", c.checkLeases, Fail},
 		{"workload-permissions", c.checkWorkloadPermissions, Warn},
 		{"resource-quotas", c.checkQuotas, Warn},

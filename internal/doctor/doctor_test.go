@@ -95,7 +95,7 @@ func TestChecksFollowAClusterThroughInstallation(t *testing.T) {
 func emptyCluster(f fixture) {
 	for _, name := range []string{
 		"api-server", "kubernetes-version", "pod-resize", "admission-policy", "openshift", "install-permissions",
-		"leases", "workload-permissions", "resource-quotas", "limit-ranges",
+		"etcd-agent", "leases", "workload-permissions", "resource-quotas", "limit-ranges",
 	} {
 		f.expect(name, Pass, "")
 	}
@@ -193,13 +193,13 @@ func credentials(f fixture) {
 	}
 }
 
-func (f fixture) deploy(name, security string, available int) {
+func (f fixture) deploy(name, security string, available int, args ...string) {
 	f.Helper()
 	f.apply(`{apiVersion: apps/v1, kind: Deployment,
   metadata: {name: %[1]s, namespace: metapilot-system, labels: {app.kubernetes.io/part-of: metapilot}},
   spec: {replicas: 2, selector: {matchLabels: {app: %[1]s}},
-    template: {metadata: {labels: {app: %[1]s}}, spec: {securityContext: {%[2]s}, containers: [{name: main, image: main}]}}},
-  status: {replicas: 2, readyReplicas: %[3]d, availableReplicas: %[3]d}}`, name, security, available)
+    template: {metadata: {labels: {app: %[1]s}}, spec: {securityContext: {%[2]s}, containers: [{name: main, image: main, args: [%[4]s]}]}}},
+  status: {replicas: 2, readyReplicas: %[3]d, availableReplicas: %[3]d}}`, name, security, available, strings.Join(args, ", "))
 }
 
 func (f fixture) lease(name, holder string, renewed time.Time) {
@@ -227,6 +227,9 @@ func controllers(f fixture) {
 	f.deploy(workloadRecommender, "", 2)
 	f.deploy(clusterScaler, "", 2)
 	f.expect("controllers", Pass, "cluster-scaler 2/2")
+	f.expect("etcd-agent", Warn, "no etcd-agent image")
+	f.deploy(masterOperator, "", 2, "--etcd-agent-image=agent")
+	f.expect("etcd-agent", Pass, "run agent")
 
 	f.lease(masterOperator, "", time.Now())
 	f.lease(workloadRecommender, "pod", time.Now().Add(-time.Hour))

@@ -6,6 +6,7 @@
 {{- if not $sets }}{{ fail "kvass.statefulSets is required: list the StatefulSets whose pods are the shards" }}{{ end }}
 {{- $args := list "coordinator" "--config.file=/etc/prometheus/prometheus.yml" "--access.token-file=/etc/kvass/token" "--web.listen-address=:9096"
   (printf "--leader.lease=%s/kvass" $.Release.Namespace) (printf "--shards.namespace=%s" $.Release.Namespace) (printf "--shards.statefulset=%s" (join "," $sets)) }}
+{{- $args = append $args (printf "--config.last-good-secret=%s/kvass-last-good" $.Release.Namespace) }}
 {{- if .maxShards }}
 {{- $args = append $args (printf "--shards.max=%v" .maxShards) }}
 {{- end }}
@@ -22,6 +23,16 @@
   "init" $init "volumes" $volumes "mounts" $mounts }}
 {{- include "metapilot.program" $program }}
 ---
+# The coordinator saves the last good configuration here, for a restart while the ConfigMap is invalid. The chart sets
+# no data, so that upgrades keep it.
+apiVersion: v1
+kind: Secret
+metadata:
+  name: kvass-last-good
+  namespace: {{ $.Release.Namespace }}
+  {{- include "metapilot.labels" $program | nindent 2 }}
+type: Opaque
+---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -31,6 +42,7 @@ metadata:
 rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [kvass], verbs: [get, update]}
+- {apiGroups: [""], resources: [secrets], resourceNames: [kvass-last-good], verbs: [get, patch]}
 - {apiGroups: [apps], resources: [statefulsets], resourceNames: {{ toJson $sets }}, verbs: [get]}
 {{- if .maxShards }}
 - {apiGroups: [apps], resources: [statefulsets/scale], resourceNames: {{ toJson $sets }}, verbs: [update]}

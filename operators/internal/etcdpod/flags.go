@@ -7,16 +7,8 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-)
 
-// The container of a member.
-const (
-	Container   = "etcd"
-	ClientPort  = 2379
-	PeerPort    = 2380
-	MetricsPort = 2381
-	// DataMount is where the member's volume is mounted.
-	DataMount = "/var/lib/etcd"
+	"github.com/metapilot/metapilot/internal/etcdnames"
 )
 
 const podName = "$(POD_NAME)"
@@ -33,14 +25,17 @@ func Env() []corev1.EnvVar {
 //
 // The result is part of pod templates, so a change restarts running clusters.
 func (c Cluster) Flags(token, serverDir, peerDir string) map[string]string {
+	ownURL := func(port int) string {
+		return fmt.Sprintf("https://%s.%s:%d", podName, etcdnames.Cluster(c).ServiceHost(), port)
+	}
 	flags := map[string]string{
 		"name":                        podName,
-		"data-dir":                    DataMount + "/data",
-		"listen-client-urls":          fmt.Sprintf("https://0.0.0.0:%d", ClientPort),
-		"advertise-client-urls":       c.url(podName, ClientPort),
-		"listen-peer-urls":            fmt.Sprintf("https://0.0.0.0:%d", PeerPort),
-		"initial-advertise-peer-urls": c.url(podName, PeerPort),
-		"listen-metrics-urls":         fmt.Sprintf("http://0.0.0.0:%d", MetricsPort),
+		"data-dir":                    etcdnames.DataDir,
+		"listen-client-urls":          fmt.Sprintf("https://0.0.0.0:%d", etcdnames.ClientPort),
+		"advertise-client-urls":       ownURL(etcdnames.ClientPort),
+		"listen-peer-urls":            fmt.Sprintf("https://0.0.0.0:%d", etcdnames.PeerPort),
+		"initial-advertise-peer-urls": ownURL(etcdnames.PeerPort),
+		"listen-metrics-urls":         fmt.Sprintf("http://0.0.0.0:%d", etcdnames.MetricsPort),
 		"initial-cluster":             "$(" + InitialClusterKey + ")",
 		"initial-cluster-token":       token,
 		// The peer CA signs nothing but members, so a reverse DNS lookup only adds a way to fail.

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/metapilot/metapilot/internal/etcdnames"
 )
 
 // HashAnnotation on a pod template and its pods identifies the template.
@@ -46,7 +48,7 @@ func ReadPod(p *corev1.Pod) Pod {
 		}
 	}
 	for _, status := range p.Status.ContainerStatuses {
-		if status.Name == Container {
+		if status.Name == etcdnames.Container {
 			pod.readContainer(status)
 		}
 	}

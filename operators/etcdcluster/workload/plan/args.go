@@ -54,7 +54,7 @@ func forVersion(flags map[string]string, version string) map[string]string {
 // args returns the command line of a member, with the user's flags in place of the defaults.
 func args(ec *v1alpha1.EtcdCluster) ([]string, problem) {
 	spec := ec.Spec.Managed
-	flags := forVersion(podCluster(ec).Flags(Names(ec).ClusterToken(), serverDir, peerDir), spec.Version)
+	flags := forVersion(etcdpod.Cluster(Names(ec)).Flags(Names(ec).ClusterToken(), serverDir, peerDir), spec.Version)
 	for _, arg := range spec.ExtraArgs {
 		if wrong := checkArg(arg.Name, spec.Version, flags); wrong != "" {
 			return nil, problem{InvalidExtraArgsReason, "spec.managed.extraArgs: " + wrong}

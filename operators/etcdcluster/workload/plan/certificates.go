@@ -75,7 +75,8 @@ func dueCertificates(o Observed, admitClients bool) (all []Issue) {
 
 func caProblem(o Observed) problem {
 	const remedy = "restore the Secret, or create an EtcdRestore; to start a new, empty cluster instead, " +
-		"delete the EtcdCluster and everything with the label " + v1alpha1.EtcdClusterLabel + "="
+		"delete the EtcdCluster, its EtcdBackups, and the Secrets and volumes with the label " +
+		v1alpha1.EtcdClusterLabel + "="
 	for _, name := range CASecrets(o.Cluster) {
 		switch ca, exists := o.Certificates[name]; {
 		case !exists && o.StatefulSet == nil && awaitsRestore(o):

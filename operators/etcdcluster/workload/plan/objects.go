@@ -20,10 +20,6 @@ func Names(ec *v1alpha1.EtcdCluster) etcdnames.Cluster {
 	return etcdnames.Cluster{Namespace: ec.Namespace, Name: ec.Name}
 }
 
-func podCluster(ec *v1alpha1.EtcdCluster) etcdpod.Cluster {
-	return etcdpod.Cluster{Namespace: ec.Namespace, Name: ec.Name}
-}
-
 // ClientService returns the name of the Service for applications.
 func ClientService(ec *v1alpha1.EtcdCluster) string { return ec.Name + "-client" }
 
@@ -87,7 +83,7 @@ func clientService(ec *v1alpha1.EtcdCluster) *corev1.Service {
 }
 
 func bootstrapConfigMap(ec *v1alpha1.EtcdCluster, members int32) *corev1.ConfigMap {
-	cm := podCluster(ec).BootstrapConfigMap(members, nil)
+	cm := etcdpod.Cluster(Names(ec)).BootstrapConfigMap(members, nil)
 	cm.ObjectMeta = OwnedMeta(ec, cm.Name)
 	return cm
 }

@@ -97,7 +97,7 @@ func secretVolume(name, secret string) corev1.Volume {
 func container(ec *v1alpha1.EtcdCluster, image string, flags []string) corev1.Container {
 	return corev1.Container{
 		Name: etcdnames.Container, Image: image, ImagePullPolicy: corev1.PullIfNotPresent,
-		Command: []string{"etcd"}, Args: flags, Env: etcdpod.Env(), EnvFrom: podCluster(ec).EnvFrom(),
+		Command: []string{"etcd"}, Args: flags, Env: etcdpod.Env(), EnvFrom: etcdpod.Cluster(Names(ec)).EnvFrom(),
 		Ports: []corev1.ContainerPort{
 			{Name: "client", ContainerPort: etcdnames.ClientPort, Protocol: corev1.ProtocolTCP},
 			{Name: "peer", ContainerPort: etcdnames.PeerPort, Protocol: corev1.ProtocolTCP},

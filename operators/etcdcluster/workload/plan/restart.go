@@ -16,7 +16,9 @@ import (
 const slowMemberGrace = 5 * time.Minute
 
 // maintenanceReasons are those of the Reconciling condition while the membership controller changes a member.
-var maintenanceReasons = []string{"ScalingUp", "ScalingDown", "ReplacingMember", "Defragmenting"}
+var maintenanceReasons = []string{
+	v1alpha1.ScalingUpReason, v1alpha1.ScalingDownReason, v1alpha1.ReplacingMemberReason, v1alpha1.DefragmentingReason,
+}
 
 func deployedHash(o Observed) string {
 	if o.StatefulSet == nil {

@@ -1,0 +1,195 @@
+package plan
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/rollout"
+	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
+)
+
+var (
+	now    = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	config = Config{Images: tenantplan.Images{Repository: "registry.k8s.io"}}
+	valid  = Certificate{NotBefore: now, NotAfter: now.Add(leafValidity)}
+)
+
+func empty() Observed {
+	return Observed{Now: now, Certificates: map[string]Certificate{}, Cluster: &v1alpha1.EtcdCluster{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "apps", Name: "db"},
+		Spec:       v1alpha1.EtcdClusterSpec{Managed: &v1alpha1.ManagedEtcd{Version: "v3.6.8", Members: 3}},
+	}}
+}
+
+func applied[T metav1.Object](p Plan) (found T) {
+	for _, o := range p.Apply {
+		if typed, ok := o.(T); ok {
+			return typed
+		}
+	}
+	return found
+}
+
+// running returns a healthy cluster whose leader is db-0.
+func running(version string) Observed {
+	o := empty()
+	o.Cluster.Spec.Managed.Version = version
+	o.Cluster.Status.Identity, o.Cluster.Status.Replicas = &v1alpha1.EtcdIdentity{ID: "id"}, new(int32(3))
+	for _, name := range []string{"db-client-ca", "db-peer-ca", "db-server", "db-peer", "db-client"} {
+		o.Certificates[name] = valid
+	}
+	deploy(&o)
+	o.Members = map[string]Member{}
+	for i := range int32(3) {
+		name := Names(o.Cluster).PodName(i)
+		o.Pods = append(o.Pods, etcdpod.Pod{Name: name, Hash: deployedHash(o), Ready: true, Running: true, Since: now})
+		o.Claims, o.Members[name] = append(o.Claims, i), Member{Healthy: true, Leader: i == 0}
+	}
+	deploy(&o)
+	return o
+}
+
+func deploy(o *Observed) { o.StatefulSet = applied[*appsv1.StatefulSet](Decide(*o, config)) }
+
+func TestAnyEvidenceOfEarlierDataPreventsANewCluster(t *testing.T) {
+	set := running("v3.6.8").StatefulSet
+	evidence := []func(*Observed){
+		func(o *Observed) { o.Cluster.Status.Identity = &v1alpha1.EtcdIdentity{} },
+		func(o *Observed) { o.Cluster.Status.Lock = &v1alpha1.EtcdLock{} },
+		func(o *Observed) { o.Cluster.Spec.Managed.InitialData = v1alpha1.InitialDataRestore },
+		func(o *Observed) { o.Backup = "nightly" },
+		func(o *Observed) { o.Claims = []int32{2} },
+		func(o *Observed) { o.Pods = []etcdpod.Pod{{Name: "db-1"}} },
+		func(o *Observed) { o.StatefulSet = set },
+		func(o *Observed) { o.Certificates["db-client-ca"] = valid },
+		func(o *Observed) { o.Certificates["db-peer-ca"] = valid },
+		func(o *Observed) { o.Certificates["db-server"] = valid },
+		func(o *Observed) { o.Certificates["db-client"] = valid },
+	}
+	for survivors := range 1 << len(evidence) {
+		o := empty()
+		for i, add := range evidence {
+			if survivors&(1<<i) != 0 {
+				add(&o)
+			}
+		}
+		p := Decide(o, config)
+		newCA := slices.ContainsFunc(p.Issue, func(i Issue) bool { return i.Signer == "" })
+		if newCA != (survivors == 0) || applied[*corev1.ConfigMap](p) != nil {
+			t.Fatalf("evidence %011b: new CA %t, bootstrap %v", survivors, newCA, applied[*corev1.ConfigMap](p))
+		}
+	}
+}
+
+func TestClientsGetACertificateOnlyAfterTheBootstrapHasEnded(t *testing.T) {
+	issuesClient := func(p Plan) bool {
+		return slices.ContainsFunc(p.Issue, func(i Issue) bool { return i.Secret == "db-client" })
+	}
+	o, marked := empty(), valid
+	marked.Uninitialized = true
+	o.Certificates = map[string]Certificate{"db-client-ca": marked, "db-peer-ca": marked}
+	if p := Decide(o, config); applied[*corev1.ConfigMap](p) == nil || issuesClient(p) {
+		t.Fatalf("a new cluster: %+v", p)
+	}
+	deploy(&o)
+	o.Bootstrap, o.Pods = true, running("v3.6.8").Pods
+	p := Decide(o, config)
+	if applied[*corev1.ConfigMap](p) != nil || len(p.MarkInitialized) != 2 || len(p.Remove) != 1 || issuesClient(p) {
+		t.Fatalf("a formed cluster: %+v", p)
+	}
+	if o.Bootstrap = false; !issuesClient(Decide(o, config)) {
+		t.Error("no client certificate after the bootstrap")
+	}
+}
+
+func TestRestartOrder(t *testing.T) {
+	const membership = "waiting for the membership change or defragmentation to finish"
+	for name, tc := range map[string]struct {
+		change func(*Observed)
+		want   rollout.Step
+	}{
+		"followers first": {func(*Observed) {}, rollout.Step{Restart: "db-1"}},
+		"leader last": {
+			func(o *Observed) { o.Pods[1].Hash, o.Pods[2].Hash = deployedHash(*o), deployedHash(*o) },
+			rollout.Step{Restart: "db-0", MoveLeader: true},
+		},
+		"previous member has not caught up": {
+			func(o *Observed) { o.Pods[1].Hash, o.Members["db-1"] = deployedHash(*o), Member{} },
+			rollout.Step{Wait: "waiting for db-1 to be healthy before db-2 is restarted"},
+		},
+		"locked":            {func(o *Observed) { o.Cluster.Status.Lock = &v1alpha1.EtcdLock{} }, rollout.Step{}},
+		"admission refuses": {func(o *Observed) { o.Refusal = "exceeded quota" }, rollout.Step{}},
+		"template unseen":   {func(o *Observed) { o.StatefulSet.Generation++ }, rollout.Step{}},
+		"scaling":           {func(o *Observed) { o.Cluster.Spec.Managed.Members = 5 }, rollout.Step{Wait: membership}},
+		"defragmenting": {func(o *Observed) {
+			o.Cluster.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ReconcilingCondition, Reason: "Defragmenting"}}
+		}, rollout.Step{Wait: membership}},
+		"broken member while scaling": {func(o *Observed) {
+			o.Cluster.Spec.Managed.Members, o.Pods[2].Ready, o.Pods[2].Running = 5, false, false
+		}, rollout.Step{Restart: "db-2"}},
+	} {
+		o := running("v3.6.8")
+		o.Cluster.Spec.Managed.Version = "v3.6.14"
+		deploy(&o)
+		tc.change(&o)
+		if got := Decide(o, config).Restart; got != tc.want {
+			t.Errorf("%s: got %+v, want %+v", name, got, tc.want)
+		}
+	}
+}
+
+func TestVersionChanges(t *testing.T) {
+	for _, tc := range []struct{ from, to, reason, image string }{
+		{"v3.6.8", "v3.6.8", UpToDateReason, "3.6.8"},
+		{"v3.6.8", "v3.6.5", RollingOutReason, "3.6.5"},
+		{"v3.5.32", "v3.6.8", RollingOutReason, "3.6.8"},
+		{"v3.6.8", "v3.5.32", UnsupportedVersionChangeReason, "3.6.8"},
+		{"v3.5.32", "v3.7.0", UnsupportedVersionChangeReason, "3.5.32"},
+	} {
+		o := running(tc.from)
+		o.Cluster.Spec.Managed.Version = tc.to
+		p := Decide(o, config)
+		etcd := applied[*appsv1.StatefulSet](p).Spec.Template.Spec.Containers[0]
+		if p.Condition.Reason != tc.reason || etcd.Image != "registry.k8s.io/etcd:"+tc.image+"-0" {
+			t.Errorf("%s to %s: got %s with image %s", tc.from, tc.to, p.Condition.Reason, etcd.Image)
+		}
+		if gates := slices.Contains(etcd.Args, "--feature-gates=InitialCorruptCheck=true"); gates != (minorOf(tc.image) == 6) {
+			t.Errorf("etcd %s gets %v", tc.image, etcd.Args)
+		}
+	}
+}
+
+func TestReplicasFollowTheMembershipControllerDespiteProblems(t *testing.T) {
+	o := running("v3.6.8")
+	o.Cluster.Spec.Managed.ExtraArgs = []v1alpha1.Arg{{Name: "data-dir", Value: "/x"}}
+	o.Cluster.Status.Replicas = new(int32(0))
+	delete(o.Certificates, "db-peer-ca")
+	s := applied[*appsv1.StatefulSet](Decide(o, config))
+	if *s.Spec.Replicas != 0 || slices.Contains(s.Spec.Template.Spec.Containers[0].Args, "--data-dir=/x") {
+		t.Errorf("got %+v", s.Spec)
+	}
+}
+
+func TestOperatorSettingsReachThePods(t *testing.T) {
+	o, c, source := running("v3.6.8"), config, types.NamespacedName{Namespace: "system", Name: "registry"}
+	c.PullSecrets, c.OmitUserIDs = []types.NamespacedName{source}, true
+	o.PullSecrets = map[types.NamespacedName]*corev1.Secret{source: {Type: corev1.SecretTypeOpaque}}
+	if p := Decide(o, c); applied[*corev1.Secret](p) != nil || !strings.Contains(p.Condition.Message, "system/registry") {
+		t.Errorf("a Secret without registry credentials: %+v", p.Condition)
+	}
+	o.PullSecrets[source].Type = corev1.SecretTypeDockerConfigJson
+	p := Decide(o, c)
+	pod := applied[*appsv1.StatefulSet](p).Spec.Template.Spec
+	if pod.ImagePullSecrets[0].Name != applied[*corev1.Secret](p).Name || pod.SecurityContext.RunAsUser != nil {
+		t.Errorf("got %+v", pod)
+	}
+}
