@@ -13,7 +13,7 @@ import (
 )
 
 // measurements run in order, and each adds rows.
-var measurements = []func(context.Context, options) ([]bench.Row, error){measureAgent}
+var measurements = []func(context.Context, options) ([]bench.Row, error){measureReplacement, measureAgent}
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
