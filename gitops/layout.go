@@ -90,17 +90,9 @@ func (r *repository) unappliedParts(clusters []*cluster) (rest *cluster, pruned 
 			pruned = pruned && (folder == baseFolder || folder == regionsFolder)
 		}
 	}
-	s := r.withSourceIgnore("")
 	for _, name := range append([]string{baseFolder}, r.regionEntries()...) {
-		if applied[path.Join(partOf(name))] || applied[path.Dir(name)] || r.isUsed(name) {
-			continue
-		}
-		if r.isDir(name) {
-			rest.addResult(r.buildFolder(s, name, nil))
-		} else if s.exists(name) {
-			var built result
-			built.addFile(r, name, regionsFolder)
-			rest.addResult(built)
+		if !applied[path.Join(partOf(name))] && !applied[path.Dir(name)] && !r.isUsed(name) {
+			rest.addResult(r.buildPart(name))
 		}
 	}
 	for _, c := range clusters {
@@ -108,6 +100,17 @@ func (r *repository) unappliedParts(clusters []*cluster) (rest *cluster, pruned 
 		c.fallback.index(rest.objects)
 	}
 	return rest, pruned
+}
+
+func (r *repository) buildPart(name string) (built result) {
+	s := r.withSourceIgnore("")
+	if r.isDir(name) {
+		return r.buildFolder(s, name, nil)
+	}
+	if s.exists(name) {
+		built.addFile(r, name, regionsFolder)
+	}
+	return built
 }
 
 // regionEntries returns the folders and files in regions that may be a region.

@@ -204,22 +204,28 @@ func isOurs(o *object) bool {
 	return strings.HasPrefix(o.GetAPIVersion(), v1alpha1.GroupVersion.Group+"/")
 }
 
-// warnOfUnapplied names the manifests and charts that may matter to tenants but are in no cell.
-func (r *repository) warnOfUnapplied(clusters []*cluster) {
-	applied := map[string]bool{}
+// appliedFiles returns the files that the clusters' objects come from, with links resolved.
+func (r *repository) appliedFiles(clusters []*cluster) map[string]bool {
+	names, resolved := map[string]bool{}, map[string]bool{}
 	for _, c := range clusters {
-		if len(c.failures) > 0 { // What it would apply is unknown.
-			return
-		}
 		for _, o := range c.objects {
 			for _, name := range append([]string{o.file}, o.patches...) {
-				applied[name] = true
+				names[name] = true
 			}
 		}
 	}
-	for name := range maps.Clone(applied) {
-		applied[r.resolve(name)] = true
+	for name := range names {
+		resolved[r.resolve(name)] = true
 	}
+	return resolved
+}
+
+// warnOfUnapplied names the manifests and charts that may matter to tenants but are in no cell.
+func (r *repository) warnOfUnapplied(clusters []*cluster) {
+	if slices.ContainsFunc(clusters, func(c *cluster) bool { return len(c.failures) > 0 }) {
+		return // What the failed parts would apply is unknown.
+	}
+	applied := r.appliedFiles(clusters)
 	matters := func(o *object) bool { return isOurs(o) || isRelease(o) || isDeployer(o) }
 	var names []string
 	for _, name := range r.manifests {

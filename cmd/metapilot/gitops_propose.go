@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -87,7 +88,7 @@ func (po *proposalOptions) run(cmd *cobra.Command) error {
 	config.Stale = po.stale
 	blocking, skipped, err := forecast.BlockingBounds(cmd.Context(), fleet.Cells, config)
 	err = errors.Join(fleet.Err(), err) // the rest is proposed all the same
-	for _, message := range skipped {
+	for _, message := range slices.Compact(skipped) {
 		fmt.Fprintln(cmd.ErrOrStderr(), render.Sanitize(message))
 	}
 	proposed := 0

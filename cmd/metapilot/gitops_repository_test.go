@@ -202,7 +202,8 @@ spec:
   destination: {name: eu, namespace: eu-1-general}
   source: {repoURL: "https://example.org/fleet", path: charts/region, helm: {valueFiles: [/values/eu.yaml]}}
 -- values/eu.yaml --
-tenants: {first: {spec: {version: v1.36.3}}}
+defaults: {spec: {version: v1.36.3}}
+tenants: {first: {}, second: {}}
 policies:
   floor: ` + boundedPolicy, "eu", "values/eu.yaml"},
 	} {

@@ -37,7 +37,8 @@ kind: ScalingPolicy
 metadata: {name: ` + Name(until) + `, namespace: ` + strconv.Quote(namespace) + `}
 spec:
   priority: 1000
-  selector: {} # A policy with a selector takes precedence over those without one.
+  # Selects all ClusterScalers. A policy with a selector takes precedence over those without one.
+  selector: {matchExpressions: [{key: metapilot.io/skip-proposals, operator: DoesNotExist}]}
 ` + componentLines(2, merged(old, bounds))), nil
 }
 
