@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/api/equality"
-
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
@@ -127,7 +125,10 @@ func identity(o Observed) *v1alpha1.TenantIdentity {
 // record returns nil if the spec has the current identity.
 func record(o Observed) *Record {
 	t, current := o.Tenant, identity(o)
-	if current == nil || equality.Semantic.DeepEqual(current, t.Spec.Identity) {
+	if current == nil {
+		return nil
+	}
+	if s := t.Spec.Identity; s != nil && s.Namespace == current.Namespace && maps.Equal(s.Credentials, current.Credentials) {
 		return nil
 	}
 	recorded := recordedDigests(t)
