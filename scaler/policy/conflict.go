@@ -2,7 +2,6 @@ package policy
 
 import (
 	"fmt"
-	"reflect"
 	"slices"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -75,32 +74,6 @@ func (e *Effective) conflict(format string, names ...string) []Conflict {
 	return []Conflict{c}
 }
 
-// ties are fields of which two ScalingPolicies of one layer and priority say different things, so that only their names decide.
-func (e *Effective) ties() (all []Conflict) {
-	for i := range e.voices {
-		for j := i + 1; j < len(e.voices); j++ {
-			if a, b := &e.voices[j], &e.voices[i]; a.policy != nil && b.policy != nil && a.own == b.own && rank(a.policy, b.policy) == 0 {
-				all = append(all, differences(a, b)...)
-			}
-		}
-	}
-	return all
-}
-
-// differences between the stronger of two and the other one.
-func differences(a, b *voice) (all []Conflict) {
-	for f := range fields {
-		var one, other model.Policy
-		if !fields[f].take(&one, &a.said) || !fields[f].take(&other, &b.said) {
-			continue
-		}
-		if x, y := fields[f].show(&one), fields[f].show(&other); x != y {
-			all = append(all, tie(a.policy, b.policy, fmt.Sprintf("%s (%s and %s)", fields[f].name, x, y)))
-		}
-	}
-	return all
-}
-
 func tie(a, b *v1alpha1.ScalingPolicy, what string) Conflict {
 	return Conflict{By: []*v1alpha1.ScalingPolicy{a, b}, Says: fmt.Sprintf("%s and %s set different values for %s at "+
 		"the same priority %d, so the first by name wins; raise the priority of one, or remove the field from one",
@@ -114,24 +87,6 @@ func (l *Layers) Contradictions() []Conflict {
 	for _, name := range append(l.Singled(), "") {
 		e := l.merge(l.voices(name))
 		all = append(append(all, e.ties()...), e.Conflicts()...)
-	}
-	return all
-}
-
-// rivals say different things that only one of them can: when maintenance is, and how much the fleet may do.
-func (l *Layers) rivals() (all []Conflict) {
-	for i, b := range l.policies {
-		for _, a := range l.policies[i+1:] {
-			if rank(a, b) != 0 {
-				continue
-			}
-			if x, y := a.Spec.Maintenance, b.Spec.Maintenance; len(x) > 0 && len(y) > 0 && !slices.Equal(x, y) {
-				all = append(all, tie(a, b, "maintenance"))
-			}
-			if x, y := a.Spec.Fleet, b.Spec.Fleet; layer(a) == 0 && x != nil && y != nil && !reflect.DeepEqual(x, y) {
-				all = append(all, tie(a, b, "fleet"))
-			}
-		}
 	}
 	return all
 }

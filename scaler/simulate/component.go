@@ -39,6 +39,26 @@ func (r *rules) same(o *rules) bool {
 	return reflect.DeepEqual(r.policy, o.policy) && reflect.DeepEqual(r.windows, o.windows) && reflect.DeepEqual(r.freezes, o.freezes)
 }
 
+// schedules returns the state of freezes and maintenance windows by time. Without any, it is constant, and the policies
+// are not searched at each decision.
+func (r *rules) schedules(from time.Time) (freeze func(time.Time) model.Freeze, windows func(time.Time) model.Maintenance) {
+	when := calendar.New()
+	initial, _ := when.Maintenance(r.layers, from)
+	freeze = func(now time.Time) model.Freeze {
+		if len(r.freezes) == 0 {
+			return model.Freeze{}
+		}
+		return when.Freeze(r.layers, now)
+	}
+	return freeze, func(now time.Time) model.Maintenance {
+		if len(r.windows) == 0 {
+			return initial
+		}
+		m, _ := when.Maintenance(r.layers, now)
+		return m
+	}
+}
+
 // course of a component by one side.
 type course struct {
 	from, to model.Size
@@ -83,7 +103,8 @@ func needsOf(h *snapshot.Header, c *snapshot.Component) []replay.Need {
 }
 
 func (s *Simulation) run(h *snapshot.Header, c *snapshot.Component, needs []replay.Need, by rules) course {
-	when, way := calendar.New(), course{from: plan.SizeOf(c.Began)}
+	way := course{from: plan.SizeOf(c.Began)}
+	freeze, windows := by.schedules(h.From)
 	// The replay starts with the first sample, because the component may not have existed before it.
 	first := max(slices.IndexFunc(needs, func(n replay.Need) bool { return !n.Unknown }), 0)
 	skipped := time.Duration(first) * h.Step()
@@ -91,11 +112,7 @@ func (s *Simulation) run(h *snapshot.Header, c *snapshot.Component, needs []repl
 		Name: c.Name, Quorum: c.Quorum, Replaced: c.Replaced, GoMemLimit: c.GoMemLimit, Replicas: int(c.Replicas), Size: plan.SizeOf(c.Began),
 	}, replay.Config{
 		From: h.From.Add(skipped), Policy: replay.Always(by.policy), Profile: &advice{header: h, skipped: skipped, of: &c.Advice, begin: s.Lessons},
-		Freeze: func(now time.Time) model.Freeze { return when.Freeze(by.layers, now) },
-		Windows: func(now time.Time) model.Maintenance {
-			m, _ := when.Maintenance(by.layers, now)
-			return m
-		},
+		Freeze: freeze, Windows: windows,
 		Tell: func(now time.Time, p *model.Plan) {
 			if p.Decision == model.Down && p.Acts() { // requests that follow take no turn of the fleet
 				way.downs = append(way.downs, now)
