@@ -15,6 +15,7 @@ import (
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+	context.AfterFunc(ctx, stop) // A second signal ends the process at once.
 	root := command()
 	root.SetOut(detectTerminal(os.Stdout))
 	if err := root.ExecuteContext(ctx); err != nil {
