@@ -237,6 +237,21 @@ metadata:
     app.kubernetes.io/part-of: metapilot
     helm.sh/chart: metapilot-0.1.0
 ---
+# The coordinator saves the last good configuration here, for a restart while the ConfigMap is invalid. The chart sets
+# no data, so that upgrades keep it.
+apiVersion: v1
+kind: Secret
+metadata:
+  name: kvass-last-good
+  namespace: metapilot-system
+  labels:
+    app.kubernetes.io/name: kvass
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+type: Opaque
+---
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -646,6 +661,7 @@ metadata:
 rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [kvass], verbs: [get, update]}
+- {apiGroups: [""], resources: [secrets], resourceNames: [kvass-last-good], verbs: [get, patch]}
 - {apiGroups: [apps], resources: [statefulsets], resourceNames: ["prometheus-a","prometheus-b"], verbs: [get]}
 - {apiGroups: [apps], resources: [statefulsets/scale], resourceNames: ["prometheus-a","prometheus-b"], verbs: [update]}
 ---
@@ -1015,6 +1031,7 @@ spec:
           - --leader.lease=metapilot-system/kvass
           - --shards.namespace=metapilot-system
           - --shards.statefulset=prometheus-a,prometheus-b
+          - --config.last-good-secret=metapilot-system/kvass-last-good
           - --shards.max=10
         ports:
         - name: web

@@ -29,6 +29,21 @@ metadata:
     app.kubernetes.io/part-of: metapilot
     helm.sh/chart: metapilot-0.1.0
 ---
+# The coordinator saves the last good configuration here, for a restart while the ConfigMap is invalid. The chart sets
+# no data, so that upgrades keep it.
+apiVersion: v1
+kind: Secret
+metadata:
+  name: kvass-last-good
+  namespace: metapilot-system
+  labels:
+    app.kubernetes.io/name: kvass
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+type: Opaque
+---
 # Only the client certificates for scraping tenants. The shards need this role too.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -109,6 +124,7 @@ metadata:
 rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [kvass], verbs: [get, update]}
+- {apiGroups: [""], resources: [secrets], resourceNames: [kvass-last-good], verbs: [get, patch]}
 - {apiGroups: [apps], resources: [statefulsets], resourceNames: ["prometheus"], verbs: [get]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -231,6 +247,7 @@ spec:
           - --leader.lease=metapilot-system/kvass
           - --shards.namespace=metapilot-system
           - --shards.statefulset=prometheus
+          - --config.last-good-secret=metapilot-system/kvass-last-good
         ports:
         - name: web
           containerPort: 9096
