@@ -15,7 +15,10 @@ import (
 	chartutil "helm.sh/helm/v4/pkg/chart/v2/util"
 	"helm.sh/helm/v4/pkg/engine"
 	releaseutil "helm.sh/helm/v4/pkg/release/v1/util"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/util/json"
+	"sigs.k8s.io/yaml"
 )
 
 // installation is a chart with the values of one release.
@@ -122,10 +125,21 @@ func (in *installation) objects(installed *chart.Chart, files map[string]string)
 		manifests = append(manifests, releaseutil.Manifest{Name: h.Path, Content: h.Manifest})
 	}
 	for _, m := range append(crds, manifests...) {
-		objects, failed := parse("the output of "+m.Name, []byte(m.Content))
+		objects, failed := parseOutput(m)
 		all, err = append(all, objects...), errors.Join(err, failed)
 	}
 	return all, err
+}
+
+// parseOutput reads what a template has produced. A single well-formed object needs no line numbers, which saves
+// parsing it twice.
+func parseOutput(m releaseutil.Manifest) ([]object, error) {
+	text, u := []byte(m.Content), &unstructured.Unstructured{}
+	if raw, err := yaml.YAMLToJSONStrict(text); err == nil && !strings.Contains(m.Content, "\n---") &&
+		json.Unmarshal(raw, &u.Object) == nil && u.GetAPIVersion() != "" && u.GetKind() != "" && !strings.HasSuffix(u.GetKind(), "List") {
+		return []object{{Unstructured: u}}, nil
+	}
+	return parse("the output of "+m.Name, text)
 }
 
 // homes returns the places for new policies: the values that define tenants, then the folder of the release itself.

@@ -33,10 +33,10 @@ func proposeCommand(ro *repositoryOptions) *cobra.Command {
 		Long: `Create a branch for each cell in which policy bounds keep tenants from the sizes that they need,
 based on the regions' snapshots. Sizes themselves are never stored in Git.
 
-Each branch has one commit, which adds a ScalingPolicy with an expiry date to the cell's Helm values,
-or as a file beside its manifests. After that date, metapilot gitops report warns about it. The
-command prints the branch names. It does not push, change the working tree, or overwrite a branch
-with manual commits.`,
+Each branch has one commit, which adds a ScalingPolicy with an expiry date to the cell's Helm
+values, or as a file beside its manifests. After that date, metapilot gitops report warns about it.
+The command prints the branch names. It does not push, change the working tree, or overwrite a
+branch with manual commits.`,
 		Example: "  metapilot gitops propose | xargs --no-run-if-empty git push --force origin",
 		Args:    cobra.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return po.run(cmd) },
