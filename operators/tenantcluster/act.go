@@ -108,6 +108,10 @@ func (r *Reconciler) restart(ctx context.Context, tc *v1alpha1.TenantCluster, v 
 	if p.Restart == nil {
 		return nil
 	}
+	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: p.Namespace, Name: p.Restart.Pod}}
+	if holds, err := holdsDeletedClaim(ctx, r.Direct, pod); holds || err != nil {
+		return err
+	}
 	if admitted, err := r.replacementAdmitted(ctx, tc, p.Restart.Pod); !admitted {
 		return err
 	}
@@ -116,7 +120,6 @@ func (r *Reconciler) restart(ctx context.Context, tc *v1alpha1.TenantCluster, v 
 			return err
 		}
 	}
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: p.Namespace, Name: p.Restart.Pod}}
 	ctrl.LoggerFrom(ctx).Info("Restarting etcd member", "pod", pod.Name, "reason", p.Restart.Reason)
 	uid := types.UID(p.Restart.UID) // not the one that has come since
 	return client.IgnoreNotFound(r.Client.Delete(ctx, pod, client.Preconditions{UID: &uid}))

@@ -161,3 +161,15 @@ func (r *Reconciler) protectClaim(ctx context.Context, claim *corev1.PersistentV
 		ctrl.LoggerFrom(ctx).Error(err, "Failed to annotate a claim against pruning", "claim", client.ObjectKeyFromObject(claim))
 	}
 }
+
+// holdsDeletedClaim reports whether an etcd pod is all that keeps its deleted claim, and with it the data, from being
+// removed. Only the membership controller may delete such a pod, once other members have the data.
+func holdsDeletedClaim(ctx context.Context, reader client.Reader, pod *corev1.Pod) (bool, error) {
+	key := client.ObjectKey{Namespace: pod.Namespace, Name: etcdnames.DataVolume + "-" + pod.Name}
+	claim := &corev1.PersistentVolumeClaim{}
+	if err := reader.Get(ctx, key, claim); err != nil || claim.DeletionTimestamp.IsZero() {
+		return false, client.IgnoreNotFound(err)
+	}
+	ctrl.LoggerFrom(ctx).Info("Keeping etcd pod, because its claim is being deleted", "pod", client.ObjectKeyFromObject(pod))
+	return true, nil
+}

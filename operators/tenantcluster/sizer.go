@@ -32,7 +32,8 @@ type Sizer struct {
 	// StoreOnly is set where sizes reach pods through their templates: the Sizer then only checks and stores them.
 	StoreOnly bool
 
-	resized sync.Map // UID of a pod -> its generation since it was resized last
+	direct  client.Reader // for claims, which are not cached; Client is used if it is nil
+	resized sync.Map      // UID of a pod -> its generation since it was resized last
 }
 
 // maxSizerBackoff keeps an error with one component from delaying the rescue of another.
@@ -40,6 +41,7 @@ const maxSizerBackoff = 10 * time.Second
 
 // SetupWithManager registers the controller.
 func (s *Sizer) SetupWithManager(m ctrl.Manager) error {
+	s.direct = m.GetAPIReader()
 	specChanged := builder.WithPredicates(predicate.GenerationChangedPredicate{})
 	b := ctrl.NewControllerManagedBy(m).Named("tenantcluster-size").
 		For(&v1alpha1.TenantCluster{}, specChanged).

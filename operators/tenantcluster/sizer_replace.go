@@ -1,6 +1,7 @@
 package tenantcluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -31,6 +32,10 @@ func (s *Sizer) replace(ctx context.Context, tc *v1alpha1.TenantCluster, c *size
 		return errors.Join(problem, s.reportRefusal(ctx, c))
 	}
 	for _, pod := range c.toReplace(tc) {
+		if keep, err := s.mustKeep(ctx, c, pod); keep || err != nil {
+			problem = errors.Join(problem, err)
+			continue
+		}
 		deleted, err := podresize.Replace(ctx, s.Client, pod, r, now, atOnce)
 		if deleted {
 			ctrl.LoggerFrom(ctx).Info("Recreating pod", "pod", client.ObjectKeyFromObject(pod), "reason", c.progress[pod.Name].Reason)
@@ -38,6 +43,14 @@ func (s *Sizer) replace(ctx context.Context, tc *v1alpha1.TenantCluster, c *size
 		problem = errors.Join(problem, err)
 	}
 	return problem
+}
+
+// mustKeep reports whether deleting the pod would delete data.
+func (s *Sizer) mustKeep(ctx context.Context, c *sizedComponent, pod *corev1.Pod) (bool, error) {
+	if c.name != plan.Etcd {
+		return false, nil
+	}
+	return holdsDeletedClaim(ctx, cmp.Or[client.Reader](s.direct, s.Client), pod)
 }
 
 // reportRefusal records a refusal of the decided size on the pods that could get it only by being replaced. The

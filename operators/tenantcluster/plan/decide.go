@@ -136,7 +136,7 @@ func member(o Observed, name string) rollout.Member {
 		if pod.Name == name {
 			m.Ending, m.Outdated, ready = pod.Terminating, pod.Hash != o.EtcdHash, pod.Ready
 			// A running member that is unready may only be slow, and still counts towards the quorum.
-			m.Broken = !m.Ending && !ready && (!pod.Running || o.Now.Sub(pod.Since) >= slowMemberGrace)
+			m.Broken = !m.Ending && !ready && (!pod.Running || o.Now.Sub(pod.Since) >= slowMemberGrace) || predatesCA(o, pod)
 		}
 	}
 	for _, said := range o.Function.Members {
@@ -145,6 +145,13 @@ func member(o Observed, name string) rollout.Member {
 		}
 	}
 	return m
+}
+
+// predatesCA reports whether a member has been ready since before one of etcd's CAs was generated. etcd reads its CAs
+// only at startup, so the member rejects the operator or every restarted peer, and a rollout cannot wait for its health.
+func predatesCA(o Observed, pod Pod) bool {
+	return pod.Ready && !pod.Since.IsZero() &&
+		(pod.Since.Before(o.Credentials[EtcdClientCA].NotBefore) || pod.Since.Before(o.Credentials[EtcdPeerCA].NotBefore))
 }
 
 var (

@@ -107,6 +107,30 @@ func TestRolloutWaitsForMembership(t *testing.T) {
 	}
 }
 
+func TestAllMembersRestartAfterTheirCAIsRegenerated(t *testing.T) {
+	for _, ca := range []string{EtcdClientCA, EtcdPeerCA} {
+		w := servingWorld(3)
+		w.setMembers(3, 3)
+		for i := range 3 {
+			w.o.Pods[i].Since = w.o.Now
+		}
+		w.o.Now = w.o.Now.Add(48 * time.Hour)
+		w.o.Tenant.Annotations = map[string]string{v1alpha1.RegenerateCredentialsAnnotation: ca}
+		delete(w.o.Credentials, ca)
+		w.issueAll()
+		w.step()
+		for i := range 3 {
+			r := w.step().Restart
+			if r == nil || r.Pod != memberPod(int32(i)) {
+				t.Fatalf("new %s: restart %d is %+v", ca, i, r)
+			}
+			// A restarted member cannot rejoin those with the old CA.
+			w.o.Pods[i].Hash, w.o.Pods[i].Ready, w.o.Pods[i].Since = w.o.EtcdHash, false, w.o.Now
+			w.o.Function.Members[i].Healthy = false
+		}
+	}
+}
+
 func TestFlagThatDoesNotStartIsRolledBack(t *testing.T) {
 	w := servingWorld(1)
 	good, member := w.o.EtcdHash, w.o.Pods[0]
