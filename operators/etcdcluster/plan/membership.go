@@ -65,7 +65,11 @@ func (c *cluster) needsReplacement(m member) string {
 	return c.unresponsive(m)
 }
 
+// unresponsive gives up a member that may yet return, unless its data may soon be needed for the quorum.
 func (c *cluster) unresponsive(m member) string {
+	if _, atRisk := c.find(func(other member) bool { return other.ID != m.ID && isDoomed(other) }); atRisk {
+		return ""
+	}
 	limit := c.replaceAfter()
 	if m.Pod.running() && c.hasElapsed(m.Pod.RunningSince, limit) && c.hasElapsed(m.unhealthySince, limit) &&
 		!c.isLeader(m) {
@@ -85,7 +89,8 @@ func (c *cluster) replace(m member, why string) step {
 		return c.waitForTemplate()
 	}
 	others := slices.DeleteFunc(c.healthyVoters(), func(other member) bool { return other.ID == m.ID })
-	if len(others) < c.quorum() {
+	// Of two voters, each has every acknowledged write, so one can leave as long as it still votes for that.
+	if len(others) < c.quorum() && (len(others) != 1 || len(c.voters()) != 2 || !m.healthy) {
 		return progress(MemberUnhealthyReason, fmt.Sprintf("%s has to be replaced, because %s; waiting for %d other healthy "+
 			"members", m.name, why, c.quorum()))
 	}
@@ -136,7 +141,7 @@ func (c *cluster) joinReason() string {
 // removeExcess removes one voter whose ordinal is not desired: an unhealthy one if there is one, or else the highest.
 func (c *cluster) removeExcess() step {
 	excess := c.filter(func(m member) bool { return m.ordinal >= c.Desired })
-	if len(excess) == 0 {
+	if _, atRisk := c.find(isDoomed); atRisk || len(excess) == 0 { // The evacuation goes first.
 		return step{}
 	}
 	m := excess[len(excess)-1]
@@ -144,10 +149,6 @@ func (c *cluster) removeExcess() step {
 		m = excess[i]
 	}
 	others := slices.DeleteFunc(c.healthyVoters(), func(other member) bool { return other.ID == m.ID })
-	_, doomed := c.find(func(other member) bool { return other.ordinal < c.Desired && isDoomed(other) })
-	if doomed {
-		return step{}
-	}
 	if m.healthy && len(others) < len(c.voters())-1 {
 		return progress(MemberUnhealthyReason, "the scale-down waits for all members to be healthy: "+c.unhealthySummary())
 	}
@@ -171,7 +172,7 @@ func (c *cluster) evacuate() step {
 	if !found || len(c.healthyVoters()) < len(c.members) {
 		return step{}
 	}
-	if len(c.members) < 3 {
+	if len(c.members) == 1 {
 		return progress(MemberUnhealthyReason, fmt.Sprintf("the volume of %s is being deleted, and its data will be lost when "+
 			"the pod ends; raise the number of members to 3 now, so that the data is copied", m.name))
 	}
