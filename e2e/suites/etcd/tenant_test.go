@@ -166,14 +166,11 @@ func TestTenantScalesAndReplacesAMember(t *testing.T) {
 	}
 }
 
-// etcd parses this flag, so the preflight passes, but it refuses to start with it.
-const badFlag = `"extraArgs":[{"name":"auto-compaction-retention","value":"soon"}]`
-
-// The tenant's etcd gets over a full quota and a bad flag, and the CLI shows its state and keys.
-func TestTenantRecoversFromNoSpaceAndABadFlag(t *testing.T) {
+// The CLI shows the tenant's etcd and its keys. A full quota stalls the tenant until it is raised.
+func TestTenantRecoversFromNoSpace(t *testing.T) {
 	t.Parallel()
 	s := scenario.NewOwn(t)
-	tc := hosted.New(s, "tight", `  etcd: {extraArgs: [{name: quota-backend-bytes, value: "33554432"}]}`)
+	tc := hosted.New(s, "tight", `  etcd: {extraArgs: [{name: quota-backend-bytes, value: "16777216"}]}`)
 	e := etcdOf(tc)
 	tc.ApplyInside("{apiVersion: v1, kind: Secret, metadata: {name: token, namespace: default}, stringData: {token: hunter2}}")
 	tc.Remember("probe")
@@ -191,12 +188,22 @@ func TestTenantRecoversFromNoSpaceAndABadFlag(t *testing.T) {
 	e.patch("tenantcluster/tight", `{"spec":{"etcd":{"extraArgs":null}}}`)
 	tc.AwaitReady()
 	tc.Remember("after-nospace")
+}
 
-	e.patch("tenantcluster/tight", `{"spec":{"etcd":{`+badFlag+`}}}`)
-	mustContain(t, "the cause", awaitStalled(s, "tenantcluster/tight", ""), "soon")
-	awaitCondition(s, "tenantcluster/tight", v1alpha1.AvailableCondition, metav1.ConditionTrue, "")
-	tc.MustRemember("after-nospace")
-	e.patch("tenantcluster/tight", `{"spec":{"etcd":{"extraArgs":null}}}`)
+// etcd parses this flag, so the preflight passes, but it refuses to start with it.
+const badFlag = `"extraArgs":[{"name":"auto-compaction-retention","value":"soon"}]`
+
+func TestTenantRollsBackABadFlag(t *testing.T) {
+	t.Parallel()
+	s := scenario.NewOwn(t)
+	tc := hosted.New(s, "typo", "")
+	e := etcdOf(tc)
+	tc.Remember("probe")
+	e.patch("tenantcluster/typo", `{"spec":{"etcd":{`+badFlag+`}}}`)
+	mustContain(t, "the cause", awaitStalled(s, "tenantcluster/typo", "RolledBack"), "soon")
+	e.awaitHealthy(1)
+	tc.MustRemember("probe")
+	e.patch("tenantcluster/typo", `{"spec":{"etcd":{"extraArgs":null}}}`)
 	tc.AwaitReady()
 }
 
