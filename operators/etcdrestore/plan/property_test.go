@@ -41,6 +41,9 @@ type world struct {
 	restores   []*v1alpha1.EtcdRestore
 	prepares   map[types.UID]*plan.Task
 	seed       *seedPod
+	// bumps has the agent's revision bump, but only for a restore that had no member to ask. All others must get by
+	// without it.
+	bumps map[types.UID]int64
 }
 
 type seedPod struct {
@@ -54,7 +57,7 @@ func newWorld(t *testing.T, seed uint64) *world {
 	w := &world{
 		t: t, rng: rand.New(rand.NewPCG(seed, 29)), now: time.Unix(1e9, 0), faulty: true, replicas: 3,
 		volumes: [3]string{original, original, original}, running: [3]bool{true, true, true},
-		prepares: map[types.UID]*plan.Task{},
+		prepares: map[types.UID]*plan.Task{}, bumps: map[types.UID]int64{},
 	}
 	w.cluster.Spec.Tenant = &v1alpha1.TenantEtcd{}
 	w.cluster.Status.Identity = &v1alpha1.EtcdIdentity{ID: "ns", ClusterID: original, Revision: 100}
@@ -125,6 +128,12 @@ func (w *world) reconcile(r *v1alpha1.EtcdRestore) {
 	}
 	if w.fault(6) {
 		return
+	}
+	if r.Status.Phase == v1alpha1.RestoreVerifying {
+		w.bumps[r.UID] = 0
+		if w.cluster.Status.Lock == nil && !slices.Contains(w.running[:], true) {
+			w.bumps[r.UID] = 1_000_000_000
+		}
 	}
 	if r.Status = p.Status; p.Conditions != nil {
 		r.Status.Conditions = p.Conditions
@@ -236,7 +245,7 @@ func (w *world) stepSeed() {
 	case !swapped:
 		w.volumes[pod.ordinal] = string(pod.owner)
 	default:
-		pod.State, pod.Result = ended, &plan.Result{ClusterID: string(pod.owner), NewRevision: pod.floor + 1}
+		pod.State, pod.Result = ended, &plan.Result{ClusterID: string(pod.owner), NewRevision: pod.floor + 1 + w.bumps[pod.owner]}
 	}
 	w.checkSafety()
 }
