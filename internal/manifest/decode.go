@@ -173,21 +173,3 @@ func (d *decoder) addItems(list *unstructured.Unstructured, node *yamlv3.Node) {
 		d.add(item, itemNode)
 	}
 }
-
-// ToJSON converts one YAML document, such as a file of Helm values. It rejects duplicate keys, but not keys that
-// override merged ones.
-func ToJSON(text []byte) ([]byte, error) {
-	text, err := UTF8(text)
-	if err != nil {
-		return nil, err
-	}
-	var root yamlv3.Node
-	if err := yamlv3.Unmarshal(text, &root); err != nil {
-		return nil, err
-	}
-	var d decoder
-	if first := new(Error); !d.prepare(&root, 0) && errors.As(d.errs[0], &first) {
-		return nil, fmt.Errorf("line %d: %s", first.Line, first.Message)
-	}
-	return yaml.YAMLToJSON(text)
-}

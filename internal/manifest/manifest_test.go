@@ -17,7 +17,7 @@ import (
 // update, the second object replaces the first.
 func TestScenarios(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
-		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
+		datadriven.RunTest(t, path, func(_ *testing.T, d *datadriven.TestData) string {
 			objects, err := Decode("new.yaml", []byte(d.Input))
 			var old *unstructured.Unstructured
 			if d.Cmd == "update" {
