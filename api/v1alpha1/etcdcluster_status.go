@@ -193,6 +193,8 @@ const (
 	NoSpaceReason = "NoSpace"
 	// CorruptReason means that etcd has raised a CORRUPT alarm that replacing a member cannot clear.
 	CorruptReason = "Corrupt"
+	// VolumeDeletedReason means that the claim of the only member is being deleted, and lasts only as long as its pod.
+	VolumeDeletedReason = "VolumeDeleted"
 )
 
 // Reasons for which an EtcdCluster is Reconciling, and during which no healthy member may be restarted.

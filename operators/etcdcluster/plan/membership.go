@@ -173,8 +173,8 @@ func (c *cluster) evacuate() step {
 		return step{}
 	}
 	if len(c.members) == 1 {
-		return progress(MemberUnhealthyReason, fmt.Sprintf("the volume of %s is being deleted, and its data will be lost when "+
-			"the pod ends; raise the number of members to 3 now, so that the data is copied", m.name))
+		return stall(v1alpha1.VolumeDeletedReason, fmt.Sprintf("the volume of %s is being deleted, and its data will be "+
+			"lost when the pod ends; raise %s to 3 now, so that the data is copied", m.name, c.specField("members")))
 	}
 	return c.replace(m, "its volume is being deleted")
 }
