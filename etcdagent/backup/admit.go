@@ -70,7 +70,9 @@ func (s *session) checkIdentity(catalog *store.Catalog, mark source.Mark) string
 		return fmt.Sprintf("etcd is at revision %d, but had reached %d", mark.Revision, s.options.MinRevision)
 	case s.head.Timeline == "" || mark.ClusterID == s.head.ClusterID:
 		return ""
-	case want == "" && mark.Revision <= s.head.Revision:
+	// Every restore raises the revision. The expected ID proves nothing here, because a meta cluster that was rebuilt
+	// elsewhere still expects its old one, also after retention has removed the snapshots that the loop below needs.
+	case mark.Revision <= s.head.Revision:
 		return fmt.Sprintf("etcd has the cluster ID %s and revision %d, but the backup has %s and %d",
 			mark.ClusterID, mark.Revision, s.head.ClusterID, s.head.Revision)
 	}

@@ -65,6 +65,8 @@ const (
 	ReasonInvalidConfig      = "InvalidConfiguration"
 	// ReasonEtcdUnreachable means that no member with a quorum answers.
 	ReasonEtcdUnreachable = "EtcdUnreachable"
+	// ReasonEtcdCorrupt means that etcd has a CORRUPT alarm, so no snapshot is taken.
+	ReasonEtcdCorrupt = "EtcdCorrupt"
 	// ReasonClusterMismatch means that etcd's cluster ID, revision or history contradicts the backup.
 	ReasonClusterMismatch = "ClusterMismatch"
 	// ReasonConflict means that another agent writes to the same prefix.

@@ -6,6 +6,8 @@ import (
 	"crypto/sha256"
 	"errors"
 	"io"
+	"slices"
+	"strings"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -30,6 +32,12 @@ func (m *Member) Snapshot(ctx context.Context, out io.Writer) (Snapshot, error) 
 	status, err := maintenance.Status(ctx, &pb.StatusRequest{})
 	if err != nil {
 		return Snapshot{}, m.nameError(doing, err)
+	}
+	// The snapshot of a corrupt member matches that member's own hash, so it would pass every check and displace the
+	// good chains. Any member's alarm counts, because etcd may blame the wrong one.
+	if slices.ContainsFunc(status.Errors, func(e string) bool { return strings.Contains(e, "alarm:CORRUPT") }) {
+		return Snapshot{}, agentapi.Refuse(agentapi.ReasonEtcdCorrupt, "etcd has a CORRUPT alarm, so no snapshot is "+
+			"taken and the stored ones are kept; replace the corrupt member and clear the alarm, or restore the cluster")
 	}
 	stream, err := maintenance.Snapshot(ctx, &pb.SnapshotRequest{})
 	if err != nil {
