@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/s3utils"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/metapilot/metapilot/etcdagent/internal/mounted"
@@ -99,9 +100,11 @@ func (b bucket) String() string { return "s3://" + path.Join(b.name, b.prefix) }
 func (b bucket) key(name string) string { return path.Join(b.prefix, name) }
 
 func (b bucket) Put(ctx context.Context, name string, content io.Reader, size int64) error {
+	// Content-MD5 is the one checksum that every S3 implementation verifies, and object lock requires it. For Google
+	// Cloud Storage, minio sends a stream in one request and rejects the option. Snapshots are read back in any case.
+	sendMD5 := size >= 0 || !s3utils.IsGoogleEndpoint(*b.client.EndpointURL())
 	_, err := b.client.PutObject(ctx, b.name, b.key(name), content, size, minio.PutObjectOptions{
-		// Content-MD5 is the one checksum that every S3 implementation verifies, and object lock requires it.
-		PartSize: partSize, SendContentMd5: true, DisableContentSha256: true,
+		PartSize: partSize, SendContentMd5: sendMD5, DisableContentSha256: true,
 	})
 	return b.nameError(err)
 }
