@@ -24,7 +24,8 @@ import (
 const (
 	probeTimeout   = 2 * time.Second
 	maxMetrics     = 8 << 20
-	revisionMetric = "etcd_debugging_mvcc_current_revision "
+	revisionMetric = "etcd_debugging_mvcc_current_revision"
+	learnerMetric  = "etcd_server_is_learner"
 )
 
 // probeMembers asks the members that may be running for their state. No response is a result, and not an error.
@@ -41,7 +42,7 @@ func (r *Reconciler) probeMembers(ctx context.Context, s *state) {
 		}
 		probes.Go(func() {
 			// A member that starts without quorum serves only its metrics, and these need no credentials either.
-			if m.Revision = r.scrapeRevision(ctx, s.Names.MetricsURL(i)); err == nil {
+			if r.readMetrics(ctx, s.Names.MetricsURL(i), m); err == nil {
 				r.readStatus(ctx, credentials, s.Names.ClientURL(i), m)
 			}
 		})
@@ -69,7 +70,7 @@ func (r *Reconciler) readStatus(ctx context.Context, credentials etcdaccess.Cred
 		return
 	}
 	m.Revision, m.RaftIndex, m.HasLeader = status.Header.Revision, status.RaftIndex, status.Leader != 0
-	m.ClusterID = strconv.FormatUint(status.Header.ClusterId, 16)
+	m.ClusterID, m.Learner = strconv.FormatUint(status.Header.ClusterId, 16), status.IsLearner
 	// Every member lists the alarms of all, each as a line of text with the member's ID.
 	own := strconv.FormatUint(status.Header.MemberId, 10)
 	m.Corrupt = slices.ContainsFunc(status.Errors, func(e string) bool {
@@ -77,8 +78,8 @@ func (r *Reconciler) readStatus(ctx context.Context, credentials etcdaccess.Cred
 	})
 }
 
-// scrapeRevision returns the revision in a member's metrics, or zero.
-func (r *Reconciler) scrapeRevision(ctx context.Context, baseURL string) int64 {
+// readMetrics sets the revision and the role, if the member serves its metrics.
+func (r *Reconciler) readMetrics(ctx context.Context, baseURL string, m *plan.Member) {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	transport := &http.Transport{DisableKeepAlives: true}
@@ -87,18 +88,20 @@ func (r *Reconciler) scrapeRevision(ctx context.Context, baseURL string) int64 {
 	}
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, baseURL+"/metrics", nil)
 	if err != nil {
-		return 0
+		return
 	}
 	response, err := transport.RoundTrip(request)
 	if err != nil {
-		return 0
+		return
 	}
 	defer response.Body.Close()
 	for lines := bufio.NewScanner(io.LimitReader(response.Body, maxMetrics)); lines.Scan(); {
-		if text, found := strings.CutPrefix(lines.Text(), revisionMetric); found {
-			revision, _ := strconv.ParseFloat(text, 64) // Zero if it is not a number.
-			return int64(revision)
+		switch name, value, _ := strings.Cut(lines.Text(), " "); name {
+		case revisionMetric:
+			revision, _ := strconv.ParseFloat(value, 64) // Zero if it is not a number.
+			m.Revision = int64(revision)
+		case learnerMetric:
+			m.Learner = value == "1"
 		}
 	}
-	return 0
 }

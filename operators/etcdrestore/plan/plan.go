@@ -106,6 +106,7 @@ type Member struct {
 
 	// Revision is zero if the member does not respond.
 	Revision int64 `json:"revision"`
+	Learner  bool  `json:"learner"`
 	// RaftIndex, ClusterID, HasLeader and Corrupt are unknown for a member that has started without quorum: it serves
 	// only its metrics.
 	RaftIndex uint64 `json:"raftIndex"`

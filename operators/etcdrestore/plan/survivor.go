@@ -33,6 +33,8 @@ func (d *decision) unusable(m Member) string {
 		return "has no volume"
 	case m.NodeDown:
 		return "is on a node that is not ready"
+	case m.Learner: // The seed pod refuses it too, but only after the members have been stopped.
+		return "is a learner"
 	case m.Corrupt:
 		return "has a CORRUPT alarm"
 	case m.ClusterID != "" && recorded != "" && m.ClusterID != recorded:

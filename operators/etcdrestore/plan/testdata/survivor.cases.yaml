@@ -19,6 +19,14 @@ cases:
   given: {members: [{}, {}, {corrupt: true}], restore: {spec: {dryRun: false}}}
   want: Stopping Reconciling/Stopping []
   status: '"revision":95,"member":"etcd-1"'
+- name: a learner is passed over
+  given: {members: [{learner: true, revision: 97}, {revision: 0}, {}], restore: {spec: {dryRun: false}}}
+  want: Stopping Reconciling/Stopping []
+  status: '"revision":97,"member":"etcd-2"'
+- name: a named learner is refused before anything is stopped
+  given: {members: [{}, {learner: true}], restore: {spec: {dryRun: false, survivor: {member: etcd-1}}}}
+  want: Failed Stalled/NoSurvivor []
+  message: etcd-1 is a learner
 - name: a named member need not respond
   given: {restore: {spec: {survivor: {member: etcd-0}}}}
   want: Succeeded Ready/DryRunSucceeded []
