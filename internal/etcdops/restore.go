@@ -22,7 +22,7 @@ func NewRestore(
 ) (*v1alpha1.EtcdRestore, error) {
 	if ec.Spec.Imported != nil && !request.DryRun {
 		return nil, fmt.Errorf("%s is imported, so Metapilot cannot replace its data; "+
-			"use metapilot etcd export and etcdutl snapshot restore", ec.Name)
+			"use metapilot etcd export and etcdutl snapshot restore --bump-revision 1000000000 --mark-compacted", ec.Name)
 	}
 	er := &v1alpha1.EtcdRestore{
 		ObjectMeta: metav1.ObjectMeta{Namespace: ec.Namespace, GenerateName: ec.Name[:min(len(ec.Name), maxRestorePrefix)] + "-"},

@@ -34,7 +34,8 @@ func (d *decision) checkCluster() phase.Outcome {
 			"EtcdCluster %s does not exist; create it or its TenantCluster, with initialData: Restore", name))
 	case d.Cluster.Spec.Imported != nil && !d.spec.DryRun:
 		return d.fail(ClusterImportedReason, "EtcdCluster %s is imported, so Metapilot cannot replace its data; export "+
-			"a snapshot with metapilot etcd export, and restore it with etcdutl snapshot restore", name)
+			"a snapshot with metapilot etcd export, and restore it with etcdutl snapshot restore "+
+			"--bump-revision 1000000000 --mark-compacted", name)
 	case d.Cluster.Spec.Imported != nil && d.spec.Backup == nil:
 		return d.fail(ClusterImportedReason, "EtcdCluster %s is imported; only a dry run of a backup is possible", name)
 	}

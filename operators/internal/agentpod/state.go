@@ -121,7 +121,8 @@ func agentStatus(pod *corev1.Pod) corev1.ContainerStatus {
 func exitProblem(pod string, end *corev1.ContainerStateTerminated) Problem {
 	switch {
 	case end.Reason == "OOMKilled":
-		return Problem{Reason: AgentFailedReason, Message: "pod " + pod + " was OOM-killed; set a higher spec.memoryLimit"}
+		return Problem{Reason: AgentFailedReason, Message: "pod " + pod + " was OOM-killed; set a higher " +
+			"spec.memoryLimit (an EtcdRestore is immutable: delete it and create a new one)"}
 	case end.ExitCode == 0, end.ExitCode == exitKilled, end.ExitCode == exitTerminated,
 		strings.HasSuffix(strings.TrimSpace(end.Message), "etcd-agent: interrupted"):
 		return Problem{}
