@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io"
 	"path"
 	"slices"
 	"strings"
@@ -22,11 +23,45 @@ type proposalOptions struct {
 	snapshots, revision string
 	limits              proposal.Limits
 	lasts, stale        time.Duration
-	branches            string
+	branches, format    string
+	created             []createdBranch
+}
+
+// createdBranch is a proposal in the output of propose.
+type createdBranch struct {
+	Branch  string   `json:"branch"`
+	Cell    string   `json:"cell"`
+	Until   string   `json:"until"`
+	Changes []string `json:"changes"`
+}
+
+var proposalFormats = map[string]func(io.Writer, []createdBranch) error{
+	"json": func(out io.Writer, all []createdBranch) error { return render.JSON(out, map[string]any{"items": all}) },
+	"yaml": func(out io.Writer, all []createdBranch) error { return render.YAML(out, map[string]any{"items": all}) },
+	"name": writeBranchNames,
+	"wide": writeBranchTable,
+}
+
+// writeBranchNames prints nothing else, for programs that push them.
+func writeBranchNames(out io.Writer, all []createdBranch) error {
+	for _, b := range all {
+		if _, err := fmt.Fprintln(out, b.Branch); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func writeBranchTable(out io.Writer, all []createdBranch) error {
+	t := render.Table{Columns: []render.Column{{Name: "Branch"}, {Name: "Cell"}, {Name: "Until"}, {Name: "Changes"}}}
+	for _, b := range all {
+		t.Rows = append(t.Rows, []string{b.Branch, b.Cell, b.Until, strings.Join(b.Changes, "; ")})
+	}
+	return render.WriteText(out, &render.Document{Tables: []render.Table{t}}, true)
 }
 
 func proposeCommand(ro *repositoryOptions) *cobra.Command {
-	po := proposalOptions{repository: ro}
+	po := proposalOptions{repository: ro, created: []createdBranch{}}
 	cmd := &cobra.Command{
 		Use:   "propose",
 		Short: "Create branches that relax the bounds that block scaling",
@@ -48,6 +83,7 @@ branch with manual commits.`,
 	f.Int64Var(&po.limits.Most, "max-change-percent", 100, "Largest change to a bound in one proposal.")
 	durationVar(f, &po.lasts, "expires-after", 30*24*time.Hour, "Time from the revision until a proposal expires.")
 	f.StringVar(&po.branches, "branch-prefix", "proposals", "Branches are named PREFIX/CELL.")
+	f.StringVarP(&po.format, "output", "o", "name", "Output format: name for the branch names alone, wide, json or yaml.")
 	aliasFlag(f, "least", "min-change-percent")
 	aliasFlag(f, "most", "max-change-percent")
 	aliasFlag(f, "lasts", "expires-after")
@@ -66,7 +102,7 @@ func (po *proposalOptions) check() error {
 	case po.revision == "":
 		return errors.New("--revision must name a commit, such as HEAD")
 	}
-	return nil
+	return checkFormat(po.format, proposalFormats)
 }
 
 func (po *proposalOptions) run(cmd *cobra.Command) error {
@@ -106,7 +142,7 @@ func (po *proposalOptions) run(cmd *cobra.Command) error {
 	if proposed == 0 && err == nil {
 		fmt.Fprintln(cmd.ErrOrStderr(), "Nothing to propose.")
 	}
-	return err
+	return errors.Join(err, proposalFormats[po.format](cmd.OutOrStdout(), po.created))
 }
 
 // propose a change of one cell.
@@ -127,7 +163,8 @@ func (po *proposalOptions) propose(cmd *cobra.Command, tree *gitops.Tree, fleet 
 	if err := b.Write(cmd.Context(), po.repository.folder); err != nil {
 		return err
 	}
-	fmt.Fprintln(cmd.OutOrStdout(), b.Name) // and nothing else, for programs that push it
+	po.created = append(po.created,
+		createdBranch{Branch: b.Name, Cell: c.Name, Until: until.UTC().Format(time.DateOnly), Changes: lines[2:]})
 	for _, line := range lines[2:] {
 		fmt.Fprintf(cmd.ErrOrStderr(), "%s: %s\n", c.Name, line)
 	}

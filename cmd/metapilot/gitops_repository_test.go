@@ -221,3 +221,10 @@ policies:
 		})
 	}
 }
+
+func TestProposalFormats(t *testing.T) {
+	folder := ordinaryRepository(t, "-- tenants/all.yaml --"+boundedScaler)
+	expectGitops(t, folder, 0, []string{"propose", "-o", "json"}, `"branch": "proposals/tenants/eu-1-general"`, `"changes": [ "`)
+	expectGitops(t, folder, 0, []string{"propose", "-o", "wide"}, "BRANCH CELL UNTIL CHANGES proposals/tenants/eu-1-general")
+	expectGitops(t, folder, 1, []string{"propose", "-o", "pdf"}, "invalid --output")
+}
