@@ -28,7 +28,7 @@ func BlockingBounds(ctx context.Context, cells []gitops.Cell, c *Config) (bounds
 			c.Folder, path.Join(c.Folder, "<region>"+snapshotExtension))
 	}
 	bounds, matches := map[string][]proposal.Bound{}, snapshotMatches{}
-	for _, group := range groupRegions(cells) {
+	for _, group := range groupRegions(nil, cells) {
 		some := group.cells(cells)
 		current, _, _, invalid := buildInventories(some, some)
 		if invalid != nil {

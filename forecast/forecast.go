@@ -40,7 +40,9 @@ func Compare(ctx context.Context, old, next []gitops.Cell, c *Config, r *report.
 	failed := regionNames(slices.DeleteFunc(slices.Concat(old, next), func(c gitops.Cell) bool { return c.Err == nil }))
 	old, next = comparableCells(old, next, r)
 	matches := snapshotMatches{}
-	for _, group := range groupRegions(old, next) {
+	moves := gitops.Moves(old, next)
+	r.Warnings = append(r.Warnings, moveWarnings(moves)...)
+	for _, group := range groupRegions(moves, old, next) {
 		f := &comparison{
 			Config: c, report: r, files: filesFor(files, group), matches: matches,
 			sizes: map[objectKey]map[string]componentSize{}, inSnapshot: map[objectKey]bool{},

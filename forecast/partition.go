@@ -19,9 +19,10 @@ func (g regionGroup) cells(all []gitops.Cell) []gitops.Cell {
 }
 
 // groupRegions separates regions that define the same object, such as the overlays staging and prod of one base. They
-// must be meant for different meta clusters. Most repositories are one group.
-func groupRegions(revisions ...[]gitops.Cell) []regionGroup {
-	conflicts := regionConflicts(revisions)
+// must be meant for different meta clusters, as are those of a move that changes the cluster. Most repositories are
+// one group.
+func groupRegions(moves []gitops.Move, revisions ...[]gitops.Cell) []regionGroup {
+	conflicts := regionConflicts(revisions, moves)
 	groups := []regionGroup{nil}
 	var rest []string
 	for _, region := range regionNames(revisions...) {
@@ -57,8 +58,9 @@ func regionNames(revisions ...[]gitops.Cell) []string {
 	return slices.Sorted(maps.Keys(names))
 }
 
-// regionConflicts returns, for each region, those that define one of its objects in the same revision.
-func regionConflicts(revisions [][]gitops.Cell) map[string]map[string]bool {
+// regionConflicts returns, for each region, those that define one of its objects in the same revision, or
+// that an object moves to or from with a change of cluster.
+func regionConflicts(revisions [][]gitops.Cell, moves []gitops.Move) map[string]map[string]bool {
 	conflicts := map[string]map[string]bool{}
 	for _, cells := range revisions {
 		owners := map[string][]string{}
@@ -74,7 +76,27 @@ func regionConflicts(revisions [][]gitops.Cell) map[string]map[string]bool {
 			}
 		}
 	}
+	for _, m := range moves {
+		if m.ChangesCluster {
+			conflicts[m.From][m.To], conflicts[m.To][m.From] = true, true
+		}
+	}
 	return conflicts
+}
+
+// moveWarnings names the moves that are taken to stay within one meta cluster, and so have no effect in the report.
+func moveWarnings(moves []gitops.Move) (warnings []string) {
+	objects := map[string][]string{}
+	for _, m := range moves {
+		if route := "from " + m.From + " to " + m.To; !m.ChangesCluster {
+			objects[route] = append(objects[route], m.Object)
+		}
+	}
+	for _, route := range sortedKeys(objects) {
+		warnings = append(warnings, "moved "+route+", assuming that both are the same meta cluster; "+
+			"otherwise deleted in one and created in the other: "+abbreviate(objects[route]))
+	}
+	return warnings
 }
 
 // objectKeys identifies the Metapilot objects of a cell that belongs to a region.

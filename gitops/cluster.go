@@ -18,10 +18,11 @@ const maxNesting = 20
 // cluster is what one meta cluster gets.
 type cluster struct {
 	result
-	name     string
-	configs  map[string]object // ConfigMaps, Secrets and GitRepositories, by kind, namespace and name.
-	fallback *cluster          // Has the configs of the parts of a repository whose cluster is unknown.
-	settled  bool              // No further configs are expected.
+	name      string
+	placement placement
+	configs   map[string]object // ConfigMaps, Secrets and GitRepositories, by kind, namespace and name.
+	fallback  *cluster          // Has the configs of the parts of a repository whose cluster is unknown.
+	settled   bool              // No further configs are expected.
 }
 
 func newCluster(name string) *cluster { return &cluster{name: name, configs: map[string]object{}} }
@@ -142,6 +143,7 @@ func (d *deployment) selfManaged(home *cluster, built result) result {
 func (d *deployment) cluster(name string) *cluster {
 	if d.clusters[name] == nil {
 		d.clusters[name] = newCluster(name)
+		d.clusters[name].placement = ownCluster
 	}
 	return d.clusters[name]
 }
@@ -187,6 +189,9 @@ func (d *deployment) apply(c *cluster, o *object) bool {
 		built = result{failures: []failure{{err: err}}}
 	}
 	d.local = d.local || err == nil
+	if destination != "" {
+		d.cluster(destination).placement = namedCluster
+	}
 	via := append(slices.Clip(o.via), d.folder+" "+identity(o.Unstructured, ""))
 	d.add(d.cluster(cmp.Or(destination, c.name)), built, via, strings.ToLower(o.GetKind())+"/"+o.GetName())
 	return true

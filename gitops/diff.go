@@ -35,15 +35,15 @@ func Diff(before, after *Fleet) (all []Change) {
 			all = append(all, changes(pairs[name][0], pairs[name][1])...)
 		}
 	}
-	all = withoutMoves(all)
+	all = withoutMoves(all, compareRegions(before.Cells, after.Cells))
 	for i := range all {
 		all[i].Old, all[i].New = mask(all[i].Old, all[i].New)
 	}
 	return all
 }
 
-// withoutMoves drops the objects that only move to another cell, as when a folder is renamed.
-func withoutMoves(all []Change) (kept []Change) {
+// withoutMoves drops the objects that only move to another cell of their meta cluster, as when a folder is renamed.
+func withoutMoves(all []Change, regions regionPlacements) (kept []Change) {
 	removed, moved := map[string][]int{}, map[int]bool{}
 	for i := range all {
 		if c := &all[i]; c.New == nil {
@@ -54,7 +54,10 @@ func withoutMoves(all []Change) (kept []Change) {
 	for i := range all {
 		if c := &all[i]; c.Old == nil {
 			from := removed[identity(c.New, c.Namespace)]
-			if j := slices.IndexFunc(from, func(j int) bool { return !moved[j] && reflect.DeepEqual(all[j].Old, c.New) }); j >= 0 {
+			j := slices.IndexFunc(from, func(j int) bool {
+				return !moved[j] && !regions.separate(all[j].Region, c.Region) && reflect.DeepEqual(all[j].Old, c.New)
+			})
+			if j >= 0 {
 				moved[i], moved[from[j]] = true, true
 			}
 		}
@@ -73,9 +76,9 @@ func changes(before, after Cell) (all []Change) {
 	note := func(c Cell, set func(*Change, *unstructured.Unstructured)) {
 		for _, o := range c.Objects {
 			namespace := cmp.Or(o.GetNamespace(), c.Namespace)
-			key := o.GroupVersionKind().GroupKind().String() + " " + namespace + "/" + o.GetName()
+			key := o.GroupVersionKind().GroupKind().String() + " " + namespace + "/" + nameOf(o)
 			if byKey[key] == nil {
-				byKey[key] = &Change{Cell: c.Name, Region: c.Region, Kind: o.GetKind(), Namespace: namespace, Name: o.GetName()}
+				byKey[key] = &Change{Cell: c.Name, Region: c.Region, Kind: o.GetKind(), Namespace: namespace, Name: nameOf(o)}
 			}
 			set(byKey[key], o)
 		}

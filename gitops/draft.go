@@ -76,7 +76,7 @@ func (r *repository) cellOf(c *cluster, o *object) (cell Cell, layered bool) {
 		}
 	}
 	namespace = cmp.Or(namespace, defaultNamespace)
-	return Cell{Name: c.name + "/" + namespace, Region: c.name, Namespace: namespace}, false
+	return Cell{Name: c.name + "/" + namespace, Region: c.name, Namespace: namespace, placement: c.placement}, false
 }
 
 func (r *repository) failedCells(c *cluster, f failure) []Cell {
@@ -141,8 +141,11 @@ func identity(o *unstructured.Unstructured, namespace string) string {
 	if namespace = cmp.Or(o.GetNamespace(), namespace); unnamespaced[o.GetKind()] {
 		namespace = ""
 	}
-	return o.GroupVersionKind().GroupKind().String() + " " + namespace + "/" + o.GetName()
+	return o.GroupVersionKind().GroupKind().String() + " " + namespace + "/" + nameOf(o)
 }
+
+// nameOf returns the name of an object, or the prefix of a hook whose name is generated.
+func nameOf(o *unstructured.Unstructured) string { return cmp.Or(o.GetName(), o.GetGenerateName()) }
 
 // claimObjects fills in the cells of one cluster. Two definitions of an object would overwrite each other, which is
 // harmless only for equal copies of a foreign kind, such as a Namespace.

@@ -27,6 +27,7 @@ type Cell struct {
 	// Err is all that is wrong with the cell. It has no objects then.
 	Err error
 
+	placement    placement
 	origins      []object
 	files        *source
 	scopes       []string // The root folders, Kustomizations and Applications that apply its objects.

@@ -250,6 +250,9 @@ func runKustomize(refs *references, file string, k *types.Kustomization) (resour
 	}()
 	options := krusty.MakeDefaultOptions()
 	options.LoadRestrictions = types.LoadRestrictionsNone // As in Flux.
+	if k.SortOptions != nil {                             // Any other order logs a warning.
+		options.Reorder = krusty.ReorderOptionUnspecified
+	}
 	files := kustomizeFS{FileSystem: filesys.MakeFsInMemory(), source: &edited}
 	built, err := krusty.MakeKustomizer(options).Run(files, files.absolute(path.Dir(file)))
 	if err != nil {

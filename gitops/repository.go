@@ -67,18 +67,27 @@ func (r *repository) file(name string) *parsedFile {
 	return f
 }
 
+// toolGroups are the API groups of configuration files that have a name, but are never applied to a cluster.
+var toolGroups = []string{"backstage.io", "scaffolder.backstage.io", "skaffold", "k3d.io", "eksctl.io", "kind.x-k8s.io"}
+
+func (f *parsedFile) configuresTool() bool {
+	return len(f.objects) > 0 && f.err == nil && !slices.ContainsFunc(f.objects, func(o object) bool {
+		return !slices.Contains(toolGroups, o.GroupVersionKind().Group)
+	})
+}
+
 func isChartFile(name string) bool { return path.Base(name) == "Chart.yaml" }
 
 // scan finds the manifests, kustomizations and charts in the folder that is rendered.
 func (r *repository) scan() error {
 	visit := func(name string, isDir bool) bool {
 		switch {
-		case isHidden(name):
+		case isHidden(name), r.gitIgnored[r.full(name)]:
 			return false
 		case isDir:
 			return r.scanFolder(name)
 		case !manifest.IsManifest(name) || isKustomizationFile(name):
-		case r.file(name).isManifest:
+		case r.file(name).isManifest && !r.file(name).configuresTool():
 			r.manifests = append(r.manifests, name)
 		default:
 			r.otherFiles = append(r.otherFiles, name)

@@ -157,6 +157,9 @@ func (r *repository) deployAll(roots []root) []*deployment {
 		for _, c := range d.clusters {
 			shared.index(c.objects)
 			c.fallback = shared
+			if !k.kustomized {
+				c.placement = anyCluster
+			}
 		}
 		deployments = append(deployments, d)
 	}

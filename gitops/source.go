@@ -21,6 +21,8 @@ type source struct {
 	remotes []string
 	edits   map[string][]byte                  // Files that are added or replaced.
 	ignored func(name string, isDir bool) bool // Files that are treated as missing. It may be nil.
+
+	gitIgnored map[string]bool // Paths from the top that will not be committed. They are not searched for manifests.
 }
 
 func newSource(tree fs.FS) source {
@@ -28,7 +30,7 @@ func newSource(tree fs.FS) source {
 		tree = t.FS
 	}
 	if sub, ok := tree.(*subtree); ok {
-		return source{top: sub.top, prefix: sub.prefix, remotes: sub.remotes}
+		return source{top: sub.top, prefix: sub.prefix, remotes: sub.remotes, gitIgnored: sub.gitIgnored}
 	}
 	return source{top: tree, prefix: "."}
 }

@@ -48,6 +48,9 @@ func Open(ctx context.Context, folder, revision string) (*Tree, error) {
 		return t, err
 	}
 	sub := &subtree{top: t.FS, prefix: filepath.ToSlash(inside), remotes: remoteURLs(ctx, top)}
+	if revision == "" {
+		sub.gitIgnored = ignoredPaths(ctx, top)
+	}
 	sub.FS, err = fs.Sub(sub.top, sub.prefix)
 	t.FS = sub
 	return t, err
@@ -56,9 +59,20 @@ func Open(ctx context.Context, folder, revision string) (*Tree, error) {
 // subtree is a folder of a Git repository. Its manifests may refer to files elsewhere in that repository.
 type subtree struct {
 	fs.FS
-	top     fs.FS
-	prefix  string
-	remotes []string
+	top        fs.FS
+	prefix     string
+	remotes    []string
+	gitIgnored map[string]bool
+}
+
+// ignoredPaths returns the untracked files and folders that Git ignores, from the top. A folder outside Git has none.
+func ignoredPaths(ctx context.Context, top string) map[string]bool {
+	out, _ := git(ctx, top, "ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory")
+	paths := map[string]bool{}
+	for name := range strings.SplitSeq(string(out), "\x00") {
+		paths[strings.TrimSuffix(name, "/")] = true
+	}
+	return paths
 }
 
 // remoteURLs returns the network addresses of a repository's remotes. A folder outside Git has none.

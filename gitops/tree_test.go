@@ -117,3 +117,18 @@ func TestFolderOfARepository(t *testing.T) {
 		}
 	}
 }
+
+func TestIgnoredFilesAreNotRendered(t *testing.T) {
+	const scaler = "{apiVersion: metapilot.io/v1alpha1, kind: ClusterScaler, metadata: {name: web}, spec: {}}\n"
+	folder := repositoryWith(t, map[string]string{
+		".gitignore": "out/\n*.rendered.yaml\n", "prod/web.yaml": scaler, "prod/all.rendered.yaml": scaler, "out/all.yaml": scaler,
+	})
+	tree, err := Open(t.Context(), folder, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := render(t, tree)
+	if got := summary(f, Diff(&Fleet{}, f)); got != "prod/default: ClusterScaler default/web spec: {}\n" {
+		t.Errorf("the working tree renders\n%s", got)
+	}
+}

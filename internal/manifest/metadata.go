@@ -53,14 +53,27 @@ func checkMetadata(object *unstructured.Unstructured) field.ErrorList {
 func checkName(path *field.Path, name any, object *unstructured.Unstructured) field.ErrorList {
 	gvk := object.GroupVersionKind()
 	switch {
+	case name == nil && isGeneratedHook(object):
+		return nil
 	case name == nil || name == "":
 		return field.ErrorList{field.Required(path, "")}
 	case gvk.Group == "" && (gvk.Kind == "Namespace" || gvk.Kind == "Service"):
 		return checkString(path, name, validation.IsDNS1123Label, dnsLabelRule)
-	case strings.HasSuffix(gvk.Group, ".k8s.io") || gvk.Group == "policy": // Some of these allow more, as RBAC does.
+	case allowsPathSegmentNames(gvk.Group):
 		return checkString(path, name, content.IsPathSegmentName, "must not be '.' or '..', or contain '/' or '%'")
 	}
 	return checkString(path, name, validation.IsDNS1123Subdomain, dnsSubdomainRule)
+}
+
+// isGeneratedHook reports whether Argo CD or Helm create the object under a new name each time.
+func isGeneratedHook(object *unstructured.Unstructured) bool {
+	annotations := object.GetAnnotations()
+	return object.GetGenerateName() != "" && (annotations["argocd.argoproj.io/hook"] != "" || annotations["helm.sh/hook"] != "")
+}
+
+// allowsPathSegmentNames reports whether a group is built in. Some of those allow more than DNS names, as RBAC does.
+func allowsPathSegmentNames(group string) bool {
+	return strings.HasSuffix(group, ".k8s.io") || strings.HasSuffix(group, ".openshift.io") || group == "policy"
 }
 
 // checkString accepts an absent or empty value.

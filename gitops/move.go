@@ -1,0 +1,77 @@
+package gitops
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+)
+
+// placement is what a repository shows about the meta cluster of a region.
+type placement int
+
+const (
+	anyCluster   placement = iota // A folder of manifests or a region of the fleet layout, which may share its cluster.
+	ownCluster                    // An overlay or a Flux cluster. Its name is that of a folder, and may change.
+	namedCluster                  // The destination of an Application, or the kubeConfig of a Kustomization.
+)
+
+// Move is a Metapilot object that leaves one region and enters another.
+type Move struct {
+	Object   string // Its kind, namespace and name.
+	From, To string
+	// ChangesCluster is true if the regions are evidently different meta clusters, so that the object is deleted in one
+	// and created in the other. Otherwise a folder may only have been renamed.
+	ChangesCluster bool
+}
+
+// Moves returns the objects that change their region between two revisions, in a stable order.
+func Moves(before, after []Cell) (moves []Move) {
+	old, next, regions := regionsByObject(before), regionsByObject(after), compareRegions(before, after)
+	for _, object := range slices.Sorted(maps.Keys(old)) {
+		for _, from := range old[object] {
+			for _, to := range next[object] {
+				if !slices.Contains(next[object], from) && !slices.Contains(old[object], to) {
+					moves = append(moves, Move{Object: object, From: from, To: to, ChangesCluster: regions.separate(from, to)})
+				}
+			}
+		}
+	}
+	return moves
+}
+
+func regionsByObject(cells []Cell) map[string][]string {
+	regions := map[string][]string{}
+	for i := range cells {
+		c := &cells[i]
+		for _, o := range c.Objects {
+			if c.Region != "" && isOurs(&object{Unstructured: o}) {
+				key := o.GetKind() + " " + cmp.Or(o.GetNamespace(), c.Namespace) + "/" + o.GetName()
+				regions[key] = append(regions[key], c.Region)
+			}
+		}
+	}
+	return regions
+}
+
+// regionPlacements holds the regions of two revisions.
+type regionPlacements [2]map[string]placement
+
+func compareRegions(before, after []Cell) (p regionPlacements) {
+	for i, cells := range [][]Cell{before, after} {
+		p[i] = map[string]placement{}
+		for j := range cells {
+			p[i][cells[j].Region] = max(p[i][cells[j].Region], cells[j].placement)
+		}
+	}
+	return p
+}
+
+// separate reports whether a region of the old revision and one of the new are evidently different meta clusters. Two
+// folders are if they exist side by side, which rules out a rename.
+func (p regionPlacements) separate(from, to string) bool {
+	old, next := p[0][from], p[1][to]
+	if from == to || old == anyCluster || next == anyCluster {
+		return false
+	}
+	return old == namedCluster || next == namedCluster || p[0][to] != anyCluster || p[1][from] != anyCluster
+}
