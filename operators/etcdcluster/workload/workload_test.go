@@ -82,7 +82,7 @@ func startSuite(t *testing.T) *suite {
 	}).SetupWithManager(m))
 	stopped := make(chan error)
 	go func() { stopped <- m.Start(t.Context()) }()
-	t.Cleanup(func() { <-stopped })
+	t.Cleanup(func() { must(t, <-stopped) })
 	return s
 }
 
