@@ -52,8 +52,11 @@ func (r *Reconciler) readObjects(ctx context.Context, ec *v1alpha1.EtcdCluster) 
 		if pod := new(corev1.Pod); read(names.PodName(i), pod) {
 			s.pods[pod.Name], s.Pods = pod, append(s.Pods, etcdpod.ReadPod(pod))
 		}
-		if read(names.ClaimName(i), &corev1.PersistentVolumeClaim{}) {
+		if claim := new(corev1.PersistentVolumeClaim); read(names.ClaimName(i), claim) {
 			s.Claims = append(s.Claims, i)
+			if !claim.DeletionTimestamp.IsZero() {
+				s.DeletedClaims = append(s.DeletedClaims, names.PodName(i))
+			}
 		}
 	}
 	for _, name := range r.secretNames(ec) {

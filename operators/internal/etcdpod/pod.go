@@ -31,6 +31,8 @@ type Pod struct {
 	Failing bool
 	// Empty is true if the member exited because it has no data. Its template is not to blame.
 	Empty bool
+	// OOMKilled is true if the member has not been ready since an OOM kill.
+	OOMKilled bool
 }
 
 // ReadPod summarizes a member's pod.
@@ -53,7 +55,7 @@ func ReadPod(p *corev1.Pod) Pod {
 		}
 	}
 	if pod.Ready {
-		pod.Problem, pod.Failing, pod.Empty = "", false, false
+		pod.Problem, pod.Failing, pod.Empty, pod.OOMKilled = "", false, false, false
 	}
 	return pod
 }
@@ -71,10 +73,10 @@ func (p *Pod) readContainer(status corev1.ContainerStatus) {
 	if exit == nil || p.Running && exit.FinishedAt.Time.Before(p.Since) { // It has been ready since that exit.
 		return
 	}
-	p.Empty = RefusedEmptyStart(exit.Message)
+	p.Empty, p.OOMKilled = RefusedEmptyStart(exit.Message), exit.Reason == "OOMKilled"
 	p.Failing = status.RestartCount >= 2 && !p.Running
 	p.Problem = fmt.Sprintf("%s (exit code %d)", exit.Reason, exit.ExitCode)
-	if line := errorLine(exit.Message); line != "" && exit.Reason != "OOMKilled" {
+	if line := errorLine(exit.Message); line != "" && !p.OOMKilled {
 		p.Problem += ": " + line
 	}
 }

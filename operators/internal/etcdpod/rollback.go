@@ -3,10 +3,13 @@ package etcdpod
 import (
 	"encoding/json"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/metapilot/metapilot/internal/etcdnames"
 )
 
 // HistoryAnnotation on a StatefulSet holds its History.
@@ -97,7 +100,7 @@ func (r Rollout) failure(hash, goodHash string) string {
 		return ""
 	}
 	for _, p := range r.Pods {
-		if p.Hash != hash || p.Terminating || p.Empty {
+		if p.Hash != hash || p.Terminating || r.hasOtherCause(p) {
 			continue
 		}
 		switch age := r.Now.Sub(p.Since); {
@@ -108,6 +111,20 @@ func (r Rollout) failure(hash, goodHash string) string {
 		}
 	}
 	return ""
+}
+
+// hasOtherCause reports whether going back would not help a pod: it has no data, or would get even less memory.
+func (r Rollout) hasOtherCause(p Pod) bool {
+	return p.Empty || p.OOMKilled && memoryLimit(r.Desired) > memoryLimit(*r.History.Good)
+}
+
+func memoryLimit(t corev1.PodTemplateSpec) int64 {
+	for _, c := range t.Spec.Containers {
+		if limit := c.Resources.Limits.Memory(); c.Name == etcdnames.Container && !limit.IsZero() {
+			return limit.Value()
+		}
+	}
+	return math.MaxInt64
 }
 
 // othersReady rules out a lost quorum as the reason why a running member is not ready.

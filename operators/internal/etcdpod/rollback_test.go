@@ -5,6 +5,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -43,6 +44,30 @@ func TestChooseTemplate(t *testing.T) {
 		hash, good := got.Annotations[HashAnnotation], h.Good.Annotations[HashAnnotation]
 		if hash != tc.want || good != tc.good || (h.Rejected != nil) != (tc.want == "old") {
 			t.Errorf("%s: got template %s, good template %s and rejection %+v", name, hash, good, h.Rejected)
+		}
+	}
+}
+
+func TestOOMKillDoesNotRollBackToLessMemory(t *testing.T) {
+	sized := func(limit string) corev1.PodTemplateSpec {
+		pods := template(limit)
+		pods.Spec.Containers = []corev1.Container{{Name: "etcd", Resources: corev1.ResourceRequirements{
+			Limits: corev1.ResourceList{corev1.ResourceMemory: resource.MustParse(limit)},
+		}}}
+		return pods
+	}
+	for desired, want := range map[string]string{"1Gi": "1Gi", "64Mi": "512Mi"} {
+		pod := &corev1.Pod{ObjectMeta: template(desired).ObjectMeta}
+		pod.Status.ContainerStatuses = []corev1.ContainerStatus{{
+			Name: "etcd", RestartCount: 3,
+			State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{Reason: "OOMKilled"}},
+		}}
+		got, _ := ChooseTemplate(Rollout{
+			Desired: sized(desired), History: History{Good: new(sized("512Mi"))}, Pods: []Pod{ReadPod(pod)}, Replicas: 1,
+			Now: time.Now(),
+		})
+		if limit := got.Annotations[HashAnnotation]; limit != want {
+			t.Errorf("an OOM kill at %s leads to %s, want %s", desired, limit, want)
 		}
 	}
 }

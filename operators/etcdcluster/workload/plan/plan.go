@@ -41,6 +41,8 @@ type Observed struct {
 	Pods        []etcdpod.Pod
 	// Claims are the ordinals that have a PersistentVolumeClaim, in ascending order.
 	Claims []int32
+	// DeletedClaims are the pods whose claim is being deleted. Its data is lost when the pod ends.
+	DeletedClaims []string
 	// Bootstrap and Budget report whether the bootstrap ConfigMap and the PodDisruptionBudget exist.
 	Bootstrap, Budget bool
 	// Backup is the name of an EtcdBackup that has stored data of a cluster with this name.

@@ -130,6 +130,10 @@ func TestRestartOrder(t *testing.T) {
 		"admission refuses": {func(o *Observed) { o.Refusal = "exceeded quota" }, rollout.Step{}},
 		"template unseen":   {func(o *Observed) { o.StatefulSet.Generation++ }, rollout.Step{}},
 		"scaling":           {func(o *Observed) { o.Cluster.Spec.Managed.Members = 5 }, rollout.Step{Wait: membership}},
+		"its claim is being deleted": {
+			func(o *Observed) { o.DeletedClaims = []string{"db-1"} },
+			rollout.Step{Wait: "keeping db-1, because its volume is being deleted"},
+		},
 		"defragmenting": {func(o *Observed) {
 			o.Cluster.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ReconcilingCondition, Reason: "Defragmenting"}}
 		}, rollout.Step{Wait: membership}},

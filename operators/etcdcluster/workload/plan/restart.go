@@ -35,6 +35,9 @@ func nextRestart(o Observed, hash string, count int32) rollout.Step {
 	}
 	members := rolloutMembers(o, hash, max(count, *s.Spec.Replicas))
 	next := rollout.Next(members)
+	if slices.Contains(o.DeletedClaims, next.Restart) {
+		return rollout.Step{Wait: "keeping " + next.Restart + ", because its volume is being deleted"}
+	}
 	broken := slices.ContainsFunc(members, func(m rollout.Member) bool { return m.Name == next.Restart && m.Broken })
 	if next.Restart != "" && !broken && underMaintenance(o, count) {
 		return rollout.Step{Wait: "waiting for the membership change or defragmentation to finish"}
