@@ -13,6 +13,19 @@ type TenantIdentity struct {
 	// +kubebuilder:validation:MaxProperties=16
 	// +optional
 	Credentials map[string]string `json:"credentials,omitempty"`
+	// Etcd is a revision that etcd has reached. It is recorded for a tenant with etcd pods that would start empty, so
+	// that a restore of those pods onto empty volumes is recognized even without the status.
+	//
+	// +optional
+	Etcd *EtcdIdentity `json:"etcd,omitempty"`
+}
+
+// EtcdIdentity returns the TenantCluster's copy of its etcd's identity, or nil if it has none.
+func (t *TenantCluster) EtcdIdentity() *EtcdIdentity {
+	if t.Status.Etcd.Identity == nil && t.Spec.Identity != nil {
+		return t.Spec.Identity.Etcd
+	}
+	return t.Status.Etcd.Identity
 }
 
 // RegenerateCredentialsAnnotation on a TenantCluster lists, separated by commas, the Secrets of CAs and signing keys

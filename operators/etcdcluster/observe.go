@@ -57,7 +57,7 @@ func (s *session) describeTarget(o *plan.Observed, workload *metav1.Condition) {
 	o.Names, o.Desired, o.VolumeBytes = t.Cluster, t.Members, t.Storage.Size.Value()
 	o.AwaitsRestore = t.InitialData == v1alpha1.InitialDataRestore
 	if tc := t.Tenant; tc != nil {
-		o.NewIdentityID, o.IdentityCopy, o.HadData = t.Namespace, tc.Status.Etcd.Identity, tc.Spec.Identity != nil
+		o.NewIdentityID, o.IdentityCopy, o.HadData = t.Namespace, tc.EtcdIdentity(), tc.Spec.Identity != nil
 		o.MembersInUse = tc.Status.Etcd.MembersInUse
 		o.RollingOut = apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.RollingOutCondition)
 	} else if s.cluster.Spec.Managed != nil {

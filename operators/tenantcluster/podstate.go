@@ -21,6 +21,9 @@ func podOf(p *corev1.Pod, component string) plan.Pod {
 		Terminating: !p.DeletionTimestamp.IsZero(), Since: p.CreationTimestamp.Time,
 		Finished:    p.Status.Phase == corev1.PodFailed || p.Status.Phase == corev1.PodSucceeded,
 		EtcdServers: plan.CountEtcdServers(p.Spec),
+		StartsEmpty: slices.ContainsFunc(p.Spec.Containers, func(c corev1.Container) bool {
+			return slices.Contains(c.Args, "--initial-cluster-state=new")
+		}),
 	}
 	detail := p.Status.Message
 	for _, c := range p.Status.Conditions {

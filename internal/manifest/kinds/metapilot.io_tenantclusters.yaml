@@ -360,6 +360,27 @@ spec:
                       and of the public service account key, by Secret name.
                     maxProperties: 16
                     type: object
+                  etcd:
+                    description: |-
+                      Etcd is a revision that etcd has reached. It is recorded for a tenant with etcd pods that would start empty, so
+                      that a restore of those pods onto empty volumes is recognized even without the status.
+                    properties:
+                      clusterID:
+                        description: ClusterID is etcd's cluster ID in hexadecimal.
+                          A restore changes it.
+                        type: string
+                      id:
+                        description: ID stays the same across restores and member
+                          replacements. Backups carry it.
+                        type: string
+                      revision:
+                        description: Revision is the last known revision. A cluster
+                          that reports a lower one has lost data.
+                        format: int64
+                        type: integer
+                    required:
+                    - id
+                    type: object
                   namespace:
                     description: |-
                       Namespace is where the control plane runs. An existing namespace is adopted only if its labels name this
@@ -1035,6 +1056,27 @@ spec:
                     description: Credentials are the digests of the CA certificates
                       and of the public service account key, by Secret name.
                     maxProperties: 16
+                    type: object
+                  etcd:
+                    description: |-
+                      Etcd is a revision that etcd has reached. It is recorded for a tenant with etcd pods that would start empty, so
+                      that a restore of those pods onto empty volumes is recognized even without the status.
+                    properties:
+                      clusterID:
+                        description: ClusterID is etcd's cluster ID in hexadecimal.
+                          A restore changes it.
+                        type: string
+                      id:
+                        description: ID stays the same across restores and member
+                          replacements. Backups carry it.
+                        type: string
+                      revision:
+                        description: Revision is the last known revision. A cluster
+                          that reports a lower one has lost data.
+                        format: int64
+                        type: integer
+                    required:
+                    - id
                     type: object
                   namespace:
                     description: |-

@@ -74,7 +74,7 @@ func replacedData(o Observed) string {
 // knownEtcdIdentity is the EtcdCluster's identity, unless the tenant's copy knows of a later revision of that cluster
 // and no user has accepted the loss.
 func knownEtcdIdentity(o Observed) *v1alpha1.EtcdIdentity {
-	current, copied := etcdClusterStatus(o).Identity, o.Tenant.Status.Etcd.Identity
+	current, copied := etcdClusterStatus(o).Identity, o.Tenant.EtcdIdentity()
 	if current == nil {
 		return copied
 	}
@@ -96,6 +96,26 @@ func etcdIdentityCopy(o Observed) *v1alpha1.EtcdIdentity {
 		return copied
 	}
 	return known
+}
+
+// etcdIdentityInSpec is the identity for the tenant's spec. It is needed only if a pod would start empty, and is not
+// advanced, because every change is a new generation.
+func etcdIdentityInSpec(o Observed) *v1alpha1.EtcdIdentity {
+	known, recorded := knownEtcdIdentity(o), recordedEtcdIdentity(o.Tenant)
+	switch {
+	case recorded != nil && recorded.ClusterID == known.ClusterID && recorded.Revision <= known.Revision:
+		return recorded
+	case slices.ContainsFunc(o.Pods, func(p Pod) bool { return p.StartsEmpty }):
+		return known
+	}
+	return nil
+}
+
+func recordedEtcdIdentity(t *v1alpha1.TenantCluster) *v1alpha1.EtcdIdentity {
+	if t.Spec.Identity == nil {
+		return nil
+	}
+	return t.Spec.Identity.Etcd
 }
 
 // apiServerToRestart returns an API server to replace after an EtcdRestore has emptied etcd on request. API servers

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -119,7 +120,7 @@ func identity(o Observed) *v1alpha1.TenantIdentity {
 			digests[name] = o.Credentials[name].Digest
 		}
 	}
-	return &v1alpha1.TenantIdentity{Namespace: Namespace(o.Tenant), Credentials: digests}
+	return &v1alpha1.TenantIdentity{Namespace: Namespace(o.Tenant), Credentials: digests, Etcd: etcdIdentityInSpec(o)}
 }
 
 // record returns nil if the spec has the current identity.
@@ -128,7 +129,8 @@ func record(o Observed) *Record {
 	if current == nil {
 		return nil
 	}
-	if s := t.Spec.Identity; s != nil && s.Namespace == current.Namespace && maps.Equal(s.Credentials, current.Credentials) {
+	if s := t.Spec.Identity; s != nil && s.Namespace == current.Namespace && maps.Equal(s.Credentials, current.Credentials) &&
+		reflect.DeepEqual(s.Etcd, current.Etcd) {
 		return nil
 	}
 	recorded := recordedDigests(t)

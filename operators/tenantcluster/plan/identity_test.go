@@ -160,6 +160,34 @@ func createsEmptyClaims(o Observed, l losses) string {
 	return ""
 }
 
+// A backup of objects has a pod that would start empty. It is restored without statuses, onto an empty volume.
+func TestRestoredPodThatStartsEmptyIsDataLoss(t *testing.T) {
+	w := servingWorld(1)
+	if w.step(); w.o.Tenant.Spec.Identity.Etcd != nil {
+		t.Error("a tenant whose pods cannot start empty has a revision in its spec")
+	}
+	for i := range w.o.Pods {
+		w.o.Pods[i].StartsEmpty = w.o.Pods[i].Component == Etcd
+	}
+	w.step()
+	w.o.EtcdCluster.Status.Identity = &v1alpha1.EtcdIdentity{ClusterID: "c1", Revision: 90000}
+	w.o.Function.Members[0].Revision = 90000
+	if p := w.step(); p.Record != nil {
+		t.Errorf("the spec follows the revision: %+v", p.Record.Identity.Etcd)
+	}
+
+	home := Namespace(w.o.Tenant)
+	w.o.Tenant.Status, w.o.EtcdCluster = v1alpha1.TenantClusterStatus{}, nil
+	w.o.Tenant.Spec.Identity = Locate(w.o.Tenant, Evidence{Namespaces: []string{home}}, NamespaceOwned).Identity
+	w.o.Tenant.Status.Namespace, w.o.Function.Members[0].Revision = home, 300
+	for range 2 {
+		stalled := findCondition(w.step().Status.Conditions, v1alpha1.StalledCondition)
+		if stalled == nil || stalled.Reason != v1alpha1.DataLostReason {
+			t.Fatalf("Stalled is %+v, want DataLost", stalled)
+		}
+	}
+}
+
 func TestLocate(t *testing.T) {
 	const earlier, another = "tc-demo-aaaaaaaa", "tc-demo-bbbbbbbb"
 	nodePort := func(t *v1alpha1.TenantCluster) {

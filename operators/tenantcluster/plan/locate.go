@@ -157,7 +157,7 @@ func adoptedIdentity(t *v1alpha1.TenantCluster, e Evidence, namespace string) *v
 			digests[name] = cmp.Or(digests[name], digest)
 		}
 	}
-	return &v1alpha1.TenantIdentity{Namespace: namespace, Credentials: digests}
+	return &v1alpha1.TenantIdentity{Namespace: namespace, Credentials: digests, Etcd: recordedEtcdIdentity(t)}
 }
 
 func notOwnedFault(t *v1alpha1.TenantCluster, e Evidence, name string) fault {

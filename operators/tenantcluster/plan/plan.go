@@ -129,6 +129,7 @@ type Pod struct {
 	Finished  bool // it is in phase Failed or Succeeded, and will not run again
 
 	Empty       bool  // an etcd member that exited because it has no data
+	StartsEmpty bool  // an etcd member that would create a new cluster on an empty volume
 	EtcdServers int32 // number of members in an API server's --etcd-servers
 }
 
