@@ -183,7 +183,7 @@ func (a *runningAgent) waitFor(done func(backup.Status) bool) (status backup.Sta
 	a.t.Helper()
 	etcdtest.Eventually(a.t, func(context.Context) error {
 		if status = a.Status(); !done(status) {
-			return fmt.Errorf("status %+v, refusal %v", status, status.Refusal)
+			return fmt.Errorf("status %+v, refusal %w", status, status.Refusal)
 		}
 		return nil
 	})

@@ -74,7 +74,7 @@ func TestKilledAgentLeavesAValidBackup(t *testing.T) {
 		must(t, agent.Start())
 		etcdtest.Eventually(t, func(context.Context) error {
 			if result := drill(t, o.Storage); result.Refusal != nil || result.Revision <= want {
-				return fmt.Errorf("waiting to pass revision %d: %+v, %v", want, result, result.Refusal)
+				return fmt.Errorf("waiting to pass revision %d: %+v, %w", want, result, result.Refusal)
 			}
 			return nil
 		})

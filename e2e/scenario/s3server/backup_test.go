@@ -44,7 +44,7 @@ func waitFor(t *testing.T, agent *backup.Agent, done func(backup.Status) bool) {
 	t.Helper()
 	etcdtest.Eventually(t, func(context.Context) error {
 		if status := agent.Status(); !done(status) {
-			return fmt.Errorf("status %+v, refusal %v", status, status.Refusal)
+			return fmt.Errorf("status %+v, refusal %w", status, status.Refusal)
 		}
 		return nil
 	})

@@ -16,7 +16,7 @@ import (
 func TestBadBackupsAreRefused(t *testing.T) {
 	t.Parallel()
 	s := scenario.NewOwn(t)
-	e, b := newStandalone(s, "live", 1, ""), newBucket(s)
+	e, b := newStandalone(s, "live", 1), newBucket(s)
 	e.backUpTo(b.storage(), `drillSchedule: "* * * * *"`)
 	members := e.connect(1)
 	writer := etcdwriter.Start(t.Context(), members)
@@ -52,7 +52,7 @@ func TestBadBackupsAreRefused(t *testing.T) {
 	}
 	newKey(s, "other-key")
 	refused(agentapi.ReasonWrongKey, strings.Replace(b.storage(), "backup-key", "other-key", 1))
-	newStandalone(s, "other", 1, "").backUpTo(b.storage(), "")
+	newStandalone(s, "other", 1).backUpTo(b.storage(), "")
 	refused(agentapi.ReasonForeign, "{prefix: "+s.Namespace+"/other, "+b.storage()[1:])
 	b.server.Stop()
 	refused(agentapi.ReasonStorageUnreachable, b.storage())
@@ -67,7 +67,7 @@ func TestBadBackupsAreRefused(t *testing.T) {
 func TestRestoreToATime(t *testing.T) {
 	t.Parallel()
 	s := scenario.NewOwn(t)
-	e := newStandalone(s, "past", 1, "")
+	e := newStandalone(s, "past", 1)
 	e.backUpTo(newVolume(s), "")
 	members := e.connect(1)
 	early := etcdwriter.Start(t.Context(), members)

@@ -11,7 +11,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -33,8 +33,8 @@ type etcd struct {
 	statefulSet string
 }
 
-// newStandalone creates a managed cluster and waits until all members are healthy. spec is added to spec.managed.
-func newStandalone(s *scenario.Scenario, name string, members int, spec string) etcd {
+// newStandalone creates a managed cluster and waits until all members are healthy.
+func newStandalone(s *scenario.Scenario, name string, members int) etcd {
 	s.Helper()
 	s.AlsoAsk("metapilot.yaml", false, "get", "metapilot", "-o", "yaml")
 	s.AlsoAsk("master-operator.log", false, "--namespace", "metapilot-system", "logs", "deployment/master-operator", "--tail=20000")
@@ -45,8 +45,7 @@ metadata: {name: %s}
 spec:
   managed:
     version: v3.6.14
-    members: %d
-    %s`, name, members, spec))
+    members: %d`, name, members))
 	e := etcd{Scenario: s, name: name, home: s.Namespace, statefulSet: name}
 	e.awaitHealthy(members)
 	return e
@@ -87,7 +86,7 @@ func awaitCondition(s *scenario.Scenario, object, conditionType string, status m
 		Status struct{ Conditions []metav1.Condition }
 	}
 	await(s, object, fmt.Sprintf("has %s=%s %s", conditionType, status, reason), func(o conditioned) bool {
-		c = meta.FindStatusCondition(o.Status.Conditions, conditionType)
+		c = apimeta.FindStatusCondition(o.Status.Conditions, conditionType)
 		return c != nil && c.Status == status && (reason == "" || c.Reason == reason)
 	})
 	return c
@@ -113,8 +112,8 @@ func (e etcd) awaitHealthy(members int) v1alpha1.EtcdClusterStatus {
 			}
 		}
 		return len(c.Status.Members) == members && c.Status.ReadyMembers == fmt.Sprintf("%d/%d", members, members) &&
-			meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha1.MembersHealthyCondition) &&
-			meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha1.ReadyCondition)
+			apimeta.IsStatusConditionTrue(c.Status.Conditions, v1alpha1.MembersHealthyCondition) &&
+			apimeta.IsStatusConditionTrue(c.Status.Conditions, v1alpha1.ReadyCondition)
 	}).Status
 }
 

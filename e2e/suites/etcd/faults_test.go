@@ -78,7 +78,7 @@ var faults = []fault{
 func TestFaultsLoseNoAcknowledgedWrite(t *testing.T) {
 	t.Parallel()
 	s := scenario.NewOwn(t)
-	r := faultRun{etcd: newStandalone(s, "faults", 3, ""), random: rand.New(rand.NewPCG(testseed.Get(t), 0))}
+	r := faultRun{etcd: newStandalone(s, "faults", 3), random: rand.New(rand.NewPCG(testseed.Get(t), 0))}
 	r.backUpTo(newBucket(s).storage(), "")
 	r.members = r.connect(3)
 	r.writer = etcdwriter.Start(t.Context(), r.members)

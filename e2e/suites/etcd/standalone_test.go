@@ -18,7 +18,7 @@ import (
 // Two of three volumes are lost. Nothing happens until the user asks, and a dry run changes nothing.
 func TestLostQuorumIsRecoveredOnRequest(t *testing.T) {
 	t.Parallel()
-	e := newStandalone(scenario.NewOwn(t), "quorum", 3, "")
+	e := newStandalone(scenario.NewOwn(t), "quorum", 3)
 	members := e.connect(3)
 	writer := etcdwriter.Start(t.Context(), members[2:]) // so that the survivor has every acknowledged write
 	e.awaitWrites(writer, 20)
@@ -40,7 +40,7 @@ func TestLostQuorumIsRecoveredOnRequest(t *testing.T) {
 // A cluster under writes is defragmented, rolls out a good flag, rolls back a bad one, and can be imported.
 func TestStandaloneClusterIsMaintained(t *testing.T) {
 	t.Parallel()
-	e := newStandalone(scenario.NewOwn(t), "app", 3, "")
+	e := newStandalone(scenario.NewOwn(t), "app", 3)
 	members := e.connect(3)
 	writer := etcdwriter.Start(t.Context(), members)
 	defer writer.Stop()
