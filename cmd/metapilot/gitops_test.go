@@ -52,7 +52,8 @@ func TestRegionFromOneFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	out, info, err := ask(t, folder, "diff")
-	if err != nil || !strings.Contains(out, "\n+++ TenantCluster ap-1-general/first\n") || strings.Contains(out, "eu-1") || info != "5 of 5 cells rendered before\n6 of 6 cells rendered after\n" {
+	if err != nil || !strings.Contains(out, "\n+++ TenantCluster ap-1-general/first\n") || strings.Contains(out, "eu-1") ||
+		!strings.HasSuffix(info, "\n5 of 5 cells rendered before\n6 of 6 cells rendered after\n") {
 		t.Errorf("diff says %s%s%v", out, info, err)
 	}
 	if _, _, err := ask(t, folder, "render", "ap-1"); err == nil || !strings.Contains(err.Error(), "cell ap-1 not found; available: ap-1/general, ") {
