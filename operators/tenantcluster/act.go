@@ -43,7 +43,7 @@ func (r *Reconciler) act(ctx context.Context, tc *v1alpha1.TenantCluster, v *vau
 			return changed, err
 		}
 	}
-	if changed, err = r.ensureNamespace(ctx, p); err != nil { // everything else lies in it
+	if changed, err = r.ensureNamespace(ctx, tc, p); err != nil { // everything else lies in it
 		return changed, err
 	}
 	if err := r.setBootstrap(ctx, tc, p); err != nil {

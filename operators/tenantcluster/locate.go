@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
@@ -185,13 +186,36 @@ func (r *Reconciler) patchIdentity(ctx context.Context, before, after *v1alpha1.
 }
 
 // ensureNamespace creates or repairs the tenant's namespace. An apply would take over one that has appeared meanwhile.
-func (r *Reconciler) ensureNamespace(ctx context.Context, p plan.Plan) (bool, error) {
-	if !p.CreateNamespace {
-		return r.apply(ctx, p.Objects[:1])
-	}
+func (r *Reconciler) ensureNamespace(ctx context.Context, tc *v1alpha1.TenantCluster, p plan.Plan) (bool, error) {
 	wanted := p.Objects[0].(client.Object)
+	if !p.CreateNamespace {
+		return false, r.repairNamespace(ctx, tc, wanted)
+	}
 	if err := r.Client.Create(ctx, wanted, client.FieldOwner(Owner)); err != nil {
 		return false, fmt.Errorf("creating namespace %s: %w", wanted.GetName(), err)
 	}
 	return true, nil
+}
+
+// repairNamespace restores labels and annotations. The optimistic lock keeps it from taking back a namespace that an
+// administrator has just labeled as another tenant's.
+func (r *Reconciler) repairNamespace(ctx context.Context, tc *v1alpha1.TenantCluster, wanted client.Object) error {
+	before, err := r.readNamespace(ctx, r.Client, wanted.GetName())
+	if err != nil {
+		return err
+	}
+	if !plan.OwnsNamespace(tc, before.Name, before.Labels) {
+		return fmt.Errorf("namespace %s is no longer labeled as this tenant's", before.Name)
+	}
+	after := before.DeepCopy()
+	after.Labels = labels.Merge(before.Labels, wanted.GetLabels())
+	after.Annotations = labels.Merge(before.Annotations, wanted.GetAnnotations())
+	if equality.Semantic.DeepEqual(before, after) {
+		return nil
+	}
+	patch := client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})
+	if err := r.Client.Patch(ctx, after, patch, client.FieldOwner(Owner)); err != nil {
+		return fmt.Errorf("repairing namespace %s: %w", before.Name, err)
+	}
+	return nil
 }
