@@ -147,7 +147,7 @@ bench-rescue: bin/metacluster ## Recovery from ten seeded storms, compared with 
 
 .PHONY: bench-etcd
 bench-etcd: assets bin/weed ## Member replacement, backup RPO and cost, and restore time compared with etcdutl; needs micromamba
-	bin/metacluster up && bin/metacluster install
+	bin/metacluster up --tenant-version v1.36.3 && bin/metacluster install
 	cd e2e && go run ./bench/etcd -out ../bench $(ARGS)
 
 .PHONY: bench-fleet
