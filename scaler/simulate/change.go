@@ -22,8 +22,8 @@ func (c *Change) apply(before []v1alpha1.ScalingPolicy) []v1alpha1.ScalingPolicy
 	return append(withoutNamed(before, c.Policies), c.Policies...)
 }
 
-// nobody returns a warning for each object of the change that is not among those that applied to a ClusterScaler.
-func (c *Change) nobody(applied map[objectKey]bool) (all []string) {
+// unmatchedWarnings returns a warning for each object of the change that is not among those that applied to a ClusterScaler.
+func (c *Change) unmatchedWarnings(applied map[objectKey]bool) (all []string) {
 	for i := range c.Policies {
 		if p := &c.Policies[i]; !applied[objectKey{"ScalingPolicy", p.Namespace, p.Name}] {
 			all = append(all, fmt.Sprintf("%s selects no ClusterScaler; check its namespace and selector", policy.Name(p)))

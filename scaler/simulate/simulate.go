@@ -173,11 +173,11 @@ func (o *outcome) add(other *outcome) {
 
 // conclude what all outcomes come to.
 func (s *Simulation) conclude(d *report.Difference, c *Change, sum *outcome) error {
-	nobody := c.nobody(sum.applied)
+	unmatched := c.unmatchedWarnings(sum.applied)
 	switch {
-	case len(nobody) > 0 && len(nobody) == len(c.Policies)+len(c.Scalers):
+	case len(unmatched) > 0 && len(unmatched) == len(c.Policies)+len(c.Scalers):
 		return fmt.Errorf("the new policy applies to nothing in the snapshot: %s",
-			strings.Join(nobody[:min(len(nobody), max(s.Top, 1))], "; "))
+			strings.Join(unmatched[:min(len(unmatched), max(s.Top, 1))], "; "))
 	case sum.components == 0 && len(sum.unknown) > 0:
 		return fmt.Errorf("no usage data for any component (%d in total); for example, %s", len(sum.unknown), sum.unknown[0])
 	case sum.components == 0:
@@ -204,7 +204,7 @@ func (s *Simulation) conclude(d *report.Difference, c *Change, sum *outcome) err
 		d.Unknown = append(d.Unknown, snapshot.PartialWarning(sum.partial))
 	}
 	var unused sayings
-	unused.add(nobody...)
+	unused.add(unmatched...)
 	d.Unknown = append(d.Unknown, unused.since(&sayings{}, max(s.Top, 1))...)
 	return nil
 }
