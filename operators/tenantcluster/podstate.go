@@ -2,18 +2,15 @@ package tenantcluster
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/operators/internal/etcdpod"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
-
-// maxDetail bounds, in bytes, one message of a kubelet or a container that is quoted in the status.
-const maxDetail = 700
 
 func podOf(p *corev1.Pod, component string) plan.Pod {
 	pod := plan.Pod{
@@ -41,7 +38,7 @@ func podOf(p *corev1.Pod, component string) plan.Pod {
 		pod.Running = own.State.Running != nil
 		pod.Completed = own.State.Terminated != nil && own.State.Terminated.ExitCode == 0
 	}
-	pod.Why = whyNotReady(pod, truncate(detail))
+	pod.Why = whyNotReady(pod, etcdpod.Truncate(detail))
 	return pod
 }
 
@@ -64,7 +61,7 @@ func readContainer(pod *plan.Pod, status *corev1.ContainerStatus) string {
 			pod.LastExit.StartedAt = end.FinishedAt.Time
 		}
 		if end.Reason != "OOMKilled" { // the log says nothing about an OOM kill
-			pod.LastExit.Message = errorLine(end.Message)
+			pod.LastExit.Message = etcdpod.ErrorLine(end.Message)
 		}
 	}
 	if waiting := status.State.Waiting; waiting != nil {
@@ -88,24 +85,4 @@ func whyNotReady(pod plan.Pod, detail string) string {
 		return "running, but its probes do not pass yet"
 	}
 	return "starting"
-}
-
-var looksLikeError = regexp.MustCompile(`(?i)\b(error|fatal|panic|invalid|failed)\b`)
-
-// errorLine picks the cause from a termination message, which is the tail of the log and may end with a usage text.
-func errorLine(message string) string {
-	lines := strings.Split(strings.TrimSpace(message), "\n")
-	for _, line := range slices.Backward(lines) {
-		if looksLikeError.MatchString(line) {
-			return truncate(line)
-		}
-	}
-	return truncate(lines[len(lines)-1])
-}
-
-func truncate(text string) string {
-	if text = strings.TrimSpace(text); len(text) > maxDetail {
-		return strings.ToValidUTF8(text[:maxDetail], "") + "..."
-	}
-	return text
 }

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/etcdpod"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -38,7 +39,7 @@ func (r *Reconciler) admitPreflight(ctx context.Context, tc *v1alpha1.TenantClus
 		case client.IgnoreAlreadyExists(err) == nil:
 			return "", nil
 		case apierrors.IsForbidden(err), apierrors.IsInvalid(err), apierrors.IsBadRequest(err):
-			refusal = cmp.Or(refusal, truncate(err.Error()))
+			refusal = cmp.Or(refusal, etcdpod.Truncate(err.Error()))
 		default:
 			return "", fmt.Errorf("dry run of pod %s: %w", client.ObjectKeyFromObject(pod), err)
 		}

@@ -46,7 +46,7 @@ func ReadPod(p *corev1.Pod) Pod {
 		case c.Type == corev1.PodReady:
 			pod.Ready, pod.Since = c.Status == corev1.ConditionTrue, c.LastTransitionTime.Time
 		case c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse:
-			pod.Problem = c.Reason + ": " + truncate(c.Message)
+			pod.Problem = c.Reason + ": " + Truncate(c.Message)
 		}
 	}
 	for _, status := range p.Status.ContainerStatuses {
@@ -66,7 +66,7 @@ func (p *Pod) readContainer(status corev1.ContainerStatus) {
 	}
 	waiting := cmp.Or(status.State.Waiting, &corev1.ContainerStateWaiting{})
 	if !slices.Contains([]string{"", "ContainerCreating", "PodInitializing", "CrashLoopBackOff"}, waiting.Reason) {
-		p.Failing, p.Problem = true, waiting.Reason+": "+truncate(waiting.Message)
+		p.Failing, p.Problem = true, waiting.Reason+": "+Truncate(waiting.Message)
 		return
 	}
 	exit := cmp.Or(status.State.Terminated, status.LastTerminationState.Terminated)
@@ -76,25 +76,26 @@ func (p *Pod) readContainer(status corev1.ContainerStatus) {
 	p.Empty, p.OOMKilled = RefusedEmptyStart(exit.Message), exit.Reason == "OOMKilled"
 	p.Failing = status.RestartCount >= 2 && !p.Running
 	p.Problem = fmt.Sprintf("%s (exit code %d)", exit.Reason, exit.ExitCode)
-	if line := errorLine(exit.Message); line != "" && !p.OOMKilled {
+	if line := ErrorLine(exit.Message); line != "" && !p.OOMKilled {
 		p.Problem += ": " + line
 	}
 }
 
 var looksLikeError = regexp.MustCompile(`(?i)\b(error|fatal|panic|invalid|failed|not defined)\b`)
 
-// errorLine picks the cause from a termination message, which is the tail of the log and may end with a usage text.
-func errorLine(message string) string {
+// ErrorLine picks the cause from a termination message, which is the tail of the log and may end with a usage text.
+func ErrorLine(message string) string {
 	lines := strings.Split(strings.TrimSpace(message), "\n")
 	for _, line := range slices.Backward(lines) {
 		if looksLikeError.MatchString(line) {
-			return truncate(line)
+			return Truncate(line)
 		}
 	}
-	return truncate(lines[len(lines)-1])
+	return Truncate(lines[len(lines)-1])
 }
 
-func truncate(text string) string {
+// Truncate shortens a message that is quoted in a status.
+func Truncate(text string) string {
 	if text = strings.TrimSpace(text); len(text) > maxDetailBytes {
 		return strings.ToValidUTF8(text[:maxDetailBytes], "") + "..."
 	}
