@@ -65,6 +65,10 @@ type EtcdClusterStatus struct {
 	// +listMapKey=name
 	// +optional
 	Features []EtcdFeature `json:"features,omitempty"`
+	// Gateway is the state of the gateway.
+	//
+	// +optional
+	Gateway *EtcdGatewayStatus `json:"gateway,omitempty"`
 	// Conditions report the health of the cluster. Ready is true while it accepts writes and has its data.
 	//
 	// +listType=map

@@ -69,6 +69,10 @@ type EtcdClusterSpec struct {
 	// +kubebuilder:default={}
 	// +optional
 	Maintenance EtcdMaintenance `json:"maintenance,omitempty"`
+	// Gateway puts a gateway with QoS rules before the members.
+	//
+	// +optional
+	Gateway *EtcdGateway `json:"gateway,omitempty"`
 	// Monitoring exports the members' state as metrics of the master-operator. Whether the cluster is ready or stalled
 	// is always exported. Defaults to true.
 	//

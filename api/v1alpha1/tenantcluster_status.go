@@ -68,6 +68,34 @@ type TenantClusterStatus struct {
 	// +listType=map
 	// +listMapKey=name
 	Certificates []CertificateStatus `json:"certificates,omitempty"`
+	// Workers is the state of the tenant's nodes and add-ons.
+	//
+	// +optional
+	Workers *WorkersStatus `json:"workers,omitempty"`
+	// Upgrade is the progress of a change of version.
+	//
+	// +optional
+	Upgrade *UpgradeStatus `json:"upgrade,omitempty"`
+	// Rotations is the progress of each rotation of CAs and keys.
+	//
+	// +listType=map
+	// +listMapKey=name
+	// +optional
+	Rotations []RotationStatus `json:"rotations,omitempty"`
+	// Hibernation is the progress of hibernating or waking.
+	//
+	// +optional
+	Hibernation *HibernationStatus `json:"hibernation,omitempty"`
+	// DedicatedEtcds is the state of the etcd clusters that hold one resource each.
+	//
+	// +listType=map
+	// +listMapKey=name
+	// +optional
+	DedicatedEtcds []DedicatedEtcdStatus `json:"dedicatedEtcds,omitempty"`
+	// APIGateway is the state of the API gateways.
+	//
+	// +optional
+	APIGateway *APIGatewayStatus `json:"apiGateway,omitempty"`
 	// Conditions report the health of the control plane. Ready is true while the tenant is usable, also during a
 	// rollout, and false while Stalled is true; Available then shows whether it still serves requests. Reconciling
 	// and Stalled are present only while true.

@@ -1,7 +1,6 @@
 package v1alpha1
 
 import (
-	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -132,6 +131,41 @@ type TenantClusterSpec struct {
 	// +optional
 	Certificates Certificates `json:"certificates,omitempty"`
 
+	// Workers configures the tunnel to worker nodes and the add-ons that run on them.
+	//
+	// +optional
+	Workers *Workers `json:"workers,omitempty"`
+
+	// NetworkPolicy denies all traffic of the control plane that it does not need. If unset, none is denied.
+	//
+	// +optional
+	NetworkPolicy *TenantNetworkPolicy `json:"networkPolicy,omitempty"`
+
+	// Encryption encrypts resources in etcd. If unset, they are stored in clear.
+	//
+	// +optional
+	Encryption *Encryption `json:"encryption,omitempty"`
+
+	// Rotation requests the rotation of CAs and keys.
+	//
+	// +optional
+	Rotation *Rotation `json:"rotation,omitempty"`
+
+	// Upgrade controls how a change of version is rolled out.
+	//
+	// +optional
+	Upgrade *TenantUpgrade `json:"upgrade,omitempty"`
+
+	// Hibernate stops all pods and keeps the data. Unset it to wake the tenant at its last size.
+	//
+	// +optional
+	Hibernate bool `json:"hibernate,omitempty"`
+
+	// APIGateway puts a gateway before each API server that protects it from expensive list requests.
+	//
+	// +optional
+	APIGateway *APIGateway `json:"apiGateway,omitempty"`
+
 	// DeletionPolicy is what deleting the TenantCluster does to its data: Delete, Retain or BackupAndDelete. If unset,
 	// the data is deleted.
 	//
@@ -159,50 +193,6 @@ type PullSecretRef struct {
 	// +kubebuilder:validation:MaxLength=200
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')",message="must be the name of a Secret in the TenantCluster's namespace"
 	Name string `json:"name"`
-}
-
-// Endpoint is the address of a tenant's API.
-type Endpoint struct {
-	// Host is a DNS name or an IP address.
-	//
-	// +kubebuilder:validation:MinLength=1
-	// +kubebuilder:validation:MaxLength=253
-	Host string `json:"host"`
-	// Port is a TCP port.
-	//
-	// +kubebuilder:validation:Minimum=1
-	// +kubebuilder:validation:Maximum=65535
-	Port int32 `json:"port"`
-}
-
-// ExposeType is the type of the API servers' Service: ClusterIP or NodePort.
-//
-// +kubebuilder:validation:XValidation:rule="self in ['ClusterIP', 'NodePort']",message="must be ClusterIP (clients inside the meta cluster) or NodePort (clients outside)"
-// +kubebuilder:validation:MaxLength=32
-type ExposeType string
-
-// Values of ExposeType.
-const (
-	ExposeClusterIP ExposeType = "ClusterIP"
-	ExposeNodePort  ExposeType = "NodePort"
-)
-
-// Expose configures how clients reach the API servers.
-//
-// +kubebuilder:validation:XValidation:rule="self.type != 'NodePort' || (has(self.hostname) && self.hostname.size() > 0)",message="expose.hostname is required for type NodePort; set it to the DNS name or IP address of the meta cluster's nodes"
-// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="expose is immutable, because kubeconfigs refer to the endpoint; create a new TenantCluster"
-type Expose struct {
-	// Type is ClusterIP, for clients inside the meta cluster, or NodePort, for clients outside. Defaults to ClusterIP.
-	//
-	// +kubebuilder:default=ClusterIP
-	Type ExposeType `json:"type,omitempty"`
-	// Hostname is the DNS name or IP address that clients use. It is added to the API servers' certificate. Required
-	// for NodePort.
-	//
-	// +kubebuilder:validation:MaxLength=253
-	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$') || isIP(self)",message="must be a lowercase DNS name or an IP address, without scheme or port"
-	// +optional
-	Hostname string `json:"hostname,omitempty"`
 }
 
 // CIDR is an IP address range in CIDR notation.
@@ -233,58 +223,6 @@ type Network struct {
 	// +kubebuilder:validation:MaxLength=100
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')",message="must be a lowercase DNS domain, such as cluster.local"
 	ClusterDomain string `json:"clusterDomain,omitempty"`
-}
-
-// Etcd configures a tenant's etcd cluster.
-type Etcd struct {
-	// Version is an etcd 3.6 version, such as v3.6.14. If unset, an existing tenant keeps its version, and a new one
-	// gets the newest version for which the master-operator has an image configured, or else v3.6.8.
-	//
-	// +optional
-	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:XValidation:rule="self.matches('^v3[.]6[.][0-9]+$')",message="must be an etcd 3.6 version with a leading v, such as v3.6.14"
-	Version string `json:"version,omitempty"`
-	// Image overrides the etcd image. It must contain the specified version, with etcd on its PATH.
-	//
-	// +optional
-	// +kubebuilder:validation:MaxLength=512
-	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-zA-Z0-9._:/@-]*$') && !self.contains('//')",message="must be an image reference without scheme or spaces, such as registry.example.org/name:tag"
-	Image string `json:"image,omitempty"`
-	// Members is the number of members: 1, 3 to tolerate the loss of one, or 5 to tolerate the loss of two. Defaults
-	// to 1. A change restarts no member.
-	//
-	// +kubebuilder:default=1
-	// +kubebuilder:validation:XValidation:rule="self in [1, 3, 5]",message="must be 1, or 3 to tolerate the loss of one member, or 5 to tolerate the loss of two"
-	Members int32 `json:"members,omitempty"`
-	// Storage configures the volume of each member. The size can grow if the StorageClass allows volume expansion. The
-	// class is immutable.
-	//
-	// +kubebuilder:default={}
-	// +kubebuilder:validation:XValidation:rule="has(self.class) == has(oldSelf.class) && (!has(self.class) || self.class == oldSelf.class)",message="etcd.storage.class is immutable; create a new TenantCluster"
-	// +kubebuilder:validation:XValidation:rule="!has(self.size) || !has(oldSelf.size) || type(self.size) != string || !isQuantity(self.size) || quantity(self.size).compareTo(quantity(oldSelf.size)) >= 0",message="etcd.storage.size cannot be lowered, because volumes cannot shrink"
-	Storage EtcdStorage `json:"storage,omitempty"`
-	// ExtraArgs are additional command-line flags for etcd.
-	//
-	// +optional
-	// +kubebuilder:validation:MaxItems=64
-	// +listType=map
-	// +listMapKey=name
-	ExtraArgs []Arg `json:"extraArgs,omitempty"`
-}
-
-// EtcdStorage configures the volume of an etcd member.
-type EtcdStorage struct {
-	// Class is the name of the StorageClass. If unset, the meta cluster's default is used.
-	//
-	// +optional
-	// +kubebuilder:validation:MaxLength=253
-	Class string `json:"class,omitempty"`
-	// Size is the capacity of the volume, at least 1Gi. Allow more than twice the database quota of 2Gi. Defaults to
-	// 8Gi.
-	//
-	// +kubebuilder:default="8Gi"
-	// +kubebuilder:validation:XValidation:rule="type(self) == string && isQuantity(self) && quantity(self).compareTo(quantity('1Gi')) >= 0",message="must be a quantity string of at least 1Gi, such as 8Gi"
-	Size resource.Quantity `json:"size,omitempty"`
 }
 
 // Component customizes one control plane component.

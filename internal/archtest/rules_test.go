@@ -35,7 +35,7 @@ func judge(t tree) []problem {
 	return all
 }
 
-var components = []string{"operators", "recommender", "scaler", "kvass", "gitops", "etcdagent"}
+var components = []string{"operators", "recommender", "scaler", "kvass", "gitops", "etcdagent", "gateway"}
 
 // importable lists what each top-level directory may import besides itself: cmd -> forecast -> components -> internal
 // -> api. e2e and hack use the whole product from outside, so they have the same rights as cmd.
@@ -49,6 +49,7 @@ var importable = map[string][]string{
 	"kvass":       {"internal", "api"},
 	"gitops":      {"charts", "internal", "api"},
 	"etcdagent":   {"internal", "api"},
+	"gateway":     {"internal", "api"},
 	"forecast":    append([]string{"internal", "api"}, components...),
 	"cmd":         append([]string{"charts", "forecast", "internal", "api"}, components...),
 	"e2e":         append([]string{"forecast", "internal", "api"}, components...),

@@ -60,10 +60,11 @@ func (r *Reconciler) converge(ctx context.Context, tc *v1alpha1.TenantCluster, v
 		problem = r.storeBundle(ctx, tc, v, p)
 	}
 	problem = errors.Join(problem, r.publish(ctx, tc, p.Endpoint), r.createEtcdCluster(ctx, p.EtcdCluster))
+	acted, featureErr := r.actOnFeatures(ctx, tc, v, p)
 	applied, applyErr := r.apply(ctx, p.Objects[1:])
 	removed, removeErr := r.prune(ctx, p.Unwanted)
-	problem = errors.Join(problem, applyErr, removeErr, r.startPreflight(ctx, p.Preflight), r.restart(ctx, tc, v, p))
-	return applied || removed || len(p.Issue) > 0, problem
+	problem = errors.Join(problem, featureErr, applyErr, removeErr, r.startPreflight(ctx, p.Preflight), r.restart(ctx, tc, v, p))
+	return acted || applied || removed || len(p.Issue) > 0, problem
 }
 
 func (r *Reconciler) apply(ctx context.Context, objects []metav1.Object) (changed bool, problem error) {

@@ -33,7 +33,7 @@ func (r *Reconciler) observe(ctx context.Context, obs *plan.Observed) (*vault, e
 		}
 	}
 	obs.Function = r.try(ctx, *obs, v)
-	return v, nil
+	return v, r.observeFeatures(ctx, obs, v)
 }
 
 // get reads an object of the tenant's namespace; what is not there stays empty.

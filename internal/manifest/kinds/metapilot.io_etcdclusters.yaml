@@ -70,6 +70,9 @@ spec:
           spec:
             description: Spec is the desired state.
             properties:
+              gateway:
+                description: Gateway puts a gateway with QoS rules before the members.
+                type: object
               imported:
                 description: Imported connects to a cluster that runs elsewhere.
                 properties:
@@ -485,6 +488,9 @@ spec:
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
+              gateway:
+                description: Gateway is the state of the gateway.
+                type: object
               identity:
                 description: Identity is recorded once the cluster has served.
                 properties:

@@ -75,6 +75,10 @@ spec:
           spec:
             description: Spec is the desired state.
             properties:
+              apiGateway:
+                description: APIGateway puts a gateway before each API server that
+                  protects it from expensive list requests.
+                type: object
               apiServer:
                 description: APIServer customizes kube-apiserver.
                 properties:
@@ -214,6 +218,10 @@ spec:
                 - Retain
                 - BackupAndDelete
                 type: string
+              encryption:
+                description: Encryption encrypts resources in etcd. If unset, they
+                  are stored in clear.
+                type: object
               etcd:
                 default: {}
                 description: Etcd configures the tenant's etcd cluster.
@@ -348,6 +356,10 @@ spec:
                 - message: expose is immutable, because kubeconfigs refer to the endpoint;
                     create a new TenantCluster
                   rule: self == oldSelf
+              hibernate:
+                description: Hibernate stops all pods and keeps the data. Unset it
+                  to wake the tenant at its last size.
+                type: boolean
               identity:
                 description: |-
                   Identity is recorded by the master-operator once the tenant has data. It is in the spec so that it survives an
@@ -482,6 +494,10 @@ spec:
                 x-kubernetes-validations:
                 - message: network is immutable; create a new TenantCluster
                   rule: self == oldSelf
+              networkPolicy:
+                description: NetworkPolicy denies all traffic of the control plane
+                  that it does not need. If unset, none is denied.
+                type: object
               replicas:
                 default: 1
                 description: |-
@@ -492,6 +508,9 @@ spec:
                 x-kubernetes-validations:
                 - message: the number of API servers must be between 1 and 9
                   rule: self >= 1 && self <= 9
+              rotation:
+                description: Rotation requests the rotation of CAs and keys.
+                type: object
               scheduler:
                 description: Scheduler customizes kube-scheduler.
                 properties:
@@ -886,6 +905,9 @@ spec:
                           rule: self > timestamp('1970-01-01T00:00:00Z')
                     type: object
                 type: object
+              upgrade:
+                description: Upgrade controls how a change of version is rolled out.
+                type: object
               version:
                 description: |-
                   Version is the Kubernetes version, 1.35 or 1.36, such as v1.36.3. The minor version can be raised by one at a
@@ -901,6 +923,10 @@ spec:
                   rule: '!self.matches(''^v1[.][0-9]+[.][0-9]+$'') || !oldSelf.matches(''^v1[.][0-9]+[.][0-9]+$'')
                     || (int(self.split(''.'')[1]) - int(oldSelf.split(''.'')[1]))
                     in [0, 1]'
+              workers:
+                description: Workers configures the tunnel to worker nodes and the
+                  add-ons that run on them.
+                type: object
             required:
             - version
             type: object
@@ -912,6 +938,9 @@ spec:
           status:
             description: Status is the observed state.
             properties:
+              apiGateway:
+                description: APIGateway is the state of the API gateways.
+                type: object
               certificates:
                 description: Certificates lists, for each CA, the leaf certificate
                   that expires first.
@@ -996,6 +1025,23 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              dedicatedEtcds:
+                description: DedicatedEtcds is the state of the etcd clusters that
+                  hold one resource each.
+                items:
+                  description: DedicatedEtcdStatus is the state of one dedicated etcd
+                    cluster.
+                  properties:
+                    name:
+                      description: Name identifies the entry.
+                      type: string
+                  required:
+                  - name
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - name
+                x-kubernetes-list-type: map
               etcd:
                 description: Etcd is the state of the etcd cluster.
                 properties:
@@ -1046,6 +1092,9 @@ spec:
                   ExternalManagedControlPlane is always true: the control plane does not run on the tenant's machines. It is part
                   of the Cluster API control plane contract.
                 type: boolean
+              hibernation:
+                description: Hibernation is the progress of hibernating or waking.
+                type: object
               identity:
                 description: Identity is a copy of spec.identity, from which that
                   is restored if the spec is replaced.
@@ -1131,6 +1180,22 @@ spec:
                 description: Replicas is the number of API servers.
                 format: int32
                 type: integer
+              rotations:
+                description: Rotations is the progress of each rotation of CAs and
+                  keys.
+                items:
+                  description: RotationStatus is the progress of one rotation.
+                  properties:
+                    name:
+                      description: Name identifies the entry.
+                      type: string
+                  required:
+                  - name
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - name
+                x-kubernetes-list-type: map
               selector:
                 description: Selector is the label selector of the API server pods,
                   for the scale subresource.
@@ -1202,10 +1267,16 @@ spec:
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
+              upgrade:
+                description: Upgrade is the progress of a change of version.
+                type: object
               version:
                 description: Version is the Kubernetes version that all API servers
                   run.
                 type: string
+              workers:
+                description: Workers is the state of the tenant's nodes and add-ons.
+                type: object
             type: object
         required:
         - spec

@@ -47,6 +47,10 @@ func (f flags) add(more flags) flags {
 
 // ours are the flags that Metapilot sets; some depend on the address of the Service.
 func ours(o Observed, component string) flags {
+	return withFeatureFlags(o, component, baseFlags(o, component))
+}
+
+func baseFlags(o Observed, component string) flags {
 	switch component {
 	case Etcd:
 		return etcdFlags(o.Tenant)

@@ -104,7 +104,7 @@ func credentials(o Observed) []Request {
 	if o.Address != "" {
 		all = append(all, server(t, apiServerServing, CA, apiHosts(o)))
 	}
-	return all
+	return append(all, featureCredentials(o)...)
 }
 
 // Requests are the credentials of a tenant whose Secrets are there or will be, whatever is known of its address yet.
@@ -143,28 +143,6 @@ func etcdHosts(t *v1alpha1.TenantCluster) []string {
 		hosts = append(hosts, memberHost(t, i))
 	}
 	return hosts
-}
-
-// apiHosts are all names under which the API servers are reached: from inside the tenant, from the meta cluster, from outside.
-func apiHosts(o Observed) []string {
-	t := o.Tenant
-	hosts := []string{
-		"localhost", "127.0.0.1", o.Address, APIServer, APIServer + "." + Namespace(t), serviceHost(t, APIServer),
-		"kubernetes", "kubernetes.default", "kubernetes.default.svc", "kubernetes.default.svc." + t.Spec.Network.ClusterDomain,
-	}
-	for _, cidr := range t.Spec.Network.ServiceCIDRs {
-		if ip, err := firstAddress(string(cidr)); err == nil {
-			hosts = append(hosts, ip)
-		}
-	}
-	if t.Spec.Expose.Hostname != "" {
-		hosts = append(hosts, t.Spec.Expose.Hostname)
-	}
-	if e := t.Spec.ControlPlaneEndpoint; e != nil {
-		hosts = append(hosts, e.Host)
-	}
-	slices.Sort(hosts)
-	return slices.Compact(hosts)
 }
 
 // toIssue are the requests whose credential is missing, cannot be used, was made for something else or ends soon. What a

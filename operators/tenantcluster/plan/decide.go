@@ -29,7 +29,7 @@ const (
 
 // Decide says what to do for a tenant that Locate has placed in its namespace.
 func Decide(o Observed, c Config) Plan {
-	o = withoutChangedCredentials(withEtcdVersion(o, c))
+	o = withoutChangedCredentials(adjustForFeatures(withEtcdVersion(o, c), c))
 	p := Plan{Namespace: Namespace(o.Tenant), Issue: toIssue(o), Endpoint: endpoint(o), Record: record(o)}
 	if o.Terminating {
 		p.Issue, p.Release = nil, true
@@ -44,15 +44,17 @@ func Decide(o Observed, c Config) Plan {
 	check := requiredPreflight(o, c)
 	p.Preflight = pendingPreflight(o, check)
 	p.Objects, wrong = render(o, c, p.Preflight)
-	p.Unwanted = slices.Concat(
+	_, unwanted := featureObjects(o, c)
+	p.Unwanted = slices.Concat(unwanted,
 		unwantedBudgets(o), unwantedPreflights(o, check), unwantedPullSecrets(o, c), apiServerToRestart(o))
 	if p.Preflight == nil { // no restart into a template that is about to change
 		p.Restart = restart(o)
 	}
+	featureFault := finishFeatures(o, c, &p)
 	p.Status = status(o, p, cmp.Or(
-		finalBackupFault(o), credentialsFault(o), dataLoss(o), namespaceConflict(o), wrong,
+		finalBackupFault(o), credentialsFault(o), dataLoss(o), namespaceConflict(o), wrong, featureFault,
 		preflightFault(o, p.Preflight), etcdClusterFault(o), startFault(o), o.Sizing.fault()))
-	p.Recheck = recheck(o, p)
+	p.Recheck = featureRecheck(o, p, recheck(o, p))
 	return p
 }
 
@@ -86,23 +88,6 @@ func askAgain(s v1alpha1.TenantClusterStatus) time.Duration {
 		return repairPeriod
 	}
 	return probePeriod
-}
-
-// endpoint is where clients reach the tenant, once it is known.
-func endpoint(o Observed) *v1alpha1.Endpoint {
-	t := o.Tenant
-	switch {
-	case t.Spec.ControlPlaneEndpoint != nil:
-		return t.Spec.ControlPlaneEndpoint
-	case o.Address == "":
-		return nil
-	case t.Spec.Expose.Type == v1alpha1.ExposeNodePort:
-		if o.NodePort == 0 {
-			return nil
-		}
-		return &v1alpha1.Endpoint{Host: t.Spec.Expose.Hostname, Port: o.NodePort}
-	}
-	return ServiceEndpoint(t)
 }
 
 // restart replaces outdated etcd pods, one at a time.

@@ -29,7 +29,8 @@ func render(o Observed, c Config, pending *Preflight) ([]metav1.Object, fault) {
 	}
 	all = append(all, kubeconfig(t, ControllerManager, controllerIdentity), kubeconfig(t, Scheduler, schedulerIdentity))
 	secrets, first := pullSecretCopies(o, c)
-	all = append(all, secrets...)
+	wanted, _ := featureObjects(o, c)
+	all = slices.Concat(all, secrets, wanted)
 	for _, component := range Components {
 		object, wrong := workload(o, c, component, pending)
 		if object != nil {
@@ -90,8 +91,8 @@ func workload(o Observed, c Config, component string, pending *Preflight) (metav
 		return nil, fault{}
 	}
 	var pods *corev1.PodTemplateSpec
-	var wrong fault
-	if !heldBack(o, component, pending) {
+	held, wrong := heldByFeature(o, c, component)
+	if !held && !heldBack(o, component, pending) {
 		pods, wrong = checkedTemplate(o, c, component)
 	}
 	if component == Etcd {
@@ -127,26 +128,6 @@ func namespace(t *v1alpha1.TenantCluster) *corev1.Namespace {
 		ns.Labels["pod-security.kubernetes.io/"+mode] = "restricted"
 	}
 	return ns
-}
-
-func apiService(t *v1alpha1.TenantCluster) *corev1.Service {
-	return &corev1.Service{
-		TypeMeta: typeMeta("v1", "Service"), ObjectMeta: meta(t, APIServer, APIServer),
-		Spec: corev1.ServiceSpec{
-			Type: corev1.ServiceType(t.Spec.Expose.Type), Selector: selector(APIServer),
-			Ports: []corev1.ServicePort{{
-				Name: "api", Port: apiPort, TargetPort: intstr.FromString("api"), Protocol: corev1.ProtocolTCP, NodePort: nodePort(t),
-			}},
-		},
-	}
-}
-
-// nodePort is the one that kubeconfigs name already, so that a Service that comes back is found; 0 leaves the choice to the API server.
-func nodePort(t *v1alpha1.TenantCluster) int32 {
-	if e := t.Spec.ControlPlaneEndpoint; e != nil && t.Spec.Expose.Type == v1alpha1.ExposeNodePort {
-		return e.Port
-	}
-	return 0
 }
 
 // etcdService gives each member its name, before it is ready as well: members find each other by it.

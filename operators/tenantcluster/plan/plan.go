@@ -21,6 +21,8 @@ type Config struct {
 	PullSecrets []types.NamespacedName
 	// OmitUserIDs leaves runAsUser, runAsGroup and fsGroup to the platform, as OpenShift requires.
 	OmitUserIDs bool
+	// APIGatewayImage is the image of the API gateway.
+	APIGatewayImage string
 }
 
 // Observed is all that a decision rests on.
@@ -63,6 +65,17 @@ type Observed struct {
 	OtherNamespaces []string
 	// Backups are the tenant's EtcdBackups. They are read only while its deletion waits for them.
 	Backups []v1alpha1.EtcdBackup
+
+	// What the features have observed.
+	DedicatedEtcd DedicatedEtcdState
+	Configuration ConfigurationState
+	Rotation      RotationState
+	Workers       WorkersState
+	EtcdGateway   EtcdGatewayState
+	APIGateway    APIGatewayState
+	NetworkPolicy NetworkPolicyState
+	Upgrade       UpgradeState
+	Hibernation   HibernationState
 }
 
 // Claims summarizes etcd's PersistentVolumeClaims.
@@ -185,6 +198,17 @@ type Plan struct {
 	WriteBundle bool
 	// DiscardRestored deletes the Secret with restored credentials, once Issue has succeeded.
 	DiscardRestored bool
+
+	// The actions of the features.
+	DedicatedEtcd DedicatedEtcdSteps
+	Configuration ConfigurationSteps
+	Rotation      RotationSteps
+	Workers       WorkersSteps
+	EtcdGateway   EtcdGatewaySteps
+	APIGateway    APIGatewaySteps
+	NetworkPolicy NetworkPolicySteps
+	Upgrade       UpgradeSteps
+	Hibernation   HibernationSteps
 }
 
 // Restart replaces one etcd pod.

@@ -117,6 +117,9 @@ func templateAt(o Observed, c Config, component string, r revision) (corev1.PodT
 		t.Spec.TopologySpreadConstraints = append(t.Spec.TopologySpreadConstraints, spread(Etcd, corev1.LabelTopologyZone))
 		forbidEmptyStart(o.Tenant, &t)
 	}
+	if err := addFeaturesToPod(o, c, component, r, &t); err != nil {
+		return t, err
+	}
 	raw, err := json.Marshal(t)
 	if err != nil {
 		return t, fmt.Errorf("encoding the pod template of %s: %w", component, err)

@@ -20,8 +20,10 @@ const (
 	revisionPlatforms
 	// revisionEtcdFleet spreads etcd over zones, and has no member list in etcd's template.
 	revisionEtcdFleet
+	// revisionWorkers allows privileged pods, and leaves the endpoint of an exposed tenant to the operator.
+	revisionWorkers
 
-	latestRevision = revisionEtcdFleet
+	latestRevision = revisionWorkers
 )
 
 // outageBeforeUpgrade is how long a component that used to work must fail to start before it gets the latest revision.
@@ -44,7 +46,7 @@ func template(o Observed, c Config, component string) (corev1.PodTemplateSpec, e
 // number of members at creation, 1 or 3, which may have changed since. Its template is also protected against an empty
 // start without a new hash: running pods stay, and every pod that is created from now on is protected.
 func releasedTemplate(o Observed, c Config, component string, r revision, hash string) (corev1.PodTemplateSpec, bool) {
-	if component != Etcd {
+	if component != Etcd || r >= revisionEtcdFleet {
 		t, err := templateAt(o, c, component, r)
 		return t, err == nil && t.Annotations[HashAnnotation] == hash
 	}

@@ -32,7 +32,7 @@ func status(o Observed, p Plan, wrong fault) v1alpha1.TenantClusterStatus {
 	if kubeconfigDone(o, p) {
 		s.KubeconfigSecretRef = &v1alpha1.SecretRef{Name: KubeconfigSecret(t.Name)}
 	}
-	desired := conditionsOf(o, p, wrong)
+	desired := featureStatus(o, p, &s, conditionsOf(o, p, wrong))
 	s.Conditions = slices.DeleteFunc(s.Conditions, func(c metav1.Condition) bool {
 		return (c.Type == v1alpha1.StalledCondition || c.Type == v1alpha1.ReconcilingCondition) && !isTrue(desired, c.Type)
 	})

@@ -1,0 +1,3 @@
+package tenantcluster
+
+func (r *Reconciler) dedicatedEtcdFeature() feature { return feature{} }

@@ -1,0 +1,3 @@
+package tenantcluster
+
+func (r *Reconciler) etcdGatewayFeature() feature { return feature{} }

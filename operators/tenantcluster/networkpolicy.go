@@ -1,0 +1,3 @@
+package tenantcluster
+
+func (r *Reconciler) networkPolicyFeature() feature { return feature{} }

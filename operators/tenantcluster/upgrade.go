@@ -1,0 +1,3 @@
+package tenantcluster
+
+func (r *Reconciler) upgradeFeature() feature { return feature{} }

@@ -1,0 +1,3 @@
+package tenantcluster
+
+func (r *Reconciler) workersFeature() feature { return feature{} }
