@@ -1,0 +1,152 @@
+// Package tenantaccess connects controllers to the API of a tenant, with a certificate that exists only in memory.
+package tenantaccess
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"strconv"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	utilnet "k8s.io/apimachinery/pkg/util/net"
+	"k8s.io/client-go/rest"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
+)
+
+const (
+	certificateValidity = 10 * time.Minute
+	dialTimeout         = 10 * time.Second
+)
+
+// Errors of Connect that are about the tenant and not about the meta cluster's API server. Use errors.Is.
+var (
+	// ErrPending means that the tenant's namespace or one of its Secrets does not exist, or not yet.
+	ErrPending = errors.New("not available")
+	// ErrInvalid means that an object cannot be used until a user corrects it.
+	ErrInvalid = errors.New("invalid")
+)
+
+// Identity is a user of a tenant.
+type Identity struct {
+	User   string
+	Groups []string
+}
+
+// Admin is cluster-admin through a binding that can be revoked. The binding exists once the tenant is Available.
+var Admin = Identity{User: "metapilot:controller", Groups: []string{plan.AdminGroup}}
+
+// Dialer opens a network connection.
+type Dialer func(ctx context.Context, network, address string) (net.Conn, error)
+
+// Option changes how Connect configures the connection.
+type Option func(*rest.Config)
+
+// WithDialer replaces the network dialer. A nil dialer keeps the default.
+func WithDialer(dial Dialer) Option {
+	return func(config *rest.Config) {
+		if dial != nil {
+			config.Dial = dial
+		}
+	}
+}
+
+// Connection reaches a tenant's API for ten minutes. Build clients from both Config and HTTPClient, as in
+// kubernetes.NewForConfigAndClient, so that Close ends their connections. Every request needs a deadline.
+type Connection struct {
+	Config     *rest.Config
+	HTTPClient *http.Client
+	// CABundle has the CAs that clients of the tenant must trust, in PEM. There are two during a rotation.
+	CABundle []byte
+}
+
+// Close ends the idle network connections.
+func (c *Connection) Close() { utilnet.CloseIdleConnectionsFor(c.HTTPClient.Transport) }
+
+// Connect prepares a connection to the tenant's Service. It sends no request to the tenant.
+func Connect(
+	ctx context.Context, reader client.Reader, tc *v1alpha1.TenantCluster, who Identity, options ...Option,
+) (*Connection, error) {
+	if err := checkNamespace(ctx, reader, tc); err != nil {
+		return nil, err
+	}
+	signer, serving := &corev1.Secret{}, &corev1.Secret{}
+	for name, secret := range map[string]*corev1.Secret{plan.CA: signer, plan.APIServer: serving} {
+		if err := get(ctx, reader, "Secret", client.ObjectKey{Namespace: tc.Status.Namespace, Name: name}, secret); err != nil {
+			return nil, err
+		}
+	}
+	pair, err := issue(signer, who)
+	if err != nil {
+		return nil, fmt.Errorf("the Secret %s is %w: %w", client.ObjectKeyFromObject(signer), ErrInvalid, err)
+	}
+	bundle := serving.Data[corev1.ServiceAccountRootCAKey]
+	if len(bundle) == 0 {
+		return nil, fmt.Errorf("the Secret %s is %w: it has no ca.crt", client.ObjectKeyFromObject(serving), ErrInvalid)
+	}
+	config := restConfig(tc, rest.TLSClientConfig{CAData: bundle, CertData: pair.Cert, KeyData: pair.Key})
+	for _, option := range options {
+		option(config)
+	}
+	httpClient, err := rest.HTTPClientFor(config)
+	if err != nil {
+		return nil, fmt.Errorf("the Secret %s is %w: %w", client.ObjectKeyFromObject(serving), ErrInvalid, err)
+	}
+	return &Connection{Config: config, HTTPClient: httpClient, CABundle: bundle}, nil
+}
+
+func restConfig(tc *v1alpha1.TenantCluster, trust rest.TLSClientConfig) *rest.Config {
+	at := plan.ServiceEndpoint(tc)
+	return &rest.Config{
+		Host: "https://" + net.JoinHostPort(at.Host, strconv.Itoa(int(at.Port))), TLSClientConfig: trust,
+		QPS: -1, UserAgent: "master-operator", WarningHandler: rest.NoWarnings{},
+		Dial: (&net.Dialer{Timeout: dialTimeout}).DialContext,
+		// client-go caches the transport of every distinct certificate, unless Proxy is set.
+		Proxy: http.ProxyURL(nil),
+	}
+}
+
+func issue(signer *corev1.Secret, who Identity) (pki.Pair, error) {
+	authority, err := pki.ParseAuthority(pki.Pair{
+		Cert: signer.Data[corev1.TLSCertKey], Key: signer.Data[corev1.TLSPrivateKeyKey],
+	})
+	if err != nil {
+		return pki.Pair{}, err
+	}
+	request := pki.Request{CommonName: who.User, Organizations: who.Groups, Client: true, Validity: certificateValidity}
+	return authority.Issue(request, time.Now())
+}
+
+// checkNamespace keeps a TenantCluster from reaching another tenant through its status.
+func checkNamespace(ctx context.Context, reader client.Reader, tc *v1alpha1.TenantCluster) error {
+	if tc.Status.Namespace == "" {
+		return fmt.Errorf("the namespace of TenantCluster %s is %w yet", tc.Name, ErrPending)
+	}
+	namespace := &corev1.Namespace{}
+	if err := get(ctx, reader, "Namespace", client.ObjectKey{Name: tc.Status.Namespace}, namespace); err != nil {
+		return err
+	}
+	if l := namespace.Labels; l[v1alpha1.TenantLabel] != tc.Name || l[v1alpha1.FleetLabel] != tc.Namespace {
+		return fmt.Errorf("status.namespace of TenantCluster %s is %w: namespace %s lacks the tenant's labels",
+			tc.Name, ErrInvalid, namespace.Name)
+	}
+	return nil
+}
+
+func get(ctx context.Context, reader client.Reader, kind string, key client.ObjectKey, into client.Object) error {
+	err := reader.Get(ctx, key, into)
+	if apierrors.IsNotFound(err) {
+		return fmt.Errorf("%s %s is %w: not found", kind, key.Name, ErrPending)
+	}
+	if err != nil {
+		return fmt.Errorf("reading %s %s: %w", kind, key.Name, err)
+	}
+	return nil
+}
