@@ -53,6 +53,10 @@ masterOperator:
   # Full image reference of etcd-agent, which runs backups and restores. Defaults to `etcd-agent` in
   # `images.repository`, or else next to `image` with the same tag.
   agentImage: ""
+  # Full image reference of api-gateway, for tenants with `spec.apiGateway`. Defaults like `agentImage`.
+  apiGatewayImage: ""
+  # Full image reference of etcd-gateway, for etcd clusters with `spec.gateway`. Defaults like `agentImage`.
+  etcdGatewayImage: ""
   # One replica is the leader; the others are standbys.
   replicas: 2
   # Extra flags; see `master-operator --help`.
@@ -73,7 +77,8 @@ masterOperator:
     # Registry of the images. If empty, only versions listed in `exact` can run.
     repository: registry.k8s.io
     # Images for specific versions, such as `kubernetes@v1.36.3: example.org/kubernetes:v1.36.3`. A key starts with
-    # `kubernetes`, `etcd` or a component name such as `kube-apiserver`.
+    # `kubernetes`, `etcd`, a component name such as `kube-apiserver`, `kube-proxy`, `coredns`, `konnectivity-server` or
+    # `konnectivity-agent`.
     exact: {}
     # Names of image pull Secrets in the release namespace. They are copied to the namespace of every tenant,
     # standalone etcd cluster and etcd-agent. Set them if the etcd-agent image is private.

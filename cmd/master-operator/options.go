@@ -19,7 +19,8 @@ type options struct {
 	images plan.Images
 	policy bool // the MutatingAdmissionPolicy of the chart gives pods their sizes
 
-	agentImage   string
+	agentImage, apiGatewayImage, etcdGatewayImage string
+
 	pullSecrets  []types.NamespacedName
 	fixedUserIDs bool
 	jitter       program.Jitter
@@ -33,9 +34,14 @@ func (o *options) flagSet() *pflag.FlagSet {
 		"Registry and path of the control plane images. If empty, only the images given with --image are used.")
 	f.StringArrayVar(&o.imageFlags, "image", nil,
 		"Image for one version, as <name>@<version>=<image>. The name is etcd, a component such as kube-apiserver, "+
+			"kube-proxy, coredns, konnectivity-server, konnectivity-agent, "+
 			"or kubernetes for an image with all Kubernetes components. May be repeated.")
 	f.StringVar(&o.agentImage, "etcd-agent-image", "",
 		"Image of etcd-agent, which runs backups and restores. EtcdBackups and EtcdRestores need it.")
+	f.StringVar(&o.apiGatewayImage, "api-gateway-image", "",
+		"Image of api-gateway. TenantClusters with spec.apiGateway need it.")
+	f.StringVar(&o.etcdGatewayImage, "etcd-gateway-image", "",
+		"Image of etcd-gateway. EtcdClusters with spec.gateway need it.")
 	f.BoolVar(&o.policy, "sizing-policy", true,
 		"Set pod resources through the MutatingAdmissionPolicy sizing.metapilot.io. "+
 			"If false, resources are part of the pod template, and every resize restarts the pods.")

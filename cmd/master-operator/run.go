@@ -26,7 +26,7 @@ func run(ctx context.Context, o options) error {
 	}
 	r := &tenantcluster.Reconciler{
 		Client: m.GetClient(), Direct: m.GetAPIReader(), Recorder: m.GetEventRecorder(tenantcluster.Owner), Clock: clock.RealClock{},
-		Config:  plan.Config{Images: o.images, SizeInTemplate: !o.policy, PullSecrets: o.pullSecrets, OmitUserIDs: !o.fixedUserIDs},
+		Config:  plan.Config{Images: o.images, SizeInTemplate: !o.policy, PullSecrets: o.pullSecrets, OmitUserIDs: !o.fixedUserIDs, APIGatewayImage: o.apiGatewayImage},
 		Workers: o.Workers,
 	}
 	if err := r.SetupWithManager(m); err != nil {

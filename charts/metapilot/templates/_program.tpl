@@ -273,13 +273,16 @@ spec:
 {{- end }}
 {{- end }}
 
-{{/* The image of etcd-agent; empty if the values do not determine one. Takes the chart's context. */}}
-{{- define "metapilot.agentImage" -}}
-{{- $operator := .Values.masterOperator -}}
+{{/*
+An image that the master-operator runs; empty if the values do not determine one. Takes a dictionary: root, the name of
+the image, and the value that overrides it.
+*/}}
+{{- define "metapilot.operandImage" -}}
+{{- $operator := .root.Values.masterOperator -}}
 {{- $tagged := "(^|/)master-operator(:[^/@]+)(@.*)?$" -}}
-{{- if or $operator.agentImage .Values.images.repository -}}
-{{ include "metapilot.image" (dict "root" . "image" "etcd-agent" "values" (dict "image" $operator.agentImage)) }}
+{{- if or .override .root.Values.images.repository -}}
+{{ include "metapilot.image" (dict "root" .root "image" .name "values" (dict "image" .override)) }}
 {{- else if regexMatch $tagged ($operator.image | default "") -}}
-{{ regexReplaceAll $tagged $operator.image "${1}etcd-agent${2}" }}
+{{ regexReplaceAll $tagged $operator.image (printf "${1}%s${2}" .name) }}
 {{- end -}}
 {{- end }}

@@ -1,8 +1,10 @@
 {{- with .Values.masterOperator }}
 {{- if .enabled }}
 {{- $args := list (printf "--image-repository=%s" .tenantImages.repository) (printf "--sizing-policy=%s" (include "metapilot.sizing" $)) }}
-{{- with include "metapilot.agentImage" $ }}
-{{- $args = append $args (printf "--etcd-agent-image=%s" .) }}
+{{- range $name, $override := dict "etcd-agent" .agentImage "api-gateway" .apiGatewayImage "etcd-gateway" .etcdGatewayImage }}
+{{- with include "metapilot.operandImage" (dict "root" $ "name" $name "override" $override) }}
+{{- $args = append $args (printf "--%s-image=%s" $name .) }}
+{{- end }}
 {{- end }}
 {{- range $of, $image := .tenantImages.exact }}
 {{- $args = append $args (printf "--image=%s=%s" $of $image) }}
