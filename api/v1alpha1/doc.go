@@ -20,7 +20,7 @@ func AddToScheme(s *runtime.Scheme) error {
 		&WorkloadProfile{}, &WorkloadProfileList{}, &WorkloadProfileCheckpoint{}, &WorkloadProfileCheckpointList{},
 		&FleetReport{}, &FleetReportList{}, &ScalingPolicy{}, &ScalingPolicyList{},
 		&EtcdCluster{}, &EtcdClusterList{}, &EtcdBackup{}, &EtcdBackupList{}, &EtcdRestore{}, &EtcdRestoreList{},
-		&EtcdInspection{}, &EtcdInspectionList{})
+		&EtcdInspection{}, &EtcdInspectionList{}, &UpgradePolicy{}, &UpgradePolicyList{})
 	metav1.AddToGroupVersion(s, GroupVersion)
 	return nil
 }

@@ -26,6 +26,12 @@ type TenantClusterStatus struct {
 	//
 	// +optional
 	Version string `json:"version,omitempty"`
+	// Versions lists the versions that API servers run, oldest first.
+	//
+	// +listType=map
+	// +listMapKey=version
+	// +optional
+	Versions []VersionReplicas `json:"versions,omitempty"`
 	// Replicas is the number of API servers.
 	//
 	// +optional
@@ -34,6 +40,14 @@ type TenantClusterStatus struct {
 	//
 	// +optional
 	ReadyReplicas int32 `json:"readyReplicas,omitempty"`
+	// AvailableReplicas equals readyReplicas. It is part of the Cluster API control plane contract.
+	//
+	// +optional
+	AvailableReplicas *int32 `json:"availableReplicas,omitempty"`
+	// UpToDateReplicas is the number of API servers that have the desired version and pod template.
+	//
+	// +optional
+	UpToDateReplicas *int32 `json:"upToDateReplicas,omitempty"`
 	// Selector is the label selector of the API server pods, for the scale subresource.
 	//
 	// +optional
@@ -76,6 +90,16 @@ type TenantClusterStatus struct {
 	//
 	// +optional
 	Upgrade *UpgradeStatus `json:"upgrade,omitempty"`
+	// UpgradeCheck is the result of the last "metapilot upgrade check".
+	//
+	// +optional
+	UpgradeCheck *UpgradeCheckStatus `json:"upgradeCheck,omitempty"`
+	// OutdatedTemplates lists the components that keep the pod template of an earlier release of Metapilot. See
+	// spec.upgrade.podTemplates.
+	//
+	// +listType=atomic
+	// +optional
+	OutdatedTemplates []string `json:"outdatedTemplates,omitempty"`
 	// Rotations is the progress of each rotation of CAs and keys.
 	//
 	// +listType=map

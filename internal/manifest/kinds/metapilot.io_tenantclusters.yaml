@@ -907,6 +907,48 @@ spec:
                 type: object
               upgrade:
                 description: Upgrade controls how a change of version is rolled out.
+                properties:
+                  paused:
+                    description: Paused keeps an upgrade from entering its next phase.
+                      A component that is being rolled out finishes.
+                    type: boolean
+                  podTemplates:
+                    description: |-
+                      PodTemplates is Latest to roll out pod templates that a new release of Metapilot has changed, in the same phases
+                      as an upgrade. If unset, the tenant's UpgradePolicies decide.
+                    enum:
+                    - Keep
+                    - Latest
+                    type: string
+                  requireBackup:
+                    description: |-
+                      RequireBackup blocks upgrades while the tenant has no active EtcdBackup. If unset, a tenant without one is
+                      upgraded without a backup.
+                    type: boolean
+                  skipChecks:
+                    description: SkipChecks lists the checks whose failure does not
+                      block an upgrade.
+                    items:
+                      description: UpgradeCheck names a precondition of an upgrade.
+                      enum:
+                      - NodeSkew
+                      - RemovedAPIs
+                      - Webhooks
+                      - ControlPlaneHealth
+                      - EtcdHealth
+                      - EtcdAlarms
+                      - EtcdQuota
+                      - Flags
+                      - Images
+                      - SurgePod
+                      - Restore
+                      - Rotation
+                      - Hibernation
+                      - Backup
+                      type: string
+                    maxItems: 16
+                    type: array
+                    x-kubernetes-list-type: set
                 type: object
               version:
                 description: |-
@@ -941,6 +983,11 @@ spec:
               apiGateway:
                 description: APIGateway is the state of the API gateways.
                 type: object
+              availableReplicas:
+                description: AvailableReplicas equals readyReplicas. It is part of
+                  the Cluster API control plane contract.
+                format: int32
+                type: integer
               certificates:
                 description: Certificates lists, for each CA, the leaf certificate
                   that expires first.
@@ -1172,6 +1219,14 @@ spec:
                   new spec, it stays at the previous generation until the rollout finishes or stalls.
                 format: int64
                 type: integer
+              outdatedTemplates:
+                description: |-
+                  OutdatedTemplates lists the components that keep the pod template of an earlier release of Metapilot. See
+                  spec.upgrade.podTemplates.
+                items:
+                  type: string
+                type: array
+                x-kubernetes-list-type: atomic
               readyReplicas:
                 description: ReadyReplicas is the number of ready API servers.
                 format: int32
@@ -1267,13 +1322,271 @@ spec:
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
+              upToDateReplicas:
+                description: UpToDateReplicas is the number of API servers that have
+                  the desired version and pod template.
+                format: int32
+                type: integer
               upgrade:
                 description: Upgrade is the progress of a change of version.
+                properties:
+                  attempt:
+                    description: Attempt grows each time the tenant enters Preflight.
+                      An UpgradePolicy admits one attempt.
+                    format: int64
+                    type: integer
+                  backup:
+                    description: Backup names the snapshots that were stored before
+                      the upgrade, or why there is none.
+                    type: string
+                  blockedBy:
+                    description: BlockedBy lists the failed checks that block the
+                      upgrade.
+                    items:
+                      description: UpgradeBlocker is a failed check.
+                      properties:
+                        message:
+                          description: Message gives the cause and the remedy.
+                          type: string
+                        name:
+                          description: Name is the name of the check, as spec.upgrade.skipChecks
+                            takes it.
+                          enum:
+                          - NodeSkew
+                          - RemovedAPIs
+                          - Webhooks
+                          - ControlPlaneHealth
+                          - EtcdHealth
+                          - EtcdAlarms
+                          - EtcdQuota
+                          - Flags
+                          - Images
+                          - SurgePod
+                          - Restore
+                          - Rotation
+                          - Hibernation
+                          - Backup
+                          type: string
+                      required:
+                      - message
+                      - name
+                      type: object
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                  checkedAt:
+                    description: CheckedAt is when the tenant's nodes, API usage and
+                      webhooks were last checked.
+                    format: date-time
+                    type: string
+                  from:
+                    description: From are the versions before the upgrade.
+                    properties:
+                      etcd:
+                        description: Etcd is the version of etcd.
+                        type: string
+                      kubernetes:
+                        description: Kubernetes is the version of the API servers,
+                          the controller manager and the scheduler.
+                        type: string
+                    required:
+                    - kubernetes
+                    type: object
+                  message:
+                    description: Message describes what the phase does or waits for.
+                    type: string
+                  phase:
+                    description: Phase is Preflight, Queued, Backup, Etcd, APIServers,
+                      Controllers, Addons, Completed or Canceled.
+                    type: string
+                  phaseStartedAt:
+                    description: 'PhaseStartedAt is when the phase began: for Completed,
+                      when the upgrade ended.'
+                    format: date-time
+                    type: string
+                  podTemplates:
+                    description: PodTemplates is true if the upgrade also replaces
+                      outdated pod templates.
+                    type: boolean
+                  skipped:
+                    description: Skipped lists the failed checks that spec.upgrade.skipChecks
+                      overrides.
+                    items:
+                      description: UpgradeBlocker is a failed check.
+                      properties:
+                        message:
+                          description: Message gives the cause and the remedy.
+                          type: string
+                        name:
+                          description: Name is the name of the check, as spec.upgrade.skipChecks
+                            takes it.
+                          enum:
+                          - NodeSkew
+                          - RemovedAPIs
+                          - Webhooks
+                          - ControlPlaneHealth
+                          - EtcdHealth
+                          - EtcdAlarms
+                          - EtcdQuota
+                          - Flags
+                          - Images
+                          - SurgePod
+                          - Restore
+                          - Rotation
+                          - Hibernation
+                          - Backup
+                          type: string
+                      required:
+                      - message
+                      - name
+                      type: object
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                  startedAt:
+                    description: StartedAt is when the upgrade had passed the checks
+                      and was admitted.
+                    format: date-time
+                    type: string
+                  to:
+                    description: To are the versions after it. If spec.version is
+                      more than one minor version ahead, further upgrades follow.
+                    properties:
+                      etcd:
+                        description: Etcd is the version of etcd.
+                        type: string
+                      kubernetes:
+                        description: Kubernetes is the version of the API servers,
+                          the controller manager and the scheduler.
+                        type: string
+                    required:
+                    - kubernetes
+                    type: object
+                required:
+                - attempt
+                - from
+                - phase
+                - phaseStartedAt
+                - to
+                type: object
+              upgradeCheck:
+                description: UpgradeCheck is the result of the last "metapilot upgrade
+                  check".
+                properties:
+                  blockedBy:
+                    description: BlockedBy lists the failed checks that would block
+                      the upgrade.
+                    items:
+                      description: UpgradeBlocker is a failed check.
+                      properties:
+                        message:
+                          description: Message gives the cause and the remedy.
+                          type: string
+                        name:
+                          description: Name is the name of the check, as spec.upgrade.skipChecks
+                            takes it.
+                          enum:
+                          - NodeSkew
+                          - RemovedAPIs
+                          - Webhooks
+                          - ControlPlaneHealth
+                          - EtcdHealth
+                          - EtcdAlarms
+                          - EtcdQuota
+                          - Flags
+                          - Images
+                          - SurgePod
+                          - Restore
+                          - Rotation
+                          - Hibernation
+                          - Backup
+                          type: string
+                      required:
+                      - message
+                      - name
+                      type: object
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                  checkedAt:
+                    description: CheckedAt is when the checks ran.
+                    format: date-time
+                    type: string
+                  error:
+                    description: Error is why the request is invalid.
+                    type: string
+                  request:
+                    description: Request is the value of the metapilot.io/upgrade-check
+                      annotation that was handled.
+                    type: string
+                  skipped:
+                    description: Skipped lists the failed checks that spec.upgrade.skipChecks
+                      overrides.
+                    items:
+                      description: UpgradeBlocker is a failed check.
+                      properties:
+                        message:
+                          description: Message gives the cause and the remedy.
+                          type: string
+                        name:
+                          description: Name is the name of the check, as spec.upgrade.skipChecks
+                            takes it.
+                          enum:
+                          - NodeSkew
+                          - RemovedAPIs
+                          - Webhooks
+                          - ControlPlaneHealth
+                          - EtcdHealth
+                          - EtcdAlarms
+                          - EtcdQuota
+                          - Flags
+                          - Images
+                          - SurgePod
+                          - Restore
+                          - Rotation
+                          - Hibernation
+                          - Backup
+                          type: string
+                      required:
+                      - message
+                      - name
+                      type: object
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                required:
+                - checkedAt
+                - request
                 type: object
               version:
                 description: Version is the Kubernetes version that all API servers
                   run.
                 type: string
+              versions:
+                description: Versions lists the versions that API servers run, oldest
+                  first.
+                items:
+                  description: VersionReplicas is the number of API servers that run
+                    one version.
+                  properties:
+                    replicas:
+                      description: Replicas is the number of API servers.
+                      format: int32
+                      type: integer
+                    version:
+                      description: Version is the Kubernetes version.
+                      type: string
+                  required:
+                  - version
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - version
+                x-kubernetes-list-type: map
               workers:
                 description: Workers is the state of the tenant's nodes and add-ons.
                 type: object
