@@ -1,5 +1,4 @@
-// Command coredns is CoreDNS with the few plugins that a cluster's DNS needs. The meta cluster has no upstream resolver, so
-// there is no forward plugin.
+// Command coredns is CoreDNS with the few plugins that a cluster's DNS needs.
 package main
 
 import (
@@ -7,6 +6,7 @@ import (
 	"github.com/coredns/coredns/coremain"
 	_ "github.com/coredns/coredns/plugin/cache"
 	_ "github.com/coredns/coredns/plugin/errors"
+	_ "github.com/coredns/coredns/plugin/forward"
 	_ "github.com/coredns/coredns/plugin/health"
 	_ "github.com/coredns/coredns/plugin/kubernetes"
 	_ "github.com/coredns/coredns/plugin/loadbalance"
@@ -19,7 +19,7 @@ import (
 func main() {
 	// The order is the order in which a query passes the plugins; it follows CoreDNS's plugin.cfg.
 	dnsserver.Directives = []string{
-		"reload", "health", "ready", "prometheus", "errors", "cache", "loadbalance", "loop", "kubernetes",
+		"reload", "health", "ready", "prometheus", "errors", "cache", "loadbalance", "loop", "kubernetes", "forward",
 	}
 	coremain.Run()
 }

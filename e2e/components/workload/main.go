@@ -15,6 +15,7 @@ workload cache FILE MIB     serve a mapped file of MIB mebibytes on :8080; /hold
 workload spin               use one CPU, as far as it may
 workload write FILE TEXT    write TEXT and wait until it is on disk
 workload read FILE          print FILE
+workload webhook FOLDER     deny every admission request on :8443, with the certificate in FOLDER
 workload wait               do nothing until told to end`
 
 func main() {
@@ -37,6 +38,8 @@ var commands = map[string]struct {
 	"write": {2, func(args []string) error { return write(args[0], args[1]) }},
 	"read":  {1, func(args []string) error { return read(args[0]) }},
 	"wait":  {0, func([]string) error { return wait() }},
+
+	"webhook": {1, func(args []string) error { return serveWebhook(args[0]) }},
 }
 
 func run(args []string) error {

@@ -68,7 +68,7 @@ spec:
           periodSeconds: {{ .Seconds 10 }}
           timeoutSeconds: {{ .Seconds 1 }}
           failureThreshold: 6
-        securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, runAsNonRoot: true, runAsUser: 65534, capabilities: {drop: [ALL]}}
+        securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, runAsNonRoot: true, runAsUser: 65534, capabilities: {drop: [ALL], add: [NET_BIND_SERVICE]}}
         volumeMounts: [{name: config, mountPath: /etc/coredns, readOnly: true}]
       volumes:
       - {name: config, configMap: {name: coredns}}

@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"path/filepath"
+	"slices"
 
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
 	"github.com/metapilot/metapilot/e2e/metacluster/progress"
@@ -23,6 +24,29 @@ func (u *upping) build(ctx context.Context) (err error) {
 			return err
 		}
 		u.tenants = append(u.tenants, b, b.APIServerImage())
+	}
+	if len(u.tenants) == 0 {
+		return nil
+	}
+	tunnel, err := BuildVersion(ctx, u.store, u.r, component.KonnectivityServer, "")
+	if err != nil {
+		return err
+	}
+	u.tenants = append(u.tenants, tunnel)
+	return u.locateAddons()
+}
+
+// locateAddons names the images that only tenants' worker nodes run. StartWorker builds them.
+func (u *upping) locateAddons() error {
+	for _, c := range component.All() {
+		forTenant := c.Name == component.KubeProxy && slices.Contains(u.TenantVersions, c.Version)
+		if forTenant || c.Name == component.CoreDNS || c.Name == component.KonnectivityAgent {
+			b, _, err := u.store.Locate(c)
+			if err != nil {
+				return err
+			}
+			u.addons = append(u.addons, b)
+		}
 	}
 	return nil
 }

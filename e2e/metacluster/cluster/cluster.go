@@ -137,25 +137,18 @@ func (c *Cluster) Log(name string) string { return c.files.Log(name) }
 
 // hold keeps the named parts, or all parts of a node, stopped until they are released.
 func (c *Cluster) setHeld(name string, held bool) error {
-	guard, err := lock()
-	if err != nil {
-		return err
-	}
-	defer guard.Close()
-	parts, err := c.files.ReadParts()
-	if err != nil {
-		return err
-	}
-	found := false
-	for i := range parts {
-		if parts[i].Name == name || parts[i].Needs == name {
-			parts[i].Held, found = held, true
+	return c.editParts(func(parts []supervisor.Part) ([]supervisor.Part, error) {
+		found := false
+		for i := range parts {
+			if parts[i].Name == name || parts[i].Needs == name {
+				parts[i].Held, found = held, true
+			}
 		}
-	}
-	if !found {
-		return fmt.Errorf("unknown part or node %q; metacluster status lists them", name)
-	}
-	return c.files.WriteParts(parts)
+		if !found {
+			return nil, fmt.Errorf("unknown part or node %q; metacluster status lists them", name)
+		}
+		return parts, nil
+	})
 }
 
 // Stop ends a part, or a whole node as if its power failed, and keeps it down until Start.

@@ -78,6 +78,7 @@ type upping struct {
 	store    component.Store
 	built    map[string]component.Built
 	tenants  []component.Built
+	addons   []component.Built // images of tenants' worker nodes
 	config   part.Config
 	parts    []supervisor.Part
 	cluster  *Cluster
@@ -238,7 +239,7 @@ func (u *upping) describe() error {
 	for name, b := range u.built {
 		run.Images[name] = b.ImageRef()
 	}
-	for _, b := range u.tenantImages() {
+	for _, b := range append(u.tenantImages(), u.addons...) {
 		run.Images[b.Name+"@"+b.Version] = b.ImageRef()
 	}
 	u.cluster = newCluster(u.state, *run)

@@ -23,6 +23,8 @@ type Component struct {
 	Vars     []string // -X variables of the linker
 	Packages []string // of Debian that it comes from, instead of a Go module
 	Programs []string // the names under which it is started, apart from its own
+	Test     bool     // the program is the package's test binary
+	Root     *Root    // what its image has beside the program
 	Usually  string   // how long a first build takes on two cores
 }
 
@@ -40,6 +42,10 @@ const (
 	WorkloadRecommender = "workload-recommender"
 	Kvass               = "kvass"
 	EtcdAgent           = "etcd-agent"
+	APIGateway          = "api-gateway"
+	EtcdGateway         = "etcd-gateway"
+	ClusterAPI          = "cluster-api"
+	NetworkPolicies     = "network-policies"
 	VPARecommender      = "vpa-recommender"
 	VPAUpdater          = "vpa-updater"
 	VPAAdmission        = "vpa-admission-controller"
@@ -64,7 +70,7 @@ const DefaultVersion = "v1.36.3"
 
 // All lists every component that can be built, the longest builds first.
 func All() []Component {
-	return []Component{
+	return append([]Component{
 		kubernetes("v1.36.3", "", []string{"node"}, "kubelet", "kube-proxy"),
 		kubernetes("v1.35.4", "v1.35.mod", nil),
 		{Name: CoreDNS, Version: "v1.14.6", Folder: CoreDNS, Package: ".", Usually: "2 min"},
@@ -82,6 +88,8 @@ func All() []Component {
 		own(WorkloadRecommender, "recommender"),
 		own(Kvass, "kvass"),
 		own(EtcdAgent, "etcdagent"),
+		own(APIGateway, "gateway"),
+		own(EtcdGateway, "gateway"),
 		rival(VPARecommender, "recommender"),
 		rival(VPAUpdater, "updater"),
 		rival(VPAAdmission, "admission-controller"),
@@ -92,7 +100,9 @@ func All() []Component {
 		{Name: KustomizeController, Version: "v1.9.5", Folder: Flux, Package: fluxcd + KustomizeController, Usually: "4 min"},
 		prometheus(Prometheus, "v3.14.0"),
 		prometheus(Promtool, "v3.14.0"),
-	}
+		{Name: ClusterAPI, Version: "v1.14.2", Folder: ClusterAPI, Package: "sigs.k8s.io/cluster-api/core", Usually: "4 min"},
+		{Name: NetworkPolicies, Version: "v0.7.0", Folder: NetworkPolicies, Package: ".", Usually: "30 s"},
+	}, slices.Concat(workerComponents(), conformanceComponents())...)
 }
 
 // prometheus is a program of Prometheus without the web pages, and with the discoveries that kvass's tests have: the others would triple its build. The

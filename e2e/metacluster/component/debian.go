@@ -19,22 +19,10 @@ const rootFolder = "root"
 
 // fetch takes the component's program out of Debian's packages instead of compiling it. Nothing is installed.
 func (s Store) fetch(ctx context.Context, c Component, folder, log string) error {
-	packages, err := os.MkdirTemp(folder, "packages-")
-	if err != nil {
+	tree := filepath.Join(folder, "tree")
+	defer os.RemoveAll(tree)
+	if err := unpack(ctx, c.Name, c.Packages, tree, log); err != nil {
 		return err
-	}
-	defer os.RemoveAll(packages)
-	tree := filepath.Join(packages, "tree")
-	script := `apt-get -o APT::Sandbox::User=root download "$@" || { apt-get -o DPkg::Lock::Timeout=300 update && apt-get -o APT::Sandbox::User=root download "$@"; }
-for package in *.deb; do dpkg-deb --extract "$package" tree || exit 1; done`
-	cmd := exec.CommandContext(ctx, "bash", append([]string{"-c", script, "fetch"}, c.Packages...)...)
-	cmd.Dir = packages
-	out, err := cmd.CombinedOutput()
-	if err := errors.Join(os.MkdirAll(filepath.Dir(log), 0o755), os.WriteFile(log, out, 0o644)); err != nil {
-		return err
-	}
-	if err != nil {
-		return fmt.Errorf("fetching %s from Debian: %w; last lines of %s:\n%s", c.Name, err, log, logtail.Last(log))
 	}
 	root := filepath.Join(folder, rootFolder)
 	problem := errors.Join(os.Rename(filepath.Join(tree, "usr", "bin", c.Name), filepath.Join(folder, c.Name)), os.Mkdir(root, 0o755))
@@ -42,6 +30,28 @@ for package in *.deb; do dpkg-deb --extract "$package" tree || exit 1; done`
 		problem = errors.Join(problem, os.Rename(filepath.Join(tree, libraries), filepath.Join(root, libraries)))
 	}
 	return problem
+}
+
+// unpack downloads Debian packages and extracts them into a folder.
+func unpack(ctx context.Context, component string, packages []string, tree, log string) error {
+	downloads, err := os.MkdirTemp(filepath.Dir(tree), "packages-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(downloads)
+	script := `tree=$1; shift
+apt-get -o APT::Sandbox::User=root download "$@" || { apt-get -o DPkg::Lock::Timeout=300 update && apt-get -o APT::Sandbox::User=root download "$@"; }
+for package in *.deb; do dpkg-deb --extract "$package" "$tree" || exit 1; done`
+	cmd := exec.CommandContext(ctx, "bash", append([]string{"-c", script, "fetch", tree}, packages...)...)
+	cmd.Dir = downloads
+	out, err := cmd.CombinedOutput()
+	if err := errors.Join(os.MkdirAll(filepath.Dir(log), 0o755), os.WriteFile(log, out, 0o644)); err != nil {
+		return err
+	}
+	if err != nil {
+		return fmt.Errorf("fetching %s from Debian: %w; last lines of %s:\n%s", component, err, log, logtail.Last(log))
+	}
+	return nil
 }
 
 // addRoot adds what lies beside the program.

@@ -83,9 +83,12 @@ func (b Built) image() (v1.Image, error) {
 
 // layer holds the same bytes for the same binary: no times, no owners.
 func (b Built) layer() ([]byte, error) {
-	binary, err := os.ReadFile(b.Path(b.Name))
-	if err != nil {
-		return nil, err
+	var binary []byte
+	if b.Root == nil || b.hasProgram() {
+		var err error
+		if binary, err = os.ReadFile(b.Path(b.Name)); err != nil {
+			return nil, err
+		}
 	}
 	var out bytes.Buffer
 	w := tar.NewWriter(&out)

@@ -34,19 +34,40 @@ func (b Built) APIServerImage() Built {
 // programs in /usr/local/bin, root as the default user, and cap_net_bind_service=+ep on kube-apiserver alone.
 func (b Built) layout() layout {
 	if b.Name != Kubernetes && b.Name != Etcd && b.Name != APIServer {
-		return layout{config: v1.Config{Entrypoint: []string{"/" + b.Name}, User: nobody, Env: []string{"PATH=/"}}}
+		return b.plainLayout()
 	}
 	l := layout{
 		folders: []string{"usr/", "usr/local/", "usr/local/bin/"}, suffix: officialSuffix,
 		config: v1.Config{
 			Entrypoint: []string{"/usr/local/bin/" + b.Name}, User: "0",
-			Env: []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"},
+			Env: []string{usualPath},
 		},
 	}
 	if b.Name == APIServer {
-		l.xattrs = map[string]string{"SCHILY.xattr.security.capability": fileCapability(unix.CAP_NET_BIND_SERVICE)}
+		l.xattrs = mayBindLowPorts()
 	}
 	return l
+}
+
+const usualPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+// plainLayout has the binary at the top.
+func (b Built) plainLayout() layout {
+	l := layout{config: v1.Config{Entrypoint: []string{"/" + b.Name}, User: nobody, Env: []string{"PATH=/"}}}
+	switch {
+	case b.Name == CoreDNS: // as the official image
+		l.xattrs = mayBindLowPorts()
+	case b.Root != nil:
+		l.config.User, l.config.Env, l.config.Cmd = "0", []string{usualPath}, b.Root.Cmd
+		if !b.hasProgram() {
+			l.config.Entrypoint = nil
+		}
+	}
+	return l
+}
+
+func mayBindLowPorts() map[string]string {
+	return map[string]string{"SCHILY.xattr.security.capability": fileCapability(unix.CAP_NET_BIND_SERVICE)}
 }
 
 // headers lists the entries of the layer, the binary last.
@@ -57,6 +78,9 @@ func (l layout) headers(b Built, size int) []*tar.Header {
 	}
 	for _, program := range b.Programs {
 		all = append(all, &tar.Header{Name: folder + program, Typeflag: tar.TypeSymlink, Linkname: b.Name})
+	}
+	if size == 0 {
+		return all
 	}
 	return append(all, &tar.Header{Name: folder + b.Name, Typeflag: tar.TypeReg, Mode: 0o755, Size: int64(size), PAXRecords: l.xattrs})
 }

@@ -104,7 +104,10 @@ func (s Store) Locate(c Component) (Built, bool, error) {
 func (s Store) hash(c Component) (string, error) {
 	sum := sha256.New()
 	fmt.Fprintf(sum, "%s\n%s\n%q\n%s\n", runtime.Version(), runtime.GOARCH, c.flags(), imageLayout)
-	if len(c.Packages) > 0 {
+	if c.Root != nil {
+		fmt.Fprintf(sum, "%q\n", *c.Root)
+	}
+	if c.Package == "" {
 		fmt.Fprintf(sum, "%q\n", c.Packages)
 		return hex.EncodeToString(sum.Sum(nil))[:12], nil
 	}
@@ -141,6 +144,9 @@ func addSource(sum io.Writer, folder, source string) error {
 func (c Component) flags() []string {
 	linker := strings.Join(append([]string{"-s", "-w"}, c.links()...), " ")
 	flags := []string{"build", "-trimpath", "-gcflags=all=-dwarf=false", "-ldflags", linker}
+	if c.Test {
+		flags = slices.Replace(flags, 0, 1, "test", "-c", "-vet=off")
+	}
 	if len(c.Tags) > 0 {
 		flags = append(flags, "-tags", strings.Join(c.Tags, ","))
 	}
@@ -221,6 +227,11 @@ func linkPrograms(c Component, folder string) error {
 func (s Store) make(ctx context.Context, c Component, folder, log string) error {
 	if len(c.Packages) > 0 {
 		return s.fetch(ctx, c, folder, log)
+	}
+	if c.Root != nil {
+		if err := c.Root.write(ctx, c, folder, log); err != nil || !c.hasProgram() {
+			return err
+		}
 	}
 	return s.compile(ctx, c, filepath.Join(folder, c.Name), log)
 }

@@ -23,6 +23,7 @@ func packages() []Package {
 		{"runc", "runc"},
 		{"containernetworking-plugins", "/usr/lib/cni/ptp"},
 		{"iptables", "iptables"}, // CNI's portmap
+		{"iproute2", "ip"},       // worker nodes of tenants
 		{"nftables", "nft"},      // kube-proxy
 	}
 }

@@ -122,7 +122,7 @@ var kernelSettings = []supervisor.File{
 
 // reservedMemory makes the nodes share the machine's memory, so that the scheduler cannot place more than there is.
 func (c Config) reservedMemory() string {
-	share := max(0, c.Memory-controlMemory) / int64(len(c.Nodes))
+	share := max(0, c.Memory-controlMemory) / int64(max(1, len(c.Nodes)))
 	return resource.NewQuantity((c.Memory-share)>>20<<20, resource.BinarySI).String()
 }
 
