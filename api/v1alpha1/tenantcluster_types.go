@@ -46,14 +46,21 @@ type TenantClusterList struct {
 // TenantClusterSpec is the desired state of a TenantCluster.
 //
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.controlPlaneEndpoint) || oldSelf.controlPlaneEndpoint == self.?controlPlaneEndpoint.orValue(oldSelf.controlPlaneEndpoint)",message="controlPlaneEndpoint is immutable once set, because kubeconfigs refer to it; create a new TenantCluster"
+// +kubebuilder:validation:XValidation:rule="oldSelf.hasValue() || has(self.identity) || has(self.initialData) || !has(self.preset) || self.preset == 'S' || self.network.podCIDRs.all(c, !isCIDR(c) || (c.contains(':') ? 64 : self.network.?nodeCIDRMaskSize.orValue(24)) - cidr(c).prefixLength() >= (self.preset == 'M' ? 9 : self.preset == 'L' ? 11 : 13))",optionalOldSelf=true,message="network.podCIDRs is too small for the preset's nodes and cannot be changed later; with a /24 per node use 10.128.0.0/15 for M, 10.128.0.0/13 for L or 10.128.0.0/11 for XL (IPv6: /55, /53, /51)"
 type TenantClusterSpec struct {
-	// Version is the Kubernetes version, 1.35 or 1.36, such as v1.36.3. The minor version can be raised by one at a
-	// time and cannot be lowered.
+	// Version is the Kubernetes version, 1.33 to 1.36, such as v1.36.3. The minor version can be raised by one at a
+	// time and cannot be lowered. An upgrade beyond 1.36 is Stalled, and can be taken back.
 	//
 	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:XValidation:rule="self.matches('^v1[.](35|36)[.][0-9]+$')",message="must be a Kubernetes 1.35 or 1.36 version with a leading v, such as v1.36.3"
-	// +kubebuilder:validation:XValidation:rule="!self.matches('^v1[.][0-9]+[.][0-9]+$') || !oldSelf.matches('^v1[.][0-9]+[.][0-9]+$') || (int(self.split('.')[1]) - int(oldSelf.split('.')[1])) in [0, 1]",message="the minor version cannot be lowered or skipped; upgrade one minor version at a time"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^v1[.]3[3-6][.][0-9]+$') || oldSelf.hasValue() && self.matches('^v1[.]37[.][0-9]+$')",optionalOldSelf=true,message="must be a Kubernetes 1.33 to 1.36 version with a leading v, such as v1.36.3"
+	// +kubebuilder:validation:XValidation:rule="!self.matches('^v1[.][0-9]+[.][0-9]+$') || !oldSelf.matches('^v1[.][0-9]+[.][0-9]+$') || (int(self.split('.')[1]) - int(oldSelf.split('.')[1])) in [0, 1] || oldSelf.startsWith('v1.37.') && self.startsWith('v1.36.')",message="the minor version cannot be lowered or skipped; upgrade one minor version at a time"
 	Version string `json:"version"`
+
+	// Preset selects flags and initial sizes by the expected number of nodes: S (100), M (500), L (2,000) or XL
+	// (5,000). If unset, S applies. The preset at creation also decides which resources get a dedicated etcd.
+	//
+	// +optional
+	Preset Preset `json:"preset,omitempty"`
 
 	// Replicas is the minimum number of API servers, from 1 to 9. If sizing.apiServer.replicas is higher, that applies.
 	// Defaults to 1.
@@ -107,6 +114,21 @@ type TenantClusterSpec struct {
 	//
 	// +optional
 	Scheduler Component `json:"scheduler,omitempty"`
+
+	// Authentication configures OIDC, structured authentication and service account issuers.
+	//
+	// +optional
+	Authentication *TenantAuthentication `json:"authentication,omitempty"`
+
+	// Audit turns on the audit log.
+	//
+	// +optional
+	Audit *Audit `json:"audit,omitempty"`
+
+	// Placement decides where and how the tenant's pods run in the meta cluster.
+	//
+	// +optional
+	Placement *Placement `json:"placement,omitempty"`
 
 	// ImageRepository is the registry, with an optional path, for this tenant's images. If unset, the images configured
 	// in the master-operator are used, by default from registry.k8s.io.
@@ -217,6 +239,12 @@ type Network struct {
 	// +kubebuilder:validation:MaxItems=2
 	// +listType=atomic
 	PodCIDRs []CIDR `json:"podCIDRs,omitempty"`
+	// NodeCIDRMaskSize is the prefix length of each node's IPv4 pod range, from 16 to 28. If unset, it is 24.
+	//
+	// +optional
+	// +kubebuilder:validation:Minimum=16
+	// +kubebuilder:validation:Maximum=28
+	NodeCIDRMaskSize int32 `json:"nodeCIDRMaskSize,omitempty"`
 	// ClusterDomain is the DNS domain of Services. Defaults to cluster.local.
 	//
 	// +kubebuilder:default=cluster.local
@@ -235,12 +263,19 @@ type Component struct {
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-zA-Z0-9._:/@-]*$') && !self.contains('//')",message="must be an image reference without scheme or spaces, such as registry.example.org/name:tag"
 	Image string `json:"image,omitempty"`
 	// ExtraArgs are additional command-line flags. They are validated against the flags of the component's version.
+	// A flag that takes a list can be repeated, and is merged with the entries that Metapilot sets.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
-	// +listType=map
-	// +listMapKey=name
+	// +listType=atomic
 	ExtraArgs []Arg `json:"extraArgs,omitempty"`
+	// Files are mounted into the component's container, for flags that name a file.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=16
+	// +listType=map
+	// +listMapKey=path
+	Files []File `json:"files,omitempty"`
 }
 
 // Arg is a command-line flag.

@@ -83,8 +83,9 @@ spec:
                 description: APIServer customizes kube-apiserver.
                 properties:
                   extraArgs:
-                    description: ExtraArgs are additional command-line flags. They
-                      are validated against the flags of the component's version.
+                    description: |-
+                      ExtraArgs are additional command-line flags. They are validated against the flags of the component's version.
+                      A flag that takes a list can be repeated, and is merged with the entries that Metapilot sets.
                     items:
                       description: Arg is a command-line flag.
                       properties:
@@ -108,8 +109,69 @@ spec:
                       type: object
                     maxItems: 64
                     type: array
+                    x-kubernetes-list-type: atomic
+                  files:
+                    description: Files are mounted into the component's container,
+                      for flags that name a file.
+                    items:
+                      description: File is a read-only file in a component's container.
+                        A change of its content rolls out new pods.
+                      properties:
+                        configMap:
+                          description: ConfigMap selects a key of a ConfigMap.
+                          properties:
+                            key:
+                              description: Key is the key that holds the content.
+                              maxLength: 253
+                              pattern: ^[a-zA-Z0-9._-]+$
+                              type: string
+                            name:
+                              description: Name is the name of the object.
+                              maxLength: 253
+                              pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                              type: string
+                          required:
+                          - key
+                          - name
+                          type: object
+                        path:
+                          description: 'Path is where the file appears: below /etc,
+                            but not below /etc/metapilot.'
+                          maxLength: 200
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be a file path below /etc, such as /etc/kubernetes/admission.yaml
+                            rule: self.matches('^/etc(/[a-zA-Z0-9_][a-zA-Z0-9._-]*)+$')
+                          - message: is reserved for Metapilot or the kubelet; choose
+                              a path such as /etc/kubernetes/admission.yaml
+                            rule: '!self.matches(''^/etc/(metapilot|hosts|hostname|resolv[.]conf)(/|$)'')'
+                        secret:
+                          description: Secret selects a key of a Secret.
+                          properties:
+                            key:
+                              description: Key is the key that holds the content.
+                              maxLength: 253
+                              pattern: ^[a-zA-Z0-9._-]+$
+                              type: string
+                            name:
+                              description: Name is the name of the object.
+                              maxLength: 253
+                              pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                              type: string
+                          required:
+                          - key
+                          - name
+                          type: object
+                      required:
+                      - path
+                      type: object
+                      x-kubernetes-validations:
+                      - message: set exactly one of secret and configMap
+                        rule: has(self.secret) != has(self.configMap)
+                    maxItems: 16
+                    type: array
                     x-kubernetes-list-map-keys:
-                    - name
+                    - path
                     x-kubernetes-list-type: map
                   image:
                     description: |-
@@ -122,6 +184,256 @@ spec:
                         such as registry.example.org/name:tag
                       rule: self.matches('^[a-zA-Z0-9._:/@-]*$') && !self.contains('//')
                 type: object
+              audit:
+                description: Audit turns on the audit log.
+                properties:
+                  policy:
+                    description: Policy is an audit.k8s.io/v1 Policy.
+                    properties:
+                      configMap:
+                        description: ConfigMap selects a key of a ConfigMap.
+                        properties:
+                          key:
+                            description: Key is the key that holds the content.
+                            maxLength: 253
+                            pattern: ^[a-zA-Z0-9._-]+$
+                            type: string
+                          name:
+                            description: Name is the name of the object.
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                            type: string
+                        required:
+                        - key
+                        - name
+                        type: object
+                      secret:
+                        description: Secret selects a key of a Secret.
+                        properties:
+                          key:
+                            description: Key is the key that holds the content.
+                            maxLength: 253
+                            pattern: ^[a-zA-Z0-9._-]+$
+                            type: string
+                          name:
+                            description: Name is the name of the object.
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                            type: string
+                        required:
+                        - key
+                        - name
+                        type: object
+                    type: object
+                    x-kubernetes-validations:
+                    - message: set exactly one of secret and configMap
+                      rule: has(self.secret) != has(self.configMap)
+                  webhook:
+                    description: Webhook is a kubeconfig for the server that receives
+                      the events. If unset, they go to standard output.
+                    properties:
+                      configMap:
+                        description: ConfigMap selects a key of a ConfigMap.
+                        properties:
+                          key:
+                            description: Key is the key that holds the content.
+                            maxLength: 253
+                            pattern: ^[a-zA-Z0-9._-]+$
+                            type: string
+                          name:
+                            description: Name is the name of the object.
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                            type: string
+                        required:
+                        - key
+                        - name
+                        type: object
+                      secret:
+                        description: Secret selects a key of a Secret.
+                        properties:
+                          key:
+                            description: Key is the key that holds the content.
+                            maxLength: 253
+                            pattern: ^[a-zA-Z0-9._-]+$
+                            type: string
+                          name:
+                            description: Name is the name of the object.
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                            type: string
+                        required:
+                        - key
+                        - name
+                        type: object
+                    type: object
+                    x-kubernetes-validations:
+                    - message: set exactly one of secret and configMap
+                      rule: has(self.secret) != has(self.configMap)
+                required:
+                - policy
+                type: object
+              authentication:
+                description: Authentication configures OIDC, structured authentication
+                  and service account issuers.
+                properties:
+                  acceptedIssuers:
+                    description: AcceptedIssuers are further issuers whose service
+                      account tokens are accepted.
+                    items:
+                      description: Issuer is the URL of a token issuer.
+                      maxLength: 512
+                      type: string
+                      x-kubernetes-validations:
+                      - message: must be an https URL without query or fragment, such
+                          as https://issuer.example.org/tenant
+                        rule: self.matches('^https://[a-zA-Z0-9][a-zA-Z0-9._~:/%-]*$')
+                    maxItems: 8
+                    type: array
+                    x-kubernetes-list-type: set
+                  config:
+                    description: Config is an AuthenticationConfiguration, for several
+                      providers, CEL mappings or limits on anonymous requests.
+                    properties:
+                      configMap:
+                        description: ConfigMap selects a key of a ConfigMap.
+                        properties:
+                          key:
+                            description: Key is the key that holds the content.
+                            maxLength: 253
+                            pattern: ^[a-zA-Z0-9._-]+$
+                            type: string
+                          name:
+                            description: Name is the name of the object.
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                            type: string
+                        required:
+                        - key
+                        - name
+                        type: object
+                      secret:
+                        description: Secret selects a key of a Secret.
+                        properties:
+                          key:
+                            description: Key is the key that holds the content.
+                            maxLength: 253
+                            pattern: ^[a-zA-Z0-9._-]+$
+                            type: string
+                          name:
+                            description: Name is the name of the object.
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                            type: string
+                        required:
+                        - key
+                        - name
+                        type: object
+                    type: object
+                    x-kubernetes-validations:
+                    - message: set exactly one of secret and configMap
+                      rule: has(self.secret) != has(self.configMap)
+                  oidc:
+                    description: OIDC accepts the ID tokens of one OpenID Connect
+                      provider.
+                    properties:
+                      ca:
+                        description: CA holds the PEM certificates that verify the
+                          provider. If unset, those of the image are used.
+                        properties:
+                          configMap:
+                            description: ConfigMap selects a key of a ConfigMap.
+                            properties:
+                              key:
+                                description: Key is the key that holds the content.
+                                maxLength: 253
+                                pattern: ^[a-zA-Z0-9._-]+$
+                                type: string
+                              name:
+                                description: Name is the name of the object.
+                                maxLength: 253
+                                pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                                type: string
+                            required:
+                            - key
+                            - name
+                            type: object
+                          secret:
+                            description: Secret selects a key of a Secret.
+                            properties:
+                              key:
+                                description: Key is the key that holds the content.
+                                maxLength: 253
+                                pattern: ^[a-zA-Z0-9._-]+$
+                                type: string
+                              name:
+                                description: Name is the name of the object.
+                                maxLength: 253
+                                pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                                type: string
+                            required:
+                            - key
+                            - name
+                            type: object
+                        type: object
+                        x-kubernetes-validations:
+                        - message: set exactly one of secret and configMap
+                          rule: has(self.secret) != has(self.configMap)
+                      clientID:
+                        description: ClientID is the audience that tokens must have.
+                        maxLength: 512
+                        minLength: 1
+                        type: string
+                      groupsClaim:
+                        description: GroupsClaim is the claim with the user's groups.
+                          If unset, users have no groups.
+                        maxLength: 256
+                        type: string
+                      groupsPrefix:
+                        description: |-
+                          GroupsPrefix is put before group names, so that the provider cannot name a group such as system:masters.
+                          Defaults to "oidc:".
+                        maxLength: 256
+                        type: string
+                      issuerURL:
+                        description: IssuerURL is the provider's issuer.
+                        maxLength: 512
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be an https URL without query or fragment,
+                            such as https://issuer.example.org/tenant
+                          rule: self.matches('^https://[a-zA-Z0-9][a-zA-Z0-9._~:/%-]*$')
+                      usernameClaim:
+                        description: UsernameClaim is the claim with the user's name.
+                          Defaults to sub.
+                        maxLength: 256
+                        type: string
+                      usernamePrefix:
+                        description: UsernamePrefix is put before user names; "-"
+                          means none. Defaults to the issuer, unless the claim is
+                          email.
+                        maxLength: 256
+                        type: string
+                    required:
+                    - clientID
+                    - issuerURL
+                    type: object
+                  serviceAccountIssuer:
+                    description: |-
+                      ServiceAccountIssuer is the issuer of new service account tokens. Defaults to
+                      https://kubernetes.default.svc.<clusterDomain>, whose tokens are always accepted. To change any other issuer,
+                      move it to acceptedIssuers.
+                    maxLength: 512
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be an https URL without query or fragment, such
+                        as https://issuer.example.org/tenant
+                      rule: self.matches('^https://[a-zA-Z0-9][a-zA-Z0-9._~:/%-]*$')
+                type: object
+                x-kubernetes-validations:
+                - message: set either oidc or config; a config can list OIDC providers
+                    under jwt
+                  rule: '!has(self.oidc) || !has(self.config)'
               certificates:
                 default: {}
                 description: Certificates configures the validity and renewal of certificates.
@@ -170,8 +482,9 @@ spec:
                 description: ControllerManager customizes kube-controller-manager.
                 properties:
                   extraArgs:
-                    description: ExtraArgs are additional command-line flags. They
-                      are validated against the flags of the component's version.
+                    description: |-
+                      ExtraArgs are additional command-line flags. They are validated against the flags of the component's version.
+                      A flag that takes a list can be repeated, and is merged with the entries that Metapilot sets.
                     items:
                       description: Arg is a command-line flag.
                       properties:
@@ -195,8 +508,69 @@ spec:
                       type: object
                     maxItems: 64
                     type: array
+                    x-kubernetes-list-type: atomic
+                  files:
+                    description: Files are mounted into the component's container,
+                      for flags that name a file.
+                    items:
+                      description: File is a read-only file in a component's container.
+                        A change of its content rolls out new pods.
+                      properties:
+                        configMap:
+                          description: ConfigMap selects a key of a ConfigMap.
+                          properties:
+                            key:
+                              description: Key is the key that holds the content.
+                              maxLength: 253
+                              pattern: ^[a-zA-Z0-9._-]+$
+                              type: string
+                            name:
+                              description: Name is the name of the object.
+                              maxLength: 253
+                              pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                              type: string
+                          required:
+                          - key
+                          - name
+                          type: object
+                        path:
+                          description: 'Path is where the file appears: below /etc,
+                            but not below /etc/metapilot.'
+                          maxLength: 200
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be a file path below /etc, such as /etc/kubernetes/admission.yaml
+                            rule: self.matches('^/etc(/[a-zA-Z0-9_][a-zA-Z0-9._-]*)+$')
+                          - message: is reserved for Metapilot or the kubelet; choose
+                              a path such as /etc/kubernetes/admission.yaml
+                            rule: '!self.matches(''^/etc/(metapilot|hosts|hostname|resolv[.]conf)(/|$)'')'
+                        secret:
+                          description: Secret selects a key of a Secret.
+                          properties:
+                            key:
+                              description: Key is the key that holds the content.
+                              maxLength: 253
+                              pattern: ^[a-zA-Z0-9._-]+$
+                              type: string
+                            name:
+                              description: Name is the name of the object.
+                              maxLength: 253
+                              pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                              type: string
+                          required:
+                          - key
+                          - name
+                          type: object
+                      required:
+                      - path
+                      type: object
+                      x-kubernetes-validations:
+                      - message: set exactly one of secret and configMap
+                        rule: has(self.secret) != has(self.configMap)
+                    maxItems: 16
+                    type: array
                     x-kubernetes-list-map-keys:
-                    - name
+                    - path
                     x-kubernetes-list-type: map
                   image:
                     description: |-
@@ -458,6 +832,13 @@ spec:
                     x-kubernetes-validations:
                     - message: must be a lowercase DNS domain, such as cluster.local
                       rule: self.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$')
+                  nodeCIDRMaskSize:
+                    description: NodeCIDRMaskSize is the prefix length of each node's
+                      IPv4 pod range, from 16 to 28. If unset, it is 24.
+                    format: int32
+                    maximum: 28
+                    minimum: 16
+                    type: integer
                   podCIDRs:
                     default:
                     - 10.244.0.0/16
@@ -498,6 +879,97 @@ spec:
                 description: NetworkPolicy denies all traffic of the control plane
                   that it does not need. If unset, none is denied.
                 type: object
+              placement:
+                description: Placement decides where and how the tenant's pods run
+                  in the meta cluster.
+                properties:
+                  nodeSelector:
+                    additionalProperties:
+                      type: string
+                    description: NodeSelector lists labels that a node must have.
+                    maxProperties: 16
+                    type: object
+                  nodeSpread:
+                    description: NodeSpread is how strictly the pods of a component
+                      are spread over nodes. Defaults to Preferred.
+                    enum:
+                    - Preferred
+                    - Required
+                    type: string
+                  priorityClassName:
+                    description: PriorityClassName is the name of a PriorityClass.
+                    maxLength: 253
+                    pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                    type: string
+                  runtimeClassName:
+                    description: RuntimeClassName is the name of a RuntimeClass.
+                    maxLength: 253
+                    pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                    type: string
+                  tolerations:
+                    description: Tolerations let the pods run on tainted nodes.
+                    items:
+                      description: Toleration is a toleration as in a pod spec.
+                      properties:
+                        effect:
+                          description: Effect is the effect of the taint. If unset,
+                            all effects are tolerated.
+                          enum:
+                          - NoSchedule
+                          - PreferNoSchedule
+                          - NoExecute
+                          type: string
+                        key:
+                          description: Key is the key of the taint. If unset, operator
+                            Exists tolerates every taint.
+                          maxLength: 317
+                          type: string
+                        operator:
+                          description: Operator is Equal or Exists. If unset, it is
+                            Equal.
+                          enum:
+                          - Equal
+                          - Exists
+                          type: string
+                        tolerationSeconds:
+                          description: TolerationSeconds is how long a pod stays on
+                            a node with a NoExecute taint. If unset, it stays.
+                          format: int64
+                          type: integer
+                        value:
+                          description: Value is the value of the taint.
+                          maxLength: 63
+                          type: string
+                      type: object
+                      x-kubernetes-validations:
+                      - message: operator Exists takes no value, and operator Equal
+                          needs a key
+                        rule: 'self.?operator.orValue(''Equal'') == ''Exists'' ? self.?value.orValue('''').size()
+                          == 0 : self.?key.orValue('''').size() > 0'
+                      - message: tolerationSeconds needs effect NoExecute
+                        rule: '!has(self.tolerationSeconds) || self.?effect.orValue('''')
+                          == ''NoExecute'''
+                    maxItems: 16
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  zoneSpread:
+                    description: ZoneSpread is how strictly the pods of a component
+                      are spread over zones. Defaults to Preferred.
+                    enum:
+                    - Preferred
+                    - Required
+                    type: string
+                type: object
+              preset:
+                description: |-
+                  Preset selects flags and initial sizes by the expected number of nodes: S (100), M (500), L (2,000) or XL
+                  (5,000). If unset, S applies. The preset at creation also decides which resources get a dedicated etcd.
+                enum:
+                - S
+                - M
+                - L
+                - XL
+                type: string
               replicas:
                 default: 1
                 description: |-
@@ -515,8 +987,9 @@ spec:
                 description: Scheduler customizes kube-scheduler.
                 properties:
                   extraArgs:
-                    description: ExtraArgs are additional command-line flags. They
-                      are validated against the flags of the component's version.
+                    description: |-
+                      ExtraArgs are additional command-line flags. They are validated against the flags of the component's version.
+                      A flag that takes a list can be repeated, and is merged with the entries that Metapilot sets.
                     items:
                       description: Arg is a command-line flag.
                       properties:
@@ -540,8 +1013,69 @@ spec:
                       type: object
                     maxItems: 64
                     type: array
+                    x-kubernetes-list-type: atomic
+                  files:
+                    description: Files are mounted into the component's container,
+                      for flags that name a file.
+                    items:
+                      description: File is a read-only file in a component's container.
+                        A change of its content rolls out new pods.
+                      properties:
+                        configMap:
+                          description: ConfigMap selects a key of a ConfigMap.
+                          properties:
+                            key:
+                              description: Key is the key that holds the content.
+                              maxLength: 253
+                              pattern: ^[a-zA-Z0-9._-]+$
+                              type: string
+                            name:
+                              description: Name is the name of the object.
+                              maxLength: 253
+                              pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                              type: string
+                          required:
+                          - key
+                          - name
+                          type: object
+                        path:
+                          description: 'Path is where the file appears: below /etc,
+                            but not below /etc/metapilot.'
+                          maxLength: 200
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be a file path below /etc, such as /etc/kubernetes/admission.yaml
+                            rule: self.matches('^/etc(/[a-zA-Z0-9_][a-zA-Z0-9._-]*)+$')
+                          - message: is reserved for Metapilot or the kubelet; choose
+                              a path such as /etc/kubernetes/admission.yaml
+                            rule: '!self.matches(''^/etc/(metapilot|hosts|hostname|resolv[.]conf)(/|$)'')'
+                        secret:
+                          description: Secret selects a key of a Secret.
+                          properties:
+                            key:
+                              description: Key is the key that holds the content.
+                              maxLength: 253
+                              pattern: ^[a-zA-Z0-9._-]+$
+                              type: string
+                            name:
+                              description: Name is the name of the object.
+                              maxLength: 253
+                              pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                              type: string
+                          required:
+                          - key
+                          - name
+                          type: object
+                      required:
+                      - path
+                      type: object
+                      x-kubernetes-validations:
+                      - message: set exactly one of secret and configMap
+                        rule: has(self.secret) != has(self.configMap)
+                    maxItems: 16
+                    type: array
                     x-kubernetes-list-map-keys:
-                    - name
+                    - path
                     x-kubernetes-list-type: map
                   image:
                     description: |-
@@ -952,19 +1486,21 @@ spec:
                 type: object
               version:
                 description: |-
-                  Version is the Kubernetes version, 1.35 or 1.36, such as v1.36.3. The minor version can be raised by one at a
-                  time and cannot be lowered.
+                  Version is the Kubernetes version, 1.33 to 1.36, such as v1.36.3. The minor version can be raised by one at a
+                  time and cannot be lowered. An upgrade beyond 1.36 is Stalled, and can be taken back.
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
-                - message: must be a Kubernetes 1.35 or 1.36 version with a leading
+                - message: must be a Kubernetes 1.33 to 1.36 version with a leading
                     v, such as v1.36.3
-                  rule: self.matches('^v1[.](35|36)[.][0-9]+$')
+                  optionalOldSelf: true
+                  rule: self.matches('^v1[.]3[3-6][.][0-9]+$') || oldSelf.hasValue()
+                    && self.matches('^v1[.]37[.][0-9]+$')
                 - message: the minor version cannot be lowered or skipped; upgrade
                     one minor version at a time
                   rule: '!self.matches(''^v1[.][0-9]+[.][0-9]+$'') || !oldSelf.matches(''^v1[.][0-9]+[.][0-9]+$'')
                     || (int(self.split(''.'')[1]) - int(oldSelf.split(''.'')[1]))
-                    in [0, 1]'
+                    in [0, 1] || oldSelf.startsWith(''v1.37.'') && self.startsWith(''v1.36.'')'
               workers:
                 description: Workers configures the tunnel to worker nodes and the
                   add-ons that run on them.
@@ -977,6 +1513,15 @@ spec:
                 refer to it; create a new TenantCluster
               rule: '!has(oldSelf.controlPlaneEndpoint) || oldSelf.controlPlaneEndpoint
                 == self.?controlPlaneEndpoint.orValue(oldSelf.controlPlaneEndpoint)'
+            - message: 'network.podCIDRs is too small for the preset''s nodes and
+                cannot be changed later; with a /24 per node use 10.128.0.0/15 for
+                M, 10.128.0.0/13 for L or 10.128.0.0/11 for XL (IPv6: /55, /53, /51)'
+              optionalOldSelf: true
+              rule: 'oldSelf.hasValue() || has(self.identity) || has(self.initialData)
+                || !has(self.preset) || self.preset == ''S'' || self.network.podCIDRs.all(c,
+                !isCIDR(c) || (c.contains('':'') ? 64 : self.network.?nodeCIDRMaskSize.orValue(24))
+                - cidr(c).prefixLength() >= (self.preset == ''M'' ? 9 : self.preset
+                == ''L'' ? 11 : 13))'
           status:
             description: Status is the observed state.
             properties:

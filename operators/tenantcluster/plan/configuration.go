@@ -1,7 +1,10 @@
 package plan
 
 // ConfigurationState is what the configuration feature has observed.
-type ConfigurationState struct{}
+type ConfigurationState struct {
+	// Nodes are the nodes of the scheduled pods, by pod name.
+	Nodes map[string]string
+}
 
 // ConfigurationSteps are the actions of the configuration feature.
 type ConfigurationSteps struct{}
