@@ -595,6 +595,27 @@ spec:
               encryption:
                 description: Encryption encrypts resources in etcd. If unset, they
                   are stored in clear.
+                properties:
+                  resources:
+                    description: |-
+                      Resources are encrypted in addition to Secrets. Each is a lowercase plural, followed by its API group unless that
+                      is the core group, such as configmaps or widgets.example.com.
+                    items:
+                      description: EncryptedResource names a resource as plural.group.
+                      maxLength: 253
+                      type: string
+                      x-kubernetes-validations:
+                      - message: must be a lowercase plural with its API group, such
+                          as configmaps or widgets.example.com; wildcards are not
+                          supported
+                        rule: self.matches('^[a-z][a-z0-9-]*([.][a-z0-9][a-z0-9-]*)*$')
+                      - message: kube-apiserver cannot encrypt a resource of this
+                          name; for Events, use events
+                        rule: '!(self in [''apiserveripinfo'', ''serviceipallocations'',
+                          ''servicenodeportallocations'']) && !self.matches(''^[^.]*[.](events[.]k8s[.]io|extensions)$'')'
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-type: set
                 type: object
               etcd:
                 default: {}
@@ -982,6 +1003,64 @@ spec:
                   rule: self >= 1 && self <= 9
               rotation:
                 description: Rotation requests the rotation of CAs and keys.
+                properties:
+                  requests:
+                    description: Requests has the latest request for each CA or key.
+                    items:
+                      description: RotationRequest requests the rotation of one CA
+                        or key.
+                      properties:
+                        confirm:
+                          description: |-
+                            Confirm, set to the ID of the running rotation of ca, states that kubeconfigs and other client certificates have
+                            been replaced. The old CA is then removed once every node has a certificate from the new one.
+                          maxLength: 64
+                          type: string
+                        force:
+                          description: |-
+                            Force, set to the ID of the running rotation, skips the phase WaitingForClients. Nodes, kubeconfigs and tokens
+                            that depend on the old CA or key stop working.
+                          maxLength: 64
+                          type: string
+                        id:
+                          description: ID is any text, such as a date. A new value
+                            starts a rotation, after the running one has completed.
+                          maxLength: 64
+                          minLength: 1
+                          type: string
+                        name:
+                          description: Name is the CA or key.
+                          enum:
+                          - ca
+                          - front-proxy-ca
+                          - etcd-client-ca
+                          - etcd-peer-ca
+                          - service-account
+                          - encryption-key
+                          type: string
+                      required:
+                      - id
+                      - name
+                      type: object
+                      x-kubernetes-validations:
+                      - message: set confirm or force to the rotation's id, not both
+                        rule: '!has(self.confirm) || !has(self.force) || self.confirm
+                          != self.force'
+                    maxItems: 6
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                  serviceAccountKeyOverlap:
+                    description: |-
+                      ServiceAccountKeyOverlap is how long the old service account key stays valid after the last token was signed
+                      with it. Defaults to 25h, because kubelets refresh projected tokens at least daily.
+                    maxLength: 32
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be a duration of at least 1h, such as 25h
+                      rule: self.matches('^([0-9]{1,5}(s|m|h)){1,3}$') && duration(self)
+                        >= duration('1h')
                 type: object
               scheduler:
                 description: Scheduler customizes kube-scheduler.
@@ -1784,13 +1863,36 @@ spec:
                 description: Rotations is the progress of each rotation of CAs and
                   keys.
                 items:
-                  description: RotationStatus is the progress of one rotation.
+                  description: |-
+                    RotationStatus is the progress of the latest rotation of one CA or key. The entry encryption-key also covers
+                    switching encryption on or off, changing its resources, and encrypting restored data.
                   properties:
+                    id:
+                      description: ID is that of the request.
+                      type: string
+                    message:
+                      description: Message is what the phase waits for.
+                      type: string
                     name:
-                      description: Name identifies the entry.
+                      description: Name is the CA or key.
+                      enum:
+                      - ca
+                      - front-proxy-ca
+                      - etcd-client-ca
+                      - etcd-peer-ca
+                      - service-account
+                      - encryption-key
+                      type: string
+                    phase:
+                      description: Phase is how far the rotation is.
+                      type: string
+                    since:
+                      description: Since is when the phase began.
+                      format: date-time
                       type: string
                   required:
                   - name
+                  - phase
                   type: object
                 type: array
                 x-kubernetes-list-map-keys:
