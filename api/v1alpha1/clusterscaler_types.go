@@ -75,7 +75,7 @@ type ClusterScalerSpec struct {
 	// Git, so that applying them does not remove an override.
 	//
 	// +optional
-	// +kubebuilder:validation:MaxItems=6
+	// +kubebuilder:validation:MaxItems=7
 	// +listType=map
 	// +listMapKey=name
 	Overrides []SizeOverride `json:"overrides,omitempty"`
@@ -95,7 +95,7 @@ type ClusterScalerSpec struct {
 	// Components sets the policy of individual components. It takes precedence over defaults, field by field.
 	//
 	// +optional
-	// +kubebuilder:validation:MaxItems=6
+	// +kubebuilder:validation:MaxItems=7
 	// +listType=map
 	// +listMapKey=name
 	Components []NamedComponentPolicy `json:"components,omitempty"`
@@ -198,7 +198,7 @@ type MaintenanceWindow struct {
 // +kubebuilder:validation:XValidation:rule="!has(self.replicas) || self.name == 'kube-apiserver'",message="replicas is only supported for the kube-apiserver component"
 type NamedComponentPolicy struct {
 	// Name is etcd, kube-apiserver, kube-controller-manager or kube-scheduler for a TenantCluster, or the name of a
-	// workload.
+	// workload. A tenant's etcd-events, etcd-leases and etcd-pods use the entry for etcd unless they have their own.
 	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253

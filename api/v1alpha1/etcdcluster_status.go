@@ -37,6 +37,15 @@ type EtcdClusterStatus struct {
 	//
 	// +optional
 	Lock *EtcdLock `json:"lock,omitempty"`
+	// Hibernated is true while the cluster's tenant hibernates. The members are stopped, and nothing is repaired,
+	// backed up or inspected.
+	//
+	// +optional
+	Hibernated bool `json:"hibernated,omitempty"`
+	// WakeTime is when the last hibernation ended.
+	//
+	// +optional
+	WakeTime *metav1.Time `json:"wakeTime,omitempty"`
 	// Endpoints are the client URLs of the voting members.
 	//
 	// +listType=atomic

@@ -18,7 +18,8 @@ import (
 // +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 // +kubebuilder:printcolumn:name="Message",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].message`,priority=1
-// +kubebuilder:validation:XValidation:rule="self.metadata.name.size() <= 50 && !self.metadata.name.contains('.')",message="metadata.name must have at most 50 characters and no dots, because it is part of pod names"
+// +kubebuilder:validation:XValidation:rule="self.metadata.name.size() <= (has(self.spec.tenant) && has(self.spec.tenant.resource) ? 57 : 50) && !self.metadata.name.contains('.')",message="metadata.name must have at most 50 characters and no dots, because it is part of pod names"
+// +kubebuilder:validation:XValidation:rule="!has(self.spec.tenant) || !has(self.spec.tenant.resource) || self.metadata.name.endsWith('-' + self.spec.tenant.resource)",message="a dedicated etcd must be named after its tenant and spec.tenant.resource, such as demo-events"
 type EtcdCluster struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
@@ -51,8 +52,8 @@ func (c *EtcdCluster) SetConditions(conditions []metav1.Condition) { c.Status.Co
 // +kubebuilder:validation:XValidation:rule="[has(self.tenant), has(self.managed), has(self.imported)].exists_one(x, x)",message="set exactly one of tenant, managed and imported"
 // +kubebuilder:validation:XValidation:rule="has(self.tenant) == has(oldSelf.tenant) && has(self.managed) == has(oldSelf.managed)",message="an EtcdCluster cannot change between tenant, managed and imported; create a new one"
 type EtcdClusterSpec struct {
-	// Tenant marks the etcd of the TenantCluster with the same name, whose spec.etcd configures it. The master-operator
-	// creates such an EtcdCluster for every tenant.
+	// Tenant marks an etcd of a TenantCluster, whose spec.etcd configures it. The master-operator creates an
+	// EtcdCluster with the tenant's name, and one more for each dedicated etcd.
 	//
 	// +optional
 	Tenant *TenantEtcd `json:"tenant,omitempty"`
@@ -82,7 +83,14 @@ type EtcdClusterSpec struct {
 }
 
 // TenantEtcd marks the etcd of a tenant.
-type TenantEtcd struct{}
+//
+// +kubebuilder:validation:XValidation:rule="has(self.resource) == has(oldSelf.resource)",message="tenant.resource is immutable; create a new EtcdCluster"
+type TenantEtcd struct {
+	// Resource is set for a dedicated etcd, whose name is that of the tenant, a dash and the resource. Immutable.
+	//
+	// +optional
+	Resource DedicatedResource `json:"resource,omitempty"`
+}
 
 // ImportedEtcd is the connection to an etcd cluster, version 3.4 or later.
 type ImportedEtcd struct {
@@ -134,6 +142,6 @@ type EtcdClusterRef struct {
 	// Name is the name of the EtcdCluster.
 	//
 	// +kubebuilder:validation:MinLength=1
-	// +kubebuilder:validation:MaxLength=50
+	// +kubebuilder:validation:MaxLength=57
 	Name string `json:"name"`
 }

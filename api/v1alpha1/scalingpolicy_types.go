@@ -86,7 +86,7 @@ type ScalingPolicySpec struct {
 	// ScalingPolicies.
 	//
 	// +optional
-	// +kubebuilder:validation:MaxItems=6
+	// +kubebuilder:validation:MaxItems=7
 	// +listType=map
 	// +listMapKey=name
 	Components []NamedComponentPolicy `json:"components,omitempty"`

@@ -37,6 +37,21 @@ type Etcd struct {
 	// +listType=map
 	// +listMapKey=name
 	ExtraArgs []Arg `json:"extraArgs,omitempty"`
+	// Files are mounted into the members' containers, for flags that name a file.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=16
+	// +listType=map
+	// +listMapKey=path
+	Files []File `json:"files,omitempty"`
+	// Dedicated lists the resources that get an etcd cluster of their own: events, leases or pods. All other fields of
+	// spec.etcd apply to each of them. If unset, the preset decides; an empty list means none. The set is fixed when
+	// the tenant is created.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=3
+	// +listType=set
+	Dedicated []DedicatedResource `json:"dedicated,omitzero"`
 }
 
 // EtcdStorage configures the volume of an etcd member.

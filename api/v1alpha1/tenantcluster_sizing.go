@@ -11,6 +11,18 @@ type Sizing struct {
 	//
 	// +optional
 	Etcd *EtcdSizing `json:"etcd,omitempty"`
+	// EtcdEvents is the size of the dedicated etcd for events.
+	//
+	// +optional
+	EtcdEvents *EtcdSizing `json:"etcdEvents,omitempty"`
+	// EtcdLeases is the size of the dedicated etcd for leases.
+	//
+	// +optional
+	EtcdLeases *EtcdSizing `json:"etcdLeases,omitempty"`
+	// EtcdPods is the size of the dedicated etcd for pods.
+	//
+	// +optional
+	EtcdPods *EtcdSizing `json:"etcdPods,omitempty"`
 	// APIServer is the size of kube-apiserver.
 	//
 	// +optional
@@ -23,6 +35,19 @@ type Sizing struct {
 	//
 	// +optional
 	Scheduler *ComponentSizing `json:"scheduler,omitempty"`
+}
+
+// EtcdFor returns the sizing of a resource's dedicated etcd, or of the main etcd for no resource. It may be nil.
+func (s Sizing) EtcdFor(resource DedicatedResource) *EtcdSizing {
+	switch resource {
+	case DedicatedEvents:
+		return s.EtcdEvents
+	case DedicatedLeases:
+		return s.EtcdLeases
+	case DedicatedPods:
+		return s.EtcdPods
+	}
+	return s.Etcd
 }
 
 // EtcdSizing is the size of each etcd member.

@@ -351,9 +351,22 @@ spec:
                 type: boolean
               tenant:
                 description: |-
-                  Tenant marks the etcd of the TenantCluster with the same name, whose spec.etcd configures it. The master-operator
-                  creates such an EtcdCluster for every tenant.
+                  Tenant marks an etcd of a TenantCluster, whose spec.etcd configures it. The master-operator creates an
+                  EtcdCluster with the tenant's name, and one more for each dedicated etcd.
+                properties:
+                  resource:
+                    description: Resource is set for a dedicated etcd, whose name
+                      is that of the tenant, a dash and the resource. Immutable.
+                    enum:
+                    - events
+                    - leases
+                    - pods
+                    maxLength: 6
+                    type: string
                 type: object
+                x-kubernetes-validations:
+                - message: tenant.resource is immutable; create a new EtcdCluster
+                  rule: has(self.resource) == has(oldSelf.resource)
             type: object
             x-kubernetes-validations:
             - message: set exactly one of tenant, managed and imported
@@ -491,6 +504,11 @@ spec:
               gateway:
                 description: Gateway is the state of the gateway.
                 type: object
+              hibernated:
+                description: |-
+                  Hibernated is true while the cluster's tenant hibernates. The members are stopped, and nothing is repaired,
+                  backed up or inspected.
+                type: boolean
               identity:
                 description: Identity is recorded once the cluster has served.
                 properties:
@@ -619,6 +637,10 @@ spec:
               version:
                 description: Version is the lowest version among the members.
                 type: string
+              wakeTime:
+                description: WakeTime is when the last hibernation ended.
+                format: date-time
+                type: string
             type: object
         required:
         - spec
@@ -626,7 +648,12 @@ spec:
         x-kubernetes-validations:
         - message: metadata.name must have at most 50 characters and no dots, because
             it is part of pod names
-          rule: self.metadata.name.size() <= 50 && !self.metadata.name.contains('.')
+          rule: 'self.metadata.name.size() <= (has(self.spec.tenant) && has(self.spec.tenant.resource)
+            ? 57 : 50) && !self.metadata.name.contains(''.'')'
+        - message: a dedicated etcd must be named after its tenant and spec.tenant.resource,
+            such as demo-events
+          rule: '!has(self.spec.tenant) || !has(self.spec.tenant.resource) || self.metadata.name.endsWith(''-''
+            + self.spec.tenant.resource)'
     served: true
     storage: true
     subresources:

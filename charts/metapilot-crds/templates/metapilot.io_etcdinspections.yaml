@@ -95,7 +95,7 @@ spec:
                 properties:
                   name:
                     description: Name is the name of the EtcdCluster.
-                    maxLength: 50
+                    maxLength: 57
                     minLength: 1
                     type: string
                 required:

@@ -350,7 +350,7 @@ spec:
                     name:
                       description: |-
                         Name is etcd, kube-apiserver, kube-controller-manager or kube-scheduler for a TenantCluster, or the name of a
-                        workload.
+                        workload. A tenant's etcd-events, etcd-leases and etcd-pods use the entry for etcd unless they have their own.
                       maxLength: 253
                       minLength: 1
                       type: string
@@ -644,7 +644,7 @@ spec:
                   x-kubernetes-validations:
                   - message: replicas is only supported for the kube-apiserver component
                     rule: '!has(self.replicas) || self.name == ''kube-apiserver'''
-                maxItems: 6
+                maxItems: 7
                 type: array
                 x-kubernetes-list-map-keys:
                 - name

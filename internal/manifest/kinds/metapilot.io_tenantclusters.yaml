@@ -621,6 +621,23 @@ spec:
                 default: {}
                 description: Etcd configures the tenant's etcd cluster.
                 properties:
+                  dedicated:
+                    description: |-
+                      Dedicated lists the resources that get an etcd cluster of their own: events, leases or pods. All other fields of
+                      spec.etcd apply to each of them. If unset, the preset decides; an empty list means none. The set is fixed when
+                      the tenant is created.
+                    items:
+                      description: DedicatedResource is a resource of a tenant that
+                        can be stored in an etcd cluster of its own.
+                      enum:
+                      - events
+                      - leases
+                      - pods
+                      maxLength: 6
+                      type: string
+                    maxItems: 3
+                    type: array
+                    x-kubernetes-list-type: set
                   extraArgs:
                     description: ExtraArgs are additional command-line flags for etcd.
                     items:
@@ -648,6 +665,69 @@ spec:
                     type: array
                     x-kubernetes-list-map-keys:
                     - name
+                    x-kubernetes-list-type: map
+                  files:
+                    description: Files are mounted into the members' containers, for
+                      flags that name a file.
+                    items:
+                      description: File is a read-only file in a component's container.
+                        A change of its content rolls out new pods.
+                      properties:
+                        configMap:
+                          description: ConfigMap selects a key of a ConfigMap.
+                          properties:
+                            key:
+                              description: Key is the key that holds the content.
+                              maxLength: 253
+                              pattern: ^[a-zA-Z0-9._-]+$
+                              type: string
+                            name:
+                              description: Name is the name of the object.
+                              maxLength: 253
+                              pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                              type: string
+                          required:
+                          - key
+                          - name
+                          type: object
+                        path:
+                          description: 'Path is where the file appears: below /etc,
+                            but not below /etc/metapilot.'
+                          maxLength: 200
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be a file path below /etc, such as /etc/kubernetes/admission.yaml
+                            rule: self.matches('^/etc(/[a-zA-Z0-9_][a-zA-Z0-9._-]*)+$')
+                          - message: is reserved for Metapilot or the kubelet; choose
+                              a path such as /etc/kubernetes/admission.yaml
+                            rule: '!self.matches(''^/etc/(metapilot|hosts|hostname|resolv[.]conf)(/|$)'')'
+                        secret:
+                          description: Secret selects a key of a Secret.
+                          properties:
+                            key:
+                              description: Key is the key that holds the content.
+                              maxLength: 253
+                              pattern: ^[a-zA-Z0-9._-]+$
+                              type: string
+                            name:
+                              description: Name is the name of the object.
+                              maxLength: 253
+                              pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                              type: string
+                          required:
+                          - key
+                          - name
+                          type: object
+                      required:
+                      - path
+                      type: object
+                      x-kubernetes-validations:
+                      - message: set exactly one of secret and configMap
+                        rule: has(self.secret) != has(self.configMap)
+                    maxItems: 16
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - path
                     x-kubernetes-list-type: map
                   image:
                     description: Image overrides the etcd image. It must contain the
@@ -1427,6 +1507,230 @@ spec:
                             || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory)))
                             <= 0'
                     type: object
+                  etcdEvents:
+                    description: EtcdEvents is the size of the dedicated etcd for
+                      events.
+                    properties:
+                      resources:
+                        description: Resources are the requests and limits of each
+                          member.
+                        properties:
+                          limits:
+                            description: Limits are the resource limits. Unset values
+                              come from the preset.
+                            properties:
+                              cpu:
+                                anyOf:
+                                - type: integer
+                                - type: string
+                                description: CPU is in cores, such as 500m. At least
+                                  10m.
+                                pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                x-kubernetes-int-or-string: true
+                              memory:
+                                anyOf:
+                                - type: integer
+                                - type: string
+                                description: Memory is in bytes, such as 512Mi. At
+                                  least 32Mi.
+                                pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                x-kubernetes-int-or-string: true
+                            type: object
+                            x-kubernetes-validations:
+                            - message: cpu must be at least 10m
+                              rule: '!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity(''10m''))
+                                >= 0'
+                            - message: memory must be at least 32Mi
+                              rule: '!has(self.memory) || quantity(string(self.memory)).compareTo(quantity(''32Mi''))
+                                >= 0'
+                          requests:
+                            description: Requests are the resource requests. Unset
+                              values come from the preset.
+                            properties:
+                              cpu:
+                                anyOf:
+                                - type: integer
+                                - type: string
+                                description: CPU is in cores, such as 500m. At least
+                                  10m.
+                                pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                x-kubernetes-int-or-string: true
+                              memory:
+                                anyOf:
+                                - type: integer
+                                - type: string
+                                description: Memory is in bytes, such as 512Mi. At
+                                  least 32Mi.
+                                pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                x-kubernetes-int-or-string: true
+                            type: object
+                            x-kubernetes-validations:
+                            - message: cpu must be at least 10m
+                              rule: '!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity(''10m''))
+                                >= 0'
+                            - message: memory must be at least 32Mi
+                              rule: '!has(self.memory) || quantity(string(self.memory)).compareTo(quantity(''32Mi''))
+                                >= 0'
+                        type: object
+                        x-kubernetes-validations:
+                        - message: requests.cpu must not be above limits.cpu
+                          rule: '!has(self.requests) || !has(self.limits) || !has(self.requests.cpu)
+                            || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu)))
+                            <= 0'
+                        - message: requests.memory must not be above limits.memory
+                          rule: '!has(self.requests) || !has(self.limits) || !has(self.requests.memory)
+                            || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory)))
+                            <= 0'
+                    type: object
+                  etcdLeases:
+                    description: EtcdLeases is the size of the dedicated etcd for
+                      leases.
+                    properties:
+                      resources:
+                        description: Resources are the requests and limits of each
+                          member.
+                        properties:
+                          limits:
+                            description: Limits are the resource limits. Unset values
+                              come from the preset.
+                            properties:
+                              cpu:
+                                anyOf:
+                                - type: integer
+                                - type: string
+                                description: CPU is in cores, such as 500m. At least
+                                  10m.
+                                pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                x-kubernetes-int-or-string: true
+                              memory:
+                                anyOf:
+                                - type: integer
+                                - type: string
+                                description: Memory is in bytes, such as 512Mi. At
+                                  least 32Mi.
+                                pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                x-kubernetes-int-or-string: true
+                            type: object
+                            x-kubernetes-validations:
+                            - message: cpu must be at least 10m
+                              rule: '!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity(''10m''))
+                                >= 0'
+                            - message: memory must be at least 32Mi
+                              rule: '!has(self.memory) || quantity(string(self.memory)).compareTo(quantity(''32Mi''))
+                                >= 0'
+                          requests:
+                            description: Requests are the resource requests. Unset
+                              values come from the preset.
+                            properties:
+                              cpu:
+                                anyOf:
+                                - type: integer
+                                - type: string
+                                description: CPU is in cores, such as 500m. At least
+                                  10m.
+                                pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                x-kubernetes-int-or-string: true
+                              memory:
+                                anyOf:
+                                - type: integer
+                                - type: string
+                                description: Memory is in bytes, such as 512Mi. At
+                                  least 32Mi.
+                                pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                x-kubernetes-int-or-string: true
+                            type: object
+                            x-kubernetes-validations:
+                            - message: cpu must be at least 10m
+                              rule: '!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity(''10m''))
+                                >= 0'
+                            - message: memory must be at least 32Mi
+                              rule: '!has(self.memory) || quantity(string(self.memory)).compareTo(quantity(''32Mi''))
+                                >= 0'
+                        type: object
+                        x-kubernetes-validations:
+                        - message: requests.cpu must not be above limits.cpu
+                          rule: '!has(self.requests) || !has(self.limits) || !has(self.requests.cpu)
+                            || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu)))
+                            <= 0'
+                        - message: requests.memory must not be above limits.memory
+                          rule: '!has(self.requests) || !has(self.limits) || !has(self.requests.memory)
+                            || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory)))
+                            <= 0'
+                    type: object
+                  etcdPods:
+                    description: EtcdPods is the size of the dedicated etcd for pods.
+                    properties:
+                      resources:
+                        description: Resources are the requests and limits of each
+                          member.
+                        properties:
+                          limits:
+                            description: Limits are the resource limits. Unset values
+                              come from the preset.
+                            properties:
+                              cpu:
+                                anyOf:
+                                - type: integer
+                                - type: string
+                                description: CPU is in cores, such as 500m. At least
+                                  10m.
+                                pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                x-kubernetes-int-or-string: true
+                              memory:
+                                anyOf:
+                                - type: integer
+                                - type: string
+                                description: Memory is in bytes, such as 512Mi. At
+                                  least 32Mi.
+                                pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                x-kubernetes-int-or-string: true
+                            type: object
+                            x-kubernetes-validations:
+                            - message: cpu must be at least 10m
+                              rule: '!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity(''10m''))
+                                >= 0'
+                            - message: memory must be at least 32Mi
+                              rule: '!has(self.memory) || quantity(string(self.memory)).compareTo(quantity(''32Mi''))
+                                >= 0'
+                          requests:
+                            description: Requests are the resource requests. Unset
+                              values come from the preset.
+                            properties:
+                              cpu:
+                                anyOf:
+                                - type: integer
+                                - type: string
+                                description: CPU is in cores, such as 500m. At least
+                                  10m.
+                                pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                x-kubernetes-int-or-string: true
+                              memory:
+                                anyOf:
+                                - type: integer
+                                - type: string
+                                description: Memory is in bytes, such as 512Mi. At
+                                  least 32Mi.
+                                pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                x-kubernetes-int-or-string: true
+                            type: object
+                            x-kubernetes-validations:
+                            - message: cpu must be at least 10m
+                              rule: '!has(self.cpu) || quantity(string(self.cpu)).compareTo(quantity(''10m''))
+                                >= 0'
+                            - message: memory must be at least 32Mi
+                              rule: '!has(self.memory) || quantity(string(self.memory)).compareTo(quantity(''32Mi''))
+                                >= 0'
+                        type: object
+                        x-kubernetes-validations:
+                        - message: requests.cpu must not be above limits.cpu
+                          rule: '!has(self.requests) || !has(self.limits) || !has(self.requests.cpu)
+                            || !has(self.limits.cpu) || quantity(string(self.requests.cpu)).compareTo(quantity(string(self.limits.cpu)))
+                            <= 0'
+                        - message: requests.memory must not be above limits.memory
+                          rule: '!has(self.requests) || !has(self.limits) || !has(self.requests.memory)
+                            || !has(self.limits.memory) || quantity(string(self.requests.memory)).compareTo(quantity(string(self.limits.memory)))
+                            <= 0'
+                    type: object
                   scheduler:
                     description: Scheduler is the size of kube-scheduler.
                     properties:
@@ -1703,11 +2007,69 @@ spec:
                   description: DedicatedEtcdStatus is the state of one dedicated etcd
                     cluster.
                   properties:
+                    identity:
+                      description: |-
+                        Identity is a copy of the EtcdCluster's status.identity, so that the loss of either object does not lose it. Its
+                        revision may lag.
+                      properties:
+                        clusterID:
+                          description: ClusterID is etcd's cluster ID in hexadecimal.
+                            A restore changes it.
+                          type: string
+                        id:
+                          description: ID stays the same across restores and member
+                            replacements. Backups carry it.
+                          type: string
+                        revision:
+                          description: Revision is the last known revision. A cluster
+                            that reports a lower one has lost data.
+                          format: int64
+                          type: integer
+                      required:
+                      - id
+                      type: object
+                    initialized:
+                      description: Initialized is true once the members have formed
+                        a cluster. It never starts empty after that.
+                      type: boolean
+                    leader:
+                      description: Leader is the name of the leader's pod.
+                      type: string
+                    members:
+                      description: Members is the desired number of members.
+                      format: int32
+                      type: integer
+                    membersInUse:
+                      description: MembersInUse is the number of members that API
+                        servers connect to. A scale-down waits for it to drop.
+                      format: int32
+                      type: integer
                     name:
-                      description: Name identifies the entry.
+                      description: Name is the name of the component, such as etcd-events.
+                      type: string
+                    readyMembers:
+                      description: ReadyMembers is the number of healthy and desired
+                        members, such as "3/3".
+                      type: string
+                    resource:
+                      description: Resource is events, leases or pods.
+                      enum:
+                      - events
+                      - leases
+                      - pods
+                      maxLength: 6
+                      type: string
+                    routed:
+                      description: Routed is true if the API servers store the resource
+                        in this cluster.
+                      type: boolean
+                    version:
+                      description: Version is the etcd version that the members run
+                        or are being updated to.
                       type: string
                   required:
                   - name
+                  - resource
                   type: object
                 type: array
                 x-kubernetes-list-map-keys:
@@ -1765,6 +2127,25 @@ spec:
                 type: boolean
               hibernation:
                 description: Hibernation is the progress of hibernating or waking.
+                properties:
+                  phase:
+                    description: Phase is Hibernating, Hibernated or Waking.
+                    enum:
+                    - Hibernating
+                    - Hibernated
+                    - Waking
+                    type: string
+                  since:
+                    description: Since is when the phase began.
+                    format: date-time
+                    type: string
+                  stopEtcd:
+                    description: StopEtcd is true once etcd has no client left. The
+                      tenant's EtcdClusters then pause, and their members stop.
+                    type: boolean
+                required:
+                - phase
+                - since
                 type: object
               identity:
                 description: Identity is a copy of spec.identity, from which that

@@ -28,7 +28,7 @@ var presetS = map[string]Size{
 // EffectiveSize is the preset with what sizing says in its place. Of a request and a limit that do not go together the one that was decided
 // holds.
 func EffectiveSize(t *v1alpha1.TenantCluster, component string) Size {
-	size, decided := presetS[component], decidedResources(t, component)
+	size, decided := InitialSize(t, component), decidedResources(t, component)
 	size.Requests.override(decided.Requests)
 	size.Limits.override(decided.Limits)
 	size.Requests.CPU, size.Limits.CPU = together(size.Requests.CPU, size.Limits.CPU, decided.Limits.CPU != nil)
