@@ -802,35 +802,161 @@ spec:
                 description: Expose configures how clients reach the API servers.
                   Immutable.
                 properties:
+                  advertiseAddress:
+                    description: |-
+                      AdvertiseAddress is the IP address behind the tenant's "kubernetes" Service. It defaults to the addresses that
+                      the hostname resolves to. Clients of that Service send no SNI and cannot use a route, so with a route it must be
+                      an address of the meta cluster's nodes: they connect to a NodePort there.
+                    maxLength: 45
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be an IP address that is not loopback, link-local,
+                        multicast or unspecified
+                      rule: isIP(self) && ip(self).isGlobalUnicast()
+                  extraSANs:
+                    description: ExtraSANs are further DNS names and IP addresses
+                      for the API servers' certificate. A change restarts nothing.
+                    items:
+                      description: SubjectAltName is a DNS name, which may start with
+                        "*.", or an IP address.
+                      maxLength: 253
+                      type: string
+                      x-kubernetes-validations:
+                      - message: must be a lowercase DNS name or an IP address, without
+                          scheme or port
+                        rule: self.matches('^([*][.])?[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*$')
+                          || isIP(self)
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-type: set
                   hostname:
                     description: |-
                       Hostname is the DNS name or IP address that clients use. It is added to the API servers' certificate. Required
-                      for NodePort.
+                      for NodePort and routes; for LoadBalancer it defaults to the load balancer's first address. Immutable.
                     maxLength: 253
                     type: string
                     x-kubernetes-validations:
                     - message: must be a lowercase DNS name or an IP address, without
                         scheme or port
                       rule: self.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$') || isIP(self)
+                  loadBalancer:
+                    description: LoadBalancer configures the Services of type LoadBalancer.
+                    properties:
+                      annotations:
+                        additionalProperties:
+                          type: string
+                        description: Annotations are set on the API servers' Service.
+                        maxProperties: 64
+                        type: object
+                      class:
+                        description: Class is the Services' loadBalancerClass. Immutable.
+                        maxLength: 253
+                        type: string
+                      sourceRanges:
+                        description: SourceRanges restricts the clients of both load
+                          balancers. Include the workers and the meta cluster's pods.
+                        items:
+                          description: CIDR is an IP address range in CIDR notation.
+                          maxLength: 43
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be a CIDR, such as 10.96.0.0/16
+                            rule: isCIDR(self)
+                        maxItems: 64
+                        type: array
+                        x-kubernetes-list-type: set
+                      tunnelAnnotations:
+                        additionalProperties:
+                          type: string
+                        description: |-
+                          TunnelAnnotations are set on the tunnel's Service. They default to annotations, without those of ExternalDNS. Set
+                          them if annotations select a fixed address or name.
+                        maxProperties: 64
+                        type: object
+                    type: object
+                  route:
+                    description: Route configures the TLS-passthrough routes.
+                    properties:
+                      gateway:
+                        description: |-
+                          Gateway is the parent of the TLSRoutes. It needs a TLS listener in mode Passthrough that allows routes from the
+                          tenant's namespace.
+                        properties:
+                          name:
+                            description: Name is the name of the Gateway.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          namespace:
+                            description: Namespace is the namespace of the Gateway.
+                              Defaults to that of the TenantCluster.
+                            maxLength: 63
+                            type: string
+                          sectionName:
+                            description: SectionName selects one listener of the Gateway.
+                            maxLength: 253
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      port:
+                        description: Port is the port at which clients reach the Gateway
+                          or router. Defaults to 443. Immutable.
+                        format: int32
+                        maximum: 65535
+                        minimum: 1
+                        type: integer
+                      tunnelHostname:
+                        description: TunnelHostname is the DNS name of the tunnel's
+                          route. Defaults to the hostname with the prefix "konnectivity-".
+                        maxLength: 253
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be a lowercase DNS name, without scheme or
+                            port
+                          rule: self.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$') &&
+                            !isIP(self)
+                    type: object
                   type:
                     default: ClusterIP
-                    description: Type is ClusterIP, for clients inside the meta cluster,
-                      or NodePort, for clients outside. Defaults to ClusterIP.
+                    description: |-
+                      Type is ClusterIP for clients inside the meta cluster. For clients outside it is NodePort, LoadBalancer, TLSRoute
+                      (Gateway API) or OpenShiftRoute. Defaults to ClusterIP. Immutable.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
                     - message: must be ClusterIP (clients inside the meta cluster)
-                        or NodePort (clients outside)
-                      rule: self in ['ClusterIP', 'NodePort']
+                        or NodePort, LoadBalancer, TLSRoute or OpenShiftRoute (clients
+                        outside)
+                      rule: self in ['ClusterIP', 'NodePort', 'LoadBalancer', 'TLSRoute',
+                        'OpenShiftRoute']
                 type: object
                 x-kubernetes-validations:
                 - message: expose.hostname is required for type NodePort; set it to
                     the DNS name or IP address of the meta cluster's nodes
                   rule: self.type != 'NodePort' || (has(self.hostname) && self.hostname.size()
                     > 0)
+                - message: expose.hostname must be a DNS name for a route, because
+                    TLS passthrough selects the tenant by SNI
+                  rule: '!(self.type in [''TLSRoute'', ''OpenShiftRoute'']) || (has(self.hostname)
+                    && !isIP(self.hostname))'
+                - message: expose.route.gateway is required for type TLSRoute, and
+                    not allowed for other types
+                  rule: (self.type == 'TLSRoute') == (has(self.route) && has(self.route.gateway))
+                - message: expose.route needs type TLSRoute or OpenShiftRoute
+                  rule: '!has(self.route) || self.type in [''TLSRoute'', ''OpenShiftRoute'']'
+                - message: expose.loadBalancer needs type LoadBalancer
+                  rule: '!has(self.loadBalancer) || self.type == ''LoadBalancer'''
+                - message: expose.advertiseAddress is not allowed for type ClusterIP
+                  rule: '!has(self.advertiseAddress) || self.type != ''ClusterIP'''
                 - message: expose is immutable, because kubeconfigs refer to the endpoint;
+                    create a new TenantCluster to change its type, hostname or port
+                  rule: self.type == oldSelf.type && self.?hostname.orValue("") ==
+                    oldSelf.?hostname.orValue("") && self.?route.?port.orValue(443)
+                    == oldSelf.?route.?port.orValue(443)
+                - message: expose.loadBalancer.class is immutable, as it is in a Service;
                     create a new TenantCluster
-                  rule: self == oldSelf
+                  rule: self.?loadBalancer.?class.orValue("") == oldSelf.?loadBalancer.?class.orValue("")
               hibernate:
                 description: Hibernate stops all pods and keeps the data. Unset it
                   to wake the tenant at its last size.
@@ -1887,6 +2013,116 @@ spec:
               workers:
                 description: Workers configures the tunnel to worker nodes and the
                   add-ons that run on them.
+                properties:
+                  addons:
+                    description: Addons are further manifests to apply in the tenant,
+                      such as a CNI plugin.
+                    items:
+                      description: Addon refers to manifests in the TenantCluster's
+                        namespace. Every key holds YAML or JSON objects.
+                      properties:
+                        configMap:
+                          description: ConfigMap is the name of a ConfigMap with the
+                            manifests.
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                          type: string
+                        name:
+                          description: Name identifies the add-on in the status, and
+                            in the label metapilot.io/addon of its objects.
+                          maxLength: 63
+                          pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
+                          type: string
+                          x-kubernetes-validations:
+                          - message: bootstrap, endpoint, inventory, konnectivity,
+                              coredns and kube-proxy are reserved; choose another
+                              name
+                            rule: '!(self in [''bootstrap'', ''endpoint'', ''inventory'',
+                              ''konnectivity'', ''coredns'', ''kube-proxy''])'
+                        secret:
+                          description: Secret is the name of a Secret with the manifests.
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                          type: string
+                      required:
+                      - name
+                      type: object
+                      x-kubernetes-validations:
+                      - message: set exactly one of configMap and secret
+                        rule: has(self.configMap) != has(self.secret)
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                  coreDNS:
+                    description: CoreDNS is the cluster DNS.
+                    properties:
+                      disabled:
+                        description: Disabled removes the add-on from the tenant.
+                        type: boolean
+                      image:
+                        description: Image overrides the image that runs on the workers.
+                        maxLength: 512
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be an image reference without scheme or spaces,
+                            such as registry.example.org/name:tag
+                          rule: self.matches('^[a-zA-Z0-9._:/@-]*$') && !self.contains('//')
+                    type: object
+                  konnectivity:
+                    description: |-
+                      Konnectivity is the tunnel through which API servers reach kubelets, webhooks and aggregated APIs. Enabling or
+                      disabling it rolls the API servers.
+                    properties:
+                      disabled:
+                        description: Disabled removes the add-on from the tenant.
+                        type: boolean
+                      image:
+                        description: Image overrides the image that runs on the workers.
+                        maxLength: 512
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be an image reference without scheme or spaces,
+                            such as registry.example.org/name:tag
+                          rule: self.matches('^[a-zA-Z0-9._:/@-]*$') && !self.contains('//')
+                      serverImage:
+                        description: ServerImage overrides the image of the API servers'
+                          sidecar.
+                        maxLength: 512
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be an image reference without scheme or spaces,
+                            such as registry.example.org/name:tag
+                          rule: self.matches('^[a-zA-Z0-9._:/@-]*$') && !self.contains('//')
+                    type: object
+                  kubeProxy:
+                    description: KubeProxy implements Services on each node.
+                    properties:
+                      configuration:
+                        description: |-
+                          Configuration holds fields of a KubeProxyConfiguration (kubeproxy.config.k8s.io/v1alpha1), which are merged over
+                          the defaults.
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                      disabled:
+                        description: Disabled removes the add-on from the tenant.
+                        type: boolean
+                      image:
+                        description: Image overrides the image that runs on the workers.
+                        maxLength: 512
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be an image reference without scheme or spaces,
+                            such as registry.example.org/name:tag
+                          rule: self.matches('^[a-zA-Z0-9._:/@-]*$') && !self.contains('//')
+                    type: object
+                  kubeletConfiguration:
+                    description: |-
+                      KubeletConfiguration holds fields of a KubeletConfiguration (kubelet.config.k8s.io/v1beta1), which are merged
+                      over the defaults. Nodes read it when they join, and with "kubeadm upgrade node".
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
                 type: object
             required:
             - version
@@ -2617,6 +2853,53 @@ spec:
                 x-kubernetes-list-type: map
               workers:
                 description: Workers is the state of the tenant's nodes and add-ons.
+                properties:
+                  addons:
+                    description: |-
+                      Addons is the state of each add-on. "bootstrap" stands for the objects that kubeadm join needs, and "endpoint"
+                      for the endpoints of the "kubernetes" Service.
+                    items:
+                      description: AddonStatus is the state of one add-on.
+                      properties:
+                        image:
+                          description: Image is the image of a built-in add-on.
+                          type: string
+                        message:
+                          description: Message explains the state.
+                          type: string
+                        name:
+                          description: Name is the name of the add-on.
+                          type: string
+                        state:
+                          description: State is Ready, Progressing, WaitingForNodes,
+                            Unmanaged or Failed.
+                          type: string
+                      required:
+                      - name
+                      - state
+                      type: object
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                  caBundleDigest:
+                    description: |-
+                      CABundleDigest is the SHA-256, in hex, of the CA bundle that is in cluster-info and that the built-in add-ons on
+                      ready nodes have been restarted with.
+                    type: string
+                  nodes:
+                    description: Nodes is the number of Nodes in the tenant.
+                    format: int32
+                    type: integer
+                  observedGeneration:
+                    description: ObservedGeneration is the metadata.generation that
+                      the add-ons were last applied for.
+                    format: int64
+                    type: integer
+                  readyNodes:
+                    description: ReadyNodes is the number of those that are Ready.
+                    format: int32
+                    type: integer
                 type: object
             type: object
         required:

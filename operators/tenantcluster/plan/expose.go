@@ -1,7 +1,10 @@
 package plan
 
 import (
+	"cmp"
+	"maps"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
@@ -9,16 +12,87 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
+// ServiceState is what the meta cluster has assigned to a Service.
+type ServiceState struct {
+	Exists    bool
+	NodePort  int32
+	Addresses []string // of its load balancer
+}
+
+// ReadService summarizes a Service with one port. A Service without a name does not exist.
+func ReadService(s *corev1.Service) ServiceState {
+	state := ServiceState{Exists: s.Name != ""}
+	for _, port := range s.Spec.Ports {
+		state.NodePort = port.NodePort
+	}
+	for _, ingress := range s.Status.LoadBalancer.Ingress {
+		if address := cmp.Or(ingress.Hostname, ingress.IP); address != "" {
+			state.Addresses = append(state.Addresses, address)
+		}
+	}
+	return state
+}
+
+func (s ServiceState) firstAddress() string {
+	if len(s.Addresses) == 0 {
+		return ""
+	}
+	return slices.Min(s.Addresses) // Providers do not keep the order.
+}
+
+// IsExposed reports whether clients outside the meta cluster can reach the tenant.
+func IsExposed(t *v1alpha1.TenantCluster) bool {
+	return t.Spec.Expose.Type != "" && t.Spec.Expose.Type != v1alpha1.ExposeClusterIP
+}
+
 func apiService(t *v1alpha1.TenantCluster) *corev1.Service {
-	return &corev1.Service{
+	s := &corev1.Service{
 		TypeMeta: typeMeta("v1", "Service"), ObjectMeta: meta(t, APIServer, APIServer),
 		Spec: corev1.ServiceSpec{
-			Type: corev1.ServiceType(t.Spec.Expose.Type), Selector: selector(APIServer),
+			Type: serviceType(t), Selector: selector(APIServer),
 			Ports: []corev1.ServicePort{{
 				Name: "api", Port: apiPort, TargetPort: intstr.FromString("api"), Protocol: corev1.ProtocolTCP, NodePort: nodePort(t),
 			}},
 		},
 	}
+	if UsesRoute(t) && t.Spec.Expose.AdvertiseAddress != "" { // for clients that send no SNI
+		s.Spec.Type = corev1.ServiceTypeNodePort
+	}
+	if lb := t.Spec.Expose.LoadBalancer; lb != nil {
+		configureLoadBalancer(s, lb, lb.Annotations)
+	}
+	return s
+}
+
+func serviceType(t *v1alpha1.TenantCluster) corev1.ServiceType {
+	if UsesRoute(t) {
+		return corev1.ServiceTypeClusterIP
+	}
+	return corev1.ServiceType(t.Spec.Expose.Type)
+}
+
+func configureLoadBalancer(s *corev1.Service, lb *v1alpha1.ExposeLoadBalancerOptions, annotations map[string]string) {
+	own := s.Annotations
+	s.Annotations = map[string]string{}
+	maps.Copy(s.Annotations, annotations)
+	maps.Copy(s.Annotations, own)
+	if class := lb.Class; class != "" {
+		s.Spec.LoadBalancerClass = &class
+	}
+	for _, cidr := range lb.SourceRanges {
+		s.Spec.LoadBalancerSourceRanges = append(s.Spec.LoadBalancerSourceRanges, string(cidr))
+	}
+}
+
+// tunnelAnnotations default to the API servers', so that the tunnel of an internal load balancer is internal too.
+// ExternalDNS would point the API servers' name at both load balancers.
+func tunnelAnnotations(lb *v1alpha1.ExposeLoadBalancerOptions) map[string]string {
+	if len(lb.TunnelAnnotations) > 0 {
+		return lb.TunnelAnnotations
+	}
+	annotations := maps.Clone(lb.Annotations)
+	maps.DeleteFunc(annotations, func(key, _ string) bool { return strings.HasPrefix(key, "external-dns.") })
+	return annotations
 }
 
 // nodePort is the one that kubeconfigs name already, so that a Service that comes back is found; 0 leaves the choice to the API server.
@@ -37,13 +111,22 @@ func endpoint(o Observed) *v1alpha1.Endpoint {
 		return t.Spec.ControlPlaneEndpoint
 	case o.Address == "":
 		return nil
+	case UsesRoute(t):
+		return &v1alpha1.Endpoint{Host: t.Spec.Expose.Hostname, Port: routePort(t)}
+	case t.Spec.Expose.Type == v1alpha1.ExposeLoadBalancer:
+		return endpointAt(cmp.Or(t.Spec.Expose.Hostname, o.Workers.API.firstAddress()), apiPort)
 	case t.Spec.Expose.Type == v1alpha1.ExposeNodePort:
-		if o.NodePort == 0 {
-			return nil
-		}
-		return &v1alpha1.Endpoint{Host: t.Spec.Expose.Hostname, Port: o.NodePort}
+		return endpointAt(t.Spec.Expose.Hostname, o.NodePort)
 	}
 	return ServiceEndpoint(t)
+}
+
+// endpointAt returns nil while the host or the port is unknown.
+func endpointAt(host string, port int32) *v1alpha1.Endpoint {
+	if host == "" || port == 0 {
+		return nil
+	}
+	return &v1alpha1.Endpoint{Host: host, Port: port}
 }
 
 // apiHosts are all names under which the API servers are reached: from inside the tenant, from the meta cluster, from outside.
@@ -63,6 +146,16 @@ func apiHosts(o Observed) []string {
 	}
 	if e := t.Spec.ControlPlaneEndpoint; e != nil {
 		hosts = append(hosts, e.Host)
+	} else if e := endpoint(o); e != nil {
+		hosts = append(hosts, e.Host)
+	}
+	if address := t.Spec.Expose.AdvertiseAddress; address != "" {
+		hosts = append(hosts, address)
+	}
+	if names := t.Spec.Expose.ExtraSANs; names != nil {
+		for _, name := range *names {
+			hosts = append(hosts, string(name))
+		}
 	}
 	slices.Sort(hosts)
 	return slices.Compact(hosts)

@@ -1,9 +1,103 @@
 package plan
 
+import (
+	"net/netip"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// ManagedEndpointAnnotation marks an API server pod that leaves the endpoints of the "kubernetes" Service to Metapilot.
+const ManagedEndpointAnnotation = "metapilot.io/managed-endpoint"
+
 // WorkersState is what the workers feature has observed.
-type WorkersState struct{}
+type WorkersState struct {
+	API, Tunnel ServiceState
+	// TunnelInUse is true while an API server pod, or their template, has the konnectivity sidecar.
+	TunnelInUse bool
+	// Routes are the routes that exist, by name.
+	Routes map[string]RouteState
+	// RoutesUnavailable is why the meta cluster cannot have routes of the tenant's type.
+	RoutesUnavailable string
+}
 
 // WorkersSteps are the actions of the workers feature.
-type WorkersSteps struct{}
+type WorkersSteps struct {
+	Routes, UnwantedRoutes []Route
+}
 
-func workersFeature() feature { return feature{} }
+func workersFeature() feature {
+	return feature{
+		credentials: tunnelCredentials, flags: tunnelFlags, pod: workersPod, hold: workersHold, objects: tunnelObjects,
+		finish: planRoutes, status: workersStatus,
+	}
+}
+
+func workersPod(o Observed, c Config, component string, r revision, t *corev1.PodTemplateSpec) error {
+	if component != APIServer {
+		return nil
+	}
+	if r >= revisionWorkers {
+		addDefaultArg(&t.Spec.Containers[0], "allow-privileged", "true")
+		if !canAdvertiseService(o) && addDefaultArg(&t.Spec.Containers[0], "endpoint-reconciler-type", "none") {
+			t.Annotations[ManagedEndpointAnnotation] = "true"
+		}
+	}
+	if HasTunnel(o.Tenant) {
+		return addTunnel(o, c, t)
+	}
+	return nil
+}
+
+// addDefaultArg adds a flag unless the user has set it, and reports whether it did.
+func addDefaultArg(c *corev1.Container, name, value string) bool {
+	prefix := "--" + name + "="
+	if slices.ContainsFunc(c.Args, func(arg string) bool { return strings.HasPrefix(arg, prefix) }) {
+		return false
+	}
+	c.Args = append(c.Args, prefix+value)
+	return true
+}
+
+// canAdvertiseService reports whether API servers may publish their Service's cluster IP as the tenant's endpoint.
+// Workers outside the meta cluster cannot reach it, and kube-apiserver exits if it is of another IP family than the
+// tenant's Services.
+func canAdvertiseService(o Observed) bool {
+	if IsExposed(o.Tenant) {
+		return false
+	}
+	address, err := netip.ParseAddr(o.Address)
+	return err != nil || address.Is6() == HasIPv6Services(o.Tenant)
+}
+
+// HasIPv6Services reports whether the tenant's primary Service range is IPv6.
+func HasIPv6Services(t *v1alpha1.TenantCluster) bool {
+	ranges := t.Spec.Network.ServiceCIDRs
+	return len(ranges) > 0 && strings.Contains(string(ranges[0]), ":")
+}
+
+// workersHold lets API servers start only with certificates that are final. A mounted Secret takes a minute or more to
+// update, and the konnectivity server reads its certificate only once.
+func workersHold(o Observed, _ Config, component string) (bool, fault) {
+	if component != APIServer {
+		return false, fault{}
+	}
+	_, deployed := o.Deployments[APIServer]
+	if !deployed && o.Tenant.Spec.Expose.Type == v1alpha1.ExposeLoadBalancer && endpoint(o) == nil {
+		return true, fault{}
+	}
+	if !HasTunnel(o.Tenant) {
+		return false, fault{}
+	}
+	return o.Credentials[TunnelServer].Request != tunnelCertificate(o).Key(), fault{}
+}
+
+// workersStatus keeps what the tenantworkers controller has written.
+func workersStatus(o Observed, p Plan, s *v1alpha1.TenantClusterStatus, desired []metav1.Condition) []metav1.Condition {
+	s.Workers = o.Tenant.Status.Workers
+	return withExposed(o, p, desired)
+}
