@@ -34,7 +34,20 @@ networkPolicy:
   # Peers that may reach those ports, in the format of `ingress.from`. Empty allows all sources.
   from: []
 
+# The PriorityClass `metapilot-control-plane`, for tenants that name it in their spec.
+priorityClass:
+  # Create it. It is kept when the release is uninstalled.
+  create: true
+  # Its priority. Kubernetes does not allow changing it later.
+  value: 1000000
+
 monitoring:
+  # Serve the controllers' metrics over TLS, and only to clients with the ClusterRole `metapilot:metrics-reader`. The
+  # ServiceMonitors follow; other scrape configurations need `scheme: https` and a token.
+  secureMetrics: false
+  # Secret with `tls.crt`, `tls.key` and `ca.crt` for `secureMetrics`, valid for `*.<release namespace>.svc`. If empty,
+  # certificates are self-signed and the ServiceMonitors do not verify them.
+  certSecret: ""
   # Create ServiceMonitors. Requires the Prometheus Operator.
   serviceMonitors: false
   # Create a PrometheusRule from `alerts/`. The runbooks are in docs/operations/runbooks.md.
@@ -69,6 +82,11 @@ masterOperator:
   volumes: []
   # Extra volume mounts of the container.
   volumeMounts: []
+  # Namespaces that may contain TenantClusters and EtcdClusters; they need not exist yet. If set, the master-operator
+  # can access Secrets and create pods only there and in tenant namespaces. See docs/operations/security.md.
+  fleetNamespaces: []
+  # Like `fleetNamespaces`, for all namespaces with the label `metapilot.io/fleet-namespace=true`.
+  labeledFleetNamespaces: false
   # Whether to install the MutatingAdmissionPolicy for in-place resizing of tenants: `enabled`, `disabled`, or `auto`
   # (on Kubernetes 1.36 and later).
   sizingPolicy: auto

@@ -112,6 +112,16 @@ kvass:
   # The unsharded `prometheus.yml`. The external label `shard` is for Thanos. If all shards remote-write to one backend,
   # set `external_labels: null` and add `--view=single` to `kvass.args` of the `metapilot` chart.
   config: {global: {scrape_interval: 30s, external_labels: {shard: "${POD_NAME}"}}, scrape_config_files: ["/tenants/*.yml"]}
+  # NetworkPolicies that deny all traffic of the shards, and all egress of the coordinator, that they do not need.
+  networkPolicy:
+    # Create them.
+    enabled: false
+    # Peers that may query the shards, such as Grafana, in the format of `ingress.from`.
+    from: []
+    # Addresses of the meta cluster's API servers. If empty, ports 443 and 6443 are allowed at any address.
+    apiServerCIDRs: []
+    # Further rules in the format of `egress`, for remote write and for targets outside tenants.
+    egress: []
   # Volume of each shard. An empty `class` uses the default StorageClass.
   storage: {class: "", size: 50Gi}
   # Requests and limits of each Prometheus container.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +11,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/metapilot/metapilot/internal/program"
+	"github.com/metapilot/metapilot/internal/secretscope"
+	"github.com/metapilot/metapilot/operators/tenantcluster"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -25,7 +28,10 @@ type options struct {
 	fixedUserIDs bool
 	jitter       program.Jitter
 
-	imageFlags, pullSecretFlags []string // as given, before parsing
+	scope   secretscope.Scope
+	network plan.MetaNetwork
+
+	imageFlags, pullSecretFlags, dnsFlags []string // as given, before parsing
 }
 
 func (o *options) flagSet() *pflag.FlagSet {
@@ -51,6 +57,7 @@ func (o *options) flagSet() *pflag.FlagSet {
 	f.BoolVar(&o.fixedUserIDs, "fixed-user-ids", true,
 		"Run the pods of tenants, standalone etcd clusters and etcd agents as user and group 65532. "+
 			"Set to false on OpenShift, which assigns the IDs itself.")
+	o.registerIsolation(f)
 	o.jitter.Register(f)
 	o.Register(f, "TenantClusters")
 	return f
@@ -74,7 +81,33 @@ func parse(args []string) (options, error) {
 	if o.pullSecrets, err = parsePullSecrets(o.pullSecretFlags); err != nil {
 		return o, err
 	}
-	return o, o.Check()
+	return o, cmp.Or(o.Check(), o.parseIsolation())
+}
+
+func (o *options) registerIsolation(f *pflag.FlagSet) {
+	f.StringSliceVar(&o.scope.Namespaces, "fleet-namespaces", nil,
+		"Namespaces that may contain TenantClusters and EtcdClusters. If set, Secrets are accessed only there and in "+
+			"tenant namespaces, through RoleBindings that the master-operator creates.")
+	f.BoolVar(&o.scope.Labeled, "labeled-fleet-namespaces", false,
+		"Like --fleet-namespaces, for all namespaces with the label metapilot.io/fleet-namespace=true.")
+	f.StringVar(&o.network.SystemNamespace, "system-namespace", "",
+		"Namespace of Metapilot's controllers, which the NetworkPolicies of tenants admit. "+
+			"If empty, that of the leader election Lease is used.")
+	f.StringSliceVar(&o.dnsFlags, "cluster-dns", nil,
+		"Addresses that the NetworkPolicies of tenants allow for DNS, besides the cluster's DNS pods. "+
+			"If empty, the name servers of the master-operator's own pod are used.")
+}
+
+func (o *options) parseIsolation() (err error) {
+	o.network.SystemNamespace = cmp.Or(o.network.SystemNamespace, o.Lease(tenantcluster.Owner).Namespace)
+	o.scope.Account = types.NamespacedName{Namespace: o.network.SystemNamespace, Name: tenantcluster.Owner}
+	for _, name := range append([]string{o.network.SystemNamespace}, o.scope.Namespaces...) {
+		if len(validation.IsDNS1123Label(name)) > 0 {
+			return fmt.Errorf("invalid --fleet-namespaces or --system-namespace: %q is not a namespace name", name)
+		}
+	}
+	o.network.Nameservers, err = nameservers(o.dnsFlags)
+	return err
 }
 
 func parsePullSecrets(values []string) (all []types.NamespacedName, err error) {

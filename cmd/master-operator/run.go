@@ -7,6 +7,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 
 	"github.com/metapilot/metapilot/internal/program"
+	"github.com/metapilot/metapilot/internal/secretscope"
 	etcdplan "github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
 	"github.com/metapilot/metapilot/operators/etcdfleet"
 	"github.com/metapilot/metapilot/operators/tenantcluster"
@@ -24,10 +25,13 @@ func run(ctx context.Context, o options) error {
 	if err := requireCRDs(m.GetRESTMapper()); err != nil {
 		return err
 	}
+	if m, err = secretscope.Wrap(m, o.scope); err != nil {
+		return err
+	}
 	r := &tenantcluster.Reconciler{
 		Client: m.GetClient(), Direct: m.GetAPIReader(), Recorder: m.GetEventRecorder(tenantcluster.Owner), Clock: clock.RealClock{},
 		Config:  plan.Config{Images: o.images, SizeInTemplate: !o.policy, PullSecrets: o.pullSecrets, OmitUserIDs: !o.fixedUserIDs, APIGatewayImage: o.apiGatewayImage},
-		Workers: o.Workers,
+		Network: o.network, Workers: o.Workers,
 	}
 	if err := r.SetupWithManager(m); err != nil {
 		return err

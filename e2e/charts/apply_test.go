@@ -28,6 +28,9 @@ defaults: {spec: {version: v1.36.3}}
 tenants: {one: {}, two: {preset: medium}, three: {preset: large, scaler: {mode: {up: DryRun}}}}
 policies: {nights: {maintenance: [{schedule: "0 2 * * *", duration: 3h}]}}`
 
+const shardPolicies = `{stage: kvass, kvass: {image: a, networkPolicy: {enabled: true, apiServerCIDRs: [192.0.2.1/32],
+  from: [{podSelector: {matchLabels: {app: grafana}}}], egress: [{ports: [{port: 9009}]}]}}}`
+
 // TestAPIServerTakesTheCharts: a real one knows every field, and lets the pods into a restricted namespace.
 func TestAPIServerTakesTheCharts(t *testing.T) {
 	env := testenv.Start(t, testenv.Options{})
@@ -63,6 +66,8 @@ func TestAPIServerTakesTheCharts(t *testing.T) {
 		{Region, values(t, etcdFleet)},
 		{Region, values(t, "stage: autopilot")},
 		{Region, values(t, "{stage: kvass, kvass: {image: example.org/kvass}}")},
+		{Region, values(t, "{stage: kvass, kvass: {image: a, networkPolicy: {enabled: true}}}")},
+		{Region, values(t, shardPolicies)},
 	} {
 		made, err := Render(of.chart, namespace, component.DefaultVersion, of.values)
 		if err != nil {

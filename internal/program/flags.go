@@ -21,6 +21,8 @@ const AliasOf = "metapilot.io/alias-of"
 type Options struct {
 	Workers        int
 	metricsAddress string
+	metricsSecure  bool
+	metricsCertDir string
 	probeAddress   string
 	pprofAddress   string
 	election       leaderelection.Options
@@ -35,6 +37,10 @@ type Options struct {
 func (o *Options) Register(f *pflag.FlagSet, objects string) {
 	o.flags = f
 	f.StringVar(&o.metricsAddress, "metrics-bind-address", ":8080", "Address of the metrics endpoint. Set to 0 to disable it.")
+	f.BoolVar(&o.metricsSecure, "metrics-secure", false,
+		"Serve metrics over TLS, and only to bearer tokens that may get the non-resource URL /metrics.")
+	f.StringVar(&o.metricsCertDir, "metrics-cert-dir", "",
+		"Directory with tls.crt and tls.key for --metrics-secure. If empty, a self-signed certificate is used.")
 	f.StringVar(&o.probeAddress, "health-probe-bind-address", ":8081",
 		"Address of the /healthz and /readyz endpoints. Set to 0 to disable them.")
 	f.StringVar(&o.pprofAddress, "pprof-bind-address", "",
@@ -93,6 +99,7 @@ func (o *Options) Check() error {
 		oneOf("log-level", o.logging.LogLevel, "trace", "debug", "info", "error"),
 		oneOf("log-encoding", o.logging.LogEncoding, "json", "console"),
 		o.checkLeaderElection(),
+		o.checkMetrics(),
 	)
 }
 

@@ -20,7 +20,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	managerconfig "sigs.k8s.io/controller-runtime/pkg/config"
 	"sigs.k8s.io/controller-runtime/pkg/healthz"
-	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/jsonwatch"
@@ -65,7 +64,7 @@ func (o *Options) Manager(name string, narrowed cache.Options, add ...func(*runt
 	}
 	m, err := ctrl.NewManager(config, ctrl.Options{
 		Scheme: scheme, Cache: narrowed, NewCache: jsonwatch.NewCache,
-		Metrics: metricsserver.Options{BindAddress: o.metricsAddress}, HealthProbeBindAddress: o.probeAddress, PprofBindAddress: o.pprofAddress,
+		Metrics: o.metricsOptions(), HealthProbeBindAddress: o.probeAddress, PprofBindAddress: o.pprofAddress,
 		LeaderElection: o.election.Enable, LeaderElectionID: name, LeaderElectionNamespace: o.namespace,
 		LeaderElectionReleaseOnCancel: o.election.ReleaseOnCancel, LeaseDuration: &o.election.LeaseDuration,
 		RenewDeadline: &o.election.RenewDeadline, RetryPeriod: &o.election.RetryPeriod,

@@ -9,6 +9,7 @@ import (
 	"github.com/fluxcd/pkg/runtime/jitter"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/labels"
@@ -43,6 +44,7 @@ type Reconciler struct {
 	Recorder events.EventRecorder
 	Clock    clock.PassiveClock
 	Config   plan.Config
+	Network  plan.MetaNetwork
 	Workers  int // TenantClusters that are reconciled at the same time
 
 	admitted sync.Map // key of a TenantCluster -> letIn
@@ -69,7 +71,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 func Watched() []client.Object {
 	return []client.Object{
 		&corev1.Namespace{}, &corev1.Service{}, &corev1.ConfigMap{}, &corev1.Secret{}, &corev1.Pod{},
-		&appsv1.Deployment{}, &appsv1.StatefulSet{}, &policyv1.PodDisruptionBudget{},
+		&appsv1.Deployment{}, &appsv1.StatefulSet{}, &policyv1.PodDisruptionBudget{}, &networkingv1.NetworkPolicy{},
 	}
 }
 
@@ -98,7 +100,12 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	tc := &v1alpha1.TenantCluster{}
 	if err := r.Client.Get(ctx, request.NamespacedName, tc); err != nil {
 		r.admitted.Delete(request.NamespacedName)
+		tc.Namespace, tc.Name = request.Namespace, request.Name
+		forget(tc) // It may never have had the finalizer.
 		return reconcile.Result{}, client.IgnoreNotFound(err)
+	}
+	if err := r.checkSecretAccess(ctx, tc); err != nil {
+		return r.reportNoSecretAccess(ctx, tc, err)
 	}
 	obs := plan.Observed{Now: r.Clock.Now(), Tenant: tc, Deployments: map[string]plan.Deployment{}}
 	if err := r.requestFinalBackup(ctx, &obs); err != nil {

@@ -1105,6 +1105,170 @@ spec:
               networkPolicy:
                 description: NetworkPolicy denies all traffic of the control plane
                   that it does not need. If unset, none is denied.
+                properties:
+                  apiSources:
+                    description: |-
+                      APISources may connect to the API and to the tunnel. If empty, every source may. A NodePort or load balancer can
+                      replace the client's address with that of a node.
+                    items:
+                      description: NetworkPeer is an address range, or pods of the
+                        meta cluster.
+                      properties:
+                        cidr:
+                          description: CIDR is an address range.
+                          maxLength: 43
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be a CIDR, such as 10.96.0.0/16
+                            rule: isCIDR(self)
+                        except:
+                          description: Except are smaller ranges within cidr that
+                            are left out.
+                          items:
+                            description: CIDR is an IP address range in CIDR notation.
+                            maxLength: 43
+                            type: string
+                            x-kubernetes-validations:
+                            - message: must be a CIDR, such as 10.96.0.0/16
+                              rule: isCIDR(self)
+                          maxItems: 16
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        namespaceName:
+                          description: NamespaceName selects the pods of a namespace.
+                          maxLength: 63
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                        podLabels:
+                          additionalProperties:
+                            type: string
+                          description: PodLabels selects only the pods of that namespace
+                            with these labels.
+                          maxProperties: 16
+                          type: object
+                      type: object
+                      x-kubernetes-validations:
+                      - message: set either cidr or namespaceName
+                        rule: has(self.cidr) != has(self.namespaceName)
+                      - message: except needs cidr, and podLabels needs namespaceName
+                        rule: 'has(self.cidr) ? !has(self.podLabels) : !has(self.except)'
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  egress:
+                    description: |-
+                      Egress lists what the API servers may connect to besides etcd and DNS, such as an OIDC issuer or an audit
+                      webhook. Without the tunnel, that includes kubelets and admission webhooks.
+                    items:
+                      description: NetworkEgress allows TCP connections to a destination.
+                      properties:
+                        ports:
+                          description: Ports are TCP ports; for pods, those of the
+                            containers and not of a Service. If empty, all ports are
+                            allowed.
+                          items:
+                            format: int32
+                            maximum: 65535
+                            minimum: 1
+                            type: integer
+                          maxItems: 16
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        to:
+                          description: To is the destination.
+                          properties:
+                            cidr:
+                              description: CIDR is an address range.
+                              maxLength: 43
+                              type: string
+                              x-kubernetes-validations:
+                              - message: must be a CIDR, such as 10.96.0.0/16
+                                rule: isCIDR(self)
+                            except:
+                              description: Except are smaller ranges within cidr that
+                                are left out.
+                              items:
+                                description: CIDR is an IP address range in CIDR notation.
+                                maxLength: 43
+                                type: string
+                                x-kubernetes-validations:
+                                - message: must be a CIDR, such as 10.96.0.0/16
+                                  rule: isCIDR(self)
+                              maxItems: 16
+                              type: array
+                              x-kubernetes-list-type: atomic
+                            namespaceName:
+                              description: NamespaceName selects the pods of a namespace.
+                              maxLength: 63
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                              type: string
+                            podLabels:
+                              additionalProperties:
+                                type: string
+                              description: PodLabels selects only the pods of that
+                                namespace with these labels.
+                              maxProperties: 16
+                              type: object
+                          type: object
+                          x-kubernetes-validations:
+                          - message: set either cidr or namespaceName
+                            rule: has(self.cidr) != has(self.namespaceName)
+                          - message: except needs cidr, and podLabels needs namespaceName
+                            rule: 'has(self.cidr) ? !has(self.podLabels) : !has(self.except)'
+                      required:
+                      - to
+                      type: object
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  metricsSources:
+                    description: MetricsSources may scrape the components, such as
+                      a Prometheus outside Metapilot's namespace.
+                    items:
+                      description: NetworkPeer is an address range, or pods of the
+                        meta cluster.
+                      properties:
+                        cidr:
+                          description: CIDR is an address range.
+                          maxLength: 43
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be a CIDR, such as 10.96.0.0/16
+                            rule: isCIDR(self)
+                        except:
+                          description: Except are smaller ranges within cidr that
+                            are left out.
+                          items:
+                            description: CIDR is an IP address range in CIDR notation.
+                            maxLength: 43
+                            type: string
+                            x-kubernetes-validations:
+                            - message: must be a CIDR, such as 10.96.0.0/16
+                              rule: isCIDR(self)
+                          maxItems: 16
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        namespaceName:
+                          description: NamespaceName selects the pods of a namespace.
+                          maxLength: 63
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                        podLabels:
+                          additionalProperties:
+                            type: string
+                          description: PodLabels selects only the pods of that namespace
+                            with these labels.
+                          maxProperties: 16
+                          type: object
+                      type: object
+                      x-kubernetes-validations:
+                      - message: set either cidr or namespaceName
+                        rule: has(self.cidr) != has(self.namespaceName)
+                      - message: except needs cidr, and podLabels needs namespaceName
+                        rule: 'has(self.cidr) ? !has(self.podLabels) : !has(self.except)'
+                    maxItems: 8
+                    type: array
+                    x-kubernetes-list-type: atomic
                 type: object
               placement:
                 description: Placement decides where and how the tenant's pods run

@@ -73,7 +73,23 @@ spec:
 {{- include "metapilot.reached" . }}
 {{- end }}
 
+{{/* "true" if the component's metrics need TLS and a token. kvass has a token of its own. */}}
+{{- define "metapilot.secureMetrics" -}}
+{{- if and .root.Values.monitoring.secureMetrics (eq .port.name "metrics") }}true{{ end -}}
+{{- end }}
+
 {{- define "metapilot.pod" -}}
+{{- $args := .args }}
+{{- $volumes := .volumes | default list }}
+{{- $mounts := .mounts | default list }}
+{{- if include "metapilot.secureMetrics" . }}
+{{- $args = append $args "--metrics-secure=true" }}
+{{- with .root.Values.monitoring.certSecret }}
+{{- $args = append $args "--metrics-cert-dir=/etc/metapilot/metrics" }}
+{{- $volumes = append $volumes (dict "name" "metrics-cert" "secret" (dict "secretName" .)) }}
+{{- $mounts = append $mounts (dict "name" "metrics-cert" "mountPath" "/etc/metapilot/metrics" "readOnly" true) }}
+{{- end }}
+{{- end -}}
 serviceAccountName: {{ .name }}
 securityContext:
   runAsNonRoot: true
@@ -90,7 +106,7 @@ containers:
 - name: {{ .name }}
   image: {{ include "metapilot.image" . }}
   imagePullPolicy: {{ .root.Values.images.pullPolicy }}
-  {{- with concat .args .values.args }}
+  {{- with concat $args .values.args }}
   args:
     {{- toYaml . | nindent 4 }}
   {{- end }}
@@ -119,11 +135,11 @@ containers:
     capabilities:
       drop:
       - ALL
-  {{- with concat (.mounts | default list) .values.volumeMounts }}
+  {{- with concat $mounts .values.volumeMounts }}
   volumeMounts:
     {{- toYaml . | nindent 4 }}
   {{- end }}
-{{- with concat (.volumes | default list) .values.volumes }}
+{{- with concat $volumes .values.volumes }}
 volumes:
   {{- toYaml . | nindent 2 }}
 {{- end }}
@@ -255,7 +271,19 @@ spec:
   endpoints:
   - port: {{ .port.name }}
     honorLabels: true # keeps the tenant's namespace label
-    {{- with .token }}
+    {{- $token := .token }}
+    {{- if include "metapilot.secureMetrics" . }}
+    {{- $token = "metrics-reader" }}
+    scheme: https
+    tlsConfig:
+      {{- with .root.Values.monitoring.certSecret }}
+      ca: {secret: {name: {{ . | quote }}, key: ca.crt}}
+      serverName: {{ $.name }}.{{ $.root.Release.Namespace }}.svc
+      {{- else }}
+      insecureSkipVerify: true
+      {{- end }}
+    {{- end }}
+    {{- with $token }}
     authorization:
       credentials:
         name: {{ . }}

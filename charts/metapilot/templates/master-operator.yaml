@@ -15,6 +15,12 @@
 {{- if not (dig "fixedUserIDs" true $.Values.pods) }}
 {{- $args = append $args "--fixed-user-ids=false" }}
 {{- end }}
+{{- with .fleetNamespaces }}
+{{- $args = append $args (printf "--fleet-namespaces=%s" (join "," .)) }}
+{{- end }}
+{{- if .labeledFleetNamespaces }}
+{{- $args = append $args "--labeled-fleet-namespaces=true" }}
+{{- end }}
 {{- $args = concat $args (include "metapilot.logArgs" $ | fromYamlArray) }}
 {{- $program := dict "root" $ "name" "master-operator" "image" "master-operator" "values" . "args" $args
   "port" (dict "name" "metrics" "number" 8080) "healthPort" "health" }}
@@ -41,7 +47,17 @@ rules:
 - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list, create, patch, delete]}
 # For the zones of etcd members.
 - {apiGroups: [""], resources: [nodes], verbs: [get]}
-- {apiGroups: [""], resources: [namespaces, services, configmaps, secrets], verbs: [get, list, watch, create, update, patch, delete]}
+- {apiGroups: [""], resources: [namespaces, services, configmaps], verbs: [get, list, watch, create, update, patch, delete]}
+{{- if include "metapilot.narrowed" $ }}
+# The admission policy operator-scope.metapilot.io limits where.
+- {apiGroups: [rbac.authorization.k8s.io], resources: [rolebindings], verbs: [create]}
+- {apiGroups: [rbac.authorization.k8s.io], resources: [clusterroles], resourceNames: ["metapilot:master-operator-secrets"], verbs: [bind]}
+{{- else }}
+- {apiGroups: [""], resources: [secrets], verbs: [get, list, watch, create, update, patch, delete]}
+{{- end }}
+# To remove its own RoleBindings, also after access to Secrets has been widened again.
+- {apiGroups: [rbac.authorization.k8s.io], resources: [rolebindings], resourceNames: ["metapilot:master-operator-secrets"], verbs: [get, list, watch, patch, delete]}
+- {apiGroups: [networking.k8s.io], resources: [networkpolicies], verbs: [get, list, watch, create, update, patch, delete]}
 - {apiGroups: [""], resources: [pods], verbs: [get, list, watch, patch, delete, deletecollection]}
 # For dry runs of replacement pods, the preflight pod that tries a new image of etcd, and the pods of restores.
 - {apiGroups: [""], resources: [pods], verbs: [create]}
@@ -52,6 +68,12 @@ rules:
 - {apiGroups: [""], resources: [persistentvolumes], verbs: [get, list]}
 - {apiGroups: [apps], resources: [deployments, statefulsets], verbs: [get, list, watch, create, update, patch, delete]}
 - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [get, list, watch, create, update, patch, delete]}
+# To expose tenants through TLS passthrough.
+- {apiGroups: [gateway.networking.k8s.io], resources: [tlsroutes], verbs: [get, list, create, update, patch, delete]}
+- {apiGroups: [route.openshift.io], resources: [routes], verbs: [get, list, create, update, patch, delete]}
+- {apiGroups: [route.openshift.io], resources: [routes/custom-host], verbs: [create, update]}
+- {apiGroups: [metapilot.io], resources: [upgradepolicies], verbs: [get, list, watch]}
+- {apiGroups: [metapilot.io], resources: [upgradepolicies/status], verbs: [update, patch]}
 - {apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch, update]}
 ---
 {{- include "metapilot.binding" $program }}

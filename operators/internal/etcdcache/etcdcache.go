@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/secretscope"
 )
 
 // Cache is a client whose reads come from a cache of the objects with v1alpha1.EtcdClusterLabel. An object without the
@@ -39,7 +40,8 @@ func New(m ctrl.Manager) (*Cache, error) {
 	if err != nil {
 		return nil, fmt.Errorf("creating the cache of etcd objects: %w", err)
 	}
-	return &Cache{Client: c.GetClient(), informers: c.GetCache()}, m.Add(c)
+	cached, informers := secretscope.EtcdView(m, c)
+	return &Cache{Client: cached, informers: informers}, m.Add(c)
 }
 
 // Source returns the events of one kind, for a controller builder's WatchesRawSource.

@@ -1,9 +1,169 @@
 package plan
 
+import (
+	"net/netip"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/agentapi"
+)
+
+// MetaNetwork describes the meta cluster, as far as NetworkPolicies depend on it.
+type MetaNetwork struct {
+	// SystemNamespace has Metapilot's controllers and the Prometheus shards.
+	SystemNamespace string
+	// Nameservers are the DNS addresses of pods. A cache on the node, such as NodeLocal DNSCache, answers at them
+	// without being a pod that a selector could match.
+	Nameservers []netip.Addr
+}
+
 // NetworkPolicyState is what the networkPolicy feature has observed.
-type NetworkPolicyState struct{}
+type NetworkPolicyState struct {
+	MetaNetwork
+	// Existing are the names of the NetworkPolicies with the tenant's labels.
+	Existing []string
+}
 
 // NetworkPolicySteps are the actions of the networkPolicy feature.
 type NetworkPolicySteps struct{}
 
-func networkPolicyFeature() feature { return feature{} }
+// Policies use port numbers, because not every network plugin resolves port names.
+const (
+	policyGatewayPort      = 6444
+	policyTunnelPort       = 8132
+	policyDNSPort          = 53
+	policyOpenShiftDNSPort = 5353
+)
+
+const (
+	denyPolicy        = "default-deny"
+	controllersPolicy = "controllers"
+	// These two name both a policy and the pods that it selects.
+	etcdGatewayPolicy = "etcd-gateway"
+	etcdAgentPolicy   = "etcd-agent"
+)
+
+func networkPolicyFeature() feature {
+	return feature{
+		objects: networkPolicyObjects,
+		// No pod is created without the policies that its tenant specifies.
+		hold: func(o Observed, _ Config, _ string) (bool, fault) {
+			wrong := networkPolicyFault(o.Tenant.Spec.NetworkPolicy)
+			return wrong != fault{}, wrong
+		},
+	}
+}
+
+// networkPolicyObjects applies the default deny last and deletes it first. Every other policy allows all that its pods
+// need, so no intermediate state drops legitimate traffic.
+func networkPolicyObjects(o Observed, _ Config) (wanted, unwanted []metav1.Object) {
+	spec := o.Tenant.Spec.NetworkPolicy
+	if spec == nil {
+		for _, name := range []string{denyPolicy, APIServer, Etcd, controllersPolicy, etcdGatewayPolicy, etcdAgentPolicy} {
+			if slices.Contains(o.NetworkPolicy.Existing, name) {
+				unwanted = append(unwanted, denyAll(o, name))
+			}
+		}
+		return nil, unwanted
+	}
+	if networkPolicyFault(spec) != (fault{}) {
+		return nil, nil
+	}
+	return []metav1.Object{
+		apiServerNetworkPolicy(o), etcdNetworkPolicy(o), controllersNetworkPolicy(o), etcdGatewayNetworkPolicy(o),
+		etcdAgentNetworkPolicy(o), denyAll(o, denyPolicy),
+	}, nil
+}
+
+func apiServerNetworkPolicy(o Observed) *networkingv1.NetworkPolicy {
+	spec, p := o.Tenant.Spec.NetworkPolicy, allowBasics(o, APIServer, componentPods(APIServer))
+	p.Spec.Ingress = append(p.Spec.Ingress, networkingv1.NetworkPolicyIngressRule{
+		From: userPeers(spec.APISources), Ports: tcpPorts(apiPort, policyGatewayPort, policyTunnelPort),
+	})
+	allowFrom(p, localPeers(componentPods(ControllerManager, Scheduler)), apiPort, policyGatewayPort)
+	allowFrom(p, userPeers(spec.MetricsSources), apiPort, policyGatewayPort)
+	allowTo(p, localPeers(allEtcdPods(), namedPods(etcdGatewayPolicy)), clientPort)
+	for _, rule := range spec.Egress {
+		allowTo(p, userPeers([]v1alpha1.NetworkPeer{rule.To}), rule.Ports...)
+	}
+	return p
+}
+
+func etcdNetworkPolicy(o Observed) *networkingv1.NetworkPolicy {
+	p := allowBasics(o, Etcd, allEtcdPods())
+	allowFrom(p, append(localPeers(componentPods(APIServer), namedPods(etcdGatewayPolicy)), fleetAgents(o)), clientPort)
+	allowFrom(p, localPeers(allEtcdPods()), peerPort)
+	allowFrom(p, userPeers(o.Tenant.Spec.NetworkPolicy.MetricsSources), metricsPort)
+	allowTo(p, localPeers(allEtcdPods()), peerPort)
+	return p
+}
+
+func controllersNetworkPolicy(o Observed) *networkingv1.NetworkPolicy {
+	p := allowBasics(o, controllersPolicy, componentPods(ControllerManager, Scheduler))
+	allowFrom(p, userPeers(o.Tenant.Spec.NetworkPolicy.MetricsSources), controllerPort, schedulerPort)
+	allowTo(p, localPeers(componentPods(APIServer)), apiPort, policyGatewayPort)
+	return p
+}
+
+func etcdGatewayNetworkPolicy(o Observed) *networkingv1.NetworkPolicy {
+	p := allowBasics(o, etcdGatewayPolicy, namedPods(etcdGatewayPolicy))
+	allowFrom(p, localPeers(componentPods(APIServer)), clientPort)
+	allowFrom(p, userPeers(o.Tenant.Spec.NetworkPolicy.MetricsSources), metricsPort)
+	allowTo(p, localPeers(allEtcdPods()), clientPort)
+	return p
+}
+
+// etcdAgentNetworkPolicy lets the seed pod of a restore download from the prepare pod.
+func etcdAgentNetworkPolicy(o Observed) *networkingv1.NetworkPolicy {
+	p := allowBasics(o, etcdAgentPolicy, namedPods(etcdAgentPolicy))
+	allowTo(p, []networkingv1.NetworkPolicyPeer{fleetAgents(o)}, agentapi.Port)
+	return p
+}
+
+// fleetAgents are the backup and prepare pods, which run next to the TenantCluster.
+func fleetAgents(o Observed) networkingv1.NetworkPolicyPeer {
+	return networkingv1.NetworkPolicyPeer{
+		NamespaceSelector: namespaceNamed(o.Tenant.Namespace), PodSelector: namedPods(etcdAgentPolicy),
+	}
+}
+
+func denyAll(o Observed, name string) *networkingv1.NetworkPolicy {
+	return &networkingv1.NetworkPolicy{
+		TypeMeta: typeMeta("networking.k8s.io/v1", "NetworkPolicy"), ObjectMeta: meta(o.Tenant, name, ""),
+		Spec: networkingv1.NetworkPolicySpec{
+			PolicyTypes: []networkingv1.PolicyType{networkingv1.PolicyTypeIngress, networkingv1.PolicyTypeEgress},
+		},
+	}
+}
+
+// allowBasics allows DNS, and connections from Metapilot's namespace: reconciles, probes and scrapes.
+func allowBasics(o Observed, name string, pods *metav1.LabelSelector) *networkingv1.NetworkPolicy {
+	p := denyAll(o, name)
+	p.Spec.PodSelector = *pods
+	if system := o.NetworkPolicy.SystemNamespace; system != "" {
+		allowFrom(p, []networkingv1.NetworkPolicyPeer{{NamespaceSelector: namespaceNamed(system)}})
+	}
+	servers := []networkingv1.NetworkPolicyPeer{{NamespaceSelector: namespaceNamed(metav1.NamespaceSystem)}}
+	for _, address := range o.NetworkPolicy.Nameservers {
+		block := &networkingv1.IPBlock{CIDR: netip.PrefixFrom(address, address.BitLen()).String()}
+		servers = append(servers, networkingv1.NetworkPolicyPeer{IPBlock: block})
+	}
+	p.Spec.Egress = []networkingv1.NetworkPolicyEgressRule{
+		{To: servers, Ports: dnsPorts(policyDNSPort)},
+		{
+			To:    []networkingv1.NetworkPolicyPeer{{NamespaceSelector: namespaceNamed("openshift-dns")}},
+			Ports: dnsPorts(policyOpenShiftDNSPort),
+		},
+	}
+	return p
+}
+
+func dnsPorts(port int32) []networkingv1.NetworkPolicyPort {
+	both := tcpPorts(port, port)
+	both[0].Protocol = new(corev1.ProtocolUDP)
+	return both
+}

@@ -5,8 +5,10 @@ pods:
   tolerations: [{key: node-role.kubernetes.io/control-plane, effect: NoSchedule}]
 networkPolicy:
   from: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]
-monitoring: {serviceMonitors: true, alerts: true, dashboards: true, labels: {release: prometheus}}
+monitoring: {secureMetrics: true, certSecret: metrics, serviceMonitors: true, alerts: true, dashboards: true, labels: {release: prometheus}}
 masterOperator:
+  fleetNamespaces: [eu-1, eu-2]
+  labeledFleetNamespaces: true
   tenantImages:
     repository: ""
     pullSecrets: [mirror]
