@@ -1,3 +1,167 @@
 package tenantcluster
 
-func (r *Reconciler) configurationFeature() feature { return feature{} }
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	fluxmeta "github.com/fluxcd/pkg/apis/meta"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
+)
+
+// fileSourceTTL is how long the source of a file is reused. Sources are not watched: that would cache every Secret.
+const fileSourceTTL = 30 * time.Second
+
+// fileSourceKey changes with the spec and with a reconcile request, so that either reads the sources again.
+type fileSourceKey struct {
+	tenant     types.UID
+	generation int64
+	request    string
+	object     plan.FileObject
+}
+
+func (r *Reconciler) configurationFeature() feature { return feature{observe: r.observeConfiguration} }
+
+func (r *Reconciler) observeConfiguration(ctx context.Context, obs *plan.Observed, _ *vault) error {
+	state := &obs.Configuration
+	state.Sources = map[string]plan.FileData{}
+	for _, object := range plan.FileObjects(obs.Tenant) {
+		data, err := r.fileSource(ctx, obs.Tenant, object)
+		if err != nil {
+			return fmt.Errorf("reading %s: %w", object, err)
+		}
+		state.Sources[object.String()] = data
+	}
+	var pods corev1.PodList
+	var deployments appsv1.DeploymentList
+	var sets appsv1.StatefulSetList
+	var copies corev1.SecretList
+	home := client.InNamespace(plan.Namespace(obs.Tenant))
+	for _, list := range []client.ObjectList{&pods, &deployments, &sets} {
+		if err := r.Client.List(ctx, list, home, client.UnsafeDisableDeepCopy); err != nil {
+			return err
+		}
+	}
+	if err := r.Client.List(ctx, &copies, home, client.HasLabels{plan.FilesLabel}, client.UnsafeDisableDeepCopy); err != nil {
+		return err
+	}
+	for i := range deployments.Items {
+		if d := &deployments.Items[i]; d.Name == plan.APIServer {
+			state.APIServerArgs = namedContainer(&d.Spec.Template.Spec, plan.APIServer).Args
+		}
+	}
+	state.Pods = configuredPods(pods.Items, obs.Now)
+	mounted := mountedCopies(pods.Items, deployments.Items, sets.Items)
+	for i := range copies.Items {
+		name, component := copies.Items[i].Name, copies.Items[i].Labels[plan.FilesLabel]
+		state.Copies = append(state.Copies, plan.FileCopy{Name: name, Component: component, InUse: mounted[name]})
+	}
+	return nil
+}
+
+func namedContainer(pod *corev1.PodSpec, name string) corev1.Container {
+	if i := slices.IndexFunc(pod.Containers, func(c corev1.Container) bool { return c.Name == name }); i >= 0 {
+		return pod.Containers[i]
+	}
+	return corev1.Container{}
+}
+
+// configuredPods leaves out pods that have finished, or have outlived their grace period on a lost node.
+func configuredPods(pods []corev1.Pod, now time.Time) (all []plan.ConfiguredPod) {
+	for i := range pods {
+		p, component := &pods[i], pods[i].Labels[v1alpha1.ComponentLabel]
+		state := podOf(p, component)
+		if component == "" || state.Finished || state.Terminating && now.After(p.DeletionTimestamp.Time) {
+			continue
+		}
+		c := namedContainer(&p.Spec, component)
+		pod := plan.ConfiguredPod{Component: component, Node: p.Spec.NodeName, Ready: state.Ready, Args: c.Args}
+		for _, mount := range c.VolumeMounts {
+			if mount.Name == plan.FilesVolume {
+				pod.Files = append(pod.Files, mount.MountPath)
+			}
+		}
+		all = append(all, pod)
+	}
+	return all
+}
+
+// mountedCopies returns the names of the Secrets that pods and templates mount.
+func mountedCopies(pods []corev1.Pod, deployments []appsv1.Deployment, sets []appsv1.StatefulSet) map[string]bool {
+	var volumes []corev1.Volume
+	for i := range pods {
+		volumes = append(volumes, pods[i].Spec.Volumes...)
+	}
+	for i := range deployments {
+		volumes = append(volumes, deployments[i].Spec.Template.Spec.Volumes...)
+	}
+	for i := range sets {
+		volumes = append(volumes, sets[i].Spec.Template.Spec.Volumes...)
+		if good := etcdpod.ReadHistory(sets[i].Annotations).Good; good != nil {
+			volumes = append(volumes, good.Spec.Volumes...)
+		}
+	}
+	names := map[string]bool{}
+	for i := range volumes {
+		if secret := volumes[i].Secret; secret != nil {
+			names[secret.SecretName] = true
+		}
+	}
+	return names
+}
+
+func (r *Reconciler) fileSource(ctx context.Context, tc *v1alpha1.TenantCluster, object plan.FileObject) (plan.FileData, error) {
+	key := fileSourceKey{tc.UID, tc.Generation, tc.Annotations[fluxmeta.ReconcileRequestAnnotation], object}
+	if cached, ok := r.pullSecrets().Get(key); ok {
+		return cached.(plan.FileData), nil
+	}
+	read := r.configMapData
+	if object.Secret {
+		read = r.secretData
+	}
+	data, err := read(ctx, client.ObjectKey{Namespace: tc.Namespace, Name: object.Name})
+	switch {
+	case apierrors.IsNotFound(err):
+		return plan.FileData{Unusable: "does not exist in namespace " + tc.Namespace + "; create it, or remove the reference"}, nil
+	case apierrors.IsForbidden(err):
+		return plan.FileData{Unusable: "cannot be read; allow the master-operator to get it in namespace " + tc.Namespace}, nil
+	case err == nil:
+		r.pullSecrets().Set(key, data, fileSourceTTL)
+	}
+	return data, err
+}
+
+// secretData refuses credentials that would give a tenant's author access to another tenant or to the meta cluster.
+func (r *Reconciler) secretData(ctx context.Context, key client.ObjectKey) (plan.FileData, error) {
+	var secret corev1.Secret
+	if err := r.Direct.Get(ctx, key, &secret); err != nil {
+		return plan.FileData{}, err
+	}
+	if secret.Labels[v1alpha1.TenantLabel] != "" || secret.Labels[v1alpha1.EtcdClusterLabel] != "" ||
+		secret.Type == corev1.SecretTypeServiceAccountToken {
+		return plan.FileData{Unusable: "is not copied, because it holds credentials that Metapilot or Kubernetes " +
+			"manages; use a Secret of your own"}, nil
+	}
+	return plan.FileData{Data: secret.Data}, nil
+}
+
+func (r *Reconciler) configMapData(ctx context.Context, key client.ObjectKey) (plan.FileData, error) {
+	var configMap corev1.ConfigMap
+	err := r.Direct.Get(ctx, key, &configMap)
+	data := map[string][]byte{}
+	maps.Copy(data, configMap.BinaryData)
+	for name, text := range configMap.Data {
+		data[name] = []byte(text)
+	}
+	return plan.FileData{Data: data}, err
+}

@@ -44,12 +44,16 @@ func podOf(p *corev1.Pod, component string) plan.Pod {
 
 // relevantContainer is the component's container, unless an injected one keeps the pod from starting.
 func relevantContainer(p *corev1.Pod, component string) *corev1.ContainerStatus {
+	own := podresize.Status(p, component)
+	if own != nil && own.RestartCount > 0 && !own.Ready { // Its sidecars may only be failing for want of it.
+		return own
+	}
 	for _, c := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
 		if w := c.State.Waiting; w != nil && w.Reason != "PodInitializing" && w.Reason != "ContainerCreating" {
 			return &c
 		}
 	}
-	return podresize.Status(p, component)
+	return own
 }
 
 // readContainer copies a container's state into the pod, and returns the kubelet's message about it.

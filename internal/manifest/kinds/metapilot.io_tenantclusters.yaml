@@ -6,6 +6,8 @@ metadata:
     argocd.argoproj.io/sync-options: Prune=false,Delete=false
     controller-gen.kubebuilder.io/version: v0.21.0
     helm.sh/resource-policy: keep
+  labels:
+    cluster.x-k8s.io/v1beta2: v1alpha1
   name: tenantclusters.metapilot.io
 spec:
   group: metapilot.io
@@ -2160,7 +2162,7 @@ spec:
               version:
                 description: |-
                   Version is the Kubernetes version, 1.33 to 1.36, such as v1.36.3. The minor version can be raised by one at a
-                  time and cannot be lowered. An upgrade beyond 1.36 is Stalled, and can be taken back.
+                  time and cannot be lowered. An upgrade that has not started, such as one beyond 1.36, can be taken back.
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
@@ -2169,11 +2171,6 @@ spec:
                   optionalOldSelf: true
                   rule: self.matches('^v1[.]3[3-6][.][0-9]+$') || oldSelf.hasValue()
                     && self.matches('^v1[.]37[.][0-9]+$')
-                - message: the minor version cannot be lowered or skipped; upgrade
-                    one minor version at a time
-                  rule: '!self.matches(''^v1[.][0-9]+[.][0-9]+$'') || !oldSelf.matches(''^v1[.][0-9]+[.][0-9]+$'')
-                    || (int(self.split(''.'')[1]) - int(oldSelf.split(''.'')[1]))
-                    in [0, 1] || oldSelf.startsWith(''v1.37.'') && self.startsWith(''v1.36.'')'
               workers:
                 description: Workers configures the tunnel to worker nodes and the
                   add-ons that run on them.
@@ -3073,6 +3070,14 @@ spec:
         - message: metadata.name must have at most 50 characters and no dots, because
             it is part of a namespace name
           rule: self.metadata.name.size() <= 50 && !self.metadata.name.contains('.')
+        - fieldPath: .spec.version
+          message: the minor version cannot be lowered or skipped; upgrade one minor
+            version at a time
+          rule: '!self.spec.version.matches(''^v1[.][0-9]+[.][0-9]+$'') || !oldSelf.spec.version.matches(''^v1[.][0-9]+[.][0-9]+$'')
+            || (int(self.spec.version.split(''.'')[1]) - int(oldSelf.spec.version.split(''.'')[1]))
+            in [0, 1] || oldSelf.spec.version.startsWith(''v1.37.'') && self.spec.version.startsWith(''v1.36.'')
+            || oldSelf.?status.?upgrade.?phase.orValue('''') in [''Preflight'', ''Queued'']
+            && self.spec.version == oldSelf.?status.?version.orValue('''')'
     served: true
     storage: true
     subresources:

@@ -3,7 +3,6 @@ package plan
 import (
 	"fmt"
 	"path"
-	"slices"
 	"strings"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -28,15 +27,16 @@ func caFile(secret string) string   { return path.Join(pkiFolder, secret, "ca.cr
 // flags is a set of flags by name.
 type flags map[string]string
 
-// args lists the flags in a stable order.
-func (f flags) args() []string {
-	args := make([]string, 0, len(f))
+func (f flags) values() flagValues {
+	all := flagValues{}
 	for name, value := range f {
-		args = append(args, "--"+name+"="+value)
+		all[name] = []string{value}
 	}
-	slices.Sort(args)
-	return args
+	return all
 }
+
+// args lists the flags in a stable order.
+func (f flags) args() []string { return f.values().args() }
 
 func (f flags) add(more flags) flags {
 	for name, value := range more {
@@ -68,15 +68,6 @@ func extra(t *v1alpha1.TenantCluster, component string) []v1alpha1.Arg {
 		Etcd: t.Spec.Etcd.ExtraArgs, APIServer: t.Spec.APIServer.ExtraArgs,
 		ControllerManager: t.Spec.ControllerManager.ExtraArgs, Scheduler: t.Spec.Scheduler.ExtraArgs,
 	}[component]
-}
-
-// componentArgs are our flags with the user's in their place. The user's have been checked (see CheckArgs).
-func componentArgs(o Observed, component string) []string {
-	all := ours(o, component)
-	for _, a := range extra(o.Tenant, component) {
-		all[a.Name] = a.Value
-	}
-	return all.args()
 }
 
 // POD_NAME is expanded by the kubelet from the container's environment.
@@ -154,7 +145,7 @@ func frontProxyFlags() flags {
 
 func serviceAccountFlags(t *v1alpha1.TenantCluster) flags {
 	return flags{
-		"service-account-issuer":           "https://kubernetes.default.svc." + t.Spec.Network.ClusterDomain,
+		"service-account-issuer":           defaultIssuer(t),
 		"service-account-key-file":         path.Join(pkiFolder, ServiceAccount, "sa.pub"),
 		"service-account-signing-key-file": path.Join(pkiFolder, ServiceAccount, "sa.key"),
 	}

@@ -1,12 +1,130 @@
 package plan
 
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
 // ConfigurationState is what the configuration feature has observed.
 type ConfigurationState struct {
-	// Nodes are the nodes of the scheduled pods, by pod name.
-	Nodes map[string]string
+	// Sources has an entry for each of FileObjects, by its String.
+	Sources map[string]FileData
+	// Copies are the Secrets with FilesLabel.
+	Copies []FileCopy
+	// APIServerArgs are the arguments in the Deployment's template; nil if there is none.
+	APIServerArgs []string
+	// Pods are the components' pods that may still serve.
+	Pods []ConfiguredPod
+
+	requestedVersion string // spec.version, before an upgrade that has to wait adjusts it
+}
+
+// ConfiguredPod is how a pod runs.
+type ConfiguredPod struct {
+	Component, Node string
+	Ready           bool
+	Args            []string
+	Files           []string // the paths that are mounted from FilesVolume
 }
 
 // ConfigurationSteps are the actions of the configuration feature.
 type ConfigurationSteps struct{}
 
-func configurationFeature() feature { return feature{} }
+func configurationFeature() feature {
+	return feature{
+		adjust: func(o Observed, _ Config) Observed {
+			o.Configuration.requestedVersion = o.Tenant.Spec.Version
+			return o
+		},
+		flags: addPresetFlags,
+		pod: func(o Observed, _ Config, component string, r revision, t *corev1.PodTemplateSpec) error {
+			mountFiles(o, component, &t.Spec)
+			placeComponent(o, component, r, &t.Spec)
+			return nil
+		},
+		hold: func(o Observed, _ Config, component string) (bool, fault) {
+			wrong := configurationFault(o, component)
+			return wrong != fault{}, wrong
+		},
+		objects: filesObjects,
+		finish:  firstConfigurationFault,
+		status:  configurationStatus,
+	}
+}
+
+// configurationFault is why a component must not get the template of the spec.
+func configurationFault(o Observed, component string) fault {
+	if component != Etcd {
+		if wrong := versionFault(programOf(o, component).version); wrong != (fault{}) {
+			return wrong
+		}
+	}
+	if wrong := checkArgs(o, component); wrong != "" {
+		return fault{v1alpha1.InvalidExtraArgsReason, wrong}
+	}
+	wrong := cmp.Or(placementFault(o.Tenant), filesFault(o, component), fileFlagsFault(o, component))
+	switch component {
+	case Etcd:
+		return cmp.Or(wrong, quotaFault(o))
+	case APIServer:
+		return cmp.Or(wrong, issuerFault(o))
+	}
+	return wrong
+}
+
+func versionFault(version string) fault {
+	if SupportedVersion(version) {
+		return fault{}
+	}
+	return fault{v1alpha1.UnsupportedVersionReason, fmt.Sprintf("spec.version %s is not rolled out, because this release "+
+		"of Metapilot supports %s; set the previous version, or upgrade Metapilot", version, supportedVersions)}
+}
+
+// firstConfigurationFault also covers the components of a new tenant that are not due yet.
+func firstConfigurationFault(o Observed, _ Config, _ *Plan) fault {
+	wrong := versionFault(o.Configuration.requestedVersion)
+	for _, component := range Components {
+		if _, deployed := o.Deployments[component]; wrong == (fault{}) && !deployed {
+			wrong = configurationFault(o, component)
+		}
+	}
+	return wrong
+}
+
+func configurationStatus(
+	o Observed, _ Plan, _ *v1alpha1.TenantClusterStatus, desired []metav1.Condition,
+) []metav1.Condition {
+	for _, c := range []metav1.Condition{nodeRestrictionEnabled(o), etcdSpread(o), networkFitsPreset(o.Tenant)} {
+		if c.Status == metav1.ConditionFalse || findCondition(o.Tenant.Status.Conditions, c.Type) != nil {
+			desired = append(desired, c)
+		}
+	}
+	rolling, signing := findCondition(desired, v1alpha1.RollingOutCondition), desiredIssuers(o.Tenant)[0]
+	if rolling == nil || rolling.Status == metav1.ConditionTrue || issuers(o)[0] == signing ||
+		!isTrue(desired, v1alpha1.ReadyCondition) {
+		return desired
+	}
+	// The first of two rollouts is done, but its old pods have not exited yet.
+	*rolling = conditionTrue(rolling.Type, "RollingOut", "waiting for all API servers to accept the issuer "+signing)
+	return append(desired, conditionTrue(v1alpha1.ReconcilingCondition, rolling.Reason, rolling.Message))
+}
+
+func nodeRestrictionEnabled(o Observed) metav1.Condition {
+	const risk = "API servers run without NodeRestriction, so a node can change other nodes and their pods: "
+	deployed := parseArgs(o.Configuration.APIServerArgs)
+	switch {
+	case len(deployed) == 0 || slices.Contains(deployed.entries(enablePluginsFlag), nodeRestriction):
+		return conditionTrue(v1alpha1.NodeRestrictionEnabledCondition, "Enabled", "NodeRestriction is enabled")
+	case slices.Contains(deployed.entries(disablePluginsFlag), nodeRestriction):
+		return conditionFalse(v1alpha1.NodeRestrictionEnabledCondition, "Disabled",
+			risk+"--disable-admission-plugins names it; remove it from spec.apiServer.extraArgs")
+	}
+	return conditionFalse(v1alpha1.NodeRestrictionEnabledCondition, "Replaced", risk+"--enable-admission-plugins has "+
+		"replaced it; their next rollout adds it, and adding it to that flag in spec.apiServer.extraArgs starts one")
+}

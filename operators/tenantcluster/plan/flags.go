@@ -1,24 +1,18 @@
 package plan
 
 import (
-	"embed"
+	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/metapilot/metapilot/operators/internal/etcdpod"
 )
 
-// known holds the flags of each component and minor version (hack/known-flags).
-//
-//go:embed known
-var known embed.FS
-
 // tunable are flags that Metapilot sets and users may set otherwise; the rest of what it sets holds a tenant together.
 var tunable = map[string][]string{
 	Etcd:              append(sortedKeys(etcdPresetS()), "tls-min-version"),
-	APIServer:         append(sortedKeys(apiServerPresetS()), "enable-admission-plugins"),
-	ControllerManager: append(sortedKeys(controllerPresetS()), "controllers"),
+	APIServer:         sortedKeys(apiServerPresetS()),
+	ControllerManager: append(sortedKeys(controllerPresetS()), "endpoint-updates-batch-period", "endpointslice-updates-batch-period"),
 	Scheduler:         {"kube-api-qps", "kube-api-burst", "profiling"},
 }
 
@@ -27,27 +21,38 @@ var dangerous = map[string]map[string]string{
 	APIServer: {
 		"etcd-prefix":            "hides all existing data",
 		"etcd-servers-overrides": "points to an etcd that Metapilot does not manage",
+		"admission-control":      "conflicts with --enable-admission-plugins",
 	},
+	Scheduler: {"write-config-to": "makes kube-scheduler exit"},
 }
 
 // checkArgs says what is wrong with the first extra flag that the component would not start with; empty if nothing is.
 func checkArgs(o Observed, component string) string {
-	version := programOf(o, component).version
-	flagsOf, err := knownFlags(component, version)
+	p, user := programOf(o, component), userFlags(o.Tenant, component)
+	if len(user) == 0 && SupportedVersion(p.version) {
+		return ""
+	}
+	types, err := knownTable(component, p.version)
 	if err != nil {
 		return err.Error()
 	}
-	for _, arg := range extra(o.Tenant, component) {
-		if wrong := checkArg(o, component, version, arg.Name, flagsOf); wrong != "" {
-			return fmt.Sprintf("spec.%s.extraArgs: %s", field[component], wrong)
-		}
+	wrong := ""
+	for _, name := range sortedKeys(user) {
+		wrong = cmp.Or(wrong, checkArg(o, p, name, types), checkValues(o, p, name, types[name], user[name]))
 	}
-	return ""
+	if component == ControllerManager {
+		wrong = cmp.Or(wrong, checkNodeMasks(parsedCIDRs(o.Tenant.Spec.Network.PodCIDRs), user))
+	}
+	if wrong == "" {
+		return ""
+	}
+	return fmt.Sprintf("spec.%s.extraArgs: %s", field[component], wrong)
 }
 
-func checkArg(o Observed, component, version, name string, flagsOf []string) string {
-	if !slices.Contains(flagsOf, name) {
-		return fmt.Sprintf("%s %s has no flag --%s%s", component, version, name, didYouMean(name, flagsOf))
+func checkArg(o Observed, p program, name string, types map[string]string) string {
+	component := p.component
+	if _, exists := types[name]; !exists {
+		return fmt.Sprintf("%s %s has no flag --%s%s", component, p.version, name, didYouMean(name, sortedKeys(types)))
 	}
 	why := dangerous[component][name]
 	if component == Etcd {
@@ -56,7 +61,7 @@ func checkArg(o Observed, component, version, name string, flagsOf []string) str
 	if why != "" {
 		return fmt.Sprintf("--%s is not allowed because it %s; remove it", name, why)
 	}
-	if _, set := ours(o, component)[name]; set && !slices.Contains(tunable[component], name) {
+	if _, set := ours(o, component)[name]; set && !slices.Contains(slices.Concat(tunable[component], mergedFlags), name) {
 		return fmt.Sprintf("--%s of %s is managed by Metapilot and cannot be overridden; remove it", name, component)
 	}
 	return ""
@@ -65,31 +70,23 @@ func checkArg(o Observed, component, version, name string, flagsOf []string) str
 // field is the name of a component's part of the spec.
 var field = map[string]string{Etcd: "etcd", APIServer: "apiServer", ControllerManager: "controllerManager", Scheduler: "scheduler"}
 
-// knownFlags are those of the version's minor.
-func knownFlags(component, version string) ([]string, error) {
-	minor := strings.TrimPrefix(version, "v")
-	if i := strings.LastIndex(minor, "."); i > 0 {
-		minor = minor[:i]
-	}
-	raw, err := known.ReadFile(fmt.Sprintf("known/%s-%s.txt", component, minor))
-	if err != nil {
-		return nil, fmt.Errorf("unsupported version: %s %s; use Kubernetes 1.35 or 1.36, and etcd 3.6", component, version)
-	}
-	return strings.Fields(string(raw)), nil
-}
-
 // didYouMean names the known flag that differs least, if it is near.
 func didYouMean(name string, flagsOf []string) string {
-	best, nearest := "", 4
-	for _, f := range flagsOf {
-		if d := distance(name, f); d < nearest {
-			best, nearest = f, d
+	if best := nearestName(name, flagsOf); best != "" {
+		return fmt.Sprintf("; did you mean --%s?", best)
+	}
+	return "; check its documentation, or remove the flag"
+}
+
+// nearestName returns the candidate that differs least from a name; empty if none is near.
+func nearestName(name string, candidates []string) (best string) {
+	nearest := 4
+	for _, candidate := range candidates {
+		if d := distance(name, candidate); d < nearest {
+			best, nearest = candidate, d
 		}
 	}
-	if best == "" {
-		return "; check its documentation, or remove the flag"
-	}
-	return fmt.Sprintf("; did you mean --%s?", best)
+	return best
 }
 
 // distance is Levenshtein's: how many letters have to be changed, added or removed.

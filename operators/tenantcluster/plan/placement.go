@@ -101,6 +101,35 @@ func requiredTopology(pod corev1.PodSpec) (keys []string) {
 	return keys
 }
 
+func onNodesWith(labelKeys []string) *corev1.NodeAffinity {
+	var term corev1.NodeSelectorTerm
+	for _, key := range labelKeys {
+		term.MatchExpressions = append(term.MatchExpressions,
+			corev1.NodeSelectorRequirement{Key: key, Operator: corev1.NodeSelectorOpExists})
+	}
+	return &corev1.NodeAffinity{
+		RequiredDuringSchedulingIgnoredDuringExecution: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{term}},
+	}
+}
+
+// placementSummary describes what of a placement can keep a pod from starting; it is empty for a pod without one.
+func placementSummary(pod corev1.PodSpec) []string {
+	var parts []string
+	for _, key := range sortedKeys(pod.NodeSelector) {
+		parts = append(parts, key+"="+pod.NodeSelector[key])
+	}
+	for _, tol := range pod.Tolerations {
+		parts = append(parts, fmt.Sprintf("tolerates %s %s %s %s", tol.Key, tol.Operator, tol.Value, tol.Effect))
+	}
+	if pod.PriorityClassName != "" {
+		parts = append(parts, "priority "+pod.PriorityClassName)
+	}
+	if pod.RuntimeClassName != nil {
+		parts = append(parts, "runtime "+*pod.RuntimeClassName)
+	}
+	return append(parts, requiredTopology(pod)...)
+}
+
 const labelName = `[a-zA-Z0-9]([a-zA-Z0-9._-]{0,61}[a-zA-Z0-9])?`
 
 var (
@@ -134,8 +163,10 @@ func placementFault(t *v1alpha1.TenantCluster) fault {
 // etcdSpread reports a node that runs so many members that its loss would cost the quorum.
 func etcdSpread(o Observed) metav1.Condition {
 	byNode, members := map[string]int32{}, voters(o)
-	for _, pod := range activePods(o, Etcd) {
-		byNode[o.Configuration.Nodes[pod.Name]]++
+	for _, pod := range o.Configuration.Pods {
+		if pod.Component == Etcd {
+			byNode[pod.Node]++
+		}
 	}
 	nodes := slices.DeleteFunc(sortedKeys(byNode), func(node string) bool {
 		return node == "" || members < 3 || members-byNode[node] > members/2

@@ -105,7 +105,7 @@ func templateAt(o Observed, c Config, component string, r revision) (corev1.PodT
 		ObjectMeta: metav1.ObjectMeta{Labels: labels(o.Tenant, component), Annotations: templateMarks(o.Tenant, p)},
 		Spec:       podSpec(p),
 	}
-	t.Spec.Containers = []corev1.Container{container(o, c, p, image)}
+	t.Spec.Containers = []corev1.Container{container(o, c, p, r, image)}
 	t.Spec.ImagePullSecrets = pullSecretRefs(o.Tenant, c)
 	if s := t.Spec.SecurityContext; c.OmitUserIDs {
 		s.RunAsUser, s.RunAsGroup, s.FSGroup = nil, nil, nil
@@ -189,14 +189,14 @@ func volumes(p program) []corev1.Volume {
 	return all
 }
 
-func container(o Observed, c Config, p program, image string) corev1.Container {
-	size := presetS[p.component]
+func container(o Observed, c Config, p program, r revision, image string) corev1.Container {
+	size := InitialSize(o.Tenant, p.component)
 	if c.SizeInTemplate {
 		size = o.Sizing.templateSize(o.Tenant, p.component)
 	}
 	return corev1.Container{
 		Name: p.component, Image: image, ImagePullPolicy: corev1.PullIfNotPresent,
-		Command: []string{p.component}, Args: componentArgs(o, p.component), Env: environment(p, size), Ports: ports(p),
+		Command: []string{p.component}, Args: argsAt(o, p.component, r), Env: environment(p, size), Ports: ports(p),
 		Resources: size.requirements(), ResizePolicy: inPlace, VolumeMounts: mounts(p), SecurityContext: confined(),
 		StartupProbe:   p.probe.get(p.probe.live, 1, p.probe.startup),
 		LivenessProbe:  p.probe.get(p.probe.live, 10, p.probe.failing),

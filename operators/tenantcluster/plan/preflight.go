@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -40,14 +41,15 @@ func StartDigest(spec corev1.PodSpec) string {
 		return ""
 	}
 	c, fixedUser := spec.Containers[i], spec.SecurityContext != nil && spec.SecurityContext.RunAsUser != nil
-	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %v %t", c.Image, c.Args, spec.ImagePullSecrets, fixedUser))
+	text := fmt.Appendf(nil, "%q %q %v %t", c.Image, c.Args, spec.ImagePullSecrets, fixedUser)
+	sum := sha256.Sum256(append(text, strings.Join(placementSummary(spec), ",")...))
 	return hex.EncodeToString(sum[:4])
 }
 
 // requiredPreflight returns the pod that has to succeed before etcd's template is updated; nil if none is needed.
 func requiredPreflight(o Observed, c Config) *corev1.Pod {
 	nothingToLose := !o.Tenant.Status.Initialization.ControlPlaneInitialized && readyPods(o, Etcd) == 0
-	if o.Etcd.StartDigest == "" || nothingToLose || checkArgs(o, Etcd) != "" {
+	if o.Etcd.StartDigest == "" || nothingToLose || configurationFault(o, Etcd) != (fault{}) {
 		return nil
 	}
 	t, err := template(o, c, Etcd)
@@ -96,6 +98,10 @@ func preflightPod(o Observed, member corev1.PodSpec) *corev1.Pod {
 		},
 	}
 	pod.Labels[PreflightLabel] = Etcd
+	Place(o.Tenant, &pod.Spec)
+	if keys := requiredTopology(member); len(keys) > 0 {
+		pod.Spec.Affinity.NodeAffinity = onNodesWith(keys)
+	}
 	return pod
 }
 

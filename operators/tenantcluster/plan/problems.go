@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -85,11 +86,25 @@ func problems(o Observed, component string) (all []problem) {
 	}
 	for _, pod := range activePods(o, component) {
 		p, failing := podProblem(pod, component)
+		if !failing {
+			p, failing = readinessProblem(o, pod)
+		}
 		if failing && (p.reason != v1alpha1.CrashLoopReason || dependencyReady(o, component, pod.LastExit.StartedAt)) {
 			all = append(all, p)
 		}
 	}
 	return all
+}
+
+// readinessProblem recognizes an updated pod that runs but is not ready, while a pod of another template is. It may
+// only be slow, so it gets as much time as a pod that lacks capacity.
+func readinessProblem(o Observed, pod Pod) (problem, bool) {
+	olderWorks := slices.ContainsFunc(activePods(o, pod.Component), func(p Pod) bool { return p.Ready && p.Hash != pod.Hash })
+	updated := pod.Component != Etcd && pod.Hash == o.Deployments[pod.Component].Hash // etcd is rolled back instead.
+	return problem{
+		reason: v1alpha1.NeverReadyReason, cause: pod.Name + ": " + pod.Why, since: pod.Since, capacity: true,
+		remedy: "the previous pods keep serving; check the last change of the spec, and the pod's events and logs",
+	}, updated && olderWorks && pod.Running && !pod.Ready
 }
 
 func createFailure(o Observed, component string) CreateFailure {
@@ -125,6 +140,9 @@ func dependencyReady(o Observed, component string, since time.Time) bool {
 	return needed <= 0
 }
 
+// placementMismatch matches the scheduler's reasons that a node selector, a toleration or a spread can cause.
+var placementMismatch = regexp.MustCompile(`node affinity/selector|untolerated taint|topology spread`)
+
 func podProblem(pod Pod, component string) (p problem, failing bool) {
 	p = problem{cause: pod.Name + ": " + pod.Why, since: pod.Since}
 	switch pod.Waiting {
@@ -138,6 +156,9 @@ func podProblem(pod Pod, component string) (p problem, failing bool) {
 	case "Unschedulable":
 		p.reason, p.capacity = v1alpha1.UnschedulableReason, true
 		p.remedy = "add node capacity, or provision the pod's volume"
+		if placementMismatch.MatchString(pod.Why) {
+			p.remedy = "check spec.placement against the nodes' labels and taints, " + p.remedy
+		}
 	default:
 		return crashProblem(pod, component, p)
 	}
@@ -166,6 +187,8 @@ func crashProblem(pod Pod, component string, p problem) (problem, bool) {
 // admissionRemedy recognizes the refusals of ResourceQuota, LimitRange, OpenShift's SCCs and Pod Security.
 func admissionRemedy(refusal string) string {
 	for _, known := range []struct{ text, remedy string }{
+		{"no PriorityClass", "create the PriorityClass, or correct spec.placement.priorityClassName"},
+		{"RuntimeClass", "check the RuntimeClass, or correct spec.placement.runtimeClassName"},
 		{"quota", "raise the ResourceQuota of the tenant's namespace, or lower the size"},
 		{" per Container ", "widen the LimitRange of the tenant's namespace, or change the size"},
 		{" per Pod ", "widen the LimitRange of the tenant's namespace, or change the size"},

@@ -1,8 +1,10 @@
 package plan
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -22,7 +24,7 @@ func Replacements(before, after *v1alpha1.TenantCluster) (all []Replacement, err
 	old := withEtcdVersion(Observed{Tenant: before, Address: "any"}, c)
 	next := withEtcdVersion(Observed{Tenant: after, Address: "any", Etcd: StatefulSet{Version: old.Tenant.Spec.Etcd.Version}}, c)
 	for _, component := range Components {
-		if wrong := checkArgs(next, component); wrong != "" {
+		if wrong := cmp.Or(checkArgs(next, component), specFault(next, component).message); wrong != "" {
 			err = errors.Join(err, errors.New(wrong))
 			continue
 		}
@@ -39,6 +41,14 @@ func Replacements(before, after *v1alpha1.TenantCluster) (all []Replacement, err
 	return all, err
 }
 
+// specFault is the part of configurationFault, besides checkArgs, that needs nothing but the spec.
+func specFault(o Observed, component string) fault {
+	if component != Etcd {
+		return fault{}
+	}
+	return cmp.Or(placementFault(o.Tenant), quotaFault(o))
+}
+
 // because of which version or flags pods are replaced.
 func because(old, next Observed, component string) string {
 	var parts []string
@@ -46,6 +56,12 @@ func because(old, next Observed, component string) string {
 		parts = append(parts, fmt.Sprintf("%s -> %s", was, is))
 	}
 	parts = append(parts, imageChanges(old.Tenant, next.Tenant, component)...)
+	if !slices.Equal(mountedFiles(old.Tenant, component), mountedFiles(next.Tenant, component)) {
+		parts = append(parts, "files changed")
+	}
+	if !reflect.DeepEqual(old.Tenant.Spec.Placement, next.Tenant.Spec.Placement) {
+		parts = append(parts, "placement changed")
+	}
 	had, has := componentArgs(old, component), componentArgs(next, component)
 	for _, arg := range has {
 		if !slices.Contains(had, arg) {

@@ -20,7 +20,8 @@ const (
 	revisionPlatforms
 	// revisionEtcdFleet spreads etcd over zones, and has no member list in etcd's template.
 	revisionEtcdFleet
-	// revisionWorkers allows privileged pods, and leaves the endpoint of an exposed tenant to the operator.
+	// revisionWorkers allows privileged pods, and leaves the endpoint of an exposed tenant to the operator. It
+	// merges list flags, escapes variables in users' flags, and keeps etcd members apart on nodes without a zone.
 	revisionWorkers
 
 	latestRevision = revisionWorkers

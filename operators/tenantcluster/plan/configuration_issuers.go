@@ -1,0 +1,54 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+func defaultIssuer(t *v1alpha1.TenantCluster) string {
+	return "https://kubernetes.default.svc." + t.Spec.Network.ClusterDomain
+}
+
+// desiredIssuers are the service account issuers of the spec. The first signs new tokens.
+func desiredIssuers(t *v1alpha1.TenantCluster) []string {
+	signing := defaultIssuer(t)
+	if auth := t.Spec.Authentication; auth != nil && auth.ServiceAccountIssuer != "" {
+		signing = string(auth.ServiceAccountIssuer)
+	}
+	return firstOccurrences(slices.Concat([]string{signing}, userFlags(t, APIServer)[issuerFlag], []string{defaultIssuer(t)}))
+}
+
+// deployedIssuer is the issuer that signs in the Deployment's template; empty if no token can depend on it.
+func deployedIssuer(o Observed) string {
+	deployed := parseArgs(o.Configuration.APIServerArgs)[issuerFlag]
+	if len(deployed) == 0 || !o.Tenant.Status.Initialization.ControlPlaneInitialized {
+		return ""
+	}
+	return deployed[0]
+}
+
+// issuers are the issuers for the API servers' template. A new one signs only once every API server accepts it, which
+// takes a rollout of its own: otherwise old pods would reject the tokens of new ones.
+func issuers(o Observed) []string {
+	desired, signing := desiredIssuers(o.Tenant), deployedIssuer(o)
+	rejects := func(args []string) bool { return !slices.Contains(parseArgs(args)[issuerFlag], desired[0]) }
+	rejected := rejects(o.Configuration.APIServerArgs) || slices.ContainsFunc(o.Configuration.Pods, func(p ConfiguredPod) bool {
+		return p.Component == APIServer && rejects(p.Args)
+	})
+	if signing == "" || !rejected {
+		return desired
+	}
+	return firstOccurrences(slices.Concat([]string{signing}, desired))
+}
+
+// issuerFault keeps a change of the spec from invalidating all tokens at once.
+func issuerFault(o Observed) fault {
+	signing := deployedIssuer(o)
+	if signing == "" || slices.Contains(desiredIssuers(o.Tenant), signing) {
+		return fault{}
+	}
+	return fault{v1alpha1.IssuerInUseReason, fmt.Sprintf("the service account issuer is not changed, because the tokens "+
+		"of %s would become invalid; add it to spec.authentication.acceptedIssuers until they have expired", signing)}
+}
