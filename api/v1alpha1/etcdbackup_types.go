@@ -203,6 +203,10 @@ type EtcdBackupStatus struct {
 	//
 	// +optional
 	IncludesCredentials bool `json:"includesCredentials,omitempty"`
+	// CredentialsDigest identifies the CAs and keys that are stored. A rotation waits until it covers the new ones.
+	//
+	// +optional
+	CredentialsDigest string `json:"credentialsDigest,omitempty"`
 	// LastDrill is the result of the latest restore drill.
 	//
 	// +optional

@@ -1,5 +1,10 @@
 package v1alpha1
 
+import (
+	"crypto/sha256"
+	"encoding/hex"
+)
+
 // TenantIdentity identifies an initialized tenant. A tenant that has one never starts empty or with new CAs.
 type TenantIdentity struct {
 	// Namespace is where the control plane runs. An existing namespace is adopted only if its labels name this
@@ -8,7 +13,8 @@ type TenantIdentity struct {
 	// +kubebuilder:validation:MaxLength=63
 	// +kubebuilder:validation:Pattern=`^tc-[a-z0-9-]+-[0-9a-f]{8}$`
 	Namespace string `json:"namespace"`
-	// Credentials are the digests of the CA certificates and of the public service account key, by Secret name.
+	// Credentials are the digests of the CA certificates and of the public service account key, and the ID of the
+	// keyring, by Secret name.
 	//
 	// +kubebuilder:validation:MaxProperties=16
 	// +optional
@@ -18,6 +24,13 @@ type TenantIdentity struct {
 	//
 	// +optional
 	Etcd *EtcdIdentity `json:"etcd,omitempty"`
+	// DedicatedEtcds are the etcd clusters that store one resource each. They stay when the preset changes.
+	//
+	// +kubebuilder:validation:MaxItems=3
+	// +listType=map
+	// +listMapKey=resource
+	// +optional
+	DedicatedEtcds []DedicatedEtcd `json:"dedicatedEtcds,omitempty"`
 }
 
 // EtcdIdentity returns the TenantCluster's copy of its etcd's identity, or nil if it has none.
@@ -100,6 +113,12 @@ const (
 
 // CredentialsBundleSecret is the name of the Secret in a tenant's own namespace that bundles its identity, CAs and keys.
 const CredentialsBundleSecret = "credentials-bundle"
+
+// CredentialsDigest identifies a credentials bundle in the status of an EtcdBackup.
+func CredentialsDigest(bundle []byte) string {
+	sum := sha256.Sum256(bundle)
+	return hex.EncodeToString(sum[:8])
+}
 
 // RestoredCredentialsSecret returns the name of the Secret, next to the TenantCluster, in which an EtcdRestore hands a
 // restored bundle to the tenant controller.

@@ -8,6 +8,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
 	"github.com/metapilot/metapilot/etcdagent/internal/source"
 )
@@ -84,7 +85,12 @@ func (s *session) storeBundle(ctx context.Context) error {
 		return err
 	}
 	s.bundle = bundle
-	return s.updateHead(ctx, func(head *format.Head) { head.Credentials = true })
+	if err := s.updateHead(ctx, func(head *format.Head) { head.Credentials = true }); err != nil {
+		s.bundle = nil // Try again.
+		return err
+	}
+	s.locked(func() { s.status.CredentialsDigest = v1alpha1.CredentialsDigest(bundle) })
+	return nil
 }
 
 // recordHash gets etcd's hash at the last stored revision. The head and the next delta carry it.

@@ -122,6 +122,8 @@ type BackupStatus struct {
 	BackedUpUntil       time.Time `json:"backedUpUntil,omitzero"`
 	LastSnapshot        *Snapshot `json:"lastSnapshot,omitempty"`
 	IncludesCredentials bool      `json:"includesCredentials,omitempty"`
+	// CredentialsDigest is the v1alpha1.CredentialsDigest of the bundle that this agent has last stored.
+	CredentialsDigest string `json:"credentialsDigest,omitempty"`
 	// HandledRequest is the last request for which a snapshot was started and then stored. It survives restarts.
 	HandledRequest string `json:"handledRequest,omitempty"`
 }

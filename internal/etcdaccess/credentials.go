@@ -1,17 +1,20 @@
 package etcdaccess
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/metapilot/metapilot/internal/etcdnames"
 	"github.com/metapilot/metapilot/internal/pki"
 )
 
@@ -52,7 +55,21 @@ func LoadCredentials(
 	if err != nil {
 		return Credentials{}, fmt.Errorf("the Secret %s is %w: %w", key, ErrInvalid, err)
 	}
-	return credentials, nil
+	if t.Tenant != nil {
+		credentials.CA, err = withRotatedCAs(ctx, reader, t.Namespace, credentials.CA)
+	}
+	return credentials, err
+}
+
+// withRotatedCAs adds the other CA that a tenant's members trust during a rotation. The signing CA stays first, so the
+// result changes whenever certificates have to be reissued.
+func withRotatedCAs(ctx context.Context, reader client.Reader, namespace string, signer []byte) ([]byte, error) {
+	server, key := &corev1.Secret{}, client.ObjectKey{Namespace: namespace, Name: etcdnames.ForTenant(namespace).ServerSecret()}
+	if err := get(ctx, reader, "Secret", key, server); err != nil && !errors.Is(err, ErrPending) {
+		return nil, err
+	}
+	others := slices.DeleteFunc(pki.Split(server.Data[CAKey]), func(ca []byte) bool { return bytes.Equal(ca, signer) })
+	return slices.Concat(signer, slices.Concat(others...)), nil
 }
 
 func issue(data map[string][]byte, request pki.Request) (Credentials, error) {

@@ -53,6 +53,7 @@ func (r *Reconciler) observe(ctx context.Context, b *v1alpha1.EtcdBackup) (s *st
 			return nil, err
 		}
 	}
+	s.EncryptedAtRest = s.target.Tenant != nil && s.target.Tenant.Spec.Encryption != nil
 	return s, nil
 }
 
@@ -146,6 +147,7 @@ func reportOf(status agentapi.BackupStatus) *plan.Report {
 		Refusal: agentrun.AsProblem(status.Refusal), ClusterID: status.ClusterID, Revision: status.Revision,
 		OldestRevision: status.OldestRevision, BackedUpUntil: status.BackedUpUntil,
 		IncludesCredentials: status.IncludesCredentials, HandledRequest: status.HandledRequest,
+		CredentialsDigest: status.CredentialsDigest,
 	}
 	switch report.Refusal.Reason {
 	case agentapi.ReasonEtcdUnreachable:

@@ -30,6 +30,16 @@ type bundle struct {
 	Tenant    string      `json:"tenant"`
 	Namespace string      `json:"namespace"`
 	Secrets   secretsData `json:"secrets"`
+	// DedicatedEtcds tell a rebuilt tenant which resources the backup of its main etcd lacks.
+	DedicatedEtcds []v1alpha1.DedicatedEtcd `json:"dedicatedEtcds,omitempty"`
+}
+
+// bundledNames are the Secrets that a bundle has copies of.
+func bundledNames(withKeyring bool) []string {
+	if withKeyring {
+		return append(plan.AuthorityNames(), v1alpha1.KeyringSecret)
+	}
+	return plan.AuthorityNames()
 }
 
 // readBundle validates the bundle in a Secret. An invalid one gives a copy with a Fault and no digests.
@@ -44,11 +54,11 @@ func readBundle(tc *v1alpha1.TenantCluster, source string, s *corev1.Secret) (pl
 	if b.Version != bundleVersion {
 		return invalid("the bundle has version %d, and this master-operator reads only version %d", b.Version, bundleVersion)
 	}
-	result := plan.CredentialCopy{Source: source, Digests: map[string]string{}}
+	result := plan.CredentialCopy{Source: source, Digests: map[string]string{}, DedicatedEtcds: b.DedicatedEtcds}
 	if b.Fleet == tc.Namespace && b.Tenant == tc.Name {
 		result.Namespace = b.Namespace
 	}
-	for _, name := range plan.AuthorityNames() {
+	for _, name := range bundledNames(b.Secrets[v1alpha1.KeyringSecret] != nil) {
 		digest, err := checkCopy(name, b.Secrets[name])
 		if err != nil {
 			return invalid("%s in the bundle is invalid: %v", name, err)
@@ -61,8 +71,11 @@ func readBundle(tc *v1alpha1.TenantCluster, source string, s *corev1.Secret) (pl
 // checkCopy returns the digest of a CA or signing key. It covers the public part, so the private key must match that.
 func checkCopy(name string, data map[string][]byte) (string, error) {
 	judge := judgeAuthority
-	if name == plan.ServiceAccount {
+	switch name {
+	case plan.ServiceAccount:
 		judge = judgeSigningKey
+	case v1alpha1.KeyringSecret:
+		judge = judgeKeyring
 	}
 	c := judge(&corev1.Secret{Data: data})
 	if c.Fault != "" {
@@ -100,20 +113,23 @@ func restoredCredentials(
 
 // observeCopies finds the places from which missing CAs and keys can be restored.
 func (r *Reconciler) observeCopies(ctx context.Context, obs *plan.Observed, v *vault) error {
-	tc := obs.Tenant
-	if err := r.readUncachedAuthorities(ctx, tc, v); err != nil {
+	tc, own := obs.Tenant, v.secrets[v1alpha1.CredentialsBundleSecret]
+	withKeyring := plan.UsesKeyring(tc) || own != nil && bundlesKeyring(own)
+	names := bundledNames(withKeyring)
+	if err := r.readUncachedAuthorities(ctx, tc, v, names); err != nil {
 		return err
 	}
 	add := func(c plan.CredentialCopy, data secretsData) {
 		obs.Copies, v.copies[c.Source] = append(obs.Copies, c), data
 	}
 	var reader client.Reader = r.Client
-	if slices.ContainsFunc(plan.AuthorityNames(), func(name string) bool { return v.secrets[name] == nil }) {
+	missing := slices.ContainsFunc(names, func(name string) bool { return v.secrets[name] == nil })
+	if missing {
 		reader = r.Direct
 		add(keptCopies(tc, v))
-		if s := v.secrets[v1alpha1.CredentialsBundleSecret]; s != nil {
-			add(readBundle(tc, plan.SourceBundle, s))
-		}
+	}
+	if own != nil && (missing || withKeyring) { // A keyring that was overwritten can lack keys that the bundle has.
+		add(readBundle(tc, plan.SourceBundle, own))
 	}
 	restored, data, err := restoredCredentials(ctx, reader, tc)
 	if restored != nil {
@@ -122,9 +138,18 @@ func (r *Reconciler) observeCopies(ctx context.Context, obs *plan.Observed, v *v
 	return err
 }
 
+func bundlesKeyring(s *corev1.Secret) bool {
+	var b struct {
+		Secrets map[string]struct{} `json:"secrets"`
+	}
+	err := json.Unmarshal(s.Data[v1alpha1.CredentialsBundleKey], &b)
+	_, found := b.Secrets[v1alpha1.KeyringSecret]
+	return err == nil && found
+}
+
 // readUncachedAuthorities makes sure that no CA counts as lost because it lacks its labels or the cache is behind.
-func (r *Reconciler) readUncachedAuthorities(ctx context.Context, tc *v1alpha1.TenantCluster, v *vault) error {
-	for _, name := range plan.AuthorityNames() {
+func (r *Reconciler) readUncachedAuthorities(ctx context.Context, tc *v1alpha1.TenantCluster, v *vault, names []string) error {
+	for _, name := range names {
 		if v.secrets[name] != nil || !plan.HasHadData(tc) {
 			continue
 		}
@@ -142,7 +167,7 @@ func (r *Reconciler) readUncachedAuthorities(ctx context.Context, tc *v1alpha1.T
 func keptCopies(tc *v1alpha1.TenantCluster, v *vault) (plan.CredentialCopy, secretsData) {
 	kept := plan.CredentialCopy{Source: plan.SourceKept, Namespace: plan.Namespace(tc), Digests: map[string]string{}}
 	data := secretsData{}
-	for _, name := range plan.AuthorityNames() {
+	for _, name := range bundledNames(true) {
 		if s := v.secrets[name+keptSuffix]; s != nil {
 			if digest, err := checkCopy(name, s.Data); err == nil {
 				kept.Digests[name], data[name] = digest, s.Data
@@ -162,11 +187,7 @@ func (r *Reconciler) storeBundle(ctx context.Context, tc *v1alpha1.TenantCluster
 	if !p.WriteBundle {
 		return nil
 	}
-	b := bundle{Version: bundleVersion, Fleet: tc.Namespace, Tenant: tc.Name, Namespace: p.Namespace, Secrets: secretsData{}}
-	for _, name := range plan.AuthorityNames() {
-		b.Secrets[name] = v.secrets[name].Data
-	}
-	raw, err := json.Marshal(b)
+	raw, err := v.encodeBundle(tc, p.Status.Identity)
 	if err != nil {
 		return err
 	}
@@ -177,6 +198,19 @@ func (r *Reconciler) storeBundle(ctx context.Context, tc *v1alpha1.TenantCluster
 		Type: corev1.SecretTypeOpaque, Data: map[string][]byte{v1alpha1.CredentialsBundleKey: raw},
 	}})
 	return err
+}
+
+func (v *vault) encodeBundle(tc *v1alpha1.TenantCluster, identity *v1alpha1.TenantIdentity) ([]byte, error) {
+	b := bundle{
+		Version: bundleVersion, Fleet: tc.Namespace, Tenant: tc.Name, Namespace: plan.Namespace(tc), Secrets: secretsData{},
+	}
+	for _, name := range bundledNames(v.secrets[v1alpha1.KeyringSecret] != nil) {
+		b.Secrets[name] = v.data(name)
+	}
+	if identity != nil {
+		b.DedicatedEtcds = identity.DedicatedEtcds
+	}
+	return json.Marshal(b)
 }
 
 func (r *Reconciler) discardRestored(ctx context.Context, tc *v1alpha1.TenantCluster) error {

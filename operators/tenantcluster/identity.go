@@ -77,7 +77,7 @@ func (r *Reconciler) identify(v *vault, signer string, who pki.Request) (*tls.Co
 		return nil, err
 	}
 	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(authority.Cert)
+	roots.AppendCertsFromPEM(v.rotation(signer).Trust(authority.Cert))
 	return &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: roots, Certificates: []tls.Certificate{certificate}}, nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -13,6 +14,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/pki"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
 )
 
 // issue makes the credentials of a plan and writes them. What cannot be written does not hold up the others, unless they hang on it.
@@ -21,6 +23,9 @@ func (r *Reconciler) issue(ctx context.Context, tc *v1alpha1.TenantCluster, v *v
 		data, err := r.make(v, request, p)
 		if err == nil {
 			err = r.write(ctx, tc, v, request, data)
+		}
+		if request.From == plan.SourceKeyring && apierrors.IsConflict(err) { // The cache has not seen the replacement yet.
+			continue
 		}
 		problem = errors.Join(problem, err)
 		if err != nil && request.Kind != plan.Leaf {
@@ -31,10 +36,17 @@ func (r *Reconciler) issue(ctx context.Context, tc *v1alpha1.TenantCluster, v *v
 }
 
 func (r *Reconciler) make(v *vault, request plan.Request, p plan.Plan) (map[string][]byte, error) {
+	if request.From == plan.SourceKeyring {
+		signer := v.rotation(request.Name).Signer()
+		public, private := pairKeys(request.Name)
+		return map[string][]byte{public: signer.Public, private: signer.Private}, nil
+	}
 	if request.From != "" {
 		return maps.Clone(v.copies[request.From][request.Name]), nil
 	}
 	switch request.Kind {
+	case plan.Keyring:
+		return keyring.New(randomID()).Data()
 	case plan.SigningKey:
 		pair, err := pki.NewSigningKey()
 		return map[string][]byte{publicKey: pair.Cert, privateKey: pair.Key}, err
@@ -60,10 +72,13 @@ func (r *Reconciler) sign(v *vault, request plan.Request, at *v1alpha1.Endpoint)
 		CommonName: request.CommonName, Organizations: request.Organizations, Hosts: request.Hosts, Client: request.Client,
 		Validity: request.Validity,
 	}, r.Clock.Now())
+	rotation := v.rotation(request.Signer)
+	trust := rotation.Trust(authority.Cert)
+	pair.Cert = append(pair.Cert, slices.Concat(rotation.Chain(authority.Cert)...)...)
 	if err != nil || request.Name != plan.Admin {
-		return map[string][]byte{certKey: pair.Cert, keyKey: pair.Key, caKey: authority.Cert}, err
+		return map[string][]byte{certKey: pair.Cert, keyKey: pair.Key, caKey: trust}, err
 	}
-	raw, err := kubeconfig(at, authority.Cert, pair)
+	raw, err := kubeconfig(at, trust, pair)
 	return map[string][]byte{kubeconfigKey: raw}, err
 }
 
@@ -71,6 +86,14 @@ func (r *Reconciler) sign(v *vault, request plan.Request, at *v1alpha1.Endpoint)
 func (r *Reconciler) write(ctx context.Context, tc *v1alpha1.TenantCluster, v *vault, request plan.Request, data map[string][]byte) error {
 	s := r.secret(tc, request)
 	s.Data = data
+	if have := v.secrets[request.Name]; have != nil && request.From == plan.SourceKeyring {
+		// The Secret is immutable. The keyring has both generations, so nothing is lost if no Create follows.
+		if err := r.drop(ctx, have); err != nil {
+			return fmt.Errorf("replacing Secret %s: %w", client.ObjectKeyFromObject(s), err)
+		}
+		delete(v.secrets, request.Name)
+		delete(v.authorities, request.Name)
+	}
 	if have := v.secrets[request.Name]; have != nil {
 		s.ResourceVersion = have.ResourceVersion
 		if err := r.Client.Update(ctx, s, client.FieldOwner(Owner)); err != nil {
@@ -92,11 +115,11 @@ func (r *Reconciler) secret(tc *v1alpha1.TenantCluster, request plan.Request) *c
 	s.Annotations = plan.KeepAnnotations()
 	s.Annotations[requestAnnotation] = request.Key()
 	if request.Kind != plan.Leaf {
-		immutable := true
+		immutable := request.Kind != plan.Keyring
 		s.Immutable, s.Finalizers = &immutable, []string{keepFinalizer}
 	}
 	switch {
-	case request.Kind == plan.SigningKey:
+	case request.Kind == plan.SigningKey, request.Kind == plan.Keyring:
 		s.Type = corev1.SecretTypeOpaque
 	case request.Name == plan.Admin:
 		s.Name, s.Namespace, s.Type = plan.KubeconfigSecret(tc.Name), tc.Namespace, "cluster.x-k8s.io/secret"

@@ -70,7 +70,8 @@ func (r *Reconciler) mark(ctx context.Context, tc *v1alpha1.TenantCluster, v *va
 		if !identify(have, r.secret(tc, request)) {
 			continue
 		}
-		if err := r.Client.Update(ctx, have, client.FieldOwner(Owner)); err != nil {
+		// The cache can show a Secret without its finalizer that a rotation has replaced since.
+		if err := ignoreConflict(client.IgnoreNotFound(r.Client.Update(ctx, have, client.FieldOwner(Owner)))); err != nil {
 			return changed, fmt.Errorf("restoring the metadata of Secret %s: %w", client.ObjectKeyFromObject(s), err)
 		}
 		changed = true

@@ -15,6 +15,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/conditions"
+	"github.com/metapilot/metapilot/internal/pki"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -61,7 +62,7 @@ func (r *Reconciler) gatherEvidence(ctx context.Context, reader client.Reader, o
 	if obs.EtcdCluster, err = etcdClusterOf(ctx, reader, tc); err != nil {
 		return e, err
 	}
-	if c := obs.EtcdCluster; c != nil && c.Spec.Tenant != nil && c.Status.Identity != nil {
+	if c := obs.EtcdCluster; c != nil && c.TenantName() == tc.Name && c.Status.Identity != nil {
 		e.EtcdID = c.Status.Identity.ID
 	}
 	if tc.Status.Namespace != "" {
@@ -70,6 +71,9 @@ func (r *Reconciler) gatherEvidence(ctx context.Context, reader client.Reader, o
 	kubeconfig, err := r.ownKubeconfig(ctx, tc)
 	if e.Kubeconfig = kubeconfig != nil; e.Kubeconfig {
 		if _, ca, err := leafOf(kubeconfig); err == nil && len(ca) > 0 {
+			if bundle := pki.Split(ca); len(bundle) > 1 { // During a rotation the signing CA is the first.
+				ca = bundle[0]
+			}
 			e.KubeconfigCA = digest(ca)
 		}
 	}

@@ -3,11 +3,10 @@ package tenantcluster
 import (
 	"bytes"
 	"context"
-	"crypto/sha256"
 	"crypto/tls"
-	"encoding/hex"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -19,6 +18,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/pki"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
 )
 
 // Keys of the tenant's Secrets, as Kubernetes' type kubernetes.io/tls has them.
@@ -45,6 +45,8 @@ type vault struct {
 	secrets     map[string]*corev1.Secret
 	authorities map[string]*pki.Authority
 	copies      map[string]secretsData // by the source of the copies
+
+	parsedKeyring *keyring.Keyring
 }
 
 // open reads the Secrets of the tenant from the cache.
@@ -70,6 +72,9 @@ func (r *Reconciler) open(ctx context.Context, tc *v1alpha1.TenantCluster) (*vau
 // credentials judges what is there. What a Secret is, its name says: labels and annotations can be edited by anybody.
 func (v *vault) credentials(tc *v1alpha1.TenantCluster, now time.Time) map[string]plan.Credential {
 	all := map[string]plan.Credential{}
+	if s := v.secrets[v1alpha1.KeyringSecret]; s != nil { // also if the TenantCluster does not know of it
+		all[s.Name] = judgeKeyring(s)
+	}
 	for _, request := range plan.Requests(tc) {
 		if s := v.secrets[request.Name]; s != nil {
 			c := v.judge(request, s, now)
@@ -87,6 +92,8 @@ func (v *vault) judge(request plan.Request, s *corev1.Secret, now time.Time) pla
 		return judgeSigningKey(s)
 	case plan.Authority:
 		return judgeAuthority(s)
+	case plan.Keyring:
+		return judgeKeyring(s)
 	default:
 		return v.judgeLeaf(request, s, now)
 	}
@@ -94,6 +101,15 @@ func (v *vault) judge(request plan.Request, s *corev1.Secret, now time.Time) pla
 
 // kindLabel says what kind of credential a Secret holds.
 const kindLabel = "metapilot.io/credential"
+
+// judgeKeyring takes the keyring's ID for its digest, because its content changes with every phase.
+func judgeKeyring(s *corev1.Secret) plan.Credential {
+	k, err := keyring.Parse(s.Data)
+	if err != nil {
+		return plan.Credential{Fault: err.Error()}
+	}
+	return plan.Credential{Digest: k.ID}
+}
 
 func judgeSigningKey(s *corev1.Secret) plan.Credential {
 	if _, err := keyutil.ParsePrivateKeyPEM(s.Data[privateKey]); err != nil {
@@ -127,12 +143,28 @@ func (v *vault) judgeLeaf(request plan.Request, s *corev1.Secret, now time.Time)
 	c := plan.Credential{NotBefore: certs[0].NotBefore, NotAfter: certs[0].NotAfter, Digest: digest(pair.Cert)}
 	if _, err := tls.X509KeyPair(pair.Cert, pair.Key); err != nil {
 		c.Fault = fmt.Sprintf("the private key does not match the certificate: %v", err)
-	} else if err := authority.Check(pair.Cert, now); err != nil {
-		c.Fault = err.Error()
-	} else if !bytes.Equal(ca, authority.Cert) {
-		c.Fault = "its CA bundle does not match its issuer"
+		return c
+	}
+	rotation := v.rotation(request.Signer)
+	c.Fault = issuerMismatch(pair.Cert, ca, authority, rotation, now)
+	if c.Fault != "" && rotation.Running() && pki.Verify(pair.Cert, rotation.Trust(authority.Cert), now) == nil {
+		c.Fault = plan.OutdatedFault
 	}
 	return c
+}
+
+// issuerMismatch returns how a certificate and its CA bundle differ from what would be issued now; "" if they do not.
+func issuerMismatch(chain, ca []byte, authority *pki.Authority, rotation keyring.Rotation, now time.Time) string {
+	if err := authority.Check(chain, now); err != nil {
+		return err.Error()
+	}
+	if !bytes.Equal(ca, rotation.Trust(authority.Cert)) {
+		return "its CA bundle does not match its issuer"
+	}
+	if rotation.Newest() != "" && !slices.EqualFunc(pki.Split(chain)[1:], rotation.Chain(authority.Cert), bytes.Equal) {
+		return "its chain does not match its issuer"
+	}
+	return ""
 }
 
 // leafOf reads a certificate and the authority beside it, from its own keys or from a kubeconfig. Of a kubeconfig only what is in it is read:
@@ -169,7 +201,26 @@ func (v *vault) authority(name string) (*pki.Authority, error) {
 	return a, err
 }
 
-func digest(raw []byte) string {
-	sum := sha256.Sum256(raw)
-	return hex.EncodeToString(sum[:8])
+// data is the content of a Secret; nil if it is missing.
+func (v *vault) data(name string) map[string][]byte {
+	if s := v.secrets[name]; s != nil {
+		return s.Data
+	}
+	return nil
 }
+
+// keyring is the tenant's keyring; nil if it is missing or invalid.
+func (v *vault) keyring() *keyring.Keyring {
+	if v.parsedKeyring == nil && v.secrets[v1alpha1.KeyringSecret] != nil {
+		if k, err := keyring.Parse(v.data(v1alpha1.KeyringSecret)); err == nil {
+			v.parsedKeyring = k
+		}
+	}
+	return v.parsedKeyring
+}
+
+func (v *vault) rotation(name string) keyring.Rotation {
+	return v.keyring().Rotation(v1alpha1.Credential(name))
+}
+
+func digest(raw []byte) string { return keyring.Digest(raw) }

@@ -278,6 +278,10 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              credentialsDigest:
+                description: CredentialsDigest identifies the CAs and keys that are
+                  stored. A rotation waits until it covers the new ones.
+                type: string
               includesCredentials:
                 description: IncludesCredentials is true if the cluster's CAs and
                   keys are stored.

@@ -971,10 +971,42 @@ spec:
                   credentials:
                     additionalProperties:
                       type: string
-                    description: Credentials are the digests of the CA certificates
-                      and of the public service account key, by Secret name.
+                    description: |-
+                      Credentials are the digests of the CA certificates and of the public service account key, and the ID of the
+                      keyring, by Secret name.
                     maxProperties: 16
                     type: object
+                  dedicatedEtcds:
+                    description: DedicatedEtcds are the etcd clusters that store one
+                      resource each. They stay when the preset changes.
+                    items:
+                      description: DedicatedEtcd is the master-operator's record of
+                        an etcd cluster that stores one resource of a tenant.
+                      properties:
+                        initialized:
+                          description: Initialized is true once the members have formed
+                            a cluster. It never starts empty after that.
+                          type: boolean
+                        resource:
+                          description: Resource is events, leases or pods.
+                          enum:
+                          - events
+                          - leases
+                          - pods
+                          maxLength: 6
+                          type: string
+                        routed:
+                          description: Routed is true if the API servers store the
+                            resource in this cluster.
+                          type: boolean
+                      required:
+                      - resource
+                      type: object
+                    maxItems: 3
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - resource
+                    x-kubernetes-list-type: map
                   etcd:
                     description: |-
                       Etcd is a revision that etcd has reached. It is recorded for a tenant with etcd pods that would start empty, so
@@ -2551,10 +2583,42 @@ spec:
                   credentials:
                     additionalProperties:
                       type: string
-                    description: Credentials are the digests of the CA certificates
-                      and of the public service account key, by Secret name.
+                    description: |-
+                      Credentials are the digests of the CA certificates and of the public service account key, and the ID of the
+                      keyring, by Secret name.
                     maxProperties: 16
                     type: object
+                  dedicatedEtcds:
+                    description: DedicatedEtcds are the etcd clusters that store one
+                      resource each. They stay when the preset changes.
+                    items:
+                      description: DedicatedEtcd is the master-operator's record of
+                        an etcd cluster that stores one resource of a tenant.
+                      properties:
+                        initialized:
+                          description: Initialized is true once the members have formed
+                            a cluster. It never starts empty after that.
+                          type: boolean
+                        resource:
+                          description: Resource is events, leases or pods.
+                          enum:
+                          - events
+                          - leases
+                          - pods
+                          maxLength: 6
+                          type: string
+                        routed:
+                          description: Routed is true if the API servers store the
+                            resource in this cluster.
+                          type: boolean
+                      required:
+                      - resource
+                      type: object
+                    maxItems: 3
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - resource
+                    x-kubernetes-list-type: map
                   etcd:
                     description: |-
                       Etcd is a revision that etcd has reached. It is recorded for a tenant with etcd pods that would start empty, so

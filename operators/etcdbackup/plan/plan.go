@@ -21,6 +21,7 @@ const (
 	DrillPassedReason        = "DrillPassed"
 	EncryptedReason          = "Encrypted"
 	InvalidScheduleReason    = "InvalidSchedule"
+	KeysNotBackedUpReason    = "EncryptionKeysNotBackedUp"
 	NameConflictReason       = "NameConflict"
 	NotEncryptedReason       = "NotEncrypted"
 	NotStoredYetReason       = "NotStoredYet"
@@ -38,6 +39,8 @@ type Observed struct {
 	Request string `json:"request"`
 	// Cluster is nil if the EtcdCluster does not exist.
 	Cluster *v1alpha1.EtcdCluster `json:"cluster"`
+	// EncryptedAtRest is true if the cluster holds the data of a tenant that encrypts its Secrets.
+	EncryptedAtRest bool `json:"encryptedAtRest"`
 
 	// SetupProblem is why the agent's objects cannot be rendered.
 	SetupProblem agentpod.Problem `json:"setupProblem"`
@@ -72,6 +75,7 @@ type Report struct {
 	LastSnapshot        *v1alpha1.BackupSnapshot `json:"lastSnapshot"`
 	IncludesCredentials bool                     `json:"includesCredentials"`
 	HandledRequest      string                   `json:"handledRequest"`
+	CredentialsDigest   string                   `json:"credentialsDigest"`
 }
 
 // Drill is the schedule and the pod of restore drills.

@@ -32,6 +32,11 @@ func health(o Observed, problem agentpod.Problem) []metav1.Condition {
 	case o.Backup.Spec.Suspend: // As specified, and so not a reason for a Helm release to wait.
 		return []metav1.Condition{condition(v1alpha1.ReadyCondition, true, SuspendedReason,
 			"spec.suspend is set, so no backups are taken")}
+	case problem.Reason == "" && lacksEncryptionKeys(o):
+		return []metav1.Condition{condition(v1alpha1.ReadyCondition, true, BackedUpReason,
+			"the data is current, but "+unrecoverableSecrets)}
+	case problem.Reason == v1alpha1.HibernatedReason:
+		return []metav1.Condition{condition(v1alpha1.ReadyCondition, true, problem.Reason, problem.Message)}
 	case problem.Reason == "":
 		return []metav1.Condition{condition(v1alpha1.ReadyCondition, true, BackedUpReason, "the backup is current")}
 	}
@@ -46,6 +51,13 @@ func health(o Observed, problem agentpod.Problem) []metav1.Condition {
 		condition(v1alpha1.ReadyCondition, false, problem.Reason, problem.Message),
 		condition(abnormal, true, problem.Reason, problem.Message),
 	}
+}
+
+const unrecoverableSecrets = "the tenant's Secrets cannot be recovered from this backup if the tenant's namespace is lost: they " +
+	"are encrypted at rest, and keys are not backed up without encryption; set spec.storage.encryptionSecretRef"
+
+func lacksEncryptionKeys(o Observed) bool {
+	return o.EncryptedAtRest && o.Backup.Spec.Storage.EncryptionSecretRef == nil
 }
 
 // repeats reports whether the agent's refusal is the stored one, from another attempt.
@@ -72,6 +84,8 @@ func notes(o Observed, status v1alpha1.EtcdBackupStatus) (all []metav1.Condition
 	switch {
 	case o.Cluster == nil || o.Cluster.Spec.Imported != nil:
 		return all
+	case lacksEncryptionKeys(o):
+		return append(all, condition(credentials, false, KeysNotBackedUpReason, unrecoverableSecrets))
 	case o.Backup.Spec.Storage.EncryptionSecretRef == nil:
 		return append(all, condition(credentials, false, NotEncryptedReason, "CAs and keys are not backed up without "+
 			"encryption, so a rebuilt cluster would reject the old credentials; set spec.storage.encryptionSecretRef"))
@@ -91,6 +105,7 @@ func (p *Plan) recordProgress(o Observed) {
 	latest := &p.Latest
 	latest.Revision, latest.OldestRevision = report.Revision, report.OldestRevision
 	latest.LastSnapshot, latest.IncludesCredentials = report.LastSnapshot, report.IncludesCredentials
+	latest.CredentialsDigest = report.CredentialsDigest
 	if !report.BackedUpUntil.IsZero() {
 		latest.BackedUpUntil = new(metav1.NewTime(report.BackedUpUntil.Truncate(time.Second)))
 	}
@@ -109,5 +124,6 @@ func (p *Plan) isNews(stored v1alpha1.EtcdBackupStatus) bool {
 	return ready == nil || ready.Reason != p.Conditions[0].Reason ||
 		stored.LastSnapshot == nil || !stored.LastSnapshot.Time.Equal(&latest.LastSnapshot.Time) ||
 		stored.LastHandledReconcileAt != latest.LastHandledReconcileAt ||
-		stored.OldestRevision != latest.OldestRevision || stored.IncludesCredentials != latest.IncludesCredentials
+		stored.OldestRevision != latest.OldestRevision || stored.IncludesCredentials != latest.IncludesCredentials ||
+		stored.CredentialsDigest != latest.CredentialsDigest
 }

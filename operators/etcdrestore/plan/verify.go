@@ -56,7 +56,7 @@ func ExpectedOwner(o Observed) string {
 		return id.ID
 	}
 	if o.Cluster.Spec.Tenant != nil && o.Workload.Exists {
-		return o.Names.Namespace
+		return o.Names.ClusterToken()
 	}
 	return ""
 }
@@ -80,7 +80,7 @@ func (d *decision) checkOwner() phase.Outcome {
 func (d *decision) checkCredentials() phase.Outcome {
 	const absent = "the backup has no CAs and keys, because it was taken without encryption"
 	backup := d.spec.Backup
-	tenantNeedsThem := d.isTenant() && !d.Workload.Exists && d.awaitsRestore()
+	tenantNeedsThem := d.isTenant() && d.Cluster.Spec.Tenant.Resource == "" && !d.Workload.Exists && d.awaitsRestore()
 	switch {
 	case backup != nil && d.Prepare.Result.HasCredentials:
 	case backup != nil && backup.CredentialsOnly:
@@ -167,6 +167,8 @@ func (d *decision) credentialsVerb() Verb {
 	case stored && !d.foreign():
 		return RestoreCredentials
 	case stored && isNew && d.isTenant(): // A new tenant has no other source of CAs.
+		return RestoreCredentials
+	case stored && d.isTenant() && d.Workload.Exists && ReplacesData(d.Restore): // It takes only the encryption keys.
 		return RestoreCredentials
 	case isNew && !d.isTenant():
 		return GenerateCAs

@@ -45,8 +45,11 @@ const (
 // (k8s.io/kubernetes/plugin/pkg/auth/authorizer/rbac/bootstrappolicy).
 const monitoringGroup = "system:monitoring"
 
-// authorityValidity is what kubeadm and Cluster API give their authorities.
-const authorityValidity = 10 * 365 * 24 * time.Hour
+// AuthorityValidity is what kubeadm and Cluster API give their authorities.
+const AuthorityValidity = 10 * 365 * 24 * time.Hour
+
+// OutdatedFault marks a certificate that still works, but has the issuer, chain or CA bundle of another phase.
+const OutdatedFault = "a rotation has entered another phase"
 
 // Kind of a credential.
 type Kind string
@@ -56,6 +59,7 @@ const (
 	Authority  Kind = "Authority"
 	SigningKey Kind = "SigningKey"
 	Leaf       Kind = "Leaf"
+	Keyring    Kind = "Keyring"
 )
 
 // Request says what a credential is for. Field names as in internal/pki.
@@ -96,6 +100,9 @@ func credentials(o Observed) []Request {
 		beside(client(t, scalerIdentity, CA, "cluster-scaler", monitoringGroup)),
 		beside(client(t, v1alpha1.ProbesSecret, CA, v1alpha1.ProbesUser)),
 	}
+	if expectsKeyring(o) {
+		all = slices.Insert(all, 0, beside(Request{Name: v1alpha1.KeyringSecret, Kind: Keyring}))
+	}
 	if e := endpoint(o); e != nil {
 		admin := client(t, Admin, CA, AdminUser, AdminGroup)
 		admin.Server = fmt.Sprintf("%s:%d", e.Host, e.Port)
@@ -113,7 +120,7 @@ func Requests(t *v1alpha1.TenantCluster) []Request {
 }
 
 func authority(t *v1alpha1.TenantCluster, name string) Request {
-	return Request{Name: name, Kind: Authority, CommonName: t.Name + " " + name, Validity: authorityValidity}
+	return Request{Name: name, Kind: Authority, CommonName: t.Name + " " + name, Validity: AuthorityValidity}
 }
 
 // server certificates are client certificates too: etcd's gateway and peers use theirs in both roles.
@@ -142,6 +149,9 @@ func etcdHosts(t *v1alpha1.TenantCluster) []string {
 	for i := range int32(etcdnames.MaxMembers) {
 		hosts = append(hosts, memberHost(t, i))
 	}
+	for _, dedicated := range t.Status.DedicatedEtcds {
+		hosts = append(hosts, "*."+serviceHost(t, dedicated.Name))
+	}
 	return hosts
 }
 
@@ -159,7 +169,7 @@ func toIssue(o Observed) []Request {
 		switch {
 		case r.Why == "":
 		case r.Kind == Leaf:
-			possible = generated[r.Signer] || usable(o, r.Signer) && !keepsKubeconfig(o, r)
+			possible = generated[r.Signer] || canReissue(o, r)
 		default:
 			r.From, possible = sourceOf(o, r.Name)
 			generated[r.Name] = possible && r.From == ""
@@ -171,6 +181,11 @@ func toIssue(o Observed) []Request {
 	return all
 }
 
+// canReissue is false while it is unknown which CAs the certificate has to come from, or to come with.
+func canReissue(o Observed, r Request) bool {
+	return usable(o, r.Signer) && !wrongSigner(o, r.Signer) && !lacksKeyring(o) && !keepsKubeconfig(o, r)
+}
+
 // keepsKubeconfig protects a kubeconfig that may belong to the tenant's other namespace.
 func keepsKubeconfig(o Observed, r Request) bool {
 	return r.Name == Admin && len(o.OtherNamespaces) > 0 && o.Credentials[Admin].Fault != ""
@@ -179,9 +194,11 @@ func keepsKubeconfig(o Observed, r Request) bool {
 func whyIssue(o Observed, r Request) (why string, renewal bool) {
 	have, there := o.Credentials[r.Name]
 	switch {
+	case have.Fault == OutdatedFault, wrongSigner(o, r.Name) && have.Fault == "":
+		return OutdatedFault, true
 	case !there:
 		return "it is missing", false
-	case r.Kind != Leaf: // an authority is never replaced: all that it signed would fall with it; see credentialsFault
+	case r.Kind != Leaf: // only a rotation replaces an authority: all that it signed would fall with it; see credentialsFault
 		return "", false
 	case have.Fault != "":
 		return have.Fault, false

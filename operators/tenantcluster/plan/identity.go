@@ -19,6 +19,8 @@ const (
 	SourceBundle = "bundle"
 	// SourceRestored is the bundle that an EtcdRestore has handed over.
 	SourceRestored = "restored"
+	// SourceKeyring is the generation that has to sign in the current phase of a rotation.
+	SourceKeyring = "keyring"
 )
 
 // CredentialCopy describes copies of CAs and signing keys.
@@ -28,6 +30,8 @@ type CredentialCopy struct {
 	Namespace string
 	// Digests has an entry for every valid copy, by Secret name.
 	Digests map[string]string
+	// DedicatedEtcds are those that the tenant had when the copies were taken.
+	DedicatedEtcds []v1alpha1.DedicatedEtcd
 	// Fault is why the source cannot be read.
 	Fault string
 }
@@ -45,6 +49,21 @@ const changedFault = "it is not the one that spec.identity records"
 // AuthorityNames are the names of the Secrets with the CAs and the signing key.
 func AuthorityNames() []string {
 	return []string{CA, FrontProxyCA, EtcdClientCA, EtcdPeerCA, ServiceAccount}
+}
+
+// protectedNames are the Secrets that the identity records, and that are never replaced silently. The keyring comes
+// first, because it explains changes of the others.
+func protectedNames(o Observed) []string {
+	if expectsKeyring(o) {
+		return append([]string{v1alpha1.KeyringSecret}, AuthorityNames()...)
+	}
+	return AuthorityNames()
+}
+
+// matchesIdentity reports whether a CA or key with this digest is the recorded one, or has replaced it in a rotation.
+func matchesIdentity(o Observed, name, digest string) bool {
+	recorded := recordedDigests(o.Tenant)[name]
+	return digest == recorded || rotationOf(o, name).Replaces(recorded, digest)
 }
 
 // HasHadData reports whether the TenantCluster itself shows that the tenant must never start empty.
@@ -83,7 +102,9 @@ func toRegenerate(t *v1alpha1.TenantCluster) []string {
 	listed := strings.FieldsFunc(t.Annotations[v1alpha1.RegenerateCredentialsAnnotation], func(r rune) bool {
 		return r == ',' || r == ' '
 	})
-	return slices.DeleteFunc(AuthorityNames(), func(name string) bool { return !slices.Contains(listed, name) })
+	return slices.DeleteFunc(append(AuthorityNames(), v1alpha1.KeyringSecret), func(name string) bool {
+		return !slices.Contains(listed, name)
+	})
 }
 
 // withoutChangedCredentials marks the CAs and keys that contradict the identity as invalid, so that nothing is signed
@@ -91,8 +112,8 @@ func toRegenerate(t *v1alpha1.TenantCluster) []string {
 func withoutChangedCredentials(o Observed) Observed {
 	recorded, allowed := recordedDigests(o.Tenant), toRegenerate(o.Tenant)
 	o.Credentials = maps.Clone(o.Credentials)
-	for _, name := range AuthorityNames() {
-		changed := usable(o, name) && recorded[name] != "" && recorded[name] != o.Credentials[name].Digest
+	for _, name := range protectedNames(o) {
+		changed := usable(o, name) && recorded[name] != "" && !matchesIdentity(o, name, o.Credentials[name].Digest)
 		if changed && !slices.Contains(allowed, name) {
 			o.Credentials[name] = Credential{Fault: changedFault}
 		}
@@ -106,7 +127,7 @@ func usable(o Observed, name string) bool {
 }
 
 func credentialsComplete(o Observed) bool {
-	return !slices.ContainsFunc(AuthorityNames(), func(name string) bool { return !usable(o, name) })
+	return !slices.ContainsFunc(protectedNames(o), func(name string) bool { return !usable(o, name) })
 }
 
 // identity is the tenant's identity; nil before it is initialized.
@@ -115,12 +136,16 @@ func identity(o Observed) *v1alpha1.TenantIdentity {
 		return nil
 	}
 	digests := recordedDigests(o.Tenant)
-	for _, name := range AuthorityNames() {
+	for _, name := range protectedNames(o) {
 		if usable(o, name) {
 			digests[name] = o.Credentials[name].Digest
 		}
 	}
-	return &v1alpha1.TenantIdentity{Namespace: Namespace(o.Tenant), Credentials: digests, Etcd: etcdIdentityInSpec(o)}
+	current := &v1alpha1.TenantIdentity{Namespace: Namespace(o.Tenant), Credentials: digests, Etcd: etcdIdentityInSpec(o)}
+	for _, dedicated := range o.Tenant.Status.DedicatedEtcds { // The dedicatedEtcd feature has brought them up to date.
+		current.DedicatedEtcds = append(current.DedicatedEtcds, dedicated.DedicatedEtcd)
+	}
+	return current
 }
 
 // record returns nil if the spec has the current identity.
@@ -130,7 +155,7 @@ func record(o Observed) *Record {
 		return nil
 	}
 	if s := t.Spec.Identity; s != nil && s.Namespace == current.Namespace && maps.Equal(s.Credentials, current.Credentials) &&
-		reflect.DeepEqual(s.Etcd, current.Etcd) {
+		reflect.DeepEqual(s.Etcd, current.Etcd) && slices.Equal(s.DedicatedEtcds, current.DedicatedEtcds) {
 		return nil
 	}
 	recorded := recordedDigests(t)
@@ -143,22 +168,25 @@ func record(o Observed) *Record {
 // sourceOf returns the copy from which a missing CA or signing key is restored, or "" if it is generated. It returns
 // false if neither is possible.
 func sourceOf(o Observed, name string) (source string, possible bool) {
+	if rotationOf(o, name).Overlaps() {
+		return SourceKeyring, true
+	}
 	if slices.Contains(toRegenerate(o.Tenant), name) {
 		return "", true
 	}
 	recorded := recordedDigests(o.Tenant)[name]
 	for _, c := range o.Copies {
 		digest := c.Digests[name]
-		if digest != "" && (digest == recorded || recorded == "" && c.Namespace == Namespace(o.Tenant)) {
+		if digest != "" && (matchesIdentity(o, name, digest) || recorded == "" && c.Namespace == Namespace(o.Tenant)) {
 			return c.Source, true
 		}
 	}
-	return "", !initialized(o)
+	return "", !initialized(o) || name == v1alpha1.KeyringSecret && recorded == ""
 }
 
 // lostCredentials lists the missing CAs and keys that can be neither restored nor generated.
 func lostCredentials(o Observed) []string {
-	return slices.DeleteFunc(AuthorityNames(), func(name string) bool {
+	return slices.DeleteFunc(protectedNames(o), func(name string) bool {
 		_, exists := o.Credentials[name]
 		_, possible := sourceOf(o, name)
 		return exists || possible
@@ -191,7 +219,7 @@ func credentialsFault(o Observed) fault {
 				"the Secrets, or create an EtcdRestore from an encrypted backup with spec.backup.credentialsOnly; or %s",
 			Namespace(t), strings.Join(lost, ", "), regenerateRemedy(t, lost))}
 	}
-	for _, name := range AuthorityNames() {
+	for _, name := range protectedNames(o) {
 		switch why := o.Credentials[name].Fault; why {
 		case "":
 		case changedFault:
@@ -215,7 +243,11 @@ func rejectedFault(t *v1alpha1.TenantCluster, why string) fault {
 }
 
 func regenerateRemedy(t *v1alpha1.TenantCluster, names []string) string {
-	return fmt.Sprintf("generate new ones, which invalidates all that the old ones signed, with "+
+	loss := "invalidates all that the old ones signed"
+	if slices.Contains(names, v1alpha1.KeyringSecret) {
+		loss += " and leaves encrypted objects unreadable for good"
+	}
+	return fmt.Sprintf("generate new ones, which %s, with "+
 		"\"kubectl annotate --overwrite tenantcluster %s --namespace %s %s=%s\"",
-		t.Name, t.Namespace, v1alpha1.RegenerateCredentialsAnnotation, strings.Join(names, ","))
+		loss, t.Name, t.Namespace, v1alpha1.RegenerateCredentialsAnnotation, strings.Join(names, ","))
 }

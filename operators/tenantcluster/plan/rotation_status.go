@@ -1,0 +1,71 @@
+package plan
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+func rotationStatus(o Observed, _ Plan, s *v1alpha1.TenantClusterStatus, desired []metav1.Condition) []metav1.Condition {
+	if keyringOf(o) == nil {
+		s.Rotations = o.Tenant.Status.Rotations // Nothing is known until the keyring is back.
+		return desired
+	}
+	for _, name := range v1alpha1.Credentials() {
+		if status := statusOfRotation(o, name); status.Phase != "" {
+			s.Rotations = append(s.Rotations, status)
+		}
+	}
+	if o.Tenant.Spec.Encryption == nil && len(encryptionOf(o).Keys) == 0 &&
+		findCondition(s.Conditions, v1alpha1.EncryptedAtRestCondition) == nil {
+		return desired
+	}
+	return append(desired, encryptedAtRest(o))
+}
+
+func statusOfRotation(o Observed, name v1alpha1.Credential) v1alpha1.RotationStatus {
+	r, isEncryption := keyringOf(o).Rotation(name), name == v1alpha1.CredentialEncryptionKey
+	s := v1alpha1.RotationStatus{Name: name, ID: r.ID, Phase: r.Phase, Since: new(timeOf(r.Since))}
+	pending := v1alpha1.RotationStatus{
+		Name: name, ID: requestFor(o.Tenant, name).ID, Phase: v1alpha1.RotationPending,
+		Message: cmp.Or(cannotStartRotation(o), "starting"),
+	}
+	switch {
+	case r.Running():
+		s.Message = cmp.Or(waitsFor(o, name), "entering the next phase")
+	case isEncryption && encryptionChanges(o):
+		return pending
+	case isRequested(o, name):
+		if isEncryption {
+			pending.Message = "there is no key to rotate, because spec.encryption is not set"
+		}
+		return pending
+	}
+	return s
+}
+
+func encryptedAtRest(o Observed) metav1.Condition {
+	const condition = v1alpha1.EncryptedAtRestCondition
+	e, wanted := encryptionOf(o), encryptedResources(o.Tenant)
+	if wanted == nil {
+		return conditionFalse(condition, v1alpha1.EncryptionDisabledReason, "spec.encryption is not set")
+	}
+	remaining := slices.DeleteFunc(slices.Clone(wanted), func(resource string) bool {
+		return !e.Restored && slices.Contains(e.Current.Resources, resource) && slices.Contains(e.Next.Resources, resource)
+	})
+	if len(remaining) > 0 {
+		return conditionFalse(condition, v1alpha1.EncryptingReason,
+			"some "+strings.Join(remaining, ", ")+" may be stored in clear until they are rewritten; see status.rotations")
+	}
+	message := "encrypted in etcd: " + strings.Join(wanted, ", ")
+	unserved := slices.DeleteFunc(slices.Clone(e.Unserved), func(r string) bool { return !slices.Contains(wanted, r) })
+	if len(unserved) > 0 {
+		message += "; the tenant did not serve " + strings.Join(unserved, ", ") + " when objects were last rewritten, " +
+			"so check the spelling and the API group"
+	}
+	return conditionTrue(condition, v1alpha1.EncryptedAtRestReason, message)
+}
