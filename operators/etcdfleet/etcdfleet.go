@@ -22,6 +22,8 @@ type Options struct {
 	Pods plan.Config
 	// AgentImage is the image of etcd-agent.
 	AgentImage string
+	// GatewayImage is the image of etcd-gateway.
+	GatewayImage string
 	// Workers is the number of objects that each controller reconciles at the same time.
 	Workers int
 }

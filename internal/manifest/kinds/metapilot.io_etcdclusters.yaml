@@ -72,6 +72,191 @@ spec:
             properties:
               gateway:
                 description: Gateway puts a gateway with QoS rules before the members.
+                properties:
+                  classes:
+                    description: Classes are limits, which all rules that name a class
+                      share.
+                    items:
+                      description: EtcdQoSClass is a limit that each gateway replica
+                        enforces.
+                      properties:
+                        burst:
+                          description: Burst is the size of the token bucket. Defaults
+                            to qps.
+                          format: int32
+                          minimum: 1
+                          type: integer
+                        maxInFlight:
+                          description: MaxInFlight is the number of requests that
+                            etcd may work on at the same time.
+                          format: int32
+                          minimum: 1
+                          type: integer
+                        maxWait:
+                          description: MaxWait is how long a request over the limit
+                            is queued before it is rejected. Defaults to 1s.
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be a duration from 0s to 10s
+                            rule: duration(self) >= duration('0s') && duration(self)
+                              <= duration('10s')
+                        name:
+                          description: Name identifies the class in rules and metrics.
+                          maxLength: 63
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                        observeOnly:
+                          description: ObserveOnly counts what this class would queue
+                            or reject. Its requests go on to the rules of other classes.
+                          type: boolean
+                        qps:
+                          description: QPS is the rate of the token bucket, in requests
+                            per second.
+                          format: int32
+                          minimum: 1
+                          type: integer
+                      required:
+                      - name
+                      type: object
+                      x-kubernetes-validations:
+                      - message: set qps, maxInFlight or both
+                        rule: has(self.qps) || has(self.maxInFlight)
+                      - message: burst requires qps
+                        rule: has(self.qps) || !has(self.burst)
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                  observeOnly:
+                    description: ObserveOnly counts the requests that would be queued
+                      or rejected, and passes all of them.
+                    type: boolean
+                  presets:
+                    description: Presets add built-in classes and rules. A class or
+                      rule of the same name replaces the preset's.
+                    items:
+                      description: EtcdQoSPreset names a built-in set of classes and
+                        rules.
+                      enum:
+                      - Events
+                      type: string
+                    maxItems: 8
+                    type: array
+                    x-kubernetes-list-type: set
+                  quota:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: Quota is etcd's --quota-backend-bytes, for members
+                      before etcd 3.6, which do not report it. Defaults to 2Gi.
+                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
+                  replicas:
+                    default: 2
+                    description: Replicas is the number of gateway pods. Each enforces
+                      the limits by itself. Defaults to 2.
+                    format: int32
+                    maximum: 9
+                    minimum: 2
+                    type: integer
+                  rules:
+                    description: Rules assign requests to classes. A request that
+                      matches no rule is not limited.
+                    items:
+                      description: EtcdQoSRule assigns the requests that match all
+                        of its fields to a class.
+                      properties:
+                        class:
+                          description: Class is the name of a class, which may be
+                            a preset's.
+                          maxLength: 63
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                        keysScannedAbove:
+                          description: KeysScannedAbove matches if the request's ranges
+                            held more keys than this when they were last requested.
+                          format: int64
+                          minimum: 1
+                          type: integer
+                        name:
+                          description: Name identifies the rule in errors and metrics.
+                          maxLength: 63
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          type: string
+                        operations:
+                          description: |-
+                            Operations also match in either branch of a transaction, however nested. Defaults to Range, Put, DeleteRange
+                            and Txn.
+                          items:
+                            description: EtcdOperation is a kind of etcd request that
+                              can be limited.
+                            enum:
+                            - Range
+                            - Put
+                            - DeleteRange
+                            - Txn
+                            - Watch
+                            - LeaseGrant
+                            - Authenticate
+                            type: string
+                          maxItems: 7
+                          type: array
+                          x-kubernetes-list-type: set
+                        prefixes:
+                          description: Prefixes match an operation whose key or range
+                            overlaps one of them. If unset, all keys match.
+                          items:
+                            maxLength: 256
+                            minLength: 1
+                            type: string
+                          maxItems: 16
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        priority:
+                          description: 'Priority decides among matching rules: the
+                            highest wins, and then the first name in alphabetical
+                            order.'
+                          format: int32
+                          maximum: 100
+                          minimum: 0
+                          type: integer
+                        quotaUsedAbovePercent:
+                          description: QuotaUsedAbovePercent matches while the data
+                            in use on a member exceeds this share of its quota.
+                          format: int32
+                          maximum: 99
+                          minimum: 1
+                          type: integer
+                        responseSizeAbove:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          description: ResponseSizeAbove matches if the last response
+                            to such a request was larger than this.
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                      required:
+                      - class
+                      - name
+                      type: object
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                  tlsSecretRef:
+                    description: |-
+                      TLSSecretRef refers to a Secret with the gateway's serving certificate (tls.crt, tls.key) and the CA of its
+                      clients (ca.crt). It is required for an imported cluster with https endpoints, and not used for a cluster that
+                      Metapilot runs.
+                    properties:
+                      name:
+                        description: Name is the name of the Secret.
+                        type: string
+                    required:
+                    - name
+                    type: object
                 type: object
               imported:
                 description: Imported connects to a cluster that runs elsewhere.
@@ -503,6 +688,65 @@ spec:
                 x-kubernetes-list-type: map
               gateway:
                 description: Gateway is the state of the gateway.
+                properties:
+                  caDigest:
+                    description: CADigest identifies the signing CA and the trust
+                      bundle, once all replicas have loaded them.
+                    type: string
+                  configVersion:
+                    description: ConfigVersion identifies the configuration that the
+                      replicas should have. It only increases.
+                    format: int64
+                    type: integer
+                  endpoint:
+                    description: Endpoint is the URL for clients.
+                    type: string
+                  membersInUse:
+                    description: MembersInUse is the highest number of members to
+                      which a replica may send requests.
+                    format: int32
+                    type: integer
+                  message:
+                    description: Message explains a phase other than Ready.
+                    type: string
+                  observedGeneration:
+                    description: ObservedGeneration is the metadata.generation that
+                      this status describes.
+                    format: int64
+                    type: integer
+                  phase:
+                    description: Phase is Pending, Degraded, Ready, Stopped or Removing.
+                    type: string
+                  replicas:
+                    description: Replicas lists the gateway's pods.
+                    items:
+                      description: EtcdGatewayReplica is the state of a gateway pod.
+                      properties:
+                        applied:
+                          description: Applied is true if the replica has confirmed
+                            the current configuration.
+                          type: boolean
+                        configVersion:
+                          description: ConfigVersion identifies the configuration
+                            that the replica has confirmed.
+                          format: int64
+                          type: integer
+                        message:
+                          description: Message is what is wrong with the replica.
+                          type: string
+                        name:
+                          description: Name is the name of the pod.
+                          type: string
+                        ready:
+                          description: Ready is true if the pod receives new connections.
+                          type: boolean
+                      required:
+                      - applied
+                      - name
+                      - ready
+                      type: object
+                    type: array
+                    x-kubernetes-list-type: atomic
                 type: object
               hibernated:
                 description: |-
