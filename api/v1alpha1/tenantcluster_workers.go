@@ -103,6 +103,10 @@ type WorkersStatus struct {
 	//
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
+	// Version is the Kubernetes version that kubeadm-config and kube-proxy have been applied for.
+	//
+	// +optional
+	Version string `json:"version,omitempty"`
 	// Nodes is the number of Nodes in the tenant.
 	//
 	// +optional

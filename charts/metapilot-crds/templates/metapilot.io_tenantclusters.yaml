@@ -3125,6 +3125,10 @@ spec:
                     description: ReadyNodes is the number of those that are Ready.
                     format: int32
                     type: integer
+                  version:
+                    description: Version is the Kubernetes version that kubeadm-config
+                      and kube-proxy have been applied for.
+                    type: string
                 type: object
             type: object
         required:
