@@ -83,7 +83,7 @@ func (t *fluxTransforms) overlay(file string) *overlay {
 // applyFlux builds what a Flux Kustomization applies, and returns the cluster that it goes to.
 func (r *repository) applyFlux(c *cluster, o *object) (built result, destination string, err error) {
 	var spec fluxKustomization
-	if err := o.decodeSpec(&spec); err != nil {
+	if err := cmp.Or(checkFluxFields(o), o.decodeSpec(&spec)); err != nil {
 		return built, "", err
 	}
 	s, err := r.fluxSource(c, o, "spec.sourceRef", spec.SourceRef)

@@ -27,6 +27,10 @@ type objectFilter struct {
 
 func (f *objectFilter) addFlags(cmd *cobra.Command, format, usage string) {
 	cmd.Flags().StringVarP(&f.format, "output", "o", format, usage)
+	f.addSelectionFlags(cmd)
+}
+
+func (f *objectFilter) addSelectionFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVarP(&f.selector, "selector", "l", "", "Label selector for the objects, such as tier=gold.")
 	cmd.Flags().BoolVarP(&f.allNamespaces, "all-namespaces", "A", false, allNamespacesByDefault)
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -36,6 +37,7 @@ type changeOptions struct {
 	limits     report.Limits
 	outputs    []string
 	failOn     string
+	filter     objectFilter
 }
 
 func impactReportCommand(ro *repositoryOptions) *cobra.Command {
@@ -68,6 +70,7 @@ if pods would restart, components would be under-provisioned, or tenants would b
 	f.StringArrayVarP(&co.outputs, "output", "o", []string{"table"},
 		"FORMAT or FORMAT=FILE, repeatable. Formats: "+formatNames(report.Renderers)+".")
 	f.StringVar(&co.failOn, "fail-on", "red", "What fails the command: error (or red), or risk to include risks.")
+	co.filter.addSelectionFlags(cmd)
 	return cmd
 }
 
@@ -102,7 +105,7 @@ func (co *changeOptions) check() (node report.Amounts, err error) {
 
 func (co *changeOptions) run(cmd *cobra.Command, args []string) error {
 	node, err := co.check()
-	if err != nil {
+	if err = cmp.Or(err, co.filter.parse(cmd)); err != nil {
 		return err
 	}
 	r, err := co.compare(cmd, args)
@@ -151,6 +154,9 @@ func (co *changeOptions) compare(cmd *cobra.Command, args []string) (*report.Rep
 		}
 	}
 	for _, c := range gitops.Diff(before, after) {
+		if !co.filter.matches(c.Old, c.Namespace) && !co.filter.matches(c.New, c.Namespace) {
+			continue
+		}
 		r.Manifests = append(r.Manifests, report.Manifest{Cell: c.Cell, Object: fmt.Sprintf("%s %s/%s", c.Kind, c.Namespace, c.Name), Diff: c.String()})
 	}
 	config, err := configOf(cmd, next.tree, co.snapshots)
@@ -161,8 +167,29 @@ func (co *changeOptions) compare(cmd *cobra.Command, args []string) (*report.Rep
 	if err := forecast.Compare(ctx, before.Cells, after.Cells, config, r); err != nil {
 		return nil, err
 	}
+	co.filter.narrowEffects(r, slices.Concat(before.Cells, after.Cells))
 	r.Sort()
 	return r, nil
+}
+
+// narrowEffects keeps the effects on objects that the filter selects. The forecast itself covers the whole repository,
+// because tenants share policies and budgets.
+func (f *objectFilter) narrowEffects(r *report.Report, cells []gitops.Cell) {
+	if f.namespace == "" && f.labels.Empty() {
+		return
+	}
+	selected := map[[2]string]bool{}
+	for _, cell := range cells {
+		for _, o := range cell.Objects {
+			if namespace := cmp.Or(o.GetNamespace(), cell.Namespace); f.matches(o, namespace) {
+				selected[[2]string{namespace, o.GetName()}] = true
+			}
+		}
+	}
+	r.Effects = slices.DeleteFunc(r.Effects, func(e report.Effect) bool {
+		return !selected[[2]string{e.Namespace, e.Name}] && (!f.labels.Empty() || e.Namespace != f.namespace)
+	})
+	r.Warnings = append(r.Warnings, "only the selected objects are listed; errors and node counts cover the whole repository")
 }
 
 // configOf a forecast by snapshots in a folder, or in the repository if none is named, which may have none.

@@ -20,7 +20,7 @@ func NextIdle(o *model.Observed, p *model.Policy, r model.Resource) model.Idle {
 		return model.Idle{}
 	case blank(o, p):
 		return unseen(was, o.Now, s.Window)
-	case busy(o, p, r) != "":
+	case inUse(o, r, s):
 		return model.Idle{}
 	case contradicted(o, &was, r) || was.Highest*100 >= o.Size.Steered(r)*s.Below:
 		was = model.Idle{}
@@ -110,6 +110,12 @@ func Blind(o *model.Observed) string {
 		return "the component has no pods"
 	}
 	return o.Profile.Doubt(o.Now)
+}
+
+// inUse reports whether a resource is too busy to scale down. busy gives the reason.
+func inUse(o *model.Observed, r model.Resource, s Shrinking) bool {
+	have := o.Size.Steered(r)
+	return have == 0 || o.Profile.Of(r).Target == 0 || max(s.Needs, peak(o.Pods, r))*100 >= have*s.Below
 }
 
 // busy is why a resource is not too large; empty if it is.

@@ -143,7 +143,8 @@ func project(usage []model.Sample, ahead time.Duration) int64 {
 func Line(usage []model.Sample) (slope, fit float64) {
 	var x, y, xx, xy, yy float64
 	for _, s := range usage {
-		t, m := s.At.Sub(usage[0].At).Seconds(), float64(s.Memory-usage[0].Memory)
+		// Time.Sub checks for overflow, which is a tenth of the cost of a replay.
+		t, m := time.Duration(s.At.UnixNano()-usage[0].At.UnixNano()).Seconds(), float64(s.Memory-usage[0].Memory)
 		x, y, xx, xy, yy = x+t, y+m, xx+t*t, xy+t*m, yy+m*m
 	}
 	n := float64(len(usage))

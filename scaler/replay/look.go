@@ -68,7 +68,7 @@ func (r *Run) read(at time.Time, s model.Sample) {
 
 // recent readings are those of the window.
 func recent(all []model.Sample, now time.Time) []model.Sample {
-	for len(all) > 0 && now.Sub(all[0].At) >= window {
+	for start := now.Add(-window); len(all) > 0 && !all[0].At.After(start); {
 		all = all[1:]
 	}
 	return all

@@ -1,0 +1,24 @@
+package gitops
+
+import (
+	"maps"
+	"slices"
+	"strings"
+)
+
+// kustomizationFields are the top-level fields of a Flux Kustomization's spec, in any version up to Flux 2.9.
+var kustomizationFields = strings.Fields(`buildMetadata commonMetadata components decryption deletionPolicy dependsOn
+	force healthCheckExprs healthChecks ignore ignoreMissingComponents images interval kubeConfig namePrefix nameSuffix
+	patches patchesJson6902 patchesStrategicMerge path postBuild prune retryInterval serviceAccountName sourceRef
+	suspend targetNamespace timeout validation wait`)
+
+// checkFluxFields refuses a field that is misspelt, or too new to be rendered. Either may change what Flux applies.
+func checkFluxFields(o *object) error {
+	spec, _ := o.Object["spec"].(map[string]any)
+	for _, name := range slices.Sorted(maps.Keys(spec)) {
+		if !slices.Contains(kustomizationFields, name) {
+			return o.errorAt("spec."+name, "unknown Kustomization field spec.%s", name)
+		}
+	}
+	return nil
+}
