@@ -1,0 +1,153 @@
+package tenantrotation
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	certificatesv1 "k8s.io/api/certificates/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/metadata"
+	"k8s.io/client-go/tools/pager"
+	"k8s.io/client-go/util/cert"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
+)
+
+// maxNames is the number of objects that a message names.
+const maxNames = 5
+
+// checkNodes finds the nodes to which the new CA has not issued a client certificate. It records the others in an
+// annotation, because the tenant deletes a CertificateSigningRequest after an hour.
+func checkNodes(ctx context.Context, tenant *tenantaccess.Connection, k *keyring.Keyring, p *keyring.Progress) error {
+	rotation := k.Rotation(v1alpha1.CredentialCA)
+	issued, err := nodesWithCertificate(ctx, tenant, rotation.New.Public)
+	if err != nil {
+		return fmt.Errorf("listing CertificateSigningRequests: %w", err)
+	}
+	c, err := metadata.NewForConfigAndClient(tenant.Config, tenant.HTTPClient)
+	if err != nil {
+		return err
+	}
+	nodes := c.Resource(corev1.SchemeGroupVersion.WithResource("nodes"))
+	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, v1alpha1.NodeClientCAAnnotation, rotation.Newest())
+	var pending []string
+	err = eachObject(ctx, nodes.List, "", func(node *metav1.PartialObjectMetadata) error {
+		switch {
+		case node.Annotations[v1alpha1.NodeClientCAAnnotation] == rotation.Newest():
+		case issued["system:node:"+node.Name]:
+			_, err := nodes.Patch(ctx, node.Name, types.MergePatchType, patch, metav1.PatchOptions{FieldManager: fieldManager})
+			return client.IgnoreNotFound(err)
+		default:
+			pending = append(pending, node.Name)
+		}
+		return nil
+	})
+	if err != nil {
+		return fmt.Errorf("checking nodes: %w", err)
+	}
+	setPending(p, pending, "nodes without a client certificate from the new CA",
+		`run the output of "metapilot rotate node-script" on each, or delete it`)
+	return nil
+}
+
+// nodesWithCertificate returns the common names of the kubelet client certificates that a CA has issued recently.
+func nodesWithCertificate(ctx context.Context, tenant *tenantaccess.Connection, caPEM []byte) (map[string]bool, error) {
+	ca, err := cert.ParseCertsPEM(caPEM)
+	if err != nil {
+		return nil, err
+	}
+	c, err := kubernetes.NewForConfigAndClient(tenant.Config, tenant.HTTPClient)
+	if err != nil {
+		return nil, err
+	}
+	issued, selector := map[string]bool{}, "spec.signerName="+certificatesv1.KubeAPIServerClientKubeletSignerName
+	err = eachObject(ctx, c.CertificatesV1().CertificateSigningRequests().List, selector,
+		func(request *certificatesv1.CertificateSigningRequest) error {
+			if certs, err := cert.ParseCertsPEM(request.Status.Certificate); err == nil && certs[0].CheckSignatureFrom(ca[0]) == nil {
+				issued[certs[0].Subject.CommonName] = true
+			}
+			return nil
+		})
+	return issued, err
+}
+
+// checkTokens finds the Secrets with a token that the old key has signed. Nothing refreshes them.
+func checkTokens(ctx context.Context, tenant *tenantaccess.Connection, k *keyring.Keyring, p *keyring.Progress) error {
+	block, _ := pem.Decode(k.Rotation(v1alpha1.CredentialServiceAccount).Old.Public)
+	if block == nil {
+		return errors.New("the old public key is not in PEM format")
+	}
+	sum := sha256.Sum256(block.Bytes) // Kubernetes derives a key's ID from its DER form.
+	oldKey := base64.RawURLEncoding.EncodeToString(sum[:])
+	c, err := kubernetes.NewForConfigAndClient(tenant.Config, tenant.HTTPClient)
+	if err != nil {
+		return err
+	}
+	var pending []string
+	selector := "type=" + string(corev1.SecretTypeServiceAccountToken)
+	err = eachObject(ctx, c.CoreV1().Secrets("").List, selector, func(s *corev1.Secret) error {
+		if keyID(string(s.Data[corev1.ServiceAccountTokenKey])) == oldKey {
+			pending = append(pending, s.Namespace+"/"+s.Name)
+		}
+		return nil
+	})
+	if err != nil {
+		return fmt.Errorf("listing token Secrets: %w", err)
+	}
+	setPending(p, pending, "Secrets with a token from the old key",
+		`remove the key "token" from each to have it reissued, and update its users`)
+	return nil
+}
+
+// keyID returns the ID of the key that has signed a JWT; "" if it is not one.
+func keyID(token string) string {
+	encoded, _, _ := strings.Cut(token, ".")
+	raw, err := base64.RawURLEncoding.DecodeString(encoded)
+	var header struct {
+		KeyID string `json:"kid"`
+	}
+	if err != nil || json.Unmarshal(raw, &header) != nil {
+		return ""
+	}
+	return header.KeyID
+}
+
+func setPending(p *keyring.Progress, names []string, what, remedy string) {
+	if p.Done, p.Message = len(names) == 0, ""; p.Done {
+		return
+	}
+	slices.Sort(names)
+	listed := strings.Join(names[:min(len(names), maxNames)], ", ")
+	if len(names) > maxNames {
+		listed += fmt.Sprintf(" and %d more", len(names)-maxNames)
+	}
+	p.Message = what + ": " + listed + "; " + remedy
+}
+
+// eachObject visits the objects that match a field selector, one page at a time.
+func eachObject[List, Item runtime.Object](
+	ctx context.Context, list func(context.Context, metav1.ListOptions) (List, error), fields string, visit func(Item) error,
+) error {
+	pages := pager.New(func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) { return list(ctx, o) })
+	return pages.EachListItem(ctx, metav1.ListOptions{FieldSelector: fields, Limit: pageSize}, func(o runtime.Object) error {
+		item, ok := o.(Item)
+		if !ok {
+			return fmt.Errorf("the list has an item of type %T", o)
+		}
+		return visit(item)
+	})
+}

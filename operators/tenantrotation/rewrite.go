@@ -1,0 +1,112 @@
+package tenantrotation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/discovery"
+	"k8s.io/client-go/metadata"
+
+	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
+)
+
+// rewritePage stores the next page of objects again. An empty patch changes nothing, but the API server writes the
+// object if it was not stored with the first key of the first provider.
+func rewritePage(ctx context.Context, tenant *tenantaccess.Connection, k *keyring.Keyring, p *keyring.Progress) error {
+	resources := k.Encryption.Affected()
+	if p.Done = p.Resources >= len(resources); p.Done {
+		p.Message = ""
+		return nil
+	}
+	name := resources[p.Resources]
+	resource, served, err := discover(ctx, tenant, schema.ParseGroupResource(name))
+	if err != nil {
+		return fmt.Errorf("discovering %s: %w", name, err)
+	}
+	if !served {
+		p.Unserved, p.Continue = append(p.Unserved, name), ""
+	} else if err := rewriteObjects(ctx, tenant, resource, p); err != nil {
+		return err
+	}
+	if p.Continue == "" {
+		p.Resources++
+	}
+	p.Message = fmt.Sprintf("rewriting %s; %d objects are done", name, p.Objects)
+	return nil
+}
+
+func rewriteObjects(
+	ctx context.Context, tenant *tenantaccess.Connection, resource schema.GroupVersionResource, p *keyring.Progress,
+) error {
+	c, err := metadata.NewForConfigAndClient(tenant.Config, tenant.HTTPClient)
+	if err != nil {
+		return err
+	}
+	objects := c.Resource(resource)
+	page, err := objects.List(ctx, metav1.ListOptions{Limit: pageSize, Continue: p.Continue})
+	if expired := (*apierrors.StatusError)(nil); apierrors.IsResourceExpired(err) && errors.As(err, &expired) {
+		// The list goes on at the newest revision. Whatever was written meanwhile has the new key already.
+		page, err = objects.List(ctx, metav1.ListOptions{Limit: pageSize, Continue: expired.ErrStatus.Continue})
+	}
+	if apierrors.IsBadRequest(err) {
+		p.Continue = "" // Start the resource over.
+	}
+	if err != nil {
+		return fmt.Errorf("listing %s: %w", resource.GroupResource(), err)
+	}
+	for i := range page.Items {
+		o := &page.Items[i]
+		_, err := objects.Namespace(o.Namespace).Patch(ctx, o.Name, types.MergePatchType, []byte("{}"),
+			metav1.PatchOptions{FieldManager: fieldManager})
+		if apierrors.IsNotFound(err) { // An object outlives its namespace if that was removed by force.
+			if _, getErr := objects.Namespace(o.Namespace).Get(ctx, o.Name, metav1.GetOptions{}); apierrors.IsNotFound(getErr) {
+				continue
+			}
+		}
+		if err != nil {
+			return fmt.Errorf("rewriting %s %s: %w", resource.GroupResource(), path.Join(o.Namespace, o.Name), err)
+		}
+	}
+	p.Continue, p.Objects = page.Continue, p.Objects+len(page.Items)
+	return nil
+}
+
+// discover finds a version in which the tenant serves a stored resource. A version that cannot be read is an error,
+// because objects that are skipped become unreadable with the old key.
+func discover(
+	ctx context.Context, tenant *tenantaccess.Connection, name schema.GroupResource,
+) (_ schema.GroupVersionResource, served bool, _ error) {
+	c, err := discovery.NewDiscoveryClientForConfigAndClient(tenant.Config, tenant.HTTPClient)
+	if err != nil {
+		return schema.GroupVersionResource{}, false, err
+	}
+	prefix, group := "/api", metav1.APIGroup{Versions: []metav1.GroupVersionForDiscovery{{Version: "v1"}}}
+	if name.Group != "" {
+		prefix = "/apis/" + name.Group
+		if err := c.RESTClient().Get().AbsPath(prefix).Do(ctx).Into(&group); apierrors.IsNotFound(err) {
+			return schema.GroupVersionResource{}, false, nil
+		} else if err != nil {
+			return schema.GroupVersionResource{}, false, err
+		}
+	}
+	for _, version := range group.Versions {
+		var list metav1.APIResourceList
+		if err := c.RESTClient().Get().AbsPath(prefix, version.Version).Do(ctx).Into(&list); err != nil {
+			return schema.GroupVersionResource{}, false, err
+		}
+		if slices.ContainsFunc(list.APIResources, func(r metav1.APIResource) bool {
+			return r.Name == name.Resource && slices.Contains(r.Verbs, "patch")
+		}) {
+			return name.WithVersion(version.Version), true, nil
+		}
+	}
+	return schema.GroupVersionResource{}, false, nil
+}
