@@ -71,6 +71,10 @@ e2e: seed bin/metacluster bin/metapilot bin/gotestsum ## Scenarios on the real m
 e2e-smoke: seed bin/metacluster bin/metapilot bin/gotestsum ## The scenarios that CI runs, listed in .ci/smoke
 	hack/e2e .ci/smoke
 
+.PHONY: conformance
+conformance: seed bin/metacluster bin/metapilot bin/gotestsum ## Upstream's api-machinery and auth conformance tests on a tenant, without and with gateways; FOCUS=<regexp> picks some
+	SUITE=conformance RUN='$(value RUN)' hack/e2e
+
 .PHONY: e2e-kvass
 e2e-kvass: seed bin/gotestsum ## kvass with real Prometheus servers, judged by what they scrape (half an hour); RUN=<regexp> picks some
 	cd e2e && ../bin/gotestsum --format standard-verbose -- ./kvass -count=1 -timeout 2h -run '$(value RUN)'
@@ -149,6 +153,11 @@ bench-rescue: bin/metacluster ## Recovery from ten seeded storms, compared with 
 bench-etcd: assets bin/weed ## Member replacement, backup RPO and cost, and restore time compared with etcdutl; needs micromamba
 	bin/metacluster up --tenant-version v1.36.3 && bin/metacluster install
 	cd e2e && go run ./bench/etcd -out ../bench $(ARGS)
+
+.PHONY: bench-lifecycle
+bench-lifecycle: bin/metacluster bin/metapilot ## Joining a worker, an upgrade, a CA rotation, waking, and an idle tenant's memory
+	bin/metacluster up --tenant-version v1.36.3 --tenant-version v1.35.4 && bin/metacluster install
+	cd e2e && go test ./bench/lifecycle -count=1 -v -timeout 40m -out "$(CURDIR)/bench"
 
 .PHONY: bench-fleet
 bench-fleet: assets ## cluster-scaler footprint and latency with 100, 1,000 and 10,000 tenants (an hour); SIZES=100,1000 picks some

@@ -21,6 +21,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
+	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
 	_ "github.com/metapilot/metapilot/e2e/metacluster/reentry" // images are loaded into nodes
 	"github.com/metapilot/metapilot/e2e/metacluster/timeout"
@@ -55,7 +56,9 @@ func New(t *testing.T) *Scenario {
 		return err == nil, fmt.Sprint(err)
 	})
 	namespace, err := client.CoreV1().Namespaces().Create(t.Context(), &corev1.Namespace{
-		ObjectMeta: metav1.ObjectMeta{GenerateName: namespaceName(t.Name()) + "-"},
+		ObjectMeta: metav1.ObjectMeta{
+			GenerateName: namespaceName(t.Name()) + "-", Labels: map[string]string{v1alpha1.FleetNamespaceLabel: "true"},
+		},
 	}, metav1.CreateOptions{})
 	if err != nil {
 		t.Fatalf("making the scenario's namespace: %v", err)

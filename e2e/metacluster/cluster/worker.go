@@ -58,7 +58,7 @@ func (c *Cluster) StartWorker(ctx context.Context, r *progress.Reporter, version
 	if _, err := c.load(ctx, w.Name, images); err != nil {
 		return w, err
 	}
-	_, err = c.nodeOutput(ctx, w.Name, part.WorkerSetup, w.NodeIP.String())
+	_, err = c.nodeOutput(ctx, w.Name, part.WorkerSetup, w.NodeIP.String(), network.PodSubnet.String())
 	return w, err
 }
 

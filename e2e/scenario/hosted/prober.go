@@ -58,11 +58,17 @@ func (p *Prober) ask(ctx context.Context) error {
 	return err
 }
 
+// Stop ends the prober, and returns the number of requests and of those that failed despite retries.
+func (p *Prober) Stop() (requests, failed int) {
+	p.stop()
+	p.done.Wait()
+	return p.tries, len(p.failed)
+}
+
 // MustHaveSeenNoFailure ends the prober.
 func (p *Prober) MustHaveSeenNoFailure(least int) {
 	p.tc.Helper()
-	p.stop()
-	p.done.Wait()
+	p.Stop()
 	p.tc.Logf("%d requests, %d tried again, %d failed", p.tries, p.retried, len(p.failed))
 	if p.tries < least {
 		p.tc.Errorf("the prober asked only %d times, so it proves little", p.tries)

@@ -5,6 +5,8 @@ package hosted
 import (
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -112,6 +114,22 @@ func (tc *Tenant) AwaitReady() {
 		out, err := tc.TryKubectl(ctx, "get", "tenantcluster", tc.Name, "-o", `jsonpath={range .status.conditions[?(@.type=="Ready")]}{.status} {.reason}: {.message}{end}`)
 		return strings.HasPrefix(out, "True"), fmt.Sprint(out, err)
 	})
+}
+
+// Reconnect reads the admin kubeconfig again, as a user does during a CA rotation.
+func (tc *Tenant) Reconnect() {
+	tc.Helper()
+	tc.connect()
+}
+
+// KubeconfigFile writes the admin kubeconfig to a temporary file.
+func (tc *Tenant) KubeconfigFile() string {
+	tc.Helper()
+	path := filepath.Join(tc.TempDir(), "kubeconfig")
+	if err := os.WriteFile(path, tc.kubeconfig, 0o600); err != nil {
+		tc.Fatal(err)
+	}
+	return path
 }
 
 // connect makes a client of the kubeconfig that the operator has written.

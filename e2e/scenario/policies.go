@@ -1,0 +1,76 @@
+package scenario
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
+	"github.com/metapilot/metapilot/e2e/metacluster/component"
+	"github.com/metapilot/metapilot/e2e/metacluster/part"
+	"github.com/metapilot/metapilot/e2e/metacluster/progress"
+)
+
+// Build returns a component in a version, or in its default version if that is empty.
+func (s *Scenario) Build(name, version string) component.Built {
+	s.Helper()
+	store, err := component.NewStore()
+	if err != nil {
+		s.Fatal(err)
+	}
+	built, err := cluster.BuildVersion(s.Context(), store, progress.New(s.Output()), name, version)
+	if err != nil {
+		s.Fatal(err)
+	}
+	return built
+}
+
+// EnforceNetworkPolicies runs a NetworkPolicy engine on every node until the test ends. Without it, policies have no
+// effect. Only one test at a time may call it.
+func (s *Scenario) EnforceNetworkPolicies() {
+	s.Helper()
+	engine := s.Build(component.NetworkPolicies, "").Path(component.NetworkPolicies)
+	kubeconfig, err := os.ReadFile(s.Cluster.Kubeconfig())
+	if err != nil {
+		s.Fatal(err)
+	}
+	for _, node := range s.Cluster.Nodes {
+		lib := filepath.Join(part.Config{State: s.Cluster.State}.NodeFolder(node.Name), "lib")
+		if err := os.WriteFile(filepath.Join(lib, "policies.kubeconfig"), kubeconfig, 0o600); err != nil {
+			s.Fatal(err)
+		}
+		s.startInNode(node.Name, engine, "--kubeconfig=/var/lib/policies.kubeconfig")
+		s.Eventually("the policy engine receives packets on "+node.Name, policyEngineTimeout, func(ctx context.Context) (bool, string) {
+			cmd, err := s.Cluster.InNode(ctx, node.Name, "/bin/cat", "/proc/net/netfilter/nfnetlink_queue")
+			if err != nil {
+				return false, err.Error()
+			}
+			out, err := cmd.Output()
+			return strings.TrimSpace(string(out)) != "", fmt.Sprint("no queue: ", err)
+		})
+	}
+}
+
+const policyEngineTimeout = time.Minute
+
+// startInNode runs a program until the test ends, with its log beside those of the parts.
+func (s *Scenario) startInNode(node string, argv ...string) {
+	s.Helper()
+	log, err := os.Create(s.Cluster.Log(node + "/" + filepath.Base(argv[0])))
+	if err != nil {
+		s.Fatal(err)
+	}
+	defer log.Close()
+	cmd, err := s.Cluster.InNode(s.Context(), node, argv...)
+	if err == nil {
+		cmd.Stdout, cmd.Stderr = log, log
+		err = cmd.Start()
+	}
+	if err != nil {
+		s.Fatal(err)
+	}
+	s.Cleanup(func() { _ = cmd.Wait() }) // The end of the test's context has killed it.
+}
