@@ -48,6 +48,10 @@ type ComponentPolicy struct {
 	//
 	// +optional
 	Causes CausesPolicy `json:"causes,omitempty"`
+	// ListStorms configures the response to a client that overloads a tenant with list requests.
+	//
+	// +optional
+	ListStorms *ListStormsPolicy `json:"listStorms,omitempty"`
 	// Restarts configures restarts of pods that need one to make full use of a new size.
 	//
 	// +optional

@@ -59,6 +59,8 @@ const (
 	DecisionRestart Decision = "Restart"
 	// DecisionHold is a change that a guard blocked.
 	DecisionHold Decision = "Hold"
+	// DecisionProtect is an API gateway rule against a client that causes a list storm. It changes no size.
+	DecisionProtect Decision = "Protect"
 )
 
 // ScalingRecordSpec is a scaling decision. It is immutable.
@@ -73,7 +75,7 @@ type ScalingRecordSpec struct {
 	// Component is the name of the component.
 	Component string `json:"component"`
 	// Decision is Up (scale-up), Down (scale-down), Follow (requests adjusted to the daily load), Revert (an
-	// ineffective change undone), Restart (rolling restart) or Hold (blocked by a guard).
+	// ineffective change undone), Restart (rolling restart), Hold (blocked by a guard) or Protect (an API gateway rule).
 	Decision Decision `json:"decision"`
 	// DryRun is true if the decision was not applied because the mode is DryRun.
 	//
@@ -115,6 +117,10 @@ type ScalingRecordSpec struct {
 	//
 	// +optional
 	Unserved *resource.Quantity `json:"unserved,omitempty"`
+	// Rule is the API gateway rule of a Protect decision.
+	//
+	// +optional
+	Rule *APIGatewayRule `json:"rule,omitempty"`
 	// Kills lists the OOM kills known at the time, oldest first.
 	//
 	// +optional
@@ -277,6 +283,10 @@ type ScalingRecordStatus struct {
 	//
 	// +optional
 	SignalToEffectMilliseconds *int64 `json:"signalToEffectMilliseconds,omitempty"`
+	// Effect is the load before and after the rule of a Protect decision.
+	//
+	// +optional
+	Effect *RuleEffect `json:"effect,omitempty"`
 	// Outcomes lists the results of the early and late checks, and of the observation period if a scale-down was rolled
 	// back.
 	//

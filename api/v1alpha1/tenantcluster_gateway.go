@@ -1,7 +1,171 @@
 package v1alpha1
 
-// APIGateway configures the API gateway.
-type APIGateway struct{}
+import (
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// APIGateway configures the gateway before each API server. Adding or removing it, or changing memoryLimit, replaces
+// the API server pods. All other changes take effect within seconds and restart nothing.
+//
+// +kubebuilder:validation:XValidation:rule="!has(self.rules) || self.?featureGates.?TKEListSkipLimit.orValue(false) || self.rules.all(r, r.action != 'SkipLimit')",message="a SkipLimit rule returns more objects than a client requested; to allow that, set featureGates.TKEListSkipLimit to true"
+// +kubebuilder:validation:XValidation:rule="!has(self.automaticRules) || self.automaticRules.all(r, r.action != 'SkipLimit' && has(r.expiresAt))",message="automaticRules must expire and cannot be SkipLimit; add your own rules to rules"
+type APIGateway struct {
+	// Rules rewrite or limit list requests. They add to those of the tenant's ConfigMap
+	// kube-system/tke-request-match-config.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=32
+	// +listType=map
+	// +listMapKey=name
+	Rules []APIGatewayRule `json:"rules,omitempty"`
+
+	// AutomaticRules are applied by the cluster-scaler during a list storm, and removed when they expire. Do not set
+	// them, and omit them from manifests in Git.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=8
+	// +listType=map
+	// +listMapKey=name
+	AutomaticRules []APIGatewayRule `json:"automaticRules,omitempty"`
+
+	// FeatureGates enable the rewriting actions, for rules from all sources.
+	//
+	// +optional
+	FeatureGates *APIGatewayFeatureGates `json:"featureGates,omitempty"`
+
+	// ListBudget is the total response size of the lists of one resource that one client may have in flight on one API
+	// server. Further lists wait; one always runs. System clients are exempt. Defaults to 32Mi; 0 disables it.
+	//
+	// +optional
+	// +kubebuilder:validation:XValidation:rule="quantity(string(self)).compareTo(quantity('0')) >= 0",message="must not be negative"
+	ListBudget *resource.Quantity `json:"listBudget,omitempty"`
+
+	// MemoryLimit is the memory limit of each gateway container, at least 64Mi. Defaults to 256Mi.
+	//
+	// +optional
+	// +kubebuilder:validation:XValidation:rule="quantity(string(self)).compareTo(quantity('64Mi')) >= 0",message="must be at least 64Mi"
+	MemoryLimit *resource.Quantity `json:"memoryLimit,omitempty"`
+}
+
+// APIGatewayFeatureGates enable the rewriting actions. They have the names that Tencent Kubernetes Engine uses.
+type APIGatewayFeatureGates struct {
+	// ResetListRVZero enables ReadCache rules. Defaults to true.
+	//
+	// +optional
+	ResetListRVZero *bool `json:"TKEResetListRVZero,omitempty"`
+	// ListSkipLimit enables SkipLimit rules. Defaults to false.
+	//
+	// +optional
+	ListSkipLimit *bool `json:"TKEListSkipLimit,omitempty"`
+}
+
+// APIGatewayAction is what a rule does to a list request.
+//
+// +kubebuilder:validation:MaxLength=16
+// +kubebuilder:validation:XValidation:rule="self in ['ReadCache', 'SkipLimit', 'Limit']",message="must be ReadCache, SkipLimit or Limit"
+type APIGatewayAction string
+
+// Values of APIGatewayAction.
+const (
+	// ActionReadCache sets resourceVersion=0, so that the watch cache serves the list.
+	ActionReadCache APIGatewayAction = "ReadCache"
+	// ActionSkipLimit is ReadCache for paginated lists: it also removes the limit parameter.
+	ActionSkipLimit APIGatewayAction = "SkipLimit"
+	// ActionLimit rejects lists above a rate or a concurrency with 429.
+	ActionLimit APIGatewayAction = "Limit"
+)
+
+// APIGatewayRule selects list requests and rewrites or limits them. All fields that are set must match.
+//
+// +kubebuilder:validation:XValidation:rule="(self.action == 'Limit') == (has(self.requestsPerMinute) || has(self.maxInFlight))",message="action Limit needs requestsPerMinute or maxInFlight, and no other action takes them"
+// +kubebuilder:validation:XValidation:rule="!has(self.burst) || has(self.requestsPerMinute)",message="burst needs requestsPerMinute"
+// +kubebuilder:validation:XValidation:rule="!has(self.maxResponseMiB) || self.action == 'SkipLimit'",message="maxResponseMiB applies only to action SkipLimit"
+type APIGatewayRule struct {
+	// Name identifies the rule in metrics, warnings and errors.
+	//
+	// +kubebuilder:validation:MaxLength=63
+	// +kubebuilder:validation:Pattern=`^[a-z0-9]([a-z0-9-]*[a-z0-9])?$`
+	Name string `json:"name"`
+	// Action is ReadCache (serve from the watch cache), SkipLimit (also ignore the client's page size) or Limit (reject
+	// with 429 above a rate or a concurrency).
+	Action APIGatewayAction `json:"action"`
+	// Resource is a lowercase plural such as pods, in any API group, or "*" for all resources.
+	//
+	// +kubebuilder:validation:MaxLength=63
+	// +kubebuilder:validation:Pattern=`^([*]|[a-z0-9]([a-z0-9-]*[a-z0-9])?)$`
+	Resource string `json:"resource"`
+	// UserAgents are prefixes of the User-Agent header that match. If neither they nor excludeUserAgents are set, all
+	// user agents match.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=8
+	// +kubebuilder:validation:items:MinLength=1
+	// +kubebuilder:validation:items:MaxLength=128
+	// +listType=atomic
+	UserAgents []string `json:"userAgents,omitempty"`
+	// ExcludeUserAgents makes every user agent match that has none of these prefixes. It is consulted only if
+	// userAgents does not match.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=8
+	// +kubebuilder:validation:items:MinLength=1
+	// +kubebuilder:validation:items:MaxLength=128
+	// +listType=atomic
+	ExcludeUserAgents []string `json:"excludeUserAgents,omitempty"`
+	// Users are the authenticated user names that match. If unset, all users match.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=4
+	// +kubebuilder:validation:items:MinLength=1
+	// +kubebuilder:validation:items:MaxLength=512
+	// +listType=atomic
+	Users []string `json:"users,omitempty"`
+	// DryRun only counts the requests that the rule would rewrite or reject.
+	//
+	// +optional
+	DryRun bool `json:"dryRun,omitempty"`
+	// ExpiresAt is when the rule stops applying. If unset, it never expires.
+	//
+	// +optional
+	// +kubebuilder:validation:XValidation:rule="self > timestamp('1970-01-01T00:00:00Z')",message="must be an RFC 3339 timestamp, such as 2026-12-01T08:00:00Z"
+	ExpiresAt *metav1.Time `json:"expiresAt,omitempty"`
+	// RequestsPerMinute is the rate of lists for each user on each API server. Later pages of a list do not count.
+	//
+	// +optional
+	// +kubebuilder:validation:Minimum=1
+	RequestsPerMinute int32 `json:"requestsPerMinute,omitempty"`
+	// Burst is the number of lists that may exceed the rate at once. Defaults to the requests of one second, and at
+	// least 1.
+	//
+	// +optional
+	// +kubebuilder:validation:Minimum=1
+	Burst int32 `json:"burst,omitempty"`
+	// MaxInFlight is the number of concurrent lists for each user on each API server.
+	//
+	// +optional
+	// +kubebuilder:validation:Minimum=1
+	MaxInFlight int32 `json:"maxInFlight,omitempty"`
+	// MaxResponseMiB bounds what SkipLimit may return, from 1 to 256. A larger list is served in pages, as the client
+	// requested. Defaults to 16.
+	//
+	// +optional
+	// +kubebuilder:validation:Minimum=1
+	// +kubebuilder:validation:Maximum=256
+	MaxResponseMiB int32 `json:"maxResponseMiB,omitempty"`
+}
 
 // APIGatewayStatus is the state of the API gateways.
-type APIGatewayStatus struct{}
+type APIGatewayStatus struct {
+	// Gateways is the number of running API server pods that have a gateway.
+	Gateways int32 `json:"gateways"`
+	// UpdatedGateways is the number of gateways that report that they use the current spec.apiGateway.
+	UpdatedGateways int32 `json:"updatedGateways"`
+	// Errors lists rules that the gateways rejected or ignore, and gateways that cannot be reached. A source with a
+	// rejected rule keeps its last valid rules.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=16
+	// +listType=atomic
+	Errors []string `json:"errors,omitempty"`
+}

@@ -58,6 +58,9 @@ type Policy struct {
 
 	Causes bool // whether they are looked for
 
+	ListStorms   Mode          // what is done with a gateway rule against a list storm
+	RuleDuration time.Duration // until such a rule expires
+
 	FleetMoves  int // disruptive moves of the whole fleet within FleetWithin
 	FleetWithin time.Duration
 	GroupMoves  int           // of its group within GroupWithin

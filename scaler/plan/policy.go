@@ -21,6 +21,7 @@ func Defaults() model.Policy {
 		CPUTarget: 60, MemoryTarget: 70, MaxStep: 200, Tolerance: 10,
 		UpCooldown: time.Minute, DownCooldown: 6 * time.Hour,
 		EarlyCheck: 15 * time.Minute, LateCheck: 24 * time.Hour, QuietBeforeDebts: 15 * time.Minute,
+		ListStorms: model.DryRun, RuleDuration: 30 * time.Minute,
 		Causes: true, FleetMoves: 5, FleetWithin: 10 * time.Minute,
 	}
 }

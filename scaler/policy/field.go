@@ -83,6 +83,8 @@ var fields = []field{
 	span("outcome.early", func(s *said) *metav1.Duration { return s.Outcome.Early }, func(p *model.Policy) *time.Duration { return &p.EarlyCheck }),
 	span("outcome.late", func(s *said) *metav1.Duration { return s.Outcome.Late }, func(p *model.Policy) *time.Duration { return &p.LateCheck }),
 	flag("causes.enabled", func(s *said) *bool { return s.Causes.Enabled }, func(p *model.Policy) *bool { return &p.Causes }),
+	{"listStorms.mode", takeListStormsMode, func(p *model.Policy) string { return string(p.ListStorms) }},
+	span("listStorms.ruleDuration", ruleDuration, func(p *model.Policy) *time.Duration { return &p.RuleDuration }),
 	span("restarts.quietFor", func(s *said) *metav1.Duration { return s.Restarts.QuietFor }, func(p *model.Policy) *time.Duration { return &p.QuietBeforeDebts }),
 }
 
@@ -178,6 +180,21 @@ func takeReplicas(p *model.Policy, s *said) bool {
 	}
 	p.Replicas = model.Count{Min: int64(s.Replicas.Min), Max: int64(s.Replicas.Max)}
 	return true
+}
+
+func takeListStormsMode(p *model.Policy, s *said) bool {
+	if s.ListStorms == nil || s.ListStorms.Mode == "" {
+		return false
+	}
+	p.ListStorms = model.Mode(s.ListStorms.Mode)
+	return true
+}
+
+func ruleDuration(s *said) *metav1.Duration {
+	if s.ListStorms == nil {
+		return nil
+	}
+	return s.ListStorms.RuleDuration
 }
 
 // Short is a duration as people write it: 12h and not 12h0m0s.

@@ -322,6 +322,30 @@ spec:
                             rule: duration(self) >= duration('0s') && duration(self)
                               <= duration('8760h')
                       type: object
+                    listStorms:
+                      description: ListStorms configures the response to a client
+                        that overloads a tenant with list requests.
+                      properties:
+                        mode:
+                          description: |-
+                            Mode is Auto (apply a gateway rule against the client), DryRun (only propose it in a ScalingRecord) or "Off".
+                            Leaving Auto removes the rules that were applied. Defaults to DryRun.
+                          maxLength: 16
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be Auto (apply changes), DryRun (only record
+                              them) or Off (show them as blocked)
+                            rule: self in ['Off', 'DryRun', 'Auto']
+                        ruleDuration:
+                          description: RuleDuration is how long a rule applies, from
+                            1m to 24h. Defaults to 30m.
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be a duration between 1m and 24h, such as
+                              30m
+                            rule: duration(self) >= duration('1m') && duration(self)
+                              <= duration('24h')
+                      type: object
                     mode:
                       description: Mode is the mode of this component. An unset direction
                         is inherited.
@@ -891,6 +915,30 @@ spec:
                             90s, 15m or 6h
                           rule: duration(self) >= duration('0s') && duration(self)
                             <= duration('8760h')
+                    type: object
+                  listStorms:
+                    description: ListStorms configures the response to a client that
+                      overloads a tenant with list requests.
+                    properties:
+                      mode:
+                        description: |-
+                          Mode is Auto (apply a gateway rule against the client), DryRun (only propose it in a ScalingRecord) or "Off".
+                          Leaving Auto removes the rules that were applied. Defaults to DryRun.
+                        maxLength: 16
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be Auto (apply changes), DryRun (only record
+                            them) or Off (show them as blocked)
+                          rule: self in ['Off', 'DryRun', 'Auto']
+                      ruleDuration:
+                        description: RuleDuration is how long a rule applies, from
+                          1m to 24h. Defaults to 30m.
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be a duration between 1m and 24h, such as
+                            30m
+                          rule: duration(self) >= duration('1m') && duration(self)
+                            <= duration('24h')
                     type: object
                   outcome:
                     description: Outcome configures when the result of a change is

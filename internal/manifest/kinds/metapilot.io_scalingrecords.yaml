@@ -127,7 +127,7 @@ spec:
               decision:
                 description: |-
                   Decision is Up (scale-up), Down (scale-down), Follow (requests adjusted to the daily load), Revert (an
-                  ineffective change undone), Restart (rolling restart) or Hold (blocked by a guard).
+                  ineffective change undone), Restart (rolling restart), Hold (blocked by a guard) or Protect (an API gateway rule).
                 type: string
               disruptive:
                 description: Disruptive is true if applying the decision replaces
@@ -336,6 +336,115 @@ spec:
               reason:
                 description: Reason explains the decision.
                 type: string
+              rule:
+                description: Rule is the API gateway rule of a Protect decision.
+                properties:
+                  action:
+                    description: |-
+                      Action is ReadCache (serve from the watch cache), SkipLimit (also ignore the client's page size) or Limit (reject
+                      with 429 above a rate or a concurrency).
+                    maxLength: 16
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be ReadCache, SkipLimit or Limit
+                      rule: self in ['ReadCache', 'SkipLimit', 'Limit']
+                  burst:
+                    description: |-
+                      Burst is the number of lists that may exceed the rate at once. Defaults to the requests of one second, and at
+                      least 1.
+                    format: int32
+                    minimum: 1
+                    type: integer
+                  dryRun:
+                    description: DryRun only counts the requests that the rule would
+                      rewrite or reject.
+                    type: boolean
+                  excludeUserAgents:
+                    description: |-
+                      ExcludeUserAgents makes every user agent match that has none of these prefixes. It is consulted only if
+                      userAgents does not match.
+                    items:
+                      maxLength: 128
+                      minLength: 1
+                      type: string
+                    maxItems: 8
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  expiresAt:
+                    description: ExpiresAt is when the rule stops applying. If unset,
+                      it never expires.
+                    format: date-time
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be an RFC 3339 timestamp, such as 2026-12-01T08:00:00Z
+                      rule: self > timestamp('1970-01-01T00:00:00Z')
+                  maxInFlight:
+                    description: MaxInFlight is the number of concurrent lists for
+                      each user on each API server.
+                    format: int32
+                    minimum: 1
+                    type: integer
+                  maxResponseMiB:
+                    description: |-
+                      MaxResponseMiB bounds what SkipLimit may return, from 1 to 256. A larger list is served in pages, as the client
+                      requested. Defaults to 16.
+                    format: int32
+                    maximum: 256
+                    minimum: 1
+                    type: integer
+                  name:
+                    description: Name identifies the rule in metrics, warnings and
+                      errors.
+                    maxLength: 63
+                    pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
+                    type: string
+                  requestsPerMinute:
+                    description: RequestsPerMinute is the rate of lists for each user
+                      on each API server. Later pages of a list do not count.
+                    format: int32
+                    minimum: 1
+                    type: integer
+                  resource:
+                    description: Resource is a lowercase plural such as pods, in any
+                      API group, or "*" for all resources.
+                    maxLength: 63
+                    pattern: ^([*]|[a-z0-9]([a-z0-9-]*[a-z0-9])?)$
+                    type: string
+                  userAgents:
+                    description: |-
+                      UserAgents are prefixes of the User-Agent header that match. If neither they nor excludeUserAgents are set, all
+                      user agents match.
+                    items:
+                      maxLength: 128
+                      minLength: 1
+                      type: string
+                    maxItems: 8
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  users:
+                    description: Users are the authenticated user names that match.
+                      If unset, all users match.
+                    items:
+                      maxLength: 512
+                      minLength: 1
+                      type: string
+                    maxItems: 4
+                    type: array
+                    x-kubernetes-list-type: atomic
+                required:
+                - action
+                - name
+                - resource
+                type: object
+                x-kubernetes-validations:
+                - message: action Limit needs requestsPerMinute or maxInFlight, and
+                    no other action takes them
+                  rule: (self.action == 'Limit') == (has(self.requestsPerMinute) ||
+                    has(self.maxInFlight))
+                - message: burst needs requestsPerMinute
+                  rule: '!has(self.burst) || has(self.requestsPerMinute)'
+                - message: maxResponseMiB applies only to action SkipLimit
+                  rule: '!has(self.maxResponseMiB) || self.action == ''SkipLimit'''
               saving:
                 description: Saving is what a scale-down frees, summed over all pods.
                 properties:
@@ -484,6 +593,111 @@ spec:
                   to effectiveAt.
                 format: int64
                 type: integer
+              effect:
+                description: Effect is the load before and after the rule of a Protect
+                  decision.
+                properties:
+                  after:
+                    description: After is the load under the rule.
+                    properties:
+                      apiServer:
+                        description: APIServer is the CPU usage and resident memory
+                          of the API servers.
+                        properties:
+                          cpu:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: CPU is in cores, such as 500m.
+                            pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
+                          memory:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: Memory is in bytes, such as 512Mi.
+                            pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
+                        type: object
+                      etcd:
+                        description: Etcd is the CPU usage and resident memory of
+                          the etcd members.
+                        properties:
+                          cpu:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: CPU is in cores, such as 500m.
+                            pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
+                          memory:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: Memory is in bytes, such as 512Mi.
+                            pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
+                        type: object
+                      etcdBytesPerSecond:
+                        anyOf:
+                        - type: integer
+                        - type: string
+                        description: EtcdBytesPerSecond is the traffic from etcd to
+                          its clients.
+                        pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                        x-kubernetes-int-or-string: true
+                    type: object
+                  before:
+                    description: Before is the load during the storm.
+                    properties:
+                      apiServer:
+                        description: APIServer is the CPU usage and resident memory
+                          of the API servers.
+                        properties:
+                          cpu:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: CPU is in cores, such as 500m.
+                            pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
+                          memory:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: Memory is in bytes, such as 512Mi.
+                            pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
+                        type: object
+                      etcd:
+                        description: Etcd is the CPU usage and resident memory of
+                          the etcd members.
+                        properties:
+                          cpu:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: CPU is in cores, such as 500m.
+                            pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
+                          memory:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: Memory is in bytes, such as 512Mi.
+                            pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
+                        type: object
+                      etcdBytesPerSecond:
+                        anyOf:
+                        - type: integer
+                        - type: string
+                        description: EtcdBytesPerSecond is the traffic from etcd to
+                          its clients.
+                        pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                        x-kubernetes-int-or-string: true
+                    type: object
+                type: object
               effectiveAt:
                 description: EffectiveAt is when the cluster-scaler observed the new
                   size on all running containers.

@@ -80,7 +80,294 @@ spec:
               apiGateway:
                 description: APIGateway puts a gateway before each API server that
                   protects it from expensive list requests.
+                properties:
+                  automaticRules:
+                    description: |-
+                      AutomaticRules are applied by the cluster-scaler during a list storm, and removed when they expire. Do not set
+                      them, and omit them from manifests in Git.
+                    items:
+                      description: APIGatewayRule selects list requests and rewrites
+                        or limits them. All fields that are set must match.
+                      properties:
+                        action:
+                          description: |-
+                            Action is ReadCache (serve from the watch cache), SkipLimit (also ignore the client's page size) or Limit (reject
+                            with 429 above a rate or a concurrency).
+                          maxLength: 16
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be ReadCache, SkipLimit or Limit
+                            rule: self in ['ReadCache', 'SkipLimit', 'Limit']
+                        burst:
+                          description: |-
+                            Burst is the number of lists that may exceed the rate at once. Defaults to the requests of one second, and at
+                            least 1.
+                          format: int32
+                          minimum: 1
+                          type: integer
+                        dryRun:
+                          description: DryRun only counts the requests that the rule
+                            would rewrite or reject.
+                          type: boolean
+                        excludeUserAgents:
+                          description: |-
+                            ExcludeUserAgents makes every user agent match that has none of these prefixes. It is consulted only if
+                            userAgents does not match.
+                          items:
+                            maxLength: 128
+                            minLength: 1
+                            type: string
+                          maxItems: 8
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        expiresAt:
+                          description: ExpiresAt is when the rule stops applying.
+                            If unset, it never expires.
+                          format: date-time
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be an RFC 3339 timestamp, such as 2026-12-01T08:00:00Z
+                            rule: self > timestamp('1970-01-01T00:00:00Z')
+                        maxInFlight:
+                          description: MaxInFlight is the number of concurrent lists
+                            for each user on each API server.
+                          format: int32
+                          minimum: 1
+                          type: integer
+                        maxResponseMiB:
+                          description: |-
+                            MaxResponseMiB bounds what SkipLimit may return, from 1 to 256. A larger list is served in pages, as the client
+                            requested. Defaults to 16.
+                          format: int32
+                          maximum: 256
+                          minimum: 1
+                          type: integer
+                        name:
+                          description: Name identifies the rule in metrics, warnings
+                            and errors.
+                          maxLength: 63
+                          pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
+                          type: string
+                        requestsPerMinute:
+                          description: RequestsPerMinute is the rate of lists for
+                            each user on each API server. Later pages of a list do
+                            not count.
+                          format: int32
+                          minimum: 1
+                          type: integer
+                        resource:
+                          description: Resource is a lowercase plural such as pods,
+                            in any API group, or "*" for all resources.
+                          maxLength: 63
+                          pattern: ^([*]|[a-z0-9]([a-z0-9-]*[a-z0-9])?)$
+                          type: string
+                        userAgents:
+                          description: |-
+                            UserAgents are prefixes of the User-Agent header that match. If neither they nor excludeUserAgents are set, all
+                            user agents match.
+                          items:
+                            maxLength: 128
+                            minLength: 1
+                            type: string
+                          maxItems: 8
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        users:
+                          description: Users are the authenticated user names that
+                            match. If unset, all users match.
+                          items:
+                            maxLength: 512
+                            minLength: 1
+                            type: string
+                          maxItems: 4
+                          type: array
+                          x-kubernetes-list-type: atomic
+                      required:
+                      - action
+                      - name
+                      - resource
+                      type: object
+                      x-kubernetes-validations:
+                      - message: action Limit needs requestsPerMinute or maxInFlight,
+                          and no other action takes them
+                        rule: (self.action == 'Limit') == (has(self.requestsPerMinute)
+                          || has(self.maxInFlight))
+                      - message: burst needs requestsPerMinute
+                        rule: '!has(self.burst) || has(self.requestsPerMinute)'
+                      - message: maxResponseMiB applies only to action SkipLimit
+                        rule: '!has(self.maxResponseMiB) || self.action == ''SkipLimit'''
+                    maxItems: 8
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                  featureGates:
+                    description: FeatureGates enable the rewriting actions, for rules
+                      from all sources.
+                    properties:
+                      TKEListSkipLimit:
+                        description: ListSkipLimit enables SkipLimit rules. Defaults
+                          to false.
+                        type: boolean
+                      TKEResetListRVZero:
+                        description: ResetListRVZero enables ReadCache rules. Defaults
+                          to true.
+                        type: boolean
+                    type: object
+                  listBudget:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: |-
+                      ListBudget is the total response size of the lists of one resource that one client may have in flight on one API
+                      server. Further lists wait; one always runs. System clients are exempt. Defaults to 32Mi; 0 disables it.
+                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
+                    x-kubernetes-validations:
+                    - message: must not be negative
+                      rule: quantity(string(self)).compareTo(quantity('0')) >= 0
+                  memoryLimit:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: MemoryLimit is the memory limit of each gateway container,
+                      at least 64Mi. Defaults to 256Mi.
+                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
+                    x-kubernetes-validations:
+                    - message: must be at least 64Mi
+                      rule: quantity(string(self)).compareTo(quantity('64Mi')) >=
+                        0
+                  rules:
+                    description: |-
+                      Rules rewrite or limit list requests. They add to those of the tenant's ConfigMap
+                      kube-system/tke-request-match-config.
+                    items:
+                      description: APIGatewayRule selects list requests and rewrites
+                        or limits them. All fields that are set must match.
+                      properties:
+                        action:
+                          description: |-
+                            Action is ReadCache (serve from the watch cache), SkipLimit (also ignore the client's page size) or Limit (reject
+                            with 429 above a rate or a concurrency).
+                          maxLength: 16
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be ReadCache, SkipLimit or Limit
+                            rule: self in ['ReadCache', 'SkipLimit', 'Limit']
+                        burst:
+                          description: |-
+                            Burst is the number of lists that may exceed the rate at once. Defaults to the requests of one second, and at
+                            least 1.
+                          format: int32
+                          minimum: 1
+                          type: integer
+                        dryRun:
+                          description: DryRun only counts the requests that the rule
+                            would rewrite or reject.
+                          type: boolean
+                        excludeUserAgents:
+                          description: |-
+                            ExcludeUserAgents makes every user agent match that has none of these prefixes. It is consulted only if
+                            userAgents does not match.
+                          items:
+                            maxLength: 128
+                            minLength: 1
+                            type: string
+                          maxItems: 8
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        expiresAt:
+                          description: ExpiresAt is when the rule stops applying.
+                            If unset, it never expires.
+                          format: date-time
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be an RFC 3339 timestamp, such as 2026-12-01T08:00:00Z
+                            rule: self > timestamp('1970-01-01T00:00:00Z')
+                        maxInFlight:
+                          description: MaxInFlight is the number of concurrent lists
+                            for each user on each API server.
+                          format: int32
+                          minimum: 1
+                          type: integer
+                        maxResponseMiB:
+                          description: |-
+                            MaxResponseMiB bounds what SkipLimit may return, from 1 to 256. A larger list is served in pages, as the client
+                            requested. Defaults to 16.
+                          format: int32
+                          maximum: 256
+                          minimum: 1
+                          type: integer
+                        name:
+                          description: Name identifies the rule in metrics, warnings
+                            and errors.
+                          maxLength: 63
+                          pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
+                          type: string
+                        requestsPerMinute:
+                          description: RequestsPerMinute is the rate of lists for
+                            each user on each API server. Later pages of a list do
+                            not count.
+                          format: int32
+                          minimum: 1
+                          type: integer
+                        resource:
+                          description: Resource is a lowercase plural such as pods,
+                            in any API group, or "*" for all resources.
+                          maxLength: 63
+                          pattern: ^([*]|[a-z0-9]([a-z0-9-]*[a-z0-9])?)$
+                          type: string
+                        userAgents:
+                          description: |-
+                            UserAgents are prefixes of the User-Agent header that match. If neither they nor excludeUserAgents are set, all
+                            user agents match.
+                          items:
+                            maxLength: 128
+                            minLength: 1
+                            type: string
+                          maxItems: 8
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        users:
+                          description: Users are the authenticated user names that
+                            match. If unset, all users match.
+                          items:
+                            maxLength: 512
+                            minLength: 1
+                            type: string
+                          maxItems: 4
+                          type: array
+                          x-kubernetes-list-type: atomic
+                      required:
+                      - action
+                      - name
+                      - resource
+                      type: object
+                      x-kubernetes-validations:
+                      - message: action Limit needs requestsPerMinute or maxInFlight,
+                          and no other action takes them
+                        rule: (self.action == 'Limit') == (has(self.requestsPerMinute)
+                          || has(self.maxInFlight))
+                      - message: burst needs requestsPerMinute
+                        rule: '!has(self.burst) || has(self.requestsPerMinute)'
+                      - message: maxResponseMiB applies only to action SkipLimit
+                        rule: '!has(self.maxResponseMiB) || self.action == ''SkipLimit'''
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
                 type: object
+                x-kubernetes-validations:
+                - message: a SkipLimit rule returns more objects than a client requested;
+                    to allow that, set featureGates.TKEListSkipLimit to true
+                  rule: '!has(self.rules) || self.?featureGates.?TKEListSkipLimit.orValue(false)
+                    || self.rules.all(r, r.action != ''SkipLimit'')'
+                - message: automaticRules must expire and cannot be SkipLimit; add
+                    your own rules to rules
+                  rule: '!has(self.automaticRules) || self.automaticRules.all(r, r.action
+                    != ''SkipLimit'' && has(r.expiresAt))'
               apiServer:
                 description: APIServer customizes kube-apiserver.
                 properties:
@@ -2339,6 +2626,29 @@ spec:
             properties:
               apiGateway:
                 description: APIGateway is the state of the API gateways.
+                properties:
+                  errors:
+                    description: |-
+                      Errors lists rules that the gateways rejected or ignore, and gateways that cannot be reached. A source with a
+                      rejected rule keeps its last valid rules.
+                    items:
+                      type: string
+                    maxItems: 16
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  gateways:
+                    description: Gateways is the number of running API server pods
+                      that have a gateway.
+                    format: int32
+                    type: integer
+                  updatedGateways:
+                    description: UpdatedGateways is the number of gateways that report
+                      that they use the current spec.apiGateway.
+                    format: int32
+                    type: integer
+                required:
+                - gateways
+                - updatedGateways
                 type: object
               availableReplicas:
                 description: AvailableReplicas equals readyReplicas. It is part of

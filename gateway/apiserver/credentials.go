@@ -1,0 +1,107 @@
+package apiserver
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"slices"
+	"time"
+)
+
+// credentials is everything that is built from the certificate files. It is replaced as a whole when one changes.
+type credentials struct {
+	files     [][]byte
+	serving   *tls.Config
+	clientCAs *x509.CertPool
+	// The front-proxy certificate is presented only for clients that proved a certificate. With it, a request without
+	// a user header would fail authentication instead of being anonymous.
+	withProxyCert, withoutCert transports
+}
+
+// transports reach the API server. Most requests get an HTTP/1.1 connection of their own, so a slow reader holds up
+// nobody else, and upgrades work. Watches are many and mostly idle, so they share HTTP/2 connections.
+type transports struct{ requests, watches *http.Transport }
+
+// watchWindow is the most that the gateway buffers for a watch whose client does not read.
+const watchWindow = 128 << 10
+
+func newTransports(config *tls.Config) transports {
+	requests := &http.Transport{
+		DialContext:         (&net.Dialer{Timeout: 10 * time.Second}).DialContext,
+		TLSClientConfig:     config.Clone(),
+		TLSHandshakeTimeout: 30 * time.Second,
+		DisableCompression:  true, // the client's Accept-Encoding decides
+		MaxIdleConnsPerHost: 64,
+		IdleConnTimeout:     time.Minute, // the API server closes idle connections after 90 seconds
+		Protocols:           &http.Protocols{},
+	}
+	watches := requests.Clone()
+	requests.Protocols.SetHTTP1(true)
+	watches.Protocols.SetHTTP1(true)
+	watches.Protocols.SetHTTP2(true)
+	watches.HTTP2 = &http.HTTP2Config{
+		MaxReceiveBufferPerStream: watchWindow, SendPingTimeout: 30 * time.Second, PingTimeout: 30 * time.Second,
+	}
+	return transports{requests, watches}
+}
+
+func (c *credentials) closeIdleConnections() {
+	for _, t := range []transports{c.withProxyCert, c.withoutCert} {
+		t.requests.CloseIdleConnections()
+		t.watches.CloseIdleConnections()
+	}
+}
+
+// reloadCredentials reads the files, and reports whether they have changed. On an error the old credentials stay.
+func (g *Gateway) reloadCredentials() (changed bool, err error) {
+	o := &g.options
+	upstreamCA := cmp.Or(o.UpstreamCAFile, o.ClientCAFile)
+	paths := []string{o.CertFile, o.KeyFile, o.ProxyCertFile, o.ProxyKeyFile, o.ClientCAFile, upstreamCA}
+	files := make([][]byte, len(paths))
+	for i, path := range paths {
+		if files[i], err = os.ReadFile(path); err != nil {
+			return false, err
+		}
+	}
+	old := g.credentials.Load()
+	if old != nil && slices.EqualFunc(old.files, files, bytes.Equal) {
+		return false, nil
+	}
+	next, err := g.parseCredentials(paths, files)
+	if err != nil {
+		return false, err
+	}
+	if g.credentials.Store(next); old != nil {
+		old.closeIdleConnections()
+	}
+	return true, nil
+}
+
+func (g *Gateway) parseCredentials(paths []string, files [][]byte) (*credentials, error) {
+	serving, err := tls.X509KeyPair(files[0], files[1])
+	if err != nil {
+		return nil, fmt.Errorf("loading %s and %s: %w", paths[0], paths[1], err)
+	}
+	proxy, err := tls.X509KeyPair(files[2], files[3])
+	if err != nil {
+		return nil, fmt.Errorf("loading %s and %s: %w", paths[2], paths[3], err)
+	}
+	clientCAs, upstreamCAs := x509.NewCertPool(), x509.NewCertPool()
+	for i, pool := range map[int]*x509.CertPool{4: clientCAs, 5: upstreamCAs} {
+		if !pool.AppendCertsFromPEM(files[i]) {
+			return nil, fmt.Errorf("%s holds no PEM certificate", paths[i])
+		}
+	}
+	c := &credentials{files: files, serving: g.servingTLS.Clone(), clientCAs: clientCAs}
+	c.serving.Certificates, c.serving.ClientCAs = []tls.Certificate{serving}, clientCAs
+	upstream := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: upstreamCAs, ServerName: g.options.UpstreamServerName}
+	c.withoutCert = newTransports(upstream)
+	upstream.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &proxy, nil }
+	c.withProxyCert = newTransports(upstream)
+	return c, nil
+}

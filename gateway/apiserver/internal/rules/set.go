@@ -1,0 +1,87 @@
+package rules
+
+import (
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// Rule is a valid rule and its origin.
+type Rule struct {
+	v1alpha1.APIGatewayRule
+	Source string
+	// Hits counts the requests that were rewritten or rejected, or would have been without dryRun.
+	Hits atomic.Int64
+}
+
+// ID is unique among the rules of a Set.
+func (r *Rule) ID() string { return r.Source + "/" + r.Name }
+
+// Expired reports whether the rule has stopped applying.
+func (r *Rule) Expired(now time.Time) bool {
+	return r.ExpiresAt != nil && !now.Before(r.ExpiresAt.Time)
+}
+
+// Request is what rules select by.
+type Request struct {
+	Resource, UserAgent string
+	User                string // empty unless verified
+	Now                 time.Time
+}
+
+func (r *Rule) matches(q *Request) bool {
+	return (r.Resource == "*" || r.Resource == q.Resource) && r.matchesUserAgent(q.UserAgent) &&
+		(len(r.Users) == 0 || slices.Contains(r.Users, q.User)) && !r.Expired(q.Now)
+}
+
+// matchesUserAgent follows TKE: userAgents is consulted first, and excludeUserAgents only after a miss.
+func (r *Rule) matchesUserAgent(userAgent string) bool {
+	isPrefix := func(prefix string) bool { return strings.HasPrefix(userAgent, prefix) }
+	switch {
+	case slices.ContainsFunc(r.UserAgents, isPrefix):
+		return true
+	case len(r.ExcludeUserAgents) > 0:
+		return !slices.ContainsFunc(r.ExcludeUserAgents, isPrefix)
+	}
+	return len(r.UserAgents) == 0
+}
+
+// Set is the union of all sources at one time. It is immutable.
+type Set struct {
+	// Rules are in matching order: those for "*" first, and otherwise by source and position.
+	Rules []*Rule
+	// ListBudget is in bytes; 0 disables it.
+	ListBudget int64
+	// Digest identifies the rules file in use.
+	Digest string
+	// Errors name the sources that are invalid, and the rules that a feature gate disables.
+	Errors []string
+}
+
+// First returns the first matching rule of an action that is enforced, and the first before it that is a dry run. A
+// dry run does not end the search, or it would disable the rules after it.
+func (s *Set) First(action v1alpha1.APIGatewayAction, q *Request) (enforced, dryRun *Rule) {
+	for _, r := range s.Rules {
+		switch {
+		case r.Action != action || !r.matches(q):
+		case !r.DryRun:
+			return r, dryRun
+		case dryRun == nil:
+			dryRun = r
+		}
+	}
+	return nil, dryRun
+}
+
+// Limits returns all matching Limit rules. Each of them applies, so that a generous rule never lifts a strict one.
+func (s *Set) Limits(q *Request) (all []*Rule) {
+	for _, r := range s.Rules {
+		if r.Action == v1alpha1.ActionLimit && r.matches(q) {
+			all = append(all, r)
+		}
+	}
+	return all
+}

@@ -1,0 +1,215 @@
+package apiserver
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"log/slog"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"net/http/httputil"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/internal/gatewayapi"
+)
+
+// exchange is one request on its way through the gateway.
+type exchange struct {
+	gateway  *Gateway
+	writer   http.ResponseWriter
+	request  *http.Request
+	identity *identity // nil without a client certificate
+	kind     requestKind
+	list     *list // nil unless it is a list
+}
+
+func (g *Gateway) serveHTTP(w http.ResponseWriter, r *http.Request) {
+	id, err := g.authenticate(r)
+	if err != nil {
+		g.logRarely("Rejected a client certificate", "client", r.RemoteAddr, "error", err)
+		closeConnection(w, r)
+		writeStatus(w, http.StatusUnauthorized, metav1.StatusReasonUnauthorized, "Unauthorized", 0)
+		return
+	}
+	// Like kube-apiserver, keep no HTTP/2 connection of an anonymous client open (CVE-2023-44487).
+	if id == nil && !hasToken(r) || rand.Float64() < g.options.GoawayChance {
+		closeConnection(w, r)
+	}
+	if strings.HasPrefix(r.URL.Path, gatewayapi.PathPrefix) {
+		g.serveOwnPathTo(id, w, r)
+		return
+	}
+	kind, target := classify(r)
+	x := &exchange{gateway: g, writer: w, request: r, identity: id, kind: kind}
+	if kind == listRequest {
+		x.serveList(target)
+		return
+	}
+	x.forward()
+}
+
+// closeConnection makes the server send GOAWAY. Requests in flight on the connection continue.
+func closeConnection(w http.ResponseWriter, r *http.Request) {
+	if r.ProtoMajor == 2 {
+		w.Header().Set("Connection", "close")
+	}
+}
+
+// forward streams the request to the API server, and the response back.
+func (x *exchange) forward() {
+	proxy := httputil.ReverseProxy{
+		Rewrite: x.rewrite, Transport: x, ModifyResponse: x.modifyResponse, ErrorHandler: x.handleError,
+		BufferPool: largeBuffers, ErrorLog: x.gateway.debugLog,
+	}
+	if x.kind == watchRequest {
+		proxy.BufferPool = smallBuffers
+	}
+	proxy.ServeHTTP(x.writer, x.request)
+}
+
+// rewrite runs after hop-by-hop headers have been removed, so a client cannot have the identity headers dropped.
+func (x *exchange) rewrite(r *httputil.ProxyRequest) {
+	r.Out.URL.Scheme, r.Out.URL.Host = x.gateway.upstream.Scheme, x.gateway.upstream.Host
+	r.Out.URL.RawQuery = r.In.URL.RawQuery
+	for _, name := range []string{"Forwarded", "X-Forwarded-Host", "X-Forwarded-Proto"} {
+		if values, found := r.In.Header[name]; found {
+			r.Out.Header[name] = values
+		}
+	}
+	// The audit log's sourceIPs are this header and then the peer. The API server reads only its first line.
+	client, _, _ := net.SplitHostPort(r.In.RemoteAddr) // it is that of a TCP connection
+	if earlier := r.In.Header.Get("X-Forwarded-For"); earlier != "" {
+		client = earlier + ", " + client
+	}
+	r.Out.Header.Set("X-Forwarded-For", client)
+	x.gateway.stripIdentity(r.Out.Header)
+	if x.identity != nil {
+		x.identity.assert(r.Out.Header)
+	}
+	if x.kind == metricsRequest {
+		r.Out.Header.Del("Accept-Encoding")
+	}
+}
+
+// RoundTrip sends the outgoing request.
+func (x *exchange) RoundTrip(r *http.Request) (*http.Response, error) {
+	c := x.gateway.credentials.Load()
+	t := c.withoutCert
+	if x.identity != nil {
+		t = c.withProxyCert
+	}
+	switch {
+	case x.list != nil:
+		return x.list.roundTrip(t.requests, r)
+	case x.kind == watchRequest && !isUpgrade(r) && (x.identity != nil || hasToken(r)):
+		return t.watches.RoundTrip(r)
+	}
+	return t.requests.RoundTrip(r)
+}
+
+func (x *exchange) modifyResponse(response *http.Response) error {
+	switch code := response.StatusCode; {
+	case isShutdownRejection(response):
+		x.writer.Header().Set("Connection", "close")
+	case code == http.StatusUnauthorized:
+		closeConnection(x.writer, x.request)
+	case code == http.StatusOK && x.kind == watchRequest:
+		response.Body = newWatchBody(x.gateway.stopping, response.Body)
+	case code == http.StatusOK && x.kind == metricsRequest:
+		return x.gateway.metrics.addTo(response, x.request)
+	}
+	return nil
+}
+
+// isShutdownRejection recognizes the 429 with which a stopping API server sends its clients elsewhere. HTTP/2 hides that
+// it closes the connection, but it is the only 429 that precedes API Priority and Fairness.
+func isShutdownRejection(r *http.Response) bool {
+	return r.StatusCode == http.StatusTooManyRequests &&
+		(r.Close || r.ProtoMajor == 2 && r.Header.Get("X-Kubernetes-PF-FlowSchema-UID") == "")
+}
+
+// handleError invites a retry only if the request cannot have had an effect.
+func (x *exchange) handleError(w http.ResponseWriter, r *http.Request, err error) {
+	if r.Context().Err() != nil {
+		return
+	}
+	x.gateway.metrics.upstreamErrors.Inc()
+	x.gateway.logRarely("Request to the API server failed", "error", err)
+	message := "the API gateway got no response from the API server: " + err.Error()
+	if dial, ok := errors.AsType[*net.OpError](err); ok && dial.Op == "dial" || r.Method == http.MethodGet {
+		w.Header().Set("Connection", "close") // a new connection may reach another API server
+		writeStatus(w, http.StatusServiceUnavailable, metav1.StatusReasonServiceUnavailable, message, time.Second)
+		return
+	}
+	writeStatus(w, http.StatusBadGateway, metav1.StatusReasonInternalError, message, 0)
+}
+
+// writeStatus responds with an error that Kubernetes clients understand.
+func writeStatus(w http.ResponseWriter, code int, reason metav1.StatusReason, message string, retryAfter time.Duration) {
+	status := metav1.Status{
+		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Status"},
+		Status:   metav1.StatusFailure, Code: int32(code), Reason: reason, Message: message,
+	}
+	if retryAfter > 0 {
+		seconds := int((retryAfter + time.Second - 1) / time.Second)
+		status.Details = &metav1.StatusDetails{RetryAfterSeconds: int32(seconds)}
+		w.Header().Set("Retry-After", strconv.Itoa(seconds))
+	}
+	writeJSON(w, code, status)
+}
+
+func writeJSON(w http.ResponseWriter, code int, value any) {
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(code)
+	if err := json.NewEncoder(w).Encode(value); err != nil {
+		slog.Debug("Cannot write a response", "error", err)
+	}
+}
+
+// watchBody ends a watch without an error when the gateway stops or the API server goes away. Informers then resume
+// the watch, whereas a reset stream would make all of them list again.
+type watchBody struct {
+	io.ReadCloser
+	unregister func() bool
+}
+
+func newWatchBody(stopping context.Context, body io.ReadCloser) *watchBody {
+	return &watchBody{body, context.AfterFunc(stopping, func() { body.Close() })}
+}
+
+func (b *watchBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	if err != nil {
+		err = io.EOF
+	}
+	return n, err
+}
+
+func (b *watchBody) Close() error {
+	b.unregister()
+	return b.ReadCloser.Close()
+}
+
+// A request holds its copy buffer for as long as it lasts.
+var largeBuffers, smallBuffers = &bufferPool{size: 32 << 10}, &bufferPool{size: 4 << 10}
+
+type bufferPool struct {
+	size int
+	pool sync.Pool
+}
+
+func (p *bufferPool) Get() []byte {
+	if buffer, ok := p.pool.Get().(*[]byte); ok {
+		return *buffer
+	}
+	return make([]byte, p.size)
+}
+
+func (p *bufferPool) Put(buffer []byte) { p.pool.Put(&buffer) }

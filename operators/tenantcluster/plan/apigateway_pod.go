@@ -1,0 +1,126 @@
+package plan
+
+import (
+	"errors"
+	"fmt"
+	"path"
+	"strconv"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+const (
+	apiGatewayPort   = 6444
+	apiGatewayFolder = "/etc/metapilot/api-gateway"
+	apiGatewayTmp    = "api-gateway-tmp"
+)
+
+// addAPIGateway adds the sidecar, and moves the port name "api" to it. It is an ordinary container because Services and
+// NetworkPolicies do not resolve the port names of init containers everywhere; it waits for the API server's exit itself.
+func addAPIGateway(o Observed, c Config, component string, _ revision, t *corev1.PodTemplateSpec) error {
+	spec := o.Tenant.Spec.APIGateway
+	if component != APIServer || spec == nil {
+		return nil
+	}
+	if c.APIGatewayImage == "" {
+		return errors.New("spec.apiGateway needs an image; start the master-operator with --api-gateway-image")
+	}
+	server := &t.Spec.Containers[0]
+	for i := range server.Ports {
+		if server.Ports[i].Name == "api" {
+			server.Ports[i].Name = "direct"
+		}
+	}
+	args := apiGatewayArgs(server.Args, *t.Spec.TerminationGracePeriodSeconds)
+	t.Spec.Containers = append(t.Spec.Containers, apiGatewayContainer(spec, c.APIGatewayImage, args))
+	t.Spec.Volumes = append(t.Spec.Volumes, apiGatewayVolumes()...)
+	return nil
+}
+
+func apiGatewayContainer(spec *v1alpha1.APIGateway, image string, args []string) corev1.Container {
+	limit := resource.MustParse("256Mi")
+	if spec.MemoryLimit != nil {
+		limit = *spec.MemoryLimit
+	}
+	size := Size{Amounts{resource.MustParse("10m"), resource.MustParse("32Mi")}, Amounts{Memory: limit}}
+	health := probes{port: apiGatewayPort, scheme: corev1.URISchemeHTTPS}
+	container := corev1.Container{
+		Name: v1alpha1.APIGatewayComponent, Image: image, ImagePullPolicy: corev1.PullIfNotPresent, Args: args,
+		Env:       []corev1.EnvVar{{Name: goMemLimit, Value: fmt.Sprint(limit.Value() / 4 * 3)}},
+		Ports:     []corev1.ContainerPort{{Name: "api", ContainerPort: apiGatewayPort, Protocol: corev1.ProtocolTCP}},
+		Resources: size.requirements(), SecurityContext: confined(),
+		VolumeMounts: []corev1.VolumeMount{
+			{Name: apiServerServing, MountPath: path.Join(pkiFolder, apiServerServing), ReadOnly: true},
+			{Name: frontProxyClient, MountPath: path.Join(pkiFolder, frontProxyClient), ReadOnly: true},
+			{Name: apiGatewayRules, MountPath: apiGatewayFolder, ReadOnly: true},
+			{Name: apiGatewayTmp, MountPath: tmpFolder},
+		},
+		StartupProbe:   health.get("/api-gateway/healthz", 1, 60),
+		LivenessProbe:  health.get("/api-gateway/healthz", 10, 60),
+		ReadinessProbe: health.get("/api-gateway/healthz", 2, 6),
+	}
+	adaptToPlatforms(&container)
+	return container
+}
+
+// apiGatewayArgs repeats those of the API server's flags that concern clients' connections, which now end here.
+func apiGatewayArgs(serverArgs []string, graceSeconds int64) []string {
+	f := flags{
+		"tls-cert-file": certFile(apiServerServing), "tls-private-key-file": keyFile(apiServerServing),
+		"client-ca-file":         caFile(apiServerServing),
+		"proxy-client-cert-file": certFile(frontProxyClient), "proxy-client-key-file": keyFile(frontProxyClient),
+		"upstream":                   fmt.Sprintf("https://127.0.0.1:%d", apiPort),
+		"shutdown-wait-for-upstream": fmt.Sprintf("%ds", graceSeconds),
+	}
+	server := flags{}
+	for _, arg := range serverArgs {
+		name, value, _ := strings.Cut(strings.TrimPrefix(arg, "--"), "=")
+		server[name] = value
+	}
+	for _, name := range []string{"goaway-chance", "http2-max-streams-per-connection", "tls-cipher-suites"} {
+		if server[name] != "" {
+			f[name] = server[name]
+		}
+	}
+	if server["tls-min-version"] == "VersionTLS13" {
+		f["tls-min-version"] = "VersionTLS13"
+	}
+	if uncached := uncachedResources(server); len(uncached) > 0 {
+		f["uncached-resources"] = strings.Join(uncached, ",")
+	}
+	return append(f.args(), "--rules-file="+apiGatewayFolder+"/annotation.json", "--rules-file="+apiGatewayFolder+"/rules.json")
+}
+
+// uncachedResources are those for which the API server's flags disable the watch cache.
+func uncachedResources(server flags) (resources []string) {
+	if enabled, err := strconv.ParseBool(server["watch-cache"]); err == nil && !enabled {
+		return []string{"*"}
+	}
+	for size := range strings.SplitSeq(server["watch-cache-sizes"], ",") {
+		if qualified, disabled := strings.CutSuffix(size, "#0"); disabled {
+			name, _, _ := strings.Cut(qualified, ".")
+			resources = append(resources, name)
+		}
+	}
+	return resources
+}
+
+func apiGatewayVolumes() []corev1.Volume {
+	annotation := corev1.DownwardAPIVolumeFile{Path: "annotation.json", FieldRef: &corev1.ObjectFieldSelector{
+		APIVersion: "v1", FieldPath: "metadata.annotations['" + APIGatewayRulesAnnotation + "']",
+	}}
+	sources := []corev1.VolumeProjection{
+		{DownwardAPI: &corev1.DownwardAPIProjection{Items: []corev1.DownwardAPIVolumeFile{annotation}}},
+		{ConfigMap: &corev1.ConfigMapProjection{
+			LocalObjectReference: corev1.LocalObjectReference{Name: apiGatewayRules}, Optional: new(true),
+		}},
+	}
+	return []corev1.Volume{
+		{Name: apiGatewayRules, VolumeSource: corev1.VolumeSource{Projected: &corev1.ProjectedVolumeSource{Sources: sources}}},
+		{Name: apiGatewayTmp, VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}},
+	}
+}
