@@ -51,7 +51,7 @@ type ComponentPolicy struct {
 	// ListStorms configures the response to a client that overloads a tenant with list requests.
 	//
 	// +optional
-	ListStorms *ListStormsPolicy `json:"listStorms,omitempty"`
+	ListStorms ListStormsPolicy `json:"listStorms,omitempty"`
 	// Restarts configures restarts of pods that need one to make full use of a new size.
 	//
 	// +optional

@@ -743,11 +743,7 @@ func (in *ComponentPolicy) DeepCopyInto(out *ComponentPolicy) {
 	}
 	in.Outcome.DeepCopyInto(&out.Outcome)
 	in.Causes.DeepCopyInto(&out.Causes)
-	if in.ListStorms != nil {
-		in, out := &in.ListStorms, &out.ListStorms
-		*out = new(ListStormsPolicy)
-		(*in).DeepCopyInto(*out)
-	}
+	in.ListStorms.DeepCopyInto(&out.ListStorms)
 	in.Restarts.DeepCopyInto(&out.Restarts)
 }
 

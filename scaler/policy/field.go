@@ -183,19 +183,14 @@ func takeReplicas(p *model.Policy, s *said) bool {
 }
 
 func takeListStormsMode(p *model.Policy, s *said) bool {
-	if s.ListStorms == nil || s.ListStorms.Mode == "" {
+	if s.ListStorms.Mode == "" {
 		return false
 	}
 	p.ListStorms = model.Mode(s.ListStorms.Mode)
 	return true
 }
 
-func ruleDuration(s *said) *metav1.Duration {
-	if s.ListStorms == nil {
-		return nil
-	}
-	return s.ListStorms.RuleDuration
-}
+func ruleDuration(s *said) *metav1.Duration { return s.ListStorms.RuleDuration }
 
 // Short is a duration as people write it: 12h and not 12h0m0s.
 func Short(d time.Duration) string {
