@@ -1240,12 +1240,17 @@ spec:
                   rule: '!has(self.advertiseAddress) || self.type != ''ClusterIP'''
                 - message: expose is immutable, because kubeconfigs refer to the endpoint;
                     create a new TenantCluster to change its type, hostname or port
-                  rule: self.type == oldSelf.type && self.?hostname.orValue("") ==
-                    oldSelf.?hostname.orValue("") && self.?route.?port.orValue(443)
-                    == oldSelf.?route.?port.orValue(443)
+                  rule: 'self.type == oldSelf.type && has(self.hostname) == has(oldSelf.hostname)
+                    && (!has(self.hostname) || self.hostname == oldSelf.hostname)
+                    && (has(self.route) && has(self.route.port) ? self.route.port
+                    : 443) == (has(oldSelf.route) && has(oldSelf.route.port) ? oldSelf.route.port
+                    : 443)'
                 - message: expose.loadBalancer.class is immutable, as it is in a Service;
                     create a new TenantCluster
-                  rule: self.?loadBalancer.?class.orValue("") == oldSelf.?loadBalancer.?class.orValue("")
+                  rule: 'has(self.loadBalancer) && has(self.loadBalancer.class) ?
+                    has(oldSelf.loadBalancer) && has(oldSelf.loadBalancer.class) &&
+                    self.loadBalancer.class == oldSelf.loadBalancer.class : !(has(oldSelf.loadBalancer)
+                    && has(oldSelf.loadBalancer.class))'
               hibernate:
                 description: Hibernate stops all pods and keeps the data. Unset it
                   to wake the tenant at its last size.
