@@ -1,0 +1,147 @@
+// Package tenantworkers maintains what worker nodes need inside a tenant: the objects that kubeadm join reads, the
+// endpoints of the "kubernetes" Service, and add-ons. It writes status.workers and the AddonsReady condition.
+package tenantworkers
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"sync"
+	"time"
+
+	"github.com/fluxcd/pkg/runtime/jitter"
+	corev1 "k8s.io/api/core/v1"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/clock"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
+	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
+	"github.com/metapilot/metapilot/operators/tenantworkers/plan"
+)
+
+// reconcileTimeout bounds all requests of one reconcile. The next one continues where it stopped.
+const reconcileTimeout = time.Minute
+
+// Resolver looks up the addresses of a host, as net.Resolver does.
+type Resolver interface {
+	LookupNetIP(ctx context.Context, network, host string) ([]netip.Addr, error)
+}
+
+// Reconciler keeps the objects for workers current in every tenant that is exposed or has spec.workers.
+type Reconciler struct {
+	Client  client.Client // reads come from the cache
+	Direct  client.Reader // reads the sources of add-ons, which are not cached
+	Clock   clock.PassiveClock
+	Images  tenantplan.Images
+	Workers int // TenantClusters that are reconciled at the same time
+
+	Dialer   tenantaccess.Dialer // nil for the default
+	Resolver Resolver            // nil for the default
+
+	schedules sync.Map // key of a TenantCluster -> schedule
+}
+
+// SetupWithManager registers the controller.
+func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
+	return ctrl.NewControllerManagedBy(m).Named("tenantworkers").
+		For(&v1alpha1.TenantCluster{}, builder.WithPredicates(predicate.Or(
+			predicate.GenerationChangedPredicate{}, predicate.AnnotationChangedPredicate{},
+			predicate.Funcs{UpdateFunc: controlPlaneChanged}))).
+		Watches(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(tenantOf)).
+		Watches(&corev1.Service{}, handler.EnqueueRequestsFromMapFunc(tenantOf)).
+		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers}).
+		Complete(r)
+}
+
+func controlPlaneChanged(e event.UpdateEvent) bool {
+	before, wasTenant := e.ObjectOld.(*v1alpha1.TenantCluster)
+	after, isTenant := e.ObjectNew.(*v1alpha1.TenantCluster)
+	return wasTenant && isTenant && (isServing(before) != isServing(after) || before.AddonVersion() != after.AddonVersion() ||
+		before.Status.Replicas != after.Status.Replicas)
+}
+
+// tenantOf maps the Secret with the CA bundle, and the Services of the API servers and the tunnel, to their tenant.
+func tenantOf(_ context.Context, o client.Object) []reconcile.Request {
+	key := client.ObjectKey{Namespace: o.GetLabels()[v1alpha1.FleetLabel], Name: o.GetLabels()[v1alpha1.TenantLabel]}
+	if key.Name == "" || o.GetName() != tenantplan.APIServer && o.GetName() != tenantplan.TunnelService {
+		return nil
+	}
+	return []reconcile.Request{{NamespacedName: key}}
+}
+
+// isServing includes a failing canary, whose cause may be a webhook that needs the tunnel repaired.
+func isServing(tc *v1alpha1.TenantCluster) bool {
+	available := apimeta.FindStatusCondition(tc.Status.Conditions, v1alpha1.AvailableCondition)
+	if available == nil || available.Status != metav1.ConditionTrue && available.Reason != "CanaryFailed" {
+		return false
+	}
+	return tc.Awake() && tc.DeletionTimestamp.IsZero() && tc.Spec.ControlPlaneEndpoint != nil && tc.AddonVersion() != ""
+}
+
+// Reconcile brings the objects in one tenant up to date.
+func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
+	tc := &v1alpha1.TenantCluster{}
+	err := r.Client.Get(ctx, request.NamespacedName, tc)
+	if err != nil || !isServing(tc) || !plan.Wanted(tc) && tc.Status.Workers == nil {
+		r.schedules.Delete(request.NamespacedName)
+		return reconcile.Result{}, client.IgnoreNotFound(err)
+	}
+	outcome, err := r.converge(ctx, tc)
+	if err != nil {
+		r.schedules.Delete(request.NamespacedName)
+		return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(pollPeriod)}, r.reportError(ctx, tc, err)
+	}
+	if outcome.status != nil {
+		if err := r.report(ctx, tc, outcome); err != nil {
+			return reconcile.Result{}, fmt.Errorf("writing status.workers: %w", err)
+		}
+	}
+	r.schedules.Store(request.NamespacedName, outcome.schedule)
+	return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(outcome.schedule.wait(r.Clock.Now()))}, nil
+}
+
+// outcome is the result of a reconcile. Its status is nil if nothing was due.
+type outcome struct {
+	status   *v1alpha1.WorkersStatus
+	schedule schedule
+}
+
+func (r *Reconciler) converge(ctx context.Context, tc *v1alpha1.TenantCluster) (outcome, error) {
+	ctx, cancel := context.WithTimeout(ctx, reconcileTimeout)
+	defer cancel()
+	connection, err := tenantaccess.Connect(ctx, r.Client, tc, tenantaccess.Admin, tenantaccess.WithDialer(r.Dialer))
+	if err != nil {
+		return outcome{}, err
+	}
+	defer connection.Close()
+	api, err := newTenantAPI(connection)
+	if err != nil {
+		return outcome{}, err
+	}
+	observed, err := r.observe(ctx, tc, api, connection.CABundle)
+	if err != nil {
+		return outcome{}, err
+	}
+	addons := plan.Decide(observed)
+	next, due, err := r.nextSchedule(observed, addons)
+	if err != nil || !due {
+		return outcome{schedule: next}, err
+	}
+	results, err := api.sync(ctx, addons)
+	if err != nil {
+		return outcome{}, err
+	}
+	status := plan.Status(observed, addons, results)
+	next.settled = plan.Settled(status, results)
+	return outcome{status: status, schedule: next}, nil
+}

@@ -1,0 +1,109 @@
+package plan
+
+import (
+	"encoding/base64"
+	"fmt"
+	"net/netip"
+	"strings"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// bootstrap is what "kubeadm join" and "kubeadm upgrade node" read, and the RBAC for kubelets' client certificates.
+func bootstrap(o Observed) Addon {
+	t := o.Tenant
+	dns, err := dnsAddress(t)
+	if err != nil {
+		return failed(Bootstrap, err.Error())
+	}
+	kubelet, err := kubeletConfiguration(t, dns)
+	if err != nil {
+		return failed(Bootstrap, "spec.workers.kubeletConfiguration is invalid: "+err.Error())
+	}
+	addon := render(Bootstrap, values{
+		ClusterInfo: clusterInfo(t, o.CABundle), ClusterConfiguration: clusterConfiguration(t), Configuration: kubelet,
+	})
+	addon.Existing = Skip
+	return addon
+}
+
+func hostPort(e *v1alpha1.Endpoint) string {
+	if strings.Contains(e.Host, ":") {
+		return fmt.Sprintf("[%s]:%d", e.Host, e.Port)
+	}
+	return fmt.Sprintf("%s:%d", e.Host, e.Port)
+}
+
+func clusterInfo(t *v1alpha1.TenantCluster, bundle string) string {
+	return fmt.Sprintf(`apiVersion: v1
+kind: Config
+clusters:
+- name: ""
+  cluster:
+    server: %q
+    certificate-authority-data: %s
+`, "https://"+hostPort(t.Spec.ControlPlaneEndpoint), base64.StdEncoding.EncodeToString([]byte(bundle)))
+}
+
+// clusterConfiguration is in v1beta4, which kubeadm reads from 1.31 on.
+func clusterConfiguration(t *v1alpha1.TenantCluster) string {
+	network := t.Spec.Network
+	return fmt.Sprintf(`apiVersion: kubeadm.k8s.io/v1beta4
+kind: ClusterConfiguration
+clusterName: %q
+kubernetesVersion: %q
+controlPlaneEndpoint: %q
+networking:
+  dnsDomain: %q
+  podSubnet: %q
+  serviceSubnet: %q
+`, t.Name, t.AddonVersion(), hostPort(t.Spec.ControlPlaneEndpoint),
+		network.ClusterDomain, joinCIDRs(network.PodCIDRs), joinCIDRs(network.ServiceCIDRs))
+}
+
+// kubeletConfiguration leaves serverTLSBootstrap off: nothing here can verify the addresses that a node claims.
+func kubeletConfiguration(t *v1alpha1.TenantCluster, dns string) (string, error) {
+	var user []byte
+	if w := t.Spec.Workers; w != nil && w.KubeletConfiguration != nil {
+		user = w.KubeletConfiguration.Raw
+	}
+	return configuration("kubelet.config.k8s.io/v1beta1", "KubeletConfiguration", map[string]any{
+		"authentication": map[string]any{
+			"anonymous": map[string]any{"enabled": false},
+			"webhook":   map[string]any{"enabled": true},
+			"x509":      map[string]any{"clientCAFile": "/etc/kubernetes/pki/ca.crt"},
+		},
+		"authorization":      map[string]any{"mode": "Webhook"},
+		"cgroupDriver":       "systemd",
+		"clusterDNS":         []string{dns},
+		"clusterDomain":      t.Spec.Network.ClusterDomain,
+		"rotateCertificates": true,
+		"staticPodPath":      "/etc/kubernetes/manifests",
+	}, user)
+}
+
+// dnsAddress is the tenth address of the primary Service range, as in kubeadm.
+func dnsAddress(t *v1alpha1.TenantCluster) (string, error) {
+	primary, _, _ := strings.Cut(joinCIDRs(t.Spec.Network.ServiceCIDRs), ",")
+	prefix, err := netip.ParsePrefix(primary)
+	if err != nil {
+		return "", fmt.Errorf("spec.network.serviceCIDRs is invalid: %w", err)
+	}
+	address := prefix.Masked().Addr()
+	for range 10 {
+		address = address.Next()
+	}
+	if !prefix.Contains(address) {
+		return "", fmt.Errorf("the Service range %s has no tenth address for the cluster DNS; "+
+			"create the tenant with a larger one", prefix)
+	}
+	return address.String(), nil
+}
+
+func joinCIDRs(all []v1alpha1.CIDR) string {
+	texts := make([]string, 0, len(all))
+	for _, cidr := range all {
+		texts = append(texts, string(cidr))
+	}
+	return strings.Join(texts, ",")
+}

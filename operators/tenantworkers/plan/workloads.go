@@ -1,0 +1,106 @@
+package plan
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
+)
+
+// maxKubeletSkew is the number of minor versions by which kube-proxy may be newer than the kubelet beside it.
+const maxKubeletSkew = 3
+
+// workloadValues are the parameters that all built-in workloads share.
+func workloadValues(o Observed, image string, override v1alpha1.ImageReference) (values, error) {
+	const minReplicas, maxReplicas, nodesPerReplica = 2, 10, 100
+	t := *o.Tenant
+	t.Status.Version = o.Tenant.AddonVersion()
+	resolved, err := tenantplan.AddonImage(&t, o.Images, image, override)
+	return values{
+		Endpoint: *t.Spec.ControlPlaneEndpoint, CABundle: o.CABundle, Image: resolved, Domain: t.Spec.Network.ClusterDomain,
+		Replicas: min(minReplicas+o.Nodes.Total/nodesPerReplica, maxReplicas),
+	}, err
+}
+
+func konnectivity(o Observed) Addon {
+	v, err := workloadValues(o, tenantplan.TunnelAgent, o.Tenant.Spec.Workers.Konnectivity.Image)
+	if err != nil {
+		return failed(Konnectivity, err.Error())
+	}
+	tunnel := tenantplan.TunnelEndpoint(o.Tenant, o.Tunnel)
+	if tunnel == nil {
+		return Addon{Name: Konnectivity, State: v1alpha1.AddonProgressing, Message: fmt.Sprintf(
+			"waiting for the address of Service %s/%s in the meta cluster", o.Tenant.Status.Namespace, tenantplan.TunnelService)}
+	}
+	v.Tunnel = *tunnel
+	return render(Konnectivity, v)
+}
+
+func coreDNS(o Observed) Addon {
+	v, err := workloadValues(o, tenantplan.CoreDNS, o.Tenant.Spec.Workers.CoreDNS.Image)
+	if err == nil {
+		v.DNSAddress, err = dnsAddress(o.Tenant)
+	}
+	if err != nil {
+		return failed(CoreDNS, err.Error())
+	}
+	return render(CoreDNS, v)
+}
+
+// kubeProxy is never newer than an API server, and never too new for a kubelet. Until then it keeps its image, and
+// still follows other changes, such as the CA bundle.
+func kubeProxy(o Observed) Addon {
+	t, spec := o.Tenant, o.Tenant.Spec.Workers.KubeProxy
+	v, err := workloadValues(o, tenantplan.KubeProxy, spec.Image)
+	if err != nil {
+		return failed(KubeProxy, err.Error())
+	}
+	if v.Configuration, err = kubeProxyConfiguration(t); err != nil {
+		return failed(KubeProxy, "spec.workers.kubeProxy.configuration is invalid: "+err.Error())
+	}
+	skewed := o.Nodes.OldestMinor > 0 && Minor(t.AddonVersion())-o.Nodes.OldestMinor > maxKubeletSkew
+	early := spec.Image != "" && t.Spec.Version != t.AddonVersion() // The image may be meant for spec.version.
+	if previous := previousImage(t, KubeProxy); previous != "" && (skewed || early) {
+		v.Image = previous
+	}
+	addon := render(KubeProxy, v)
+	if skewed {
+		addon.State, addon.Message = v1alpha1.AddonFailed, fmt.Sprintf(
+			"kube-proxy %s is more than %d minor versions newer than the oldest kubelet, 1.%d; upgrade or delete that node",
+			t.AddonVersion(), maxKubeletSkew, o.Nodes.OldestMinor)
+	}
+	return addon
+}
+
+func kubeProxyConfiguration(t *v1alpha1.TenantCluster) (string, error) {
+	var user []byte
+	if c := t.Spec.Workers.KubeProxy.Configuration; c != nil {
+		user = c.Raw
+	}
+	return configuration("kubeproxy.config.k8s.io/v1alpha1", "KubeProxyConfiguration",
+		map[string]any{"clusterCIDR": joinCIDRs(t.Spec.Network.PodCIDRs), "mode": "iptables"}, user)
+}
+
+func previousImage(t *v1alpha1.TenantCluster, name string) string {
+	if t.Status.Workers != nil {
+		for _, addon := range t.Status.Workers.Addons {
+			if addon.Name == name {
+				return addon.Image
+			}
+		}
+	}
+	return ""
+}
+
+// Minor returns the minor version of a Kubernetes version such as v1.36.3-eks, or 0 if it has none.
+func Minor(version string) int {
+	rest, found := strings.CutPrefix(version, "v1.")
+	text, _, _ := strings.Cut(rest, ".")
+	minor, err := strconv.Atoi(text)
+	if !found || err != nil {
+		return 0
+	}
+	return minor
+}

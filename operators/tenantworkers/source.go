@@ -1,0 +1,97 @@
+package tenantworkers
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/manifest"
+	"github.com/metapilot/metapilot/operators/tenantworkers/plan"
+)
+
+// readSource returns the manifests of an add-on. Any error leaves the add-on as it is in the tenant.
+func (r *Reconciler) readSource(ctx context.Context, namespace string, ref v1alpha1.Addon) plan.Source {
+	name := "ConfigMap " + namespace + "/" + ref.ConfigMap
+	if ref.Secret != "" {
+		name = "Secret " + namespace + "/" + ref.Secret
+	}
+	files, err := r.readFiles(ctx, namespace, ref)
+	if apierrors.IsNotFound(err) {
+		return plan.Source{Error: name + " does not exist; create it, or remove the add-on from spec.workers.addons"}
+	}
+	var objects []plan.Object
+	if err == nil {
+		objects, err = decodeFiles(files, ref.Secret != "")
+	}
+	if err != nil {
+		return plan.Source{Error: fmt.Sprintf("reading %s: %v", name, err)}
+	}
+	return plan.Source{Objects: objects}
+}
+
+func (r *Reconciler) readFiles(ctx context.Context, namespace string, ref v1alpha1.Addon) (map[string][]byte, error) {
+	if ref.Secret != "" {
+		var secret corev1.Secret
+		err := r.Direct.Get(ctx, client.ObjectKey{Namespace: namespace, Name: ref.Secret}, &secret)
+		return secret.Data, err
+	}
+	var configMap corev1.ConfigMap
+	err := r.Direct.Get(ctx, client.ObjectKey{Namespace: namespace, Name: ref.ConfigMap}, &configMap)
+	files := map[string][]byte{}
+	maps.Copy(files, configMap.BinaryData)
+	for key, text := range configMap.Data {
+		files[key] = []byte(text)
+	}
+	return files, err
+}
+
+// decodeFiles returns the objects of all files in the order of their names. Errors about secret files quote no content.
+func decodeFiles(files map[string][]byte, secret bool) (all []plan.Object, err error) {
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		objects, err := manifest.Decode(name, files[name])
+		var located *manifest.Error
+		if secret && errors.As(err, &located) {
+			return nil, &manifest.Error{File: name, Line: located.Line, Message: "not a valid Kubernetes manifest"}
+		}
+		if err != nil {
+			return nil, err
+		}
+		for _, object := range objects {
+			if err := checkMetadata(object); err != nil {
+				return nil, err
+			}
+			all = append(all, object.Object)
+		}
+	}
+	if len(all) == 0 {
+		return nil, errors.New("it has no objects; to delete the add-on's objects, remove it from spec.workers.addons")
+	}
+	return all, nil
+}
+
+// checkMetadata rejects what unstructured objects would silently drop.
+func checkMetadata(object manifest.Object) error {
+	problem := func(message string) error {
+		return &manifest.Error{File: object.File, Line: object.Line, Message: message}
+	}
+	if object.GetName() == "" {
+		return problem("metadata.name is required, and must be a string")
+	}
+	metadata, _ := object.Object["metadata"].(map[string]any)
+	if namespace := metadata["namespace"]; namespace != nil && namespace != object.GetNamespace() {
+		return problem("metadata.namespace must be a string")
+	}
+	for field, parsed := range map[string]map[string]string{"labels": object.GetLabels(), "annotations": object.GetAnnotations()} {
+		if metadata[field] != nil && parsed == nil {
+			return problem("the values of metadata." + field + " must be strings; quote numbers and booleans")
+		}
+	}
+	return nil
+}

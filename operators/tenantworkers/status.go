@@ -1,0 +1,65 @@
+package tenantworkers
+
+import (
+	"context"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/util/retry"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantworkers/plan"
+)
+
+// report writes the status, or removes it once the add-ons of a tenant that no longer has workers are deleted.
+func (r *Reconciler) report(ctx context.Context, tc *v1alpha1.TenantCluster, o outcome) error {
+	return r.patchStatus(ctx, tc, func(s *v1alpha1.TenantClusterStatus) {
+		if !plan.Wanted(tc) && o.schedule.settled {
+			s.Workers = nil
+			apimeta.RemoveStatusCondition(&s.Conditions, v1alpha1.AddonsReadyCondition)
+			return
+		}
+		s.Workers = o.status
+		r.setCondition(s, tc.Generation, plan.Condition(o.status))
+	})
+}
+
+// reportError keeps the last known state of the add-ons.
+func (r *Reconciler) reportError(ctx context.Context, tc *v1alpha1.TenantCluster, cause error) error {
+	ctrl.LoggerFrom(ctx).Error(cause, "Cannot reconcile the tenant's add-ons")
+	return r.patchStatus(ctx, tc, func(s *v1alpha1.TenantClusterStatus) {
+		r.setCondition(s, tc.Generation, metav1.Condition{
+			Type: v1alpha1.AddonsReadyCondition, Status: metav1.ConditionFalse, Reason: "TenantUnreachable", Message: cause.Error(),
+		})
+	})
+}
+
+func (r *Reconciler) setCondition(s *v1alpha1.TenantClusterStatus, generation int64, c metav1.Condition) {
+	c.ObservedGeneration, c.LastTransitionTime = generation, metav1.NewTime(r.Clock.Now())
+	apimeta.SetStatusCondition(&s.Conditions, c)
+}
+
+// patchStatus uses an optimistic lock, because the tenant controller writes the same list of conditions.
+func (r *Reconciler) patchStatus(
+	ctx context.Context, tc *v1alpha1.TenantCluster, edit func(*v1alpha1.TenantClusterStatus),
+) error {
+	before := tc
+	return client.IgnoreNotFound(retry.RetryOnConflict(retry.DefaultRetry, func() error {
+		if before == nil {
+			before = &v1alpha1.TenantCluster{}
+			if err := r.Direct.Get(ctx, client.ObjectKeyFromObject(tc), before); err != nil || before.UID != tc.UID {
+				return err
+			}
+		}
+		after := before.DeepCopy()
+		if edit(&after.Status); equality.Semantic.DeepEqual(before.Status, after.Status) {
+			return nil
+		}
+		patch := client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})
+		before = nil
+		return r.Client.Status().Patch(ctx, after, patch)
+	}))
+}

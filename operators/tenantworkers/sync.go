@@ -1,0 +1,204 @@
+package tenantworkers
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/dynamic"
+	ctrl "sigs.k8s.io/controller-runtime"
+
+	"github.com/metapilot/metapilot/internal/apply"
+	"github.com/metapilot/metapilot/operators/tenantworkers/plan"
+)
+
+const (
+	// fieldManager applies all objects in a tenant.
+	fieldManager = "metapilot-addons"
+	// digestAnnotation shows that a field was removed from a manifest, which a comparison of fields would miss.
+	digestAnnotation = "metapilot.io/applied"
+)
+
+// objectKey identifies an object in every API version.
+type objectKey struct {
+	resource        schema.GroupResource
+	namespace, name string
+}
+
+// target is an object with its resource.
+type target struct {
+	*unstructured.Unstructured
+	resource schema.GroupVersionResource
+}
+
+func (t target) key() objectKey {
+	return objectKey{t.resource.GroupResource(), t.GetNamespace(), t.GetName()}
+}
+
+func (t target) String() string { return plan.Object(t.Object).String() }
+
+func (api *tenantAPI) client(t target) dynamic.ResourceInterface {
+	return api.dynamic.Resource(t.resource).Namespace(t.GetNamespace())
+}
+
+// syncer applies and prunes the add-ons of one tenant, once.
+type syncer struct {
+	api     *tenantAPI
+	targets map[string][]target  // by add-on
+	owners  map[objectKey]string // the add-on that wants an object
+	live    map[objectKey]target // the objects with the add-on label
+	results map[string]plan.Result
+}
+
+// sync returns an error only if nothing could be applied. One add-on's failure does not stop the others.
+func (api *tenantAPI) sync(ctx context.Context, addons []plan.Addon) (map[string]plan.Result, error) {
+	s := &syncer{
+		api: api, targets: map[string][]target{}, owners: map[objectKey]string{}, live: map[objectKey]target{},
+		results: map[string]plan.Result{},
+	}
+	for _, addon := range addons {
+		s.resolve(ctx, addon)
+	}
+	recorded, err := s.readInventory(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("listing the tenant's ConfigMaps: %w", err)
+	}
+	// If this fails, only the built-in add-ons are applied. They may be what a failing webhook needs.
+	inventoryErr := s.writeInventory(ctx, recorded, s.listAll(ctx, recorded))
+	for _, addon := range addons {
+		if inventoryErr != nil && !plan.IsBuiltin(addon.Name) {
+			s.fail(addon.Name, inventoryErr)
+			continue
+		}
+		s.applyAddon(ctx, addon)
+	}
+	s.prune(ctx, addons)
+	return s.results, nil
+}
+
+func (s *syncer) fail(addon string, err error) {
+	result := s.results[addon]
+	result.Errors = append(result.Errors, err.Error())
+	s.results[addon] = result
+}
+
+// resolve finds the resource of each object. One whose CRD is in the same add-on is found by the next sync.
+func (s *syncer) resolve(ctx context.Context, addon plan.Addon) {
+	for _, object := range addon.Objects {
+		t, err := s.api.newTarget(ctx, addon.Name, object)
+		if err != nil {
+			s.fail(addon.Name, fmt.Errorf("%s: %w", object, err))
+			continue
+		}
+		if owner, taken := s.owners[t.key()]; taken {
+			s.fail(addon.Name, fmt.Errorf("%s is already part of add-on %s; remove one of the two", t, owner))
+			continue
+		}
+		s.owners[t.key()], s.targets[addon.Name] = addon.Name, append(s.targets[addon.Name], t)
+	}
+}
+
+// newTarget returns the object as it is applied: with its namespace, the add-on label and its digest.
+func (api *tenantAPI) newTarget(ctx context.Context, addon string, object plan.Object) (target, error) {
+	t := target{Unstructured: &unstructured.Unstructured{}}
+	raw, err := json.Marshal(object)
+	if err == nil {
+		err = t.UnmarshalJSON(raw) // It copies, and reads integers as the API server's answers have them.
+	}
+	if err != nil {
+		return t, err
+	}
+	resource, err := api.resourceOf(ctx, t.GetAPIVersion(), t.GetKind())
+	if err != nil {
+		return t, err
+	}
+	t.resource = t.GroupVersionKind().GroupVersion().WithResource(resource.Name)
+	if resource.Namespaced {
+		t.SetNamespace(cmp.Or(t.GetNamespace(), metav1.NamespaceDefault))
+	} else {
+		t.SetNamespace("")
+	}
+	t.SetLabels(labels.Merge(t.GetLabels(), labels.Set{plan.AddonLabel: addon}))
+	t.SetAnnotations(labels.Merge(t.GetAnnotations(), labels.Set{digestAnnotation: plan.Digest(string(raw))[:16]}))
+	return t, nil
+}
+
+func (s *syncer) applyAddon(ctx context.Context, addon plan.Addon) {
+	ours, foreign, err := s.classify(ctx, addon)
+	if err != nil {
+		s.fail(addon.Name, err)
+		return
+	}
+	if len(foreign) > 0 && addon.Existing == plan.Refuse {
+		ours = nil
+	}
+	var applied []plan.Object
+	for _, t := range ours {
+		live, err := s.applyObject(ctx, t)
+		if err != nil {
+			s.fail(addon.Name, fmt.Errorf("applying %s: %w", t, err))
+			continue
+		}
+		applied = append(applied, live.Object)
+	}
+	s.results[addon.Name] = plan.Result{Objects: applied, Foreign: foreign, Errors: s.results[addon.Name].Errors}
+}
+
+// classify separates the objects that Metapilot may write from those that somebody else created. An existing Namespace
+// is neither: the add-on just uses it.
+func (s *syncer) classify(ctx context.Context, addon plan.Addon) (ours []target, foreign []string, err error) {
+	for _, t := range s.targets[addon.Name] {
+		if _, labeled := s.live[t.key()]; labeled {
+			ours = append(ours, t)
+			continue
+		}
+		live, err := s.api.client(t).Get(ctx, t.GetName(), metav1.GetOptions{})
+		switch {
+		case apierrors.IsNotFound(err):
+			ours = append(ours, t)
+		case err != nil:
+			return nil, nil, fmt.Errorf("reading %s: %w", t, err)
+		case addon.Existing == plan.Adopt || appliedByUs(live):
+			s.live[t.key()], ours = target{live, t.resource}, append(ours, t)
+		case t.GetKind() != "Namespace":
+			foreign = append(foreign, t.String())
+		}
+	}
+	return ours, foreign, nil
+}
+
+// applyObject writes an object unless it is current or a user has taken it over, and returns it as it is stored.
+func (s *syncer) applyObject(ctx context.Context, t target) (*unstructured.Unstructured, error) {
+	live, exists := s.live[t.key()]
+	if exists && (plan.Object(live.Object).Unmanaged() || apply.Includes(live.Object, t.Object)) {
+		return live.Unstructured, nil
+	}
+	// The address type is immutable, and API servers leave an empty IPv4 slice behind in an IPv6 tenant.
+	if exists && t.GetKind() == "EndpointSlice" && live.Object["addressType"] != t.Object["addressType"] {
+		if err := s.api.delete(ctx, live); err != nil {
+			return nil, err
+		}
+	}
+	stored, err := s.api.apply(ctx, t)
+	if err == nil && (!exists || stored.GetResourceVersion() != live.GetResourceVersion()) {
+		ctrl.LoggerFrom(ctx).Info("Applied object in tenant", "object", t.String())
+	}
+	return stored, err
+}
+
+func (api *tenantAPI) apply(ctx context.Context, t target) (*unstructured.Unstructured, error) {
+	raw, err := t.MarshalJSON()
+	if err != nil {
+		return nil, err
+	}
+	force := true
+	return api.client(t).Patch(ctx, t.GetName(), types.ApplyPatchType, raw,
+		metav1.PatchOptions{FieldManager: fieldManager, Force: &force, FieldValidation: metav1.FieldValidationStrict})
+}
