@@ -1,0 +1,122 @@
+package upgradecheck
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+	admissionv1 "k8s.io/api/admissionregistration/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	utilnet "k8s.io/apimachinery/pkg/util/net"
+	"k8s.io/client-go/kubernetes"
+	"k8s.io/utils/ptr"
+)
+
+const (
+	webhookTimeout   = 4 * time.Second
+	parallelWebhooks = 16
+)
+
+type webhook struct {
+	name    string
+	service *admissionv1.ServiceReference // nil for a URL
+}
+
+// silentWebhooks describes the fail-closed admission webhooks that do not answer.
+func silentWebhooks(ctx context.Context, api kubernetes.Interface, counted counters) (silent []string, err error) {
+	hooks, err := failClosedWebhooks(ctx, api)
+	if err != nil {
+		return nil, err
+	}
+	causes := make([]string, len(hooks))
+	var group errgroup.Group
+	group.SetLimit(parallelWebhooks)
+	for i, hook := range hooks {
+		group.Go(func() (err error) {
+			causes[i], err = probe(ctx, api, hook, counted)
+			return err
+		})
+	}
+	err = group.Wait()
+	for i, cause := range causes {
+		if cause != "" {
+			silent = append(silent, fmt.Sprintf("webhook %s fails closed and %s", hooks[i].name, cause))
+		}
+	}
+	return silent, err
+}
+
+func failClosedWebhooks(ctx context.Context, api kubernetes.Interface) (hooks []webhook, err error) {
+	add := func(name string, policy *admissionv1.FailurePolicyType, rules int, config admissionv1.WebhookClientConfig) {
+		if rules > 0 && ptr.Deref(policy, admissionv1.Fail) == admissionv1.Fail {
+			hooks = append(hooks, webhook{name, config.Service})
+		}
+	}
+	validating, err := api.AdmissionregistrationV1().ValidatingWebhookConfigurations().List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return nil, fmt.Errorf("listing ValidatingWebhookConfigurations: %w", err)
+	}
+	for _, configuration := range validating.Items {
+		for _, w := range configuration.Webhooks {
+			add(w.Name, w.FailurePolicy, len(w.Rules), w.ClientConfig)
+		}
+	}
+	mutating, err := api.AdmissionregistrationV1().MutatingWebhookConfigurations().List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return nil, fmt.Errorf("listing MutatingWebhookConfigurations: %w", err)
+	}
+	for _, configuration := range mutating.Items {
+		for _, w := range configuration.Webhooks {
+			add(w.Name, w.FailurePolicy, len(w.Rules), w.ClientConfig)
+		}
+	}
+	return hooks, nil
+}
+
+// probe returns why a webhook does not answer; empty if it does. One that pods serve is reached through the API server's
+// Service proxy. The proxy reaches no other, and the operator must not dial an address that a tenant chose, so those
+// are judged by the API servers' own calls.
+func probe(ctx context.Context, api kubernetes.Interface, hook webhook, counted counters) (cause string, err error) {
+	if ref := hook.service; ref != nil {
+		service, err := api.CoreV1().Services(ref.Namespace).Get(ctx, ref.Name, metav1.GetOptions{})
+		switch {
+		case apierrors.IsNotFound(err):
+			return fmt.Sprintf("its Service %s/%s does not exist", ref.Namespace, ref.Name), nil
+		case err != nil:
+			return "", fmt.Errorf("reading Service %s/%s: %w", ref.Namespace, ref.Name, err)
+		case len(service.Spec.Selector) > 0:
+			return probeService(ctx, api, ref)
+		}
+	}
+	if counted.neverAnswered(hook.name) {
+		return "has answered none of the API servers' calls", nil
+	}
+	return "", nil
+}
+
+// probeService takes any response for an answer, also an error status or a refused TLS handshake.
+func probeService(ctx context.Context, api kubernetes.Interface, ref *admissionv1.ServiceReference) (string, error) {
+	limited, cancel := context.WithTimeout(ctx, webhookTimeout)
+	defer cancel()
+	target := utilnet.JoinSchemeNamePort("https", ref.Name, strconv.Itoa(int(ptr.Deref(ref.Port, 443))))
+	err := api.CoreV1().RESTClient().Get().Namespace(ref.Namespace).Resource("services").Name(target).
+		SubResource("proxy").Suffix("/").MaxRetries(0).Do(limited).Error()
+	switch {
+	case ctx.Err() != nil:
+		return "", fmt.Errorf("probing Service %s/%s: %w", ref.Namespace, ref.Name, ctx.Err())
+	case errors.Is(err, context.DeadlineExceeded):
+		return fmt.Sprintf("its Service %s/%s does not answer within %s", ref.Namespace, ref.Name, webhookTimeout), nil
+	case !apierrors.IsServiceUnavailable(err):
+		return "", nil
+	case strings.Contains(err.Error(), "no endpoints available"), strings.Contains(err.Error(), "no service port"):
+		return fmt.Sprintf("its Service %s/%s has no ready endpoint on that port", ref.Namespace, ref.Name), nil
+	case strings.Contains(err.Error(), "error trying to reach service") && !strings.Contains(err.Error(), "remote error"):
+		return fmt.Sprintf("the API server cannot connect to its Service %s/%s", ref.Namespace, ref.Name), nil
+	}
+	return "", nil
+}

@@ -1,0 +1,75 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// upgradeBackupGrace is how long the snapshot may take before the tenant is Stalled. The upgrade keeps waiting.
+const upgradeBackupGrace = 10 * time.Minute
+
+const noBackupMessage = "the tenant has no EtcdBackup that is not suspended"
+
+// checkBackupExists fails for a tenant that requires a backup and cannot take one.
+func checkBackupExists(o Observed) []failedCheck {
+	if len(o.Upgrade.Backups) > 0 || !upgradeSpec(o.Tenant).RequireBackup {
+		return nil
+	}
+	return []failedCheck{stallingCheck(v1alpha1.CheckBackup,
+		"spec.upgrade.requireBackup is set, and "+noBackupMessage+"; create or resume one")}
+}
+
+// backUp requests a snapshot from each active EtcdBackup, and starts the rollout once all are stored.
+func (m *upgrader) backUp() {
+	request := fmt.Sprintf("upgrade-%d", m.u.Attempt)
+	var stored, waiting []string
+	failed := checkBackupExists(m.o)
+	for _, b := range m.o.Upgrade.Backups {
+		if s := b.Status.LastSnapshot; s != nil && b.Status.LastHandledReconcileAt == request &&
+			!isTrue(b.Status.Conditions, v1alpha1.StalledCondition) {
+			stored = append(stored, fmt.Sprintf("EtcdBackup %s stored a snapshot of revision %d", b.Name, s.Revision))
+			continue
+		}
+		waiting, failed = append(waiting, b.Name), append(failed, m.snapshotFailure(b)...)
+		if b.Annotations[requestedAtAnnotation] != request {
+			m.p.Upgrade.RequestSnapshot, m.p.Upgrade.SnapshotRequest = append(m.p.Upgrade.RequestSnapshot, b.Name), request
+		}
+	}
+	switch skipped := skipsCheck(m.o.Tenant, v1alpha1.CheckBackup); {
+	case skipped && len(failed) > 0:
+		m.u.Skipped = append(slices.DeleteFunc(m.u.Skipped, isBackupBlocker), blockersOf(failed)...)
+		m.beginRollout(append(stored, "the Backup check failed and was skipped"))
+	case len(failed) > 0:
+		m.block(failed)
+	case len(waiting) > 0:
+		m.u.Message, m.u.BlockedBy = "waiting for a snapshot from EtcdBackup "+strings.Join(waiting, " and "), nil
+	case len(stored) == 0:
+		m.beginRollout([]string{"none, because " + noBackupMessage})
+	default:
+		m.beginRollout(stored)
+	}
+}
+
+func isBackupBlocker(b v1alpha1.UpgradeBlocker) bool { return b.Name == v1alpha1.CheckBackup }
+
+func (m *upgrader) beginRollout(backup []string) {
+	m.u.Backup = strings.Join(backup, "; ")
+	m.rollOut()
+}
+
+func (m *upgrader) snapshotFailure(b v1alpha1.EtcdBackup) []failedCheck {
+	if m.o.Now.Sub(m.u.PhaseStartedAt.Time) < upgradeBackupGrace && !isTrue(b.Status.Conditions, v1alpha1.StalledCondition) {
+		return nil
+	}
+	cause := "EtcdBackup " + b.Name + " has not stored the snapshot"
+	if c := findCondition(b.Status.Conditions, v1alpha1.ReadyCondition); c != nil && c.Status != metav1.ConditionTrue {
+		cause += ": " + c.Message
+	}
+	return []failedCheck{stallingCheck(v1alpha1.CheckBackup, cause+"; repair or suspend it")}
+}

@@ -1,0 +1,279 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+const (
+	// inspectionPeriod is how long the result of an inspection is used.
+	inspectionPeriod = 30 * time.Second
+	// inspectionGrace lets a second inspection confirm a finding before the tenant is Stalled.
+	inspectionGrace = 45 * time.Second
+	// upgradeQuotaPercent leaves space for the objects that new API servers rewrite.
+	upgradeQuotaPercent = 90
+)
+
+// inspectedChecks need requests to the tenant or to admission. The caller runs them when UpgradeNeeds asks.
+var inspectedChecks = []v1alpha1.UpgradeCheck{
+	v1alpha1.CheckNodeSkew, v1alpha1.CheckRemovedAPIs, v1alpha1.CheckWebhooks, v1alpha1.CheckSurgePod,
+}
+
+// failedCheck is one reason not to upgrade.
+type failedCheck struct {
+	name    v1alpha1.UpgradeCheck
+	message string
+	// reason is that of the Stalled condition; empty if the failure ends by itself, or other conditions report it.
+	reason string
+	grace  time.Duration // from the start of the phase until Stalled
+}
+
+func stallingCheck(name v1alpha1.UpgradeCheck, message string) failedCheck {
+	return failedCheck{name: name, message: message, reason: v1alpha1.UpgradeBlockedReason}
+}
+
+type upgradeCheckResult struct {
+	failed  []failedCheck
+	skipped []v1alpha1.UpgradeBlocker
+	waiting string // what has no result yet
+}
+
+func skipsCheck(t *v1alpha1.TenantCluster, name v1alpha1.UpgradeCheck) bool {
+	return slices.Contains(upgradeSpec(t).SkipChecks, name)
+}
+
+// blockersOf merges the failures of each check.
+func blockersOf(failed []failedCheck) (all []v1alpha1.UpgradeBlocker) {
+	for _, f := range failed {
+		if i := slices.IndexFunc(all, func(b v1alpha1.UpgradeBlocker) bool { return b.Name == f.name }); i < 0 {
+			all = append(all, v1alpha1.UpgradeBlocker{Name: f.name, Message: f.message})
+		} else if !strings.Contains(all[i].Message, f.message) {
+			all[i].Message += "; " + f.message
+		}
+	}
+	return all
+}
+
+// runUpgradeChecks evaluates all checks for the target that checkTarget returns.
+func runUpgradeChecks(o Observed, c Config) (result upgradeCheckResult) {
+	target, _ := checkTarget(o)
+	all := checkOperations(o)
+	if o.Upgrade.requested.Awake() {
+		podFailures, waiting := checkPodResults(o, c)
+		result.waiting = waiting
+		all = slices.Concat(all, checkControlPlane(o), checkEtcd(o), checkTargetTemplates(target, c), podFailures,
+			checkBackupExists(o), inspectionFindings(o))
+	}
+	var skipped []failedCheck
+	for _, f := range all {
+		if skipsCheck(o.Tenant, f.name) {
+			skipped = append(skipped, f)
+		} else {
+			result.failed = append(result.failed, f)
+		}
+	}
+	result.skipped = blockersOf(skipped)
+	return result
+}
+
+// checkOperations finds other operations that must end first.
+func checkOperations(o Observed) (failed []failedCheck) {
+	if !o.Upgrade.requested.Awake() {
+		failed = append(failed, failedCheck{name: v1alpha1.CheckHibernation, message: "the tenant is not awake; unset spec.hibernate, and wait for it"})
+	}
+	if lock := restoreLock(o); lock != nil {
+		failed = append(failed, failedCheck{
+			name: v1alpha1.CheckRestore, message: fmt.Sprintf("%s %s is replacing the data; wait for it", lock.Kind, lock.Name),
+		})
+	}
+	if running := runningRotations(o.Tenant); len(running) > 0 {
+		failed = append(failed, failedCheck{
+			name: v1alpha1.CheckRotation, message: "the rotation of " + strings.Join(running, " and ") + " must finish first",
+		})
+	}
+	return failed
+}
+
+func runningRotations(t *v1alpha1.TenantCluster) (names []string) {
+	for _, r := range t.Status.Rotations {
+		if r.Phase != v1alpha1.RotationPending && r.Phase != v1alpha1.RotationCompleted {
+			names = append(names, string(r.Name))
+		}
+	}
+	return names
+}
+
+func checkControlPlane(o Observed) []failedCheck {
+	for _, c := range []metav1.Condition{available(o), componentsHealthy(o)} {
+		if c.Status != metav1.ConditionTrue {
+			return []failedCheck{{name: v1alpha1.CheckControlPlaneHealth, message: c.Type + " is false: " + c.Message}}
+		}
+	}
+	return nil
+}
+
+func checkEtcd(o Observed) (failed []failedCheck) {
+	var size int64
+	var alarm string
+	for _, m := range o.Function.Members {
+		size, alarm = max(size, m.DBSize), cmp.Or(alarm, m.Alarm)
+	}
+	if unhealthy := unhealthyEtcd(o); unhealthy != "" {
+		failed = append(failed, failedCheck{name: v1alpha1.CheckEtcdHealth, message: unhealthy})
+	}
+	if alarm != "" {
+		failed = append(failed, stallingCheck(v1alpha1.CheckEtcdAlarms,
+			"etcd has an active alarm: "+alarm+"; see the status of the tenant's EtcdCluster"))
+	}
+	if quota := configuredEtcdQuota(o); size > quota/100*upgradeQuotaPercent {
+		failed = append(failed, stallingCheck(v1alpha1.CheckEtcdQuota, fmt.Sprintf(
+			"etcd's database uses more than %d%% of its quota of %d MiB; delete objects, or raise --quota-backend-bytes",
+			upgradeQuotaPercent, quota>>20)))
+	}
+	return failed
+}
+
+func unhealthyEtcd(o Observed) string {
+	if scaling(o) {
+		return "the number of etcd members is changing"
+	}
+	var unhealthy []string
+	for i := range EtcdReplicas(o) {
+		if m := member(o, memberPod(i)); !m.Healthy || m.Ending {
+			unhealthy = append(unhealthy, m.Name)
+		}
+	}
+	for _, pod := range o.Upgrade.Pods {
+		if isEtcdPod(pod) && pod.Component != Etcd && !pod.Ready {
+			unhealthy = append(unhealthy, "a member of "+pod.Component)
+		}
+	}
+	if len(unhealthy) == 0 {
+		return ""
+	}
+	slices.Sort(unhealthy)
+	return "unhealthy: " + strings.Join(slices.Compact(unhealthy), ", ")
+}
+
+func configuredEtcdQuota(o Observed) int64 {
+	for _, arg := range componentArgs(o, Etcd) {
+		value, found := strings.CutPrefix(arg, "--quota-backend-bytes=")
+		if quota, err := strconv.ParseInt(value, 10, 64); found && err == nil && quota > 0 {
+			return quota
+		}
+	}
+	return quotaS
+}
+
+// checkTargetTemplates renders each component at the target version. The reasons are those of any other invalid template.
+func checkTargetTemplates(target Observed, c Config) (failed []failedCheck) {
+	for _, component := range Components {
+		if _, err := imageOf(target.Tenant, c.Images, programOf(target, component)); err != nil {
+			failed = append(failed, failedCheck{name: v1alpha1.CheckImages, message: err.Error(), reason: "ImageUnknown"})
+		}
+		if _, wrong := heldByFeature(target, c, component); wrong.reason != "" {
+			failed = append(failed, failedCheck{name: v1alpha1.CheckFlags, message: wrong.message, reason: wrong.reason})
+		} else if wrong := checkArgs(target, component); wrong != "" {
+			failed = append(failed, failedCheck{name: v1alpha1.CheckFlags, message: wrong, reason: "InvalidExtraArgs"})
+		}
+	}
+	return failed
+}
+
+// inspectionFindings are those of this reconcile's inspection, or else the stored ones.
+func inspectionFindings(o Observed) (failed []failedCheck) {
+	findings := o.Upgrade.Findings
+	if u := o.Tenant.Status.Upgrade; !o.Upgrade.Inspected && dryRunRequest(o) == "" && u.Pending() {
+		findings = slices.Concat(u.BlockedBy, u.Skipped)
+	}
+	for _, b := range findings {
+		if slices.Contains(inspectedChecks, b.Name) {
+			f := stallingCheck(b.Name, b.Message)
+			f.grace = inspectionGrace
+			failed = append(failed, f)
+		}
+	}
+	return failed
+}
+
+// dryRunRequest is the value of the check annotation; empty if there is none, or it has been handled.
+func dryRunRequest(o Observed) string {
+	request := o.Tenant.Annotations[v1alpha1.UpgradeCheckAnnotation]
+	if handled := o.Tenant.Status.UpgradeCheck; handled != nil && handled.Request == request {
+		return ""
+	}
+	return request
+}
+
+// dryRunVersion returns the version to check, or why it cannot be checked.
+func dryRunVersion(o Observed) (version, invalid string) {
+	version, _, _ = strings.Cut(dryRunRequest(o), " ")
+	minor, patch := minorAndPatch(version)
+	running := runningVersions(o).Kubernetes
+	switch steps := minor - minorNumber(running); {
+	case version != fmt.Sprintf("v1.%d.%d", minor, patch):
+		return "", fmt.Sprintf("%.40q is not a version such as v1.36.3", version)
+	case !upgradable(o):
+		return "", "the tenant has not been initialized yet"
+	case o.Tenant.Status.Upgrade.InProgress():
+		return "", describeUpgrade(o.Tenant.Status.Upgrade) + " is in progress"
+	case steps < 0 || steps > 1:
+		return "", fmt.Sprintf("the tenant runs %s; check the same or the next minor version", running)
+	}
+	return version, ""
+}
+
+// dryRunResult is the next status.upgradeCheck.
+func dryRunResult(o Observed, c Config) *v1alpha1.UpgradeCheckStatus {
+	request := dryRunRequest(o)
+	if request == "" {
+		return o.Tenant.Status.UpgradeCheck
+	}
+	s := &v1alpha1.UpgradeCheckStatus{Request: request, CheckedAt: timeOf(o.Now)}
+	if _, s.Error = dryRunVersion(o); s.Error != "" {
+		return s
+	}
+	result := runUpgradeChecks(o, c)
+	if result.waiting != "" {
+		return o.Tenant.Status.UpgradeCheck
+	}
+	s.BlockedBy, s.Skipped = blockersOf(result.failed), result.skipped
+	return s
+}
+
+// checkTarget returns the inputs as they will be after the upgrade that is to be checked now, if there is one. A dry
+// run goes first.
+func checkTarget(o Observed) (Observed, bool) {
+	u, requested := o.Tenant.Status.Upgrade, *o.Upgrade.requested
+	to := v1alpha1.UpgradeVersions{Etcd: requested.Spec.Etcd.Version}
+	switch {
+	case dryRunRequest(o) != "":
+		to.Kubernetes, _ = dryRunVersion(o)
+		requested.Spec.Version = to.Kubernetes
+	case awaitsChecks(o):
+		to = u.To
+		if u.PodTemplates {
+			o.Upgrade.latestTemplates = Components
+		}
+	}
+	if to.Kubernetes == "" || !upgradable(o) {
+		return o, false
+	}
+	o.Upgrade.requested, o.Upgrade.controllersVersion = &requested, to.Kubernetes
+	return atVersions(o, to), true
+}
+
+// awaitsChecks reports whether the stored upgrade is about to be queued, or has just been admitted.
+func awaitsChecks(o Observed) bool {
+	u := o.Tenant.Status.Upgrade
+	return u.Pending() && !upgradeSpec(o.Tenant).Paused &&
+		(u.Phase == v1alpha1.UpgradePreflight || u.Phase == v1alpha1.UpgradeQueued && len(o.Upgrade.WaitsFor) == 0)
+}

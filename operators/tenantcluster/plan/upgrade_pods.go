@@ -1,0 +1,178 @@
+package plan
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// UpgradeCheckLabel marks a pod that runs a new image with its flags and --version, which parses them and exits. The
+// value is the component.
+const UpgradeCheckLabel = "metapilot.io/upgrade-check"
+
+var checkPodSize = Size{
+	Requests: Amounts{CPU: resource.MustParse("10m"), Memory: resource.MustParse("32Mi")},
+	Limits:   Amounts{Memory: resource.MustParse("256Mi")},
+}
+
+// UpgradeRequirements are the costly observations that the next decision needs.
+type UpgradeRequirements struct {
+	// Backups asks for UpgradeState.Backups.
+	Backups bool
+	// CheckPods do not exist yet. A dry run tells which belong in UpgradeState.RefusedCheckPods.
+	CheckPods []*corev1.Pod
+	// Inspect asks for the findings in the tenant, and for a dry run of SurgePod, which may be nil.
+	Inspect  bool
+	From, To string // Kubernetes versions
+	SurgePod *corev1.Pod
+}
+
+// UpgradeNeeds tells the caller what to observe next. For a tenant at rest that is nothing.
+func UpgradeNeeds(o Observed, c Config) (needs UpgradeRequirements) {
+	u := o.Tenant.Status.Upgrade
+	if dryRunRequest(o) == "" && !awaitsChecks(o) {
+		return UpgradeRequirements{Backups: u.Pending() && u.Phase == v1alpha1.UpgradeBackup}
+	}
+	o = adjustForFeatures(withEtcdVersion(o, c), c)
+	target, due := checkTarget(o)
+	if !due {
+		return needs
+	}
+	needs = UpgradeRequirements{
+		Backups: true, CheckPods: missingCheckPods(o, c), From: runningVersions(o).Kubernetes, To: target.Tenant.Spec.Version,
+	}
+	if _, waiting := checkPodResults(o, c); waiting == "" && inspectionDue(o) {
+		needs.Inspect, needs.SurgePod = true, surgePod(target, c)
+	}
+	return needs
+}
+
+func inspectionDue(o Observed) bool {
+	if !o.Function.Asked || !o.Upgrade.requested.Awake() {
+		return false
+	}
+	u := o.Tenant.Status.Upgrade
+	return dryRunRequest(o) != "" || u.CheckedAt == nil || o.Now.Sub(u.CheckedAt.Time) >= inspectionPeriod
+}
+
+// surgePod is the API server that a rollout adds first; nil if its template stays.
+func surgePod(target Observed, c Config) *corev1.Pod {
+	t, err := template(target, c, APIServer)
+	if err != nil || t.Annotations[HashAnnotation] == deployedHash(target, APIServer) {
+		return nil
+	}
+	pod := &corev1.Pod{TypeMeta: typeMeta("v1", "Pod"), ObjectMeta: t.ObjectMeta, Spec: t.Spec}
+	pod.Namespace, pod.Name = Namespace(target.Tenant), APIServer+"-surge"
+	return pod
+}
+
+// wantedCheckPods has a pod for each component whose version changes. A queued upgrade has already passed them.
+func wantedCheckPods(o Observed, c Config) (pods []*corev1.Pod) {
+	target, due := checkTarget(o)
+	if !due || !o.Upgrade.requested.Awake() ||
+		dryRunRequest(o) == "" && o.Tenant.Status.Upgrade.Phase != v1alpha1.UpgradePreflight {
+		return nil
+	}
+	for _, component := range Components {
+		deployed := o.Deployments[component].Version
+		if component == Etcd {
+			deployed = o.Etcd.Version
+		}
+		if t, _ := checkedTemplate(target, c, component); t != nil && t.Annotations[VersionAnnotation] != deployed {
+			pods = append(pods, upgradeCheckPod(target, component, t.Spec))
+		}
+	}
+	return slices.DeleteFunc(pods, func(p *corev1.Pod) bool { return slices.Contains(o.Upgrade.RefusedCheckPods, p.Name) })
+}
+
+func upgradeCheckPod(o Observed, component string, spec corev1.PodSpec) *corev1.Pod {
+	pod := preflightPod(o, spec)
+	container := &pod.Spec.Containers[0]
+	container.Name, container.Resources = component, checkPodSize.requirements()
+	pod.Spec.Affinity = nil
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %v %v %v", container.Image, container.Args, spec.ImagePullSecrets,
+		spec.NodeSelector, len(spec.Tolerations)))
+	pod.Name = fmt.Sprintf("upgrade-check-%s-%x", component, sum[:4])
+	delete(pod.Labels, PreflightLabel)
+	pod.Labels[UpgradeCheckLabel] = component
+	return pod
+}
+
+func observedCheckPod(o Observed, name string) (Pod, bool) {
+	if i := slices.IndexFunc(o.Upgrade.CheckPods, func(p Pod) bool { return p.Name == name }); i >= 0 {
+		return o.Upgrade.CheckPods[i], true
+	}
+	return Pod{}, false
+}
+
+func missingCheckPods(o Observed, c Config) []*corev1.Pod {
+	return slices.DeleteFunc(wantedCheckPods(o, c), func(p *corev1.Pod) bool {
+		_, exists := observedCheckPod(o, p.Name)
+		return exists
+	})
+}
+
+// planCheckPods creates the missing pods, and deletes those that are obsolete, or were evicted or rejected by a node.
+func planCheckPods(o Observed, c Config, p *Plan) {
+	wanted := wantedCheckPods(o, c)
+	p.Upgrade.CheckPods = missingCheckPods(o, c)
+	for _, pod := range o.Upgrade.CheckPods {
+		obsolete := !slices.ContainsFunc(wanted, func(w *corev1.Pod) bool { return w.Name == pod.Name })
+		retry := pod.Finished && !pod.Completed && o.Now.Sub(pod.Since) >= preflightRetry
+		if !pod.Terminating && (obsolete || retry) {
+			p.Unwanted = append(p.Unwanted, &corev1.Pod{TypeMeta: typeMeta("v1", "Pod"), ObjectMeta: meta(o.Tenant, pod.Name, "")})
+		}
+	}
+}
+
+// checkPodResults returns the failures of the check pods, and describes those that have no result yet.
+func checkPodResults(o Observed, c Config) (failed []failedCheck, waiting string) {
+	var pending []string
+	for _, wanted := range wantedCheckPods(o, c) {
+		pod, exists := observedCheckPod(o, wanted.Name)
+		failure, done := checkPodResult(o, pod, wanted.Spec.Containers[0].Image)
+		if (!exists || !done) && !skipsCheck(o.Tenant, v1alpha1.CheckImages) {
+			pending = append(pending, wanted.Name)
+		}
+		if exists {
+			failed = append(failed, failure...)
+		}
+	}
+	if len(pending) > 0 {
+		waiting = "trying the new images in pod " + strings.Join(pending, ", ")
+	}
+	return failed, waiting
+}
+
+func checkPodResult(o Observed, pod Pod, image string) (failed []failedCheck, done bool) {
+	p, failing := podProblem(pod, pod.Component)
+	switch {
+	case pod.Completed, pod.LastExit.Code == exitKilled && !pod.Finished: // The image is there; the limit was too low.
+		return nil, true
+	case pod.LastExit.Code != 0 && !pod.Finished:
+		return []failedCheck{{
+			name: v1alpha1.CheckFlags, reason: v1alpha1.PreflightFailedReason,
+			message: fmt.Sprintf("%s does not start with its flags: %s; correct spec.%s", image, pod.LastExit, field[pod.Component]),
+		}}, true
+	case failing && p.needsUser(o.Now):
+		return []failedCheck{{name: v1alpha1.CheckImages, reason: p.reason, message: p.cause + "; " + p.remedy}}, true
+	case o.Now.Sub(pod.Since) >= capacityGrace:
+		return []failedCheck{stallingCheck(v1alpha1.CheckImages,
+			fmt.Sprintf("pod %s has not run %s: %s; check the pod's events", pod.Name, image, pod.Why))}, true
+	}
+	return nil, false
+}
+
+// SurgePodFinding describes why admission rejects the surge pod.
+func SurgePodFinding(refusal string) v1alpha1.UpgradeBlocker {
+	return v1alpha1.UpgradeBlocker{
+		Name:    v1alpha1.CheckSurgePod,
+		Message: "admission rejects an additional API server: " + refusal + "; " + admissionRemedy(refusal),
+	}
+}

@@ -1,0 +1,144 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// The defaults of the CRD.
+const (
+	defaultTimeout = 30 * time.Minute
+	defaultSoak    = 10 * time.Minute
+)
+
+func soakOf(p *v1alpha1.UpgradePolicy) time.Duration {
+	if p.Spec.Canaries == nil {
+		return 0
+	}
+	return durationOr(p.Spec.Canaries.Soak, defaultSoak)
+}
+
+func readyCondition(t *v1alpha1.TenantCluster) metav1.Condition {
+	if c := apimeta.FindStatusCondition(t.Status.Conditions, v1alpha1.ReadyCondition); c != nil {
+		return *c
+	}
+	return metav1.Condition{Status: metav1.ConditionUnknown, Message: "it has no status yet"}
+}
+
+func isStalled(t *v1alpha1.TenantCluster) bool {
+	return apimeta.IsStatusConditionTrue(t.Status.Conditions, v1alpha1.StalledCondition)
+}
+
+// failure describes how a tenant's upgrade has failed; empty if it has not. An outage that begins soon after an upgrade
+// is attributed to it, for as long as it lasts.
+func failure(t *v1alpha1.TenantCluster, p *v1alpha1.UpgradePolicy, now time.Time) string {
+	u, ready := t.Status.Upgrade, readyCondition(t)
+	paused := t.Spec.Upgrade != nil && t.Spec.Upgrade.Paused
+	timeout := durationOr(p.Spec.Timeout, defaultTimeout)
+	switch {
+	case u == nil:
+	case u.InProgress() && isStalled(t):
+		return fmt.Sprintf("is stalled in phase %s: %s", u.Phase, ready.Message)
+	case u.InProgress() && !paused && now.Sub(u.PhaseStartedAt.Time) >= timeout:
+		return fmt.Sprintf("has been in phase %s for more than %s: %s", u.Phase, timeout, u.Message)
+	case u.Phase == v1alpha1.UpgradeCompleted && ready.Status == metav1.ConditionFalse &&
+		ready.LastTransitionTime.Sub(u.PhaseStartedAt.Time) <= max(soakOf(p), defaultSoak):
+		return "is not ready after its upgrade: " + ready.Message
+	}
+	return ""
+}
+
+// canaryGate summarizes the canaries of a policy.
+type canaryGate struct {
+	count    int
+	newest   v1alpha1.UpgradeVersions
+	busy     obstacle
+	soakedAt time.Time
+}
+
+func (g *canaryGate) add(t *v1alpha1.TenantCluster, p *v1alpha1.UpgradePolicy) {
+	g.count++
+	g.newest.Kubernetes = newer(g.newest.Kubernetes, t.Status.Version)
+	g.newest.Etcd = newer(g.newest.Etcd, t.Status.Etcd.Version)
+	if found := canaryObstacle(t, p); g.busy.reason == "" || found.needsUser && !g.busy.needsUser {
+		g.busy = found
+	}
+	since := readyCondition(t).LastTransitionTime.Time
+	if u := t.Status.Upgrade; u != nil && u.Phase == v1alpha1.UpgradeCompleted && u.PhaseStartedAt.After(since) {
+		since = u.PhaseStartedAt.Time
+	}
+	if end := since.Add(soakOf(p)); end.After(g.soakedAt) {
+		g.soakedAt = end
+	}
+}
+
+func canaryObstacle(t *v1alpha1.TenantCluster, p *v1alpha1.UpgradePolicy) obstacle {
+	switch ready := readyCondition(t); {
+	case ready.Status != metav1.ConditionTrue:
+		return obstacle{reasonCanaryNotReady, "canary " + t.Name + " is not ready: " + ready.Message, isStalled(t)}
+	case t.Status.Upgrade.Pending() || upgradeRequested(t, p):
+		return obstacle{reason: reasonWaitingForCanaries, message: "canary " + t.Name + " has not been upgraded yet"}
+	}
+	return obstacle{}
+}
+
+// upgradeRequested also finds a request that the tenant's controller has not seen yet.
+func upgradeRequested(t *v1alpha1.TenantCluster, p *v1alpha1.UpgradePolicy) bool {
+	templates := p.Spec.PodTemplates
+	if t.Spec.Upgrade != nil {
+		templates = cmp.Or(t.Spec.Upgrade.PodTemplates, templates)
+	}
+	return t.Spec.Version != t.Status.Version || cmp.Or(t.Spec.Etcd.Version, t.Status.Etcd.Version) != t.Status.Etcd.Version ||
+		templates == v1alpha1.PodTemplatesLatest && len(t.Status.OutdatedTemplates) > 0
+}
+
+// obstacleFor returns what keeps a tenant that is no canary from starting.
+func (g *canaryGate) obstacleFor(t *v1alpha1.TenantCluster, now time.Time) obstacle {
+	switch untried := g.untried(t.Status.Upgrade); {
+	case g.count == 0:
+		return obstacle{reasonNoCanary, "spec.canaries.selector matches no tenant that is awake; label one", true}
+	case g.busy.reason != "":
+		return g.busy
+	case untried != "":
+		return obstacle{reason: reasonWaitingForCanaries, message: fmt.Sprintf(
+			"no canary runs %s or newer, which %s wants; raise the version of a canary", untried, t.Name)}
+	case now.Before(g.soakedAt):
+		return obstacle{reason: reasonSoaking, message: "the canaries soak until " + g.soakedAt.UTC().Format(time.RFC3339)}
+	}
+	return obstacle{}
+}
+
+// untried names a version of an upgrade that is newer than those of all canaries.
+func (g *canaryGate) untried(u *v1alpha1.UpgradeStatus) string {
+	if u.To.Kubernetes != u.From.Kubernetes && newer(g.newest.Kubernetes, u.To.Kubernetes) != g.newest.Kubernetes {
+		return u.To.Kubernetes
+	}
+	if u.To.Etcd != u.From.Etcd && newer(g.newest.Etcd, u.To.Etcd) != g.newest.Etcd {
+		return "etcd " + u.To.Etcd
+	}
+	return ""
+}
+
+// newer returns the later of two versions such as v1.36.3; a if they are equal.
+func newer(a, b string) string {
+	if releaseNumber(b) > releaseNumber(a) {
+		return b
+	}
+	return a
+}
+
+func releaseNumber(version string) (n int64) {
+	for part := range strings.SplitSeq(strings.TrimPrefix(version, "v"), ".") {
+		digits, _ := strconv.ParseUint(part, 10, 16) // What is no number counts as 0.
+		n = n<<16 + int64(digits)
+	}
+	return n
+}
