@@ -86,6 +86,8 @@ func schedulerProgram(o Observed) program {
 func followers(o Observed) string {
 	api, follower := o.Deployments[APIServer], o.Deployments[ControllerManager]
 	switch {
+	case o.Upgrade.controllersVersion != "":
+		return o.Upgrade.controllersVersion
 	case api.rolled():
 		return api.Version
 	case follower.Version != "":

@@ -33,7 +33,8 @@ const outageBeforeUpgrade = 5 * time.Minute
 // template returns the pod template that a component should have. As long as an older revision still renders the
 // deployed template, which its hash tells, that one is kept. Any change that replaces the pods anyway brings the latest.
 func template(o Observed, c Config, component string) (corev1.PodTemplateSpec, error) {
-	if deployed := deployedHash(o, component); deployed != "" && !cannotStart(o, component) {
+	wantsLatest := slices.Contains(o.Upgrade.latestTemplates, component) || cannotStart(o, component)
+	if deployed := deployedHash(o, component); deployed != "" && !wantsLatest {
 		for r := revisionInitial; r < latestRevision; r++ {
 			if t, found := releasedTemplate(o, c.at(r), component, r, deployed); found {
 				return t, nil
