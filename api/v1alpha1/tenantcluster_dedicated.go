@@ -21,6 +21,9 @@ const (
 	DedicatedPods DedicatedResource = "pods"
 )
 
+// DedicatedEtcdsFixedReason means that spec.etcd.dedicated names other resources than the tenant was created with.
+const DedicatedEtcdsFixedReason = "DedicatedEtcdsFixed"
+
 // DedicatedResources returns all values of DedicatedResource.
 func DedicatedResources() []DedicatedResource {
 	return []DedicatedResource{DedicatedEvents, DedicatedLeases, DedicatedPods}

@@ -107,8 +107,12 @@ func isClientURL(endpoint string) bool {
 
 func resolveTenant(ctx context.Context, reader client.Reader, ec *v1alpha1.EtcdCluster) (Target, error) {
 	tc := &v1alpha1.TenantCluster{}
-	if err := get(ctx, reader, "TenantCluster", client.ObjectKeyFromObject(ec), tc); err != nil {
+	if err := get(ctx, reader, "TenantCluster", client.ObjectKey{Namespace: ec.Namespace, Name: ec.TenantName()}, tc); err != nil {
 		return Target{}, err
+	}
+	resource := ec.Spec.Tenant.Resource
+	if tc.DedicatedEtcdStatus(resource).Resource != resource {
+		return Target{}, fmt.Errorf("the dedicated etcd for %s is %w: TenantCluster %s has none", resource, ErrPending, tc.Name)
 	}
 	if tc.Status.Namespace == "" {
 		return Target{}, fmt.Errorf("the namespace of TenantCluster %s is %w yet", tc.Name, ErrPending)
@@ -122,7 +126,8 @@ func resolveTenant(ctx context.Context, reader client.Reader, ec *v1alpha1.EtcdC
 			tc.Name, ErrInvalid, namespace.Name)
 	}
 	t := Target{
-		Cluster: etcdnames.ForTenant(namespace.Name), Members: tc.Spec.Etcd.Members, Storage: tc.Spec.Etcd.Storage,
+		Cluster: etcdnames.ForTenantComponent(namespace.Name, resource.Component()),
+		Members: tc.Spec.Etcd.Members, Storage: tc.Spec.Etcd.Storage,
 		InitialData: tc.Spec.InitialData, ExtraArgs: tc.Spec.Etcd.ExtraArgs, Tenant: tc,
 	}
 	return t.withMembers(ec.Status.Endpoints), nil

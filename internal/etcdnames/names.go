@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
 // Ports of a member.
@@ -44,10 +46,29 @@ type Cluster struct {
 	Namespace string
 	// Name is the name of the StatefulSet, the headless Service and the PodDisruptionBudget.
 	Name string
+
+	// dedicated is true for a tenant's further clusters, which use the CAs and certificates of its main one.
+	dedicated bool
 }
 
 // ForTenant returns the cluster in a tenant's own namespace.
 func ForTenant(namespace string) Cluster { return Cluster{Namespace: namespace, Name: TenantName} }
+
+// ForTenantComponent returns a tenant's main cluster or a dedicated one, such as etcd-events.
+func ForTenantComponent(namespace, component string) Cluster {
+	return Cluster{Namespace: namespace, Name: component, dedicated: component != TenantName}
+}
+
+// ForTenantPod returns the cluster of a tenant to which a member belongs.
+func ForTenantPod(namespace, podName string) Cluster {
+	return ForTenantComponent(namespace, podName[:max(0, strings.LastIndex(podName, "-"))])
+}
+
+// IsContainer reports whether a container of a member's pod is etcd. That of a dedicated etcd is named as its component.
+func IsContainer(name string) bool {
+	_, isEtcd := v1alpha1.EtcdComponent(name)
+	return isEtcd
+}
 
 // PodName returns the name of a member and of its pod.
 func (c Cluster) PodName(ordinal int32) string { return fmt.Sprintf("%s-%d", c.Name, ordinal) }
@@ -101,7 +122,7 @@ func (c Cluster) InitialCluster(members int32) string {
 	return strings.Join(peers, ",")
 }
 
-// ClusterToken returns the value of --initial-cluster-token.
+// ClusterToken returns the value of --initial-cluster-token. For a tenant's clusters it is also the identity's ID.
 func (c Cluster) ClusterToken() string {
 	if c.Name == TenantName {
 		return c.Namespace
@@ -116,13 +137,20 @@ func (c Cluster) BootstrapConfigMap() string { return c.Name + "-bootstrap" }
 func (c Cluster) JoinConfigMap() string { return c.Name + "-join" }
 
 // ClientCASecret returns the name of the Secret with the CA of client and server certificates.
-func (c Cluster) ClientCASecret() string { return c.Name + "-client-ca" }
+func (c Cluster) ClientCASecret() string { return c.secret("client-ca") }
 
 // PeerCASecret returns the name of the Secret with the CA of peer certificates.
-func (c Cluster) PeerCASecret() string { return c.Name + "-peer-ca" }
+func (c Cluster) PeerCASecret() string { return c.secret("peer-ca") }
 
 // ServerSecret returns the name of the Secret with the members' server certificate.
-func (c Cluster) ServerSecret() string { return c.Name + "-server" }
+func (c Cluster) ServerSecret() string { return c.secret("server") }
 
 // PeerSecret returns the name of the Secret with the members' peer certificate.
-func (c Cluster) PeerSecret() string { return c.Name + "-peer" }
+func (c Cluster) PeerSecret() string { return c.secret("peer") }
+
+func (c Cluster) secret(suffix string) string {
+	if c.dedicated {
+		return TenantName + "-" + suffix
+	}
+	return c.Name + "-" + suffix
+}

@@ -49,6 +49,8 @@ func RequestSnapshot(
 		return nil, err
 	case eb.Spec.ClusterRef.Name != ec.Name:
 		return nil, fmt.Errorf("EtcdBackup %s backs up %s, not %s", eb.Name, eb.Spec.ClusterRef.Name, ec.Name)
+	case ec.Status.Hibernated:
+		return nil, hibernatedError(ec)
 	case eb.Spec.Suspend:
 		return nil, fmt.Errorf("EtcdBackup %s is suspended; set spec.suspend to false", eb.Name)
 	}

@@ -34,6 +34,9 @@ type Session struct {
 func Connect(
 	ctx context.Context, c client.Reader, ec *v1alpha1.EtcdCluster, dial etcdaccess.Dialer, member string,
 ) (*Session, error) {
+	if ec.Status.Hibernated {
+		return nil, hibernatedError(ec)
+	}
 	target, err := etcdaccess.Resolve(ctx, c, ec)
 	if err != nil {
 		return nil, err
@@ -95,4 +98,9 @@ func open(
 		return nil, err
 	}
 	return etcd, nil
+}
+
+func hibernatedError(ec *v1alpha1.EtcdCluster) error {
+	return fmt.Errorf("the members of %s are stopped, because its tenant hibernates; run metapilot wake %s -n %s",
+		ec.Name, ec.TenantName(), ec.Namespace)
 }

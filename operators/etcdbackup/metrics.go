@@ -15,7 +15,7 @@ var backupLabels = []string{"namespace", "name", "cluster"}
 var (
 	backupReady = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "metapilot_etcd_backup_ready",
-		Help: "1 if the EtcdBackup is current or suspended, else 0.",
+		Help: "1 if the EtcdBackup is current, suspended or paused by hibernation, else 0.",
 	}, backupLabels)
 	backupSuspended = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "metapilot_etcd_backup_suspended",

@@ -61,7 +61,7 @@ func (s *session) read(ctx context.Context, key client.ObjectKey, into client.Ob
 
 func (s *session) isJoinable(spec corev1.PodSpec) bool {
 	return slices.ContainsFunc(spec.Containers, func(c corev1.Container) bool {
-		return c.Name == etcdnames.Container && slices.ContainsFunc(c.EnvFrom, func(from corev1.EnvFromSource) bool {
+		return etcdnames.IsContainer(c.Name) && slices.ContainsFunc(c.EnvFrom, func(from corev1.EnvFromSource) bool {
 			return from.ConfigMapRef != nil && from.ConfigMapRef.Name == s.target.JoinConfigMap()
 		})
 	})
@@ -134,7 +134,7 @@ func (s *session) podOf(pod *corev1.Pod) *plan.Pod {
 		}
 	}
 	for _, status := range pod.Status.ContainerStatuses {
-		if status.Name == etcdnames.Container {
+		if etcdnames.IsContainer(status.Name) {
 			readContainer(p, status)
 		}
 	}

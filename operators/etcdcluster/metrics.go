@@ -112,7 +112,7 @@ func measure(ec *v1alpha1.EtcdCluster, p plan.Plan) map[series]float64 {
 	if stalled := apimeta.FindStatusCondition(all, v1alpha1.StalledCondition); stalled != nil {
 		values[series{gauge: clusterStalled, first: stalled.Reason}] = 1
 	}
-	if !ptr.Deref(ec.Spec.Monitoring, true) {
+	if !ptr.Deref(ec.Spec.Monitoring, true) || ec.Status.Hibernated { // Stopped members must raise no alert.
 		return values
 	}
 	values[series{gauge: clusterHasQuorum}] = oneIf(apimeta.IsStatusConditionTrue(all, v1alpha1.AvailableCondition))

@@ -57,8 +57,12 @@ func (s *session) describeTarget(o *plan.Observed, workload *metav1.Condition) {
 	o.Names, o.Desired, o.VolumeBytes = t.Cluster, t.Members, t.Storage.Size.Value()
 	o.AwaitsRestore = t.InitialData == v1alpha1.InitialDataRestore
 	if tc := t.Tenant; tc != nil {
-		o.NewIdentityID, o.IdentityCopy, o.HadData = t.Namespace, tc.EtcdIdentity(), tc.Spec.Identity != nil
-		o.MembersInUse = tc.Status.Etcd.MembersInUse
+		o.NewIdentityID, o.IdentityCopy, o.HadData = t.ClusterToken(), tc.EtcdIdentity(), tc.Spec.Identity != nil
+		o.MembersInUse, o.Hibernate = tc.Status.Etcd.MembersInUse, stopsEtcd(tc)
+		if resource := s.cluster.Spec.Tenant.Resource; resource != "" {
+			own := tc.DedicatedEtcdStatus(resource)
+			o.IdentityCopy, o.HadData, o.MembersInUse = own.Identity, own.Initialized, own.MembersInUse
+		}
 		o.RollingOut = apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.RollingOutCondition)
 	} else if s.cluster.Spec.Managed != nil {
 		digest := sha256.Sum256(s.credentials.CA)
@@ -66,6 +70,10 @@ func (s *session) describeTarget(o *plan.Observed, workload *metav1.Condition) {
 		o.RollingOut = workload == nil || workload.ObservedGeneration != s.cluster.Generation ||
 			workload.Reason == plan.RollingOutReason || workload.Reason == plan.ProgressingReason
 	}
+}
+
+func stopsEtcd(tc *v1alpha1.TenantCluster) bool {
+	return tc.Status.Hibernation != nil && tc.Status.Hibernation.StopEtcd
 }
 
 // cached returns the reader for the cluster's pods and Secrets. Users' Secrets are in no cache.

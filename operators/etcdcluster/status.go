@@ -113,7 +113,7 @@ func eventTypeOf(previous *metav1.Condition, c metav1.Condition) string {
 		return ""
 	case c.Status == metav1.ConditionTrue:
 		return corev1.EventTypeNormal
-	case previous != nil && previous.Status == metav1.ConditionTrue:
+	case previous != nil && previous.Status == metav1.ConditionTrue && previous.Reason != v1alpha1.HibernatedReason:
 		return corev1.EventTypeWarning
 	}
 	return ""

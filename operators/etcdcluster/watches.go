@@ -18,7 +18,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/etcdnames"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
 )
 
@@ -29,7 +28,7 @@ const clusterIndex = "etcdcluster.clusterRef"
 func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	b := ctrl.NewControllerManagedBy(m).Named("etcdcluster").
 		For(&v1alpha1.EtcdCluster{}, onChange(clusterInputs)).
-		Watches(&v1alpha1.TenantCluster{}, &handler.EnqueueRequestForObject{}, onChange(tenantInputs)).
+		Watches(&v1alpha1.TenantCluster{}, handler.EnqueueRequestsFromMapFunc(clustersOfTenant), onChange(tenantInputs)).
 		Watches(&corev1.Pod{}, handler.EnqueueRequestsFromMapFunc(clusterOfTenantPod)).
 		WatchesRawSource(r.Cache.Source(&corev1.Pod{}, etcdcache.EnqueueCluster())).
 		WithOptions(controller.Options{MaxConcurrentReconciles: cmp.Or(r.Workers, defaultWorkers)})
@@ -59,15 +58,30 @@ func clusterInputs(ec *v1alpha1.EtcdCluster) any {
 }
 
 func tenantInputs(tc *v1alpha1.TenantCluster) any {
-	return []any{tc.Spec.Etcd, tc.Status.Namespace, tc.Status.Etcd.MembersInUse}
+	inputs := []any{tc.Spec.Etcd, tc.Status.Namespace, tc.Status.Etcd.MembersInUse, stopsEtcd(tc)}
+	for _, dedicated := range tc.Status.DedicatedEtcds {
+		inputs = append(inputs, dedicated.DedicatedEtcd, dedicated.MembersInUse)
+	}
+	return inputs
+}
+
+func clustersOfTenant(_ context.Context, o client.Object) []reconcile.Request {
+	requests := []reconcile.Request{{NamespacedName: client.ObjectKeyFromObject(o)}}
+	for _, dedicated := range o.(*v1alpha1.TenantCluster).Status.DedicatedEtcds {
+		key := client.ObjectKey{Namespace: o.GetNamespace(), Name: dedicated.Resource.ClusterName(o.GetName())}
+		requests = append(requests, reconcile.Request{NamespacedName: key})
+	}
+	return requests
 }
 
 func clusterOfTenantPod(_ context.Context, pod client.Object) []reconcile.Request {
 	labels := pod.GetLabels()
 	key := client.ObjectKey{Namespace: labels[v1alpha1.FleetLabel], Name: labels[v1alpha1.TenantLabel]}
-	if labels[v1alpha1.ComponentLabel] != etcdnames.TenantName || key.Namespace == "" || key.Name == "" {
+	resource, isEtcd := v1alpha1.EtcdComponent(labels[v1alpha1.ComponentLabel])
+	if !isEtcd || key.Namespace == "" || key.Name == "" {
 		return nil
 	}
+	key.Name = resource.ClusterName(key.Name)
 	return []reconcile.Request{{NamespacedName: key}}
 }
 

@@ -31,6 +31,8 @@ const (
 	defaultInterval = 5 * time.Minute
 	// retryInterval applies while the cluster is missing or unreachable, such as during its creation.
 	retryInterval = 15 * time.Second
+	// wakeGrace is the time that members and backups get to catch up after a hibernation.
+	wakeGrace = 5 * time.Minute
 )
 
 // Reconciler runs inspections.
@@ -75,6 +77,27 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		r.setSuspended(ei)
 		return reconcile.Result{}, r.report(ctx, before, ei)
 	}
+	if wait := r.hibernation(ctx, ei); wait > 0 {
+		r.setHibernated(ei)
+		return reconcile.Result{RequeueAfter: wait}, r.report(ctx, before, ei)
+	}
+	return r.inspect(ctx, before, ei)
+}
+
+// hibernation returns how long to wait for a cluster that hibernates or has just woken, and 0 for any other.
+func (r *Reconciler) hibernation(ctx context.Context, ei *v1alpha1.EtcdInspection) time.Duration {
+	ec, key := &v1alpha1.EtcdCluster{}, client.ObjectKey{Namespace: ei.Namespace, Name: ei.Spec.ClusterRef.Name}
+	switch err := r.Client.Get(ctx, key, ec); {
+	case err != nil: // collect reports it.
+	case ec.Status.Hibernated:
+		return wakeGrace
+	case ec.Status.WakeTime != nil:
+		return max(0, wakeGrace-r.Clock.Since(ec.Status.WakeTime.Time))
+	}
+	return 0
+}
+
+func (r *Reconciler) inspect(ctx context.Context, before, ei *v1alpha1.EtcdInspection) (reconcile.Result, error) {
 	history := r.history(ei)
 	data, err := r.collect(ctx, ei, history)
 	if ctx.Err() != nil {

@@ -4,6 +4,7 @@ import (
 	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
@@ -58,7 +59,8 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 func (c *collector) forget(key client.ObjectKey) { c.series.Delete(key) }
 
 func (c *collector) set(ei *v1alpha1.EtcdInspection) {
-	if ei.Spec.Suspend {
+	ready := apimeta.FindStatusCondition(ei.Status.Conditions, v1alpha1.ReadyCondition)
+	if ei.Spec.Suspend || ready != nil && ready.Reason == v1alpha1.HibernatedReason {
 		c.forget(client.ObjectKeyFromObject(ei))
 		return
 	}

@@ -46,6 +46,13 @@ func (r *Reconciler) setSuspended(ei *v1alpha1.EtcdInspection) {
 		"inspections are suspended, so the status describes the last one"))
 }
 
+// setHibernated also drops the history, whose counters the restarted members no longer have.
+func (r *Reconciler) setHibernated(ei *v1alpha1.EtcdInspection) {
+	r.histories.Delete(client.ObjectKeyFromObject(ei))
+	conditions.Set(ei, r.Clock.Now(), conditions.Is(v1alpha1.ReadyCondition, v1alpha1.HibernatedReason,
+		"inspections pause until five minutes after the tenant has woken, so the status describes the last one"))
+}
+
 // setNotRun replaces the earlier results, which nothing confirms any longer.
 func (r *Reconciler) setNotRun(ei *v1alpha1.EtcdInspection, checks []check.Check, cause error) {
 	s := &ei.Status

@@ -23,10 +23,10 @@ func (r *Reconciler) restoreCredentials(ctx context.Context, s *state) error {
 	if err != nil {
 		return fmt.Errorf("fetching the credentials from pod %s: %w", s.preparePod.Name, err)
 	}
-	if s.Cluster.Spec.Tenant != nil {
-		labels := map[string]string{v1alpha1.TenantLabel: s.Cluster.Name, v1alpha1.FleetLabel: s.Cluster.Namespace}
+	if tenant := s.Cluster.TenantName(); tenant != "" {
+		labels := map[string]string{v1alpha1.TenantLabel: tenant, v1alpha1.FleetLabel: s.Cluster.Namespace}
 		return r.put(ctx, &corev1.Secret{
-			ObjectMeta: agentrun.OwnedMeta(s.Restore, plan.LockKind, v1alpha1.RestoredCredentialsSecret(s.Cluster.Name), labels),
+			ObjectMeta: agentrun.OwnedMeta(s.Restore, plan.LockKind, v1alpha1.RestoredCredentialsSecret(tenant), labels),
 			Data:       map[string][]byte{v1alpha1.CredentialsBundleKey: data},
 		})
 	}

@@ -95,7 +95,7 @@ func (r *Reconciler) observeTenant(ctx context.Context, s *state) (err error) {
 	if s.Cluster == nil || s.Cluster.Spec.Tenant == nil {
 		return nil
 	}
-	if s.tenant, err = agentrun.Find[v1alpha1.TenantCluster](ctx, r.Direct, s.clusterKey()); s.tenant == nil {
+	if s.tenant, err = agentrun.Find[v1alpha1.TenantCluster](ctx, r.Direct, s.key(s.Cluster.TenantName())); s.tenant == nil {
 		return err
 	}
 	s.InitialData = s.tenant.Spec.InitialData

@@ -31,7 +31,7 @@ func deploymentCreateFailure(d appsv1.Deployment) plan.CreateFailure {
 // etcdCreateFailure finds out why a member has no pod. A StatefulSet reports that only in events, which are not cached
 // and are therefore read only while a pod is missing.
 func (r *Reconciler) etcdCreateFailure(ctx context.Context, obs *plan.Observed, s *appsv1.StatefulSet) plan.CreateFailure {
-	missing := memberURLs(obs.Tenant, *s.Spec.Replicas)
+	missing := memberURLs(plan.EtcdNames(*obs), *s.Spec.Replicas)
 	for _, pod := range obs.Pods {
 		delete(missing, pod.Name)
 	}

@@ -3,6 +3,7 @@ package tenantcluster
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"fmt"
 	"slices"
 	"strings"
@@ -28,26 +29,32 @@ const (
 )
 
 // memberURLs are the client URLs of the first members, by pod.
-func memberURLs(tc *v1alpha1.TenantCluster, members int32) map[string]string {
-	sized := *tc
-	sized.Spec.Etcd.Members = members
-	return plan.MemberURLs(&sized)
+func memberURLs(names etcdnames.Cluster, members int32) map[string]string {
+	urls := map[string]string{}
+	for i := range members {
+		urls[names.PodName(i)] = names.ClientURL(i)
+	}
+	return urls
 }
 
 // askMembers asks each etcd member how it is. A member that does not answer is not healthy.
 func (r *Reconciler) askMembers(ctx context.Context, tc *v1alpha1.TenantCluster, v *vault, members int32) []plan.Member {
-	ctx, cancel := context.WithTimeout(ctx, memberLimit)
-	defer cancel()
 	trust, err := r.identify(v, plan.EtcdClientCA, etcdIdentity)
 	if err != nil {
 		return nil
 	}
+	return probeMembers(ctx, etcdnames.ForTenant(plan.Namespace(tc)), members, trust)
+}
+
+func probeMembers(ctx context.Context, names etcdnames.Cluster, members int32, trust *tls.Config) []plan.Member {
+	ctx, cancel := context.WithTimeout(ctx, memberLimit)
+	defer cancel()
 	var (
 		all  []plan.Member
 		lock sync.Mutex
 		work sync.WaitGroup
 	)
-	for pod, url := range memberURLs(tc, members) {
+	for pod, url := range memberURLs(names, members) {
 		work.Go(func() {
 			m := askMember(ctx, pod, clientv3.Config{Endpoints: []string{url}, TLS: trust, Logger: zap.NewNop()})
 			lock.Lock()
@@ -88,7 +95,7 @@ func (r *Reconciler) moveLeader(ctx context.Context, tc *v1alpha1.TenantCluster,
 	if err != nil {
 		return err
 	}
-	url := memberURLs(tc, etcdnames.MaxMembers)[pod]
+	url := memberURLs(etcdnames.ForTenantPod(plan.Namespace(tc), pod), etcdnames.MaxMembers)[pod]
 	c, err := clientv3.New(clientv3.Config{Endpoints: []string{url}, TLS: trust, Logger: zap.NewNop()})
 	if err != nil {
 		return err

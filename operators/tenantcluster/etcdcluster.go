@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcdnames"
@@ -31,7 +32,7 @@ var etcdClusterChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) b
 
 func relevantStatus(o client.Object) v1alpha1.EtcdClusterStatus {
 	s := o.(*v1alpha1.EtcdCluster).Status
-	relevant := v1alpha1.EtcdClusterStatus{Replicas: s.Replicas, Lock: s.Lock}
+	relevant := v1alpha1.EtcdClusterStatus{Replicas: s.Replicas, Lock: s.Lock, Hibernated: s.Hibernated}
 	if s.Identity != nil {
 		relevant.Identity = &v1alpha1.EtcdIdentity{ClusterID: s.Identity.ClusterID}
 	}
@@ -44,10 +45,32 @@ func relevantStatus(o client.Object) v1alpha1.EtcdClusterStatus {
 	return relevant
 }
 
+// tenantOfEtcdCluster also maps a cluster that only takes a name which a tenant needs.
+func tenantOfEtcdCluster(_ context.Context, o client.Object) (requests []reconcile.Request) {
+	for _, resource := range allEtcdResources() {
+		if name, found := strings.CutSuffix(o.GetName(), resource.ClusterName("")); found {
+			requests = append(requests, reconcile.Request{NamespacedName: client.ObjectKey{Namespace: o.GetNamespace(), Name: name}})
+		}
+	}
+	return requests
+}
+
+// allEtcdResources stands for every etcd that a tenant can have. The main one has no resource.
+func allEtcdResources() []v1alpha1.DedicatedResource {
+	return append(v1alpha1.DedicatedResources(), "")
+}
+
 // etcdClusterOf reads the EtcdCluster with the tenant's name; nil if there is none.
 func etcdClusterOf(ctx context.Context, reader client.Reader, tc *v1alpha1.TenantCluster) (*v1alpha1.EtcdCluster, error) {
+	return etcdClusterFor(ctx, reader, tc, "")
+}
+
+// etcdClusterFor reads the EtcdCluster with the name of one of the tenant's etcds; nil if there is none.
+func etcdClusterFor(
+	ctx context.Context, reader client.Reader, tc *v1alpha1.TenantCluster, resource v1alpha1.DedicatedResource,
+) (*v1alpha1.EtcdCluster, error) {
 	cluster := &v1alpha1.EtcdCluster{}
-	if err := reader.Get(ctx, client.ObjectKeyFromObject(tc), cluster); err != nil {
+	if err := reader.Get(ctx, client.ObjectKey{Namespace: tc.Namespace, Name: resource.ClusterName(tc.Name)}, cluster); err != nil {
 		return nil, client.IgnoreNotFound(err)
 	}
 	return cluster, nil
@@ -64,20 +87,22 @@ func (r *Reconciler) createEtcdCluster(ctx context.Context, cluster *v1alpha1.Et
 	return nil
 }
 
-// removeEtcdCluster deletes the tenant's EtcdCluster, and names it while it is still there.
-func (r *Reconciler) removeEtcdCluster(ctx context.Context, tc *v1alpha1.TenantCluster) (left string, err error) {
-	cluster, err := etcdClusterOf(ctx, r.Direct, tc)
-	if cluster == nil || cluster.Spec.Tenant == nil {
-		return "", err
+// removeEtcdClusters deletes the tenant's EtcdClusters, and names one that is still there.
+func (r *Reconciler) removeEtcdClusters(ctx context.Context, tc *v1alpha1.TenantCluster) (left string, problem error) {
+	for _, resource := range allEtcdResources() {
+		cluster, err := etcdClusterFor(ctx, r.Direct, tc, resource)
+		if cluster != nil && cluster.TenantName() == tc.Name {
+			if len(cluster.Finalizers) > 0 {
+				left = "EtcdCluster " + cluster.Name
+			}
+			err = client.IgnoreNotFound(r.Client.Delete(ctx, cluster, client.Preconditions{UID: &cluster.UID}))
+		}
+		problem = errors.Join(problem, err)
 	}
-	if len(cluster.Finalizers) > 0 {
-		left = "EtcdCluster " + cluster.Name
-	}
-	return left, client.IgnoreNotFound(r.Client.Delete(ctx, cluster, client.Preconditions{UID: &cluster.UID}))
+	return left, problem
 }
 
-func bootstrapKey(tc *v1alpha1.TenantCluster) client.ObjectKey {
-	names := etcdnames.ForTenant(plan.Namespace(tc))
+func bootstrapKey(names etcdnames.Cluster) client.ObjectKey {
 	return client.ObjectKey{Namespace: names.Namespace, Name: names.BootstrapConfigMap()}
 }
 
@@ -87,14 +112,18 @@ func (r *Reconciler) observeBootstrap(ctx context.Context, obs *plan.Observed) e
 	if _, hasClients := obs.Deployments[plan.APIServer]; !hasClients || obs.Etcd.Spec == nil {
 		reader = r.Direct
 	}
-	err := reader.Get(ctx, bootstrapKey(obs.Tenant), &corev1.ConfigMap{})
+	err := reader.Get(ctx, bootstrapKey(plan.EtcdNames(*obs)), &corev1.ConfigMap{})
 	obs.BootstrapExists = err == nil
 	return client.IgnoreNotFound(err)
 }
 
 // setBootstrap writes or deletes the bootstrap ConfigMap.
 func (r *Reconciler) setBootstrap(ctx context.Context, tc *v1alpha1.TenantCluster, p plan.Plan) error {
-	if key := bootstrapKey(tc); p.EndBootstrap {
+	return r.setEtcdBootstrap(ctx, tc, plan.EtcdSteps{Bootstrap: p.Bootstrap, EndBootstrap: p.EndBootstrap})
+}
+
+func (r *Reconciler) setEtcdBootstrap(ctx context.Context, tc *v1alpha1.TenantCluster, p plan.EtcdSteps) error {
+	if key := bootstrapKey(etcdnames.ForTenantComponent(plan.Namespace(tc), p.Resource.Component())); p.EndBootstrap {
 		configMap := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}
 		return client.IgnoreNotFound(r.Client.Delete(ctx, configMap))
 	}
@@ -106,7 +135,7 @@ func (r *Reconciler) setBootstrap(ctx context.Context, tc *v1alpha1.TenantCluste
 	if err := r.Direct.Get(ctx, client.ObjectKeyFromObject(tc), current); err != nil {
 		return err
 	}
-	if current.UID != tc.UID || plan.HasHadData(current) {
+	if current.UID != tc.UID || !plan.MayBootstrap(current, p.Resource) {
 		resource := v1alpha1.GroupVersion.WithResource("tenantclusters").GroupResource()
 		return apierrors.NewConflict(resource, tc.Name, errStaleTenant)
 	}
@@ -124,7 +153,7 @@ func (r *Reconciler) observeClaims(ctx context.Context, obs *plan.Observed) erro
 	if !plan.HasHadData(tc) || allReady && obs.Etcd.Spec != nil && tc.Status.Identity != nil {
 		return nil
 	}
-	names := etcdnames.ForTenant(plan.Namespace(tc))
+	names := plan.EtcdNames(*obs)
 	var list corev1.PersistentVolumeClaimList
 	if err := r.Direct.List(ctx, &list, client.InNamespace(names.Namespace)); err != nil {
 		return err

@@ -18,7 +18,12 @@ var tenantLabels = []string{"namespace", "name"}
 var (
 	tenantReady = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "metapilot_tenant_ready",
-		Help: "1 if the tenant's control plane is serving, else 0. Unlike Ready, it stays 1 while a serving tenant is stalled.",
+		Help: "1 if the tenant's control plane is serving, else 0. Unlike Ready, it stays 1 while a serving tenant is stalled. " +
+			"Absent while the tenant hibernates.",
+	}, tenantLabels)
+	tenantHibernated = prometheus.NewGaugeVec(prometheus.GaugeOpts{
+		Name: "metapilot_tenant_hibernated",
+		Help: "1 while the tenant's pods are stopped, or being stopped, by spec.hibernate; else absent.",
 	}, tenantLabels)
 	tenantStalled = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "metapilot_tenant_stalled",
@@ -40,7 +45,7 @@ var (
 )
 
 func init() {
-	metrics.Registry.MustRegister(tenantReady, tenantStalled, tenantNotAfter, tenantDatabase, canarySeconds)
+	metrics.Registry.MustRegister(tenantReady, tenantHibernated, tenantStalled, tenantNotAfter, tenantDatabase, canarySeconds)
 }
 
 // measure publishes what was seen of a tenant.
@@ -49,7 +54,13 @@ func measure(tc *v1alpha1.TenantCluster, f plan.Function) {
 	if plan.Serving(tc.Status.Conditions) {
 		ready = 1
 	}
-	tenantReady.WithLabelValues(tc.Namespace, tc.Name).Set(ready)
+	if tc.Asleep() {
+		tenantReady.DeleteLabelValues(tc.Namespace, tc.Name)
+		tenantHibernated.WithLabelValues(tc.Namespace, tc.Name).Set(1)
+	} else {
+		tenantHibernated.DeleteLabelValues(tc.Namespace, tc.Name)
+		tenantReady.WithLabelValues(tc.Namespace, tc.Name).Set(ready)
+	}
 	stalled := 0.0
 	if apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.StalledCondition) {
 		stalled = 1
@@ -77,7 +88,7 @@ func largest(members []plan.Member) (size int64) {
 
 // forget takes a tenant that is gone out of the metrics.
 func forget(tc *v1alpha1.TenantCluster) {
-	for _, gauge := range []*prometheus.GaugeVec{tenantReady, tenantStalled, tenantNotAfter, tenantDatabase} {
+	for _, gauge := range []*prometheus.GaugeVec{tenantReady, tenantHibernated, tenantStalled, tenantNotAfter, tenantDatabase} {
 		gauge.DeleteLabelValues(tc.Namespace, tc.Name)
 	}
 }

@@ -42,7 +42,7 @@ func (r *Reconciler) remove(ctx context.Context, tc *v1alpha1.TenantCluster) (re
 
 // clear says what is left; empty if nothing is. A namespace that is not the tenant's own is not touched.
 func (r *Reconciler) clear(ctx context.Context, tc *v1alpha1.TenantCluster) (string, error) {
-	if left, err := r.removeEtcdCluster(ctx, tc); left != "" || err != nil {
+	if left, err := r.removeEtcdClusters(ctx, tc); left != "" || err != nil {
 		return left, err
 	}
 	namespace := plan.Namespace(tc)

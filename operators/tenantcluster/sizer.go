@@ -45,7 +45,7 @@ func (s *Sizer) SetupWithManager(m ctrl.Manager) error {
 	specChanged := builder.WithPredicates(predicate.GenerationChangedPredicate{})
 	b := ctrl.NewControllerManagedBy(m).Named("tenantcluster-size").
 		For(&v1alpha1.TenantCluster{}, specChanged).
-		Watches(&v1alpha1.EtcdCluster{}, &handler.EnqueueRequestForObject{}, builder.WithPredicates(etcdClusterChanged)).
+		Watches(&v1alpha1.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(tenantOfEtcdCluster), builder.WithPredicates(etcdClusterChanged)).
 		WithOptions(controller.Options{
 			MaxConcurrentReconciles: s.Workers,
 			RateLimiter:             workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](20*time.Millisecond, maxSizerBackoff),

@@ -145,7 +145,7 @@ func (s *Sizer) check(ctx context.Context, c *sizedComponent, size plan.Size) (s
 		pods = append(pods, &c.pods[i])
 	}
 	replicas := c.replicas
-	if c.name != plan.Etcd {
+	if !plan.IsEtcd(c.name) {
 		replicas = max(1, min(replicas, c.active())) // a replica without room is no reason to shrink the others
 		if s.StoreOnly && len(pods) > 0 && size.Equal(c.decided) && !size.Equal(c.stored.Size) {
 			pods = pods[1:] // a rolling update keeps one old pod until all new ones run

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"slices"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -62,7 +61,7 @@ func (s *Sizer) load(ctx context.Context, tc *v1alpha1.TenantCluster, ns *corev1
 	}
 	stored := plan.ReadStoredSizes(ns.Annotations)
 	var all []*sizedComponent
-	for _, name := range plan.Components {
+	for _, name := range plan.ComponentsOf(tc) {
 		c := &sizedComponent{
 			name: name, replicas: int(plan.PodCount(tc, name)), decided: plan.EffectiveSize(tc, name), stored: stored[name],
 			pods: pods[name], progress: map[string]podresize.Progress{},
@@ -72,9 +71,13 @@ func (s *Sizer) load(ctx context.Context, tc *v1alpha1.TenantCluster, ns *corev1
 		}
 		if set, isEtcd := c.owner.(*appsv1.StatefulSet); isEtcd {
 			c.replicas = int(*set.Spec.Replicas) // It follows the membership, not the spec.
-			if c.etcdCluster, err = etcdClusterOf(ctx, s.Client, tc); err != nil {
+			resource, _ := v1alpha1.EtcdComponent(name)
+			if c.etcdCluster, err = etcdClusterFor(ctx, s.Client, tc, resource); err != nil {
 				return nil, err
 			}
+		}
+		if d, isDeployment := c.owner.(*appsv1.Deployment); isDeployment && *d.Spec.Replicas == 0 {
+			c.replicas = 0 // A hibernated component lacks no pod.
 		}
 		if _, found := stored[name]; !found {
 			if c.stored, err = s.initialSize(ctx, ns.Name, c); err != nil {
@@ -126,7 +129,7 @@ func componentPods(ctx context.Context, c client.Reader, namespace string) (map[
 	pods := map[string][]corev1.Pod{}
 	for i := range list.Items {
 		pod := &list.Items[i]
-		if component := pod.Labels[v1alpha1.ComponentLabel]; !podresize.Finished(pod) && slices.Contains(plan.Components, component) {
+		if component := pod.Labels[v1alpha1.ComponentLabel]; !podresize.Finished(pod) && plan.IsComponent(component) {
 			pods[component] = append(pods[component], *pod)
 		}
 	}
@@ -136,7 +139,7 @@ func componentPods(ctx context.Context, c client.Reader, namespace string) (map[
 // workloadOf returns a component's StatefulSet or Deployment; nil if there is none.
 func workloadOf(ctx context.Context, c client.Reader, namespace, component string) (client.Object, error) {
 	var workload client.Object = &appsv1.Deployment{}
-	if component == plan.Etcd {
+	if plan.IsEtcd(component) {
 		workload = &appsv1.StatefulSet{}
 	}
 	err := c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: component}, workload)

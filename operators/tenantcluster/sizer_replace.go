@@ -47,7 +47,7 @@ func (s *Sizer) replace(ctx context.Context, tc *v1alpha1.TenantCluster, c *size
 
 // mustKeep reports whether deleting the pod would delete data.
 func (s *Sizer) mustKeep(ctx context.Context, c *sizedComponent, pod *corev1.Pod) (bool, error) {
-	if c.name != plan.Etcd {
+	if !plan.IsEtcd(c.name) {
 		return false, nil
 	}
 	return holdsDeletedClaim(ctx, cmp.Or[client.Reader](s.direct, s.Client), pod)
@@ -83,7 +83,7 @@ func (c *sizedComponent) toReplace(tc *v1alpha1.TenantCluster) (all []*corev1.Po
 		case !plan.MayRestartMember(tc, c.etcdCluster, !running):
 		case !running:
 			all = append(all, pod)
-		case p.Stuck && (c.name != plan.Etcd || c.quorumSurvivesWithout(pod)):
+		case p.Stuck && (!plan.IsEtcd(c.name) || c.quorumSurvivesWithout(pod)):
 			all = append(all, pod)
 		default:
 			doubtful[pod.Name] = true
@@ -93,7 +93,7 @@ func (c *sizedComponent) toReplace(tc *v1alpha1.TenantCluster) (all []*corev1.Po
 		return all
 	}
 	current := *tc
-	if c.name == plan.Etcd {
+	if plan.IsEtcd(c.name) {
 		current.Spec.Etcd.Members = int32(c.replicas)
 	}
 	return replaceable(&current, c.pods, doubtful)

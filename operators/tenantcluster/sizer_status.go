@@ -8,6 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/etcdnames"
 	"github.com/metapilot/metapilot/internal/podresize"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
@@ -20,7 +21,7 @@ func sizingState(ctx context.Context, c client.Reader, tc *v1alpha1.TenantCluste
 	}
 	pods, err := componentPods(ctx, c, ns.Name)
 	state := plan.SizingState{Stored: plan.ReadStoredSizes(ns.Annotations)}
-	for _, component := range plan.Components {
+	for _, component := range plan.ComponentsOf(tc) {
 		stored, decided := state.Stored[component], plan.EffectiveSize(tc, component)
 		if stored.Override != nil {
 			state.Overrides = append(state.Overrides, component+": "+stored.Override.Message)
@@ -67,15 +68,16 @@ func (r *Reconciler) replacementAdmitted(ctx context.Context, tc *v1alpha1.Tenan
 	if err := r.Client.Get(ctx, client.ObjectKey{Namespace: ns.Name, Name: name}, &pod); err != nil {
 		return false, client.IgnoreNotFound(err)
 	}
-	owner, err := workloadOf(ctx, r.Client, ns.Name, plan.Etcd)
+	component := etcdnames.ForTenantPod(ns.Name, name).Name
+	owner, err := workloadOf(ctx, r.Client, ns.Name, component)
 	if owner == nil || err != nil {
 		return false, err
 	}
-	c := sizedComponent{name: plan.Etcd, owner: owner, stored: plan.ReadStoredSizes(ns.Annotations)[plan.Etcd]}
+	c := sizedComponent{name: component, owner: owner, stored: plan.ReadStoredSizes(ns.Annotations)[component]}
 	refusal, err := podresize.CheckSize(ctx, r.Client, []*corev1.Pod{&pod}, 1, c.replacement())
 	if err != nil || refusal == "" {
 		return err == nil, err
 	}
-	decided := podresize.Replacement{Container: plan.Etcd, Size: plan.EffectiveSize(tc, plan.Etcd).Requirements()}
+	decided := podresize.Replacement{Container: component, Size: plan.EffectiveSize(tc, component).Requirements()}
 	return false, podresize.RefuseReplacement(ctx, r.Client, &pod, decided, refusal, r.Clock.Now())
 }

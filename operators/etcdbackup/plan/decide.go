@@ -63,6 +63,8 @@ func Pause(o Observed) agentpod.Problem {
 	case status.DataLoss != nil, stalled != nil && stalled.Reason == v1alpha1.DataLostReason:
 		return agentpod.Problem{Reason: ClusterDataLostReason, Message: fmt.Sprintf(
 			"EtcdCluster %s has lost its data, so backups are paused to keep the stored ones; create an EtcdRestore", name)}
+	case status.Hibernated:
+		return waiting(v1alpha1.HibernatedReason, "paused while the tenant of EtcdCluster %s hibernates", name)
 	case status.Identity == nil:
 		return waiting(WaitingForClusterReason, "waiting for EtcdCluster %s to serve for the first time, or to be restored", name)
 	}

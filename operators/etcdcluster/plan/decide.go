@@ -20,10 +20,14 @@ const (
 func Decide(o Observed) Plan {
 	c := newCluster(o)
 	p := Plan{Status: *o.Cluster.Status.DeepCopy()}
+	c.noteWake(&p.Status)
 	if o.Cluster.Status.Lock != nil {
 		return c.locked(p)
 	}
 	loss := c.checkIdentity(&p.Status)
+	if p.Status.Hibernated || c.mayHibernate() {
+		return c.hibernated(p, loss)
+	}
 	s := firstOf(func() step { return loss }, c.withoutQuorum, c.bootstrap, c.nextChange)
 	p.Actions, p.Expansions = s.actions, c.expansions()
 	p.Status.Replicas = c.replicas(loss.isSet())

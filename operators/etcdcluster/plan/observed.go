@@ -29,6 +29,8 @@ type Observed struct {
 	MembersInUse int32
 	// RollingOut is true while the workload's controller restarts members.
 	RollingOut bool
+	// Hibernate is true if the tenant has stopped its API servers, and wants to stop the members.
+	Hibernate bool
 	// IdentityCopy is the TenantCluster's copy of the identity, which applies if the EtcdCluster has none.
 	IdentityCopy *v1alpha1.EtcdIdentity
 	// NewIdentityID is the ID to record for a cluster that Metapilot runs and that has none.

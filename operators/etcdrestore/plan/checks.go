@@ -89,6 +89,9 @@ func (d *decision) checkQuorum() phase.Outcome {
 	switch {
 	case d.spec.Survivor == nil:
 		return phase.Proceed()
+	case d.Cluster.Status.Hibernated:
+		return d.fail(ClusterUnavailableReason, "the tenant hibernates, so its members cannot be compared; wake it, "+
+			"and create a new EtcdRestore if the quorum does not return")
 	case !d.hasLeader() && !d.clusterReady():
 		return phase.Proceed()
 	case !d.hasLeader() && d.settling():
@@ -109,7 +112,7 @@ func (d *decision) checkConfirmed() phase.Outcome {
 			"have run before; to discard the current data, create a new EtcdRestore with the current ID", given, current)
 	case !ReplacesData(d.Restore) || !d.needsConfirmation():
 		return phase.Proceed()
-	case !d.hasLeader() && d.settling():
+	case !d.hasLeader() && d.settling() && !d.Cluster.Status.Hibernated:
 		return d.wait("spec.replaceClusterID is not set; waiting to see whether the EtcdCluster reports DataLost")
 	}
 	return d.fail(ConfirmationRequiredReason, "the cluster may still have data, which this restore would discard; to "+

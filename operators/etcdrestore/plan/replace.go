@@ -191,7 +191,7 @@ func (d *decision) handOver() phase.Outcome {
 	}
 	id := cmp.Or(d.status.Previous.ID, d.status.SourceID, d.Cluster.Namespace+"/"+d.Cluster.Name+"/"+d.uid)
 	if d.isTenant() {
-		id = d.Names.Namespace
+		id = d.Names.ClusterToken()
 	}
 	d.plan.Identity = v1alpha1.EtcdIdentity{ID: id, ClusterID: d.status.ClusterID, Revision: d.status.NewRevision}
 	d.doFor(HandOver, d.ordinal())
@@ -210,6 +210,8 @@ func (d *decision) awaitServing() phase.Outcome {
 			"if it is still needed", current, d.status.ClusterID)
 	case serving && d.clusterReady():
 		return phase.Succeed(RestoredReason, d.summary())
+	case d.Cluster.Status.Hibernated:
+		return phase.Succeed(RestoredReason, "the data was restored; the cluster serves it once its tenant wakes")
 	case d.deleted():
 		return phase.Succeed(RestoredReason, "the data was restored; the EtcdCluster reports when it serves")
 	case stalled != nil:

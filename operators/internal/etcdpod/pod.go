@@ -50,7 +50,7 @@ func ReadPod(p *corev1.Pod) Pod {
 		}
 	}
 	for _, status := range p.Status.ContainerStatuses {
-		if status.Name == etcdnames.Container {
+		if etcdnames.IsContainer(status.Name) {
 			pod.readContainer(status)
 		}
 	}

@@ -120,7 +120,7 @@ func (r Rollout) hasOtherCause(p Pod) bool {
 
 func memoryLimit(t corev1.PodTemplateSpec) int64 {
 	for _, c := range t.Spec.Containers {
-		if limit := c.Resources.Limits.Memory(); c.Name == etcdnames.Container && !limit.IsZero() {
+		if limit := c.Resources.Limits.Memory(); etcdnames.IsContainer(c.Name) && !limit.IsZero() {
 			return limit.Value()
 		}
 	}

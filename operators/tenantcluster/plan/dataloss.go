@@ -19,7 +19,7 @@ const revisionCopyStep = 10000
 // dataLoss explains why an initialized tenant does not have its data. The EtcdCluster is the authority on that, but
 // it may itself be lost or not have noticed yet, and the tenant must not be Ready meanwhile.
 func dataLoss(o Observed) fault {
-	if restoreLock(o) != nil || !initialized(o) {
+	if restoreLock(o) != nil || !etcdInitialized(o) {
 		return fault{}
 	}
 	t := o.Tenant
@@ -32,11 +32,11 @@ func dataLoss(o Observed) fault {
 		return fault{}
 	case awaitsFirstRestore(t) && knownEtcdIdentity(o) == nil:
 		return fault{v1alpha1.WaitingForRestoreReason,
-			"spec.initialData is Restore, and etcd has no data yet; create an EtcdRestore for EtcdCluster " + t.Name}
+			"spec.initialData is Restore, and etcd has no data yet; create an EtcdRestore for EtcdCluster " + etcdClusterName(o)}
 	}
 	return fault{v1alpha1.DataLostReason, fmt.Sprintf("the tenant has had data, but %s; restore the volumes, or create "+
 		"an EtcdRestore with \"metapilot etcd restore %s --namespace %s\"; add --empty to start again without data",
-		cause, t.Name, t.Namespace)}
+		cause, etcdClusterName(o), t.Namespace)}
 }
 
 // missingData describes an etcd that cannot start for lack of data.
@@ -88,7 +88,7 @@ func knownEtcdIdentity(o Observed) *v1alpha1.EtcdIdentity {
 // etcdIdentityCopy is the identity for the tenant's status.
 func etcdIdentityCopy(o Observed) *v1alpha1.EtcdIdentity {
 	known, copied := knownEtcdIdentity(o), o.Tenant.Status.Etcd.Identity
-	if !initialized(o) {
+	if !etcdInitialized(o) {
 		return nil
 	}
 	if copied != nil && copied.ClusterID == known.ClusterID && known.Revision >= copied.Revision &&

@@ -22,19 +22,34 @@ func AwaitsFinalBackup(t *v1alpha1.TenantCluster) bool {
 // FinalBackupRequest is the value of the reconcile request annotation that asks an EtcdBackup for the last snapshot.
 func FinalBackupRequest(t *v1alpha1.TenantCluster) string { return "deletion-of-" + string(t.UID) }
 
-// ActiveBackups selects the EtcdBackups of a tenant that take snapshots.
+// ActiveBackups selects the EtcdBackups of all of a tenant's etcds that take snapshots.
 func ActiveBackups(t *v1alpha1.TenantCluster, all []v1alpha1.EtcdBackup) []v1alpha1.EtcdBackup {
+	clusters := EtcdClusterNames(t)
 	return slices.DeleteFunc(slices.Clone(all), func(b v1alpha1.EtcdBackup) bool {
-		return b.Spec.ClusterRef.Name != t.Name || b.Spec.Suspend || !b.DeletionTimestamp.IsZero()
+		return !slices.Contains(clusters, b.Spec.ClusterRef.Name) || b.Spec.Suspend || !b.DeletionTimestamp.IsZero()
 	})
 }
 
-// FinalBackupStored reports whether the tenant has active EtcdBackups, and all have stored the last snapshot.
+// FinalBackupStored reports whether each of the tenant's etcds has active EtcdBackups, and all
+// have stored the last snapshot.
 func FinalBackupStored(t *v1alpha1.TenantCluster, active []v1alpha1.EtcdBackup) bool {
-	return len(active) > 0 && !slices.ContainsFunc(active, func(b v1alpha1.EtcdBackup) bool {
-		return b.Status.LastHandledReconcileAt != FinalBackupRequest(t) || b.Status.LastSnapshot == nil ||
-			isTrue(b.Status.Conditions, v1alpha1.StalledCondition)
-	})
+	return clusterWithoutBackup(t, active) == "" &&
+		!slices.ContainsFunc(active, func(b v1alpha1.EtcdBackup) bool { return !storedFinalSnapshot(t, b) })
+}
+
+func storedFinalSnapshot(t *v1alpha1.TenantCluster, b v1alpha1.EtcdBackup) bool {
+	return b.Status.LastHandledReconcileAt == FinalBackupRequest(t) && b.Status.LastSnapshot != nil &&
+		!isTrue(b.Status.Conditions, v1alpha1.StalledCondition)
+}
+
+// clusterWithoutBackup names the first of the tenant's EtcdClusters to which no active EtcdBackup refers.
+func clusterWithoutBackup(t *v1alpha1.TenantCluster, active []v1alpha1.EtcdBackup) string {
+	for _, name := range EtcdClusterNames(t) {
+		if !slices.ContainsFunc(active, func(b v1alpha1.EtcdBackup) bool { return b.Spec.ClusterRef.Name == name }) {
+			return name
+		}
+	}
+	return ""
 }
 
 // finalBackupFault explains why the deletion of a tenant is blocked.
@@ -51,8 +66,11 @@ func finalBackupFault(o Observed) fault {
 	if len(o.Backups) == 0 {
 		return blocked("the tenant has no EtcdBackup that is not suspended", "create or resume one")
 	}
-	for i, b := range o.Backups {
-		overdue := o.Now.Sub(t.DeletionTimestamp.Time) >= finalBackupGrace && !FinalBackupStored(t, o.Backups[i:i+1])
+	if name := clusterWithoutBackup(t, o.Backups); name != "" {
+		return blocked("its EtcdCluster "+name+" has no EtcdBackup that is not suspended", "create or resume one")
+	}
+	for _, b := range o.Backups {
+		overdue := o.Now.Sub(t.DeletionTimestamp.Time) >= finalBackupGrace && !storedFinalSnapshot(t, b)
 		if !overdue && !isTrue(b.Status.Conditions, v1alpha1.StalledCondition) {
 			continue
 		}

@@ -1,9 +1,156 @@
 package plan
 
-// HibernationState is what the hibernation feature has observed.
+import (
+	"slices"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// HibernationState is empty: hibernation needs nothing but the workloads and their pods.
 type HibernationState struct{}
 
 // HibernationSteps are the actions of the hibernation feature.
-type HibernationSteps struct{}
+type HibernationSteps struct {
+	// ReleaseLeases deletes the leader Leases of the stopped controller manager and scheduler, before Scale. Their
+	// successors would otherwise wait for the Leases to expire.
+	ReleaseLeases bool
+	// Scale has the new replicas by Deployment. The pod templates stay as they are.
+	Scale map[string]int32
 
-func hibernationFeature() feature { return feature{} }
+	planned bool // false if the tenant's workloads were not observed
+}
+
+func hibernationFeature() feature {
+	return feature{finish: finishHibernation, status: hibernationStatus, recheck: wakeRecheck}
+}
+
+// shouldSleep lets a new tenant serve once first, so that it has its data and its kubeconfig.
+func shouldSleep(o Observed) bool {
+	t := o.Tenant
+	api, deployed := o.Deployments[APIServer]
+	adoptedAsleep := deployed && api.Replicas == 0
+	return t.Spec.Hibernate && (t.Status.Initialization.ControlPlaneInitialized || t.Status.Hibernation != nil || adoptedAsleep)
+}
+
+func isWaking(o Observed) bool { return !shouldSleep(o) && o.Tenant.Status.Hibernation != nil }
+
+// heldForHibernation keeps a deployed template until the tenant serves again, so that changes roll out as they always
+// do: with a preflight, and with the old pods to fall back on. A pod that cannot start may need the change, though.
+func heldForHibernation(o Observed, component string) bool {
+	_, deployed := o.Deployments[component]
+	if component == Etcd {
+		deployed = o.Etcd.Spec != nil
+	}
+	return deployed && (shouldSleep(o) || isWaking(o) && len(problems(o, component)) == 0)
+}
+
+func finishHibernation(o Observed, _ Config, p *Plan) fault {
+	p.Hibernation.planned = true
+	switch {
+	case shouldSleep(o):
+		planSleep(o, p)
+	case isWaking(o):
+		planWake(o, p)
+	}
+	return fault{}
+}
+
+// planSleep stops the controller manager first, so that it never sees nodes that cannot reach their API server.
+func planSleep(o Observed, p *Plan) {
+	p.Restart = nil
+	for i := range p.DedicatedEtcd.Clusters {
+		p.DedicatedEtcd.Clusters[i].Restart = nil
+	}
+	cancelPreflight(o, p)
+	withoutDeployments(p, Components[1:]...)
+	p.Hibernation.scale(o, ControllerManager, 0)
+	p.Hibernation.scale(o, Scheduler, 0)
+	if isStopped(o, ControllerManager) && isStopped(o, Scheduler) {
+		p.Hibernation.scale(o, APIServer, 0)
+		p.Hibernation.ReleaseLeases = o.Deployments[APIServer].Replicas > 0 && o.Deployments[APIServer].Ready > 0
+	}
+	if !shouldStopEtcd(o) {
+		return
+	}
+	for _, object := range p.Objects {
+		switch w := object.(type) {
+		case *appsv1.Deployment: // such as a gateway before etcd
+			w.Spec.Replicas = new(int32)
+		case *appsv1.StatefulSet:
+			if slices.ContainsFunc(allEtcds(o), func(e Observed) bool { return EtcdNames(e).Name == w.Name && mayStop(e) }) {
+				w.Spec.Replicas = new(int32)
+			}
+		}
+	}
+}
+
+// planWake starts each Deployment when a new tenant would get it. Nothing holds etcd back.
+func planWake(o Observed, p *Plan) {
+	if heldForHibernation(o, Etcd) {
+		cancelPreflight(o, p)
+	}
+	for _, component := range Components[1:] {
+		if o.Deployments[component].Replicas > 0 || canStart(o, component) {
+			p.Hibernation.scale(o, component, replicas(o.Tenant, component))
+		} else {
+			withoutDeployments(p, component)
+		}
+	}
+}
+
+func (s *HibernationSteps) scale(o Observed, component string, replicas int32) {
+	if d, deployed := o.Deployments[component]; !deployed || d.Replicas == replicas {
+		return
+	}
+	if s.Scale == nil {
+		s.Scale = map[string]int32{}
+	}
+	s.Scale[component] = replicas
+}
+
+func withoutDeployments(p *Plan, components ...string) {
+	p.Objects = slices.DeleteFunc(p.Objects, func(object metav1.Object) bool {
+		_, isDeployment := object.(*appsv1.Deployment)
+		return isDeployment && slices.Contains(components, object.GetName())
+	})
+}
+
+func cancelPreflight(o Observed, p *Plan) {
+	if p.Preflight == nil {
+		return
+	}
+	if pod, exists := observedPreflight(o, p.Preflight.Pod.Name); exists && !pod.Terminating {
+		p.Unwanted = append(p.Unwanted, &corev1.Pod{TypeMeta: typeMeta("v1", "Pod"), ObjectMeta: meta(o.Tenant, pod.Name, "")})
+	}
+	p.Preflight = nil
+}
+
+// isStopped reports whether a Deployment has no pods left, not even terminating ones, and will get none.
+func isStopped(o Observed, component string) bool {
+	d, deployed := o.Deployments[component]
+	return (!deployed || d.Replicas == 0 && d.Current) && len(remainingPods(o, component)) == 0
+}
+
+func remainingPods(o Observed, component string) (names []string) {
+	for _, pod := range o.Pods {
+		if pod.Component == component && !pod.Finished {
+			names = append(names, pod.Name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// shouldStopEtcd keeps etcd, or starts it again, for the final backup of a deleted tenant.
+func shouldStopEtcd(o Observed) bool {
+	running := slices.ContainsFunc(Components[1:], func(component string) bool { return !isStopped(o, component) })
+	return shouldSleep(o) && !running && !AwaitsFinalBackup(o.Tenant)
+}
+
+// mayStop waits for the membership controller, which must not take stopped members for failed ones, and knows whether a
+// pod is all that keeps a deleted volume.
+func mayStop(e Observed) bool {
+	return etcdClusterStatus(e).Hibernated || e.EtcdCluster != nil && !ownsEtcdCluster(e) || deployedEtcdReplicas(e) == 0
+}

@@ -157,7 +157,11 @@ func adoptedIdentity(t *v1alpha1.TenantCluster, e Evidence, namespace string) *v
 			digests[name] = cmp.Or(digests[name], digest)
 		}
 	}
-	return &v1alpha1.TenantIdentity{Namespace: namespace, Credentials: digests, Etcd: recordedEtcdIdentity(t)}
+	adopted := &v1alpha1.TenantIdentity{Namespace: namespace, Credentials: digests, Etcd: recordedEtcdIdentity(t)}
+	if t.Spec.Identity != nil {
+		adopted.DedicatedEtcds = t.Spec.Identity.DedicatedEtcds
+	}
+	return adopted
 }
 
 func notOwnedFault(t *v1alpha1.TenantCluster, e Evidence, name string) fault {

@@ -27,15 +27,23 @@ func missingEtcdCluster(o Observed) *v1alpha1.EtcdCluster {
 	}
 	t := o.Tenant
 	return &v1alpha1.EtcdCluster{
-		ObjectMeta: metav1.ObjectMeta{Namespace: t.Namespace, Name: t.Name, Labels: Labels(t), Annotations: KeepAnnotations()},
-		Spec:       v1alpha1.EtcdClusterSpec{Tenant: &v1alpha1.TenantEtcd{}},
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: t.Namespace, Name: etcdClusterName(o), Labels: Labels(t), Annotations: KeepAnnotations(),
+		},
+		Spec: v1alpha1.EtcdClusterSpec{Tenant: &v1alpha1.TenantEtcd{Resource: o.DedicatedEtcd.viewed}},
 	}
+}
+
+// ownsEtcdCluster is false if the name is taken by a standalone cluster or by an etcd of another tenant.
+func ownsEtcdCluster(o Observed) bool {
+	c := o.EtcdCluster
+	return c != nil && c.Spec.Tenant != nil && c.Spec.Tenant.Resource == o.DedicatedEtcd.viewed
 }
 
 // etcdClusterStatus is empty unless the tenant has its EtcdCluster.
 func etcdClusterStatus(o Observed) v1alpha1.EtcdClusterStatus {
-	if c := o.EtcdCluster; c != nil && c.Spec.Tenant != nil {
-		return c.Status
+	if ownsEtcdCluster(o) {
+		return o.EtcdCluster.Status
 	}
 	return v1alpha1.EtcdClusterStatus{}
 }
@@ -48,20 +56,20 @@ func etcdClusterFault(o Observed) fault {
 		return fault{v1alpha1.EtcdClusterConflictReason, "EtcdCluster " + c.Name + " is a managed or imported one, so " +
 			"the tenant's etcd is neither repaired nor backed up; recreate that EtcdCluster under another name"}
 	}
+	if c := o.EtcdCluster; c != nil && !ownsEtcdCluster(o) {
+		return fault{v1alpha1.EtcdClusterConflictReason, "EtcdCluster " + c.Name + " belongs to TenantCluster " +
+			c.TenantName() + ", so this etcd is neither repaired nor backed up; recreate one tenant under another name"}
+	}
 	stalled := findCondition(etcdClusterStatus(o).Conditions, v1alpha1.StalledCondition)
 	if stalled == nil || stalled.Status != metav1.ConditionTrue {
 		return fault{}
 	}
-	return fault{stalled.Reason, "EtcdCluster " + o.Tenant.Name + ": " + stalled.Message}
+	return fault{stalled.Reason, "EtcdCluster " + etcdClusterName(o) + ": " + stalled.Message}
 }
 
 // EtcdReplicas is the number of pods that etcd's StatefulSet needs now. The membership controller sets the pace.
 func EtcdReplicas(o Observed) int32 {
-	var deployed int32
-	if s := o.Etcd.Spec; s != nil && s.Replicas != nil {
-		deployed = *s.Replicas
-	}
-	wanted := o.Tenant.Spec.Etcd.Members
+	deployed, wanted := deployedEtcdReplicas(o), o.Tenant.Spec.Etcd.Members
 	if o.Claims != nil {
 		wanted = max(wanted, o.Claims.Span)
 	}
@@ -78,10 +86,17 @@ func EtcdReplicas(o Observed) int32 {
 	return wanted
 }
 
+func deployedEtcdReplicas(o Observed) int32 {
+	if s := o.Etcd.Spec; s != nil && s.Replicas != nil {
+		return *s.Replicas
+	}
+	return 0
+}
+
 // awaitsClaims reports whether starting pods now would create empty claims where a restore may yet bring the real ones.
 func awaitsClaims(o Observed, replicas int32) bool {
 	c := o.Claims
-	if c == nil || !HasHadData(o.Tenant) || len(activePods(o, Etcd)) > 0 {
+	if c == nil || !etcdHadData(o) || len(activePods(o, Etcd)) > 0 {
 		return false
 	}
 	return c.Count == 0 || c.Count < replicas && o.Now.Sub(c.Newest) < claimSettle
@@ -109,7 +124,10 @@ func scaling(o Observed) bool {
 // MayRestartMember reports whether an etcd pod may be deleted without getting in the way of the membership controller
 // or a restore. A broken member serves nobody, and may need a new pod to finish joining. The cluster may be nil.
 func MayRestartMember(t *v1alpha1.TenantCluster, c *v1alpha1.EtcdCluster, broken bool) bool {
-	status := etcdClusterStatus(Observed{EtcdCluster: c})
+	var status v1alpha1.EtcdClusterStatus
+	if c != nil && c.Spec.Tenant != nil {
+		status = c.Status
+	}
 	if status.Lock != nil || broken {
 		return status.Lock == nil
 	}
@@ -133,7 +151,7 @@ func etcdServers(o Observed) int32 {
 		return wanted
 	}
 	for i := range wanted {
-		if !member(o, memberPod(i)).Healthy {
+		if !member(o, EtcdNames(o).PodName(i)).Healthy {
 			return deployed
 		}
 	}

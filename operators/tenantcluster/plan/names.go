@@ -38,6 +38,9 @@ func Namespace(t *v1alpha1.TenantCluster) string {
 	return cmp.Or(recordedNamespace(t), derivedNamespace(t))
 }
 
+// IsAdopted reports whether the tenant's namespace was created for an earlier TenantCluster.
+func IsAdopted(t *v1alpha1.TenantCluster) bool { return Namespace(t) != derivedNamespace(t) }
+
 // derivedNamespace is the namespace of a new tenant.
 func derivedNamespace(t *v1alpha1.TenantCluster) string {
 	uid := strings.ReplaceAll(string(t.UID), "-", "")

@@ -23,7 +23,10 @@ const dataVolume = "data"
 // whose spec is wrong is left as it is; the first fault is returned.
 func render(o Observed, c Config, pending *Preflight) ([]metav1.Object, fault) {
 	t := o.Tenant
-	all := []metav1.Object{namespace(t), apiService(t), etcdService(t)}
+	all := []metav1.Object{namespace(t), apiService(t)}
+	for _, e := range allEtcds(o) {
+		all = append(all, etcdService(t, EtcdNames(e).Name))
+	}
 	if o.Address == "" || !o.Sized && !c.SizeInTemplate { // certificates and flags need the one, pods the other
 		return all, fault{}
 	}
@@ -38,12 +41,14 @@ func render(o Observed, c Config, pending *Preflight) ([]metav1.Object, fault) {
 		}
 		first = cmp.Or(first, wrong)
 	}
-	return append(all, budgets(o)...), first
+	dedicated, wrong := dedicatedWorkloads(o, c, pending)
+	return slices.Concat(all, dedicated, budgets(o)), cmp.Or(first, wrong)
 }
 
 // heldBack reports whether a component's pod template has to stay as it is for now.
 func heldBack(o Observed, component string, pending *Preflight) bool {
-	return component == Etcd && pending != nil || awaitsAPIServers(o, component) || !trusted(o, programOf(o, component))
+	return component == Etcd && pending != nil || awaitsAPIServers(o, component) || !trusted(o, programOf(o, component)) ||
+		heldForHibernation(o, component)
 }
 
 const (
@@ -64,15 +69,21 @@ func withRetry(o Observed, component string, workload metav1.Object) metav1.Obje
 // growing pause between its tries. What is there stays, whatever it waits for.
 func due(o Observed, component string) bool {
 	if component == Etcd { // A bootstrap ConfigMap that came back with a restore must be gone before any pod starts.
-		return o.Etcd.Spec != nil || !o.BootstrapExists || !initialized(o)
+		return o.Etcd.Spec != nil || !o.BootstrapExists || !etcdInitialized(o)
 	}
-	if _, there := o.Deployments[component]; there {
-		return true
+	_, deployed := o.Deployments[component]
+	return deployed || canStart(o, component)
+}
+
+// canStart reports whether what a stateless component depends on is ready.
+func canStart(o Observed, component string) bool {
+	if component != APIServer {
+		return o.Deployments[APIServer].Ready > 0
 	}
-	if component == APIServer { // No client may write while an empty member could still bootstrap.
-		return readyPods(o, Etcd) >= quorum(o) && !o.BootstrapExists && dataLoss(o) == fault{}
-	}
-	return o.Deployments[APIServer].Ready > 0
+	return !slices.ContainsFunc(allEtcds(o), func(e Observed) bool {
+		// No client may write while an empty member could still bootstrap.
+		return isRouted(e) && (readyPods(e, Etcd) < quorum(e) || e.BootstrapExists || dataLoss(e) != fault{})
+	})
 }
 
 func readyPods(o Observed, component string) (n int32) {
@@ -131,11 +142,11 @@ func namespace(t *v1alpha1.TenantCluster) *corev1.Namespace {
 }
 
 // etcdService gives each member its name, before it is ready as well: members find each other by it.
-func etcdService(t *v1alpha1.TenantCluster) *corev1.Service {
+func etcdService(t *v1alpha1.TenantCluster, component string) *corev1.Service {
 	return &corev1.Service{
-		TypeMeta: typeMeta("v1", "Service"), ObjectMeta: meta(t, Etcd, Etcd),
+		TypeMeta: typeMeta("v1", "Service"), ObjectMeta: meta(t, component, component),
 		Spec: corev1.ServiceSpec{
-			ClusterIP: corev1.ClusterIPNone, PublishNotReadyAddresses: true, Selector: selector(Etcd),
+			ClusterIP: corev1.ClusterIPNone, PublishNotReadyAddresses: true, Selector: selector(component),
 			Ports: []corev1.ServicePort{
 				{Name: "client", Port: clientPort, TargetPort: intstr.FromString("client"), Protocol: corev1.ProtocolTCP},
 				{Name: "peer", Port: peerPort, TargetPort: intstr.FromString("peer"), Protocol: corev1.ProtocolTCP},
@@ -165,10 +176,10 @@ current-context: tenant
 	}
 }
 
-func claim(t *v1alpha1.TenantCluster) corev1.PersistentVolumeClaim {
+func claim(t *v1alpha1.TenantCluster, component string) corev1.PersistentVolumeClaim {
 	pvc := corev1.PersistentVolumeClaim{
 		TypeMeta:   typeMeta("v1", "PersistentVolumeClaim"),
-		ObjectMeta: metav1.ObjectMeta{Name: dataVolume, Labels: labels(t, Etcd), Annotations: KeepAnnotations()},
+		ObjectMeta: metav1.ObjectMeta{Name: dataVolume, Labels: labels(t, component), Annotations: KeepAnnotations()},
 		Spec: corev1.PersistentVolumeClaimSpec{
 			AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
 			Resources:   corev1.VolumeResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceStorage: t.Spec.Etcd.Storage.Size}},
@@ -228,7 +239,7 @@ func budgetedPods(o Observed, component string) int32 {
 
 // PodCount is how many pods a component has when nothing is missing.
 func PodCount(t *v1alpha1.TenantCluster, component string) int32 {
-	if component == Etcd {
+	if IsEtcd(component) {
 		return t.Spec.Etcd.Members
 	}
 	return replicas(t, component)
@@ -236,7 +247,7 @@ func PodCount(t *v1alpha1.TenantCluster, component string) int32 {
 
 func budget(t *v1alpha1.TenantCluster, component string, pods int32) *policyv1.PodDisruptionBudget {
 	available, unhealthy := intstr.FromInt32(pods-1), policyv1.AlwaysAllow
-	if component == Etcd {
+	if IsEtcd(component) {
 		available, unhealthy = intstr.FromInt32(pods/2+1), policyv1.IfHealthyBudget
 	}
 	return &policyv1.PodDisruptionBudget{

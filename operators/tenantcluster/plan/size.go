@@ -28,7 +28,7 @@ var presetS = map[string]Size{
 // EffectiveSize is the preset with what sizing says in its place. Of a request and a limit that do not go together the one that was decided
 // holds.
 func EffectiveSize(t *v1alpha1.TenantCluster, component string) Size {
-	size, decided := InitialSize(t, component), decidedResources(t, component)
+	size, decided := InitialSize(t, presetComponent(component)), decidedResources(t, component)
 	size.Requests.override(decided.Requests)
 	size.Limits.override(decided.Limits)
 	size.Requests.CPU, size.Limits.CPU = together(size.Requests.CPU, size.Limits.CPU, decided.Limits.CPU != nil)
@@ -37,7 +37,15 @@ func EffectiveSize(t *v1alpha1.TenantCluster, component string) Size {
 }
 
 // PresetSize is the size of a component for which nothing is decided.
-func PresetSize(component string) Size { return presetS[component] }
+func PresetSize(component string) Size { return presetS[presetComponent(component)] }
+
+// presetComponent gives a dedicated etcd the initial size of the main one.
+func presetComponent(component string) string {
+	if IsEtcd(component) {
+		return Etcd
+	}
+	return component
+}
 
 // Equal reports whether two sizes have the same amounts, however they are written.
 func (s Size) Equal(other Size) bool {
@@ -83,8 +91,8 @@ func (a *Amounts) override(decided v1alpha1.Amounts) {
 }
 
 func decidedResources(t *v1alpha1.TenantCluster, component string) v1alpha1.Resources {
-	if component == Etcd {
-		if s := t.Spec.Sizing.Etcd; s != nil {
+	if resource, isEtcd := v1alpha1.EtcdComponent(component); isEtcd {
+		if s := t.Spec.Sizing.EtcdFor(resource); s != nil {
 			return s.Resources
 		}
 		return v1alpha1.Resources{}

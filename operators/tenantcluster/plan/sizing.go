@@ -20,7 +20,7 @@ const goMemLimit = "GOMEMLIMIT"
 // Sizing is the ConfigMap with the decided size of each component's pods.
 func Sizing(t *v1alpha1.TenantCluster) *corev1.ConfigMap {
 	decided := StoredSizes{}
-	for _, component := range Components {
+	for _, component := range ComponentsOf(t) {
 		decided[component] = StoredSize{Size: EffectiveSize(t, component)}
 	}
 	return decided.ConfigMap(t)
@@ -64,7 +64,7 @@ func softLimit(s Size) string {
 
 // sizes are what the status says of them.
 func sizes(t *v1alpha1.TenantCluster) (all []v1alpha1.ComponentSize) {
-	for _, component := range Components {
+	for _, component := range ComponentsOf(t) {
 		size := EffectiveSize(t, component)
 		all = append(all, v1alpha1.ComponentSize{
 			Name: component, Replicas: PodCount(t, component),

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/etcdnames"
 	"github.com/metapilot/metapilot/operators/internal/etcdpod"
 )
 
@@ -19,13 +20,9 @@ const formationGrace = time.Minute
 // requestedAtAnnotation requests a reconcile. A new value also retries a template that was rolled back.
 const requestedAtAnnotation = "reconcile.fluxcd.io/requestedAt"
 
-func etcdPods(t *v1alpha1.TenantCluster) etcdpod.Cluster {
-	return etcdpod.Cluster{Namespace: Namespace(t), Name: Etcd}
-}
-
 // forbidEmptyStart makes a member without data start only while the bootstrap or the join ConfigMap permits it.
 func forbidEmptyStart(t *v1alpha1.TenantCluster, pods *corev1.PodTemplateSpec) {
-	i := slices.IndexFunc(pods.Spec.Containers, func(c corev1.Container) bool { return c.Name == Etcd })
+	i := slices.IndexFunc(pods.Spec.Containers, func(c corev1.Container) bool { return IsEtcd(c.Name) })
 	if i < 0 {
 		return
 	}
@@ -36,7 +33,7 @@ func forbidEmptyStart(t *v1alpha1.TenantCluster, pods *corev1.PodTemplateSpec) {
 			c.Args[j] = "--initial-cluster=$(" + etcdpod.InitialClusterKey + ")"
 		}
 	}
-	c.EnvFrom = etcdPods(t).EnvFrom()
+	c.EnvFrom = etcdpod.Cluster(etcdnames.ForTenantComponent(Namespace(t), c.Name)).EnvFrom()
 	c.TerminationMessagePolicy = corev1.TerminationMessageFallbackToLogsOnError // The log shows that data is missing.
 }
 
@@ -56,10 +53,11 @@ func formed(o Observed) bool {
 
 // bootstrap returns the ConfigMap that lets a new tenant's members form a cluster; nil if it is not to be written.
 func bootstrap(o Observed) *corev1.ConfigMap {
-	if initialized(o) || o.BootstrapExists && o.Etcd.Spec != nil {
+	if etcdInitialized(o) || o.BootstrapExists && o.Etcd.Spec != nil {
 		return nil
 	}
-	configMap := etcdPods(o.Tenant).BootstrapConfigMap(EtcdReplicas(o), labels(o.Tenant, Etcd))
+	names := EtcdNames(o)
+	configMap := etcdpod.Cluster(names).BootstrapConfigMap(EtcdReplicas(o), labels(o.Tenant, names.Name))
 	configMap.Annotations = KeepAnnotations()
 	return configMap
 }
@@ -67,7 +65,7 @@ func bootstrap(o Observed) *corev1.ConfigMap {
 // etcdWorkload returns etcd's StatefulSet with the desired template or, if that has failed to start, with the last good
 // one. Without a desired template the deployed one stays; without either there is no StatefulSet.
 func etcdWorkload(o Observed, desired *corev1.PodTemplateSpec) (metav1.Object, fault) {
-	t, deployed := o.Tenant, o.Etcd.Spec
+	t, deployed, name := o.Tenant, o.Etcd.Spec, EtcdNames(o).Name
 	if desired == nil {
 		if deployed == nil {
 			return nil, fault{}
@@ -81,13 +79,13 @@ func etcdWorkload(o Observed, desired *corev1.PodTemplateSpec) (metav1.Object, f
 		RetryToken: t.Annotations[requestedAtAnnotation], Now: o.Now,
 	})
 	set := &appsv1.StatefulSet{
-		TypeMeta: typeMeta("apps/v1", "StatefulSet"), ObjectMeta: meta(t, Etcd, Etcd),
+		TypeMeta: typeMeta("apps/v1", "StatefulSet"), ObjectMeta: meta(t, name, name),
 		Spec: appsv1.StatefulSetSpec{
-			Replicas: &replicas, ServiceName: Etcd, Selector: &metav1.LabelSelector{MatchLabels: selector(Etcd)},
+			Replicas: &replicas, ServiceName: name, Selector: &metav1.LabelSelector{MatchLabels: selector(name)},
 			PodManagementPolicy:  appsv1.ParallelPodManagement,
 			UpdateStrategy:       appsv1.StatefulSetUpdateStrategy{Type: appsv1.OnDeleteStatefulSetStrategyType}, // see restart
 			Template:             pods,
-			VolumeClaimTemplates: []corev1.PersistentVolumeClaim{claim(t)},
+			VolumeClaimTemplates: []corev1.PersistentVolumeClaim{claim(t, name)},
 		},
 	}
 	set.Annotations[etcdpod.HistoryAnnotation] = history.Annotation()

@@ -76,7 +76,7 @@ func ReadStoredSizes(annotations map[string]string) StoredSizes {
 		return StoredSizes{}
 	}
 	maps.DeleteFunc(stored, func(component string, s StoredSize) bool {
-		return !slices.Contains(Components, component) || !s.Size.complete()
+		return !IsComponent(component) || !s.Size.complete()
 	})
 	return stored
 }

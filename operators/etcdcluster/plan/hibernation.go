@@ -1,0 +1,59 @@
+package plan
+
+import (
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// noteWake ends a hibernation. A tenant that cannot be read is taken to want what it wanted before.
+func (c *cluster) noteWake(status *v1alpha1.EtcdClusterStatus) {
+	if status.Hibernated && !c.Hibernate && c.Names.Name != "" {
+		status.Hibernated, status.WakeTime = false, &metav1.Time{Time: c.Now.Truncate(time.Second)}
+	}
+}
+
+// mayHibernate is false while a pod is all that keeps a deleted volume. Any other change can be interrupted, as it can
+// by a power failure, and goes on after the wake.
+func (c *cluster) mayHibernate() bool {
+	_, atRisk := c.find(func(m member) bool { return isDoomed(m) && m.Pod != nil })
+	return c.Hibernate && !atRisk && !c.Workload.Bootstrapping
+}
+
+// hibernated takes no action, and reports only lost data. status.replicas stays, so that all members start at once.
+func (c *cluster) hibernated(p Plan, loss step) Plan {
+	const message = "the members are stopped while the tenant hibernates"
+	p.Status.Hibernated = true
+	s := firstOf(func() step { return loss }, c.lostWhileStopped)
+	c.report(&p, s)
+	for i := range p.Status.Members {
+		if m := &p.Status.Members[i]; !m.Healthy && !s.isSet() {
+			m.Message = "it is stopped"
+		}
+		p.Status.Members[i].UnhealthySince = nil // The time in which a member is stopped is not held against it.
+	}
+	if !s.isSet() {
+		p.Conditions = []metav1.Condition{
+			is(v1alpha1.ReadyCondition, v1alpha1.HibernatedReason, message),
+			isNot(v1alpha1.AvailableCondition, v1alpha1.HibernatedReason, message),
+			isNot(v1alpha1.MembersHealthyCondition, v1alpha1.HibernatedReason, message),
+		}
+	}
+	// The first plan is not at rest, so that it is made from volumes that were just read.
+	p.AtRest = c.Cluster.Status.Hibernated && !slices.ContainsFunc(c.Workload.Slots, func(s Slot) bool { return s.Pod != nil })
+	p.ApplyingSpec, p.Recheck = false, slowly
+	return p
+}
+
+func (c *cluster) lostWhileStopped() step {
+	switch {
+	case c.Unresolved != nil:
+		return step{Problem: *c.Unresolved}
+	case c.source != nil:
+		return step{}
+	}
+	return firstOf(c.beyondRepair, c.stillBeyondRepair)
+}

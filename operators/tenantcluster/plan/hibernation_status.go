@@ -1,0 +1,146 @@
+package plan
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+const (
+	// wakeTimeout is how long a tenant whose pods were all started counts as waking. Then it is simply not ready.
+	wakeTimeout = 15 * time.Minute
+	// hibernatedPeriod is how often a hibernated tenant is reconciled, to notice lost volumes.
+	hibernatedPeriod = 5 * time.Minute
+)
+
+func hibernationStatus(o Observed, p Plan, s *v1alpha1.TenantClusterStatus, desired []metav1.Condition) []metav1.Condition {
+	switch {
+	case !p.Hibernation.planned:
+		s.Hibernation = o.Tenant.Status.Hibernation
+	case shouldSleep(o):
+		return sleepStatus(o, s, desired)
+	case isWaking(o):
+		return wakeStatus(o, s, desired)
+	}
+	return desired
+}
+
+func inPhase(o Observed, phase v1alpha1.HibernationPhase) *v1alpha1.HibernationStatus {
+	next := &v1alpha1.HibernationStatus{Phase: phase, Since: timeOf(o.Now), StopEtcd: shouldStopEtcd(o)}
+	if stored := o.Tenant.Status.Hibernation; stored != nil && stored.Phase == phase {
+		next.Since = stored.Since
+	}
+	return next
+}
+
+// sleepStatus makes a hibernated tenant Ready: it is as its spec says, and Flux and Argo CD would otherwise wait for it.
+func sleepStatus(o Observed, s *v1alpha1.TenantClusterStatus, desired []metav1.Condition) []metav1.Condition {
+	phase, message := v1alpha1.PhaseHibernated, "all pods are stopped; unset spec.hibernate to wake the tenant"
+	if pending := pendingStop(o); pending != "" {
+		phase, message = v1alpha1.PhaseHibernating, pending
+	}
+	s.Hibernation = inPhase(o, phase)
+	reason := string(phase)
+	for _, c := range []metav1.Condition{
+		conditionFalse(v1alpha1.AvailableCondition, reason, message),
+		conditionFalse(v1alpha1.EtcdClusterHealthyCondition, reason, message),
+		conditionFalse(v1alpha1.ControlPlaneComponentsHealthyCondition, reason, message),
+		conditionFalse(v1alpha1.RollingOutCondition, reason, "changes are rolled out after the tenant has woken"),
+	} {
+		*findCondition(desired, c.Type) = c
+	}
+	if o.Sizing.refusal().reason == "" {
+		*findCondition(desired, v1alpha1.SizeAppliedCondition) = conditionTrue(v1alpha1.SizeAppliedCondition, reason,
+			"pods get the desired size when the tenant wakes")
+	}
+	switch {
+	case isTrue(desired, v1alpha1.StalledCondition), AwaitsFinalBackup(o.Tenant):
+		return desired
+	case phase == v1alpha1.PhaseHibernated:
+		return append(withoutSummary(desired), conditionTrue(v1alpha1.ReadyCondition, reason, message))
+	}
+	return inProgress(desired, reason, message)
+}
+
+func inProgress(desired []metav1.Condition, reason, message string) []metav1.Condition {
+	return append(withoutSummary(desired), conditionTrue(v1alpha1.ReconcilingCondition, reason, message),
+		conditionFalse(v1alpha1.ReadyCondition, reason, message))
+}
+
+// pendingStop describes what has to stop next; "" if nothing runs.
+func pendingStop(o Observed) string {
+	for _, component := range []string{ControllerManager, Scheduler, APIServer} {
+		if !isStopped(o, component) {
+			return stopping(component, remainingPods(o, component))
+		}
+	}
+	if AwaitsFinalBackup(o.Tenant) {
+		return "etcd runs for the final backup"
+	}
+	for _, e := range allEtcds(o) {
+		if !mayStop(e) {
+			return "waiting for EtcdCluster " + etcdClusterName(e) + " to pause its repairs"
+		}
+		if pods := remainingPods(e, Etcd); len(pods) > 0 || deployedEtcdReplicas(e) > 0 {
+			return stopping(EtcdNames(e).Name, pods)
+		}
+	}
+	return ""
+}
+
+func stopping(component string, pods []string) string {
+	if len(pods) == 0 {
+		return "stopping " + component
+	}
+	return "stopping " + component + "; remaining pods: " + strings.Join(pods, ", ")
+}
+
+func wakeStatus(o Observed, s *v1alpha1.TenantClusterStatus, desired []metav1.Condition) []metav1.Condition {
+	waking := inPhase(o, v1alpha1.PhaseWaking)
+	started := !slices.ContainsFunc(Components[1:], func(component string) bool { return o.Deployments[component].Replicas == 0 })
+	if started && (Serving(desired) || o.Now.Sub(waking.Since.Time) >= wakeTimeout) {
+		if Serving(desired) && !isTrue(desired, v1alpha1.RollingOutCondition) && hasHeldChanges(o) {
+			*findCondition(desired, v1alpha1.RollingOutCondition) = conditionTrue(v1alpha1.RollingOutCondition,
+				"RollingOut", "checking for changes that were made during the hibernation")
+			return resummarize(o, desired)
+		}
+		return desired
+	}
+	s.Hibernation = waking
+	if isTrue(desired, v1alpha1.StalledCondition) || AwaitsFinalBackup(o.Tenant) {
+		return desired
+	}
+	message := "starting the control plane"
+	if ready := findCondition(desired, v1alpha1.ReadyCondition); ready.Status != metav1.ConditionTrue {
+		message += ": " + ready.Message
+	}
+	return inProgress(desired, string(v1alpha1.PhaseWaking), message)
+}
+
+// hasHeldChanges reports whether this plan has held a template, so that it cannot tell that the spec is rolled out.
+func hasHeldChanges(o Observed) bool {
+	return slices.ContainsFunc(Components, func(component string) bool { return heldForHibernation(o, component) })
+}
+
+// hibernatedRecheck replaces the polling of a tenant that does not serve. It returns 0 for any other tenant.
+func hibernatedRecheck(o Observed, p Plan) time.Duration {
+	if h := p.Status.Hibernation; h == nil || h.Phase != v1alpha1.PhaseHibernated {
+		return 0
+	}
+	return min(nextRenewal(o), hibernatedPeriod)
+}
+
+// wakeRecheck probes a waking tenant as often as a new one, and goes on at once when it has woken.
+func wakeRecheck(o Observed, p Plan) time.Duration {
+	switch {
+	case !isWaking(o) || isTrue(p.Status.Conditions, v1alpha1.StalledCondition):
+		return 0
+	case p.Status.Hibernation == nil:
+		return startPeriod / 10
+	}
+	return startPeriod
+}
