@@ -13,7 +13,9 @@ import (
 // requireCRDs fails at once, where the manager would wait for its caches for half an hour.
 func requireCRDs(mapper apimeta.RESTMapper) error {
 	var missing []string
-	for _, kind := range []string{"TenantCluster", "EtcdCluster", "EtcdBackup", "EtcdRestore", "EtcdInspection"} {
+	for _, kind := range []string{
+		"TenantCluster", "UpgradePolicy", "EtcdCluster", "EtcdBackup", "EtcdRestore", "EtcdInspection",
+	} {
 		_, err := mapper.RESTMapping(v1alpha1.GroupVersion.WithKind(kind).GroupKind(), v1alpha1.GroupVersion.Version)
 		if apimeta.IsNoMatchError(err) {
 			missing = append(missing, kind)

@@ -17,11 +17,11 @@ func TestMissingCRDsAreNamed(t *testing.T) {
 		}
 	}
 	install("TenantCluster", "EtcdBackup")
-	const want = "missing CRDs: EtcdCluster, EtcdRestore, EtcdInspection; install or upgrade the metapilot-crds chart"
+	const want = "missing CRDs: UpgradePolicy, EtcdCluster, EtcdRestore, EtcdInspection; install or upgrade the metapilot-crds chart"
 	if err := requireCRDs(mapper); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got error %v, want %q", err, want)
 	}
-	install("EtcdCluster", "EtcdRestore", "EtcdInspection")
+	install("UpgradePolicy", "EtcdCluster", "EtcdRestore", "EtcdInspection")
 	if err := requireCRDs(mapper); err != nil {
 		t.Error(err)
 	}

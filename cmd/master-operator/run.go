@@ -2,8 +2,10 @@ package main
 
 import (
 	"context"
+	"errors"
 
 	"k8s.io/utils/clock"
+	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 
 	"github.com/metapilot/metapilot/internal/program"
@@ -12,13 +14,17 @@ import (
 	"github.com/metapilot/metapilot/operators/etcdfleet"
 	"github.com/metapilot/metapilot/operators/tenantcluster"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
+	"github.com/metapilot/metapilot/operators/tenantrotation"
+	"github.com/metapilot/metapilot/operators/tenantworkers"
+	"github.com/metapilot/metapilot/operators/upgradepolicy"
 )
 
 func run(ctx context.Context, o options) error {
 	if err := o.jitter.Apply(); err != nil {
 		return err
 	}
-	m, err := o.Manager(tenantcluster.Owner, cache.Options{ByObject: tenantcluster.Cached(), DefaultTransform: cache.TransformStripManagedFields()})
+	m, err := o.Manager(tenantcluster.Owner,
+		cache.Options{ByObject: tenantcluster.Cached(), DefaultTransform: cache.TransformStripManagedFields()})
 	if err != nil {
 		return err
 	}
@@ -28,24 +34,34 @@ func run(ctx context.Context, o options) error {
 	if m, err = secretscope.Wrap(m, o.scope); err != nil {
 		return err
 	}
-	r := &tenantcluster.Reconciler{
-		Client: m.GetClient(), Direct: m.GetAPIReader(), Recorder: m.GetEventRecorder(tenantcluster.Owner), Clock: clock.RealClock{},
-		Config:  plan.Config{Images: o.images, SizeInTemplate: !o.policy, PullSecrets: o.pullSecrets, OmitUserIDs: !o.fixedUserIDs, APIGatewayImage: o.apiGatewayImage},
-		Network: o.network, Workers: o.Workers,
-	}
-	if err := r.SetupWithManager(m); err != nil {
-		return err
-	}
-	sizer := &tenantcluster.Sizer{Client: m.GetClient(), Clock: clock.RealClock{}, Workers: o.Workers, StoreOnly: r.Config.SizeInTemplate}
-	if err := sizer.SetupWithManager(m); err != nil {
-		return err
-	}
-	err = etcdfleet.SetupWithManager(m, tenantcluster.Owner, etcdfleet.Options{
+	err = errors.Join(setupTenantControllers(m, o), etcdfleet.SetupWithManager(m, tenantcluster.Owner, etcdfleet.Options{
 		Pods:       etcdplan.Config{Images: o.images, PullSecrets: o.pullSecrets, OmitUserIDs: !o.fixedUserIDs},
-		AgentImage: o.agentImage, Workers: o.Workers,
-	})
+		AgentImage: o.agentImage, GatewayImage: o.etcdGatewayImage, Workers: o.Workers,
+	}))
 	if err != nil {
 		return err
 	}
 	return program.Run(ctx, m)
+}
+
+func setupTenantControllers(m ctrl.Manager, o options) (err error) {
+	cached, direct, now := m.GetClient(), m.GetAPIReader(), clock.RealClock{}
+	recorder := m.GetEventRecorder(tenantcluster.Owner)
+	config := plan.Config{
+		Images: o.images, SizeInTemplate: !o.policy, PullSecrets: o.pullSecrets, OmitUserIDs: !o.fixedUserIDs,
+		APIGatewayImage: o.apiGatewayImage,
+	}
+	for _, controller := range []interface{ SetupWithManager(ctrl.Manager) error }{
+		&tenantcluster.Reconciler{
+			Client: cached, Direct: direct, Recorder: recorder, Clock: now, Config: config, Network: o.network,
+			Workers: o.Workers,
+		},
+		&tenantcluster.Sizer{Client: cached, Clock: now, Workers: o.Workers, StoreOnly: config.SizeInTemplate},
+		&tenantworkers.Reconciler{Client: cached, Direct: direct, Clock: now, Images: o.images, Workers: o.Workers},
+		&upgradepolicy.Reconciler{Client: cached, Direct: direct, Recorder: recorder, Clock: now},
+		&tenantrotation.Reconciler{Client: cached, Direct: direct, Workers: o.Workers},
+	} {
+		err = errors.Join(err, controller.SetupWithManager(m))
+	}
+	return err
 }

@@ -102,6 +102,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		r.admitted.Delete(request.NamespacedName)
 		tc.Namespace, tc.Name = request.Namespace, request.Name
 		forget(tc) // It may never have had the finalizer.
+		measureFeatures(tc)
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
 	if err := r.checkSecretAccess(ctx, tc); err != nil {
@@ -146,6 +147,7 @@ func (r *Reconciler) finish(
 	tc := obs.Tenant
 	reportErr := r.report(ctx, tc, p, actErr)
 	measure(tc, obs.Function)
+	measureFeatures(tc)
 	if isRefusal(actErr) {
 		ctrl.LoggerFrom(ctx).Error(actErr, "Admission rejected an object")
 		return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(refusalRetry)}, ignoreConflict(reportErr)

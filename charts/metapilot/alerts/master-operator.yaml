@@ -46,3 +46,25 @@ groups:
       description: >-
         The master-operator has not renewed it. When it expires, the component that uses it can no longer connect.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilottenantcertificateends
+  - alert: MetapilotTenantFeatureNotReady
+    expr: metapilot_tenant_feature_not_ready == 1
+    for: 30m
+    labels:
+      severity: warning
+    annotations:
+      summary: >-
+        Tenant {{ $labels.namespace }}/{{ $labels.name }} has {{ $labels.condition }}=False.
+      description: >-
+        The control plane may serve while its workers or outside clients are affected. The condition's message has the cause.
+      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilottenantfeaturenotready
+  - alert: MetapilotTenantOperationSlow
+    expr: metapilot_tenant_operation_in_progress == 1
+    for: 6h
+    labels:
+      severity: warning
+    annotations:
+      summary: >-
+        The {{ $labels.operation }} of tenant {{ $labels.namespace }}/{{ $labels.name }} has not finished in 6 hours.
+      description: >-
+        It is paused or waits for something. The TenantCluster's status shows the phase and the cause.
+      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilottenantoperationslow

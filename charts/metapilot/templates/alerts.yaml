@@ -1,7 +1,8 @@
 {{- if .Values.monitoring.alerts }}
 {{- $groups := list }}
 {{- range $program, $values := dict "master-operator" .Values.masterOperator "workload-recommender" .Values.workloadRecommender
-  "cluster-scaler" .Values.clusterScaler "kvass" .Values.kvass "etcd" .Values.masterOperator }}
+  "cluster-scaler" .Values.clusterScaler "kvass" .Values.kvass "etcd" .Values.masterOperator
+  "gateways" .Values.masterOperator }}
 {{- if $values.enabled }}
 {{- $groups = concat $groups (printf "alerts/%s.yaml" $program | $.Files.Get | fromYaml).groups }}
 {{- end }}

@@ -1,6 +1,7 @@
 {{- if .Values.monitoring.dashboards }}
 {{- range $program, $values := dict "master-operator" .Values.masterOperator "workload-recommender" .Values.workloadRecommender
-  "cluster-scaler" .Values.clusterScaler "kvass" .Values.kvass "etcd" .Values.masterOperator }}
+  "cluster-scaler" .Values.clusterScaler "kvass" .Values.kvass "etcd" .Values.masterOperator
+  "gateways" .Values.masterOperator }}
 {{- if $values.enabled }}
 ---
 apiVersion: v1

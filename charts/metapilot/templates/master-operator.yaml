@@ -74,8 +74,20 @@ rules:
 - {apiGroups: [route.openshift.io], resources: [routes/custom-host], verbs: [create, update]}
 - {apiGroups: [metapilot.io], resources: [upgradepolicies], verbs: [get, list, watch]}
 - {apiGroups: [metapilot.io], resources: [upgradepolicies/status], verbs: [update, patch]}
+# To honor a paused Cluster of Cluster API.
+- {apiGroups: [cluster.x-k8s.io], resources: [clusters], verbs: [get]}
 - {apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch, update]}
 ---
 {{- include "metapilot.binding" $program }}
+---
+# Lets Cluster API use TenantClusters as control planes. Without Cluster API, nothing is bound to it.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: metapilot:cluster-api
+  {{- include "metapilot.labels" $program | nindent 2 }}
+    cluster.x-k8s.io/aggregate-to-manager: "true"
+rules:
+- {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [get, list, watch, update, patch, delete]}
 {{- end }}
 {{- end }}

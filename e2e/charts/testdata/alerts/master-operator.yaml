@@ -65,3 +65,35 @@ tests:
         description: >-
           The master-operator has not renewed it. When it expires, the component that uses it can no longer connect.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilottenantcertificateends
+- name: MetapilotTenantFeatureNotReady fires only after 30m
+  interval: 1m
+  input_series:
+  - {series: 'metapilot_tenant_feature_not_ready{namespace="fleet", name="a", condition="AddonsReady"}', values: '1x60'}
+  alert_rule_test:
+  - {alertname: MetapilotTenantFeatureNotReady, eval_time: 10m, exp_alerts: []}
+  - alertname: MetapilotTenantFeatureNotReady
+    eval_time: 45m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: fleet, name: a, condition: AddonsReady}
+      exp_annotations:
+        summary: >-
+          Tenant fleet/a has AddonsReady=False.
+        description: >-
+          The control plane may serve while its workers or outside clients are affected. The condition's message has the cause.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilottenantfeaturenotready
+- name: MetapilotTenantOperationSlow fires only after 6h
+  interval: 1m
+  input_series:
+  - {series: 'metapilot_tenant_operation_in_progress{namespace="fleet", name="a", operation="rotation"}', values: '1x400'}
+  alert_rule_test:
+  - {alertname: MetapilotTenantOperationSlow, eval_time: 10m, exp_alerts: []}
+  - alertname: MetapilotTenantOperationSlow
+    eval_time: 6h30m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: fleet, name: a, operation: rotation}
+      exp_annotations:
+        summary: >-
+          The rotation of tenant fleet/a has not finished in 6 hours.
+        description: >-
+          It is paused or waits for something. The TenantCluster's status shows the phase and the cause.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilottenantoperationslow
