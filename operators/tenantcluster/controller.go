@@ -60,6 +60,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 		For(&v1alpha1.TenantCluster{}, builder.WithPredicates(
 			predicate.Or(predicate.GenerationChangedPredicate{}, predicate.AnnotationChangedPredicate{}))).
 		Watches(&v1alpha1.EtcdCluster{}, &handler.EnqueueRequestForObject{}, builder.WithPredicates(etcdClusterChanged)).
+		Watches(&v1alpha1.UpgradePolicy{}, handler.EnqueueRequestsFromMapFunc(admittedTenants)).
 		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers})
 	for _, object := range Watched() {
 		b = b.Watches(object, handler.EnqueueRequestsFromMapFunc(tenantOf))
@@ -99,11 +100,11 @@ func tenantOf(_ context.Context, o client.Object) []reconcile.Request {
 func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 	tc := &v1alpha1.TenantCluster{}
 	if err := r.Client.Get(ctx, request.NamespacedName, tc); err != nil {
-		r.admitted.Delete(request.NamespacedName)
-		tc.Namespace, tc.Name = request.Namespace, request.Name
-		forget(tc) // It may never have had the finalizer.
-		measureFeatures(tc)
+		r.forgetDeleted(request.NamespacedName)
 		return reconcile.Result{}, client.IgnoreNotFound(err)
+	}
+	if stop, result, err := r.stopIfPaused(ctx, tc); stop {
+		return result, err
 	}
 	if err := r.checkSecretAccess(ctx, tc); err != nil {
 		return r.reportNoSecretAccess(ctx, tc, err)
@@ -130,6 +131,15 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	p, checkErr := r.decide(ctx, obs)
 	changed, actErr := r.act(ctx, tc, vault, p)
 	return r.finish(ctx, obs, p, changed, errors.Join(checkErr, actErr))
+}
+
+// forgetDeleted also covers a TenantCluster that never had the finalizer.
+func (r *Reconciler) forgetDeleted(key client.ObjectKey) {
+	r.admitted.Delete(key)
+	tc := &v1alpha1.TenantCluster{}
+	tc.Namespace, tc.Name = key.Namespace, key.Name
+	forget(tc)
+	measureFeatures(tc)
 }
 
 // retry ends a reconcile that could not go on. A conflict only means that the cache is behind.
