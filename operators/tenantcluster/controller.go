@@ -59,7 +59,8 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	b := ctrl.NewControllerManagedBy(m).Named("tenantcluster").
 		For(&v1alpha1.TenantCluster{}, builder.WithPredicates(
 			predicate.Or(predicate.GenerationChangedPredicate{}, predicate.AnnotationChangedPredicate{}))).
-		Watches(&v1alpha1.EtcdCluster{}, &handler.EnqueueRequestForObject{}, builder.WithPredicates(etcdClusterChanged)).
+		Watches(&v1alpha1.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(tenantOfEtcdCluster),
+			builder.WithPredicates(etcdClusterChanged)).
 		Watches(&v1alpha1.UpgradePolicy{}, handler.EnqueueRequestsFromMapFunc(admittedTenants)).
 		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers})
 	for _, object := range Watched() {
