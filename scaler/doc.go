@@ -11,5 +11,5 @@
 //
 // Around it, internal/cache trims the cached objects, internal/enqueue decides when to reconcile, internal/convert
 // translates between API and model, internal/sizemodel trains in the background, and internal/policystatus is a second
-// controller for ScalingPolicies. setup.go wires them together.
+// controller for ScalingPolicies. internal/overload is a third, for list storms. setup.go wires them together.
 package scaler

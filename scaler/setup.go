@@ -26,6 +26,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/internal/history"
 	"github.com/metapilot/metapilot/scaler/internal/hpa"
 	"github.com/metapilot/metapilot/scaler/internal/observe"
+	"github.com/metapilot/metapilot/scaler/internal/overload"
 	"github.com/metapilot/metapilot/scaler/internal/policystatus"
 	"github.com/metapilot/metapilot/scaler/internal/sizemodel"
 	"github.com/metapilot/metapilot/scaler/internal/status"
@@ -67,6 +68,8 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	}
 
 	errs := []error{telemetry.AddIndex(ctx, m.GetFieldIndexer()), m.Add(sizes), m.Add(scheduler)}
+	listStorms := overload.New(r.Client, r.Live, r.Recorder, r.Clock, r.targets, r.history)
+	errs = append(errs, listStorms.SetupWithManager(m, mapper.ForTenant))
 	for _, s := range r.Sources {
 		start := func(ctx context.Context) error { return s.Start(ctx, resync.Trigger) }
 		errs = append(errs, m.Add(manager.RunnableFunc(start)))

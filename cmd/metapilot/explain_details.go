@@ -24,6 +24,7 @@ func (e *explanation) write(out *render.Text) {
 		out.Linef("%s", c.Name)
 		out.Fields("  ", e.componentFields(c)...)
 	}
+	e.writeGateway(out)
 }
 
 func (e *explanation) scalerFields() []render.Field {

@@ -1,0 +1,86 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/gatewayapi"
+	"github.com/metapilot/metapilot/internal/render"
+)
+
+func (e *explanation) gateway() *v1alpha1.APIGateway {
+	if e.tenant == nil {
+		return nil
+	}
+	return e.tenant.Spec.APIGateway
+}
+
+func (e *explanation) ruleExpired(rule *v1alpha1.APIGatewayRule) bool {
+	return rule.ExpiresAt != nil && !e.now.Before(rule.ExpiresAt.Time)
+}
+
+// stormRecords returns the newest record of each rule that is proposed or in force.
+func (e *explanation) stormRecords() (current []*v1alpha1.ScalingRecord) {
+	seen := map[string]bool{}
+	for i := range e.records {
+		r := &e.records[i]
+		if e.gateway() == nil || r.Spec.Rule == nil || r.Spec.TargetUID != e.tenant.UID || seen[r.Spec.Rule.Name] {
+			continue
+		}
+		seen[r.Spec.Rule.Name] = true
+		sameName := func(rule v1alpha1.APIGatewayRule) bool { return rule.Name == r.Spec.Rule.Name }
+		if !e.ruleExpired(r.Spec.Rule) && (r.Spec.DryRun || slices.ContainsFunc(e.gateway().AutomaticRules, sameName)) {
+			current = append(current, r)
+		}
+	}
+	return current
+}
+
+func (e *explanation) listStorm() *headline {
+	records := e.stormRecords()
+	if len(records) == 0 {
+		return nil
+	}
+	r := records[0]
+	h := &headline{
+		summary: "List storm: the API gateway has a rule against a client",
+		reason:  r.Spec.Reason,
+		remedy:  "make the client use an informer; to lift the rule now, set listStorms.mode to DryRun",
+	}
+	if r.Spec.DryRun {
+		h.summary = fmt.Sprintf("List storm %s ago: a rule against a client is proposed", formatAge(r.Spec.DecidedAt.Time, e.now))
+		h.remedy = fmt.Sprintf("check metapilot -n %s top clients %s; then copy spec.rule of ScalingRecord %s to the "+
+			"tenant's spec.apiGateway.rules, or set listStorms.mode to Auto", r.Namespace, e.tenant.Name, r.Name)
+	}
+	return h
+}
+
+func (e *explanation) writeGateway(out *render.Text) {
+	spec := e.gateway()
+	if spec == nil {
+		return
+	}
+	var fields []render.Field
+	if s := e.tenant.Status.APIGateway; s != nil {
+		fields = append(fields, field("Gateways", fmt.Sprintf("%d of %d use the current rules", s.UpdatedGateways, s.Gateways)))
+		for _, problem := range s.Errors {
+			fields = append(fields, field("Error", problem))
+		}
+	}
+	for _, rule := range slices.Concat(spec.Rules, spec.AutomaticRules) {
+		if !e.ruleExpired(&rule) {
+			fields = append(fields, field("Rule", rule.Name+": "+gatewayapi.Describe(&rule)))
+		}
+	}
+	for _, r := range e.stormRecords() {
+		fields = append(fields, field("List storm", r.Spec.Reason))
+		for _, evidence := range r.Spec.Evidence {
+			fields = append(fields, field("Evidence", evidence.Says))
+		}
+		fields = append(fields, field("Outcome", r.Status.Message))
+	}
+	out.Blank()
+	out.Linef("%s", v1alpha1.APIGatewayComponent)
+	out.Fields("  ", fields...)
+}

@@ -1,0 +1,164 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strconv"
+
+	"github.com/spf13/cobra"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/etcdops"
+	"github.com/metapilot/metapilot/internal/gatewayapi"
+	"github.com/metapilot/metapilot/internal/gatewaytop"
+	"github.com/metapilot/metapilot/internal/listcost"
+	"github.com/metapilot/metapilot/internal/render"
+)
+
+func topCommand(o *options) *cobra.Command {
+	cmd := &cobra.Command{Use: "top", Short: "Show what causes a tenant's load"}
+	cmd.AddCommand(topClientsCommand(o))
+	return cmd
+}
+
+// topClientsOptions are the flags of top clients.
+type topClientsOptions struct {
+	auditLog, traces string
+	limit            int
+}
+
+func topClientsCommand(o *options) *cobra.Command {
+	var t topClientsOptions
+	cmd := &cobra.Command{
+		Use:   "clients [TENANT]",
+		Short: "Rank users and user agents by the cost of their list requests",
+		Long: `Rank users and user agents by the cost of their list requests: the time spent serving them.
+
+For a TENANT, the figures of the last minute come from its API gateways, by port forwarding through
+the meta cluster. That works while the tenant's API is overloaded or down. Without a gateway, rank an
+audit log or the API server's traces of slow requests; neither has sizes, and traces name no user.`,
+		Example: `  metapilot top clients demo -n fleet
+  metapilot top clients --audit-log audit.log.gz
+  kubectl -n kube-system logs kube-apiserver-0 | metapilot top clients --traces -`,
+		Args: cobra.MaximumNArgs(1),
+	}
+	cmd.Flags().StringVar(&t.auditLog, "audit-log", "", "Rank this audit log (JSON lines, optionally gzipped; - for stdin).")
+	cmd.Flags().StringVar(&t.traces, "traces", "", "Rank the traces in this API server log (optionally gzipped; - for stdin).")
+	addLimitFlag(cmd.Flags(), &t.limit, 20, "Maximum number of clients in the table; 0 for all.")
+	return runWithOutput(cmd, func(cmd *cobra.Command, args []string) (result, error) {
+		if err := checkLimit(t.limit); err != nil {
+			return result{}, err
+		}
+		ranking, err := t.rank(cmd, o, args)
+		return result{data: ranking, text: func(out *render.Text) { writeRanking(out, &ranking, t.limit) }}, err
+	})
+}
+
+func (t *topClientsOptions) rank(cmd *cobra.Command, o *options, args []string) (gatewaytop.Ranking, error) {
+	switch {
+	case len(args) == 1 && t.auditLog == "" && t.traces == "":
+		return rankTenant(cmd.Context(), o, args[0])
+	case len(args) == 0 && t.auditLog != "" && t.traces == "":
+		return rankLog(cmd.InOrStdin(), t.auditLog, listcost.ReadAuditLog)
+	case len(args) == 0 && t.auditLog == "" && t.traces != "":
+		return rankLog(cmd.InOrStdin(), t.traces, listcost.ReadTraces)
+	}
+	return gatewaytop.Ranking{}, errors.New("specify exactly one of TENANT, --audit-log and --traces")
+}
+
+func rankTenant(ctx context.Context, o *options, name string) (none gatewaytop.Ranking, _ error) {
+	c, namespace, err := o.connect()
+	if err != nil {
+		return none, err
+	}
+	var tc v1alpha1.TenantCluster
+	switch err := c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, &tc); {
+	case apierrors.IsNotFound(err):
+		return none, tenantNotFound(namespace, name)
+	case err != nil:
+		return none, fmt.Errorf("reading TenantCluster %s/%s: %w", namespace, name, err)
+	}
+	config, err := o.clientConfig().ClientConfig()
+	if err != nil {
+		return none, kubeconfigError(err)
+	}
+	dial, err := etcdops.PortForward(config)
+	if err != nil {
+		return none, err
+	}
+	return gatewaytop.Collect(ctx, c, dial, &tc)
+}
+
+func rankLog(in io.Reader, name string, read func(io.Reader) (listcost.Log, error)) (r gatewaytop.Ranking, _ error) {
+	if name != "-" {
+		file, err := os.Open(name)
+		if err != nil {
+			return r, err
+		}
+		defer file.Close()
+		in = file
+	}
+	log, err := read(in)
+	if err != nil {
+		return r, fmt.Errorf("reading %s: %w", name, err)
+	}
+	if r.Clients = log.Clients; log.Skipped > 0 {
+		r.Warnings = []string{"skipped " + render.Count(log.Skipped, "malformed line")}
+	}
+	return r, nil
+}
+
+func writeRanking(out *render.Text, r *gatewaytop.Ranking, limit int) {
+	if r.Gateways > 0 {
+		out.Linef("Lists in the last %.0f s on %s:", r.WindowSeconds, render.Count(r.Gateways, "API server"))
+	}
+	table := clientTable(r.Clients)
+	if limit > 0 {
+		table.Limit(limit)
+	}
+	out.Table("", table)
+	var fields []render.Field
+	for i := range r.Rules {
+		rule := &r.Rules[i]
+		fields = append(fields, field("Rule", fmt.Sprintf("%s/%s: %s (%s)",
+			rule.Source, rule.Name, gatewayapi.Describe(&rule.APIGatewayRule), render.Count(rule.Hits, "hit"))))
+	}
+	for _, problem := range r.Errors {
+		fields = append(fields, field("Error", problem))
+	}
+	for _, warning := range r.Warnings {
+		fields = append(fields, field("Warning", warning))
+	}
+	if len(fields) > 0 {
+		out.Blank()
+		out.Fields("", fields...)
+	}
+}
+
+func clientTable(clients []listcost.Usage) *render.Table {
+	number := func(name string, layout render.Layout) render.Column {
+		return render.Column{Name: name, Numeric: true, Layout: layout}
+	}
+	table := &render.Table{Empty: "No list requests.", Columns: []render.Column{
+		wrappedColumn("User"), wrappedColumn("User agent"), column("Resource"),
+		number("Share", render.Fixed), number("Seconds", render.Fixed), number("Lists", render.Fixed),
+		number("MiB", render.Fixed), number("429s", render.Fixed),
+		number("Rewritten", render.WideOnly), number("Waited", render.WideOnly),
+	}}
+	total := max(listcost.TotalSeconds(clients), 1e-9)
+	for _, c := range clients {
+		size := "-"
+		if c.Bytes > 0 {
+			size = fmt.Sprintf("%.1f", float64(c.Bytes)/(1<<20))
+		}
+		table.Add(c.User, render.OrDash(c.UserAgent), render.OrDash(c.Resource),
+			fmt.Sprintf("%.0f%%", c.Seconds/total*100), fmt.Sprintf("%.1f", c.Seconds), strconv.FormatInt(c.Requests, 10),
+			size, strconv.FormatInt(c.Rejected, 10), strconv.FormatInt(c.Rewritten, 10), fmt.Sprintf("%.1fs", c.WaitSeconds))
+	}
+	return table
+}

@@ -1,0 +1,248 @@
+// Package overload responds to list storms on tenants that have API gateways. It reads the gateways' client rankings,
+// records a rule against the client, applies it in mode Auto, and records its effect.
+//
+// It is a controller of its own because it waits for the network, which the sizing controller never does. It owns
+// TenantCluster.spec.apiGateway.automaticRules and the ScalingRecords with the decision Protect.
+package overload
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	utilcache "k8s.io/apimachinery/pkg/util/cache"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/tools/events"
+	"k8s.io/utils/clock"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/internal/history"
+	"github.com/metapilot/metapilot/scaler/internal/target"
+	"github.com/metapilot/metapilot/scaler/model"
+)
+
+// FieldManager owns the automatic rules. It differs from the manager of spec.sizing, or each apply would remove the
+// other's fields.
+const FieldManager = "cluster-scaler-list-storms"
+
+const (
+	// The gateways' list budget contains a storm from its first request, so polling at rest can be slow.
+	idlePeriod   = 25 * time.Second
+	activePeriod = 3 * time.Second
+	// The least times over which the load is measured.
+	beforeSpan = 2 * time.Second
+	afterSpan  = 20 * time.Second
+	// baselineValid is how long the first snapshot of a measurement is kept.
+	baselineValid = 45 * time.Second
+	workers       = 32
+)
+
+// Reconciler handles the list storms of each ClusterScaler's tenant.
+type Reconciler struct {
+	client    client.Client
+	recorder  events.EventRecorder
+	clock     clock.PassiveClock
+	targets   *target.Resolver
+	history   *history.Store
+	tenants   tenantReader
+	baselines *utilcache.LRUExpireCache // *snapshot by the UID of a tenant or a record
+}
+
+// New returns a Reconciler. c reads from the cache, and live from the API server.
+func New(
+	c client.Client, live client.Reader, recorder events.EventRecorder, clock clock.PassiveClock,
+	targets *target.Resolver, records *history.Store,
+) *Reconciler {
+	return &Reconciler{
+		client: c, recorder: recorder, clock: clock, targets: targets, history: records,
+		tenants:   &podReader{secrets: live, clients: utilcache.NewLRUExpireCache(maxTenants)},
+		baselines: utilcache.NewLRUExpireCacheWithClock(maxTenants, clock),
+	}
+}
+
+// SetupWithManager registers the controller. scalersOf maps a TenantCluster to its ClusterScalers.
+func (r *Reconciler) SetupWithManager(m ctrl.Manager, scalersOf handler.MapFunc) error {
+	specChanged := predicate.GenerationChangedPredicate{}
+	diagnosed := predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
+		return hasListStormCause(e.ObjectNew.(*v1alpha1.ClusterScaler)) &&
+			!hasListStormCause(e.ObjectOld.(*v1alpha1.ClusterScaler))
+	}}
+	return ctrl.NewControllerManagedBy(m).Named("liststorm").
+		For(&v1alpha1.ClusterScaler{}, builder.WithPredicates(predicate.Or(specChanged, diagnosed))).
+		Watches(&v1alpha1.TenantCluster{}, handler.EnqueueRequestsFromMapFunc(scalersOf), builder.WithPredicates(specChanged)).
+		WithOptions(controller.Options{MaxConcurrentReconciles: workers}).
+		Complete(r)
+}
+
+// Reconcile handles the tenant of one ClusterScaler.
+func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
+	cs, err := r.protectedScaler(ctx, request)
+	if cs == nil || err != nil {
+		return reconcile.Result{}, client.IgnoreNotFound(err)
+	}
+	idle := reconcile.Result{RequeueAfter: wait.Jitter(idlePeriod, 0.2)}
+	active := reconcile.Result{RequeueAfter: activePeriod}
+	t, err := r.targets.Resolve(ctx, cs)
+	switch {
+	case err != nil:
+		return reconcile.Result{}, err
+	case t.CacheStale:
+		return active, nil
+	case t.Tenant == nil || t.Tenant.Spec.APIGateway == nil || t.Immutable != "":
+		return idle, nil
+	}
+	o, err := r.observe(ctx, cs, t)
+	if err != nil {
+		return reconcile.Result{}, err
+	}
+	busy, err := r.act(ctx, o, t)
+	switch {
+	case apierrors.IsConflict(err), err == nil && busy:
+		return active, nil
+	case err != nil:
+		return reconcile.Result{}, err
+	}
+	return idle, nil
+}
+
+// protectedScaler returns the ClusterScaler if its tenant has gateways, and otherwise nil.
+func (r *Reconciler) protectedScaler(ctx context.Context, request reconcile.Request) (*v1alpha1.ClusterScaler, error) {
+	cs, tenant := &v1alpha1.ClusterScaler{}, &v1alpha1.TenantCluster{}
+	err := r.client.Get(ctx, request.NamespacedName, cs, client.UnsafeDisableDeepCopy)
+	if err != nil || target.TenantOf(cs) == "" || !cs.DeletionTimestamp.IsZero() {
+		return nil, err
+	}
+	key := client.ObjectKey{Namespace: cs.Namespace, Name: target.TenantOf(cs)}
+	if err := r.client.Get(ctx, key, tenant, client.UnsafeDisableDeepCopy); err != nil || tenant.Spec.APIGateway == nil {
+		return nil, err
+	}
+	return cs, nil
+}
+
+func (r *Reconciler) observe(ctx context.Context, cs *v1alpha1.ClusterScaler, t *target.Target) (*observed, error) {
+	o := &observed{now: r.clock.Now(), scaler: cs, tenant: t.Tenant, policy: &t.Layers.Of(apiServer).Policy}
+	records, err := r.history.List(ctx, cs)
+	if err != nil {
+		return nil, err
+	}
+	o.records = slices.DeleteFunc(records, func(rec *v1alpha1.ScalingRecord) bool {
+		return rec.Spec.Rule == nil || rec.Spec.TargetUID != t.Tenant.UID
+	})
+	if o.policy.ListStorms != model.Off && t.Tenant.Awake() {
+		o.reports, err = r.tenants.reports(ctx, t)
+	}
+	return o, err
+}
+
+// act records a new rule before it stores it, so that a restart in between loses nothing. It reports whether the
+// tenant needs another reconcile soon.
+func (r *Reconciler) act(ctx context.Context, o *observed, t *target.Target) (busy bool, err error) {
+	proposal, suspicious := o.propose()
+	if suspicious {
+		before, err := r.measure(ctx, t, t.Tenant.UID, beforeSpan)
+		if err == nil && proposal != nil && before != nil {
+			err = r.createRecord(ctx, o, proposal, before)
+		}
+		if err != nil {
+			return false, err
+		}
+	}
+	if err := r.storeRules(ctx, o.tenant, o.desiredRules()); err != nil {
+		return false, err
+	}
+	for _, rec := range o.records {
+		open, followErr := r.follow(ctx, o, t, rec)
+		busy, err = busy || open, errors.Join(err, followErr)
+	}
+	return busy || suspicious, err
+}
+
+// measure returns the load since an earlier call with the same key, or nil until that is at least span ago.
+func (r *Reconciler) measure(
+	ctx context.Context, t *target.Target, key any, span time.Duration,
+) (*v1alpha1.ControlPlaneLoad, error) {
+	cached, found := r.baselines.Get(key)
+	if found && r.clock.Since(cached.(*snapshot).at) < span {
+		return nil, nil
+	}
+	current, err := r.tenants.snapshot(ctx, t, r.clock.Now())
+	if err != nil {
+		return nil, err
+	}
+	if r.baselines.Add(key, current, baselineValid); !found {
+		return nil, nil
+	}
+	return current.loadSince(cached.(*snapshot)), nil
+}
+
+func (r *Reconciler) createRecord(
+	ctx context.Context, o *observed, rec *v1alpha1.ScalingRecord, before *v1alpha1.ControlPlaneLoad,
+) error {
+	if created, err := r.history.Create(ctx, rec); !created {
+		return err
+	}
+	reason := "ListStormLimited"
+	if rec.Spec.DryRun {
+		reason = "ListStormFound"
+	}
+	r.recorder.Eventf(o.scaler, rec, "Warning", reason, "Protect", "%.1000s", rec.Spec.Reason)
+	rec.Status = v1alpha1.ScalingRecordStatus{Phase: v1alpha1.PhaseDecided, Effect: &v1alpha1.RuleEffect{Before: before}}
+	o.records = append(o.records, rec)
+	return r.history.SetStatus(ctx, rec, rec.Status)
+}
+
+// storeRules has the resource version as a precondition, so that it never brings back a removed spec.apiGateway.
+func (r *Reconciler) storeRules(ctx context.Context, tc *v1alpha1.TenantCluster, rules []v1alpha1.APIGatewayRule) error {
+	if equality.Semantic.DeepEqual(rules, tc.Spec.APIGateway.AutomaticRules) {
+		return nil
+	}
+	u := &unstructured.Unstructured{Object: map[string]any{}}
+	if len(rules) > 0 {
+		gateway, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&v1alpha1.APIGateway{AutomaticRules: rules})
+		if err != nil {
+			return err
+		}
+		u.Object["spec"] = map[string]any{"apiGateway": gateway}
+	}
+	u.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind("TenantCluster"))
+	u.SetNamespace(tc.Namespace)
+	u.SetName(tc.Name)
+	u.SetResourceVersion(tc.ResourceVersion)
+	err := r.client.Apply(ctx, client.ApplyConfigurationFromUnstructured(u), client.FieldOwner(FieldManager), client.ForceOwnership)
+	if err != nil {
+		return fmt.Errorf("writing spec.apiGateway.automaticRules: %w", err)
+	}
+	return nil
+}
+
+// follow updates a record's status, and reports whether more is to come soon.
+func (r *Reconciler) follow(
+	ctx context.Context, o *observed, t *target.Target, rec *v1alpha1.ScalingRecord,
+) (open bool, err error) {
+	status := rec.Status.DeepCopy()
+	if o.advance(rec, status); status.Phase == v1alpha1.PhaseEffective {
+		var after *v1alpha1.ControlPlaneLoad
+		if after, err = r.measure(ctx, t, rec.UID, afterSpan); after != nil {
+			conclude(status, after, o.now)
+		}
+	}
+	if !equality.Semantic.DeepEqual(status, &rec.Status) {
+		err = errors.Join(err, r.history.SetStatus(ctx, rec, *status))
+	}
+	loading := status.Phase == v1alpha1.PhaseApplied && o.now.Sub(rec.Spec.DecidedAt.Time) < settleTime
+	return loading || status.Phase == v1alpha1.PhaseEffective, err
+}

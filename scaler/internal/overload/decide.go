@@ -1,0 +1,170 @@
+package overload
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/gatewayapi"
+	"github.com/metapilot/metapilot/scaler/model"
+	"github.com/metapilot/metapilot/scaler/record"
+)
+
+const (
+	listStormCause = "ListStorm"
+	// maxRules is the capacity of spec.apiGateway.automaticRules.
+	maxRules = 8
+	// settleTime is how long the gateways' figures still include the time before a rule.
+	settleTime = 90 * time.Second
+	// applyTimeout is how long a recorded rule may take to be stored.
+	applyTimeout = time.Minute
+)
+
+// observed is what the decisions of this file are made from. They do no I/O.
+type observed struct {
+	now     time.Time
+	scaler  *v1alpha1.ClusterScaler
+	tenant  *v1alpha1.TenantCluster
+	policy  *model.Policy
+	records []*v1alpha1.ScalingRecord // the tenant's Protect decisions
+	reports []gatewayapi.Report       // of the gateways that responded
+}
+
+func (o *observed) paused() bool {
+	return o.policy.Paused != "" && (o.policy.PausedUntil.IsZero() || o.now.Before(o.policy.PausedUntil))
+}
+
+func (o *observed) applies() bool { return o.policy.ListStorms == model.Auto && !o.paused() }
+
+func (o *observed) expired(r *v1alpha1.APIGatewayRule) bool {
+	return r.ExpiresAt == nil || !o.now.Before(r.ExpiresAt.Time)
+}
+
+func hasListStormCause(cs *v1alpha1.ClusterScaler) bool {
+	return slices.ContainsFunc(cs.Status.Components, func(c v1alpha1.ScaledComponent) bool {
+		return slices.ContainsFunc(c.Causes, func(cause v1alpha1.Cause) bool { return cause.Type == listStormCause })
+	})
+}
+
+// propose returns the record of a new rule, if one is needed. suspicious is true if one is needed now or may be soon.
+func (o *observed) propose() (proposal *v1alpha1.ScalingRecord, suspicious bool) {
+	report := gatewayapi.Merge(o.reports)
+	for _, s := range findStorms(report.Clients, suspectSeconds) {
+		rule := s.rule(o.now.Add(o.policy.RuleDuration))
+		if o.handled(&rule) {
+			continue
+		}
+		if s.Seconds >= stormSeconds || hasListStormCause(o.scaler) {
+			return o.newRecord(&s, &rule, report.WindowSeconds), true
+		}
+		suspicious = true
+	}
+	return nil, suspicious
+}
+
+// handled reports whether the rule is in force or proposed already, there is no room for it, or another rule against
+// the same client is too new to judge.
+func (o *observed) handled(rule *v1alpha1.APIGatewayRule) bool {
+	if rules := o.desiredRules(); len(rules) >= maxRules || hasRule(rules, rule.Name) {
+		return true
+	}
+	return slices.ContainsFunc(o.records, func(r *v1alpha1.ScalingRecord) bool {
+		earlier := r.Spec.Rule
+		if r.Spec.DryRun {
+			return !o.applies() && earlier.Name == rule.Name && !o.expired(earlier)
+		}
+		return o.now.Sub(r.Spec.DecidedAt.Time) < settleTime && !o.expired(earlier) && earlier.Resource == rule.Resource &&
+			slices.Equal(earlier.Users, rule.Users) && slices.Equal(earlier.UserAgents, rule.UserAgents)
+	})
+}
+
+func hasRule(rules []v1alpha1.APIGatewayRule, name string) bool {
+	return slices.ContainsFunc(rules, func(r v1alpha1.APIGatewayRule) bool { return r.Name == name })
+}
+
+func (o *observed) newRecord(s *storm, rule *v1alpha1.APIGatewayRule, windowSeconds float64) *v1alpha1.ScalingRecord {
+	cs, now, dryRun := o.scaler, metav1.NewMicroTime(o.now), !o.applies()
+	id := shortHash(o.tenant.UID, rule.Name, dryRun, o.now.Truncate(time.Minute).Unix())
+	return &v1alpha1.ScalingRecord{
+		ObjectMeta: metav1.ObjectMeta{
+			Name: fmt.Sprintf("%s-%s-%s", cs.Name, id, v1alpha1.APIGatewayComponent), Namespace: cs.Namespace,
+			Labels: map[string]string{record.ScalerLabel: cs.Name, v1alpha1.ComponentLabel: v1alpha1.APIGatewayComponent},
+			OwnerReferences: []metav1.OwnerReference{{
+				APIVersion: v1alpha1.GroupVersion.String(), Kind: "ClusterScaler", Name: cs.Name, UID: cs.UID,
+			}},
+		},
+		Spec: v1alpha1.ScalingRecordSpec{
+			Scaler: cs.Name, TargetUID: o.tenant.UID, Component: v1alpha1.APIGatewayComponent,
+			Decision: v1alpha1.DecisionProtect, DryRun: dryRun, Rule: rule, Source: "gateway", SeenAt: now, DecidedAt: now,
+			Reason:   fmt.Sprintf("%s; rule %s: %s", s, rule.Name, gatewayapi.Describe(rule)),
+			Evidence: []v1alpha1.Evidence{{Source: "gateway", Says: s.evidence(windowSeconds)}},
+			Causes: []v1alpha1.Cause{{
+				Type: listStormCause, ConfidencePercent: int32(s.share * 100), Says: s.String(), Mends: !dryRun,
+				Helps: "make the client use an informer, or paginate and list less often",
+			}},
+		},
+	}
+}
+
+func pending(r *v1alpha1.ScalingRecord) bool {
+	return r.Status.Phase == "" || r.Status.Phase == v1alpha1.PhaseDecided
+}
+
+// desiredRules are the automatic rules that have not expired, and those that are recorded but not stored yet.
+func (o *observed) desiredRules() (rules []v1alpha1.APIGatewayRule) {
+	if o.policy.ListStorms != model.Auto {
+		return nil
+	}
+	candidates := slices.Clone(o.tenant.Spec.APIGateway.AutomaticRules)
+	for _, r := range o.records {
+		if pending(r) && !r.Spec.DryRun && o.now.Sub(r.Spec.DecidedAt.Time) < applyTimeout {
+			candidates = append(candidates, *r.Spec.Rule)
+		}
+	}
+	for _, rule := range candidates {
+		if !o.expired(&rule) && !hasRule(rules, rule.Name) && len(rules) < maxRules {
+			rules = append(rules, rule)
+		}
+	}
+	return rules
+}
+
+// inForce reports whether every gateway that responded has the rule.
+func (o *observed) inForce(name string) bool {
+	lacks := func(report gatewayapi.Report) bool {
+		return !slices.ContainsFunc(report.Rules, func(r gatewayapi.Rule) bool { return r.Name == name })
+	}
+	return len(o.reports) > 0 && !slices.ContainsFunc(o.reports, lacks)
+}
+
+// advance moves a record's status on, up to the phase Effective. The desired rules must have been stored.
+func (o *observed) advance(r *v1alpha1.ScalingRecord, s *v1alpha1.ScalingRecordStatus) {
+	now, rule := metav1.NewMicroTime(o.now), r.Spec.Rule
+	switch {
+	case pending(r):
+		o.leaveDecided(r, s)
+	case s.Phase != v1alpha1.PhaseApplied && s.Phase != v1alpha1.PhaseEffective:
+	case o.policy.ListStorms != model.Auto || o.expired(rule):
+		s.Phase, s.Message = v1alpha1.PhaseSuperseded, "the rule was removed before its effect was measured"
+	case s.Phase == v1alpha1.PhaseApplied && o.inForce(rule.Name):
+		s.Phase, s.EffectiveAt, s.Message = v1alpha1.PhaseEffective, &now, "the gateways enforce the rule"
+		s.DecisionToEffectMilliseconds = new(o.now.Sub(r.Spec.DecidedAt.Time).Milliseconds())
+	}
+}
+
+func (o *observed) leaveDecided(r *v1alpha1.ScalingRecord, s *v1alpha1.ScalingRecordStatus) {
+	switch {
+	case r.Spec.DryRun && o.paused():
+		s.Phase, s.Message = v1alpha1.PhaseDryRun, "not applied because automatic changes are paused"
+	case r.Spec.DryRun:
+		s.Phase, s.Message = v1alpha1.PhaseDryRun, "not applied because listStorms.mode is DryRun"
+	case hasRule(o.desiredRules(), r.Spec.Rule.Name):
+		s.Phase, s.AppliedAt = v1alpha1.PhaseApplied, new(metav1.NewMicroTime(o.now))
+		s.Message = "the rule was written to spec.apiGateway.automaticRules; waiting for the gateways to load it"
+	default:
+		s.Phase, s.Message = v1alpha1.PhaseFailed, "the rule was not applied within a minute"
+	}
+}

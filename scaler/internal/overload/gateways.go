@@ -1,0 +1,100 @@
+package overload
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	utilcache "k8s.io/apimachinery/pkg/util/cache"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/internal/gatewayapi"
+	"github.com/metapilot/metapilot/scaler/internal/target"
+)
+
+const (
+	apiServer = "kube-apiserver"
+	// credentialsSecret in a tenant's namespace has a client certificate in the group system:monitoring.
+	credentialsSecret = "cluster-scaler"
+	credentialsValid  = 10 * time.Minute
+	maxTenants        = 16384
+	requestTimeout    = 5 * time.Second
+)
+
+// tenantReader reads from a tenant's pods.
+type tenantReader interface {
+	// reports returns those of the gateways that respond.
+	reports(ctx context.Context, t *target.Target) ([]gatewayapi.Report, error)
+	snapshot(ctx context.Context, t *target.Target, now time.Time) (*snapshot, error)
+}
+
+// podReader reaches pods by their addresses.
+type podReader struct {
+	secrets client.Reader // not a cache, which would hold all Secrets
+	clients *utilcache.LRUExpireCache
+}
+
+func (p *podReader) client(ctx context.Context, namespace string) (*http.Client, error) {
+	if cached, found := p.clients.Get(namespace); found {
+		return cached.(*http.Client), nil
+	}
+	var secret corev1.Secret
+	if err := p.secrets.Get(ctx, client.ObjectKey{Namespace: namespace, Name: credentialsSecret}, &secret); err != nil {
+		return nil, fmt.Errorf("reading the certificate for the API gateways: %w", err)
+	}
+	c, err := gatewayapi.NewClient(&secret)
+	if err == nil {
+		p.clients.Add(namespace, c, credentialsValid)
+	}
+	return c, err
+}
+
+func (p *podReader) reports(ctx context.Context, t *target.Target) (all []gatewayapi.Report, _ error) {
+	at := slices.IndexFunc(t.Components, func(c target.Component) bool { return c.Name == apiServer })
+	if at < 0 || !slices.ContainsFunc(t.Components[at].Pods, gatewayapi.Running) {
+		return nil, nil
+	}
+	namespace := t.Tenant.Status.Namespace
+	c, err := p.client(ctx, namespace)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	var mu sync.Mutex
+	var reads sync.WaitGroup
+	for _, pod := range t.Components[at].Pods {
+		if !gatewayapi.Running(pod) || !pod.DeletionTimestamp.IsZero() {
+			continue
+		}
+		reads.Go(func() {
+			report, err := gatewayapi.Get(ctx, c, gatewayapi.URL(pod, gatewayapi.ReportPath))
+			if err != nil {
+				ctrl.LoggerFrom(ctx).Error(err, "Cannot read an API gateway", "pod", client.ObjectKeyFromObject(pod))
+				p.clients.Remove(namespace) // the certificate may have been replaced
+				return
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			all = append(all, report)
+		})
+	}
+	reads.Wait()
+	return all, nil
+}
+
+func (p *podReader) snapshot(ctx context.Context, t *target.Target, now time.Time) (*snapshot, error) {
+	c, err := p.client(ctx, t.Tenant.Status.Namespace)
+	if err != nil {
+		return nil, err
+	}
+	return takeSnapshot(ctx, t, tlsConfigOf(c), now), nil
+}
+
+func tlsConfigOf(c *http.Client) *tls.Config { return c.Transport.(*http.Transport).TLSClientConfig }
