@@ -97,7 +97,7 @@ func deploymentOf(d appsv1.Deployment) plan.Deployment {
 
 func (r *Reconciler) observeEtcd(ctx context.Context, obs *plan.Observed) error {
 	var s appsv1.StatefulSet
-	if err := r.get(ctx, obs, plan.Etcd, &s); err != nil || s.Name == "" {
+	if err := r.get(ctx, obs, plan.EtcdNames(*obs).Name, &s); err != nil || s.Name == "" {
 		return err
 	}
 	obs.EtcdHash = s.Spec.Template.Annotations[plan.HashAnnotation]

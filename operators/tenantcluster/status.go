@@ -33,8 +33,8 @@ func (r *Reconciler) report(ctx context.Context, tc *v1alpha1.TenantCluster, p p
 	if stored.Initialization.ControlPlaneInitialized && isApplyingSpec(tc, actErr) {
 		// kubectl wait, kstatus and Flux take Ready=True at the current generation as the end of an update. A serving
 		// tenant stays Ready, so the generation advances only when the rollout has finished or stalled.
-		tc.Status.ObservedGeneration = stored.ObservedGeneration
-		conditions.KeepReadyGeneration(tc, stored.ObservedGeneration)
+		tc.Status.ObservedGeneration = settledGeneration(tc, stored.ObservedGeneration)
+		conditions.KeepReadyGeneration(tc, tc.Status.ObservedGeneration)
 	}
 	if request, ok := fluxmeta.ReconcileAnnotationValue(tc.Annotations); ok {
 		tc.Status.LastHandledReconcileAt = request
@@ -47,7 +47,8 @@ func isApplyingSpec(tc *v1alpha1.TenantCluster, actErr error) bool {
 	if apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.StalledCondition) {
 		return false
 	}
-	return actErr != nil || apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.RollingOutCondition)
+	return actErr != nil || tc.Status.Upgrade.Pending() ||
+		apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.RollingOutCondition)
 }
 
 // reportDeleting writes what the deletion is waiting for.
@@ -73,6 +74,7 @@ func (r *Reconciler) patchStatus(ctx context.Context, before, after *v1alpha1.Te
 	}
 	r.emitReadyEvent(before, after)
 	r.emitStalledEvent(before, after)
+	r.emitUpgradeEvent(before, after)
 	return nil
 }
 
@@ -83,7 +85,8 @@ func (r *Reconciler) emitReadyEvent(before, after *v1alpha1.TenantCluster) {
 		return
 	}
 	eventType := corev1.EventTypeNormal
-	if previous != nil && ready.Status != metav1.ConditionTrue { // A new tenant is expected not to be ready.
+	if previous != nil && ready.Status != metav1.ConditionTrue && after.Status.Hibernation == nil {
+		// A new tenant is expected not to be ready, and so is one that hibernates or wakes.
 		eventType = corev1.EventTypeWarning
 	}
 	r.Recorder.Eventf(after, nil, eventType, ready.Reason, ready.Type, "%s", ready.Message)

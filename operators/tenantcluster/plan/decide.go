@@ -54,7 +54,7 @@ func Decide(o Observed, c Config) Plan {
 	p.Status = status(o, p, cmp.Or(
 		finalBackupFault(o), credentialsFault(o), dataLoss(o), namespaceConflict(o), wrong, featureFault,
 		preflightFault(o, p.Preflight), etcdClusterFault(o), startFault(o), o.Sizing.fault()))
-	p.Recheck = featureRecheck(o, p, recheck(o, p))
+	p.Recheck = cmp.Or(hibernatedRecheck(o, p), featureRecheck(o, p, recheck(o, p)))
 	return p
 }
 
@@ -109,7 +109,7 @@ func restart(o Observed) *Restart {
 func members(o Observed) []rollout.Member {
 	var all []rollout.Member
 	for i := range EtcdReplicas(o) {
-		all = append(all, member(o, memberPod(i)))
+		all = append(all, member(o, EtcdNames(o).PodName(i)))
 	}
 	return all
 }
