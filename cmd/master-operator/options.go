@@ -22,6 +22,7 @@ type options struct {
 	images plan.Images
 	policy bool // the MutatingAdmissionPolicy of the chart gives pods their sizes
 
+	maxStarting                                   int
 	agentImage, apiGatewayImage, etcdGatewayImage string
 
 	pullSecrets  []types.NamespacedName
@@ -48,6 +49,8 @@ func (o *options) flagSet() *pflag.FlagSet {
 		"Image of api-gateway. TenantClusters with spec.apiGateway need it.")
 	f.StringVar(&o.etcdGatewayImage, "etcd-gateway-image", "",
 		"Image of etcd-gateway. EtcdClusters with spec.gateway need it.")
+	f.IntVar(&o.maxStarting, "max-starting-tenants", 0,
+		"Number of new tenants that may start at the same time. 0 allows one for every two cores of the meta cluster.")
 	f.BoolVar(&o.policy, "sizing-policy", true,
 		"Set pod resources through the MutatingAdmissionPolicy sizing.metapilot.io. "+
 			"If false, resources are part of the pod template, and every resize restarts the pods.")

@@ -54,7 +54,7 @@ func setupTenantControllers(m ctrl.Manager, o options) (err error) {
 	for _, controller := range []interface{ SetupWithManager(ctrl.Manager) error }{
 		&tenantcluster.Reconciler{
 			Client: cached, Direct: direct, Recorder: recorder, Clock: now, Config: config, Network: o.network,
-			Workers: o.Workers,
+			Workers: o.Workers, StartQueue: &tenantcluster.StartQueue{Limit: o.maxStarting},
 		},
 		&tenantcluster.Sizer{Client: cached, Clock: now, Workers: o.Workers, StoreOnly: config.SizeInTemplate},
 		&tenantworkers.Reconciler{Client: cached, Direct: direct, Clock: now, Images: o.images, Workers: o.Workers},

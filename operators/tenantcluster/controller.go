@@ -46,6 +46,8 @@ type Reconciler struct {
 	Config   plan.Config
 	Network  plan.MetaNetwork
 	Workers  int // TenantClusters that are reconciled at the same time
+	// StartQueue limits how many new tenants start at the same time. It may be nil.
+	StartQueue *StartQueue
 
 	admitted sync.Map // key of a TenantCluster -> letIn
 	writes   apply.History

@@ -62,7 +62,7 @@ func Load(ctx context.Context, c *cluster.Cluster, r *progress.Reporter) error {
 	if err != nil {
 		return err
 	}
-	images := append([]string{component.EtcdAgent}, programs...) // The master-operator starts the agents.
+	images := append([]string{component.EtcdAgent, component.APIGateway, component.EtcdGateway}, programs...)
 	built, err := cluster.Build(ctx, store, r, images...)
 	if err != nil {
 		return err
@@ -85,7 +85,8 @@ func Values(images map[string]string) map[string]any {
 	return map[string]any{
 		"masterOperator": map[string]any{
 			"replicas": 1, "image": images[component.MasterOperator], "tenantImages": map[string]any{"exact": exact},
-			"agentImage": images[component.EtcdAgent],
+			"agentImage": images[component.EtcdAgent], "apiGatewayImage": images[component.APIGateway],
+			"etcdGatewayImage": images[component.EtcdGateway],
 		},
 		"workloadRecommender": map[string]any{
 			"replicas": 1, "image": images[component.WorkloadRecommender], "args": []any{"--period=15s", "--status-period=30s"},

@@ -38,6 +38,7 @@ func features() []feature {
 	return []feature{
 		dedicatedEtcdFeature(), configurationFeature(), rotationFeature(), workersFeature(), etcdGatewayFeature(),
 		apiGatewayFeature(), networkPolicyFeature(), upgradeFeature(), hibernationFeature(),
+		startQueueFeature(),
 	}
 }
 

@@ -67,6 +67,7 @@ type Observed struct {
 	Backups []v1alpha1.EtcdBackup
 
 	// What the features have observed.
+	StartQueue    StartQueueState
 	DedicatedEtcd DedicatedEtcdState
 	Configuration ConfigurationState
 	Rotation      RotationState
