@@ -5,8 +5,6 @@ package v1alpha1
 const (
 	// NodeRestrictionEnabledCondition is false while API servers run without the NodeRestriction admission plugin.
 	NodeRestrictionEnabledCondition = "NodeRestrictionEnabled"
-	// EtcdSpreadCondition is false while the loss of one node would cost an etcd of several members its quorum.
-	EtcdSpreadCondition = "EtcdSpread"
 	// NetworkFitsPresetCondition is false while the pod or Service range is too small for the preset.
 	NetworkFitsPresetCondition = "NetworkFitsPreset"
 )

@@ -20,6 +20,7 @@ import (
 	"github.com/metapilot/metapilot/operators/etcdbackup/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
 const (
@@ -116,6 +117,7 @@ func agentSpec(s *state, c Config) corev1.PodSpec {
 	b, identity := s.Backup, s.Cluster.Status.Identity
 	pod := agentrun.NewPod(c, cmp.Or(b.Spec.MemoryLimit, new(resource.MustParse("256Mi"))))
 	pod.RestartPolicy = corev1.RestartPolicyAlways
+	tenantplan.Place(s.target.Tenant, &pod.PodSpec)
 	_, pod.ImagePullSecrets = s.inputs.PullSecrets(secretMeta(b), s.target.Tenant)
 	options := agentapi.BackupOptions{
 		Server: pod.Serve(secretName(b), apiPrefix), Storage: pod.MountStorage(b.Spec.Storage, clusterKey(b), false),
@@ -140,6 +142,7 @@ func drillPod(s *state, c Config, node string) *corev1.Pod {
 	b := s.Backup
 	pod := agentrun.NewPod(c, b.Spec.MemoryLimit)
 	pod.PinToNode(node)
+	tenantplan.Place(s.target.Tenant, &pod.PodSpec)
 	_, pod.ImagePullSecrets = s.inputs.PullSecrets(secretMeta(b), s.target.Tenant)
 	pod.SetArgs(agentapi.PrepareOptions{
 		Storage: pod.MountStorage(b.Spec.Storage, clusterKey(b), true), ScratchDir: pod.MountScratch(),

@@ -14,6 +14,7 @@ import (
 	"github.com/metapilot/metapilot/internal/etcdnames"
 	"github.com/metapilot/metapilot/operators/etcdrestore/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
 const (
@@ -47,6 +48,7 @@ func (r *Reconciler) newPreparePod(s *state) *corev1.Pod {
 	spec, from := s.Restore.Spec, s.Restore.Spec.Backup
 	pod := agentrun.NewPod(r.Config, spec.MemoryLimit)
 	pod.PinToNode(s.volumeNode)
+	tenantplan.Place(s.tenant, &pod.PodSpec)
 	_, pod.ImagePullSecrets = s.pullSecrets()
 	options := agentapi.PrepareOptions{
 		Storage: pod.MountStorage(s.storage, s.clusterKey(), true), ScratchDir: pod.MountScratch(),
@@ -97,6 +99,7 @@ func placeLike(pod *agentrun.Pod, member corev1.PodSpec) {
 	}
 	pod.ImagePullSecrets, pod.NodeSelector = member.ImagePullSecrets, member.NodeSelector
 	pod.Tolerations, pod.PriorityClassName = member.Tolerations, member.PriorityClassName
+	pod.RuntimeClassName = member.RuntimeClassName
 	if member.Affinity != nil && member.Affinity.NodeAffinity != nil {
 		pod.Affinity = &corev1.Affinity{NodeAffinity: member.Affinity.NodeAffinity}
 	}

@@ -85,7 +85,7 @@ func configuredPods(pods []corev1.Pod, now time.Time) (all []plan.ConfiguredPod)
 			continue
 		}
 		c := namedContainer(&p.Spec, component)
-		pod := plan.ConfiguredPod{Component: component, Node: p.Spec.NodeName, Ready: state.Ready, Args: c.Args}
+		pod := plan.ConfiguredPod{Component: component, Ready: state.Ready, Args: c.Args}
 		for _, mount := range c.VolumeMounts {
 			if mount.Name == plan.FilesVolume {
 				pod.Files = append(pod.Files, mount.MountPath)

@@ -46,6 +46,9 @@ func TestOnAPIServer(t *testing.T) {
 		"a tenant is rebuilt from its bundle":   tenantIsRebuiltFromBundle,
 		"lost CAs are not replaced silently":    lostCredentialsAreNotReplaced,
 		"the workload follows the EtcdCluster":  workloadFollowsEtcdCluster,
+		"files are copied":                      filesAreCopied,
+		"flags can be repeated":                 flagsCanBeRepeated,
+		"placement reaches the pods":            placementReachesPods,
 		"deletion waits for the final backup":   deletionWaitsForBackup,
 	} {
 		t.Run(name, func(t *testing.T) {

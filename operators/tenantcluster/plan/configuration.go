@@ -27,10 +27,10 @@ type ConfigurationState struct {
 
 // ConfiguredPod is how a pod runs.
 type ConfiguredPod struct {
-	Component, Node string
-	Ready           bool
-	Args            []string
-	Files           []string // the paths that are mounted from FilesVolume
+	Component string
+	Ready     bool
+	Args      []string
+	Files     []string // the paths that are mounted from FilesVolume
 }
 
 // ConfigurationSteps are the actions of the configuration feature.
@@ -100,7 +100,7 @@ func firstConfigurationFault(o Observed, _ Config, _ *Plan) fault {
 func configurationStatus(
 	o Observed, _ Plan, _ *v1alpha1.TenantClusterStatus, desired []metav1.Condition,
 ) []metav1.Condition {
-	for _, c := range []metav1.Condition{nodeRestrictionEnabled(o), etcdSpread(o), networkFitsPreset(o.Tenant)} {
+	for _, c := range []metav1.Condition{nodeRestrictionEnabled(o), quorumSpread(o), networkFitsPreset(o.Tenant)} {
 		if c.Status == metav1.ConditionFalse || findCondition(o.Tenant.Status.Conditions, c.Type) != nil {
 			desired = append(desired, c)
 		}

@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"bytes"
+	"encoding/json"
 	"fmt"
 	"path"
 	"slices"
@@ -66,6 +68,8 @@ func contentFault(o Observed, component, flag string, f mountedFile) fault {
 	switch err := yaml.Unmarshal(content, &file); {
 	case err != nil:
 		wrong = fmt.Sprintf("is not a valid YAML or JSON %s%s; correct it", format.kind, yamlLine(err))
+	case bytes.HasPrefix(bytes.TrimSpace(content), []byte("{")) && !json.Valid(content):
+		wrong = "starts with {, so Kubernetes reads it as JSON, which it is not; use block-style YAML"
 	case file.Kind != format.kind:
 		wrong = fmt.Sprintf("is not what --%s reads; use kind %s", flag, format.kind)
 	case !slices.Contains(accepted, file.APIVersion):

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"regexp"
-	"slices"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -160,22 +159,16 @@ func placementFault(t *v1alpha1.TenantCluster) fault {
 	return fault{}
 }
 
-// etcdSpread reports a node that runs so many members that its loss would cost the quorum.
-func etcdSpread(o Observed) metav1.Condition {
-	byNode, members := map[string]int32{}, voters(o)
-	for _, pod := range o.Configuration.Pods {
-		if pod.Component == Etcd {
-			byNode[pod.Node]++
+// quorumSpread repeats the EtcdCluster's warning that members share a node or a zone. A single member is the user's
+// choice, and no cause for one.
+func quorumSpread(o Observed) metav1.Condition {
+	if o.EtcdCluster != nil && o.Tenant.Spec.Etcd.Members > 1 {
+		if c := findCondition(o.EtcdCluster.Status.Conditions, v1alpha1.QuorumSpreadCondition); c != nil {
+			return metav1.Condition{Type: c.Type, Status: c.Status, Reason: c.Reason, Message: c.Message}
 		}
 	}
-	nodes := slices.DeleteFunc(sortedKeys(byNode), func(node string) bool {
-		return node == "" || members < 3 || members-byNode[node] > members/2
-	})
-	if len(nodes) == 0 {
-		return conditionTrue(v1alpha1.EtcdSpreadCondition, "Spread", "no node runs too many etcd members")
+	return metav1.Condition{
+		Type: v1alpha1.QuorumSpreadCondition, Status: metav1.ConditionUnknown, Reason: "NotApplicable",
+		Message: "etcd has one member, or its EtcdCluster has not reported the members' nodes",
 	}
-	return conditionFalse(v1alpha1.EtcdSpreadCondition, "QuorumOnOneNode", fmt.Sprintf(
-		"node %s runs %d of %d etcd members, so its loss would cost the quorum; add nodes, set "+
-			"spec.placement.nodeSpread to Required, and replace a member whose volume is tied to that node",
-		nodes[0], byNode[nodes[0]], members))
 }
