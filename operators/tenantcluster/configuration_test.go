@@ -29,9 +29,12 @@ func applySpec(t *testing.T, c client.Client, name, spec string) *v1alpha1.Tenan
 		t.Fatal(err)
 	}
 	tc := &v1alpha1.TenantCluster{}
-	if err := c.Get(t.Context(), client.ObjectKeyFromObject(manifest), tc); err != nil {
-		t.Fatal(err)
-	}
+	eventually(t, func() string {
+		if err := c.Get(t.Context(), client.ObjectKeyFromObject(manifest), tc); err != nil || len(tc.Status.Conditions) == 0 {
+			return fmt.Sprint("the tenant has no conditions yet: ", err)
+		}
+		return ""
+	})
 	return tc
 }
 
