@@ -1,0 +1,28 @@
+// Command etcd-gateway is a gRPC proxy that protects etcd with rate and concurrency limits.
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/signal"
+	"runtime/debug"
+	"syscall"
+)
+
+// The heap is small, so collecting it less often is cheap. The limit keeps the process within 64 MiB.
+const gcPercent, memoryLimit = 400, 36 << 20
+
+func main() {
+	if os.Getenv("GOMEMLIMIT") == "" && os.Getenv("GOGC") == "" {
+		debug.SetMemoryLimit(memoryLimit)
+		debug.SetGCPercent(gcPercent)
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	if err := command().ExecuteContext(ctx); err != nil {
+		fmt.Fprintln(os.Stderr, "etcd-gateway:", err)
+		stop()
+		os.Exit(1)
+	}
+}

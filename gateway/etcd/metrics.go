@@ -1,0 +1,135 @@
+package etcd
+
+import (
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
+	"github.com/prometheus/client_golang/prometheus/promauto"
+	"golang.org/x/time/rate"
+	"google.golang.org/grpc/codes"
+)
+
+// The metrics that are read from the gateway's state at each scrape.
+var (
+	qosRequests = prometheus.NewDesc("metapilot_etcd_gateway_qos_requests_total",
+		"Requests that matched a rule, by result: passed, queued, rejected, would_queue or would_reject.",
+		[]string{"rule", "class", "result"}, nil)
+	qosQueued = prometheus.NewDesc("metapilot_etcd_gateway_qos_queued_requests",
+		"Requests that wait in a class.", []string{"class"}, nil)
+	qosInFlight = prometheus.NewDesc("metapilot_etcd_gateway_qos_in_flight_requests",
+		"Requests of a class that etcd works on.", []string{"class"}, nil)
+	configValid = prometheus.NewDesc("metapilot_etcd_gateway_config_valid",
+		"1 if the latest configuration was applied, and 0 if an earlier one is still in effect.", nil, nil)
+	healthyMembers = prometheus.NewDesc("metapilot_etcd_gateway_healthy_members",
+		"Members that respond and have a leader.", []string{"backend"}, nil)
+	quotaUsed = prometheus.NewDesc("metapilot_etcd_gateway_quota_used_ratio",
+		"Share of the quota in use on the fullest member. Absent while it is unknown.", []string{"backend"}, nil)
+	fencedWrites = prometheus.NewDesc("metapilot_etcd_gateway_fenced_writes",
+		"Writes that wait at a fence.", nil, nil)
+)
+
+type metrics struct {
+	registry          *prometheus.Registry
+	requests          *prometheus.CounterVec
+	durations         *prometheus.HistogramVec
+	responseBytes     *prometheus.CounterVec
+	connections       prometheus.Gauge
+	handshakeFailures prometheus.Counter
+	logHandshake      rate.Sometimes
+	methods           sync.Map // of *methodMetrics, by label
+}
+
+// methodMetrics saves looking up labels for each request.
+type methodMetrics struct {
+	ok, responseBytes prometheus.Counter
+	duration          prometheus.Observer
+}
+
+func newMetrics(g *gateway) *metrics {
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(stateCollector{g}, collectors.NewGoCollector(),
+		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	factory := promauto.With(registry)
+	return &metrics{
+		registry: registry, logHandshake: rate.Sometimes{Interval: 10 * time.Second},
+		requests: factory.NewCounterVec(prometheus.CounterOpts{
+			Name: "metapilot_etcd_gateway_requests_total", Help: "Finished requests and streams, by gRPC status code.",
+		}, []string{"method", "code"}),
+		durations: factory.NewHistogramVec(prometheus.HistogramOpts{
+			Name: "metapilot_etcd_gateway_request_duration_seconds", Help: "Duration of requests, with their time in queues.",
+			Buckets: prometheus.ExponentialBuckets(0.001, 4, 8),
+		}, []string{"method"}),
+		responseBytes: factory.NewCounterVec(prometheus.CounterOpts{
+			Name: "metapilot_etcd_gateway_response_bytes_total", Help: "Bytes of messages forwarded from etcd.",
+		}, []string{"method"}),
+		connections: factory.NewGauge(prometheus.GaugeOpts{
+			Name: "metapilot_etcd_gateway_client_connections", Help: "Open connections of clients.",
+		}),
+		handshakeFailures: factory.NewCounter(prometheus.CounterOpts{
+			Name: "metapilot_etcd_gateway_handshake_failures_total", Help: "Connections that failed the TLS or HTTP/2 handshake.",
+		}),
+	}
+}
+
+// methodLabel has a fixed set of values, whatever clients send.
+func methodLabel(path string) string {
+	switch name := path[strings.LastIndexByte(path, '/')+1:]; name {
+	case "Range", "RangeStream", "Put", "DeleteRange", "Txn", "Compact", "Watch", "LeaseGrant", "LeaseRevoke",
+		"LeaseKeepAlive", "Authenticate", "Status", "Snapshot":
+		return name
+	}
+	return "Other"
+}
+
+func (m *metrics) of(method string) *methodMetrics {
+	found, ok := m.methods.Load(method)
+	if !ok {
+		found, _ = m.methods.LoadOrStore(method, &methodMetrics{
+			m.requests.WithLabelValues(method, codes.OK.String()), m.responseBytes.WithLabelValues(method),
+			m.durations.WithLabelValues(method),
+		})
+	}
+	return found.(*methodMetrics)
+}
+
+type stateCollector struct{ *gateway }
+
+func (c stateCollector) Describe(ch chan<- *prometheus.Desc) {
+	for _, d := range []*prometheus.Desc{qosRequests, qosQueued, qosInFlight, configValid, healthyMembers, quotaUsed, fencedWrites} {
+		ch <- d
+	}
+}
+
+func (c stateCollector) Collect(ch chan<- prometheus.Metric) {
+	gauge := func(d *prometheus.Desc, value float64, labels ...string) {
+		ch <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, labels...)
+	}
+	c.limiter.EachResult(func(rule, class, result string, count uint64) {
+		ch <- prometheus.MustNewConstMetric(qosRequests, prometheus.CounterValue, float64(count), rule, class, result)
+	})
+	c.limiter.EachClass(func(class string, queued, inFlight int32) {
+		gauge(qosQueued, float64(queued), class)
+		gauge(qosInFlight, float64(inFlight), class)
+	})
+	fenced, valid := 0, 0.0
+	for _, f := range c.router.Fences() {
+		fenced += f.Queued
+	}
+	gauge(fencedWrites, float64(fenced))
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.configError == nil {
+		valid = 1
+	}
+	gauge(configValid, valid)
+	for name, cluster := range c.clusters {
+		healthy, _ := cluster.Health()
+		gauge(healthyMembers, float64(healthy), name)
+		if share, known := cluster.QuotaUsed(c.limiter.FallbackQuota()); known {
+			gauge(quotaUsed, share, name)
+		}
+	}
+}

@@ -1,0 +1,196 @@
+package etcd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"strings"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/metapilot/metapilot/gateway/etcd/internal/backend"
+	"github.com/metapilot/metapilot/gateway/etcd/internal/h2"
+	"github.com/metapilot/metapilot/gateway/etcd/internal/qos"
+	"github.com/metapilot/metapilot/gateway/etcd/internal/routing"
+	"github.com/metapilot/metapilot/gateway/etcd/internal/wire"
+)
+
+const (
+	// maxRequestBytes covers the largest --max-request-bytes that etcd recommends, with its overhead.
+	maxRequestBytes = 10<<20 + 512<<10
+	// requestBudget bounds the bytes of all requests that are larger than smallRequest.
+	requestBudget, smallRequest = 12 << 20, 8 << 10
+	// maxAttempts bounds the members that are tried for a request that is safe to repeat.
+	maxAttempts = 3
+	// maxListBytes bounds a member list, which is the one response that is rewritten.
+	maxListBytes = 1 << 20
+)
+
+// exchange is a call with a single request message.
+type exchange struct {
+	*call
+	framed []byte
+	parsed *wire.Request
+	ticket *qos.Ticket
+	cost   qos.Cost
+	// returned counts the keys in all messages of the response.
+	returned int64
+	// sent is true once etcd may have received the request.
+	sent bool
+}
+
+// request handles every method but the two whose clients stream.
+func (c *call) request() (trailers h2.Headers, err error) {
+	ctx, e := c.client.Context(), &exchange{call: c}
+	release, err := e.read(ctx)
+	defer release()
+	if err != nil {
+		return nil, err
+	}
+	if c.writes = e.parsed.Kinds&wire.Writes != 0; c.writes {
+		// A write that waits at a fence must not occupy a slot of its class.
+		if err := c.router.AwaitFences(ctx, e.parsed); err != nil {
+			return nil, err
+		}
+	}
+	target, err := c.router.Table().Resolve(e.parsed)
+	if err != nil {
+		return nil, err
+	}
+	if e.ticket, err = c.limiter.Admit(ctx, e.parsed, target.Cluster.QuotaUsed); err != nil {
+		return nil, err
+	}
+	if c.writes {
+		trailers, err = e.write(ctx)
+	} else {
+		trailers, err = e.forward(ctx, c.router.Table())
+	}
+	// A response that the client has abandoned still shows the request's cost.
+	if e.cost.Bytes > 0 {
+		e.ticket.Done(&e.cost)
+	} else {
+		e.ticket.Done(nil)
+	}
+	return trailers, err
+}
+
+// read reads and parses the request. The caller calls release even after an error.
+func (e *exchange) read(ctx context.Context) (release func(), err error) {
+	release = func() {}
+	prefix, err := wire.ReadPrefix(e.client)
+	if err != nil {
+		return release, status.Error(codes.InvalidArgument, "etcd gateway: the request has no message")
+	}
+	if err := prefix.Check(maxRequestBytes); err != nil {
+		return release, err
+	}
+	if size := prefix.Length(); size > smallRequest {
+		if err := e.requestBytes.Acquire(ctx, int64(size)); err != nil {
+			return release, err
+		}
+		release = func() { e.requestBytes.Release(int64(size)) }
+		e.client.Expect(min(size, wideWindow))
+	}
+	if e.framed, err = prefix.ReadRest(e.client); err == nil {
+		e.parsed, err = wire.Parse(e.method, e.framed[wire.PrefixSize:])
+	}
+	if err != nil {
+		return release, status.Error(codes.InvalidArgument, "etcd gateway: "+err.Error())
+	}
+	return release, nil
+}
+
+func (e *exchange) write(ctx context.Context) (h2.Headers, error) {
+	table, err := e.router.BeginWrite(ctx, e.parsed)
+	if err != nil {
+		return nil, err
+	}
+	trailers, err := e.forward(ctx, table)
+	e.router.EndWrite(e.parsed, !e.sent || e.cost.Bytes > 0 || err == nil && definite(wire.Code(trailers)))
+	return trailers, err
+}
+
+// definite reports whether etcd has applied or rejected a write for good.
+func definite(code codes.Code) bool {
+	return code != codes.Canceled && code != codes.Unknown && code != codes.DeadlineExceeded &&
+		code != codes.Internal && code != codes.Unavailable
+}
+
+func (e *exchange) forward(ctx context.Context, table *routing.Table) (h2.Headers, error) {
+	target, err := table.Resolve(e.parsed)
+	if err != nil {
+		return nil, err
+	}
+	if err := e.shareLeases(ctx, table, target.Cluster); err != nil {
+		return nil, err
+	}
+	if strings.HasSuffix(e.method, "/Observe") || e.method == "/grpc.health.v1.Health/Watch" { // They never end.
+		var cancel func()
+		ctx, cancel = e.untilReconnect(table)
+		defer cancel()
+	}
+	for attempt := 1; ; attempt++ {
+		trailers, err := e.attempt(ctx, target.Cluster)
+		repeatable := errors.Is(err, h2.ErrRefused) || !e.started && !e.writes && e.parsed.Kinds != 0
+		if err == nil || !repeatable || attempt == maxAttempts || ctx.Err() != nil || errors.Is(err, backend.ErrNoMember) {
+			return trailers, err
+		}
+	}
+}
+
+func (e *exchange) attempt(ctx context.Context, cluster *backend.Cluster) (h2.Headers, error) {
+	upstream, err := cluster.Open(ctx, e.headers, e.user)
+	if err != nil {
+		return nil, err
+	}
+	defer upstream.Close()
+	defer context.AfterFunc(ctx, upstream.Close)()
+	_ = upstream.Send(e.framed, true) // The response tells why it failed.
+	trailers, err := e.relay(upstream, func(prefix wire.Prefix) error { return e.forwardMessage(upstream, prefix) })
+	e.sent = !errors.Is(err, h2.ErrRefused)
+	return trailers, err
+}
+
+func (e *exchange) forwardMessage(upstream *h2.Stream, prefix wire.Prefix) error {
+	e.cost.Bytes += int64(prefix.Length())
+	switch {
+	case e.method == "/etcdserverpb.Cluster/MemberList":
+		return e.forwardMemberList(upstream, prefix)
+	case !e.ticket.NeedsCost():
+		return e.copyMessage(upstream, prefix, nil)
+	}
+	var counter wire.KeyCounter
+	counter.Begin(e.parsed.Reply, prefix.Length())
+	err := e.copyMessage(upstream, prefix, counter.Feed)
+	e.returned += counter.Returned
+	e.cost.Keys, e.cost.Partial = max(e.cost.Keys, counter.Keys, e.returned), err != nil
+	return err
+}
+
+// forwardMemberList replaces the members' client URLs, so that clients which sync their endpoints stay with the gateway.
+func (e *exchange) forwardMemberList(upstream io.Reader, prefix wire.Prefix) error {
+	if err := prefix.Check(maxListBytes); err != nil {
+		return err
+	}
+	framed, err := prefix.ReadRest(upstream)
+	if err != nil {
+		return err
+	}
+	var list pb.MemberListResponse
+	if err := list.Unmarshal(framed[wire.PrefixSize:]); err != nil {
+		return err
+	}
+	scheme := "http://"
+	if e.serving != nil {
+		scheme = "https://"
+	}
+	for _, m := range list.Members {
+		if len(m.ClientURLs) > 0 {
+			m.ClientURLs = []string{cmp.Or(e.AdvertiseURL, scheme+e.headers.Get(":authority"))}
+		}
+	}
+	return e.respond(wire.Frame(&list))
+}

@@ -1,0 +1,122 @@
+package etcd
+
+import (
+	"sync/atomic"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/metapilot/metapilot/gateway/etcd/internal/backend"
+	"github.com/metapilot/metapilot/gateway/etcd/internal/h2"
+	"github.com/metapilot/metapilot/gateway/etcd/internal/routing"
+	"github.com/metapilot/metapilot/gateway/etcd/internal/wire"
+)
+
+const (
+	// noWatch is the ID in responses that belong to no watch: failed creations, and progress of the whole stream.
+	noWatch = -1
+	// maxProgressBytes is more than a response with nothing but a header and an ID takes.
+	maxProgressBytes = 128
+)
+
+// watchStream forwards a client's watches. Without routes, both directions pass unchanged. With routes, the gateway
+// picks the watch IDs, so that those of several clusters do not collide.
+type watchStream struct {
+	duplex
+	lastID int64
+	// only is the cluster of all watches so far, unless mixed is set. A mixed stream has no common revision, so its
+	// progress requests get no response, like those that etcd receives while a watch is behind.
+	only  *backend.Cluster
+	mixed atomic.Bool
+}
+
+func (c *call) watch() (h2.Headers, error) {
+	w := &watchStream{duplex: duplex{call: c, table: c.router.Table()}}
+	w.forward = w.forwardResponse
+	return w.run(w.send)
+}
+
+func (w *watchStream) send(framed []byte) error {
+	var request pb.WatchRequest
+	if err := request.Unmarshal(framed[wire.PrefixSize:]); err != nil {
+		return status.Error(codes.InvalidArgument, "etcd gateway: the watch request is not valid protobuf")
+	}
+	switch {
+	case request.GetCreateRequest() != nil:
+		return w.create(&request, framed)
+	case request.GetProgressRequest() != nil && w.mixed.Load():
+		return nil
+	case request.GetProgressRequest() != nil && w.only != nil:
+		return w.sendTo(w.only, framed)
+	}
+	for cluster := range w.upstreams { // etcd ignores the cancellation of a watch that it does not have.
+		if err := w.sendTo(cluster, framed); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (w *watchStream) create(request *pb.WatchRequest, framed []byte) error {
+	create := request.GetCreateRequest()
+	target, err := w.admit(create)
+	if err != nil {
+		return w.respond(wire.Frame(&pb.WatchResponse{
+			Header: &pb.ResponseHeader{}, WatchId: noWatch, Created: true, Canceled: true,
+			CancelReason: status.Convert(err).Message(),
+		}))
+	}
+	if w.table.HasRoutes() {
+		if create.WatchId == 0 {
+			create.WatchId = w.lastID + 1
+		}
+		w.lastID, framed = max(w.lastID, create.WatchId), wire.Frame(request)
+	}
+	if create.StartRevision > 0 && create.StartRevision < target.MinRevision {
+		return w.cancelAsCompacted(create.WatchId, target.MinRevision)
+	}
+	if w.only != nil && w.only != target.Cluster {
+		w.mixed.Store(true)
+	}
+	w.only = target.Cluster
+	return w.sendTo(target.Cluster, framed)
+}
+
+func (w *watchStream) admit(create *pb.WatchCreateRequest) (routing.Target, error) {
+	op := wire.Op{Kind: wire.Watch, Span: wire.Span{Key: create.Key, End: create.RangeEnd}}
+	request := &wire.Request{Kinds: wire.Watch, Ops: []wire.Op{op}}
+	target, err := w.table.Resolve(request)
+	if err != nil {
+		return target, err
+	}
+	ticket, err := w.limiter.Admit(w.ctx, request, target.Cluster.QuotaUsed)
+	ticket.Done(nil)
+	return target, err
+}
+
+// cancelAsCompacted responds as etcd does to a watch from a compacted revision.
+func (w *watchStream) cancelAsCompacted(id, revision int64) error {
+	header := &pb.ResponseHeader{Revision: revision}
+	return w.respond(append(wire.Frame(&pb.WatchResponse{Header: header, WatchId: id, Created: true}),
+		wire.Frame(&pb.WatchResponse{Header: header, WatchId: id, Canceled: true, CompactRevision: revision})...))
+}
+
+func (w *watchStream) forwardResponse(upstream *h2.Stream, prefix wire.Prefix) error {
+	if !w.table.HasRoutes() || prefix.Length() > maxProgressBytes {
+		return w.copyMessage(upstream, prefix, nil)
+	}
+	framed, err := prefix.ReadRest(upstream)
+	if err != nil {
+		return err
+	}
+	var response pb.WatchResponse
+	progress := response.Unmarshal(framed[wire.PrefixSize:]) == nil && response.WatchId == noWatch && !response.Created
+	// The lock keeps progress from following the creation of a watch in another cluster.
+	w.responding.Lock()
+	defer w.responding.Unlock()
+	if w.torn || progress && w.mixed.Load() {
+		return nil
+	}
+	return w.client.Send(framed, false)
+}

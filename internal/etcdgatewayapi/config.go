@@ -1,0 +1,203 @@
+// Package etcdgatewayapi is what the etcd gateway, its operator and the CLI share: the configuration with its
+// validation and presets, and the admin API through which replicas receive and acknowledge it.
+package etcdgatewayapi
+
+import (
+	"errors"
+	"fmt"
+	"net/url"
+	"regexp"
+	"slices"
+	"time"
+
+	"sigs.k8s.io/yaml"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// Size limits of a configuration. Those of the rules match the CRD.
+const (
+	MaxConfigBytes = 512 << 10
+	MaxClasses     = 32
+	MaxRules       = 64
+	MaxPrefixes    = 16
+	MaxPrefixBytes = 256
+	MaxEndpoints   = 9
+	MaxBackends    = 8
+	MaxRoutes      = 32
+	MaxFences      = 32
+)
+
+// DefaultBackend is the name of the cluster at Config.Endpoints.
+const DefaultBackend = "default"
+
+// Config is the configuration of a gateway. A rule file for standalone use needs only the fields of EtcdQoS.
+type Config struct {
+	v1alpha1.EtcdQoS `json:",inline"`
+
+	// Version orders configurations. A gateway ignores one whose version is lower than that of its current one.
+	Version int64 `json:"version,omitempty"`
+	// Endpoints are the client URLs of the default backend. They replace the gateway's --endpoints.
+	Endpoints []string `json:"endpoints,omitempty"`
+	// Routing is set by operations that move data.
+	Routing Routing `json:"routing,omitzero"`
+}
+
+// Routing sends keys to other clusters and pauses writes. To move a prefix, wait for all replicas after each step:
+//
+//  1. Add the backend, and a fence. Replicas report the fence as Drained.
+//  2. Copy the last writes, and set Committed. Go on only if all replicas report Committed and not Lifted, and do so
+//     before the deadline. Otherwise remove the fence: nothing has moved.
+//  3. Add the route. Reads and watches move.
+//  4. Remove the fence. The queued writes go to the new backend.
+type Routing struct {
+	Backends []Backend `json:"backends,omitempty"`
+	Routes   []Route   `json:"routes,omitempty"`
+	Fences   []Fence   `json:"fences,omitempty"`
+}
+
+// Backend is an etcd cluster besides the default one.
+type Backend struct {
+	Name      string   `json:"name"`
+	Endpoints []string `json:"endpoints"`
+	// OwnCredentials selects the files <name>.ca.crt, <name>.tls.crt and so on in --backend-credentials-dir, instead
+	// of the default backend's.
+	OwnCredentials bool `json:"ownCredentials,omitempty"`
+}
+
+// Route sends the keys with a prefix to a backend. The longest prefix wins. The empty prefix also takes the requests
+// without a key, such as leases and compaction.
+type Route struct {
+	Prefix  string `json:"prefix"`
+	Backend string `json:"backend"`
+	// MinRevision is 0 if the backend has the same history as the previous one, so that watches can resume. Otherwise
+	// it is a revision of this backend above all that the previous one has served: a watch that starts below it is
+	// canceled as compacted, which makes its client list again.
+	MinRevision int64 `json:"minRevision,omitempty"`
+}
+
+// Fence queues the writes to the keys with a prefix.
+type Fence struct {
+	// ID is unique for each attempt.
+	ID     string `json:"id"`
+	Prefix string `json:"prefix"`
+	// Deadline is when the fence lifts by itself, unless it is committed.
+	Deadline  time.Time `json:"deadline"`
+	Committed bool      `json:"committed,omitempty"`
+}
+
+// Parse reads and validates a configuration in YAML or JSON.
+func Parse(data []byte) (Config, error) {
+	if len(data) > MaxConfigBytes {
+		return Config{}, fmt.Errorf("the configuration is larger than %d bytes", MaxConfigBytes)
+	}
+	// A file that is being overwritten is empty for a moment, which must not remove all rules.
+	var c *Config
+	if hugeExponent.Match(data) {
+		return Config{}, errors.New("a quantity has an exponent of more than two digits")
+	}
+	if err := yaml.UnmarshalStrict(data, &c); err != nil {
+		return Config{}, err
+	}
+	if c == nil {
+		return Config{}, errors.New("the configuration is empty; write {} for one without rules")
+	}
+	return *c, c.Validate()
+}
+
+// hugeExponent finds quantities that would take very long to parse.
+var hugeExponent = regexp.MustCompile(`(?i)(quota|responseSizeAbove)["']?\s*:\s*["']?[-+0-9.]+e[-+]?[0-9]{3}`)
+
+// Validate returns the first error in the configuration.
+func (c Config) Validate() error {
+	if err := ValidateQoS(c.EtcdQoS); err != nil {
+		return err
+	}
+	if err := ValidateEndpoints(c.Endpoints); err != nil {
+		return err
+	}
+	return c.Routing.Validate()
+}
+
+// ValidateEndpoints checks a list of client URLs.
+func ValidateEndpoints(endpoints []string) error {
+	if len(endpoints) > MaxEndpoints {
+		return fmt.Errorf("there are more than %d endpoints", MaxEndpoints)
+	}
+	for _, endpoint := range endpoints {
+		u, err := url.Parse(endpoint)
+		if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || u.Port() == "" ||
+			endpoint != u.Scheme+"://"+u.Host {
+			return fmt.Errorf("endpoint %.100q must have the form https://host:port or http://host:port", endpoint)
+		}
+	}
+	return nil
+}
+
+// Validate returns the first error in the routing.
+func (r Routing) Validate() error {
+	if len(r.Backends) > MaxBackends || len(r.Routes) > MaxRoutes || len(r.Fences) > MaxFences {
+		return fmt.Errorf("routing may have at most %d backends, %d routes and %d fences", MaxBackends, MaxRoutes, MaxFences)
+	}
+	backends := []string{DefaultBackend}
+	for _, b := range r.Backends {
+		if err := checkName("backend", b.Name, backends); err != nil {
+			return err
+		}
+		if len(b.Endpoints) == 0 {
+			return fmt.Errorf("backend %q has no endpoints", b.Name)
+		}
+		if err := ValidateEndpoints(b.Endpoints); err != nil {
+			return fmt.Errorf("backend %q: %w", b.Name, err)
+		}
+		backends = append(backends, b.Name)
+	}
+	if err := validateRoutes(r.Routes, backends); err != nil {
+		return err
+	}
+	return validateFences(r.Fences)
+}
+
+func validateRoutes(routes []Route, backends []string) error {
+	var prefixes []string
+	for _, route := range routes {
+		switch {
+		case len(route.Prefix) > MaxPrefixBytes:
+			return fmt.Errorf("the prefix of a route is longer than %d bytes", MaxPrefixBytes)
+		case slices.Contains(prefixes, route.Prefix):
+			return fmt.Errorf("prefix %q has two routes", route.Prefix)
+		case !slices.Contains(backends, route.Backend):
+			return fmt.Errorf("the route of prefix %q names the unknown backend %.63q", route.Prefix, route.Backend)
+		case route.MinRevision < 0:
+			return fmt.Errorf("the route of prefix %q has a negative minRevision", route.Prefix)
+		}
+		prefixes = append(prefixes, route.Prefix)
+	}
+	return nil
+}
+
+func validateFences(fences []Fence) error {
+	var ids []string
+	for _, f := range fences {
+		if err := checkName("fence", f.ID, ids); err != nil {
+			return err
+		}
+		if f.Deadline.IsZero() || len(f.Prefix) > MaxPrefixBytes {
+			return fmt.Errorf("fence %q needs a deadline, and a prefix of at most %d bytes", f.ID, MaxPrefixBytes)
+		}
+		ids = append(ids, f.ID)
+	}
+	return nil
+}
+
+var namePattern = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$`)
+
+func checkName(kind, name string, taken []string) error {
+	if !namePattern.MatchString(name) {
+		return fmt.Errorf("%s name %.80q must be at most 63 lower-case letters, digits and inner hyphens", kind, name)
+	}
+	if slices.Contains(taken, name) {
+		return fmt.Errorf("%s name %q is used twice", kind, name)
+	}
+	return nil
+}
