@@ -16,7 +16,13 @@ data:
 
     local ready = conditions.Ready
     local observed = status.observedGeneration or (ready and ready.observedGeneration)
-    if observed ~= nil and observed < (obj.metadata.generation or 0) then
+    local reconciling = isTrue("Reconciling") and conditions.Reconciling
+    local current = reconciling and reconciling.observedGeneration == obj.metadata.generation
+    if current and (reconciling.reason == "UpgradePaused" or reconciling.reason == "Paused") then
+      return health("Suspended", "Reconciling")
+    elseif current and status.upgrade ~= nil then
+      return health("Progressing", "Reconciling")
+    elseif observed ~= nil and observed < (obj.metadata.generation or 0) then
       return {status = "Progressing", message = "Waiting for the controller to observe the latest spec"}
     elseif isTrue("Stalled") then
       return health("Degraded", "Stalled")
@@ -37,3 +43,4 @@ data:
   resource.customizations.health.metapilot.io_EtcdBackup: *health
   resource.customizations.health.metapilot.io_EtcdRestore: *health
   resource.customizations.health.metapilot.io_EtcdInspection: *health
+  resource.customizations.health.metapilot.io_UpgradePolicy: *health

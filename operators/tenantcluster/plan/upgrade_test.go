@@ -32,7 +32,7 @@ func TestUpgradeFollowsKubernetesOrder(t *testing.T) {
 
 // The second change, or the loss of the status, comes after each possible number of reconciles.
 func TestUpgradeRaisedAgainAtAnyMoment(t *testing.T) {
-	for steps := range 14 {
+	for steps := range 11 {
 		for _, loseStatus := range []bool{false, true} {
 			w := newUpgradeWorld(t, "v1.35.4")
 			w.spec().Version = "v1.35.9"
@@ -43,7 +43,7 @@ func TestUpgradeRaisedAgainAtAnyMoment(t *testing.T) {
 			if loseStatus {
 				w.o.Tenant.Status.Upgrade = nil
 			}
-			for w.step(); w.status().Upgrade.Pending() && w.o.Now.Sub(start) < time.Hour; {
+			for w.step(); w.status().Upgrade.Pending() && w.o.Now.Sub(start) < 2*time.Minute; {
 				w.step()
 			}
 			if got := templateVersion(w.running[Scheduler]); got != "v1.36.3" {
@@ -139,8 +139,8 @@ func TestBlockedUpgradeKeepsOtherChangesWorking(t *testing.T) {
 	w.spec().Version, w.spec().APIServer.Image = "v1.36.3", "example.org/api:new"
 	w.spec().APIServer.ExtraArgs = []v1alpha1.Arg{{Name: flagAddedIn136(t), Value: "true"}}
 	w.wantRollouts()
-	if w.inspection > 4 {
-		t.Errorf("%d inspections in 90 seconds", w.inspection)
+	if w.inspection != 2 {
+		t.Errorf("%d inspections, want one before and one after the minute", w.inspection)
 	}
 	w.spec().Replicas = new(int32(3))
 	w.spec().APIServer.ExtraArgs = append(w.spec().APIServer.ExtraArgs, v1alpha1.Arg{Name: "v", Value: "2"})

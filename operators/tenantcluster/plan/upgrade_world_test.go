@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -53,7 +55,7 @@ func upgradeWorldOf(t *testing.T, w *world, templates map[string]corev1.PodTempl
 	for component, pods := range templates {
 		u.running[component] = pods
 	}
-	u.settle()
+	u.runUntilQuiet()
 	if !isTrue(u.status().Conditions, v1alpha1.ReadyCondition) || u.status().Upgrade != nil || len(u.rollouts) > 0 {
 		t.Fatalf("the tenant does not start at rest: %+v, rollouts %v", u.status(), u.rollouts)
 	}
@@ -155,10 +157,25 @@ func (w *upgradeWorld) checkSkew() {
 	}
 }
 
+// settle reconciles until nothing changes, lets the grace periods of the checks pass, and does so again.
 func (w *upgradeWorld) settle() {
+	w.t.Helper()
+	w.runUntilQuiet()
+	w.o.Now = w.o.Now.Add(time.Minute)
+	w.runUntilQuiet()
+}
+
+func (w *upgradeWorld) runUntilQuiet() {
+	w.t.Helper()
 	for range 45 {
+		before, running, rollouts := w.status(), maps.Clone(w.running), len(w.rollouts)
 		w.step()
+		if equality.Semantic.DeepEqual(before, w.status()) && equality.Semantic.DeepEqual(running, w.running) &&
+			len(w.rollouts) == rollouts && w.plan.Preflight == nil && len(w.plan.Upgrade.CheckPods) == 0 {
+			return
+		}
 	}
+	w.t.Fatalf("the tenant does not come to rest: %+v, rollouts %v", w.status().Upgrade, w.rollouts)
 }
 
 func (w *upgradeWorld) runUntil(phase v1alpha1.UpgradePhase) {

@@ -1,0 +1,93 @@
+package main
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/render"
+)
+
+// upgradeFieldManager owns what the upgrade commands write.
+const upgradeFieldManager = client.FieldOwner("metapilot-upgrade")
+
+func upgradeCommand(o *options) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "upgrade",
+		Short: "Check, follow, pause and resume upgrades of tenants",
+		Long: `Check, follow, pause and resume upgrades of tenants.
+
+To start an upgrade, raise spec.version or spec.etcd.version of the TenantCluster.`,
+	}
+	cmd.AddCommand(upgradeStatusCommand(o), upgradeCheckCommand(o),
+		upgradePauseCommand(o, "pause", "Stop a tenant's upgrade after its current phase, or keep a policy from starting more", true),
+		upgradePauseCommand(o, "resume", "Continue a paused upgrade or policy", false))
+	return cmd
+}
+
+func upgradePauseCommand(o *options, verb, short string, paused bool) *cobra.Command {
+	var policy bool
+	cmd := &cobra.Command{
+		Use:   verb + " NAME",
+		Short: short,
+		Long: short + `.
+
+It edits spec.upgrade.paused of the TenantCluster, or spec.paused of the UpgradePolicy. If the
+manifest in Git sets that field, change it there.`,
+		Example: fmt.Sprintf("  metapilot upgrade %[1]s demo -n fleet\n  metapilot upgrade %[1]s production --policy -n fleet", verb),
+		Args:    exactArgs("NAME"),
+	}
+	cmd.Flags().BoolVar(&policy, "policy", false, "NAME is an UpgradePolicy and not a tenant.")
+	return runWithOutput(cmd, func(cmd *cobra.Command, args []string) (result, error) {
+		c, namespace, err := o.connect()
+		if err != nil {
+			return result{}, err
+		}
+		var object client.Object = &v1alpha1.TenantCluster{}
+		subject, patch := "upgrades of tenant", `{"spec":{"upgrade":{"paused":%s}}}`
+		if policy {
+			object, subject, patch = &v1alpha1.UpgradePolicy{}, "UpgradePolicy", `{"spec":{"paused":%s}}`
+		}
+		value, done := "null", "Resumed"
+		if paused {
+			value, done = "true", "Paused"
+		}
+		object.SetNamespace(namespace)
+		object.SetName(args[0])
+		err = c.Patch(cmd.Context(), object, client.RawPatch(types.MergePatchType, fmt.Appendf(nil, patch, value)), upgradeFieldManager)
+		if err != nil {
+			return result{}, fmt.Errorf("cannot %s %s %s %s: %w", verb, subject, args[0], inNamespace(namespace), err)
+		}
+		return result{data: withKind(object), text: func(out *render.Text) { out.Linef("%s %s %s.", done, subject, args[0]) }}, nil
+	})
+}
+
+func getTenantForUpgrade(ctx context.Context, c client.Client, namespace, name string) (*v1alpha1.TenantCluster, error) {
+	tc := &v1alpha1.TenantCluster{}
+	err := c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, tc)
+	if apierrors.IsNotFound(err) {
+		return nil, tenantNotFound(namespace, name)
+	}
+	return tc, err
+}
+
+// writeChecks lists failed checks, if there are any.
+func writeChecks(out *render.Text, blocking, skipped []v1alpha1.UpgradeBlocker) {
+	if len(blocking)+len(skipped) == 0 {
+		return
+	}
+	table := render.Table{Columns: []render.Column{column("Check"), column("Result"), wrappedColumn("Message")}}
+	for _, b := range blocking {
+		table.Add(string(b.Name), "Failed", b.Message)
+	}
+	for _, b := range skipped {
+		table.Add(string(b.Name), "Skipped", b.Message)
+	}
+	out.Blank()
+	out.Table("", &table)
+}

@@ -1,0 +1,82 @@
+// Package clusterapi tests a TenantCluster as the control plane of a Cluster, with Cluster API's own manager.
+package clusterapi
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/e2e/scenario"
+	"github.com/metapilot/metapilot/e2e/scenario/hosted"
+)
+
+func TestMain(m *testing.M) { scenario.Main(m) }
+
+const (
+	cluster = "clusters.cluster.x-k8s.io/shop"
+	tenant  = "tenantcluster/shop-control-plane"
+)
+
+func condition(name string) string {
+	return fmt.Sprintf(`{.status.conditions[?(@.type==%q)].status}`, name)
+}
+
+func await(s *scenario.Scenario, object, jsonpath, want string) {
+	s.Helper()
+	s.Eventually(fmt.Sprintf("%s of %s is %q", jsonpath, object, want), hosted.Usable, func(ctx context.Context) (bool, string) {
+		out, err := s.TryKubectl(ctx, "get", object, "--ignore-not-found", "-o", "jsonpath="+jsonpath)
+		return err == nil && strings.TrimSpace(out) == want, fmt.Sprint(out, err)
+	})
+}
+
+func TestTenantIsTheControlPlaneOfACluster(t *testing.T) {
+	s := scenario.NewOwn(t)
+	startManager(s)
+	s.AlsoAsk("cluster.yaml", false, "get", cluster, "-o", "yaml")
+	// Without the manager, a Cluster that a failure leaves behind would keep the namespace from being deleted.
+	t.Cleanup(func() {
+		out, err := s.TryKubectl(context.WithoutCancel(t.Context()), "delete", cluster, "--ignore-not-found", "--timeout=2m")
+		if err != nil {
+			t.Errorf("deleting the Cluster: %v: %s", err, out)
+		}
+	})
+	tc := hosted.New(s, "shop-control-plane", "")
+	s.Apply(`
+apiVersion: cluster.x-k8s.io/v1beta2
+kind: Cluster
+metadata: {name: shop}
+spec:
+  controlPlaneRef: {apiGroup: metapilot.io, kind: TenantCluster, name: shop-control-plane}`)
+
+	// RemoteConnectionProbe shows that the manager reaches the tenant with Secret shop-kubeconfig.
+	for _, name := range []string{"ControlPlaneInitialized", "ControlPlaneAvailable", "RemoteConnectionProbe"} {
+		await(s, cluster, condition(name), "True")
+	}
+	const endpoint = "{.spec.controlPlaneEndpoint.host}:{.spec.controlPlaneEndpoint.port}"
+	await(s, cluster, endpoint, strings.TrimSpace(tc.Get(endpoint)))
+	await(s, cluster, "{.status.controlPlane['replicas','readyReplicas','availableReplicas','upToDateReplicas']}", "1 1 1 1")
+	ca, err := s.Client.CoreV1().Secrets(s.Namespace).Get(t.Context(), "shop-ca", metav1.GetOptions{})
+	must(s, err)
+	if len(ca.Data) != 1 || string(ca.Data["tls.crt"]) != string(tc.Config.CAData) {
+		t.Errorf("Secret shop-ca has %d keys, or not the tenant's trust bundle", len(ca.Data))
+	}
+
+	s.Kubectl("patch", cluster, "--type=merge", "-p", `{"spec":{"paused":true}}`)
+	s.Kubectl("annotate", tenant, "reconcile.fluxcd.io/requestedAt=paused")
+	await(s, tenant, condition("Paused"), "True")
+	s.Kubectl("scale", tenant, "--replicas=2")
+	await(s, tenant, `{.status.conditions[?(@.type=="Paused")].observedGeneration}`, strings.TrimSpace(tc.Get("{.metadata.generation}")))
+	if got := s.Kubectl("--namespace", tc.Home, "get", "deployment/kube-apiserver", "-o", "jsonpath={.spec.replicas}"); strings.TrimSpace(got) != "1" {
+		t.Errorf("a paused tenant was scaled to %s API servers", got)
+	}
+	s.Kubectl("patch", cluster, "--type=merge", "-p", `{"spec":{"paused":false}}`)
+	await(s, cluster, "{.status.controlPlane.readyReplicas}", "2")
+
+	s.Kubectl("delete", cluster, "--wait=false")
+	for _, object := range []string{tenant, cluster, "secret/shop-ca", "secret/shop-kubeconfig", "namespace/" + tc.Home} {
+		await(s, object, "{.metadata.name}", "")
+	}
+}

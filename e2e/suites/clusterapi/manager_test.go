@@ -1,0 +1,106 @@
+package clusterapi
+
+import (
+	"encoding/json"
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+
+	"k8s.io/client-go/tools/clientcmd"
+	certutil "k8s.io/client-go/util/cert"
+
+	"github.com/metapilot/metapilot/e2e/metacluster/component"
+	"github.com/metapilot/metapilot/e2e/scenario"
+)
+
+// managerUser has the manager's own role, and what providers aggregate to it.
+const managerUser = "capi-manager"
+
+const managerRBAC = `
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: {name: capi-aggregated-manager-role}
+aggregationRule:
+  clusterRoleSelectors: [{matchLabels: {cluster.x-k8s.io/aggregate-to-manager: "true"}}]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata: {name: capi-manager}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: capi-aggregated-manager-role}
+subjects: [{apiGroup: rbac.authorization.k8s.io, kind: User, name: ` + managerUser + `}]
+`
+
+// startManager installs Cluster API's CRDs and RBAC, and runs its manager as a process for the scenario's namespace.
+// Its admission webhooks are not registered.
+func startManager(s *scenario.Scenario) {
+	s.Helper()
+	built, folder := s.Build(component.ClusterAPI, ""), s.TempDir()
+	config := filepath.Join(sourceFolder(s), "core", "config")
+	s.Kubectl("apply", "--server-side", "-f", filepath.Join(config, "crd", "bases"), "-f", filepath.Join(config, "rbac", "role.yaml"))
+	s.Kubectl("label", "--overwrite", "clusterrole", "manager-role", "cluster.x-k8s.io/aggregate-to-manager=true")
+	s.Apply(managerRBAC)
+	s.Kubectl("wait", "--for=condition=Established", "--timeout=2m", "-f", filepath.Join(config, "crd", "bases"))
+
+	cert, key, err := certutil.GenerateSelfSignedCertKey("localhost", nil, nil)
+	must(s, err)
+	must(s, os.WriteFile(filepath.Join(folder, "tls.crt"), cert, 0o600))
+	must(s, os.WriteFile(filepath.Join(folder, "tls.key"), key, 0o600))
+	log, err := os.Create(filepath.Join(folder, "manager.log"))
+	must(s, err)
+	manager := exec.Command(built.Path(component.ClusterAPI), "--kubeconfig="+managerKubeconfig(s, folder),
+		"--namespace="+s.Namespace, "--webhook-cert-dir="+folder, fmt.Sprint("--webhook-port=", freePort(s)),
+		"--health-addr=0", "--diagnostics-address=0", "--insecure-diagnostics")
+	manager.Stdout, manager.Stderr, manager.SysProcAttr = log, log, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	must(s, manager.Start())
+	s.Cleanup(func() {
+		stopErr := manager.Process.Kill()
+		exit, closeErr := manager.Wait(), log.Close()
+		if text, err := os.ReadFile(log.Name()); s.Failed() {
+			s.Logf("Cluster API's manager (%v, %v, %v, %v):\n%s", stopErr, exit, closeErr, err, text[max(0, len(text)-8000):])
+		}
+	})
+}
+
+func sourceFolder(s *scenario.Scenario) string {
+	s.Helper()
+	store, err := component.NewStore()
+	must(s, err)
+	download := exec.CommandContext(s.Context(), "go", "mod", "download", "-json", "sigs.k8s.io/cluster-api")
+	download.Dir = filepath.Join(store.Source, component.ClusterAPI)
+	out, err := download.Output()
+	must(s, err)
+	var module struct{ Dir string }
+	must(s, json.Unmarshal(out, &module))
+	return module.Dir
+}
+
+func managerKubeconfig(s *scenario.Scenario, folder string) string {
+	s.Helper()
+	config, err := clientcmd.Load([]byte(strings.TrimSpace(s.Kubectl("config", "view", "--raw", "--flatten", "--minify"))))
+	must(s, err)
+	for _, user := range config.AuthInfos {
+		user.Impersonate = managerUser
+	}
+	path := filepath.Join(folder, "kubeconfig")
+	must(s, clientcmd.WriteToFile(*config, path))
+	return path
+}
+
+func freePort(s *scenario.Scenario) int {
+	s.Helper()
+	listener, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	must(s, err)
+	defer listener.Close()
+	return listener.Addr().(*net.TCPAddr).Port
+}
+
+func must(s *scenario.Scenario, err error) {
+	s.Helper()
+	if err != nil {
+		s.Fatal(err)
+	}
+}

@@ -1,0 +1,65 @@
+package complete
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/metapilot/metapilot/e2e/scenario"
+	"github.com/metapilot/metapilot/e2e/scenario/hosted"
+)
+
+const silentWebhookManifest = `
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingWebhookConfiguration
+metadata: {name: silent}
+webhooks:
+- name: silent.example.org
+  admissionReviewVersions: [v1]
+  sideEffects: None
+  clientConfig: {service: {namespace: default, name: missing}}
+  rules: [{operations: [CREATE], apiGroups: [batch], apiVersions: [v1], resources: [cronjobs]}]`
+
+func awaitUpgradeState(tc *hosted.Tenant, want string) {
+	tc.Helper()
+	tc.Eventually("the upgrade is at "+want, hosted.Usable, func(ctx context.Context) (bool, string) {
+		out, err := tc.TryKubectl(ctx, "get", "tenantcluster", tc.Name, "-o",
+			"jsonpath={.status.version} {.status.upgrade.phase} {.status.upgrade.message}")
+		return err == nil && strings.HasPrefix(out, want), fmt.Sprint(out, err)
+	})
+}
+
+func TestUpgradeIsBlockedWithdrawnQueuedAndAdmitted(t *testing.T) {
+	s := scenario.NewOwn(t)
+	tc := hosted.NewOf(s, "gated", "v1.35.4", "")
+	tc.ApplyInside(silentWebhookManifest)
+	s.Apply(`
+apiVersion: metapilot.io/v1alpha1
+kind: UpgradePolicy
+metadata: {name: all}
+spec: {paused: true}`)
+	patch := func(spec string) {
+		s.Kubectl("patch", "tenantcluster", tc.Name, "--type=merge", "-p", `{"spec":`+spec+`}`)
+	}
+
+	out, err := hosted.Metapilot(t.Context(), s, "upgrade", "check", tc.Name, "--to", "v1.36.3", "-n", s.Namespace)
+	if err == nil || !strings.Contains(out, "silent.example.org") {
+		t.Fatalf("metapilot upgrade check: %v: %s", err, out)
+	}
+	patch(`{"version":"v1.36.3"}`)
+	awaitUpgradeState(tc, "v1.35.4 Preflight blocked by Webhooks")
+	patch(`{"version":"v1.35.4"}`)
+	awaitUpgradeState(tc, "v1.35.4 Canceled")
+
+	patch(`{"version":"v1.36.3","upgrade":{"skipChecks":["Webhooks"]}}`)
+	awaitUpgradeState(tc, "v1.35.4 Queued waiting for UpgradePolicy all")
+	if out, err := s.TryKubectl(t.Context(), "wait", "--for=condition=Ready", "--timeout=1s", "tenantcluster/"+tc.Name); err == nil {
+		t.Errorf("kubectl wait takes a queued upgrade for finished: %s", out)
+	}
+	if out, err := hosted.Metapilot(t.Context(), s, "upgrade", "resume", "all", "--policy", "-n", s.Namespace); err != nil {
+		t.Fatalf("metapilot upgrade resume: %v: %s", err, out)
+	}
+	awaitUpgradeState(tc, "v1.36.3 Completed")
+	s.Kubectl("wait", "--for=condition=Ready", "--timeout=1m", "tenantcluster/"+tc.Name, "upgradepolicy/all")
+}

@@ -1,0 +1,117 @@
+package upgradecheck
+
+import (
+	"context"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	admissionv1 "k8s.io/api/admissionregistration/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/kubernetes"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/testenv"
+)
+
+func created[T any](t *testing.T, create func(context.Context, T, metav1.CreateOptions) (T, error), object T) {
+	t.Helper()
+	if _, err := create(t.Context(), object, metav1.CreateOptions{}); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func hookFor(name, resource string, policy admissionv1.FailurePolicyType, at admissionv1.WebhookClientConfig) admissionv1.ValidatingWebhook {
+	return admissionv1.ValidatingWebhook{
+		Name: name + ".example.org", FailurePolicy: &policy, ClientConfig: at, AdmissionReviewVersions: []string{"v1"},
+		SideEffects: new(admissionv1.SideEffectClassNone),
+		Rules: []admissionv1.RuleWithOperations{{
+			Operations: []admissionv1.OperationType{admissionv1.Create},
+			Rule:       admissionv1.Rule{APIGroups: []string{""}, APIVersions: []string{"v1"}, Resources: []string{resource}},
+		}},
+	}
+}
+
+// breakWebhooks registers webhooks that do not answer, and has the API server call the one with a URL.
+func breakWebhooks(t *testing.T, api kubernetes.Interface) {
+	untrusted := httptest.NewTLSServer(nil)
+	t.Cleanup(untrusted.Close)
+	service := func(name string) admissionv1.WebhookClientConfig {
+		return admissionv1.WebhookClientConfig{Service: &admissionv1.ServiceReference{Namespace: "default", Name: name}}
+	}
+	created(t, api.CoreV1().Services("default").Create, &corev1.Service{
+		ObjectMeta: metav1.ObjectMeta{Name: "empty"},
+		Spec:       corev1.ServiceSpec{Selector: map[string]string{"app": "none"}, Ports: []corev1.ServicePort{{Port: 443}}},
+	})
+	created(t, api.AdmissionregistrationV1().ValidatingWebhookConfigurations().Create, &admissionv1.ValidatingWebhookConfiguration{
+		ObjectMeta: metav1.ObjectMeta{Name: "hooks"},
+		Webhooks: []admissionv1.ValidatingWebhook{
+			hookFor("gone", "pods", admissionv1.Fail, service("gone")), hookFor("empty", "pods", admissionv1.Fail, service("empty")),
+			hookFor("open", "pods", admissionv1.Ignore, service("gone")),
+			hookFor("url", "secrets", admissionv1.Fail, admissionv1.WebhookClientConfig{URL: &untrusted.URL}),
+			hookFor("unused", "pods", admissionv1.Fail, admissionv1.WebhookClientConfig{URL: &untrusted.URL}),
+		},
+	})
+	err := wait.PollUntilContextTimeout(t.Context(), 50*time.Millisecond, 2*time.Minute, true, func(ctx context.Context) (bool, error) {
+		secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{GenerateName: "s"}}
+		_, refusal := api.CoreV1().Secrets("default").Create(ctx, secret, metav1.CreateOptions{})
+		return refusal != nil, nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestChecksOnAnAPIServer(t *testing.T) {
+	env := testenv.Start(t, testenv.Options{APIServer: map[string]string{"runtime-config": "networking.k8s.io/v1beta1=true"}})
+	api := kubernetes.NewForConfigOrDie(env.Config)
+	run := func(from, to string) map[v1alpha1.UpgradeCheck]string {
+		all := map[v1alpha1.UpgradeCheck]string{}
+		for _, b := range Run(t.Context(), []kubernetes.Interface{api}, from, to) {
+			all[b.Name] = b.Message
+		}
+		return all
+	}
+	if got := run("v1.35.4", "v1.36.3"); len(got) > 0 {
+		t.Fatalf("findings in an empty cluster: %v", got)
+	}
+	for name, kubelet := range map[string]string{"old": "v1.33.9", "oldest-allowed": "v1.34.0-eks-1", "new": "v1.38.0", "none": ""} {
+		created(t, api.CoreV1().Nodes().Create, &corev1.Node{
+			ObjectMeta: metav1.ObjectMeta{Name: name}, Status: corev1.NodeStatus{NodeInfo: corev1.NodeSystemInfo{KubeletVersion: kubelet}},
+		})
+	}
+	if _, err := api.NetworkingV1beta1().ServiceCIDRs().List(t.Context(), metav1.ListOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	breakWebhooks(t, api)
+	got := run("v1.36.3", "v1.37.0")
+	for name, want := range map[v1alpha1.UpgradeCheck]string{
+		v1alpha1.CheckNodeSkew:    "node new runs v1.38.0, node old runs v1.33.9; ",
+		v1alpha1.CheckRemovedAPIs: "networking.k8s.io/v1beta1 servicecidrs was requested and is removed in 1.37; ",
+		v1alpha1.CheckWebhooks: "webhook empty.example.org fails closed and its Service default/empty has no ready endpoint on that port, " +
+			"webhook gone.example.org fails closed and its Service default/gone does not exist, " +
+			"webhook url.example.org fails closed and has answered none of the API servers' calls; ",
+	} {
+		if !strings.HasPrefix(got[name], want) {
+			t.Errorf("%s = %q, want %q", name, got[name], want)
+		}
+	}
+	if got := run("v1.36.3", "v1.36.4"); len(got) != 1 || got[v1alpha1.CheckWebhooks] == "" {
+		t.Errorf("findings for a patch release: %v", got)
+	}
+}
+
+func TestInvalidMetricsAreAnError(t *testing.T) {
+	for name, text := range map[string]string{
+		"truncated":       deprecatedMetric + `{group="a`,
+		"a long line":     strings.Repeat("x", 1<<20),
+		"too many series": strings.Repeat(callsMetric+`{name="a"} 1`+"\n", maxKeptBytes/len(callsMetric)),
+	} {
+		if _, err := parseMetrics(strings.NewReader(text)); err == nil {
+			t.Errorf("%s: no error", name)
+		}
+	}
+}

@@ -1,0 +1,114 @@
+package tenantcluster
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
+	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
+	"k8s.io/client-go/tools/events"
+	"k8s.io/utils/clock"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/testenv"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
+)
+
+// clusterAPIFixture is a tenant that a Cluster of another name owns. The suite e2e/suites/clusterapi has the real
+// manager.
+type clusterAPIFixture struct {
+	*testing.T
+	r  *Reconciler
+	tc *v1alpha1.TenantCluster
+}
+
+func (f *clusterAPIFixture) must(err error) {
+	f.Helper()
+	if err != nil {
+		f.Fatal(err)
+	}
+}
+
+func (f *clusterAPIFixture) apply(manifest string) *unstructured.Unstructured {
+	f.Helper()
+	u := &unstructured.Unstructured{}
+	f.must(yaml.Unmarshal([]byte(manifest), &u.Object))
+	u.SetNamespace("default")
+	f.must(f.r.Client.Apply(f.Context(), client.ApplyConfigurationFromUnstructured(u), client.FieldOwner("test")))
+	return u
+}
+
+func (f *clusterAPIFixture) wantPaused(want bool) {
+	f.Helper()
+	stop, _, err := f.r.stopIfPaused(f.Context(), f.tc)
+	f.must(err)
+	f.must(f.r.Client.Get(f.Context(), client.ObjectKeyFromObject(f.tc), f.tc))
+	if stop != want || apimeta.IsStatusConditionTrue(f.tc.Status.Conditions, clusterAPIPausedCondition) != want {
+		f.Fatalf("stop = %t with conditions %v, want %t", stop, f.tc.Status.Conditions, want)
+	}
+}
+
+func (f *clusterAPIFixture) publish(bundle string) error {
+	_, err := f.r.publishClusterSecrets(f.Context(), f.tc, &vault{secrets: map[string]*corev1.Secret{
+		plan.APIServer: {Data: map[string][]byte{caKey: []byte(bundle), keyKey: []byte("private")}},
+		plan.Admin:     {Data: map[string][]byte{kubeconfigKey: []byte("kubeconfig with " + bundle)}},
+	}}, plan.Plan{})
+	return err
+}
+
+func (f *clusterAPIFixture) wantSecret(name, key, value string) {
+	f.Helper()
+	var s corev1.Secret
+	f.must(f.r.Client.Get(f.Context(), client.ObjectKey{Namespace: "default", Name: name}, &s))
+	if len(s.Data) != 1 || string(s.Data[key]) != value || s.Type != clusterAPISecretType ||
+		s.Labels[clusterAPINameLabel] != "shop" || s.OwnerReferences[0].UID != f.tc.UID {
+		f.Errorf("Secret %s = %+v", name, s)
+	}
+}
+
+func TestClusterAPIContract(t *testing.T) {
+	env := testenv.Start(t, testenv.Options{CRDs: []string{"../../charts/metapilot-crds/templates", "testdata/clusterapi"}})
+	scheme := runtime.NewScheme()
+	utilruntime.Must(clientgoscheme.AddToScheme(scheme))
+	utilruntime.Must(v1alpha1.AddToScheme(scheme))
+	c, err := client.New(env.Config, client.Options{Scheme: scheme})
+	f := &clusterAPIFixture{
+		T: t, tc: &v1alpha1.TenantCluster{},
+		r: &Reconciler{Client: c, Direct: c, Recorder: &events.FakeRecorder{}, Clock: clock.RealClock{}},
+	}
+	f.must(err)
+	const cluster = "{apiVersion: cluster.x-k8s.io/v1beta2, kind: Cluster, metadata: {name: shop}, spec: {paused: %t}}"
+	owner := f.apply(fmt.Sprintf(cluster, true))
+	tenant := f.apply("{apiVersion: metapilot.io/v1alpha1, kind: TenantCluster, metadata: {name: cp}, spec: {version: v1.36.3}}")
+	f.must(c.Get(t.Context(), client.ObjectKeyFromObject(tenant), f.tc))
+	if f.wantPaused(false); len(f.tc.Status.Conditions) > 0 {
+		t.Errorf("a tenant without a Cluster has the conditions %v", f.tc.Status.Conditions)
+	}
+
+	f.tc.OwnerReferences = []metav1.OwnerReference{{APIVersion: owner.GetAPIVersion(), Kind: "Cluster", Name: "shop", UID: owner.GetUID()}}
+	f.must(c.Update(t.Context(), f.tc))
+	f.wantPaused(true)
+	f.apply(fmt.Sprintf(cluster, false))
+	f.wantPaused(false)
+	f.tc.Annotations = map[string]string{clusterAPIPausedAnnotation: ""}
+	f.wantPaused(true)
+
+	foreign := f.apply("{apiVersion: v1, kind: Secret, metadata: {name: shop-ca}}")
+	if err := f.publish("old"); err == nil || !strings.Contains(err.Error(), "is not this tenant's") {
+		t.Errorf("publishing over a foreign Secret returned %v", err)
+	}
+	f.must(c.Delete(t.Context(), foreign))
+	for _, bundle := range []string{"old", "old and new"} {
+		f.must(f.publish(bundle))
+		f.wantSecret("shop-ca", certKey, bundle)
+		f.wantSecret("shop-kubeconfig", kubeconfigKey, "kubeconfig with "+bundle)
+	}
+}
