@@ -111,12 +111,23 @@ func probeService(ctx context.Context, api kubernetes.Interface, ref *admissionv
 		return "", fmt.Errorf("probing Service %s/%s: %w", ref.Namespace, ref.Name, ctx.Err())
 	case errors.Is(err, context.DeadlineExceeded):
 		return fmt.Sprintf("its Service %s/%s does not answer within %s", ref.Namespace, ref.Name, webhookTimeout), nil
-	case !apierrors.IsServiceUnavailable(err):
-		return "", nil
-	case strings.Contains(err.Error(), "no endpoints available"), strings.Contains(err.Error(), "no service port"):
+	case hasNoEndpoints(err):
 		return fmt.Sprintf("its Service %s/%s has no ready endpoint on that port", ref.Namespace, ref.Name), nil
-	case strings.Contains(err.Error(), "error trying to reach service") && !strings.Contains(err.Error(), "remote error"):
+	case isUnavailable(err, "error trying to reach service") && !isUnavailable(err, "remote error"):
 		return fmt.Sprintf("the API server cannot connect to its Service %s/%s", ref.Namespace, ref.Name), nil
 	}
 	return "", nil
+}
+
+// hasNoEndpoints also recognizes a Service whose Endpoints object does not exist. A webhook's own 404 names the Service.
+func hasNoEndpoints(err error) bool {
+	var status *apierrors.StatusError
+	if errors.As(err, &status) && apierrors.IsNotFound(err) && status.ErrStatus.Details != nil {
+		return status.ErrStatus.Details.Kind == "endpoints"
+	}
+	return isUnavailable(err, "no endpoints available") || isUnavailable(err, "no service port")
+}
+
+func isUnavailable(err error, cause string) bool {
+	return apierrors.IsServiceUnavailable(err) && strings.Contains(err.Error(), cause)
 }
