@@ -57,6 +57,7 @@ linters:
             - "!$test"
           allow:
             - $gostd
+            - sigs.k8s.io/yaml$
             - net/netip
             - k8s.io/api/apps/v1$
             - k8s.io/api/core/v1$

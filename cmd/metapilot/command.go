@@ -52,7 +52,8 @@ binary is also a kubectl plugin.`,
 	f.StringVar(&o.systemNamespace, "system-namespace", "metapilot-system", "Namespace of Metapilot's controllers.")
 	addGroup(root, "Tenant Commands:", statusCommand(&o), explainCommand(&o), recordsCommand(&o), overrideCommand(&o), kubeconfigCommand(&o),
 		joinCommand(&o), rotateCommand(&o), topCommand(&o))
-	addGroup(root, "Fleet Commands:", doctorCommand(&o), scaleDownsCommand(&o), reportCommand(&o), etcdCommand(&o))
+	addGroup(root, "Fleet Commands:", doctorCommand(&o), scaleDownsCommand(&o), reportCommand(&o), etcdCommand(&o),
+		upgradeCommand(&o))
 	addGroup(root, "Planning Commands:", snapshotCommand(&o), simulateCommand(&o), gitopsCommand())
 	root.AddCommand(aliasCommand("downs", scaleDownsCommand(&o)), versionCommand())
 	rejectUnknownSubcommands(root)
