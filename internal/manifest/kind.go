@@ -92,9 +92,6 @@ func compile(text []byte) (*kind, error) {
 		goType:    scheme.KnownTypes(v1alpha1.GroupVersion)[crd.Spec.Names.Kind],
 		hasStatus: version.Subresources != nil && version.Subresources.Status != nil,
 	}
-	if k.hasStatus {
-		delete(version.Schema.OpenAPIV3Schema.Properties, "status")
-	}
 	var props apiextensions.JSONSchemaProps
 	err := apiextensionsv1.Convert_v1_JSONSchemaProps_To_apiextensions_JSONSchemaProps(version.Schema.OpenAPIV3Schema, &props, nil)
 	if err != nil {
@@ -104,6 +101,10 @@ func compile(text []byte) (*kind, error) {
 		return nil, err
 	}
 	k.rules = cel.NewValidator(k.schema, true, celconfig.PerCallLimit)
+	if k.hasStatus { // Rules may refer to the status, but a manifest cannot set it.
+		k.schema = k.schema.DeepCopy()
+		delete(k.schema.Properties, "status")
+	}
 	k.values, _, err = validation.NewSchemaValidator(&props)
 	return k, err
 }
