@@ -24,10 +24,24 @@ defaults:
   # EtcdInspection spec without `clusterRef`, also for `etcdClusters`. Set `enabled: true` or any field to inspect a
   # cluster, and `enabled: false` to exempt one.
   inspection: {}
+  # Specs of a tenant's own EtcdClusters, such as `main: {gateway: {presets: [Events]}}`. The keys are `main` and, for a
+  # tenant with dedicated etcds, `events`, `leases` and `pods`. For a tenant that exists already, Helm needs
+  # `--take-ownership`.
+  etcdClusters: {}
 
 # TenantCluster specs by expected cluster size. They do not set pod resources, which the ClusterScaler decides.
 # Volumes do not shrink, so a tenant that switches to a smaller preset keeps its `etcd.storage.size` in its `spec`.
+# `S` to `XL` are for new tenants: their pod ranges, which cannot be changed later, fit their number of nodes. The
+# default range of `small`, `medium` and `large` is enough for 256 nodes.
 presets:
+  # Up to 100 nodes.
+  S: {preset: S}
+  # Up to 500 nodes.
+  M: {preset: M, replicas: 2, etcd: {members: 3, storage: {size: 16Gi}}, network: {podCIDRs: [10.128.0.0/15]}}
+  # Up to 2,000 nodes.
+  L: {preset: L, replicas: 3, etcd: {members: 3, storage: {size: 32Gi}}, network: {podCIDRs: [10.128.0.0/13]}}
+  # Up to 5,000 nodes.
+  XL: {preset: XL, replicas: 3, etcd: {members: 3, storage: {size: 32Gi}}, network: {podCIDRs: [10.128.0.0/11]}}
   # Up to 100 nodes: the TenantCluster defaults.
   small: {}
   # Up to 500 nodes.
@@ -78,8 +92,8 @@ presets:
       - {name: kube-api-qps, value: "300"}
       - {name: kube-api-burst, value: "300"}
 
-# Tenants by name, each with `preset`, `labels`, `spec`, `scaler`, `backup` and `inspection` as in `defaults`. Removing
-# an entry does not delete the tenant.
+# Tenants by name, each with `preset`, `labels`, `spec`, `scaler`, `backup`, `inspection` and `etcdClusters` as in
+# `defaults`. Removing an entry does not delete the tenant.
 tenants: {}
 
 # Standalone and imported etcd clusters by name, each with an EtcdCluster `spec` (`managed` or `imported`), and with
@@ -88,6 +102,9 @@ etcdClusters: {}
 
 # ScalingPolicy specs for the namespace, by name; see docs/reference/api.md.
 policies: {}
+
+# UpgradePolicy specs for the namespace, by name; see docs/reference/api.md.
+upgradePolicies: {}
 
 # Settings of the `autopilot` stage.
 autopilot:

@@ -94,7 +94,7 @@ func TestReportOnEditsOfTheFleetLayout(t *testing.T) {
 			code: 2, want: []string{"base/versions/1.36.yaml:1: the API server would reject TenantCluster eu-1-general/first"}},
 		{name: "region in UTF-16", utf16: region, code: 2, want: []string{region + ":1: the file is UTF-16"}},
 		{name: "layer in UTF-16", utf16: layer, code: 2, want: []string{layer + ":1: the file is UTF-16"}},
-		{name: "merge key", edit: []string{region, "lake: {preset: large}", "lake: &l {preset: large}\n      pond: {<<: *l, preset: small}"},
+		{name: "merge key", edit: []string{region, "lake: {preset: L}", "lake: &l {preset: L}\n      pond: {<<: *l, preset: small}"},
 			want: []string{"New tenants: 1", "eu-1-analytics/pond"}},
 		{name: "numeric name", edit: []string{region, "first: {}", "first: {}\n      \"42\": {}"}, want: []string{"eu-1-general/42"}},
 		{name: "JSON patch", files: "-- regions/eu-1/kustomization.yaml --\nresources: [region.yaml]\npatches: [{path: p.json, target: {name: eu-1-general}}]\n" +

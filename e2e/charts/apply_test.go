@@ -25,7 +25,9 @@ func (w warnings) HandleWarningHeader(_ int, _, text string) {
 // tenants of each preset: a TenantCluster is refused for a mistake in any.
 const tenants = `
 defaults: {spec: {version: v1.36.3}}
-tenants: {one: {}, two: {preset: medium}, three: {preset: large, scaler: {mode: {up: DryRun}}}}
+tenants: {one: {}, two: {preset: medium}, three: {preset: large, scaler: {mode: {up: DryRun}}},
+  s: {preset: S}, m: {preset: M}, l: {preset: L}, xl: {preset: XL, spec: {workers: {}, encryption: {}, networkPolicy: {}}}}
+upgradePolicies: {all: {}, slow: {maxConcurrent: 2, canaries: {selector: {matchLabels: {tier: canary}}}}}
 policies: {nights: {maintenance: [{schedule: "0 2 * * *", duration: 3h}]}}`
 
 const shardPolicies = `{stage: kvass, kvass: {image: a, networkPolicy: {enabled: true, apiServerCIDRs: [192.0.2.1/32],

@@ -19,6 +19,7 @@ defaults:
   inspection: {enabled: true}
 tenants:
   "1001": {spec: {initialData: Restore}}
+  guarded: {etcdClusters: {main: {gateway: {presets: [Events]}}, events: {monitoring: false}}}
   scratch: {backup: {enabled: false}, inspection: {enabled: false}}
 etcdClusters:
   locks: {spec: {managed: {version: v3.6.8, members: 5}}, backup: {storage: {volume: {claimName: nfs}, prefix: own}}}
@@ -49,10 +50,12 @@ func TestEtcdValuesAreMergedOverTheDefaults(t *testing.T) {
 			storage: {s3: {bucket: backups}, prefix: eu/eu-1/1001}}`,
 		"EtcdBackup/locks": `{clusterRef: {name: locks}, drillSchedule: "30 3 * * 0",
 			storage: {volume: {claimName: nfs}, prefix: own}}`,
-		"EtcdInspection/1001":   `{clusterRef: {name: "1001"}}`,
-		"EtcdInspection/legacy": `{clusterRef: {name: legacy}, interval: 1h}`,
-		"EtcdCluster/locks":     `{managed: {version: v3.6.8, members: 5}}`,
-		"TenantCluster/1001":    `{version: v1.36.3, deletionPolicy: BackupAndDelete, initialData: Restore}`,
+		"EtcdInspection/1001":        `{clusterRef: {name: "1001"}}`,
+		"EtcdInspection/legacy":      `{clusterRef: {name: legacy}, interval: 1h}`,
+		"EtcdCluster/guarded":        `{tenant: {}, gateway: {presets: [Events]}}`,
+		"EtcdCluster/guarded-events": `{tenant: {resource: events}, monitoring: false}`,
+		"EtcdCluster/locks":          `{managed: {version: v3.6.8, members: 5}}`,
+		"TenantCluster/1001":         `{version: v1.36.3, deletionPolicy: BackupAndDelete, initialData: Restore}`,
 	} {
 		if objects[name] == nil {
 			t.Fatalf("no %s among %v", name, slices.Sorted(maps.Keys(objects)))
@@ -116,5 +119,23 @@ func TestAgentImageFollowsTheOtherImages(t *testing.T) {
 		if got, _, _ := strings.Cut(rest, "\n"); err != nil || got != want {
 			t.Errorf("%s: got image %q and error %v, want %q", given, got, err, want)
 		}
+	}
+}
+
+func TestLayersKeepRepeatedFlagsAndEmptyValues(t *testing.T) {
+	objects := renderObjects(t, Region, `
+defaults:
+  spec:
+    version: v1.36.3
+    hibernate: true
+    workers: {}
+    apiServer: {extraArgs: [{name: a, value: "1"}, {name: a, value: "2"}, {name: b, value: "1"}]}
+tenants:
+  one: {spec: {hibernate: false, encryption: {}, apiServer: {extraArgs: [{name: b, value: "3"}, {name: b, value: "2"}]}}}`)
+	got, _ := yaml.Marshal(objects["TenantCluster/one"].Object["spec"])
+	want, _ := yaml.Marshal(values(t, `{version: v1.36.3, hibernate: false, workers: {}, encryption: {}, apiServer: {extraArgs: [
+  {name: a, value: "1"}, {name: a, value: "2"}, {name: b, value: "3"}, {name: b, value: "2"}]}}`))
+	if string(got) != string(want) {
+		t.Errorf("got the spec\n%swant\n%s", got, want)
 	}
 }

@@ -23,6 +23,7 @@ func TestSchemaKnowsTheKinds(t *testing.T) {
 	for kind, plural := range map[string]string{
 		"TenantCluster": "tenantclusters", "ClusterScaler": "clusterscalers", "ScalingPolicy": "scalingpolicies",
 		"EtcdCluster": "etcdclusters", "EtcdBackup": "etcdbackups", "EtcdInspection": "etcdinspections",
+		"UpgradePolicy": "upgradepolicies",
 	} {
 		defs[kind] = valuesOf(specOf(t, plural), false)
 	}

@@ -102,7 +102,9 @@ func TestImagesArePushedWithACredentialHelperAndRun(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, program := range []string{"master-operator", "workload-recommender", "cluster-scaler", "kvass", "etcd-agent"} {
+	for _, program := range []string{
+		"master-operator", "workload-recommender", "cluster-scaler", "kvass", "etcd-agent", "api-gateway", "etcd-gateway",
+	} {
 		tag := must(name.NewTag(host + "/team/" + program + ":v1.2.3-rc.1"))
 		auth := remote.WithAuthFromKeychain(authn.DefaultKeychain)
 		index := must(remote.Index(tag, auth))

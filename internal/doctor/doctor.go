@@ -1,6 +1,6 @@
 // Package doctor checks whether a cluster meets Metapilot's prerequisites and whether an installation is healthy.
 //
-// It changes nothing: it sends only reads and access reviews, which the API server does not store.
+// It changes nothing: it sends only reads, access reviews and token requests, which the API server does not store.
 package doctor
 
 import (
@@ -60,6 +60,7 @@ func (c *cluster) checks() []check {
 		{"crds", c.checkCRDs, Fail},
 		{"controllers", c.checkControllers, Fail},
 		{"etcd-agent", c.checkAgentImage, Warn},
+		{"secret-access", c.checkSecretAccess, Warn},
 		{"leases", c.checkLeases, Fail},
 		{"workload-permissions", c.checkWorkloadPermissions, Warn},
 		{"resource-quotas", c.checkQuotas, Warn},

@@ -84,7 +84,8 @@ func TestChecksFollowAClusterThroughInstallation(t *testing.T) {
 	}{
 		{"empty cluster", emptyCluster}, {"prerequisites", prerequisites}, {"credentials", credentials},
 		{"storage drivers", storageDrivers}, {"kubeadm", kubeadm}, {"CPU quota", cpuQuota},
-		{"controllers", controllers}, {"CRDs", crds}, {"namespaces", namespaces}, {"OpenShift", openShift}, {"read-only", readOnly},
+		{"controllers", controllers}, {"CRDs", crds}, {"namespaces", namespaces}, {"Secret access", secretAccess},
+		{"OpenShift", openShift}, {"read-only", readOnly},
 	} {
 		if !t.Run(stage.name, func(t *testing.T) { stage.run(fixture{t, env.Config, c.client}) }) {
 			return // Each stage builds on the one before.

@@ -7,10 +7,13 @@ import (
 	"strconv"
 
 	appsv1 "k8s.io/api/apps/v1"
+	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
+
+	"github.com/metapilot/metapilot/internal/program"
 )
 
 const (
@@ -51,9 +54,14 @@ func (c *cluster) kubeletScrapes(ctx context.Context, scaler *appsv1.Deployment)
 	}
 	pods, _ := list[corev1.Pod](ctx, c, &corev1.PodList{},
 		client.InNamespace(scaler.Namespace), client.MatchingLabels(scaler.Spec.Selector.MatchLabels))
-	scrapes := map[string]float64{}
+	scrapes, token := map[string]float64{}, ""
+	if flagValue(scaler, "metrics-secure") == "true" {
+		if token = c.metricsToken(ctx); token == "" {
+			return nil
+		}
+	}
 	for i := range pods {
-		for _, sample := range kubeletScrapeSample.FindAllStringSubmatch(c.podMetrics(ctx, &pods[i]), -1) {
+		for _, sample := range kubeletScrapeSample.FindAllStringSubmatch(c.podMetrics(ctx, &pods[i], token), -1) {
 			count, _ := strconv.ParseFloat(sample[2], 64)
 			scrapes[sample[1]] += count
 		}
@@ -61,12 +69,28 @@ func (c *cluster) kubeletScrapes(ctx context.Context, scaler *appsv1.Deployment)
 	return scrapes
 }
 
-// podMetrics returns the metrics of a controller's pod, or "" if they cannot be read.
-func (c *cluster) podMetrics(ctx context.Context, pod *corev1.Pod) string {
+// metricsToken returns a short-lived token that can only read metrics, or "" if the user may not request one.
+func (c *cluster) metricsToken(ctx context.Context) string {
+	account := &corev1.ServiceAccount{}
+	account.Namespace, account.Name = c.namespace, "metrics-reader"
+	request := &authenticationv1.TokenRequest{Spec: authenticationv1.TokenRequestSpec{ExpirationSeconds: new(int64(600))}}
+	if err := c.client.SubResource("token").Create(ctx, account, request); err != nil {
+		return ""
+	}
+	return request.Status.Token
+}
+
+// podMetrics returns the metrics of a controller's pod, or "" if they cannot be read. With a token it uses TLS.
+func (c *cluster) podMetrics(ctx context.Context, pod *corev1.Pod, token string) string {
 	for _, port := range pod.Spec.Containers[0].Ports {
 		if port.Name == "metrics" {
-			path := fmt.Sprintf("/api/v1/namespaces/%s/pods/%s:%d/proxy/metrics", pod.Namespace, pod.Name, port.ContainerPort)
-			text, _ := c.discovery.RESTClient().Get().AbsPath(path).SetHeader("Accept", "text/plain, */*").DoRaw(ctx)
+			request := c.discovery.RESTClient().Get().SetHeader("Accept", "text/plain, */*")
+			target := fmt.Sprintf("%s:%d", pod.Name, port.ContainerPort)
+			if token != "" {
+				target = "https:" + target
+				request.SetHeader(program.ProxiedAuthorizationHeader, "Bearer "+token)
+			}
+			text, _ := request.AbsPath("/api/v1/namespaces", pod.Namespace, "pods", target, "proxy/metrics").DoRaw(ctx)
 			return string(text)
 		}
 	}

@@ -4,7 +4,8 @@
 {{- mergeOverwrite (dict) .root.Values.labels (.labels | default dict) $own | toYaml -}}
 {{- end }}
 
-{{- /* A TenantCluster spec: the defaults, then the preset, then the tenant's spec. extraArgs are merged by name. */}}
+{{- /* A TenantCluster spec: the defaults, then the preset, then the tenant's spec. extraArgs are merged by name:
+the last layer that has a flag gives all its entries. */}}
 {{- define "region.tenant" -}}
 {{- $preset := .tenant.preset | default .root.Values.defaults.preset -}}
 {{- if not (hasKey .root.Values.presets $preset) -}}
@@ -15,10 +16,14 @@
 {{- range $layers }}{{ $_ := mergeOverwrite $spec (deepCopy .) }}{{ end -}}
 {{- range $component := list "etcd" "apiServer" "controllerManager" "scheduler" -}}
   {{- $flags := dict -}}
-  {{- range $layers }}{{ range dig $component "extraArgs" list . }}{{ $_ := set $flags .name .value }}{{ end }}{{ end -}}
+  {{- range $layers -}}
+    {{- $own := dict -}}
+    {{- range dig $component "extraArgs" list . }}{{ $_ := set $own .name (append (get $own .name | default list) .) }}{{ end -}}
+    {{- range $name, $entries := $own }}{{ $_ := set $flags $name $entries }}{{ end -}}
+  {{- end -}}
   {{- if $flags -}}
     {{- $args := list -}}
-    {{- range $name, $value := $flags }}{{ $args = append $args (dict "name" $name "value" $value) }}{{ end -}}
+    {{- range $flags }}{{ $args = concat $args . }}{{ end -}}
     {{- $_ := set (get $spec $component) "extraArgs" $args -}}
   {{- end -}}
 {{- end -}}

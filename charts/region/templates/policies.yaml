@@ -24,4 +24,16 @@ metadata:
 spec:
   {{- toYaml $spec | nindent 2 }}
 {{- end }}
+{{- range $name, $spec := .Values.upgradePolicies }}
+---
+apiVersion: metapilot.io/v1alpha1
+kind: UpgradePolicy
+metadata:
+  name: {{ $name | quote }}
+  namespace: {{ $.Release.Namespace | quote }}
+  labels:
+    {{- include "region.labels" (dict "root" $) | nindent 4 }}
+spec:
+  {{- toYaml $spec | nindent 2 }}
+{{- end }}
 {{- end }}

@@ -24,6 +24,20 @@ metadata:
     {{- $labels | nindent 4 }}
 spec:
   {{- mergeOverwrite (dict) (deepCopy $.Values.defaults.scaler) (deepCopy ($tenant.scaler | default dict)) | toYaml | nindent 2 }}
+{{- range $which, $spec := mergeOverwrite (dict) (deepCopy ($.Values.defaults.etcdClusters | default dict)) (deepCopy ($tenant.etcdClusters | default dict)) }}
+{{- $main := eq $which "main" }}
+---
+apiVersion: metapilot.io/v1alpha1
+kind: EtcdCluster
+metadata:
+  name: {{ ternary $name (printf "%s-%s" $name $which) $main | quote }}
+  namespace: {{ $.Release.Namespace | quote }}
+  {{- include "region.keep" $ | nindent 2 }}
+  labels:
+    {{- $labels | nindent 4 }}
+spec:
+  {{- set $spec "tenant" (ternary (dict) (dict "resource" $which) $main) | toYaml | nindent 2 }}
+{{- end }}
 {{- include "region.etcd" (dict "root" $ "path" "tenants" "name" $name "entry" $tenant "labels" $labels) }}
 {{- end }}
 {{- end }}

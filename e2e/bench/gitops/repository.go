@@ -47,7 +47,7 @@ func (r *repository) make(ctx context.Context) error {
 	// Everybody may shrink, and earlier than before; API servers of one product get a flag.
 	return r.change(ctx, map[string][2]string{
 		"base/environments/production.yaml": {"policies:\n", "policies:\n  earlier:\n    mode: {down: Auto}\n    defaults: {scaleDown: {belowPercent: 60, window: 6h}}\n"},
-		"base/products/general.yaml":        {"  preset: small\n", "  preset: small\n  spec: {apiServer: {extraArgs: [{name: event-ttl, value: 30m}]}}\n"},
+		"base/products/general.yaml":        {"  spec:\n", "  spec:\n    apiServer: {extraArgs: [{name: event-ttl, value: 30m}]}\n"},
 	})
 }
 

@@ -25,3 +25,5 @@ spec:
   upgrade: {remediation: {retries: 1}} # roll back, then retry once
   values:
     images: {repository: registry.example.org/metapilot}
+    masterOperator: {labeledFleetNamespaces: true} # Secrets only in the namespaces of cells and tenants
+    monitoring: {secureMetrics: true}

@@ -1,4 +1,19 @@
 ---
+# Kept on uninstall, like the tenants: their pods could not be replaced without it.
+apiVersion: scheduling.k8s.io/v1
+kind: PriorityClass
+metadata:
+  name: metapilot-control-plane
+  annotations: {helm.sh/resource-policy: keep, argocd.argoproj.io/sync-options: "Prune=false,Delete=false"}
+  labels:
+    app.kubernetes.io/name: master-operator
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+value: 1000000
+description: Control planes of Metapilot's tenants.
+---
 # NetworkPolicies do not affect the kubelet's probes.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -225,6 +240,20 @@ metadata:
     app.kubernetes.io/part-of: metapilot
     helm.sh/chart: metapilot-0.1.0
 ---
+# ServiceMonitors and metapilot doctor scrape with tokens of this account, which can do nothing else.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: metrics-reader
+  namespace: metapilot-system
+  labels:
+    app.kubernetes.io/name: metrics-reader
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+automountServiceAccountToken: false
+---
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -251,6 +280,20 @@ metadata:
     app.kubernetes.io/part-of: metapilot
     helm.sh/chart: metapilot-0.1.0
 type: Opaque
+---
+apiVersion: v1
+kind: Secret
+metadata:
+  name: metrics-reader
+  namespace: metapilot-system
+  annotations: {kubernetes.io/service-account.name: metrics-reader}
+  labels:
+    app.kubernetes.io/name: metrics-reader
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+type: kubernetes.io/service-account-token
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -287,6 +330,22 @@ data:
 apiVersion: v1
 kind: ConfigMap
 metadata:
+  name: gateways-dashboard
+  namespace: metapilot-system
+  labels:
+    app.kubernetes.io/name: metapilot
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+    grafana_dashboard: "1"
+data:
+  gateways.json: |-
+    {"editable":true,"graphTooltip":1,"panels":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"reqps"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":0},"id":1,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"topk(10, sum by (namespace, rule, action) (rate(metapilot_api_gateway_rule_hits_total[5m])))","legendFormat":"{{namespace}} {{rule}} {{action}}","refId":"A"}],"title":"API gateway: rule hits","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"reqps"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":0},"id":2,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"topk(10, sum by (namespace, reason) (rate(metapilot_api_gateway_rejected_lists_total[5m])) > 0)","legendFormat":"{{namespace}} {{reason}}","refId":"A"}],"title":"API gateway: rejected lists","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"reqps"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":8},"id":3,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"topk(10, sum by (namespace) (rate(metapilot_api_gateway_upstream_errors_total[5m])) > 0)","legendFormat":"{{namespace}}","refId":"A"}],"title":"API gateway: upstream errors","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":8},"id":4,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max by (namespace) (metapilot_api_gateway_rule_errors) > 0","legendFormat":"{{namespace}}","refId":"A"}],"title":"API gateway: invalid rule sources","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"reqps"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":16},"id":5,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"topk(10, sum by (namespace, rule, result) (rate(metapilot_etcd_gateway_qos_requests_total{result!=\"passed\"}[5m])))","legendFormat":"{{namespace}} {{rule}} {{result}}","refId":"A"}],"title":"etcd gateway: limited requests","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":16},"id":6,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"bottomk(10, min by (namespace, backend) (metapilot_etcd_gateway_healthy_members))","legendFormat":"{{namespace}} {{backend}}","refId":"A"}],"title":"etcd gateway: fewest healthy members","type":"timeseries"}],"refresh":"30s","schemaVersion":41,"tags":["metapilot"],"templating":{"list":[{"label":"Data source","name":"datasource","query":"prometheus","type":"datasource"}]},"time":{"from":"now-6h","to":"now"},"timezone":"browser","title":"Metapilot / gateways","uid":"metapilot-gateways"}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
   name: kvass-dashboard
   namespace: metapilot-system
   labels:
@@ -314,7 +373,7 @@ metadata:
     grafana_dashboard: "1"
 data:
   master-operator.json: |-
-    {"editable":true,"graphTooltip":1,"panels":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":4,"x":0,"y":0},"id":1,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"count(metapilot_tenant_ready)","legendFormat":"","refId":"A"}],"title":"Tenants","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Run metapilot status for the cause.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"red","value":1}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":4,"y":0},"id":2,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"count(metapilot_tenant_ready == 0) or vector(0)","legendFormat":"","refId":"A"}],"title":"Unusable tenants","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"By default, certificates are renewed when a third of their validity is left.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"red","value":null},{"color":"orange","value":172800},{"color":"green","value":518400}]},"unit":"s"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":9,"y":0},"id":3,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"min(metapilot_tenant_certificate_not_after_timestamp_seconds) - time()","legendFormat":"","refId":"A"}],"title":"Next certificate expiry","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"The quota is 2 GiB unless spec.etcd.extraArgs sets another.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"orange","value":1610612736},{"color":"red","value":1932735283}]},"unit":"bytes"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":14,"y":0},"id":4,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max(metapilot_tenant_etcd_database_bytes)","legendFormat":"","refId":"A"}],"title":"Largest etcd database","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Write, read and watch through each tenant's endpoint.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"orange","value":1},{"color":"red","value":5}]},"unit":"s"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":19,"y":0},"id":5,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.99, sum by (le) (rate(metapilot_tenant_canary_seconds_bucket[$__range])))","legendFormat":"","refId":"A"}],"title":"Canary latency, p99","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":4},"id":6,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (namespace) (metapilot_tenant_ready == bool 0)","legendFormat":"{{namespace}}","refId":"A"}],"title":"Unusable tenants, by namespace","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Write, read and watch through each tenant's endpoint.","fieldConfig":{"defaults":{"min":0,"unit":"s"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":4},"id":7,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.5, sum by (le) (rate(metapilot_tenant_canary_seconds_bucket[$__rate_interval])))","legendFormat":"p50","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.99, sum by (le) (rate(metapilot_tenant_canary_seconds_bucket[$__rate_interval])))","legendFormat":"p99","refId":"B"}],"title":"Canary latency","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":9,"w":8,"x":0,"y":12},"id":8,"options":{"displayMode":"basic","orientation":"horizontal","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"metapilot_tenant_ready == 0","instant":true,"legendFormat":"{{namespace}}/{{name}}","refId":"A"}],"title":"Currently unusable tenants","type":"bargauge"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"The largest member of each tenant.","fieldConfig":{"defaults":{"min":0,"unit":"bytes"},"overrides":[]},"gridPos":{"h":9,"w":8,"x":8,"y":12},"id":9,"options":{"displayMode":"basic","orientation":"horizontal","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"topk(10, metapilot_tenant_etcd_database_bytes)","instant":true,"legendFormat":"{{namespace}}/{{name}}","refId":"A"}],"title":"Largest etcd databases","type":"bargauge"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"s"},"overrides":[]},"gridPos":{"h":9,"w":8,"x":16,"y":12},"id":10,"options":{"displayMode":"basic","orientation":"horizontal","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"bottomk(10, metapilot_tenant_certificate_not_after_timestamp_seconds - time())","instant":true,"legendFormat":"{{namespace}}/{{name}}","refId":"A"}],"title":"Certificates expiring first","type":"bargauge"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Per second.","fieldConfig":{"defaults":{"min":0,"unit":"reqps"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":21},"id":11,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (controller) (rate(controller_runtime_reconcile_total{controller=~\"tenantcluster.*\"}[$__rate_interval]))","legendFormat":"{{controller}}","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (controller) (rate(controller_runtime_reconcile_errors_total{controller=~\"tenantcluster.*\"}[$__rate_interval]))","legendFormat":"{{controller}}: failed","refId":"B"}],"title":"Reconciles","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":21},"id":12,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (controller) (workqueue_depth{controller=~\"tenantcluster.*\"})","legendFormat":"{{controller}}","refId":"A"}],"title":"Work queue depth","type":"timeseries"}],"refresh":"30s","schemaVersion":41,"tags":["metapilot"],"templating":{"list":[{"label":"Data source","name":"datasource","query":"prometheus","type":"datasource"}]},"time":{"from":"now-6h","to":"now"},"timezone":"browser","title":"Metapilot / tenants","uid":"metapilot-tenants"}
+    {"editable":true,"graphTooltip":1,"panels":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":4,"x":0,"y":0},"id":1,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"count(metapilot_tenant_ready)","legendFormat":"","refId":"A"}],"title":"Tenants","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Run metapilot status for the cause.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"red","value":1}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":4,"y":0},"id":2,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"count(metapilot_tenant_ready == 0) or vector(0)","legendFormat":"","refId":"A"}],"title":"Unusable tenants","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"By default, certificates are renewed when a third of their validity is left.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"red","value":null},{"color":"orange","value":172800},{"color":"green","value":518400}]},"unit":"s"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":9,"y":0},"id":3,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"min(metapilot_tenant_certificate_not_after_timestamp_seconds) - time()","legendFormat":"","refId":"A"}],"title":"Next certificate expiry","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"The quota is 2 GiB unless spec.etcd.extraArgs sets another.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"orange","value":1610612736},{"color":"red","value":1932735283}]},"unit":"bytes"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":14,"y":0},"id":4,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max(metapilot_tenant_etcd_database_bytes)","legendFormat":"","refId":"A"}],"title":"Largest etcd database","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Write, read and watch through each tenant's endpoint.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"orange","value":1},{"color":"red","value":5}]},"unit":"s"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":19,"y":0},"id":5,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.99, sum by (le) (rate(metapilot_tenant_canary_seconds_bucket[$__range])))","legendFormat":"","refId":"A"}],"title":"Canary latency, p99","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":4},"id":6,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (namespace) (metapilot_tenant_ready == bool 0)","legendFormat":"{{namespace}}","refId":"A"}],"title":"Unusable tenants, by namespace","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Write, read and watch through each tenant's endpoint.","fieldConfig":{"defaults":{"min":0,"unit":"s"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":4},"id":7,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.5, sum by (le) (rate(metapilot_tenant_canary_seconds_bucket[$__rate_interval])))","legendFormat":"p50","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.99, sum by (le) (rate(metapilot_tenant_canary_seconds_bucket[$__rate_interval])))","legendFormat":"p99","refId":"B"}],"title":"Canary latency","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":9,"w":8,"x":0,"y":12},"id":8,"options":{"displayMode":"basic","orientation":"horizontal","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"metapilot_tenant_ready == 0","instant":true,"legendFormat":"{{namespace}}/{{name}}","refId":"A"}],"title":"Currently unusable tenants","type":"bargauge"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"The largest member of each tenant.","fieldConfig":{"defaults":{"min":0,"unit":"bytes"},"overrides":[]},"gridPos":{"h":9,"w":8,"x":8,"y":12},"id":9,"options":{"displayMode":"basic","orientation":"horizontal","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"topk(10, metapilot_tenant_etcd_database_bytes)","instant":true,"legendFormat":"{{namespace}}/{{name}}","refId":"A"}],"title":"Largest etcd databases","type":"bargauge"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"s"},"overrides":[]},"gridPos":{"h":9,"w":8,"x":16,"y":12},"id":10,"options":{"displayMode":"basic","orientation":"horizontal","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"bottomk(10, metapilot_tenant_certificate_not_after_timestamp_seconds - time())","instant":true,"legendFormat":"{{namespace}}/{{name}}","refId":"A"}],"title":"Certificates expiring first","type":"bargauge"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Per second.","fieldConfig":{"defaults":{"min":0,"unit":"reqps"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":21},"id":11,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (controller) (rate(controller_runtime_reconcile_total{controller=~\"tenantcluster.*\"}[$__rate_interval]))","legendFormat":"{{controller}}","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (controller) (rate(controller_runtime_reconcile_errors_total{controller=~\"tenantcluster.*\"}[$__rate_interval]))","legendFormat":"{{controller}}: failed","refId":"B"}],"title":"Reconciles","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":21},"id":12,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (controller) (workqueue_depth{controller=~\"tenantcluster.*\"})","legendFormat":"{{controller}}","refId":"A"}],"title":"Work queue depth","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":29},"id":13,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (condition) (metapilot_tenant_feature_not_ready)","legendFormat":"{{condition}}","refId":"A"}],"title":"Tenants with a feature that is not ready","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":29},"id":14,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (operation) (metapilot_tenant_operation_in_progress)","legendFormat":"{{operation}}","refId":"A"}],"title":"Upgrades and rotations in progress","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":37},"id":15,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (namespace) (metapilot_tenant_hibernated)","legendFormat":"{{namespace}}","refId":"A"}],"title":"Hibernated tenants","type":"timeseries"}],"refresh":"30s","schemaVersion":41,"tags":["metapilot"],"templating":{"list":[{"label":"Data source","name":"datasource","query":"prometheus","type":"datasource"}]},"time":{"from":"now-6h","to":"now"},"timezone":"browser","title":"Metapilot / tenants","uid":"metapilot-tenants"}
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -445,7 +504,13 @@ rules:
 - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list, create, patch, delete]}
 # For the zones of etcd members.
 - {apiGroups: [""], resources: [nodes], verbs: [get]}
-- {apiGroups: [""], resources: [namespaces, services, configmaps, secrets], verbs: [get, list, watch, create, update, patch, delete]}
+- {apiGroups: [""], resources: [namespaces, services, configmaps], verbs: [get, list, watch, create, update, patch, delete]}
+# The admission policy operator-scope.metapilot.io limits where.
+- {apiGroups: [rbac.authorization.k8s.io], resources: [rolebindings], verbs: [create]}
+- {apiGroups: [rbac.authorization.k8s.io], resources: [clusterroles], resourceNames: ["metapilot:master-operator-secrets"], verbs: [bind]}
+# To remove its own RoleBindings, also after access to Secrets has been widened again.
+- {apiGroups: [rbac.authorization.k8s.io], resources: [rolebindings], resourceNames: ["metapilot:master-operator-secrets"], verbs: [get, list, watch, patch, delete]}
+- {apiGroups: [networking.k8s.io], resources: [networkpolicies], verbs: [get, list, watch, create, update, patch, delete]}
 - {apiGroups: [""], resources: [pods], verbs: [get, list, watch, patch, delete, deletecollection]}
 # For dry runs of replacement pods, the preflight pod that tries a new image of etcd, and the pods of restores.
 - {apiGroups: [""], resources: [pods], verbs: [create]}
@@ -456,7 +521,71 @@ rules:
 - {apiGroups: [""], resources: [persistentvolumes], verbs: [get, list]}
 - {apiGroups: [apps], resources: [deployments, statefulsets], verbs: [get, list, watch, create, update, patch, delete]}
 - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [get, list, watch, create, update, patch, delete]}
+# To expose tenants through TLS passthrough.
+- {apiGroups: [gateway.networking.k8s.io], resources: [tlsroutes], verbs: [get, list, create, update, patch, delete]}
+- {apiGroups: [route.openshift.io], resources: [routes], verbs: [get, list, create, update, patch, delete]}
+- {apiGroups: [route.openshift.io], resources: [routes/custom-host], verbs: [create, update]}
+- {apiGroups: [metapilot.io], resources: [upgradepolicies], verbs: [get, list, watch]}
+- {apiGroups: [metapilot.io], resources: [upgradepolicies/status], verbs: [update, patch]}
+# To honor a paused Cluster of Cluster API.
+- {apiGroups: [cluster.x-k8s.io], resources: [clusters], verbs: [get]}
 - {apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch, update]}
+---
+# Lets Cluster API use TenantClusters as control planes. Without Cluster API, nothing is bound to it.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: metapilot:cluster-api
+  labels:
+    app.kubernetes.io/name: master-operator
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+    cluster.x-k8s.io/aggregate-to-manager: "true"
+rules:
+- {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [get, list, watch, update, patch, delete]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: metapilot:metrics-auth
+  labels:
+    app.kubernetes.io/name: metrics-reader
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+rules:
+- {apiGroups: [authentication.k8s.io], resources: [tokenreviews], verbs: [create]}
+- {apiGroups: [authorization.k8s.io], resources: [subjectaccessreviews], verbs: [create]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: metapilot:metrics-reader
+  labels:
+    app.kubernetes.io/name: metrics-reader
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+rules:
+- {nonResourceURLs: [/metrics], verbs: [get]}
+---
+# The master-operator binds this role to itself in each namespace where it needs it.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: metapilot:master-operator-secrets
+  labels:
+    app.kubernetes.io/name: master-operator
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+rules:
+- {apiGroups: [""], resources: [secrets], verbs: [get, list, watch, create, update, patch, delete]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -598,6 +727,44 @@ subjects:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
+  name: metapilot:metrics-auth
+  labels:
+    app.kubernetes.io/name: metrics-reader
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: metapilot:metrics-auth}
+subjects:
+- {kind: ServiceAccount, name: master-operator, namespace: metapilot-system}
+- {kind: ServiceAccount, name: workload-recommender, namespace: metapilot-system}
+- {kind: ServiceAccount, name: cluster-scaler, namespace: metapilot-system}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: metapilot:metrics-reader
+  labels:
+    app.kubernetes.io/name: metrics-reader
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: metapilot:metrics-reader
+subjects:
+- kind: ServiceAccount
+  name: metrics-reader
+  namespace: metapilot-system
+# The coordinator scrapes each target once to count its series; the region chart's shards run as prometheus.
+- {kind: ServiceAccount, name: kvass, namespace: metapilot-system}
+- {kind: ServiceAccount, name: prometheus, namespace: metapilot-system}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
   name: metapilot:workload-recommender
   labels:
     app.kubernetes.io/name: workload-recommender
@@ -680,6 +847,20 @@ rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [master-operator], verbs: [get, update, patch]}
 - {apiGroups: [""], resources: [events], verbs: [create, patch]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: master-operator-pull-secrets
+  namespace: metapilot-system
+  labels:
+    app.kubernetes.io/name: master-operator
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+rules:
+- {apiGroups: [""], resources: [secrets], resourceNames: ["mirror"], verbs: [get]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -776,6 +957,21 @@ subjects:
 - kind: ServiceAccount
   name: master-operator
   namespace: metapilot-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: master-operator-pull-secrets
+  namespace: metapilot-system
+  labels:
+    app.kubernetes.io/name: master-operator
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: master-operator-pull-secrets}
+subjects:
+- {kind: ServiceAccount, name: master-operator, namespace: metapilot-system}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -907,6 +1103,8 @@ spec:
         imagePullPolicy: IfNotPresent
         args:
           - --kubelet-metrics-account=metapilot-system/cluster-scaler-kubelets
+          - --metrics-secure=true
+          - --metrics-cert-dir=/etc/metapilot/metrics
         ports:
         - name: metrics
           containerPort: 8080
@@ -934,6 +1132,14 @@ spec:
           capabilities:
             drop:
             - ALL
+        volumeMounts:
+          - mountPath: /etc/metapilot/metrics
+            name: metrics-cert
+            readOnly: true
+      volumes:
+        - name: metrics-cert
+          secret:
+            secretName: metrics
       imagePullSecrets:
         - name: registry
       priorityClassName: system-cluster-critical
@@ -1128,10 +1334,16 @@ spec:
         args:
           - --image-repository=
           - --sizing-policy=true
+          - --api-gateway-image=registry.example.org/metapilot/api-gateway:v1
           - --etcd-agent-image=registry.example.org/metapilot/etcd-agent:v1
+          - --etcd-gateway-image=registry.example.org/metapilot/etcd-gateway:v1
           - --image=etcd@v3.6.14=registry.example.org/etcd:v3.6.14
           - --image=kubernetes@v1.36.3=registry.example.org/kubernetes:v1.36.3
           - --image-pull-secret=metapilot-system/mirror
+          - --fleet-namespaces=eu-1,eu-2
+          - --labeled-fleet-namespaces=true
+          - --metrics-secure=true
+          - --metrics-cert-dir=/etc/metapilot/metrics
         ports:
         - name: metrics
           containerPort: 8080
@@ -1159,6 +1371,14 @@ spec:
           capabilities:
             drop:
             - ALL
+        volumeMounts:
+          - mountPath: /etc/metapilot/metrics
+            name: metrics-cert
+            readOnly: true
+      volumes:
+        - name: metrics-cert
+          secret:
+            secretName: metrics
       imagePullSecrets:
         - name: registry
       priorityClassName: system-cluster-critical
@@ -1208,6 +1428,8 @@ spec:
         image: registry.example.org/own:1
         imagePullPolicy: IfNotPresent
         args:
+          - --metrics-secure=true
+          - --metrics-cert-dir=/etc/metapilot/metrics
           - --source=prometheus
           - --prometheus-url=https://prometheus.monitoring
           - --prometheus-token-file=/token/token
@@ -1239,10 +1461,16 @@ spec:
             drop:
             - ALL
         volumeMounts:
+          - mountPath: /etc/metapilot/metrics
+            name: metrics-cert
+            readOnly: true
           - mountPath: /token
             name: token
             readOnly: true
       volumes:
+        - name: metrics-cert
+          secret:
+            secretName: metrics
         - name: token
           secret:
             secretName: prometheus
@@ -1554,6 +1782,42 @@ spec:
       for: 15m
       labels:
         severity: warning
+  - name: gateways
+    rules:
+    - alert: MetapilotAPIGatewayRulesInvalid
+      annotations:
+        description: The last valid rules stay in force. The gateway's log names the
+          error.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotapigatewayrulesinvalid
+        summary: The API gateway in namespace {{ $labels.namespace }} cannot load some
+          rules.
+      expr: max by (namespace) (metapilot_api_gateway_rule_errors) > 0
+      for: 15m
+      labels:
+        severity: warning
+    - alert: MetapilotEtcdGatewayRulesInvalid
+      annotations:
+        description: The last valid rules stay in force. The gateway's log names the
+          error.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdgatewayrulesinvalid
+        summary: An etcd gateway in namespace {{ $labels.namespace }} cannot load its
+          rules.
+      expr: min by (namespace) (metapilot_etcd_gateway_config_valid) == 0
+      for: 15m
+      labels:
+        severity: warning
+    - alert: MetapilotEtcdGatewayRejecting
+      annotations:
+        description: It has rejected more than one request per second for 15 minutes.
+          Find the client, or raise the limit.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdgatewayrejecting
+        summary: Rule {{ $labels.rule }} of the etcd gateway in namespace {{ $labels.namespace
+          }} rejects requests.
+      expr: sum by (namespace, rule) (rate(metapilot_etcd_gateway_qos_requests_total{result="rejected"}[5m]))
+        > 1
+      for: 15m
+      labels:
+        severity: warning
   - name: kvass
     rules:
     - alert: KvassNoLeader
@@ -1646,6 +1910,28 @@ spec:
       for: 1h
       labels:
         severity: critical
+    - alert: MetapilotTenantFeatureNotReady
+      annotations:
+        description: The control plane may serve while its workers or outside clients
+          are affected. The condition's message has the cause.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilottenantfeaturenotready
+        summary: Tenant {{ $labels.namespace }}/{{ $labels.name }} has {{ $labels.condition
+          }}=False.
+      expr: metapilot_tenant_feature_not_ready == 1
+      for: 30m
+      labels:
+        severity: warning
+    - alert: MetapilotTenantOperationSlow
+      annotations:
+        description: It is paused or waits for something. The TenantCluster's status
+          shows the phase and the cause.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilottenantoperationslow
+        summary: The {{ $labels.operation }} of tenant {{ $labels.namespace }}/{{ $labels.name
+          }} has not finished in 6 hours.
+      expr: metapilot_tenant_operation_in_progress == 1
+      for: 6h
+      labels:
+        severity: warning
   - name: workload-recommender
     rules:
     - alert: MetapilotRecommenderSilent
@@ -1689,6 +1975,14 @@ spec:
   endpoints:
   - port: metrics
     honorLabels: true # keeps the tenant's namespace label
+    scheme: https
+    tlsConfig:
+      ca: {secret: {name: "metrics", key: ca.crt}}
+      serverName: cluster-scaler.metapilot-system.svc
+    authorization:
+      credentials:
+        name: metrics-reader
+        key: token
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
@@ -1733,6 +2027,14 @@ spec:
   endpoints:
   - port: metrics
     honorLabels: true # keeps the tenant's namespace label
+    scheme: https
+    tlsConfig:
+      ca: {secret: {name: "metrics", key: ca.crt}}
+      serverName: master-operator.metapilot-system.svc
+    authorization:
+      credentials:
+        name: metrics-reader
+        key: token
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
@@ -1753,3 +2055,83 @@ spec:
   endpoints:
   - port: metrics
     honorLabels: true # keeps the tenant's namespace label
+    scheme: https
+    tlsConfig:
+      ca: {secret: {name: "metrics", key: ca.crt}}
+      serverName: workload-recommender.metapilot-system.svc
+    authorization:
+      credentials:
+        name: metrics-reader
+        key: token
+---
+# Without this policy the master-operator could reach any Secret: by binding itself, or through a pod that mounts it.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: operator-scope.metapilot.io
+  labels:
+    app.kubernetes.io/name: master-operator
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - apiGroups: ["", apps, policy, rbac.authorization.k8s.io, networking.k8s.io, gateway.networking.k8s.io, route.openshift.io]
+      apiVersions: ["*"]
+      resources: ["*/*"]
+      operations: [CREATE, UPDATE, DELETE]
+  matchConditions:
+  - name: master-operator
+    expression: "request.userInfo.username == 'system:serviceaccount:metapilot-system:master-operator'"
+  - {name: not-an-event, expression: "request.resource.resource != 'events'"}
+  variables:
+  - {name: isNamespace, expression: "request.resource.resource == 'namespaces'"}
+  - {name: isBinding, expression: "request.resource.resource == 'rolebindings'"}
+  - name: target
+    expression: "variables.isNamespace ? (object != null ? object : oldObject).metadata.name : request.namespace"
+  - {name: inTenant, expression: "variables.target.matches('^tc-.+-[0-9a-f]{8}$')"}
+  - name: inFleet
+    expression: >-
+      !variables.isNamespace && (variables.target in ["eu-1","eu-2"]
+      || has(namespaceObject.metadata.labels) && 'metapilot.io/fleet-namespace' in namespaceObject.metadata.labels
+      && namespaceObject.metadata.labels['metapilot.io/fleet-namespace'] == 'true')
+  # It may give up its access anywhere.
+  - name: revokes
+    expression: >-
+      variables.isBinding && (object == null || oldObject != null && has(oldObject.metadata.deletionTimestamp) &&
+      !has(object.metadata.finalizers))
+  - {name: level, expression: "'pod-security.kubernetes.io/enforce'"}
+  validations:
+  - expression: "variables.inTenant || variables.inFleet || variables.revokes"
+    messageExpression: "'the master-operator may write only in fleet and tenant namespaces, not in ' + variables.target"
+    reason: Forbidden
+  - expression: >-
+      !variables.isBinding || variables.revokes ||
+      object.metadata.name == 'metapilot:master-operator-secrets' && object.roleRef.kind == 'ClusterRole' &&
+      object.roleRef.name == object.metadata.name && object.subjects.all(s,
+      s.kind == 'ServiceAccount' && s.name == 'master-operator' && s.namespace == 'metapilot-system')
+    message: the master-operator may bind only its own role, and only to itself
+    reason: Forbidden
+  # A privileged pod could read the Secrets of other pods on its node.
+  - expression: >-
+      !variables.isNamespace || object == null || object.metadata.?labels[variables.level].orValue('') in
+      ['restricted', oldObject == null ? 'restricted' : oldObject.metadata.?labels[variables.level].orValue('')]
+    message: the master-operator may not lower the Pod Security level of a namespace
+    reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: operator-scope.metapilot.io
+  labels:
+    app.kubernetes.io/name: master-operator
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+spec:
+  policyName: operator-scope.metapilot.io
+  validationActions: [Deny]

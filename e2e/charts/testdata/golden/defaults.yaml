@@ -1,4 +1,19 @@
 ---
+# Kept on uninstall, like the tenants: their pods could not be replaced without it.
+apiVersion: scheduling.k8s.io/v1
+kind: PriorityClass
+metadata:
+  name: metapilot-control-plane
+  annotations: {helm.sh/resource-policy: keep, argocd.argoproj.io/sync-options: "Prune=false,Delete=false"}
+  labels:
+    app.kubernetes.io/name: master-operator
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+value: 1000000
+description: Control planes of Metapilot's tenants.
+---
 # NetworkPolicies do not affect the kubelet's probes.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -252,7 +267,11 @@ rules:
 - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list, create, patch, delete]}
 # For the zones of etcd members.
 - {apiGroups: [""], resources: [nodes], verbs: [get]}
-- {apiGroups: [""], resources: [namespaces, services, configmaps, secrets], verbs: [get, list, watch, create, update, patch, delete]}
+- {apiGroups: [""], resources: [namespaces, services, configmaps], verbs: [get, list, watch, create, update, patch, delete]}
+- {apiGroups: [""], resources: [secrets], verbs: [get, list, watch, create, update, patch, delete]}
+# To remove its own RoleBindings, also after access to Secrets has been widened again.
+- {apiGroups: [rbac.authorization.k8s.io], resources: [rolebindings], resourceNames: ["metapilot:master-operator-secrets"], verbs: [get, list, watch, patch, delete]}
+- {apiGroups: [networking.k8s.io], resources: [networkpolicies], verbs: [get, list, watch, create, update, patch, delete]}
 - {apiGroups: [""], resources: [pods], verbs: [get, list, watch, patch, delete, deletecollection]}
 # For dry runs of replacement pods, the preflight pod that tries a new image of etcd, and the pods of restores.
 - {apiGroups: [""], resources: [pods], verbs: [create]}
@@ -263,7 +282,30 @@ rules:
 - {apiGroups: [""], resources: [persistentvolumes], verbs: [get, list]}
 - {apiGroups: [apps], resources: [deployments, statefulsets], verbs: [get, list, watch, create, update, patch, delete]}
 - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [get, list, watch, create, update, patch, delete]}
+# To expose tenants through TLS passthrough.
+- {apiGroups: [gateway.networking.k8s.io], resources: [tlsroutes], verbs: [get, list, create, update, patch, delete]}
+- {apiGroups: [route.openshift.io], resources: [routes], verbs: [get, list, create, update, patch, delete]}
+- {apiGroups: [route.openshift.io], resources: [routes/custom-host], verbs: [create, update]}
+- {apiGroups: [metapilot.io], resources: [upgradepolicies], verbs: [get, list, watch]}
+- {apiGroups: [metapilot.io], resources: [upgradepolicies/status], verbs: [update, patch]}
+# To honor a paused Cluster of Cluster API.
+- {apiGroups: [cluster.x-k8s.io], resources: [clusters], verbs: [get]}
 - {apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch, update]}
+---
+# Lets Cluster API use TenantClusters as control planes. Without Cluster API, nothing is bound to it.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: metapilot:cluster-api
+  labels:
+    app.kubernetes.io/name: master-operator
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+    cluster.x-k8s.io/aggregate-to-manager: "true"
+rules:
+- {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [get, list, watch, update, patch, delete]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -670,7 +712,9 @@ spec:
         args:
           - --image-repository=registry.k8s.io
           - --sizing-policy=true
+          - --api-gateway-image=registry.example.org/metapilot/api-gateway:0.1.0
           - --etcd-agent-image=registry.example.org/metapilot/etcd-agent:0.1.0
+          - --etcd-gateway-image=registry.example.org/metapilot/etcd-gateway:0.1.0
         ports:
         - name: metrics
           containerPort: 8080

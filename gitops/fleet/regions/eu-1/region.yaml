@@ -94,7 +94,7 @@ spec:
   - {kind: ConfigMap, name: region-eu-1}
   values:
     tenants:
-      lake: {preset: large}
+      lake: {preset: L}
 ---
 # Enables autoscaling once the release above is ready. Until then, the ClusterScalers apply no changes.
 apiVersion: helm.toolkit.fluxcd.io/v2
@@ -115,3 +115,17 @@ spec:
   - {kind: ConfigMap, name: environment-production}
   - {kind: ConfigMap, name: region-eu-1}
   values: {stage: autopilot}
+---
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: eu-1-general
+  labels: {metapilot.io/fleet-namespace: "true", pod-security.kubernetes.io/enforce: restricted}
+  annotations: {kustomize.toolkit.fluxcd.io/prune: disabled} # deleting it would delete its tenants
+---
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: eu-1-analytics
+  labels: {metapilot.io/fleet-namespace: "true", pod-security.kubernetes.io/enforce: restricted}
+  annotations: {kustomize.toolkit.fluxcd.io/prune: disabled} # deleting it would delete its tenants

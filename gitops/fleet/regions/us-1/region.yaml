@@ -55,3 +55,10 @@ spec:
   - {kind: ConfigMap, name: environment-staging}
   - {kind: ConfigMap, name: region-us-1}
   values: {stage: autopilot}
+---
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: us-1-general
+  labels: {metapilot.io/fleet-namespace: "true", pod-security.kubernetes.io/enforce: restricted}
+  annotations: {kustomize.toolkit.fluxcd.io/prune: disabled} # deleting it would delete its tenants

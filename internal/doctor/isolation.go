@@ -1,0 +1,88 @@
+package doctor
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	admissionv1 "k8s.io/api/admissionregistration/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/secretscope"
+)
+
+const scopePolicy = "operator-scope.metapilot.io"
+
+// checkSecretAccess checks a master-operator whose access to Secrets is narrowed.
+func (c *cluster) checkSecretAccess(ctx context.Context) (Result, error) {
+	operator, err := c.deployment(masterOperator)
+	if operator == nil {
+		return pass("the master-operator is not installed"), err
+	}
+	scope := secretscope.Scope{
+		Namespaces: strings.FieldsFunc(flagValue(operator, "fleet-namespaces"), func(r rune) bool { return r == ',' }),
+		Labeled:    flagValue(operator, "labeled-fleet-namespaces") == "true",
+	}
+	if !scope.Narrowed() {
+		return pass("the master-operator can access all Secrets; masterOperator.fleetNamespaces narrows that"), nil
+	}
+	for _, object := range []client.Object{
+		&admissionv1.ValidatingAdmissionPolicy{}, &admissionv1.ValidatingAdmissionPolicyBinding{},
+	} {
+		if err := c.client.Get(ctx, client.ObjectKey{Name: scopePolicy}, object); apierrors.IsNotFound(err) {
+			return fail("the admission policy "+scopePolicy+" or its binding is missing, so the master-operator "+
+				"can give itself access to any namespace", "run helm upgrade for the metapilot chart to restore it"), nil
+		} else if err != nil {
+			return Result{}, err
+		}
+	}
+	return c.checkFleetNamespaces(ctx, scope)
+}
+
+func (c *cluster) checkFleetNamespaces(ctx context.Context, scope secretscope.Scope) (Result, error) {
+	names, err := c.fleetNamespaces(ctx)
+	if err != nil {
+		return Result{}, err
+	}
+	var unrestricted []string
+	for _, name := range names {
+		ns := &corev1.Namespace{}
+		if err := c.client.Get(ctx, client.ObjectKey{Name: name}, ns); err != nil {
+			return Result{}, err
+		}
+		if denied := scope.Check(ns); denied != nil {
+			message, remedy, _ := strings.Cut(denied.Error(), "; ")
+			return fail(message, remedy), nil //nolint:nilerr // The denial is the result of the check.
+		}
+		if level := ns.Labels["pod-security.kubernetes.io/enforce"]; level != "restricted" && level != "baseline" {
+			unrestricted = append(unrestricted, name)
+		}
+	}
+	if len(unrestricted) > 0 {
+		return warn("no Pod Security label keeps the master-operator from creating privileged pods in "+
+			summarize(unrestricted, ", "), "label each with pod-security.kubernetes.io/enforce=restricted"), nil
+	}
+	return pass("the master-operator is limited to tenant namespaces and fleet namespaces (%d in use)", len(names)), nil
+}
+
+// fleetNamespaces returns the sorted namespaces that contain TenantClusters or EtcdClusters.
+func (c *cluster) fleetNamespaces(ctx context.Context) ([]string, error) {
+	var names []string
+	for _, kind := range []string{"TenantClusterList", "EtcdClusterList"} {
+		objects := &metav1.PartialObjectMetadataList{}
+		objects.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind(kind))
+		if err := c.client.List(ctx, objects); client.IgnoreNotFound(err) != nil && !apimeta.IsNoMatchError(err) {
+			return nil, err
+		}
+		for i := range objects.Items {
+			names = append(names, objects.Items[i].Namespace)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names), nil
+}
