@@ -14,6 +14,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/etcdagent/backup"
 	"github.com/metapilot/metapilot/etcdagent/restore"
 	"github.com/metapilot/metapilot/internal/agentapi"
@@ -336,6 +337,9 @@ func TestCredentialsAreReloaded(t *testing.T) {
 	writeFile(t, r.options.BundleFile, "renewed")
 	writeFile(t, r.options.Storage.KeyFile, newKey(t))
 	agent.waitFor(func(s backup.Status) bool { return s.LastSnapshot != nil && s.LastSnapshot.Time.After(first) })
+	agent.waitFor(func(s backup.Status) bool {
+		return s.CredentialsDigest == v1alpha1.CredentialsDigest([]byte("renewed"))
+	})
 	r.wantRestored(restore.Request{}, 1)
 	if bundle, _, err := r.backup().Bundle(t.Context(), restore.Request{}); string(bundle) != "renewed" {
 		t.Errorf("got the bundle %q, %v", bundle, err)

@@ -43,6 +43,7 @@ func TestRotation(t *testing.T) {
 		"all at once, with the operator killed": rotatesEverything,
 		"keys survive deletion and restores":    keepsEncryptionKeys,
 		"rebuilt from the middle of a rotation": resumesFromBackup,
+		"a foreign backup brings only its keys": takesOnlyForeignEncryptionKeys,
 		"invalid requests":                      refusesInvalidRotations,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -286,6 +287,25 @@ func resumesFromBackup(t *testing.T, c client.WithWatch) {
 	f.checkPods()
 	if !bytes.Equal(f.secret(plan.APIServer).Data[caKey], rotated) {
 		t.Error("the rebuilt tenant does not trust exactly the CA that the rotation had generated")
+	}
+}
+
+func takesOnlyForeignEncryptionKeys(t *testing.T, c client.WithWatch) {
+	source := newRotationFixture(t, c, "source", "{version: v1.36.3, encryption: {}}")
+	f := newRotationFixture(t, c, "target", "{version: v1.36.3}")
+	source.settle()
+	f.settle()
+	ca := f.secret(plan.CA).UID
+	restored := &corev1.Secret{Data: source.secret(v1alpha1.CredentialsBundleSecret).Data}
+	restored.Namespace, restored.Name = "default", v1alpha1.RestoredCredentialsSecret("target")
+	f.must(c.Create(t.Context(), restored))
+	f.reach(v1alpha1.RotationRewriting, encryptionKey)
+	f.expectKeys("foreign backup", "", 1)
+	if f.secret(plan.CA).UID != ca || f.keyring().ID == source.keyring().ID {
+		t.Error("the tenant has taken the CA or the keyring of another one")
+	}
+	if err := c.Get(t.Context(), client.ObjectKeyFromObject(restored), restored); err == nil {
+		t.Error("the other tenant's credentials were not deleted")
 	}
 }
 

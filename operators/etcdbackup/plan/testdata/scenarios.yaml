@@ -28,6 +28,14 @@ cases:
   given: {}
   want: Ready/BackedUp agent=Run drill=
   status: '"reason":"NotEncrypted"'
+- name: a tenant that encrypts at rest is warned that the backup lacks its keys
+  given: {encryptedAtRest: true}
+  want: Ready/BackedUp agent=Run drill=
+  status: '"reason":"EncryptionKeysNotBackedUp","message":"the tenant''s Secrets cannot be recovered'
+- name: newly stored keys are reported at once, because a rotation waits for them
+  given: {agent: {report: {credentialsDigest: abc}}}
+  want: Ready/BackedUp agent=Run drill=
+  status: '"credentialsDigest":"abc"'
 - name: stored credentials
   given: {backup: {spec: {storage: {encryptionSecretRef: {name: k}}}}, agent: {report: {includesCredentials: true}}}
   want: Ready/BackedUp agent=Run drill=

@@ -37,9 +37,15 @@ cases:
 - name: a foreign backup
   given: {prepare: {result: {ownerID: other}}}
   want: Failed Stalled/ForeignBackup []
-- name: an allowed foreign backup does not bring its CAs
-  given: {restore: {spec: {backup: {allowForeign: true}}}, prepare: {result: {ownerID: other, hasCredentials: true}}}
+- name: an allowed foreign backup does not bring its CAs to a standalone cluster
+  given:
+    cluster: {spec: {tenant: null, managed: {}}}
+    restore: {spec: {backup: {allowForeign: true}}}
+    prepare: {result: {ownerID: other, hasCredentials: true}}
   want: Stopping Reconciling/Stopping []
+- name: a tenant gets the bundle of an allowed foreign backup, for its encryption keys
+  given: {restore: {spec: {backup: {allowForeign: true}}}, prepare: {result: {ownerID: other, hasCredentials: true}}}
+  want: Verifying Reconciling/Verifying [RestoreCredentials]
 - name: an imported cluster
   given: {cluster: {spec: {tenant: null, imported: {}}}}
   want: Failed Stalled/ClusterImported []
