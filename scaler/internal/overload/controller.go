@@ -16,6 +16,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
 	utilcache "k8s.io/apimachinery/pkg/util/cache"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/tools/events"
@@ -223,6 +224,12 @@ func (r *Reconciler) storeRules(ctx context.Context, tc *v1alpha1.TenantCluster,
 	u.SetName(tc.Name)
 	u.SetResourceVersion(tc.ResourceVersion)
 	err := r.client.Apply(ctx, client.ApplyConfigurationFromUnstructured(u), client.FieldOwner(FieldManager), client.ForceOwnership)
+	if apierrors.IsInvalid(err) && len(rules) == 0 {
+		// Server-side apply turns another manager's apiGateway into an invalid null when it removes its last field.
+		patch := fmt.Appendf(nil, `{"metadata":{"resourceVersion":%q},"spec":{"apiGateway":{"automaticRules":null}}}`,
+			tc.ResourceVersion)
+		err = r.client.Patch(ctx, u, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(FieldManager))
+	}
 	if err != nil {
 		return fmt.Errorf("writing spec.apiGateway.automaticRules: %w", err)
 	}

@@ -1,0 +1,188 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"k8s.io/client-go/rest"
+
+	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
+	"github.com/metapilot/metapilot/internal/gatewayapi"
+	"github.com/metapilot/metapilot/internal/pki"
+)
+
+// programs are paths of binaries.
+type programs struct{ etcd, apiServer, gateway string }
+
+// controlPlane is etcd, kube-apiserver and an API gateway on loopback.
+type controlPlane struct {
+	dir                          string
+	ca                           *pki.Authority
+	storeURL, direct, viaGateway string
+	processes                    []*exec.Cmd // the gateway is the last
+}
+
+func (c *controlPlane) path(name string) string { return filepath.Join(c.dir, name) }
+
+func (c *controlPlane) close() {
+	for _, p := range c.processes {
+		p.Process.Kill()
+		_ = p.Wait() // it reports the kill
+	}
+	_ = os.RemoveAll(c.dir) // it is temporary
+}
+
+func (c *controlPlane) start(ctx context.Context, with programs) (err error) {
+	if c.dir, err = os.MkdirTemp("", "bench-overload-"); err != nil {
+		return err
+	}
+	ports, err := freeLoopbackPorts(4)
+	if err = errors.Join(err, c.writeCredentials(), os.WriteFile(c.path("rules.json"), []byte("{}"), 0o600)); err != nil {
+		return err
+	}
+	c.storeURL, c.direct, c.viaGateway = "http://127.0.0.1:"+ports[0], "https://127.0.0.1:"+ports[2], "https://127.0.0.1:"+ports[3]
+	serving := []string{"--tls-cert-file=serving.crt", "--tls-private-key-file=serving.key", "--client-ca-file=ca.crt"}
+	if err := errors.Join(
+		c.run(with.etcd, "--data-dir=data", "--unsafe-no-fsync", "--listen-client-urls="+c.storeURL,
+			"--advertise-client-urls="+c.storeURL, "--listen-peer-urls=http://127.0.0.1:"+ports[1]),
+		c.run(with.apiServer, append(serving, "--etcd-servers="+c.storeURL, "--bind-address=127.0.0.1", "--secure-port="+ports[2],
+			"--advertise-address=192.0.2.1", "--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.96.0.0/16",
+			"--authorization-mode=RBAC", "--service-account-issuer=https://bench",
+			"--service-account-key-file=serving.crt", "--service-account-signing-key-file=serving.key",
+			"--requestheader-client-ca-file=proxy-ca.crt", "--requestheader-allowed-names=proxy",
+			"--requestheader-username-headers=X-Remote-User", "--requestheader-group-headers=X-Remote-Group",
+			"--requestheader-extra-headers-prefix=X-Remote-Extra-")...),
+		c.run(with.gateway, append(serving, "--upstream="+c.direct, "--listen-address=127.0.0.1:"+ports[3], "--admin-address=",
+			"--proxy-client-cert-file=proxy.crt", "--proxy-client-key-file=proxy.key", "--rules-file=rules.json")...),
+	); err != nil {
+		return err
+	}
+	return c.awaitReady(ctx)
+}
+
+func freeLoopbackPorts(n int) (ports []string, err error) {
+	for range n {
+		listener, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			return nil, err
+		}
+		defer listener.Close()
+		ports = append(ports, fmt.Sprint(listener.Addr().(*net.TCPAddr).Port))
+	}
+	return ports, nil
+}
+
+func (c *controlPlane) run(program string, args ...string) error {
+	program, err := filepath.Abs(program)
+	if err != nil {
+		return err
+	}
+	log, err := os.Create(c.path(filepath.Base(program) + ".log"))
+	if err != nil {
+		return err
+	}
+	defer log.Close()
+	cmd := exec.Command(program, args...)
+	cmd.Dir, cmd.Stderr, cmd.SysProcAttr = c.dir, log, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	if err = cmd.Start(); err == nil {
+		c.processes = append(c.processes, cmd)
+	}
+	return err
+}
+
+func (c *controlPlane) writeCredentials() (err error) {
+	now := time.Now()
+	proxyCA, proxyErr := pki.NewAuthority("front-proxy", now, time.Hour)
+	if c.ca, err = pki.NewAuthority("ca", now, time.Hour); err != nil || proxyErr != nil {
+		return errors.Join(err, proxyErr)
+	}
+	serving, servingErr := c.ca.Issue(pki.Request{CommonName: "server", Hosts: []string{"127.0.0.1"}, Validity: time.Hour}, now)
+	proxy, proxyErr := proxyCA.Issue(pki.Request{CommonName: "proxy", Client: true, Validity: time.Hour}, now)
+	err = errors.Join(servingErr, proxyErr)
+	for name, pair := range map[string]pki.Pair{"ca": c.ca.Pair, "proxy-ca": proxyCA.Pair, "serving": serving, "proxy": proxy} {
+		err = errors.Join(err, os.WriteFile(c.path(name+".crt"), pair.Cert, 0o600), os.WriteFile(c.path(name+".key"), pair.Key, 0o600))
+	}
+	return err
+}
+
+// caller is a user with a connection of its own.
+type caller struct {
+	config *rest.Config
+	client *http.Client
+}
+
+func (c *controlPlane) caller(url, user, group string) (caller, error) {
+	pair, err := c.ca.Issue(pki.Request{CommonName: user, Organizations: []string{group}, Client: true, Validity: time.Hour}, time.Now())
+	if err != nil {
+		return caller{}, err
+	}
+	config := &rest.Config{Host: url, UserAgent: user + "/1", QPS: -1}
+	config.CAData, config.CertData, config.KeyData = c.ca.Cert, pair.Cert, pair.Key
+	client, err := rest.HTTPClientFor(config)
+	return caller{config, client}, err
+}
+
+func (c caller) open(ctx context.Context, path string) (io.ReadCloser, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, c.config.Host+path, http.NoBody)
+	if err != nil {
+		return nil, err
+	}
+	response, err := c.client.Do(request)
+	if err != nil {
+		return nil, err
+	}
+	if response.StatusCode != http.StatusOK {
+		response.Body.Close()
+		return nil, fmt.Errorf("%s returned %s", path, response.Status)
+	}
+	return response.Body, nil
+}
+
+// get returns the latency of a request in milliseconds.
+func (c caller) get(ctx context.Context, path string) (float64, error) {
+	start := time.Now()
+	body, err := c.open(ctx, path)
+	if err != nil {
+		return 0, err
+	}
+	defer body.Close()
+	_, err = io.Copy(io.Discard, body)
+	return time.Since(start).Seconds() * 1000, err
+}
+
+func (c *controlPlane) awaitReady(ctx context.Context) error {
+	admin, err := c.caller(c.viaGateway, "admin", "system:masters")
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
+	defer cancel()
+	return cluster.Poll(ctx, func(ctx context.Context) (bool, string) {
+		_, notReady := admin.get(ctx, "/readyz")
+		_, noNamespace := admin.get(ctx, "/api/v1/namespaces/default")
+		log, _ := os.ReadFile(c.path("kube-apiserver.log"))
+		return notReady == nil && noNamespace == nil, fmt.Sprintf("%v; kube-apiserver: %s", notReady, log[max(0, len(log)-500):])
+	})
+}
+
+// setRules returns once the gateway uses them.
+func (c *controlPlane) setRules(ctx context.Context, admin caller, rules string) error {
+	if err := os.WriteFile(c.path("rules.json"), []byte(rules), 0o600); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	return cluster.Poll(ctx, func(ctx context.Context) (bool, string) {
+		report, err := gatewayapi.Get(ctx, admin.client, c.viaGateway+gatewayapi.StatusPath)
+		return report.Digest == gatewayapi.Digest([]byte(rules)), fmt.Sprint(report.Errors, err)
+	})
+}

@@ -1,0 +1,52 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+
+	"github.com/metapilot/metapilot/e2e/bench"
+)
+
+func run(ctx context.Context, o options) error {
+	binaries, err := os.MkdirTemp("", "bench-overload-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(binaries)
+	build := exec.CommandContext(ctx, "go", "build", "-o", binaries, "./cmd/api-gateway", "./cmd/etcd-gateway")
+	build.Dir = ".."
+	if out, err := build.CombinedOutput(); err != nil {
+		return fmt.Errorf("building the gateways (run the benchmark in e2e): %w\n%s", err, out)
+	}
+	var all []bench.Row
+	for part := range strings.SplitSeq(o.only, ",") {
+		fmt.Println("measuring", part)
+		rows, err := measurePart(ctx, o, binaries, part)
+		if err != nil {
+			return fmt.Errorf("part %s: %w", part, err)
+		}
+		all = append(all, rows...)
+	}
+	return bench.Write(os.Stdout, o.out, "overload", all)
+}
+
+func measurePart(ctx context.Context, o options, binaries, part string) ([]bench.Row, error) {
+	with := programs{
+		etcd: filepath.Join(o.assets, "etcd"), apiServer: filepath.Join(o.assets, "kube-apiserver"),
+		gateway: filepath.Join(binaries, "api-gateway"),
+	}
+	switch part {
+	case "1.30":
+		with.apiServer = o.oldAPIServer
+		return apiGatewayRows(ctx, with, part, o.brief)
+	case "1.36":
+		return apiGatewayRows(ctx, with, part, o.brief)
+	case "oom":
+		return oomRows(ctx)
+	}
+	return nil, fmt.Errorf("unknown part %q in -only; use 1.30, 1.36, etcd and oom", part)
+}

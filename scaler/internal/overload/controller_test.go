@@ -1,0 +1,173 @@
+package overload
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	toolscache "k8s.io/client-go/tools/cache"
+	"k8s.io/client-go/tools/events"
+	clocktesting "k8s.io/utils/clock/testing"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+	"sigs.k8s.io/yaml"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/gatewayapi"
+	"github.com/metapilot/metapilot/internal/listcost"
+	"github.com/metapilot/metapilot/internal/testenv"
+	"github.com/metapilot/metapilot/scaler/internal/history"
+	"github.com/metapilot/metapilot/scaler/internal/target"
+	"github.com/metapilot/metapilot/scaler/source/exposition"
+)
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// world has a real meta cluster API, and stands in for the tenant's pods.
+type world struct {
+	client.Client
+	*testing.T
+	clock      *clocktesting.FakePassiveClock
+	controller *Reconciler
+	metrics    string // URL
+	cpuSeconds float64
+}
+
+// List ignores the field selector of the cache's index, which the API server does not have.
+func (w *world) List(ctx context.Context, list client.ObjectList, _ ...client.ListOption) error {
+	return w.Client.List(ctx, list)
+}
+
+func (w *world) reports(_ context.Context, t *target.Target) ([]gatewayapi.Report, error) {
+	report := gatewayapi.Report{WindowSeconds: 60, Clients: []listcost.Usage{largeLists("app")}}
+	for _, rule := range t.Tenant.Spec.APIGateway.AutomaticRules {
+		report.Rules = append(report.Rules, gatewayapi.Rule{APIGatewayRule: rule})
+	}
+	return []gatewayapi.Report{report}, nil
+}
+
+func (w *world) snapshot(ctx context.Context, _ *target.Target, now time.Time) (*snapshot, error) {
+	question := exposition.Question{URL: fmt.Sprint(w.metrics, "?", int(w.cpuSeconds*1000))}
+	answer, _, err := families.Ask(ctx, question, w.clock.Now)
+	return &snapshot{at: now, apiServers: counters{"a": answer}, etcd: counters{"e": answer}}, err
+}
+
+func (w *world) apply(manifest string) {
+	w.Helper()
+	var u unstructured.Unstructured
+	check(w.T, yaml.Unmarshal([]byte("{apiVersion: metapilot.io/v1alpha1, metadata: {name: a, namespace: default}, "+manifest+"}"), &u))
+	check(w.T, w.Apply(w.Context(), client.ApplyConfigurationFromUnstructured(&u), client.FieldOwner("git")))
+}
+
+func (w *world) tenant() *v1alpha1.TenantCluster {
+	var tc v1alpha1.TenantCluster
+	check(w.T, w.Get(w.Context(), client.ObjectKey{Namespace: "default", Name: "a"}, &tc))
+	return &tc
+}
+
+// run reconciles every 4 seconds. The storm uses 1 core, and 0.125 under a rule. It returns the records, newest first.
+func (w *world) run(reconciles int) []*v1alpha1.ScalingRecord {
+	w.Helper()
+	for range reconciles {
+		if w.cpuSeconds += 4; len(w.tenant().Spec.APIGateway.AutomaticRules) > 0 {
+			w.cpuSeconds -= 3.5
+		}
+		w.clock.SetTime(w.clock.Now().Add(4 * time.Second))
+		_, err := w.controller.Reconcile(w.Context(), reconcile.Request{NamespacedName: client.ObjectKeyFromObject(w.tenant())})
+		check(w.T, err)
+	}
+	records, err := w.controller.history.List(w.Context(), &v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Name: "a"}})
+	check(w.T, err)
+	return records
+}
+
+func newWorld(t *testing.T) *world {
+	env := testenv.Start(t, testenv.Options{CRDs: []string{"../../../charts/metapilot-crds/templates"}})
+	scheme := runtime.NewScheme()
+	check(t, v1alpha1.AddToScheme(scheme))
+	c, err := client.New(env.Config, client.Options{Scheme: scheme})
+	check(t, err)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "text/plain; version=0.0.4")
+		fmt.Fprintf(w, "%s %se-3\n%s %[2]se5\n%[4]s 1073741824\n", cpuSeconds, r.URL.RawQuery, sentBytes, residentBytes)
+	}))
+	t.Cleanup(server.Close)
+	w := &world{Client: c, T: t, clock: clocktesting.NewFakePassiveClock(time.Now()), metrics: server.URL}
+	index, err := target.NewIndex(toolscache.NewIndexer(toolscache.MetaNamespaceKeyFunc, toolscache.Indexers{}))
+	check(t, err)
+	w.controller = New(w, w, &events.FakeRecorder{}, w.clock, target.NewResolver(c, index, target.NewWrites(w.clock), w.clock, true),
+		history.NewStore(w, w.clock, 1000, func() int { return 1 }))
+	w.controller.tenants = w
+	return w
+}
+
+const tenantInGit = "kind: TenantCluster, spec: {version: v1.36.3, apiGateway: {}}"
+
+func TestListStorm(t *testing.T) {
+	w := newWorld(t)
+	checkValidation(t, w)
+	w.apply(tenantInGit)
+	w.apply("kind: ClusterScaler")
+	records := w.run(8)
+	if len(records) != 1 || records[0].Status.Phase != v1alpha1.PhaseDryRun || w.tenant().Generation != 1 ||
+		!strings.Contains(records[0].Spec.Reason, `user app with user agent "okhttp/"`) {
+		t.Fatalf("by default, want one proposal and no change; got %+v", records)
+	}
+	w.checkAuto()
+	w.checkRemoval()
+	w.checkGatewayRemoval()
+}
+
+func (w *world) checkAuto() {
+	w.apply("kind: ScalingPolicy, spec: {defaults: {listStorms: {mode: Auto, ruleDuration: 5m}}}")
+	records := w.run(12)
+	const effect = "API server CPU 1.00 -> 0.12 cores, etcd CPU 1.00 -> 0.12 cores, etcd traffic 100.00 -> 12.50 MB/s"
+	if s := records[0].Status; len(records) != 2 || s.Phase != v1alpha1.PhaseVerified || !strings.HasPrefix(s.Message, effect) {
+		w.Fatalf("in Auto, got %d records, the newest with %+v", len(records), s)
+	}
+	w.apply(tenantInGit)
+	tc := w.tenant()
+	if len(tc.Spec.APIGateway.AutomaticRules) != 1 || !strings.Contains(fmt.Sprint(tc.ManagedFields), FieldManager) {
+		w.Fatalf("the rule did not survive applying the manifest: %+v", tc)
+	}
+}
+
+func (w *world) checkRemoval() {
+	w.clock.SetTime(w.clock.Now().Add(5 * time.Minute))
+	w.apply("kind: ClusterScaler, spec: {pause: {reason: test}}")
+	if w.run(3); len(w.tenant().Spec.APIGateway.AutomaticRules) != 0 {
+		w.Error("while paused, an expired rule was kept or replaced")
+	}
+	w.apply("kind: ClusterScaler, spec: {}")
+	if w.run(3); len(w.tenant().Spec.APIGateway.AutomaticRules) != 1 {
+		w.Error("a storm that goes on got no new rule")
+	}
+	w.apply(`kind: ClusterScaler, spec: {defaults: {listStorms: {mode: "Off"}}}`)
+	if records := w.run(1); len(w.tenant().Spec.APIGateway.AutomaticRules) != 0 || records[0].Status.Phase != v1alpha1.PhaseSuperseded {
+		w.Errorf("leaving Auto did not remove the rule: %+v", records[0].Status)
+	}
+}
+
+// A gateway that is removed from Git while it has an automatic rule goes away with that rule.
+func (w *world) checkGatewayRemoval() {
+	w.clock.SetTime(w.clock.Now().Add(settleTime))
+	w.apply("kind: ClusterScaler, spec: {}")
+	w.run(3)
+	w.apply("kind: TenantCluster, spec: {version: v1.36.3}")
+	w.apply(`kind: ClusterScaler, spec: {defaults: {listStorms: {mode: "Off"}}}`)
+	if w.run(1); w.tenant().Spec.APIGateway != nil {
+		w.Errorf("the gateway stays: %+v", w.tenant().Spec.APIGateway)
+	}
+}
