@@ -21,7 +21,7 @@ kind: ConfigMap
 metadata: {name: coredns, namespace: kube-system}
 data:
   Corefile: |
-    .:1053 {
+    .:53 {
         errors
         health {
             lameduck 2s
@@ -57,8 +57,8 @@ spec:
         imagePullPolicy: Never
         args: [-conf, /etc/coredns/Corefile]
         ports:
-        - {name: dns, containerPort: 1053, protocol: UDP}
-        - {name: dns-tcp, containerPort: 1053, protocol: TCP}
+        - {name: dns, containerPort: 53, protocol: UDP}
+        - {name: dns-tcp, containerPort: 53, protocol: TCP}
         - {name: metrics, containerPort: 9153, protocol: TCP}
         resources: {requests: {cpu: 20m, memory: 40Mi}, limits: {memory: 170Mi}}
         readinessProbe: {httpGet: {path: /ready, port: 8181}, periodSeconds: {{ .Seconds 1 }}, timeoutSeconds: {{ .Seconds 1 }}}
