@@ -159,6 +159,11 @@ bench-lifecycle: bin/metacluster bin/metapilot ## Joining a worker, an upgrade, 
 	bin/metacluster up --tenant-version v1.36.3 --tenant-version v1.35.4 && bin/metacluster install
 	cd e2e && go test ./bench/lifecycle -count=1 -v -timeout 40m -out "$(CURDIR)/bench"
 
+.PHONY: bench-overload
+bench-overload: assets bin/kubernetes-1.30 ## Effect and cost of both gateways, on Kubernetes 1.30 and 1.36; needs micromamba
+	bin/metacluster up --tenant-version v1.36.3 && bin/metacluster install
+	cd e2e && go run ./bench/overload -out ../bench $(ARGS)
+
 .PHONY: bench-fleet
 bench-fleet: assets ## cluster-scaler footprint and latency with 100, 1,000 and 10,000 tenants (an hour); SIZES=100,1000 picks some
 	cd e2e && go run ./bench/fleet -out ../bench $(if $(SIZES),-sizes $(SIZES)) $(ARGS)
@@ -199,6 +204,11 @@ bin/weed:
 	@command -v micromamba >/dev/null || { echo "install micromamba, or put SeaweedFS's weed binary at bin/weed"; exit 1; }
 	micromamba create -qy -p "$(CURDIR)/bin/seaweedfs" -c conda-forge seaweedfs=4.18
 	ln -sf seaweedfs/bin/weed $@
+
+# An API server whose lists reach etcd.
+bin/kubernetes-1.30:
+	@command -v micromamba >/dev/null || { echo "install micromamba, or put kube-apiserver 1.30 into $@/bin"; exit 1; }
+	micromamba create -qy -p "$(CURDIR)/$@" -c conda-forge kubernetes-server=1.30.3
 
 bin/helm: e2e/components/helm/go.mod
 	cd e2e/components/helm && go build -o ../../../$@ helm.sh/helm/v4/cmd/helm

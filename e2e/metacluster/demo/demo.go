@@ -57,6 +57,8 @@ func Run(whole context.Context, c *cluster.Cluster, r *progress.Reporter) error 
 		{"tenant usage metrics", d.usage},
 		{"OOM recovery under a LIST storm", d.storm},
 		{"scale-down dry run", d.shrink},
+		{"API gateway enabled", d.enableGateway},
+		{"the same storm's client found and limited", d.protect},
 	}
 	for _, step := range steps {
 		if err := r.Step(step.name, "", func() (string, error) { return step.do(ctx) }); err != nil {

@@ -196,11 +196,15 @@ func momentsOf(r *v1alpha1.ScalingRecord) []moment {
 		decided = "decided (dry run): "
 	}
 	all = append(all, moment{r.Spec.DecidedAt.Time, who, decided + r.Spec.Reason})
+	applied, effective := "new size written", "containers run with the new size"
+	if r.Spec.Rule != nil {
+		applied, effective = "rule written", "the gateway enforces the rule"
+	}
 	if at := r.Status.AppliedAt; at != nil {
-		all = append(all, moment{at.Time, who, "new size written"})
+		all = append(all, moment{at.Time, who, applied})
 	}
 	if at := r.Status.EffectiveAt; at != nil {
-		all = append(all, moment{at.Time, who, "containers run with the new size"})
+		all = append(all, moment{at.Time, who, effective})
 	}
 	return all
 }

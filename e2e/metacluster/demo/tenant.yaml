@@ -16,5 +16,6 @@ metadata: {name: demo, namespace: fleet}
 spec:
   defaults:
     outcome: {early: 20s, late: 10m}
+    listStorms: {mode: Auto}
     restarts: {quietFor: 3m}
     scaleDown: {window: 30s, history: 30s}
