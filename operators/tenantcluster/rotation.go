@@ -8,9 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/labels"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -54,15 +52,12 @@ func (r *Reconciler) observeRotation(ctx context.Context, obs *plan.Observed, v 
 
 func (r *Reconciler) observeRotationPods(ctx context.Context, obs *plan.Observed) error {
 	var pods corev1.PodList
-	var deployments appsv1.DeploymentList
-	for _, list := range []client.ObjectList{&pods, &deployments} {
-		if err := r.Client.List(ctx, list, client.InNamespace(plan.Namespace(obs.Tenant)), client.UnsafeDisableDeepCopy); err != nil {
-			return err
-		}
+	if err := r.Client.List(ctx, &pods, client.InNamespace(plan.Namespace(obs.Tenant)), client.UnsafeDisableDeepCopy); err != nil {
+		return err
 	}
 	for i := range pods.Items {
 		p := &pods.Items[i]
-		component := rotatedComponent(p, deployments.Items)
+		component := p.Labels[v1alpha1.ComponentLabel]
 		observed := podOf(p, component)
 		if observed.Finished {
 			continue
@@ -76,23 +71,6 @@ func (r *Reconciler) observeRotationPods(ctx context.Context, obs *plan.Observed
 		obs.Rotation.Pods = append(obs.Rotation.Pods, pod)
 	}
 	return nil
-}
-
-// rotatedComponent is a pod's component, or else the name of its Deployment if rotations have annotated that.
-func rotatedComponent(p *corev1.Pod, deployments []appsv1.Deployment) string {
-	if component := p.Labels[v1alpha1.ComponentLabel]; component != "" {
-		return component
-	}
-	for i := range deployments {
-		d := &deployments[i]
-		for key := range d.Spec.Template.Annotations {
-			if strings.HasPrefix(key, plan.RotationAnnotationPrefix) &&
-				labels.SelectorFromSet(d.Spec.Selector.MatchLabels).Matches(labels.Set(p.Labels)) {
-				return d.Name
-			}
-		}
-	}
-	return ""
 }
 
 // observeKeyCopies finds out whether the bundle, and the backups that copy it, have the current keys.

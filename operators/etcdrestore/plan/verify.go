@@ -164,16 +164,18 @@ func (d *decision) credentialsVerb() Verb {
 	isNew := !d.Workload.Exists && d.Cluster.Status.Identity == nil && (d.NoVolumes || d.awaitsRestore())
 	stored := d.spec.Backup != nil && d.Prepare.Result.HasCredentials
 	switch {
-	case stored && !d.foreign():
-		return RestoreCredentials
-	case stored && isNew && d.isTenant(): // A new tenant has no other source of CAs.
-		return RestoreCredentials
-	case stored && d.isTenant() && d.Workload.Exists && ReplacesData(d.Restore): // It takes only the encryption keys.
+	case stored && (!d.foreign() || d.needsForeignCredentials(isNew)):
 		return RestoreCredentials
 	case isNew && !d.isTenant():
 		return GenerateCAs
 	}
 	return ""
+}
+
+// needsForeignCredentials is true for a new tenant, which has no other source of CAs, and for an existing one, which
+// takes only the encryption keys.
+func (d *decision) needsForeignCredentials(isNew bool) bool {
+	return d.isTenant() && (isNew || d.Workload.Exists && ReplacesData(d.Restore))
 }
 
 // awaitOwner waits for the controller of the tenant or the standalone workload, and quotes what stalls it.

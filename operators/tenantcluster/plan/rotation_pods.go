@@ -60,8 +60,7 @@ func rotationMark(o Observed, name string) string {
 	}
 }
 
-// markRotations annotates a pod template, so that each phase of a rotation replaces its pods. The caller keeps the
-// deployed template while awaitsRotatedLeaves is true.
+// markRotations annotates a pod template, so that each phase of a rotation replaces its pods.
 func markRotations(o Observed, component string, t *corev1.PodTemplateSpec) {
 	for _, name := range credentialsOfComponent(component) {
 		if mark := rotationMark(o, name); mark != "" {
