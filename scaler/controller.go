@@ -131,6 +131,9 @@ func (r *Reconciler) evaluate(
 func (r *Reconciler) followRecords(
 	ctx context.Context, cs *v1alpha1.ClusterScaler, e *evaluation, results []result, requeue *enqueue.Requeue,
 ) error {
+	if tc := e.target.Tenant; tc != nil && !tc.Awake() { // Pods that are starting say nothing about a size.
+		return nil
+	}
 	onChange := func(rec *v1alpha1.ScalingRecord, next *v1alpha1.ScalingRecordStatus) {
 		r.reporter.RecordChanged(subject(cs, e.target), rec, next)
 	}

@@ -51,7 +51,6 @@ func (c *EtcdCluster) SetConditions(conditions []metav1.Condition) { c.Status.Co
 //
 // +kubebuilder:validation:XValidation:rule="[has(self.tenant), has(self.managed), has(self.imported)].exists_one(x, x)",message="set exactly one of tenant, managed and imported"
 // +kubebuilder:validation:XValidation:rule="has(self.tenant) == has(oldSelf.tenant) && has(self.managed) == has(oldSelf.managed)",message="an EtcdCluster cannot change between tenant, managed and imported; create a new one"
-// +kubebuilder:validation:XValidation:rule="!has(self.gateway) || !has(self.tenant) || !has(self.tenant.resource)",message="a dedicated etcd cannot have a gateway; set it on the tenant's main EtcdCluster"
 type EtcdClusterSpec struct {
 	// Tenant marks an etcd of a TenantCluster, whose spec.etcd configures it. The master-operator creates an
 	// EtcdCluster with the tenant's name, and one more for each dedicated etcd.

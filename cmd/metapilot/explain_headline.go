@@ -33,10 +33,11 @@ type headline struct{ summary, reason, change, remedy string }
 // headline returns the most urgent finding.
 func (e *explanation) headline() *headline {
 	for _, check := range []func() *headline{
-		e.controllerDown, e.rescueStalled, e.tenantStalled, e.tenantFailing, e.scalerStalled, e.scalerFailing,
+		e.controllerDown, e.rescueStalled, e.tenantStalled, e.hibernated, e.tenantFailing,
+		e.scalerStalled, e.scalerFailing,
 		e.eachComponent(e.scaleUpBlocked),
 		e.inProgress, e.eachComponent(resizePending),
-		e.degraded, e.eachComponent(needsManualFix),
+		e.listStorm, e.degraded, e.eachComponent(needsManualFix),
 		e.eachComponent(e.overrideActive), e.paused,
 		e.eachComponent(e.scaleDownBlocked), e.eachComponent(e.restartBlocked),
 	} {
@@ -109,6 +110,16 @@ func (e *explanation) tenantStalled() *headline {
 		return conditionHeadline("Stalled: the TenantCluster needs manual action", c)
 	}
 	return nil
+}
+
+func (e *explanation) hibernated() *headline {
+	if e.tenant == nil || !e.tenant.Asleep() {
+		return nil
+	}
+	return &headline{
+		summary: string(e.tenant.Status.Hibernation.Phase) + ": spec.hibernate stops the tenant's pods, so nothing is scaled",
+		remedy:  fmt.Sprintf("to start it at its last size, run metapilot wake %s -n %s", e.tenant.Name, e.tenant.Namespace),
+	}
 }
 
 func (e *explanation) tenantFailing() *headline {

@@ -195,7 +195,12 @@ func replaceOverride(
 
 func componentNames(cs *v1alpha1.ClusterScaler) (names []string) {
 	if scaler.TenantOf(cs) != "" {
-		return scaler.Components
+		names = slices.Clone(scaler.Components)
+		for _, c := range cs.Status.Components { // A tenant may have dedicated etcds.
+			if !slices.Contains(names, c.Name) {
+				names = append(names, c.Name)
+			}
+		}
 	}
 	for _, w := range cs.Spec.Workloads {
 		names = append(names, w.Name)

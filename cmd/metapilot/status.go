@@ -136,6 +136,8 @@ func tenantMessage(tc *v1alpha1.TenantCluster) string {
 		return "stalled, but still serving: " + formatCondition(stalled)
 	case stalled != nil:
 		return "stalled: " + formatCondition(stalled)
+	case tc.Status.Hibernation != nil && tc.Status.Hibernation.Phase == v1alpha1.PhaseHibernated:
+		return "hibernated; start it with metapilot wake"
 	case ready == nil:
 		return tenantNotReconciled
 	case ready.Status != metav1.ConditionTrue:

@@ -55,7 +55,7 @@ func readPods(ctx context.Context, c client.Client, tc *v1alpha1.TenantCluster) 
 		return nil, fmt.Errorf("listing the pods of tenant %s: %w", tc.Name, err)
 	}
 	usage := readUsage(ctx, c, tc.Status.Namespace)
-	for _, component := range plan.Components {
+	for _, component := range plan.ComponentsOf(tc) {
 		for i := range list.Items {
 			if p := &list.Items[i]; p.Labels[v1alpha1.ComponentLabel] == component {
 				pods = append(pods, summarizePod(p, usage[p.Name]))

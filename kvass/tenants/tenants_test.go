@@ -86,6 +86,7 @@ func TestEachComponentIsScrapedByOneJob(t *testing.T) {
 	for _, tc := range []struct{ component, port, phase, want string }{
 		{"kube-apiserver", "api", "Running", "tc-a-1/kube-apiserver https"},
 		{"etcd", "metrics", "Running", "tc-a-1/others http"},
+		{"etcd-events", "metrics", "Running", "tc-a-1/others http"},
 		{"etcd", "client", "Running", ""},
 		{"etcd", "peer", "Running", ""},
 		{"kube-controller-manager", "metrics", "Running", "tc-a-1/others https"},

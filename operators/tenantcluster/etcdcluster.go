@@ -36,6 +36,9 @@ func relevantStatus(o client.Object) v1alpha1.EtcdClusterStatus {
 	if s.Identity != nil {
 		relevant.Identity = &v1alpha1.EtcdIdentity{ClusterID: s.Identity.ClusterID}
 	}
+	if g := s.Gateway; g != nil {
+		relevant.Gateway = &v1alpha1.EtcdGatewayStatus{Phase: g.Phase, MembersInUse: g.MembersInUse, CADigest: g.CADigest}
+	}
 	for _, m := range s.Members {
 		relevant.Members = append(relevant.Members, v1alpha1.EtcdMember{ID: m.ID, Role: m.Role, Healthy: m.Healthy})
 	}

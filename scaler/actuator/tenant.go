@@ -38,6 +38,7 @@ func (e *ForeignError) Error() string { return e.Manager + " owns this component
 // fields are the names of the components' fields in spec.sizing.
 var fields = map[string]string{
 	"etcd": "etcd", "kube-apiserver": "apiServer", "kube-controller-manager": "controllerManager", "kube-scheduler": "scheduler",
+	"etcd-events": "etcdEvents", "etcd-leases": "etcdLeases", "etcd-pods": "etcdPods",
 }
 
 // Change is what is written about one component; what is nil stays.
@@ -221,7 +222,8 @@ func covers(entry metav1.ManagedFieldsEntry, component string) bool {
 
 // Resources that spec.sizing gives a component; empty if it gives none.
 func Resources(tc *v1alpha1.TenantCluster, component string) v1alpha1.Resources {
-	if etcd := tc.Spec.Sizing.Etcd; component == "etcd" && etcd != nil {
+	resource, isEtcd := v1alpha1.EtcdComponent(component)
+	if etcd := tc.Spec.Sizing.EtcdFor(resource); isEtcd && etcd != nil {
 		return etcd.Resources
 	}
 	if s := sizing(tc, component); s != nil {

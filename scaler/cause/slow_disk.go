@@ -2,6 +2,7 @@ package cause
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/metapilot/metapilot/scaler/model"
@@ -15,13 +16,20 @@ const (
 	slowStorage = 150 * time.Millisecond
 )
 
+var dedicatedEtcds = []string{"etcd-events", "etcd-leases", "etcd-pods"}
+
 // slowDisk: etcd waits for its disk. Of an API server it is told when that waits for such an etcd.
 func slowDisk(s *sight) model.Cause {
 	c := model.Cause{
 		Says:  "etcd disk latency is high",
 		Helps: "give etcd a faster or dedicated disk",
 	}
-	if etcd := s.o.Beside["etcd"]; etcd != nil {
+	// A dedicated etcd has the main one beside it, too, but waits only for its own disk.
+	if main := s.o.Beside["etcd"]; main != nil && !slices.Contains(dedicatedEtcds, s.o.Component) {
+		etcd := slices.Clip(main)
+		for _, name := range dedicatedEtcds {
+			etcd = append(etcd, s.o.Beside[name]...)
+		}
 		return s.behindSlowDisk(etcd, c)
 	}
 	busy := false

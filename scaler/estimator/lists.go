@@ -34,4 +34,6 @@ func ListRoom(o *model.Observed, p *model.Policy) model.Proposal {
 // nearly is how much of the room is enough, in percent: each new limit asks for a restart that tells the program.
 const nearly = 80
 
-var answersLists = map[string]bool{"etcd": true, "etcd-events": true, "kube-apiserver": true}
+var answersLists = map[string]bool{
+	"etcd": true, "etcd-events": true, "etcd-leases": true, "etcd-pods": true, "kube-apiserver": true,
+}

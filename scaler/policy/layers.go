@@ -65,11 +65,21 @@ func (l *Layers) voices(component string) []voice {
 		all = append(all, voice{said{p.Spec.Mode, &p.Spec.Defaults}, p, false})
 	}
 	for _, p := range l.policies {
-		all = special(all, p, p.Spec.Components, component)
+		all = special(all, p, p.Spec.Components, l.entryName(p.Spec.Components, component))
 	}
 	spec := &l.cs.Spec
 	all = append(all, voice{said{(*v1alpha1.ComponentMode)(&spec.Mode), &spec.Defaults}, nil, false})
-	return special(all, nil, spec.Components, component)
+	return special(all, nil, spec.Components, l.entryName(spec.Components, component))
+}
+
+// entryName lets a tenant's dedicated etcd use the entry for etcd, in a list that has none for it.
+func (l *Layers) entryName(named []v1alpha1.NamedComponentPolicy, component string) string {
+	resource, _ := v1alpha1.EtcdComponent(component)
+	if resource == "" || len(l.cs.Spec.Workloads) > 0 ||
+		slices.ContainsFunc(named, func(c v1alpha1.NamedComponentPolicy) bool { return c.Name == component }) {
+		return component
+	}
+	return "etcd"
 }
 
 // special adds what is said of the component alone.
@@ -103,7 +113,8 @@ func (l *Layers) Of(component string) *Effective {
 
 // singles tells whether anybody says something special of a component.
 func (l *Layers) singles(component string) bool {
-	named := func(c v1alpha1.NamedComponentPolicy) bool { return c.Name == component }
+	fallback := l.entryName(nil, component)
+	named := func(c v1alpha1.NamedComponentPolicy) bool { return c.Name == component || c.Name == fallback }
 	return slices.ContainsFunc(l.cs.Spec.Components, named) ||
 		slices.ContainsFunc(l.policies, func(p *v1alpha1.ScalingPolicy) bool { return slices.ContainsFunc(p.Spec.Components, named) })
 }

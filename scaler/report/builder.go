@@ -99,8 +99,12 @@ func (b *Builder) Scaler(cs *v1alpha1.ClusterScaler, target string) {
 	}
 	b.tenants[name{cs.Namespace, cs.Name}] = t
 	t.risks = b.risksOf(cs)
-	if len(cs.Status.Components) == 0 {
+	hibernated := slices.ContainsFunc(cs.Status.Conditions, func(c metav1.Condition) bool {
+		return c.Type == v1alpha1.ReadyCondition && c.Reason == v1alpha1.HibernatedReason
+	})
+	if len(cs.Status.Components) == 0 || hibernated { // It requests nothing.
 		b.part(t, "")
+		return
 	}
 	for i := range cs.Status.Components {
 		b.component(t, &cs.Status.Components[i])
@@ -188,6 +192,12 @@ func (b *Builder) within(at time.Time) bool {
 
 // Record counts a decision of the time. Those from before tell that none of the time is missing.
 func (b *Builder) Record(r *v1alpha1.ScalingRecord) {
+	if r.Spec.Decision != v1alpha1.DecisionProtect { // a gateway rule changes no size
+		b.sizingRecord(r)
+	}
+}
+
+func (b *Builder) sizingRecord(r *v1alpha1.ScalingRecord) {
 	t := b.tenants[name{r.Namespace, r.Spec.Scaler}]
 	if t != nil {
 		t.part(r.Spec.Component).past[record.SortOf(r)].take(r, &b.options)

@@ -17,8 +17,11 @@ import (
 // components are those of a tenant. Other workloads have no cluster size, so a table cannot apply to them.
 var components = []string{"etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler"}
 
+// dedicatedEtcds are the components that only some tenants have.
+var dedicatedEtcds = []string{"etcd-events", "etcd-leases", "etcd-pods"}
+
 func checkComponent(name string) error {
-	if !slices.Contains(components, name) {
+	if !slices.Contains(components, name) && !slices.Contains(dedicatedEtcds, name) {
 		return fmt.Errorf("components.%s: unknown component; use one of %s", name, strings.Join(components, ", "))
 	}
 	return nil

@@ -201,6 +201,9 @@ func count(name string, most *int64, of func(*model.Scale) int64) limit {
 // Floor is the least that a component of a cluster of this scale needs, and the row that says so. A component that the table does not know has none.
 func (t *Table) Floor(component string, s *model.Scale) (model.Amounts, string) {
 	rows := t.Components[component]
+	if rows == nil && component == "etcd-pods" { // Pods are most of what the rows of etcd were measured with.
+		rows = t.Components["etcd"]
+	}
 	passed := ""
 	for i := range rows {
 		row := &rows[i]

@@ -561,9 +561,6 @@ spec:
                 create a new one
               rule: has(self.tenant) == has(oldSelf.tenant) && has(self.managed) ==
                 has(oldSelf.managed)
-            - message: a dedicated etcd cannot have a gateway; set it on the tenant's
-                main EtcdCluster
-              rule: '!has(self.gateway) || !has(self.tenant) || !has(self.tenant.resource)'
           status:
             description: Status is the observed state.
             properties:

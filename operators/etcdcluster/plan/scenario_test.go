@@ -59,6 +59,7 @@ var settings = map[string]func(*world, int64){
 	"leader":          func(w *world, i int64) { w.leader = w.memberAt(int32(i)).ID },
 	"paused":          func(w *world, n int64) { w.cluster.Spec.Maintenance.Paused = n == 1 },
 	"rolling-out":     func(w *world, n int64) { w.rollingOut = n == 1 },
+	"hibernate":       func(w *world, n int64) { w.hibernate = n == 1 },
 	"legacy-template": func(w *world, n int64) { w.legacyTemplate = n == 1 },
 	"expandable":      func(w *world, n int64) { w.expandable = n == 1 },
 	"volume":          func(w *world, n int64) { w.volumeBytes = n * mebibyte },

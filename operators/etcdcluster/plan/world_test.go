@@ -19,9 +19,10 @@ var names = etcdnames.ForTenant("tc-a")
 
 // world simulates etcd, a StatefulSet and kubelets, in ticks of one second.
 type world struct {
-	now     time.Time
-	cluster *v1alpha1.EtcdCluster
-	history plan.History
+	hibernate bool
+	now       time.Time
+	cluster   *v1alpha1.EtcdCluster
+	history   plan.History
 	// violations are broken safety rules.
 	violations []string
 
@@ -130,6 +131,9 @@ func (w *world) tick() {
 	w.now = w.now.Add(time.Second)
 	if r := w.cluster.Status.Replicas; r != nil {
 		w.replicas = *r
+	}
+	if w.hibernate && w.cluster.Status.Hibernated {
+		w.replicas = 0
 	}
 	for i := range int32(len(w.slots)) {
 		w.removeEnded(i)
@@ -245,7 +249,8 @@ func (w *world) observe() plan.Observed {
 	o := plan.Observed{
 		Now: w.now, Cluster: w.cluster.DeepCopy(), Names: names, Desired: w.desired, VolumeBytes: w.volumeBytes,
 		NewIdentityID: names.Namespace, RollingOut: w.rollingOut, MembersInUse: w.membersInUse, History: w.history,
-		Workload: plan.Workload{Exists: true, Replicas: w.replicas, Joinable: !w.legacyTemplate, Grant: w.grant},
+		Hibernate: w.hibernate,
+		Workload:  plan.Workload{Exists: true, Replicas: w.replicas, Joinable: !w.legacyTemplate, Grant: w.grant},
 	}
 	for i := range int32(len(w.slots)) {
 		s := &w.slots[i]

@@ -36,10 +36,11 @@ func clusterScale(stored *v1alpha1.ClusterScale, all []Observation, now time.Tim
 func measureScale(all []Observation) (scale model.Scale, measured bool) {
 	ratesKnown := true
 	for i := range all {
+		var stored int64
 		for j := range all[i].Observed.Pods {
 			reading := &all[i].Observed.Pods[j].Reading
 			if reading.Etcd != nil {
-				scale.Bytes = max(scale.Bytes, reading.Etcd.Used)
+				stored = max(stored, reading.Etcd.Used)
 			}
 			server := reading.APIServer
 			if server == nil || len(server.Objects) == 0 {
@@ -51,6 +52,7 @@ func measureScale(all []Observation) (scale model.Scale, measured bool) {
 			scale.Pods = max(scale.Pods, server.Objects["pods"])
 			scale.Objects = max(scale.Objects, sum(server.Objects))
 		}
+		scale.Bytes += stored // Each dedicated etcd has a part of the data.
 	}
 	if !ratesKnown {
 		scale.Requests = -1

@@ -134,7 +134,7 @@ func (e *Estimator) addSamples(ctx context.Context, cs *v1alpha1.ClusterScaler, 
 		return err
 	}
 	now, minHistory, scale := e.clock.Now(), plan.Defaults().History, convert.ScaleFromAPI(cs.Status.Scale)
-	for _, name := range target.Components {
+	for _, name := range target.ComponentsOf(tc) {
 		profile := e.profiles.Select(profiles, target.WorkloadKind(name), name, name)
 		for _, r := range resources {
 			if profile.Doubt(now) == "" && profile.Thin(r, now, minHistory) == "" {

@@ -47,7 +47,9 @@ func Build(in *Input) v1alpha1.ClusterScalerStatus {
 	}
 	common := &t.Layers.Of("").Policy
 	s.Mode = v1alpha1.ScalingMode{Up: v1alpha1.ModeType(common.Up), Down: v1alpha1.ModeType(common.Down)}
-	s.Policy = t.Layers.Told(t.ComponentNames())
+	if !t.Hibernated {
+		s.Policy = t.Layers.Told(t.ComponentNames())
+	}
 	s.Components = buildComponents(in)
 	s.Probe = nil
 	if len(in.Components) == 0 {
@@ -72,6 +74,9 @@ func buildComponents(in *Input) []v1alpha1.ScaledComponent {
 		components[i] = in.Components[i].build()
 	}
 	t := in.Target
+	if t.Hibernated {
+		return hibernatedComponents(in.Scaler.Status.Components)
+	}
 	tenantMissing := t.Tenant != nil && t.Tenant.Name == ""
 	if t.Fault.Reason == "" || tenantMissing {
 		return components
@@ -82,6 +87,17 @@ func buildComponents(in *Input) []v1alpha1.ScaledComponent {
 			old.Turn = nil // it would not use its place in the scale-down queue
 			components = append(components, old)
 		}
+	}
+	return components
+}
+
+// hibernatedComponents keep their sizes, cooldowns and OOM kills. What was pending or diagnosed ends with the pods.
+func hibernatedComponents(old []v1alpha1.ScaledComponent) []v1alpha1.ScaledComponent {
+	components := slices.Clone(old)
+	for i := range components {
+		c := &components[i]
+		c.Says, c.WhyNotSmaller = "the tenant hibernates", ""
+		c.Held, c.Would, c.Turn, c.Idle, c.Causes = nil, nil, nil, nil, nil
 	}
 	return components
 }

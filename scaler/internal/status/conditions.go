@@ -43,6 +43,10 @@ const nodeCapacityGuard = "node-capacity"
 
 func buildConditions(in *Input) []metav1.Condition {
 	all := []metav1.Condition{usageKnown(in.Components), nodesFit(in.Components)}
+	if in.Target.Hibernated && in.Target.Fault.Reason == "" {
+		return append(all, conditions.Is(v1alpha1.ReadyCondition, v1alpha1.HibernatedReason,
+			"nothing is scaled while the tenant hibernates"))
+	}
 	if c, found := abnormalCondition(in); found {
 		return append(all, c, conditions.IsNot(v1alpha1.ReadyCondition, c.Reason, c.Message))
 	}

@@ -21,6 +21,20 @@ const (
 // Components lists the components of a tenant in display order.
 var Components = []string{Etcd, APIServer, "kube-controller-manager", "kube-scheduler"}
 
+// ComponentsOf returns Components, followed by the tenant's dedicated etcds.
+func ComponentsOf(tc *v1alpha1.TenantCluster) []string {
+	all := slices.Clip(Components)
+	for _, dedicated := range tc.Status.DedicatedEtcds {
+		all = append(all, dedicated.Name)
+	}
+	return all
+}
+
+func isTenantEtcd(component string) bool {
+	_, isEtcd := v1alpha1.EtcdComponent(component)
+	return isEtcd
+}
+
 // TenantOf returns the name of the TenantCluster that a ClusterScaler manages, or "" if it manages plain workloads.
 func TenantOf(cs *v1alpha1.ClusterScaler) string {
 	switch {
@@ -54,7 +68,8 @@ type Part struct {
 func PartOf(cs *v1alpha1.ClusterScaler, component string) Part {
 	if TenantOf(cs) != "" {
 		return Part{
-			Kind: WorkloadKind(component), Container: component, Quorum: component == Etcd, Told: component == APIServer,
+			Kind: WorkloadKind(component), Container: component, Quorum: isTenantEtcd(component),
+			Told: component == APIServer,
 		}
 	}
 	part := Part{Replaced: true}
@@ -68,7 +83,7 @@ func PartOf(cs *v1alpha1.ClusterScaler, component string) Part {
 
 // WorkloadKind returns the kind of workload that the master-operator creates for a tenant component.
 func WorkloadKind(component string) string {
-	if component == Etcd {
+	if isTenantEtcd(component) {
 		return kindStatefulSet
 	}
 	return kindDeployment

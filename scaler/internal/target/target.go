@@ -24,6 +24,7 @@ type Target struct {
 
 	Fault      Fault  // a mistake in the ClusterScaler; the components that were found are still managed
 	Immutable  string // why the target cannot be changed, or ""
+	Hibernated bool   // the tenant's pods are stopped on purpose; it has no Components then
 	CacheStale bool   // the cache has not seen the scaler's last write; nothing else is valid then
 
 	Layers           *policy.Layers

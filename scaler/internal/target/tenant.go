@@ -34,12 +34,25 @@ func (r *Resolver) findTenant(ctx context.Context, cs *v1alpha1.ClusterScaler, n
 	if r.writes.CacheIsStale(t.Tenant) {
 		return &Target{CacheStale: true}, nil
 	}
-	t.Fault = unknownComponent(cs, Components, now)
+	t.Fault = unknownComponent(cs, possibleComponents(t.Tenant), now)
 	if !t.Tenant.DeletionTimestamp.IsZero() {
 		t.Immutable = "the TenantCluster is being deleted"
 	}
-	t.Components, err = r.tenantComponents(ctx, t.Tenant)
+	if t.Hibernated = t.Tenant.Asleep(); !t.Hibernated {
+		t.Components, err = r.tenantComponents(ctx, t.Tenant)
+	}
 	return t, err
+}
+
+// possibleComponents includes every dedicated etcd until the master-operator has reported which ones the tenant has.
+func possibleComponents(tc *v1alpha1.TenantCluster) []string {
+	all := ComponentsOf(tc)
+	for _, resource := range v1alpha1.DedicatedResources() {
+		if len(tc.Status.Sizes) == 0 {
+			all = append(all, resource.Component())
+		}
+	}
+	return all
 }
 
 // tenantComponents returns the components whose size the master-operator has reported.
@@ -53,7 +66,7 @@ func (r *Resolver) tenantComponents(ctx context.Context, tc *v1alpha1.TenantClus
 		return nil, err
 	}
 	components := make([]Component, 0, len(Components))
-	for _, name := range Components {
+	for _, name := range ComponentsOf(tc) {
 		i := slices.IndexFunc(tc.Status.Sizes, func(s v1alpha1.ComponentSize) bool { return s.Name == name })
 		if i < 0 {
 			continue
@@ -62,7 +75,7 @@ func (r *Resolver) tenantComponents(ctx context.Context, tc *v1alpha1.TenantClus
 		selector := labels.SelectorFromValidatedSet(labels.Set{v1alpha1.ComponentLabel: name})
 		components = append(components, Component{
 			Name: name, Namespace: namespace, Kind: WorkloadKind(name), Container: name,
-			UID: tc.UID, Created: tc.CreationTimestamp.Time, Quorum: name == Etcd,
+			UID: tc.UID, Created: tc.CreationTimestamp.Time, Quorum: isTenantEtcd(name),
 			// The status may lag behind spec.sizing, so the spec takes precedence.
 			Size:           overlay(convert.SizeFromAPI(reported.Size), convert.ResourcesFromAPI(actuator.Resources(tc, name))),
 			Replicas:       int(reported.Replicas),

@@ -47,7 +47,7 @@ func (s *Source) list(ctx context.Context) (map[types.NamespacedName]tenant, err
 	all := map[types.NamespacedName]tenant{}
 	err := s.tenants(ctx, func(tc *v1alpha1.TenantCluster) {
 		at := tc.Spec.ControlPlaneEndpoint
-		if at == nil || !tc.Status.Initialization.ControlPlaneInitialized || !tc.DeletionTimestamp.IsZero() {
+		if at == nil || !tc.Status.Initialization.ControlPlaneInitialized || !tc.DeletionTimestamp.IsZero() || !tc.Awake() {
 			return
 		}
 		own := strings.Clone // a part of the cache's text would hold the whole object

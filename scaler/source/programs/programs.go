@@ -15,6 +15,7 @@ import (
 	"k8s.io/utils/clock"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/source"
 	"github.com/metapilot/metapilot/scaler/source/exposition"
@@ -43,6 +44,9 @@ type program struct {
 var programs = map[string]program{
 	"kube-apiserver": {apiServer, 6443, true},
 	"etcd":           {etcd, 2381, false},
+	"etcd-events":    {etcd, 2381, false},
+	"etcd-leases":    {etcd, 2381, false},
+	"etcd-pods":      {etcd, 2381, false},
 }
 
 // Source asks the programs of all tenants, each in its turn.
@@ -178,7 +182,7 @@ func told(component string, a *exposition.Answer, r *exposition.Rates) model.Rea
 	if r != nil {
 		said.Over = r.Over
 	}
-	if component == "etcd" {
+	if _, isEtcd := v1alpha1.EtcdComponent(component); isEtcd {
 		said.Etcd = etcdOf(a, r)
 	} else {
 		said.APIServer = apiServerOf(a, r)

@@ -1,0 +1,53 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/testenv"
+)
+
+func TestHibernateAndWake(t *testing.T) {
+	env := testenv.Start(t, testenv.Options{CRDs: []string{"../../charts/metapilot-crds/templates"}})
+	c, kubeconfig := connected(t, env.Config), filepath.Join(t.TempDir(), "kubeconfig")
+	must(t, os.WriteFile(kubeconfig, env.KubeConfig, 0o600))
+	overridable(t, c)
+	const since = `"2026-01-01T00:00:00Z"`
+	only := func(conditionType string) string {
+		return `{"hibernation":null,"conditions":[{"type":"` + conditionType + `","status":"True","reason":"Cause",` +
+			`"message":"why","observedGeneration":99,"lastTransitionTime":` + since + `}]}`
+	}
+	tc := &v1alpha1.TenantCluster{}
+	tc.Namespace, tc.Name = "default", "demo"
+	for _, step := range []struct {
+		status, args, want string
+		hibernate          bool
+	}{
+		{`{}`, "hibernate nobody", "tenant nobody not found", false},
+		{`{}`, "hibernate demo --wait=false", "Tenant demo will hibernate.", true},
+		{`{}`, "hibernate demo --timeout 1s", "stopped waiting for tenant demo", true},
+		{`{"hibernation":{"phase":"Hibernated","since":` + since + `}}`, "hibernate demo", "is hibernated.", true},
+		{`{}`, "status", "hibernated", true},
+		{`{}`, "explain demo", "Hibernated: ", true},
+		{only("Stalled"), "wake demo", "tenant demo is stalled: Cause: why", false},
+		{only("Available"), "wake demo", "Tenant demo is awake.", false},
+	} {
+		patch := client.RawPatch(types.MergePatchType, []byte(`{"status":`+step.status+`}`))
+		must(t, c.Status().Patch(t.Context(), tc, patch))
+		out, _, err := metapilot(t, append(strings.Fields(step.args), "--kubeconfig", kubeconfig)...)
+		if err != nil {
+			out = err.Error()
+		}
+		stored := &v1alpha1.TenantCluster{}
+		must(t, c.Get(t.Context(), client.ObjectKeyFromObject(tc), stored))
+		if !strings.Contains(out, step.want) || stored.Spec.Hibernate != step.hibernate {
+			t.Errorf("metapilot %s: spec.hibernate is %t, and it prints\n%s\nwant %q", step.args, stored.Spec.Hibernate, out, step.want)
+		}
+	}
+}
