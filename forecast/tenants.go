@@ -38,7 +38,7 @@ func (f *comparison) addEffect(tenant objectKey, e report.Effect) {
 // tenantEffect adds (sign 1) or removes (sign -1) the requests of a whole tenant.
 func (f *comparison) tenantEffect(key objectKey, t *v1alpha1.TenantCluster, kind report.Kind, sign int64) report.Effect {
 	e := report.Effect{Kind: kind, Says: "Kubernetes " + t.Spec.Version}
-	for _, component := range tenantplan.Components {
+	for _, component := range tenantplan.ComponentsOf(t) {
 		size := f.currentSize(key, t, component)
 		e.Pods += size.pods
 		e.Adds = e.Adds.Plus(size.podRequests.Times(sign * int64(size.pods)))
@@ -65,12 +65,15 @@ func (f *comparison) addRestarts(key objectKey, old, next *v1alpha1.TenantCluste
 	}
 	for _, r := range replacements {
 		pods := max(int(r.Pods), f.sizes[key][r.Component].pods)
+		if r.Component == tenantplan.Etcd { // spec.etcd applies to the dedicated etcds, too.
+			pods *= len(tenantplan.EtcdClusterNames(old))
+		}
 		f.addEffect(key, report.Effect{Kind: report.Restarted, Component: r.Component, Pods: pods, Says: r.Because})
 	}
 }
 
 func (f *comparison) addReplicaChanges(key objectKey, old, next *v1alpha1.TenantCluster) {
-	for _, component := range tenantplan.Components {
+	for _, component := range tenantplan.ComponentsOf(old) {
 		before, after := int(tenantplan.PodCount(old, component)), int(tenantplan.PodCount(next, component))
 		size := f.currentSize(key, old, component)
 		if before == after || after == size.pods {

@@ -51,6 +51,7 @@ binary is also a kubectl plugin.`,
 	f.StringVarP(&o.namespace, "namespace", "n", "", "Namespace of the TenantCluster or ClusterScaler.")
 	f.StringVar(&o.systemNamespace, "system-namespace", "metapilot-system", "Namespace of Metapilot's controllers.")
 	addGroup(root, "Tenant Commands:", statusCommand(&o), explainCommand(&o), recordsCommand(&o), overrideCommand(&o), kubeconfigCommand(&o),
+		hibernateCommand(&o), wakeCommand(&o),
 		joinCommand(&o), rotateCommand(&o), topCommand(&o))
 	addGroup(root, "Fleet Commands:", doctorCommand(&o), scaleDownsCommand(&o), reportCommand(&o), etcdCommand(&o),
 		upgradeCommand(&o))
