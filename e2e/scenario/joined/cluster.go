@@ -91,8 +91,8 @@ func (c *Cluster) AwaitAddons() {
 	c.Helper()
 	c.Eventually("the add-ons are ready", hosted.Usable, func(ctx context.Context) (bool, string) {
 		out, err := c.TryKubectl(ctx, "get", "tenantcluster", c.Name, "-o",
-			"jsonpath={range .status.workers.addons[*]}{.name}={.state}; {.message} {end}")
-		return strings.Count(out, "=Ready;") == 3, fmt.Sprint(out, err)
+			"jsonpath={range .status.workers.addons[*]}{.name}={.state}; {end}")
+		return strings.Contains(out, "coredns=") && strings.Count(out, "=Ready;") == strings.Count(out, ";"), fmt.Sprint(out, err)
 	})
 }
 
