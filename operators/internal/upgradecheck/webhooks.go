@@ -119,11 +119,10 @@ func probeService(ctx context.Context, api kubernetes.Interface, ref *admissionv
 	return "", nil
 }
 
-// hasNoEndpoints also recognizes a Service whose Endpoints object does not exist. A webhook's own 404 names the Service.
+// hasNoEndpoints also recognizes a Service without an Endpoints object. A webhook's own 404 is not a Status.
 func hasNoEndpoints(err error) bool {
-	var status *apierrors.StatusError
-	if errors.As(err, &status) && apierrors.IsNotFound(err) && status.ErrStatus.Details != nil {
-		return status.ErrStatus.Details.Kind == "endpoints"
+	if apierrors.IsNotFound(err) {
+		return !apierrors.IsUnexpectedServerError(err)
 	}
 	return isUnavailable(err, "no endpoints available") || isUnavailable(err, "no service port")
 }

@@ -95,7 +95,7 @@ func upgradeCheckPod(o Observed, component string, spec corev1.PodSpec) *corev1.
 	pod := preflightPod(o, spec)
 	container := &pod.Spec.Containers[0]
 	container.Name, container.Resources = component, checkPodSize.requirements()
-	pod.Spec.Affinity = nil
+	pod.Spec.Affinity.PodAffinity = nil
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %v %v %v", container.Image, container.Args, spec.ImagePullSecrets,
 		spec.NodeSelector, len(spec.Tolerations)))
 	pod.Name = fmt.Sprintf("upgrade-check-%s-%x", component, sum[:4])
