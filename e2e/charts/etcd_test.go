@@ -19,7 +19,7 @@ defaults:
   inspection: {enabled: true}
 tenants:
   "1001": {spec: {initialData: Restore}}
-  guarded: {etcdClusters: {main: {gateway: {presets: [Events]}}, events: {monitoring: false}}}
+  guarded: {preset: M, etcdClusters: {main: {gateway: {presets: [Events]}}, events: {monitoring: false}}}
   scratch: {backup: {enabled: false}, inspection: {enabled: false}}
 etcdClusters:
   locks: {spec: {managed: {version: v3.6.8, members: 5}}, backup: {storage: {volume: {claimName: nfs}, prefix: own}}}
@@ -48,6 +48,8 @@ func TestEtcdValuesAreMergedOverTheDefaults(t *testing.T) {
 	for name, want := range map[string]string{
 		"EtcdBackup/1001": `{clusterRef: {name: "1001"}, drillSchedule: "30 3 * * 0",
 			storage: {s3: {bucket: backups}, prefix: eu/eu-1/1001}}`,
+		"EtcdBackup/guarded-events": `{clusterRef: {name: guarded-events}, drillSchedule: "30 3 * * 0",
+			storage: {s3: {bucket: backups}, prefix: eu/eu-1/guarded-events}}`,
 		"EtcdBackup/locks": `{clusterRef: {name: locks}, drillSchedule: "30 3 * * 0",
 			storage: {volume: {claimName: nfs}, prefix: own}}`,
 		"EtcdInspection/1001":        `{clusterRef: {name: "1001"}}`,

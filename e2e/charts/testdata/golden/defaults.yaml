@@ -265,8 +265,8 @@ rules:
 - {apiGroups: [metapilot.io], resources: [etcdbackups/finalizers, etcdrestores/finalizers], verbs: [update]}
 # To expand the volumes of etcd members, and to replace lost ones.
 - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [get, list, create, patch, delete]}
-# For the zones of etcd members.
-- {apiGroups: [""], resources: [nodes], verbs: [get]}
+# For the zones of etcd members, and the number of tenants that may start at once.
+- {apiGroups: [""], resources: [nodes], verbs: [get, list]}
 - {apiGroups: [""], resources: [namespaces, services, configmaps], verbs: [get, list, watch, create, update, patch, delete]}
 - {apiGroups: [""], resources: [secrets], verbs: [get, list, watch, create, update, patch, delete]}
 # To remove its own RoleBindings, also after access to Secrets has been widened again.
