@@ -73,7 +73,7 @@ func readLog(r io.Reader, parse func([]byte) (Usage, lineKind), noEntries string
 	case !errors.Is(err, io.EOF):
 		return Log{}, err
 	case counts[listRequest]+counts[otherRequest] == 0:
-		return Log{}, errors.New(noEntries)
+		return Log{}, fmt.Errorf("%s (malformed lines: %d)", noEntries, counts[malformed])
 	}
 	return Log{Clients: Rank(table.Usage()), Skipped: counts[malformed]}, nil
 }
