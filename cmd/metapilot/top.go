@@ -49,7 +49,7 @@ audit log or the API server's traces of slow requests; neither has sizes, and tr
 	}
 	cmd.Flags().StringVar(&t.auditLog, "audit-log", "", "Rank this audit log (JSON lines, optionally gzipped; - for stdin).")
 	cmd.Flags().StringVar(&t.traces, "traces", "", "Rank the traces in this API server log (optionally gzipped; - for stdin).")
-	addLimitFlag(cmd.Flags(), &t.limit, 20, "Maximum number of clients in the table; 0 for all.")
+	addLimitFlag(cmd.Flags(), &t.limit, 20, "Maximum number of clients in the table.")
 	return runWithOutput(cmd, func(cmd *cobra.Command, args []string) (result, error) {
 		if err := checkLimit(t.limit); err != nil {
 			return result{}, err
@@ -118,9 +118,7 @@ func writeRanking(out *render.Text, r *gatewaytop.Ranking, limit int) {
 		out.Linef("Lists in the last %.0f s on %s:", r.WindowSeconds, render.Count(r.Gateways, "API server"))
 	}
 	table := clientTable(r.Clients)
-	if limit > 0 {
-		table.Limit(limit)
-	}
+	table.Limit(limit)
 	out.Table("", table)
 	var fields []render.Field
 	for i := range r.Rules {

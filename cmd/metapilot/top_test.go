@@ -17,7 +17,7 @@ func TestTopClientsFromALog(t *testing.T) {
 Trace[2]: "List" resource:pods,user-agent:large/1,verb:LIST (01-Jan-2026 00:00:00.000) (total time: 3000ms):`
 	for args, want := range map[string]string{
 		"--traces -":           "large/1 pods 75% 3.0 1 - 0 (unknown) small/1",
-		"--traces - --limit 0": "small/1 pods 25%",
+		"--traces - --limit 1": "and 1 more",
 		"--traces - -o json":   `"userAgent": "large/1"`,
 		"--audit-log -":        "no audit events found",
 		"demo --traces -":      "exactly one of",

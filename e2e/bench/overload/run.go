@@ -48,5 +48,5 @@ func measurePart(ctx context.Context, o options, binaries, part string) ([]bench
 	case "oom":
 		return oomRows(ctx)
 	}
-	return nil, fmt.Errorf("unknown part %q in -only; use 1.30, 1.36, etcd and oom", part)
+	return nil, fmt.Errorf("unknown part %q in -only; use 1.30, 1.36 and oom", part)
 }
