@@ -192,7 +192,7 @@ const (
 )
 
 // EtcdGatewayReadyCondition of a TenantCluster is true if all API servers reach etcd through the gateways that its
-// EtcdClusters specify, and these are ready. It is absent without a gateway.
+// EtcdClusters specify, and these are ready. It is absent, or Unknown, without a gateway.
 const EtcdGatewayReadyCondition = "EtcdGatewayReady"
 
 // EtcdGatewayStatus is the state of the etcd gateway.

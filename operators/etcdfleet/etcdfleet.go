@@ -11,6 +11,7 @@ import (
 	"github.com/metapilot/metapilot/operators/etcdcluster"
 	"github.com/metapilot/metapilot/operators/etcdcluster/workload"
 	"github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
+	"github.com/metapilot/metapilot/operators/etcdgateway"
 	"github.com/metapilot/metapilot/operators/etcdinspection"
 	"github.com/metapilot/metapilot/operators/etcdrestore"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
@@ -36,6 +37,8 @@ func SetupWithManager(m ctrl.Manager, name string, o Options) error {
 	}
 	cached, direct, recorder, now := m.GetClient(), m.GetAPIReader(), m.GetEventRecorder(name), clock.RealClock{}
 	agents := etcdbackup.Config{Image: o.AgentImage, PullSecrets: o.Pods.PullSecrets, OmitUserIDs: o.Pods.OmitUserIDs}
+	gateways := agents
+	gateways.Image = o.GatewayImage
 	for _, controller := range []interface{ SetupWithManager(ctrl.Manager) error }{
 		&etcdcluster.Reconciler{
 			Client: cached, Direct: direct, Cache: cache, Recorder: recorder, Clock: now, Workers: o.Workers,
@@ -48,6 +51,9 @@ func SetupWithManager(m ctrl.Manager, name string, o Options) error {
 		},
 		&etcdrestore.Reconciler{
 			Client: cached, Direct: direct, Recorder: recorder, Clock: now, Config: agents, Workers: o.Workers,
+		},
+		&etcdgateway.Reconciler{
+			Client: cached, Direct: direct, Cache: cache, Recorder: recorder, Clock: now, Config: gateways, Workers: o.Workers,
 		},
 		&etcdinspection.Reconciler{Client: cached, Direct: direct, Recorder: recorder, Clock: now, Workers: o.Workers},
 	} {

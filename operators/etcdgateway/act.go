@@ -1,0 +1,123 @@
+package etcdgateway
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/internal/apply"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
+)
+
+// act stores the configuration before it pushes it, so that a new pod never starts with an earlier one.
+func (r *Reconciler) act(ctx context.Context, g *gateway) error {
+	if !g.located() {
+		return nil
+	}
+	if err := g.note(r.storeConfig(ctx, g, r.desiredConfig(ctx, g))); err != nil {
+		return err
+	}
+	var err error
+	if g.Problem == "" && (g.Cluster.Spec.Gateway != nil || !g.target.Imported) { // Those pods need spec.gateway's Secret.
+		err = g.note(r.applyObjects(ctx, g))
+	}
+	if g.ConfigVersion = g.config.Version; g.deployment != nil {
+		for _, c := range g.deployment.Status.Conditions {
+			if c.Type == appsv1.DeploymentReplicaFailure && c.Status == corev1.ConditionTrue {
+				g.Problem = cmp.Or(g.Problem, agentpod.Refused(c.Message).Message)
+			}
+		}
+	}
+	for i, ack := range r.push(ctx, g) {
+		g.Replicas = append(g.Replicas, g.replica(&g.pods[i], ack))
+	}
+	return err
+}
+
+// applyObjects keeps a gateway that is being removed in working order, too.
+func (r *Reconciler) applyObjects(ctx context.Context, g *gateway) error {
+	if r.Config.Image == "" {
+		return problem("the master-operator has no image for etcd-gateway; set its flag --etcd-gateway-image")
+	}
+	objects, err := r.secrets(ctx, g)
+	if err != nil {
+		return err
+	}
+	copies, pullSecrets, err := r.pullSecrets(ctx, g)
+	if err != nil {
+		return err
+	}
+	objects = append(append(objects, copies...), g.service(), g.disruptionBudget(), g.newDeployment(r.Config, pullSecrets))
+	applier := apply.Applier{Client: r.Cache, Owner: agentrun.FieldManager, History: &r.writes}
+	for _, object := range objects {
+		if err := r.checkNameIsFree(ctx, g, object); err != nil {
+			return err
+		}
+		if _, err := applier.Apply(ctx, object); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkNameIsFree protects an object of a user, or of another cluster, from being overwritten.
+func (r *Reconciler) checkNameIsFree(ctx context.Context, g *gateway, wanted client.Object) error {
+	kind, err := r.Client.GroupVersionKindFor(wanted)
+	if err != nil {
+		return err
+	}
+	empty, err := r.Client.Scheme().New(kind)
+	if err != nil {
+		return err
+	}
+	existing, key := empty.(client.Object), client.ObjectKeyFromObject(wanted)
+	if err = r.Cache.Get(ctx, key, existing); apierrors.IsNotFound(err) {
+		err = r.Direct.Get(ctx, key, existing)
+	}
+	if err == nil && !g.owns(existing) {
+		return problem(fmt.Sprintf("%s %s exists and does not belong to the gateway; rename or delete it", kind.Kind, key))
+	}
+	return client.IgnoreNotFound(err)
+}
+
+// remove deletes the ConfigMap last, by which an interrupted removal is found again.
+func (r *Reconciler) remove(ctx context.Context, g *gateway) error {
+	if !g.located() {
+		return nil
+	}
+	for _, list := range []client.ObjectList{
+		&appsv1.DeploymentList{}, &corev1.ServiceList{}, &policyv1.PodDisruptionBudgetList{}, &corev1.SecretList{},
+		&corev1.ConfigMapList{},
+	} {
+		err := r.Cache.List(ctx, list, client.InNamespace(g.target.Namespace), client.MatchingLabels(g.selector()))
+		err = errors.Join(err, apimeta.EachListItem(list, func(o runtime.Object) error {
+			return client.IgnoreNotFound(r.Client.Delete(ctx, o.(client.Object)))
+		}))
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *Reconciler) restoreSpec(ctx context.Context, g *gateway) error {
+	restored := g.Cluster.DeepCopy()
+	restored.Spec.Gateway = g.spec
+	patch := client.MergeFromWithOptions(g.Cluster, client.MergeFromWithOptimisticLock{})
+	if err := r.Client.Patch(ctx, restored, patch, client.FieldOwner(agentrun.FieldManager)); err != nil {
+		return err
+	}
+	r.Recorder.Eventf(restored, nil, corev1.EventTypeWarning, "GatewayRestored", "Reconcile",
+		"the EtcdCluster was recreated without spec.gateway, so its last value was restored; unset it to remove the gateway")
+	return nil
+}

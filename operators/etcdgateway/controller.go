@@ -1,0 +1,171 @@
+// Package etcdgateway runs the gateway of each EtcdCluster that has spec.gateway, and pushes its configuration.
+package etcdgateway
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/fluxcd/pkg/runtime/jitter"
+	"github.com/fluxcd/pkg/runtime/predicates"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/client-go/tools/events"
+	"k8s.io/utils/clock"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/apply"
+	"github.com/metapilot/metapilot/operators/etcdgateway/plan"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/etcdcache"
+)
+
+// conflictRetry follows a write from a stale cache.
+const conflictRetry = 100 * time.Millisecond
+
+// Config holds the operator's settings for gateway pods. Its Image is that of etcd-gateway.
+type Config = agentrun.Config
+
+// Reconciler reconciles the gateways of EtcdClusters, and writes only status.gateway. It needs no finalizer: a tenant's
+// gateway goes with the tenant's namespace, and any other is garbage-collected.
+type Reconciler struct {
+	Client   client.Client    // reads come from the manager's cache
+	Direct   client.Reader    // reads users' Secrets
+	Cache    *etcdcache.Cache // holds the gateways' objects
+	Recorder events.EventRecorder
+	Clock    clock.PassiveClock
+	Config   Config
+	Workers  int
+	// Locate replaces the address of a pod's admin API in tests.
+	Locate func(*corev1.Pod) string
+
+	writes apply.History
+}
+
+// SetupWithManager registers the controller.
+func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
+	b := ctrl.NewControllerManagedBy(m).Named("etcdgateway").
+		For(&v1alpha1.EtcdCluster{}, builder.WithPredicates(predicate.Or(
+			predicate.GenerationChangedPredicate{}, predicates.ReconcileRequestedPredicate{}, membersChanged))).
+		Watches(&v1alpha1.TenantCluster{}, handler.EnqueueRequestsFromMapFunc(clustersOfTenant),
+			builder.WithPredicates(predicate.GenerationChangedPredicate{})).
+		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers})
+	for _, kind := range []client.Object{
+		&corev1.Pod{}, &corev1.Secret{}, &corev1.ConfigMap{}, &corev1.Service{}, &appsv1.Deployment{},
+		&policyv1.PodDisruptionBudget{},
+	} {
+		b = b.WatchesRawSource(r.Cache.Source(kind, handler.EnqueueRequestsFromMapFunc(clusterOf)))
+	}
+	return b.Complete(r)
+}
+
+var membersChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
+	before, after := e.ObjectOld.(*v1alpha1.EtcdCluster).Status, e.ObjectNew.(*v1alpha1.EtcdCluster).Status
+	return !slices.Equal(before.Endpoints, after.Endpoints) || before.Hibernated != after.Hibernated ||
+		before.Namespace != after.Namespace
+}}
+
+func clustersOfTenant(_ context.Context, o client.Object) []reconcile.Request {
+	requests := []reconcile.Request{{NamespacedName: client.ObjectKeyFromObject(o)}}
+	for _, dedicated := range o.(*v1alpha1.TenantCluster).Status.DedicatedEtcds {
+		key := client.ObjectKey{Namespace: o.GetNamespace(), Name: dedicated.Resource.ClusterName(o.GetName())}
+		requests = append(requests, reconcile.Request{NamespacedName: key})
+	}
+	return requests
+}
+
+func clusterOf(_ context.Context, o client.Object) []reconcile.Request {
+	labels := o.GetLabels()
+	if labels[agentrun.NameLabel] != appName {
+		return nil
+	}
+	namespace := cmp.Or(labels[v1alpha1.FleetLabel], o.GetNamespace())
+	return []reconcile.Request{{NamespacedName: client.ObjectKey{Namespace: namespace, Name: labels[v1alpha1.EtcdClusterLabel]}}}
+}
+
+// Reconcile observes, acts and reports.
+func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
+	ec, err := agentrun.Find[v1alpha1.EtcdCluster](ctx, r.Client, request.NamespacedName)
+	if ec == nil || ec.DeletionTimestamp != nil {
+		return reconcile.Result{}, err
+	}
+	g, err := r.observe(ctx, ec, r.Cache)
+	if err != nil || !g.isRelevant() {
+		return reconcile.Result{}, err
+	}
+	if g.lostSpec() {
+		return retry(0, r.restoreSpec(ctx, g))
+	}
+	if plan.ShouldRemove(g.Observed) {
+		if err := r.remove(ctx, g); err != nil {
+			return reconcile.Result{}, fmt.Errorf("removing the gateway: %w", err)
+		}
+		return retry(0, r.report(ctx, ec, nil))
+	}
+	if err := r.act(ctx, g); err != nil {
+		return retry(0, err)
+	}
+	status, recheck := plan.Status(g.Observed)
+	return retry(jitter.JitteredIntervalDuration(recheck), r.report(ctx, ec, status))
+}
+
+func retry(recheck time.Duration, err error) (reconcile.Result, error) {
+	switch {
+	case apierrors.IsConflict(err), apierrors.IsAlreadyExists(err):
+		return reconcile.Result{RequeueAfter: conflictRetry}, nil
+	case err != nil:
+		return reconcile.Result{}, err
+	}
+	return reconcile.Result{RequeueAfter: recheck}, nil
+}
+
+// problem is an error that a user has to resolve. It goes to the status, while the replicas keep serving.
+type problem string
+
+func (p problem) Error() string { return string(p) }
+
+// note records an error that retrying does not resolve, and returns any other.
+func (g *gateway) note(err error) error {
+	if _, ok := errors.AsType[problem](err); ok || agentrun.IsRefused(err) || isUnresolved(err) {
+		g.Problem = cmp.Or(g.Problem, agentpod.Truncate(err.Error()))
+		return nil
+	}
+	return err
+}
+
+func (r *Reconciler) report(ctx context.Context, before *v1alpha1.EtcdCluster, status *v1alpha1.EtcdGatewayStatus) error {
+	last := before.Status.Gateway
+	if equality.Semantic.DeepEqual(last, status) {
+		return nil
+	}
+	after := before.DeepCopy()
+	after.Status.Gateway = status
+	patch := client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})
+	if err := r.Client.Status().Patch(ctx, after, patch, client.FieldOwner(agentrun.FieldManager)); err != nil {
+		return client.IgnoreNotFound(err)
+	}
+	if status != nil && last != nil && last.Phase != status.Phase {
+		kind := corev1.EventTypeNormal
+		if status.Phase == v1alpha1.EtcdGatewayPending || status.Phase == v1alpha1.EtcdGatewayDegraded {
+			kind = corev1.EventTypeWarning
+		}
+		r.Recorder.Eventf(after, nil, kind, "Gateway"+string(status.Phase), "Reconcile", "%s",
+			cmp.Or(status.Message, "the gateway is ready"))
+	}
+	return nil
+}

@@ -1,0 +1,128 @@
+package etcdgateway
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/etcdaccess"
+	"github.com/metapilot/metapilot/internal/etcdgatewayapi"
+	"github.com/metapilot/metapilot/operators/etcdgateway/plan"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
+)
+
+// gateway is what one reconcile knows about a gateway.
+type gateway struct {
+	plan.Observed
+	// target is the zero value if the cluster cannot be located yet.
+	target etcdaccess.Target
+
+	// These are nil if the gateway has no such object.
+	configMap          *corev1.ConfigMap
+	deployment         *appsv1.Deployment
+	admin, credentials *corev1.Secret
+
+	pods []corev1.Pod
+	// config is the stored configuration, and spec the spec.gateway from which it was made.
+	config etcdgatewayapi.Config
+	spec   *v1alpha1.EtcdGateway
+}
+
+func (g *gateway) name() string  { return tenantplan.EtcdGatewayName(g.target.Cluster) }
+func (g *gateway) located() bool { return g.target.Namespace != "" }
+
+func (g *gateway) isRelevant() bool {
+	return g.Cluster.Spec.Gateway != nil || g.Cluster.Status.Gateway != nil || g.configMap != nil || g.deployment != nil
+}
+
+// lostSpec reports whether a tenant's EtcdCluster was deleted, and recreated by the tenant controller without a gateway.
+func (g *gateway) lostSpec() bool {
+	return g.target.Tenant != nil && g.Cluster.Spec.Gateway == nil && g.spec != nil &&
+		g.configMap.Annotations[clusterUIDAnnotation] != string(g.Cluster.UID)
+}
+
+func isUnresolved(err error) bool {
+	return errors.Is(err, etcdaccess.ErrPending) || errors.Is(err, etcdaccess.ErrInvalid)
+}
+
+// findOwn reads one of the gateway's objects. It ignores another object that has the same name.
+func findOwn[T any, P interface {
+	*T
+	client.Object
+}](ctx context.Context, reader client.Reader, g *gateway, suffix string, errs *error) *T {
+	found, err := agentrun.Find[T, P](ctx, reader, client.ObjectKey{Namespace: g.target.Namespace, Name: g.name() + suffix})
+	if *errs = errors.Join(*errs, err); found == nil || !g.owns(P(found)) {
+		return nil
+	}
+	return found
+}
+
+func (g *gateway) owns(o client.Object) bool {
+	return o.GetLabels()[agentrun.NameLabel] == appName && o.GetLabels()[v1alpha1.EtcdClusterLabel] == g.Cluster.Name
+}
+
+func (r *Reconciler) observe(ctx context.Context, ec *v1alpha1.EtcdCluster, reader client.Reader) (*gateway, error) {
+	g := &gateway{Observed: plan.Observed{Now: r.Clock.Now(), Cluster: ec}}
+	var err error
+	if g.target, err = etcdaccess.Resolve(ctx, r.Client, ec); err != nil {
+		return g, g.note(err)
+	}
+	g.configMap = findOwn[corev1.ConfigMap](ctx, reader, g, "", &err)
+	g.deployment = findOwn[appsv1.Deployment](ctx, reader, g, "", &err)
+	if err != nil || !g.isRelevant() {
+		return g, err
+	}
+	g.admin = findOwn[corev1.Secret](ctx, reader, g, adminSuffix, &err)
+	g.credentials = findOwn[corev1.Secret](ctx, reader, g, credentialsSuffix, &err)
+	g.Endpoint, g.Members = g.url(), g.target.Members
+	g.readConfigMap()
+	var pods corev1.PodList
+	err = errors.Join(err, reader.List(ctx, &pods, client.InNamespace(g.target.Namespace), client.MatchingLabels(g.selector())))
+	g.pods = slices.DeleteFunc(pods.Items, finished)
+	if ec.Spec.Gateway == nil && g.target.Tenant != nil {
+		err = errors.Join(err, r.observeClients(ctx, g))
+	}
+	return g, err
+}
+
+// readConfigMap treats invalid content like a missing ConfigMap: it is rebuilt from the spec and the replicas.
+func (g *gateway) readConfigMap() {
+	if g.configMap == nil {
+		return
+	}
+	if config, err := etcdgatewayapi.Parse([]byte(g.configMap.Data[configKey])); err == nil {
+		g.config, g.Routed = config, len(config.Routing.Routes)+len(config.Routing.Fences) > 0
+	}
+	if err := json.Unmarshal([]byte(g.configMap.Data[specKey]), &g.spec); err != nil {
+		g.spec = nil
+	}
+}
+
+func finished(pod corev1.Pod) bool {
+	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
+}
+
+// observeClients finds out whether an API server uses the gateway, or may yet be created from a template that does.
+func (r *Reconciler) observeClients(ctx context.Context, g *gateway) error {
+	uses := func(pod corev1.PodSpec) bool {
+		return slices.ContainsFunc(pod.Containers[0].Args, func(arg string) bool { return strings.Contains(arg, g.url()) })
+	}
+	key := client.ObjectKey{Namespace: g.target.Namespace, Name: tenantplan.APIServer}
+	d, err := agentrun.Find[appsv1.Deployment](ctx, r.Client, key)
+	if err != nil {
+		return err
+	}
+	g.InUse = d != nil && (uses(d.Spec.Template.Spec) || d.Status.Replicas > d.Status.UpdatedReplicas)
+	var pods corev1.PodList
+	err = r.Client.List(ctx, &pods, client.InNamespace(key.Namespace), client.MatchingLabels{v1alpha1.ComponentLabel: key.Name})
+	g.InUse = g.InUse || slices.ContainsFunc(pods.Items, func(p corev1.Pod) bool { return !finished(p) && uses(p.Spec) })
+	return err
+}

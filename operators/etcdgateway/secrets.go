@@ -1,0 +1,159 @@
+package etcdgateway
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/etcdaccess"
+	"github.com/metapilot/metapilot/internal/etcdgatewayapi"
+	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
+)
+
+const (
+	// The suffixes of the gateway's Secrets. An operation that adds a backend with its own credentials creates the last.
+	adminSuffix, credentialsSuffix, backendsSuffix = "-admin", "-credentials", "-backends"
+
+	// The certificate is renewed after two thirds of its validity.
+	certificateValidity = 365 * 24 * time.Hour
+	// adminValidity outlasts any gateway. The certificate grants access to this gateway only, and is deleted with it.
+	adminValidity = 20 * certificateValidity
+)
+
+func (r *Reconciler) secrets(ctx context.Context, g *gateway) ([]client.Object, error) {
+	admin, err := g.adminSecret()
+	if err != nil {
+		return nil, err
+	}
+	if g.admin = admin; g.target.Imported {
+		return []client.Object{admin}, r.checkImportedSecrets(ctx, g)
+	}
+	credentials, err := r.credentialsSecret(ctx, g)
+	if err != nil {
+		return nil, err
+	}
+	g.credentials, g.CADigest = credentials, etcdgatewayapi.CredentialsDigest(credentials.Data[etcdaccess.CAKey], nil)
+	return []client.Object{admin, credentials}, nil
+}
+
+func (g *gateway) tlsSecret(suffix string, ca []byte, pair pki.Pair) *corev1.Secret {
+	return &corev1.Secret{ObjectMeta: g.meta(suffix), Data: map[string][]byte{
+		etcdaccess.CAKey: ca, etcdaccess.CertKey: pair.Cert, etcdaccess.KeyKey: pair.Key,
+	}}
+}
+
+// adminSecret has one certificate for both ends of the admin API. The key of its CA is discarded.
+func (g *gateway) adminSecret() (*corev1.Secret, error) {
+	if g.admin != nil {
+		return &corev1.Secret{ObjectMeta: g.meta(adminSuffix), Data: g.admin.Data}, nil
+	}
+	ca, err := pki.NewAuthority(appName+"-admin", g.Now, adminValidity)
+	if err != nil {
+		return nil, err
+	}
+	request := pki.Request{CommonName: appName, Hosts: []string{etcdgatewayapi.ServerName}, Client: true, Validity: adminValidity}
+	pair, err := ca.Issue(request, g.Now)
+	return g.tlsSecret(adminSuffix, ca.Cert, pair), err
+}
+
+// credentialsSecret has the certificate with which the gateway serves clients and connects to etcd. It has no common
+// name, so that it is no etcd user.
+func (r *Reconciler) credentialsSecret(ctx context.Context, g *gateway) (*corev1.Secret, error) {
+	var reader client.Reader = r.Cache
+	if g.target.Tenant != nil {
+		reader = r.Client
+	}
+	trust, err := etcdaccess.LoadCredentials(ctx, reader, g.target, appName, time.Minute)
+	if err != nil {
+		return nil, err
+	}
+	signer := &corev1.Secret{}
+	if err := reader.Get(ctx, client.ObjectKey{Namespace: g.target.Namespace, Name: g.target.ClientCASecret()}, signer); err != nil {
+		return nil, err
+	}
+	ca, err := pki.ParseAuthority(pki.Pair{Cert: signer.Data[etcdaccess.CertKey], Key: signer.Data[etcdaccess.KeyKey]})
+	if err != nil {
+		return nil, err
+	}
+	if pair, ok := g.currentPair(ca); ok {
+		return g.tlsSecret(credentialsSuffix, trust.CA, pair), nil
+	}
+	service := g.name() + "." + g.target.Namespace
+	pair, err := ca.Issue(pki.Request{
+		Organizations: []string{"metapilot:" + appName}, Client: true, Validity: certificateValidity,
+		Hosts: []string{tenantplan.EtcdGatewayHost(g.target.Cluster), service, g.name(), "localhost", "127.0.0.1"},
+	}, g.Now)
+	return g.tlsSecret(credentialsSuffix, trust.CA, pair), err
+}
+
+// currentPair returns the stored certificate, and whether it can stay.
+func (g *gateway) currentPair(ca *pki.Authority) (pki.Pair, bool) {
+	if g.credentials == nil {
+		return pki.Pair{}, false
+	}
+	pair := pki.Pair{Cert: g.credentials.Data[etcdaccess.CertKey], Key: g.credentials.Data[etcdaccess.KeyKey]}
+	parsed, err := tls.X509KeyPair(pair.Cert, pair.Key)
+	if err != nil || ca.Check(pair.Cert, g.Now) != nil {
+		return pair, false
+	}
+	leaf := parsed.Leaf
+	return pair, leaf.NotAfter.Sub(g.Now) > leaf.NotAfter.Sub(leaf.NotBefore)/3
+}
+
+// checkImportedSecrets checks the user's Secrets, which the pods mount themselves.
+func (r *Reconciler) checkImportedSecrets(ctx context.Context, g *gateway) error {
+	if _, err := etcdaccess.LoadCredentials(ctx, r.Direct, g.target, "", 0); err != nil {
+		return err
+	}
+	ref := g.servingSecretRef()
+	if ref == nil {
+		if strings.HasPrefix(g.target.Endpoints()[0], "https:") {
+			return problem("the cluster uses TLS, so its gateway needs a serving certificate; set spec.gateway.tlsSecretRef")
+		}
+		return nil
+	}
+	secret, err := agentrun.Find[corev1.Secret](ctx, r.Direct, client.ObjectKey{Namespace: g.target.Namespace, Name: ref.Name})
+	if err != nil {
+		return err
+	}
+	for _, key := range []string{etcdaccess.CAKey, etcdaccess.CertKey, etcdaccess.KeyKey} {
+		if secret == nil || len(secret.Data[key]) == 0 {
+			return problem(fmt.Sprintf("Secret %s does not exist or has no key %s; it needs ca.crt, tls.crt and tls.key", ref.Name, key))
+		}
+	}
+	return nil
+}
+
+// pullSecrets returns the copies to make and the references for the pods. The tenant controller makes a tenant's copies.
+func (r *Reconciler) pullSecrets(ctx context.Context, g *gateway) ([]client.Object, []corev1.LocalObjectReference, error) {
+	if g.target.Tenant != nil {
+		var refs []corev1.LocalObjectReference
+		for _, s := range tenantplan.PullSecrets(g.target.Tenant, tenantplan.Config{PullSecrets: r.Config.PullSecrets}) {
+			refs = append(refs, corev1.LocalObjectReference{Name: s.Name})
+		}
+		return nil, refs, nil
+	}
+	inputs, err := agentrun.ReadInputs(ctx, r.Direct, r.Config, g.target.Namespace, v1alpha1.BackupStorage{})
+	if err == nil && inputs.Problem.Message != "" {
+		err = problem(inputs.Problem.Message)
+	}
+	secrets, refs := inputs.PullSecrets(g.meta(""), nil)
+	var copies []client.Object
+	for _, secret := range secrets {
+		copies = append(copies, secret)
+	}
+	if managed := g.Cluster.Spec.Managed; managed != nil {
+		for _, ref := range managed.ImagePullSecrets {
+			refs = append(refs, corev1.LocalObjectReference{Name: ref.Name})
+		}
+	}
+	return copies, refs, err
+}
