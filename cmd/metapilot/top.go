@@ -21,7 +21,9 @@ import (
 )
 
 func topCommand(o *options) *cobra.Command {
-	cmd := &cobra.Command{Use: "top", Short: "Show what causes a tenant's load"}
+	cmd := &cobra.Command{
+		Use: "top", Short: "Show what causes a tenant's load", Example: "  metapilot top clients demo -n fleet",
+	}
 	cmd.AddCommand(topClientsCommand(o))
 	return cmd
 }
@@ -40,8 +42,10 @@ func topClientsCommand(o *options) *cobra.Command {
 		Long: `Rank users and user agents by the cost of their list requests: the time spent serving them.
 
 For a TENANT, the figures of the last minute come from its API gateways, by port forwarding through
-the meta cluster. That works while the tenant's API is overloaded or down. Without a gateway, rank an
-audit log or the API server's traces of slow requests; neither has sizes, and traces name no user.`,
+the meta cluster. That works while the tenant's API is overloaded or down.
+
+Without a gateway, rank an audit log or the API server's traces of slow requests. Neither has
+response sizes, and traces name no user.`,
 		Example: `  metapilot top clients demo -n fleet
   metapilot top clients --audit-log audit.log.gz
   kubectl -n kube-system logs kube-apiserver-0 | metapilot top clients --traces -`,
