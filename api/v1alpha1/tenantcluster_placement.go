@@ -50,8 +50,8 @@ const (
 
 // Toleration is a toleration as in a pod spec.
 //
-// +kubebuilder:validation:XValidation:rule="self.?operator.orValue('Equal') == 'Exists' ? self.?value.orValue('').size() == 0 : self.?key.orValue('').size() > 0",message="operator Exists takes no value, and operator Equal needs a key"
-// +kubebuilder:validation:XValidation:rule="!has(self.tolerationSeconds) || self.?effect.orValue('') == 'NoExecute'",message="tolerationSeconds needs effect NoExecute"
+// +kubebuilder:validation:XValidation:rule="self.?operator.orValue('Equal') == 'Exists' ? !has(self.value) || self.value.size() == 0 : has(self.key) && self.key.size() > 0",message="operator Exists takes no value, and operator Equal needs a key"
+// +kubebuilder:validation:XValidation:rule="!has(self.tolerationSeconds) || has(self.effect) && self.effect == 'NoExecute'",message="tolerationSeconds needs effect NoExecute"
 type Toleration struct {
 	// Key is the key of the taint. If unset, operator Exists tolerates every taint.
 	//

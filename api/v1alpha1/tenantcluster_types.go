@@ -23,7 +23,7 @@ import (
 // +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`
 // +kubebuilder:printcolumn:name="Message",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].message`,priority=1
 // +kubebuilder:validation:XValidation:rule="self.metadata.name.size() <= 50 && !self.metadata.name.contains('.')",message="metadata.name must have at most 50 characters and no dots, because it is part of a namespace name"
-// +kubebuilder:validation:XValidation:rule="!self.spec.version.matches('^v1[.][0-9]+[.][0-9]+$') || !oldSelf.spec.version.matches('^v1[.][0-9]+[.][0-9]+$') || (int(self.spec.version.split('.')[1]) - int(oldSelf.spec.version.split('.')[1])) in [0, 1] || oldSelf.spec.version.startsWith('v1.37.') && self.spec.version.startsWith('v1.36.') || oldSelf.?status.?upgrade.?phase.orValue('') in ['Preflight', 'Queued'] && self.spec.version == oldSelf.?status.?version.orValue('')",fieldPath=".spec.version",message="the minor version cannot be lowered or skipped; upgrade one minor version at a time"
+// +kubebuilder:validation:XValidation:rule="!self.spec.version.matches('^v1[.][0-9]+[.][0-9]+$') || !oldSelf.spec.version.matches('^v1[.][0-9]+[.][0-9]+$') || (int(self.spec.version.split('.')[1]) - int(oldSelf.spec.version.split('.')[1])) in [0, 1] || oldSelf.spec.version.startsWith('v1.37.') && self.spec.version.startsWith('v1.36.') || oldSelf.?status.?upgrade.?phase.orValue('none') in ['Preflight', 'Queued'] && self.spec.version == oldSelf.?status.?version.orValue('none')",fieldPath=".spec.version",message="the minor version cannot be lowered or skipped; upgrade one minor version at a time"
 type TenantCluster struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`

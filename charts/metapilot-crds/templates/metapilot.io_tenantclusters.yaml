@@ -1661,11 +1661,12 @@ spec:
                       x-kubernetes-validations:
                       - message: operator Exists takes no value, and operator Equal
                           needs a key
-                        rule: 'self.?operator.orValue(''Equal'') == ''Exists'' ? self.?value.orValue('''').size()
-                          == 0 : self.?key.orValue('''').size() > 0'
+                        rule: 'self.?operator.orValue(''Equal'') == ''Exists'' ? !has(self.value)
+                          || self.value.size() == 0 : has(self.key) && self.key.size()
+                          > 0'
                       - message: tolerationSeconds needs effect NoExecute
-                        rule: '!has(self.tolerationSeconds) || self.?effect.orValue('''')
-                          == ''NoExecute'''
+                        rule: '!has(self.tolerationSeconds) || has(self.effect) &&
+                          self.effect == ''NoExecute'''
                     maxItems: 16
                     type: array
                     x-kubernetes-list-type: atomic
@@ -3459,8 +3460,8 @@ spec:
           rule: '!self.spec.version.matches(''^v1[.][0-9]+[.][0-9]+$'') || !oldSelf.spec.version.matches(''^v1[.][0-9]+[.][0-9]+$'')
             || (int(self.spec.version.split(''.'')[1]) - int(oldSelf.spec.version.split(''.'')[1]))
             in [0, 1] || oldSelf.spec.version.startsWith(''v1.37.'') && self.spec.version.startsWith(''v1.36.'')
-            || oldSelf.?status.?upgrade.?phase.orValue('''') in [''Preflight'', ''Queued'']
-            && self.spec.version == oldSelf.?status.?version.orValue('''')'
+            || oldSelf.?status.?upgrade.?phase.orValue(''none'') in [''Preflight'',
+            ''Queued''] && self.spec.version == oldSelf.?status.?version.orValue(''none'')'
     served: true
     storage: true
     subresources:
