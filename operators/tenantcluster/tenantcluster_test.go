@@ -49,6 +49,7 @@ func TestOnAPIServer(t *testing.T) {
 		"files are copied":                      filesAreCopied,
 		"flags can be repeated":                 flagsCanBeRepeated,
 		"placement reaches the pods":            placementReachesPods,
+		"dedicated etcds":                       dedicatedTests,
 		"deletion waits for the final backup":   deletionWaitsForBackup,
 	} {
 		t.Run(name, func(t *testing.T) {
