@@ -60,6 +60,9 @@ cases:
 - name: the chain from before a restore is not current
   given: {cluster: {status: {identity: {clusterID: b2}}}}
   want: Reconciling/WaitingForSnapshot agent=Run drill=
+- name: a hibernated cluster is no failure
+  given: {cluster: {status: {hibernated: true}}, drill: {exists: true}}
+  want: Ready/Hibernated agent=Remove drill=Remove
 - name: a missing cluster
   given: {cluster: null}
   want: Stalled/ClusterUnavailable agent=Remove drill=
