@@ -97,7 +97,8 @@ func TestReportOnEditsOfTheFleetLayout(t *testing.T) {
 		{name: "merge key", edit: []string{region, "lake: {preset: L}", "lake: &l {preset: L}\n      pond: {<<: *l, preset: small}"},
 			want: []string{"New tenants: 1", "eu-1-analytics/pond"}},
 		{name: "numeric name", edit: []string{region, "first: {}", "first: {}\n      \"42\": {}"}, want: []string{"eu-1-general/42"}},
-		{name: "JSON patch", files: "-- regions/eu-1/kustomization.yaml --\nresources: [region.yaml]\npatches: [{path: p.json, target: {name: eu-1-general}}]\n" +
+		{name: "JSON patch", files: "-- regions/eu-1/kustomization.yaml --\nresources: [region.yaml]\n" +
+			"patches: [{path: p.json, target: {kind: HelmRelease, name: eu-1-general}}]\n" +
 			"-- regions/eu-1/p.json --\n" + `[{"op": "replace", "path": "/spec/timeout", "value": "1h"}]`, want: []string{"1 object changed"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {

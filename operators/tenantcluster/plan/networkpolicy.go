@@ -9,7 +9,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/agentapi"
 )
 
 // MetaNetwork describes the meta cluster, as far as NetworkPolicies depend on it.
@@ -35,6 +34,7 @@ type NetworkPolicySteps struct{}
 const (
 	policyGatewayPort      = 6444
 	policyTunnelPort       = 8132
+	policyAgentPort        = 8443
 	policyDNSPort          = 53
 	policyOpenShiftDNSPort = 5353
 )
@@ -120,7 +120,7 @@ func etcdGatewayNetworkPolicy(o Observed) *networkingv1.NetworkPolicy {
 // etcdAgentNetworkPolicy lets the seed pod of a restore download from the prepare pod.
 func etcdAgentNetworkPolicy(o Observed) *networkingv1.NetworkPolicy {
 	p := allowBasics(o, etcdAgentPolicy, namedPods(etcdAgentPolicy))
-	allowTo(p, []networkingv1.NetworkPolicyPeer{fleetAgents(o)}, agentapi.Port)
+	allowTo(p, []networkingv1.NetworkPolicyPeer{fleetAgents(o)}, policyAgentPort)
 	return p
 }
 
