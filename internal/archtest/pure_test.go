@@ -23,7 +23,10 @@ var valueLibraries = []string{
 	module + "/api/v1alpha1",
 	"k8s.io/api/apps/v1", "k8s.io/api/core/v1", "k8s.io/api/policy/v1", // what a plan renders
 	"k8s.io/apimachinery/pkg/api/meta", // conditions, given their time
+	"k8s.io/api/networking/v1",
 	"k8s.io/apimachinery/pkg/api/resource",
+	"k8s.io/apimachinery/pkg/apis/meta/v1/validation",
+	"k8s.io/apimachinery/pkg/util/validation/field",
 	"k8s.io/apimachinery/pkg/apis/meta/v1",
 	"k8s.io/apimachinery/pkg/types",
 	"k8s.io/apimachinery/pkg/util/intstr",
