@@ -67,6 +67,10 @@ linters:
             - k8s.io/apimachinery/pkg/apis/meta/v1$
             - k8s.io/apimachinery/pkg/types$
             - k8s.io/apimachinery/pkg/util/intstr$
+            - k8s.io/apimachinery/pkg/labels$
+            - k8s.io/api/networking/v1$
+            - k8s.io/apimachinery/pkg/apis/meta/v1/validation$
+            - k8s.io/apimachinery/pkg/util/validation/field$
             - k8s.io/autoscaler/vertical-pod-autoscaler/pkg/apis/autoscaling.k8s.io/v1$
             - k8s.io/autoscaler/vertical-pod-autoscaler/pkg/recommender/util$
             - github.com/metapilot/metapilot/api/v1alpha1

@@ -27,6 +27,7 @@ var valueLibraries = []string{
 	"k8s.io/apimachinery/pkg/api/resource",
 	"k8s.io/apimachinery/pkg/apis/meta/v1/validation",
 	"k8s.io/apimachinery/pkg/util/validation/field",
+	"k8s.io/apimachinery/pkg/labels",
 	"k8s.io/apimachinery/pkg/apis/meta/v1",
 	"k8s.io/apimachinery/pkg/types",
 	"k8s.io/apimachinery/pkg/util/intstr",

@@ -7,10 +7,8 @@ package main
 import (
 	"context"
 	"flag"
-	"fmt"
 	"log"
 	"os"
-	"os/exec"
 	"os/signal"
 	"syscall"
 
@@ -19,8 +17,6 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/kube-network-policies/pkg/networkpolicy"
 )
-
-const queue = 100
 
 func main() {
 	kubeconfig := flag.String("kubeconfig", "", "path to the kubeconfig")
@@ -57,19 +53,4 @@ func run(kubeconfig string) error {
 	}
 	factory.Start(ctx.Done())
 	return engine.Run(ctx)
-}
-
-// divertNewConnections queues the first packet of each forwarded connection. The rule has no effect once this program
-// has exited.
-func divertNewConnections() error {
-	rule := []string{
-		"FORWARD", "-m", "conntrack", "--ctstate", "NEW", "-j", "NFQUEUE", "--queue-num", fmt.Sprint(queue), "--queue-bypass",
-	}
-	if exec.Command("iptables", append([]string{"-t", "mangle", "-C"}, rule...)...).Run() == nil {
-		return nil
-	}
-	if out, err := exec.Command("iptables", append([]string{"-t", "mangle", "-A"}, rule...)...).CombinedOutput(); err != nil {
-		return fmt.Errorf("adding the NFQUEUE rule: %w: %s", err, out)
-	}
-	return nil
 }
