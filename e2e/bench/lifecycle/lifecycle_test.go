@@ -83,7 +83,7 @@ func createAndWake(s *scenario.Scenario) (tc *hosted.Tenant, rows []bench.Row) {
 
 func await(tc *hosted.Tenant, jsonpath, want string) {
 	tc.Eventually(jsonpath+" is "+want, hosted.Usable, func(ctx context.Context) (bool, string) {
-		got, err := tc.TryKubectl(ctx, "get", "tenantcluster", tc.Name, "-o", "jsonpath="+jsonpath)
+		got, err := tc.Field(ctx, jsonpath)
 		return got == want, fmt.Sprint(got, err)
 	})
 }

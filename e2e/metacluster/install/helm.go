@@ -60,6 +60,16 @@ func (h Helm) UpgradeFrom(ctx context.Context, namespace, release, chart string,
 	return nil
 }
 
+// Values returns the values that a release was installed with.
+func (h Helm) Values(ctx context.Context, namespace, release string) (values map[string]any, err error) {
+	raw, err := h.command(ctx, "get", "values", release, "--namespace", namespace, "--output", "yaml").Output()
+	if err != nil {
+		return nil, fmt.Errorf("reading the values of release %s: %w", release, err)
+	}
+	err = yaml.Unmarshal(raw, &values)
+	return values, err
+}
+
 // Uninstall removes a release if it is installed.
 func (h Helm) Uninstall(ctx context.Context, namespace, release string) error {
 	cmd := h.command(ctx, "uninstall", release, "--namespace", namespace, "--ignore-not-found", "--wait", "--timeout", patience)

@@ -111,7 +111,7 @@ func (tc *Tenant) Get(jsonpath string) string {
 func (tc *Tenant) AwaitReady() {
 	tc.Helper()
 	tc.Eventually("tenant "+tc.Name+" is Ready", Usable, func(ctx context.Context) (bool, string) {
-		out, err := tc.TryKubectl(ctx, "get", "tenantcluster", tc.Name, "-o", `jsonpath={range .status.conditions[?(@.type=="Ready")]}{.status} {.reason}: {.message}{end}`)
+		out, err := tc.Field(ctx, `{range .status.conditions[?(@.type=="Ready")]}{.status} {.reason}: {.message}{end}`)
 		return strings.HasPrefix(out, "True"), fmt.Sprint(out, err)
 	})
 }

@@ -90,8 +90,7 @@ func ready(node *corev1.Node) bool {
 func (c *Cluster) AwaitAddons() {
 	c.Helper()
 	c.Eventually("the add-ons are ready", hosted.Usable, func(ctx context.Context) (bool, string) {
-		out, err := c.TryKubectl(ctx, "get", "tenantcluster", c.Name, "-o",
-			"jsonpath={range .status.workers.addons[*]}{.name}={.state}; {end}")
+		out, err := c.Field(ctx, "{range .status.workers.addons[*]}{.name}={.state}; {end}")
 		return strings.Contains(out, "coredns=") && strings.Count(out, "=Ready;") == strings.Count(out, ";"), fmt.Sprint(out, err)
 	})
 }

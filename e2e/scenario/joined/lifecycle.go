@@ -64,7 +64,7 @@ func (c *Cluster) killInEachPhase(jsonpath string, expected ...string) {
 	var seen []string
 	last := expected[len(expected)-1]
 	c.Eventually("phase "+last, operationTimeout, func(ctx context.Context) (bool, string) {
-		out, err := c.TryKubectl(ctx, "get", "tenantcluster", c.Name, "-o", "jsonpath="+jsonpath)
+		out, err := c.Field(ctx, jsonpath)
 		phase, _, _ := strings.Cut(out, " ")
 		if err == nil && phase != "" && !slices.Contains(seen, phase) {
 			seen = append(seen, phase)

@@ -32,8 +32,7 @@ func TestEncryptionAndRotation(t *testing.T) {
 		{"name": "etcd-client-ca", "id": "1"}, {"name": "etcd-peer-ca", "id": "1"}, {"name": "front-proxy-ca", "id": "1"},
 		{"name": "service-account", "id": "1", "force": "1"}]}}}`)
 	s.Eventually("five rotations have completed", rotationTimeout, func(ctx context.Context) (bool, string) {
-		out, err := s.TryKubectl(ctx, "get", "tenantcluster", tc.Name, "-o",
-			`jsonpath={range .status.rotations[*]}{.name} {.phase} {.message}; {end}`)
+		out, err := tc.Field(ctx, `{range .status.rotations[*]}{.name} {.phase} {.message}; {end}`)
 		return strings.Count(out, " Completed ") == 5, fmt.Sprint(out, err)
 	})
 	prober.MustHaveSeenNoFailure(100)

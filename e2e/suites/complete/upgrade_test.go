@@ -24,8 +24,7 @@ webhooks:
 func awaitUpgradeState(tc *hosted.Tenant, want string) {
 	tc.Helper()
 	tc.Eventually("the upgrade is at "+want, hosted.Usable, func(ctx context.Context) (bool, string) {
-		out, err := tc.TryKubectl(ctx, "get", "tenantcluster", tc.Name, "-o",
-			"jsonpath={.status.version} {.status.upgrade.phase} {.status.upgrade.message}")
+		out, err := tc.Field(ctx, "{.status.version} {.status.upgrade.phase} {.status.upgrade.message}")
 		return err == nil && strings.HasPrefix(out, want), fmt.Sprint(out, err)
 	})
 }

@@ -74,7 +74,7 @@ func (r *repository) begin(region string) (file string) {
 func awaitDecision(tc *hosted.Tenant) {
 	tc.Helper()
 	tc.Eventually("the scaler has decided on two API servers", hosted.Usable, func(ctx context.Context) (bool, string) {
-		out, err := tc.TryKubectl(ctx, "get", "tenantcluster", tc.Name, "-o", "jsonpath={.spec.sizing}")
+		out, err := tc.Field(ctx, "{.spec.sizing}")
 		return err == nil && strings.Contains(out, `"replicas":2`), fmt.Sprint(out, err)
 	})
 	tc.TwoAPIServers()

@@ -232,8 +232,7 @@ func TestInfeasibleAndDeferredAreShown(t *testing.T) {
 func (tc scaled) awaitUnsized(why string) {
 	tc.Helper()
 	tc.Eventually("the TenantCluster's SizeApplied says "+why, hosted.Usable, func(ctx context.Context) (bool, string) {
-		out, err := tc.TryKubectl(ctx, "get", "tenantcluster", tc.Name, "-o",
-			`jsonpath={range .status.conditions[?(@.type=="SizeApplied")]}{.status} {.message}{end}`)
+		out, err := tc.Field(ctx, `{range .status.conditions[?(@.type=="SizeApplied")]}{.status} {.message}{end}`)
 		done := why == "" && strings.HasPrefix(out, "True") || why != "" && strings.HasPrefix(out, "False") && strings.Contains(out, why)
 		return err == nil && done, fmt.Sprint(out, err)
 	})

@@ -56,8 +56,7 @@ func (tc tenant) membersAreBack(members int) {
 	tc.Helper()
 	all := fmt.Sprintf("%d/%d", members, members)
 	tc.Eventually("all members are healthy again", hosted.Usable, func(ctx context.Context) (bool, string) {
-		out, err := tc.TryKubectl(ctx, "get", "tenantcluster", tc.Name, "-o",
-			`jsonpath={.status.etcd.readyMembers} {.status.conditions[?(@.type=="EtcdClusterHealthy")].status} {.status.conditions[?(@.type=="Ready")].status}`)
+		out, err := tc.Field(ctx, `{.status.etcd.readyMembers} {.status.conditions[?(@.type=="EtcdClusterHealthy")].status} {.status.conditions[?(@.type=="Ready")].status}`)
 		if err == nil && members == 3 && !strings.HasSuffix(out, "True") {
 			tc.Fatalf("one member of three is missing and the tenant is not Ready: %s", out)
 		}

@@ -26,6 +26,7 @@ const secured = "  networkPolicy: {}\n  encryption: {}\n"
 func TestWorkerJoinsAnIsolatedTenant(t *testing.T) {
 	s := scenario.NewOwn(t)
 	s.EnforceNetworkPolicies()
+	narrowOperator(s)
 	c := joined.New(s, component.DefaultVersion, secured)
 	c.Deploy()
 	c.MustWork()
