@@ -2,6 +2,7 @@ package tenantcluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
+	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -30,7 +32,24 @@ type fileSourceKey struct {
 	object     plan.FileObject
 }
 
-func (r *Reconciler) configurationFeature() feature { return feature{observe: r.observeConfiguration} }
+func (r *Reconciler) configurationFeature() feature {
+	return feature{observe: r.observeConfiguration, act: r.scaleHeldDeployments}
+}
+
+func (r *Reconciler) scaleHeldDeployments(
+	ctx context.Context, _ *v1alpha1.TenantCluster, _ *vault, p plan.Plan,
+) (changed bool, problem error) {
+	for name, replicas := range p.Configuration.Scale {
+		ctrl.LoggerFrom(ctx).Info("Scaling Deployment whose pod template is held", "deployment", name, "replicas", replicas)
+		d := &appsv1.Deployment{}
+		d.Namespace, d.Name = p.Namespace, name
+		patch := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"spec":{"replicas":%d}}`, replicas))
+		if err := r.Client.Patch(ctx, d, patch, client.FieldOwner(Owner)); client.IgnoreNotFound(err) != nil {
+			problem = errors.Join(problem, fmt.Errorf("scaling Deployment %s to %d: %w", name, replicas, err))
+		}
+	}
+	return len(p.Configuration.Scale) > 0, problem
+}
 
 func (r *Reconciler) observeConfiguration(ctx context.Context, obs *plan.Observed, _ *vault) error {
 	state := &obs.Configuration

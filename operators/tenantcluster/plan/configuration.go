@@ -34,7 +34,10 @@ type ConfiguredPod struct {
 }
 
 // ConfigurationSteps are the actions of the configuration feature.
-type ConfigurationSteps struct{}
+type ConfigurationSteps struct {
+	// Scale has the new replicas of Deployments that keep their pod template.
+	Scale map[string]int32
+}
 
 func configurationFeature() feature {
 	return feature{
@@ -53,8 +56,11 @@ func configurationFeature() feature {
 			return wrong != fault{}, wrong
 		},
 		objects: filesObjects,
-		finish:  firstConfigurationFault,
-		status:  configurationStatus,
+		finish: func(o Observed, _ Config, p *Plan) fault {
+			planHeldReplicas(o, p)
+			return firstConfigurationFault(o)
+		},
+		status: configurationStatus,
 	}
 }
 
@@ -87,7 +93,7 @@ func versionFault(version string) fault {
 }
 
 // firstConfigurationFault also covers the components of a new tenant that are not due yet.
-func firstConfigurationFault(o Observed, _ Config, _ *Plan) fault {
+func firstConfigurationFault(o Observed) fault {
 	wrong := versionFault(o.Configuration.requestedVersion)
 	for _, component := range Components {
 		if _, deployed := o.Deployments[component]; wrong == (fault{}) && !deployed {
