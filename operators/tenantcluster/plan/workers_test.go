@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 	"testing"
@@ -77,5 +78,30 @@ func TestOnlyTheTunnelRestartsAPIServers(t *testing.T) {
 	tunneled := change("workers: {konnectivity: {disabled: false}}")
 	if tunneled == plain || change("{replicas: 3, expose: {extraSANs: [api.example]}}") != tunneled {
 		t.Error("the tunnel must restart the API servers, and neither replicas nor extraSANs may")
+	}
+}
+
+func TestURLWebhooksOfAnIsolatedTenantUseTheTunnel(t *testing.T) {
+	const audit = "audit: {policy: {configMap: {name: c, key: k}}, webhook: {secret: {name: s, key: k}}}"
+	for spec, want := range map[string]string{
+		"":                            "cluster",
+		"networkPolicy: {}":           "cluster controlplane",
+		"networkPolicy: {}\n" + audit: "cluster",
+		"networkPolicy: {egress: [{to: {cidr: 192.0.2.0/24}}]}": "cluster",
+	} {
+		w := newWorld()
+		w.configure(t, "workers: {}\n"+spec)
+		file := path.Base(ours(w.o, APIServer)["egress-selector-config-file"])
+		var config struct{ EgressSelections []struct{ Name string } }
+		if err := yaml.Unmarshal([]byte(tunnelConfig(w.o.Tenant).Data[file]), &config); err != nil {
+			t.Fatal(err)
+		}
+		var names []string
+		for _, selection := range config.EgressSelections {
+			names = append(names, selection.Name)
+		}
+		if got := strings.Join(names, " "); got != want {
+			t.Errorf("with %q the tunnel carries %q, want %q", spec, got, want)
+		}
 	}
 }

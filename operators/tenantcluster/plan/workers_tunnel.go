@@ -35,6 +35,8 @@ const (
 	tunnelSocketFolder = "/run/konnectivity"
 	tunnelSocket       = tunnelSocketFolder + "/server.socket"
 	egressSelectorKey  = "egress-selector.yaml"
+	// isolatedEgressKey is a file of its own, so that a switch between the two rolls the API servers.
+	isolatedEgressKey = "egress-selector-isolated.yaml"
 
 	// tunnelCertificateAnnotation restarts the sidecar when its certificate changes, since it does not reload it.
 	tunnelCertificateAnnotation = "metapilot.io/konnectivity-certificate"
@@ -83,9 +85,31 @@ func tunnelCertificate(o Observed) Request {
 }
 
 func tunnelFlags(o Observed, component string, f flags) {
-	if component == APIServer && HasTunnel(o.Tenant) {
-		f["egress-selector-config-file"] = path.Join(tunnelConfigFolder, egressSelectorKey)
+	if component != APIServer || !HasTunnel(o.Tenant) {
+		return
 	}
+	key := egressSelectorKey
+	if tunnelsURLWebhooks(o.Tenant) {
+		key = isolatedEgressKey
+	}
+	f["egress-selector-config-file"] = path.Join(tunnelConfigFolder, key)
+}
+
+// controlPlaneEgressFlags configure clients that share the egress type "controlplane" with webhooks that have a URL.
+// Audit events and authorization must not pass through the tenant's nodes, or depend on them.
+var controlPlaneEgressFlags = []string{
+	"audit-webhook-config-file", "authentication-token-webhook-config-file", "authorization-webhook-config-file",
+	"authorization-config", "tracing-config-file", "peer-ca-file",
+}
+
+// tunnelsURLWebhooks reports whether admission and conversion webhooks with a URL are dialed from the tenant's nodes.
+// That is so for a tenant whose NetworkPolicy allows no direct connection: any other may rely on one.
+func tunnelsURLWebhooks(t *v1alpha1.TenantCluster) bool {
+	if policy := t.Spec.NetworkPolicy; policy == nil || len(policy.Egress) > 0 {
+		return false
+	}
+	user := userFlags(t, APIServer)
+	return !slices.ContainsFunc(controlPlaneEgressFlags, func(name string) bool { return user.last(name) != "" })
 }
 
 // tunnelObjects keeps the objects of a disabled tunnel until the last API server that uses it is gone.
@@ -118,16 +142,21 @@ func tunnelService(t *v1alpha1.TenantCluster) *corev1.Service {
 	return s
 }
 
-func tunnelConfig(t *v1alpha1.TenantCluster) *corev1.ConfigMap {
-	egress := fmt.Sprintf(`apiVersion: apiserver.k8s.io/v1beta1
-kind: EgressSelectorConfiguration
-egressSelections:
-- name: cluster
+// egressSelector sends the given egress types through the tunnel.
+func egressSelector(egressTypes ...string) string {
+	text := "apiVersion: apiserver.k8s.io/v1beta1\nkind: EgressSelectorConfiguration\negressSelections:\n"
+	for _, name := range egressTypes {
+		text += fmt.Sprintf(`- name: %s
   connection:
     proxyProtocol: GRPC
     transport:
       uds: {udsName: %q}
-`, tunnelSocket)
+`, name, tunnelSocket)
+	}
+	return text
+}
+
+func tunnelConfig(t *v1alpha1.TenantCluster) *corev1.ConfigMap {
 	local := fmt.Sprintf(`apiVersion: v1
 kind: Config
 clusters:
@@ -143,7 +172,10 @@ current-context: local
 `, apiPort, caFile(TunnelServer), certFile(TunnelServer), keyFile(TunnelServer))
 	return &corev1.ConfigMap{
 		TypeMeta: typeMeta("v1", "ConfigMap"), ObjectMeta: meta(t, TunnelService, ""),
-		Data: map[string]string{egressSelectorKey: egress, "kubeconfig": local},
+		Data: map[string]string{
+			egressSelectorKey: egressSelector("cluster"), isolatedEgressKey: egressSelector("cluster", "controlplane"),
+			"kubeconfig": local,
+		},
 	}
 }
 
