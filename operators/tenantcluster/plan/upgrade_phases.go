@@ -14,6 +14,9 @@ import (
 // addonRolloutLimit is how long an upgrade waits for the pods of an add-on.
 const addonRolloutLimit = 5 * time.Minute
 
+// bootstrapAddon is the add-on in status.workers that has the configuration for kubeadm.
+const bootstrapAddon = "bootstrap"
+
 // UpgradeSteps are the actions of the upgrade feature.
 type UpgradeSteps struct {
 	// CheckPods are to be created.
@@ -162,6 +165,8 @@ func (m *upgrader) followCorrection() {
 		return
 	}
 	if minorNumber(to.Kubernetes) != minorNumber(m.u.To.Kubernetes) {
+		// If the spec is back at the deployed versions, no new attempt replaces this one.
+		m.enter(v1alpha1.UpgradeCanceled, "the upgrade was withdrawn before it changed the API servers")
 		m.startIfRequested()
 		return
 	}
@@ -220,6 +225,7 @@ func (m *upgrader) remainingAddons() string {
 		return ""
 	}
 	if workers.Version != m.u.To.Kubernetes {
+		m.stallOnFailedAddon(workers.Addons)
 		return "waiting for the add-ons to be applied for " + m.u.To.Kubernetes + "; see status.workers.addons"
 	}
 	rolling := slices.ContainsFunc(workers.Addons, func(a v1alpha1.AddonStatus) bool {
@@ -229,6 +235,20 @@ func (m *upgrader) remainingAddons() string {
 		return "rolling out kube-proxy " + m.u.To.Kubernetes
 	}
 	return ""
+}
+
+// stallOnFailedAddon reports an add-on that keeps the upgrade from ending, and with it rotations and further upgrades.
+func (m *upgrader) stallOnFailedAddon(addons []v1alpha1.AddonStatus) {
+	if m.u.Phase != v1alpha1.UpgradeAddons || m.o.Now.Sub(m.u.PhaseStartedAt.Time) < addonRolloutLimit {
+		return
+	}
+	for _, a := range addons {
+		if a.State == v1alpha1.AddonFailed && (a.Name == KubeProxy || a.Name == bootstrapAddon) {
+			m.stall = fault{v1alpha1.UpgradeBlockedReason,
+				fmt.Sprintf("%s cannot finish, because add-on %s has failed: %s", describeUpgrade(m.u), a.Name, a.Message)}
+			return
+		}
+	}
 }
 
 func (m *upgrader) upgraded(component string) bool {

@@ -267,8 +267,12 @@ func TestAddonsAreUpgradedLast(t *testing.T) {
 		m.o.Tenant.Status.Workers = &v1alpha1.WorkersStatus{
 			Version: test.version, Addons: []v1alpha1.AddonStatus{{Name: KubeProxy, State: test.state}},
 		}
+		m.stall = fault{}
 		if got := m.remainingAddons(); (got != "") != test.waits {
 			t.Errorf("%+v: remaining = %q", test, got)
+		}
+		if stalled := m.stall.reason == v1alpha1.UpgradeBlockedReason; stalled != (test.state == v1alpha1.AddonFailed) {
+			t.Errorf("%+v: stall = %v", test, m.stall)
 		}
 	}
 }
@@ -309,5 +313,19 @@ func TestUpgradeCheckChangesNothing(t *testing.T) {
 	}
 	if w.status().Upgrade != nil || w.inspection != 1 || len(w.o.Upgrade.CheckPods) > 0 {
 		t.Errorf("status.upgrade = %+v, %d inspections, pods %v", w.status().Upgrade, w.inspection, w.o.Upgrade.CheckPods)
+	}
+}
+
+func TestForcedUpgradeToAnUnsupportedVersionIsWithdrawn(t *testing.T) {
+	w := newUpgradeWorld(t, "v1.36.3")
+	w.spec().Upgrade = &v1alpha1.TenantUpgrade{SkipChecks: []v1alpha1.UpgradeCheck{v1alpha1.CheckFlags}}
+	w.spec().Version = "v1.37.0"
+	w.runUntil(v1alpha1.UpgradeAPIServers)
+	w.wantRollouts()
+	w.wantCondition(v1alpha1.StalledCondition, v1alpha1.UnsupportedVersionReason, "set the previous version")
+	w.spec().Version = "v1.36.3"
+	w.wantRollouts()
+	if s := w.status(); s.Upgrade.Phase != v1alpha1.UpgradeCanceled || !isTrue(s.Conditions, v1alpha1.ReadyCondition) {
+		t.Errorf("upgrade %+v, conditions %+v", s.Upgrade, s.Conditions)
 	}
 }
