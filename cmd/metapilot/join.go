@@ -49,9 +49,11 @@ func joinCommand(o *options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "join-command TENANT",
 		Short: "Print the kubeadm command that joins a worker node to a tenant",
-		Long: `Create a bootstrap token in a tenant, and print the kubeadm command that joins a worker node with it.
+		Long: `Create a bootstrap token in a tenant, and print the kubeadm command that joins a worker node
+with it.
 
-It reads the tenant's admin kubeconfig and connects to the tenant's endpoint. Warnings go to standard error.`,
+It reads the tenant's admin kubeconfig and connects to the tenant's endpoint. Warnings go to
+standard error.`,
 		Example: `  metapilot join-command demo -n fleet
   ssh worker-1 sudo "$(metapilot join-command demo -n fleet --ttl 10m)"`,
 		Args: exactArgs("TENANT"),

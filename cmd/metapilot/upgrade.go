@@ -23,6 +23,8 @@ func upgradeCommand(o *options) *cobra.Command {
 		Long: `Check, follow, pause and resume upgrades of tenants.
 
 To start an upgrade, raise spec.version or spec.etcd.version of the TenantCluster.`,
+		Example: `  metapilot upgrade check demo --to v1.36.3 -n fleet
+  metapilot upgrade status demo -n fleet`,
 	}
 	cmd.AddCommand(upgradeStatusCommand(o), upgradeCheckCommand(o),
 		upgradePauseCommand(o, "pause", "Stop a tenant's upgrade after its current phase, or keep a policy from starting more", true),
