@@ -53,7 +53,8 @@ func (r *Reconciler) observe(ctx context.Context, b *v1alpha1.EtcdBackup) (s *st
 			return nil, err
 		}
 	}
-	s.EncryptedAtRest = s.target.Tenant != nil && s.target.Tenant.Spec.Encryption != nil
+	tenant := s.target.Tenant // A dedicated etcd has no Secrets, and a rebuild takes the keys from the main one's backup.
+	s.EncryptedAtRest = tenant != nil && tenant.Spec.Encryption != nil && b.Spec.ClusterRef.Name == tenant.Name
 	return s, nil
 }
 

@@ -30,11 +30,20 @@ func ActiveBackups(t *v1alpha1.TenantCluster, all []v1alpha1.EtcdBackup) []v1alp
 	})
 }
 
-// FinalBackupStored reports whether each of the tenant's etcds has active EtcdBackups, and all
-// have stored the last snapshot.
+// FinalBackupStored reports whether each of the tenant's etcds has active EtcdBackups, all have stored the last
+// snapshot, and the keys that it needs are stored as well.
 func FinalBackupStored(t *v1alpha1.TenantCluster, active []v1alpha1.EtcdBackup) bool {
-	return clusterWithoutBackup(t, active) == "" &&
+	hasKeys := !mayHaveEncryptedData(t) ||
+		slices.ContainsFunc(keyBackups(t, active), func(b v1alpha1.EtcdBackup) bool { return b.Status.IncludesCredentials })
+	return hasKeys && clusterWithoutBackup(t, active) == "" &&
 		!slices.ContainsFunc(active, func(b v1alpha1.EtcdBackup) bool { return !storedFinalSnapshot(t, b) })
+}
+
+// keyBackups selects the EtcdBackups from which a rebuild gets the tenant's keys.
+func keyBackups(t *v1alpha1.TenantCluster, active []v1alpha1.EtcdBackup) []v1alpha1.EtcdBackup {
+	return slices.DeleteFunc(slices.Clone(active), func(b v1alpha1.EtcdBackup) bool {
+		return b.Spec.ClusterRef.Name != t.Name || b.Spec.Storage.EncryptionSecretRef == nil
+	})
 }
 
 func storedFinalSnapshot(t *v1alpha1.TenantCluster, b v1alpha1.EtcdBackup) bool {
@@ -69,16 +78,28 @@ func finalBackupFault(o Observed) fault {
 	if name := clusterWithoutBackup(t, o.Backups); name != "" {
 		return blocked("its EtcdCluster "+name+" has no EtcdBackup that is not suspended", "create or resume one")
 	}
+	if mayHaveEncryptedData(t) && len(keyBackups(t, o.Backups)) == 0 {
+		return blocked("no EtcdBackup stores the keys with which the tenant's Secrets are encrypted",
+			"set spec.storage.encryptionSecretRef on an EtcdBackup of EtcdCluster "+t.Name)
+	}
+	if name, cause := failedFinalBackup(o); name != "" {
+		return blocked("EtcdBackup "+name+" has not stored the final snapshot"+cause, "repair that EtcdBackup")
+	}
+	return fault{}
+}
+
+// failedFinalBackup names the first EtcdBackup that is stalled or overdue. Its cause is empty, or starts with a colon.
+func failedFinalBackup(o Observed) (name, cause string) {
+	t := o.Tenant
 	for _, b := range o.Backups {
 		overdue := o.Now.Sub(t.DeletionTimestamp.Time) >= finalBackupGrace && !storedFinalSnapshot(t, b)
 		if !overdue && !isTrue(b.Status.Conditions, v1alpha1.StalledCondition) {
 			continue
 		}
-		cause := "EtcdBackup " + b.Name + " has not stored the final snapshot"
 		if c := findCondition(b.Status.Conditions, v1alpha1.ReadyCondition); c != nil && c.Status != metav1.ConditionTrue {
-			cause += ": " + c.Message
+			cause = ": " + c.Message
 		}
-		return blocked(cause, "repair that EtcdBackup")
+		return b.Name, cause
 	}
-	return fault{}
+	return "", ""
 }

@@ -43,7 +43,9 @@ func heldForHibernation(o Observed, component string) bool {
 	if component == Etcd {
 		deployed = o.Etcd.Spec != nil
 	}
-	return deployed && (shouldSleep(o) || isWaking(o) && len(problems(o, component)) == 0)
+	// An API server without the keys of restored data would run, but never become ready.
+	needsKeys := component == APIServer && encryptionOf(o).Restored
+	return deployed && (shouldSleep(o) || isWaking(o) && !needsKeys && len(problems(o, component)) == 0)
 }
 
 func finishHibernation(o Observed, _ Config, p *Plan) fault {

@@ -8,6 +8,8 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
 )
 
+const encryptionFlag = "encryption-provider-config"
+
 // encryptedResources lists what the spec wants encrypted, sorted.
 func encryptedResources(t *v1alpha1.TenantCluster) []string {
 	if t.Spec.Encryption == nil {
@@ -62,22 +64,61 @@ func withClusterIDs(o Observed, e keyring.Encryption) (_ keyring.Encryption, res
 	return e, restored
 }
 
+// withAcceptedLosses records the losses that a user has accepted, and reports whether there is a new one. Its data may
+// come from a snapshot of the volumes, and be as old as a backup.
+func withAcceptedLosses(o Observed, e keyring.Encryption) (_ keyring.Encryption, accepted bool) {
+	for _, view := range allEtcds(o) {
+		if len(e.Keys) == 0 || !ownsEtcdCluster(view) {
+			continue
+		}
+		component, token := EtcdNames(view).Name, view.EtcdCluster.Annotations[v1alpha1.AcceptDataLossAnnotation]
+		if token != "" && token != e.AcceptedLosses[component] {
+			tokens := map[string]string{}
+			maps.Copy(tokens, e.AcceptedLosses)
+			tokens[component], e.AcceptedLosses, accepted = token, tokens, true
+		}
+	}
+	return e, accepted
+}
+
 func (s *RotationSteps) advanceEncryption(o Observed) {
 	const name = v1alpha1.CredentialEncryptionKey
 	e, added := withCopiedKeys(o)
 	e, restored := withClusterIDs(o, e)
+	e, accepted := withAcceptedLosses(o, e)
 	s.Keyring.Encryption = e
 	switch r := s.Keyring.Rotation(name); {
-	case added || restored: // The API servers need every key, until all objects have been rewritten.
+	case added || restored || accepted: // The API servers need every key, until all objects have been rewritten.
 		s.Keyring.Encryption.Restored = true
 		if r.Phase != v1alpha1.RotationPreparing {
 			s.Keyring.Rotations[name] = r.Enter(v1alpha1.RotationSwitching, o.Now)
 		}
 	case r.Running() && waitsFor(o, name) == "":
 		s.nextEncryptionPhase(o, r)
-	case !r.Running() && encryptionChanges(o) && (hasNoAPIServer(o) || cannotStartRotation(o) == ""):
+	case !r.Running() && encryptionChanges(o) && (hasNoAPIServer(o) || cannotStartEncryption(o) == ""):
 		s.startEncryption(o, r)
 	}
+}
+
+// cannotStartEncryption waits for the end of a user's own encryption. API servers with our configuration could not read
+// that data, and the user's flag would be refused from then on.
+func cannotStartEncryption(o Observed) string {
+	inUse := slices.ContainsFunc(o.Configuration.Pods, func(p ConfiguredPod) bool {
+		return p.Component == APIServer && parseArgs(p.Args).last(encryptionFlag) != ""
+	})
+	if len(encryptionOf(o).Affected()) == 0 && (inUse || userFlags(o.Tenant, APIServer).last(encryptionFlag) != "") {
+		return "API servers use --" + encryptionFlag + " from spec.apiServer.extraArgs; decrypt all objects with that " +
+			"configuration, and then remove the flag"
+	}
+	return cannotStartRotation(o)
+}
+
+// mayHaveEncryptedData reports whether the TenantCluster shows that objects are encrypted, or not all decrypted yet.
+func mayHaveEncryptedData(t *v1alpha1.TenantCluster) bool {
+	hasEncrypted := findCondition(t.Status.Conditions, v1alpha1.EncryptedAtRestCondition) != nil
+	return t.Spec.Encryption != nil || hasEncrypted && slices.ContainsFunc(t.Status.Rotations, func(r v1alpha1.RotationStatus) bool {
+		return r.Name == v1alpha1.CredentialEncryptionKey && r.Phase != v1alpha1.RotationCompleted
+	})
 }
 
 // encryptionChanges reports whether the spec calls for another key or other resources than the next ones.

@@ -122,7 +122,7 @@ func mountedSecrets(o Observed) map[string]*corev1.Secret {
 
 func encryptionFlags(o Observed, component string, f flags) {
 	if component == APIServer && len(encryptionOf(o).Affected()) > 0 {
-		f["encryption-provider-config"] = path.Join(pkiFolder, encryptionVolume, encryptionFile)
+		f[encryptionFlag] = path.Join(pkiFolder, encryptionVolume, encryptionFile)
 	}
 }
 

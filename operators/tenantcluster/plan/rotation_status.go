@@ -38,6 +38,7 @@ func statusOfRotation(o Observed, name v1alpha1.Credential) v1alpha1.RotationSta
 	case r.Running():
 		s.Message = cmp.Or(waitsFor(o, name), "entering the next phase")
 	case isEncryption && encryptionChanges(o):
+		pending.Message = cmp.Or(cannotStartEncryption(o), pending.Message)
 		return pending
 	case isRequested(o, name):
 		if isEncryption {

@@ -37,6 +37,9 @@ type Encryption struct {
 	Restored bool `json:"restored,omitempty"`
 	// ClusterIDs are the IDs of the tenant's etcd clusters, by component. Every restore changes one.
 	ClusterIDs map[string]string `json:"clusterIDs,omitempty"`
+	// AcceptedLosses are the last values of v1alpha1.AcceptDataLossAnnotation, by component. Volumes that were rolled
+	// back keep their cluster ID.
+	AcceptedLosses map[string]string `json:"acceptedLosses,omitempty"`
 	// Unserved are the resources that the tenant did not serve when objects were last rewritten.
 	Unserved []string `json:"unserved,omitempty"`
 }
