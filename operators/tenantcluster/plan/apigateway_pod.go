@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -16,7 +17,6 @@ import (
 const (
 	apiGatewayPort   = 6444
 	apiGatewayFolder = "/etc/metapilot/api-gateway"
-	apiGatewayTmp    = "api-gateway-tmp"
 )
 
 // addAPIGateway adds the sidecar, and moves the port name "api" to it. It is an ordinary container because Services and
@@ -30,6 +30,10 @@ func addAPIGateway(o Observed, c Config, component string, _ revision, t *corev1
 		return errors.New("spec.apiGateway needs an image; start the master-operator with --api-gateway-image")
 	}
 	server := &t.Spec.Containers[0]
+	if slices.ContainsFunc(server.Args, func(arg string) bool { return strings.HasPrefix(arg, "--tls-sni-cert-key=") }) {
+		return errors.New("spec.apiGateway cannot be combined with --tls-sni-cert-key, because the gateway serves " +
+			"only the tenant's own certificate; remove one of them")
+	}
 	for i := range server.Ports {
 		if server.Ports[i].Name == "api" {
 			server.Ports[i].Name = "direct"
@@ -57,7 +61,6 @@ func apiGatewayContainer(spec *v1alpha1.APIGateway, image string, args []string)
 			{Name: apiServerServing, MountPath: path.Join(pkiFolder, apiServerServing), ReadOnly: true},
 			{Name: frontProxyClient, MountPath: path.Join(pkiFolder, frontProxyClient), ReadOnly: true},
 			{Name: apiGatewayRules, MountPath: apiGatewayFolder, ReadOnly: true},
-			{Name: apiGatewayTmp, MountPath: tmpFolder},
 		},
 		StartupProbe:   health.get("/api-gateway/healthz", 1, 60),
 		LivenessProbe:  health.get("/api-gateway/healthz", 10, 60),
@@ -121,6 +124,5 @@ func apiGatewayVolumes() []corev1.Volume {
 	}
 	return []corev1.Volume{
 		{Name: apiGatewayRules, VolumeSource: corev1.VolumeSource{Projected: &corev1.ProjectedVolumeSource{Sources: sources}}},
-		{Name: apiGatewayTmp, VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}},
 	}
 }

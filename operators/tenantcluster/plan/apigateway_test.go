@@ -43,6 +43,14 @@ func TestAPIGatewayTakesOverTheAPIPort(t *testing.T) {
 	}
 }
 
+func TestAPIGatewayRefusesSNICertificates(t *testing.T) {
+	w := worldWithAPIGateway()
+	w.o.Tenant.Spec.APIServer.ExtraArgs = []v1alpha1.Arg{{Name: "tls-sni-cert-key", Value: "a.crt,a.key"}}
+	if _, err := template(w.o, w.c, APIServer); err == nil || !strings.Contains(err.Error(), "--tls-sni-cert-key") {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestAPIGatewayRulesRestartNoPod(t *testing.T) {
 	w := worldWithAPIGateway()
 	before := hashes(t, w)
