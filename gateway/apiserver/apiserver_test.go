@@ -267,7 +267,6 @@ func (c *cluster) testSkipLimit(t *testing.T) {
 	if !slices.Equal(hits, []int64{2, 0, 1}) {
 		t.Errorf("hits are %v", hits)
 	}
-	eventually(t, "the spool files are closed", func() bool { return len(c.gateway.spoolSlots) == 0 })
 }
 
 func (c *cluster) testLimits(t *testing.T) {

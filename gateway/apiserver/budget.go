@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/utils/lru"
 
 	"github.com/metapilot/metapilot/internal/listcost"
@@ -30,13 +31,14 @@ type budgets struct {
 
 // budgetKey groups lists that probably have a similar size.
 type budgetKey struct {
-	principal, product, resource     string
-	namespaced, selective, paginated bool
+	principal, product, group, resource string
+	namespaced, selective, paginated    bool
 }
 
 func (l *list) budgetKey() budgetKey {
 	return budgetKey{
-		principal: l.principal, product: listcost.Product(l.usage.UserAgent), resource: l.usage.Resource,
+		principal: l.principal, product: listcost.Product(l.usage.UserAgent),
+		group: listcost.Printable(l.group, validation.DNS1123SubdomainMaxLength), resource: l.usage.Resource,
 		namespaced: l.namespace != "", selective: l.hasSelector(),
 		paginated: l.limit() > 0 && l.query.Get("resourceVersion") != "0",
 	}

@@ -97,6 +97,11 @@ func (g *Gateway) parseCredentials(paths []string, files [][]byte) (*credentials
 			return nil, fmt.Errorf("%s holds no PEM certificate", paths[i])
 		}
 	}
+	// An API server that did not accept it as a front proxy would give every client the certificate's own identity.
+	if isClientCertificate(proxy, clientCAs) {
+		return nil, fmt.Errorf("%s is signed by a CA in %s, so clients could gain its identity; "+
+			"use a separate front-proxy CA", paths[2], paths[4])
+	}
 	c := &credentials{files: files, serving: g.servingTLS.Clone(), clientCAs: clientCAs}
 	c.serving.Certificates, c.serving.ClientCAs = []tls.Certificate{serving}, clientCAs
 	upstream := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: upstreamCAs, ServerName: g.options.UpstreamServerName}
@@ -104,4 +109,12 @@ func (g *Gateway) parseCredentials(paths []string, files [][]byte) (*credentials
 	upstream.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &proxy, nil }
 	c.withProxyCert = newTransports(upstream)
 	return c, nil
+}
+
+func isClientCertificate(pair tls.Certificate, clientCAs *x509.CertPool) bool {
+	chain, err := x509.ParseCertificates(slices.Concat(pair.Certificate...))
+	if err == nil {
+		_, err = verify(chain, clientCAs)
+	}
+	return err == nil
 }

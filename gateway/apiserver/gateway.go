@@ -45,7 +45,7 @@ type Gateway struct {
 	limiters    limiters
 	budgets     budgets
 	oversized   *lru.Cache // oversizeKey to time.Time
-	spoolSlots  chan struct{}
+	fitting     *lru.Cache // fitKey to time.Time
 	usage       *listcost.Window
 	metrics     *metrics
 
@@ -68,7 +68,7 @@ func New(o Options, logger *slog.Logger) (*Gateway, error) {
 		log: logger, debugLog: slog.NewLogLogger(logger.Handler(), slog.LevelDebug), logLimit: rate.NewLimiter(0.2, 10),
 		rules: rules.NewStore(defaults), usage: listcost.NewWindow(time.Now()),
 		limiters: limiters{cache: lru.New(maxClients)}, budgets: budgets{cache: lru.New(maxClients)},
-		oversized: lru.New(maxClients), spoolSlots: make(chan struct{}, maxSpools),
+		oversized: lru.New(maxClients), fitting: lru.New(maxClients),
 	}
 	g.client = &ownClient{
 		base: "https://" + upstream.Host, identity: identity{user: o.User, groups: o.Groups},

@@ -40,13 +40,18 @@ func startWithStub(t *testing.T, handler http.HandlerFunc, args ...string) (*fix
 	}
 	upstream.StartTLS()
 	t.Cleanup(upstream.Close)
-	f.start(t, upstream.URL, args...)
+	f.write(t, "upstream-ca.crt", f.ca.Cert) // the stub keeps its certificate when the client CA changes
+	f.start(t, upstream.URL, append(args, "--upstream-ca-file", f.path("upstream-ca.crt"))...)
 	return f, upstream
 }
 
 func TestCertificatesAreReloaded(t *testing.T) {
 	t.Parallel()
 	f, _ := startWithStub(t, func(w http.ResponseWriter, r *http.Request) {
+		if len(r.TLS.PeerCertificates) == 0 {
+			w.WriteHeader(http.StatusUnauthorized)
+			return
+		}
 		fmt.Fprint(w, r.TLS.PeerCertificates[0].Subject.CommonName)
 	})
 	oldCA, oldClient := f.ca, f.alice

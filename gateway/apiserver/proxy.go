@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httputil"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -28,14 +29,19 @@ type exchange struct {
 	identity *identity // nil without a client certificate
 	kind     requestKind
 	list     *list // nil unless it is a list
+	// invalidCertificate is true if the client has presented one, and no token.
+	invalidCertificate bool
 }
+
+// invalidToken stands in for an invalid client certificate, so that the API server rejects the request and audits it.
+const invalidToken = "Bearer invalid-client-certificate"
 
 func (g *Gateway) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	id, err := g.authenticate(r)
 	if err != nil {
 		g.logRarely("Rejected a client certificate", "client", r.RemoteAddr, "error", err)
 		closeConnection(w, r)
-		writeStatus(w, http.StatusUnauthorized, metav1.StatusReasonUnauthorized, "Unauthorized", 0)
+		(&exchange{gateway: g, writer: w, request: r, invalidCertificate: true}).forward()
 		return
 	}
 	// Like kube-apiserver, keep no HTTP/2 connection of an anonymous client open (CVE-2023-44487).
@@ -83,19 +89,26 @@ func (x *exchange) rewrite(r *httputil.ProxyRequest) {
 			r.Out.Header[name] = values
 		}
 	}
-	// The audit log's sourceIPs are this header and then the peer. The API server reads only its first line.
-	client, _, _ := net.SplitHostPort(r.In.RemoteAddr) // it is that of a TCP connection
-	if earlier := r.In.Header.Get("X-Forwarded-For"); earlier != "" {
-		client = earlier + ", " + client
-	}
-	r.Out.Header.Set("X-Forwarded-For", client)
+	r.Out.Header.Set("X-Forwarded-For", sourceIPs(r.In))
+	r.Out.Header.Del("X-Real-Ip")
 	x.gateway.stripIdentity(r.Out.Header)
 	if x.identity != nil {
 		x.identity.assert(r.Out.Header)
 	}
+	if x.invalidCertificate {
+		r.Out.Header.Set("Authorization", invalidToken)
+	}
 	if x.kind == metricsRequest {
 		r.Out.Header.Del("Accept-Encoding")
 	}
+}
+
+// sourceIPs returns the addresses that the client claims, and then its real one. The audit log has X-Forwarded-For,
+// X-Real-Ip and the peer in that order, so a forwarded X-Real-Ip would take the place of the real address.
+func sourceIPs(r *http.Request) string {
+	peer, _, _ := net.SplitHostPort(r.RemoteAddr) // it is that of a TCP connection
+	all := []string{r.Header.Get("X-Forwarded-For"), r.Header.Get("X-Real-Ip"), peer}
+	return strings.Join(slices.DeleteFunc(all, func(ip string) bool { return ip == "" }), ", ")
 }
 
 // RoundTrip sends the outgoing request.

@@ -28,7 +28,7 @@ func (l *list) rewritable(r *http.Request) bool {
 	needsFreshData := func(part string) bool {
 		return strings.Contains(l.match.User, part) || strings.Contains(l.match.UserAgent, part)
 	}
-	return l.wantsMostRecent() && l.gateway.hasWatchCache(&l.collection) &&
+	return l.wantsMostRecent() && !l.selectsByName() && l.gateway.hasWatchCache(&l.collection) &&
 		len(r.Header.Values(optOutHeader)) == 0 && !slices.ContainsFunc(neverRewritten, needsFreshData)
 }
 

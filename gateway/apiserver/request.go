@@ -30,7 +30,7 @@ func isUpgrade(r *http.Request) bool {
 	return httpguts.HeaderValuesContainsToken(r.Header["Connection"], "upgrade")
 }
 
-// classify agrees with kube-apiserver's RequestInfo, except that a list of one object by name is no list.
+// classify agrees with kube-apiserver's RequestInfo, except that a list which reads a single key is no list.
 func classify(r *http.Request) (requestKind, collection) {
 	if r.Method != http.MethodGet {
 		return otherRequest, collection{}
@@ -68,12 +68,18 @@ func (c *collection) kind() requestKind {
 	if watch := c.query["watch"]; len(watch) > 0 && watch[0] != "0" && !strings.EqualFold(watch[0], "false") {
 		return watchRequest
 	}
-	if selector, err := fields.ParseSelector(c.query.Get("fieldSelector")); err == nil {
-		if _, byName := selector.RequiresExactMatch("metadata.name"); byName {
-			return otherRequest
-		}
+	// Without a namespace, the API server scans all objects of a namespaced resource for the name.
+	if c.selectsByName() && (c.namespace != "" || c.resource == "nodes" || c.resource == "namespaces") {
+		return otherRequest
 	}
 	return listRequest
+}
+
+func (c *collection) selectsByName() (byName bool) {
+	if selector, err := fields.ParseSelector(c.query.Get("fieldSelector")); err == nil {
+		_, byName = selector.RequiresExactMatch("metadata.name")
+	}
+	return byName
 }
 
 // limit is the page size: 0 for none, and negative if it is invalid.

@@ -3,43 +3,59 @@ package apiserver
 import (
 	"bytes"
 	"cmp"
-	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"io"
 	"net/http"
-	"os"
 	"time"
+
+	"k8s.io/utils/lru"
 
 	"github.com/metapilot/metapilot/gateway/apiserver/internal/rules"
 )
 
 const (
 	defaultMaxResponseMiB = 16
-	// oversizeValid is how long lists like one that exceeded the bound are paginated without another attempt.
-	oversizeValid = time.Minute
-	// spoolInMemory is the size up to which a response needs no temporary file.
-	spoolInMemory = 64 << 10
-	maxSpools     = 32
+	// verdictValid is how long a list is taken to exceed the bound, or to fit it, without another measurement.
+	verdictValid = time.Minute
+	// smallResponse is the size below which the measured response is kept, and not requested again.
+	smallResponse = 64 << 10
 )
 
 var errTooLarge = errors.New("the response exceeds maxResponseMiB")
 
-// skipLimit serves a paginated list whole from the watch cache, unless it exceeds the rule's bound. The size is known
-// only at the end, so this is the one response that is spooled instead of streamed.
+// oversizeKey covers similar lists, because paginating one needlessly does no harm.
+type oversizeKey struct {
+	budgetKey
+	rule *rules.Rule
+}
+
+// fitKey covers only identical lists.
+type fitKey struct {
+	request [sha256.Size]byte
+	rule    *rules.Rule
+}
+
+func remember(verdicts *lru.Cache, key any) { verdicts.Add(key, time.Now().Add(verdictValid)) }
+
+func remembers(verdicts *lru.Cache, key any) bool {
+	until, found := verdicts.Get(key)
+	return found && time.Now().Before(until.(time.Time))
+}
+
+// skipLimit serves a paginated list whole from the watch cache, unless it exceeds the rule's bound.
 func (l *list) skipLimit(t http.RoundTripper, r *http.Request, rule *rules.Rule) (*http.Response, error) {
 	g := l.gateway
-	bound := int64(cmp.Or(rule.MaxResponseMiB, defaultMaxResponseMiB)) << 20
-	key := oversizeKey{l.budgetKey(), rule}
-	if until, found := g.oversized.Get(key); !found || time.Now().After(until.(time.Time)) {
-		response, err := l.fetchWhole(t, r, bound)
+	if key := (oversizeKey{l.budgetKey(), rule}); !remembers(g.oversized, key) {
+		response, err := l.fetchWhole(t, r, rule)
 		if err == nil {
 			g.metrics.resetLimit.Inc()
 			l.markRewritten(response, rule, "ignored the limit and set resourceVersion=0, so this list may be stale")
 			return response, nil
 		}
 		if errors.Is(err, errTooLarge) {
-			g.oversized.Add(key, time.Now().Add(oversizeValid))
+			remember(g.oversized, key)
 		}
 		g.logRarely("SkipLimit fell back to pagination", "rule", rule.ID(), "resource", l.usage.Resource, "error", err)
 	}
@@ -47,25 +63,59 @@ func (l *list) skipLimit(t http.RoundTripper, r *http.Request, rule *rules.Rule)
 	return t.RoundTrip(r)
 }
 
-type oversizeKey struct {
-	budgetKey
-	rule *rules.Rule
-}
-
-func (l *list) fetchWhole(t http.RoundTripper, r *http.Request, bound int64) (*http.Response, error) {
-	if !l.hasSelector() && l.estimateSize(t, r) > bound {
-		return nil, errTooLarge
+// fetchWhole streams the whole list. Its size is known only at its end, so a list that has not been measured recently
+// is first read and discarded. Nothing is written to disk, because a list may hold Secrets.
+func (l *list) fetchWhole(t http.RoundTripper, r *http.Request, rule *rules.Rule) (*http.Response, error) {
+	g, bound := l.gateway, int64(cmp.Or(rule.MaxResponseMiB, defaultMaxResponseMiB))<<20
+	whole := l.fromCache(r)
+	whole.Header.Del("Accept-Encoding") // the bound is on the uncompressed size
+	key := fitKey{sha256.Sum256([]byte(whole.URL.RequestURI() + " " + whole.Header.Get("Accept"))), rule}
+	if !remembers(g.fitting, key) {
+		if !l.hasSelector() && l.estimateSize(t, r) > bound {
+			return nil, errTooLarge
+		}
+		small, size, err := measure(t, whole, bound)
+		if small != nil || err != nil {
+			return small, err
+		}
+		if size <= bound/2 { // it can double before it has to be cut off
+			remember(g.fitting, key)
+		}
 	}
-	r = l.fromCache(r)
-	r.Header.Del("Accept-Encoding") // the bound is on the uncompressed size
-	response, err := t.RoundTrip(r)
+	response, err := t.RoundTrip(whole)
 	if err != nil {
 		return nil, err
 	}
-	defer response.Body.Close()
-	spooled := *response
-	spooled.Body, err = l.gateway.spool(r.Context(), response.Body, bound)
-	return &spooled, err
+	response.Body = &boundedBody{ReadCloser: response.Body, left: bound, exceeded: func() {
+		g.fitting.Remove(key)
+		remember(g.oversized, oversizeKey{l.budgetKey(), rule})
+		g.logRarely("SkipLimit aborted a list that has outgrown its bound", "rule", rule.ID(), "resource", l.usage.Resource)
+	}}
+	return response, nil
+}
+
+// measure returns the size of a response of at most bound bytes, and also the response if it is small.
+func measure(t http.RoundTripper, r *http.Request, bound int64) (small *http.Response, size int64, err error) {
+	response, err := t.RoundTrip(r)
+	if err != nil {
+		return nil, 0, err
+	}
+	body := response.Body
+	defer body.Close()
+	head, err := io.ReadAll(io.LimitReader(body, smallResponse))
+	if err != nil {
+		return nil, 0, err
+	}
+	if size = int64(len(head)); size < smallResponse {
+		kept := *response
+		kept.Body = io.NopCloser(bytes.NewReader(head))
+		return &kept, size, nil
+	}
+	rest, err := io.Copy(io.Discard, io.LimitReader(body, bound-size+1))
+	if size += rest; size > bound {
+		err = errTooLarge
+	}
+	return nil, size, err
 }
 
 // estimateSize extrapolates from the first object, so that the API server never encodes a huge list only for it to be
@@ -90,61 +140,19 @@ func (l *list) estimateSize(t http.RoundTripper, r *http.Request) int64 {
 	return (page.Metadata.RemainingItemCount + 1) * int64(len(page.Items[0]))
 }
 
-// spool reads a body of at most bound bytes to its end.
-func (g *Gateway) spool(ctx context.Context, body io.Reader, bound int64) (io.ReadCloser, error) {
-	head, err := io.ReadAll(io.LimitReader(body, spoolInMemory))
-	if err != nil || len(head) < spoolInMemory {
-		return io.NopCloser(bytes.NewReader(head)), err
-	}
-	file, err := g.newSpoolFile(ctx)
-	if err != nil {
-		return nil, err
-	}
-	size, err := io.Copy(file, io.LimitReader(io.MultiReader(bytes.NewReader(head), body), bound+1))
-	if size > bound {
-		err = errTooLarge
-	}
-	if err == nil {
-		_, err = file.Seek(0, io.SeekStart)
-	}
-	if err != nil {
-		file.Close()
-		return nil, err
-	}
-	return file, nil
+// boundedBody fails instead of passing more than a number of bytes. The proxy then aborts the response, so the client
+// cannot take it for a complete list.
+type boundedBody struct {
+	io.ReadCloser
+	left     int64
+	exceeded func()
 }
 
-// spoolFile is an unlinked temporary file that holds one of the gateway's spool slots.
-type spoolFile struct {
-	*os.File
-	slots chan struct{}
-}
-
-func (g *Gateway) newSpoolFile(ctx context.Context) (*spoolFile, error) {
-	select {
-	case g.spoolSlots <- struct{}{}:
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	case <-time.After(time.Second):
-		return nil, errors.New("too many responses are being spooled")
+func (b *boundedBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	if b.left -= int64(n); b.left < 0 {
+		b.exceeded()
+		return 0, errTooLarge
 	}
-	file, err := os.CreateTemp("", "api-gateway-")
-	if err != nil {
-		<-g.spoolSlots
-		return nil, err
-	}
-	spool := &spoolFile{file, g.spoolSlots}
-	if err := os.Remove(file.Name()); err != nil {
-		spool.Close()
-		return nil, err
-	}
-	return spool, nil
-}
-
-func (f *spoolFile) Close() error {
-	err := f.File.Close()
-	if !errors.Is(err, os.ErrClosed) {
-		<-f.slots
-	}
-	return err
+	return n, err
 }
