@@ -31,8 +31,8 @@ func rotateStartCommand(o *options) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "start TENANT NAME...",
 		Short: "Start the rotation of CAs and keys",
-		Long: "Start the rotation of CAs and keys. It replaces control plane pods, and cannot be aborted.\n\nNAME is one of " +
-			credentialNames() + ".",
+		Long: "Start the rotation of CAs and keys. It replaces control plane pods, and cannot be aborted.\n\n" +
+			"NAME is one of:\n" + credentialNames() + ".",
 		Example: "  metapilot rotate start demo ca service-account -n fleet",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) < 2 {
@@ -79,8 +79,9 @@ func rotateConfirmCommand(o *options) *cobra.Command {
 		Short: "Allow the old CA or service account key to be removed",
 		Long: `Allow the old CA or service account key to be removed.
 
-For ca, confirm after all kubeconfigs have been replaced. The old CA is removed once no node depends on it. The old
-service account key is removed without confirmation when its overlap has ended, or earlier with --force.`,
+For ca, confirm after all kubeconfigs have been replaced. The old CA is removed once no node depends
+on it. The old service account key is removed without confirmation when its overlap has ended, or
+earlier with --force.`,
 		Example: "  metapilot rotate confirm demo ca -n fleet",
 		Args:    exactArgs("TENANT", "NAME"),
 	}

@@ -22,8 +22,9 @@ func rotateNodeScriptCommand(o *options) *cobra.Command {
 		Short: "Print the script that moves a node to the tenant's new CA",
 		Long: `Print the script that moves a node to the tenant's new CA.
 
-Run it as root on every node. It installs the CAs, restarts the kubelet, and waits until that has a new client
-certificate. It contains no secret. Its environment may set KUBERNETES_DIR, KUBELET_PKI_DIR and RESTART_KUBELET.`,
+Run it as root on every node. It installs the CAs, restarts the kubelet, and waits until that has a
+new client certificate. It contains no secret. Its environment may set KUBERNETES_DIR,
+KUBELET_PKI_DIR and RESTART_KUBELET.`,
 		Example: `  metapilot rotate node-script demo -n fleet > rotate-node.sh
   ssh root@NODE sh < rotate-node.sh`,
 		Args: exactArgs("TENANT"),
