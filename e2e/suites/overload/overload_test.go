@@ -69,6 +69,7 @@ spec: {mode: {up: "Off"}, defaults: {listStorms: {mode: Auto}}}
 	}
 	config := tc.As("storm")
 	config.UserAgent = "careless/1.0"
+	tc.Remember("probe")
 	bystander := hosted.Probe(tc)
 	lists, err := load.Storm(t.Context(), config, load.Etcd, 8)
 	if err != nil {
