@@ -20,7 +20,7 @@ func main() {
 	var o options
 	flag.StringVar(&o.assets, "assets", "../bin/assets", "folder with etcd and kube-apiserver 1.36")
 	flag.StringVar(&o.oldAPIServer, "kube-apiserver-1.30", "../bin/kubernetes-1.30/bin/kube-apiserver", "kube-apiserver 1.30")
-	flag.StringVar(&o.only, "only", "1.30,1.36,oom", "parts to run; oom needs the local meta cluster")
+	flag.StringVar(&o.only, "only", "1.30,1.36,etcd,oom", "parts to run; oom needs the local meta cluster")
 	flag.StringVar(&o.out, "out", "../bench", "folder for overload.json")
 	flag.BoolVar(&o.brief, "brief", false, "measure only long enough to see that the benchmark works")
 	flag.Parse()

@@ -45,8 +45,10 @@ func measurePart(ctx context.Context, o options, binaries, part string) ([]bench
 		return apiGatewayRows(ctx, with, part, o.brief)
 	case "1.36":
 		return apiGatewayRows(ctx, with, part, o.brief)
+	case "etcd":
+		return etcdRows(ctx, o.assets, filepath.Join(binaries, "etcd-gateway"), o.brief)
 	case "oom":
 		return oomRows(ctx)
 	}
-	return nil, fmt.Errorf("unknown part %q in -only; use 1.30, 1.36 and oom", part)
+	return nil, fmt.Errorf("unknown part %q in -only; use 1.30, 1.36, etcd and oom", part)
 }
