@@ -18,6 +18,7 @@ groups:
     expr: >-
       sum(increase(metapilot_recommender_pass_seconds_count[10m])) > 0
       unless sum(increase(metapilot_recommender_samples_total{fault="None"}[10m])) > 0
+      unless (count(metapilot_tenant_hibernated) unless count(metapilot_tenant_ready))
     for: 10m
     labels:
       severity: warning

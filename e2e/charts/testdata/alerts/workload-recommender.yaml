@@ -14,7 +14,8 @@ tests:
   - alertname: MetapilotRecommenderBlind
     eval_time: 58m
     exp_alerts:
-    - exp_labels: {severity: warning}
+    - &blind
+      exp_labels: {severity: warning}
       exp_annotations:
         summary: The workload-recommender is running but receives no valid usage samples.
         description: Its sources return errors, no data or invalid data. Stale WorkloadProfiles block scale-down.
@@ -31,6 +32,15 @@ tests:
           It is down, stuck or not being scraped. Stale WorkloadProfiles block scale-down; scale-up for OOM kills and
           utilization continues.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotrecommendersilent
+- name: every tenant hibernates, until one wakes
+  interval: 1m
+  input_series:
+  - {series: 'metapilot_recommender_pass_seconds_count', values: '0+1x90'}
+  - {series: 'metapilot_tenant_hibernated{name="a"}', values: '1x90'}
+  - {series: 'metapilot_tenant_ready{name="b"}', values: '_x45 1x45'}
+  alert_rule_test:
+  - {alertname: MetapilotRecommenderBlind, eval_time: 40m, exp_alerts: []}
+  - {alertname: MetapilotRecommenderBlind, eval_time: 70m, exp_alerts: [*blind]}
 - name: it is not there
   interval: 1m
   input_series: []

@@ -1951,7 +1951,8 @@ spec:
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotrecommenderblind
         summary: The workload-recommender is running but receives no valid usage samples.
       expr: sum(increase(metapilot_recommender_pass_seconds_count[10m])) > 0 unless
-        sum(increase(metapilot_recommender_samples_total{fault="None"}[10m])) > 0
+        sum(increase(metapilot_recommender_samples_total{fault="None"}[10m])) > 0 unless
+        (count(metapilot_tenant_hibernated) unless count(metapilot_tenant_ready))
       for: 10m
       labels:
         severity: warning
