@@ -211,10 +211,7 @@ func (g *gateway) disconnect() {
 func (g *gateway) status() etcdgatewayapi.Status {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	s := etcdgatewayapi.Status{
-		Version: g.config.Version, Endpoints: g.config.Endpoints, Routing: g.config.Routing, Fences: g.router.Fences(),
-		Unreachable: map[string]string{},
-	}
+	s := etcdgatewayapi.Status{Config: g.config, Fences: g.router.Fences(), Unreachable: map[string]string{}}
 	if g.configError != nil {
 		s.Error = g.configError.Error()
 	}

@@ -24,10 +24,8 @@ const (
 
 // Status is a replica's acknowledgement.
 type Status struct {
-	// Version, Endpoints and Routing are those of the configuration in effect.
-	Version   int64    `json:"version"`
-	Endpoints []string `json:"endpoints,omitempty"`
-	Routing   Routing  `json:"routing,omitzero"`
+	// Config is the configuration in effect.
+	Config `json:"config"`
 	// Error is why the latest configuration was not applied.
 	Error string `json:"error,omitempty"`
 	// Fences are the states of Routing.Fences.
@@ -79,6 +77,6 @@ func Push(ctx context.Context, trust *tls.Config, address string, c Config) (Sta
 		return Status{}, fmt.Errorf("the gateway responded with %s", response.Status)
 	}
 	var status Status
-	err = json.NewDecoder(io.LimitReader(response.Body, MaxConfigBytes)).Decode(&status)
+	err = json.NewDecoder(io.LimitReader(response.Body, 2*MaxConfigBytes)).Decode(&status)
 	return status, err
 }

@@ -21,10 +21,10 @@ import (
 
 // act stores the configuration before it pushes it, so that a new pod never starts with an earlier one.
 func (r *Reconciler) act(ctx context.Context, g *gateway) error {
-	if !g.located() {
+	if g.Problem != "" {
 		return nil
 	}
-	if err := g.note(r.storeConfig(ctx, g, r.desiredConfig(ctx, g))); err != nil {
+	if err := g.note(r.storeConfig(ctx, g, g.desiredConfig())); err != nil {
 		return err
 	}
 	var err error

@@ -27,11 +27,8 @@ const (
 )
 
 // desiredConfig keeps the stored routing, and the stored rules unless the spec has valid ones.
-func (r *Reconciler) desiredConfig(ctx context.Context, g *gateway) etcdgatewayapi.Config {
+func (g *gateway) desiredConfig() etcdgatewayapi.Config {
 	config := g.config
-	if config.Version == 0 {
-		config.Routing = r.recoverRouting(ctx, g)
-	}
 	config.Endpoints = g.endpoints()
 	if spec := g.Cluster.Spec.Gateway; spec != nil {
 		if err := etcdgatewayapi.ValidateQoS(spec.EtcdQoS); err != nil {
@@ -67,18 +64,23 @@ func quotaFlag(args []v1alpha1.Arg) *resource.Quantity {
 	return nil
 }
 
-// recoverRouting asks the replicas for the routing of a lost ConfigMap. They ignore the empty configuration that it
+// recoverConfig asks the replicas for the content of a lost ConfigMap. They ignore the empty configuration that it
 // pushes, because its version is older than theirs.
-func (r *Reconciler) recoverRouting(ctx context.Context, g *gateway) etcdgatewayapi.Routing {
-	var newest etcdgatewayapi.Status
+func (r *Reconciler) recoverConfig(ctx context.Context, g *gateway) error {
 	for _, ack := range r.push(ctx, g) {
-		if ack.Status.Version > newest.Version {
-			newest = ack.Status
+		if ack.Status.Version > g.config.Version {
+			g.config = ack.Status.Config
 		}
 	}
-	g.config.Version = newest.Version
-	return newest.Routing
+	if g.config.Version == 0 && slices.ContainsFunc(g.pods, func(p corev1.Pod) bool { return isRunning(&p) }) {
+		return problem("ConfigMap " + g.name() + " is missing or invalid, and no replica has responded with its " +
+			"content; to start again from spec.gateway alone, delete the gateway's pods")
+	}
+	g.Routed = hasRouting(g.config)
+	return nil
 }
+
+func hasRouting(c etcdgatewayapi.Config) bool { return len(c.Routing.Routes)+len(c.Routing.Fences) > 0 }
 
 // storeConfig writes the ConfigMap with an optimistic lock. A changed configuration gets a higher version.
 func (r *Reconciler) storeConfig(ctx context.Context, g *gateway, config etcdgatewayapi.Config) error {

@@ -87,6 +87,9 @@ func (r *Reconciler) observe(ctx context.Context, ec *v1alpha1.EtcdCluster, read
 	var pods corev1.PodList
 	err = errors.Join(err, reader.List(ctx, &pods, client.InNamespace(g.target.Namespace), client.MatchingLabels(g.selector())))
 	g.pods = slices.DeleteFunc(pods.Items, finished)
+	if err == nil && g.config.Version == 0 {
+		err = g.note(r.recoverConfig(ctx, g))
+	}
 	if ec.Spec.Gateway == nil && g.target.Tenant != nil {
 		err = errors.Join(err, r.observeClients(ctx, g))
 	}
@@ -99,7 +102,7 @@ func (g *gateway) readConfigMap() {
 		return
 	}
 	if config, err := etcdgatewayapi.Parse([]byte(g.configMap.Data[configKey])); err == nil {
-		g.config, g.Routed = config, len(config.Routing.Routes)+len(config.Routing.Fences) > 0
+		g.config, g.Routed = config, hasRouting(config)
 	}
 	if err := json.Unmarshal([]byte(g.configMap.Data[specKey]), &g.spec); err != nil {
 		g.spec = nil

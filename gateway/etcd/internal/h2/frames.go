@@ -2,7 +2,6 @@ package h2
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 
 	"golang.org/x/net/http2"
@@ -27,7 +26,7 @@ func (c *Conn) readLoop(reader *http2.Framer) {
 		}
 		c.mu.Unlock()
 		if err != nil {
-			c.fail(fmt.Errorf("connection lost: %w", err))
+			c.fail(errors.New("connection lost: " + err.Error())) // Wrapping io.EOF would look like the end of a body.
 			return
 		}
 	}

@@ -1,0 +1,255 @@
+package etcd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/client/v3/concurrency"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes"
+
+	"github.com/metapilot/metapilot/gateway/etcd/internal/h2"
+	"github.com/metapilot/metapilot/gateway/etcd/internal/wire"
+	"github.com/metapilot/metapilot/internal/etcdtest"
+	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/testenv"
+)
+
+func TestRequestsPassUnchanged(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, etcdtest.Start(t, etcdtest.Options{TLS: true}))
+	ctx := f.ctx()
+	watch := f.Watch(ctx, "/a", clientv3.WithCreatedNotify())
+	<-watch
+	put, err := f.Put(ctx, "/a", strings.Repeat("v", 1<<20))
+	must(t, err)
+	f.awaitEvent(watch, "/a")
+	etcdtest.Eventually(t, func(context.Context) error { return awaitProgress(ctx, f, watch, put.Header.Revision) })
+
+	f.done(f.Compact(ctx, put.Header.Revision))
+	if _, err := f.Get(ctx, "/a", clientv3.WithRev(1)); !errors.Is(err, rpctypes.ErrCompacted) {
+		t.Errorf("reading a compacted revision: %v", err)
+	}
+	if _, err := f.Put(ctx, "/a", strings.Repeat("v", 1600<<10)); !errors.Is(err, rpctypes.ErrRequestTooLarge) {
+		t.Errorf("writing a large value: %v", err)
+	}
+	session, err := concurrency.NewSession(f.Client)
+	must(t, err)
+	f.done(f.KeepAliveOnce(ctx, session.Lease()))
+	must(t, concurrency.NewMutex(session, "/lock").Lock(ctx), session.Close())
+	snapshot, err := f.Snapshot(ctx)
+	must(t, err)
+	if n, err := io.Copy(io.Discard, snapshot); err != nil || n < 1<<20 {
+		t.Errorf("the snapshot has %d bytes: %v", n, err)
+	}
+	f.done(f.Status(ctx, f.url()))
+	if must(t, f.Sync(ctx)); fmt.Sprint(f.Client.Endpoints()) != "["+f.url()+"]" {
+		t.Errorf("the member list leads to %v", f.Client.Endpoints())
+	}
+	checkCertificateReload(f)
+}
+
+func awaitProgress(ctx context.Context, f *fixture, watch clientv3.WatchChan, revision int64) error {
+	must(f.t, f.RequestProgress(ctx))
+	select {
+	case response := <-watch:
+		if !response.IsProgressNotify() || response.Header.Revision != revision {
+			f.t.Errorf("got %+v, want progress at revision %d", response, revision)
+		}
+		return nil
+	case <-time.After(time.Second):
+		return errors.New("no progress")
+	}
+}
+
+func checkCertificateReload(f *fixture) {
+	ca := newCA(f.t)
+	dir, pair := etcdtest.IssueDir(f.t, ca, "127.0.0.1")
+	for _, name := range []string{"ca.crt", "tls.crt", "tls.key"} {
+		must(f.t, os.Rename(filepath.Join(dir, name), filepath.Join(f.TLSDir, name)))
+	}
+	f.done(f.connect(clientv3.Config{TLS: trustOf(f.t, ca, pair)}).Get(f.ctx(), "/a"))
+	old := f.connect(clientv3.Config{TLS: trustOf(f.t, ca, f.etcd.ClientPair)})
+	ctx, cancel := context.WithTimeout(f.t.Context(), time.Second)
+	defer cancel()
+	if _, err := old.Get(ctx, "/a"); err == nil {
+		f.t.Error("a client of the previous CA was accepted")
+	}
+}
+
+func TestClientsDoNotGetTheGatewaysUser(t *testing.T) {
+	t.Parallel()
+	cluster := etcdtest.Start(t, etcdtest.Options{TLS: true, Flags: []string{"--bcrypt-cost=4"}})
+	f := newFixture(t, cluster) // The gateway's certificate is root's.
+	ctx := f.ctx()
+	f.done(f.UserAdd(ctx, "root", "secret"))
+	f.done(f.RoleAdd(ctx, "root"))
+	f.done(f.UserGrantRole(ctx, "root", "root"))
+	f.done(f.AuthEnable(ctx))
+	pair, err := cluster.CA.Issue(pki.Request{CommonName: "guest", Client: true, Validity: time.Hour}, time.Now())
+	must(t, err)
+	guest := trustOf(t, cluster.CA, pair)
+	if _, err := f.connect(clientv3.Config{TLS: guest}).Get(ctx, "/a"); !errors.Is(err, rpctypes.ErrUserEmpty) {
+		t.Errorf("a client with another certificate: %v", err)
+	}
+	f.done(f.connect(clientv3.Config{TLS: guest, Username: "root", Password: "secret"}).Put(ctx, "/a", "token"))
+	f.done(f.Put(ctx, "/a", "same certificate"))
+}
+
+func TestFailover(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, etcdtest.Start(t, etcdtest.Options{Members: 3}))
+	ctx := f.ctx()
+	f.awaitPage("/metrics", `healthy_members{backend="default"} 3`)
+	watch := f.Watch(ctx, "/", clientv3.WithPrefix(), clientv3.WithCreatedNotify())
+	<-watch
+	for _, m := range f.etcd.Members[:2] {
+		m.Kill()
+		for range 6 {
+			f.done(f.Get(ctx, "/", clientv3.WithSerializable()))
+		}
+		etcdtest.Eventually(t, func(ctx context.Context) error {
+			_, err := f.Txn(ctx).If(clientv3.Compare(clientv3.Version("/"+m.Name), "=", 0)).Then(clientv3.OpPut("/"+m.Name, "")).Commit()
+			return err
+		})
+		f.awaitEvent(watch, "/"+m.Name)
+		if m.Name == "etcd-0" {
+			m.Start()
+			m.WaitReady()
+		}
+	}
+	f.etcd.Members[0].Kill()
+	f.awaitPage("/metrics", `healthy_members{backend="default"} 0`)
+	etcdtest.Eventually(t, func(ctx context.Context) error {
+		if _, err := pb.NewKVClient(f.ActiveConnection()).Put(clientv3.WithRequireLeader(ctx), &pb.PutRequest{Key: []byte("/")}); !errors.Is(err, rpctypes.ErrGRPCNoLeader) {
+			return fmt.Errorf("requiring a leader: %w", err)
+		}
+		return nil
+	})
+}
+
+func TestGracefulRestartFailsNoRequest(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, etcdtest.Start(t, etcdtest.Options{}))
+	ctx := f.ctx()
+	watch := f.Watch(ctx, "/after", clientv3.WithCreatedNotify())
+	<-watch
+	restarted := make(chan struct{})
+	var writers sync.WaitGroup
+	for range 4 {
+		writers.Go(func() {
+			for {
+				if _, err := f.Put(ctx, "/load", ""); err != nil {
+					t.Errorf("a write failed: %v", err)
+					return
+				}
+				select {
+				case <-restarted:
+					return
+				default:
+				}
+			}
+		})
+	}
+	f.awaitPage("/metrics", `method="Put"`)
+	f.stop()
+	f.start()
+	close(restarted)
+	writers.Wait()
+	f.done(f.Put(ctx, "/after", ""))
+	f.awaitEvent(watch, "/after")
+}
+
+// Not parallel, because it measures the heap.
+func TestLargeResponsesAreStreamed(t *testing.T) {
+	const values, clients = 24, 8
+	f := newFixture(t, etcdtest.Start(t, etcdtest.Options{}))
+	for i := range values {
+		f.done(f.Put(f.ctx(), fmt.Sprint("/big/", i), strings.Repeat("v", 1<<20)))
+	}
+	heap := func() int {
+		var stats runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&stats)
+		return int(stats.HeapAlloc)
+	}
+	before := heap()
+	var stalled []*h2.Stream
+	for range clients {
+		stalled = append(stalled, f.startRange("/big/", "/big0"))
+	}
+	f.done(f.Get(f.ctx(), "/big/0")) // Clients that do not read delay nobody else.
+	if grown := heap() - before; grown > 12<<20 {
+		t.Errorf("the heap grew by %d MiB for %d unread responses of %d MiB", grown>>20, clients, values)
+	}
+	for _, s := range stalled {
+		if n, err := io.Copy(io.Discard, s); err != nil || n < values<<20 || wire.Error(s.Trailers()) != nil {
+			t.Errorf("got %d bytes and %v: %v", n, s.Trailers(), err)
+		}
+	}
+}
+
+// startRange returns a response that has begun to arrive.
+func (f *fixture) startRange(key, end string) *h2.Stream {
+	socket, err := net.Dial("tcp", f.Listen)
+	must(f.t, err)
+	conn := h2.NewClient(socket)
+	f.t.Cleanup(conn.Close)
+	s, err := conn.Open(h2.Headers{}.With(":method", http.MethodPost).With(":scheme", "http").With(":authority", f.Listen).
+		With(":path", "/etcdserverpb.KV/Range").With("content-type", "application/grpc"))
+	must(f.t, err)
+	must(f.t, s.Send(wire.Frame(&pb.RangeRequest{Key: []byte(key), RangeEnd: []byte(end)}), true))
+	f.done(wire.ReadPrefix(s))
+	return s
+}
+
+func TestKubeAPIServer(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, etcdtest.Start(t, etcdtest.Options{TLS: true}))
+	f.push(`{presets: [Events], classes: [{name: events-write, qps: 1, maxWait: 0s}]}`)
+	in := func(name string) string { return filepath.Join(f.etcd.CredentialsDir, name) }
+	env := testenv.Start(t, testenv.Options{APIServer: map[string]string{
+		"etcd-servers": f.url(), "etcd-cafile": in("ca.crt"), "etcd-certfile": in("tls.crt"), "etcd-keyfile": in("tls.key"),
+		"etcd-compaction-interval": "1s",
+	}})
+	env.Config.QPS = -1
+	ctx, core := f.ctx(), kubernetes.NewForConfigOrDie(env.Config).CoreV1()
+	rule := limitedBy(t, func() error {
+		_, err := core.Events("default").Create(ctx, &corev1.Event{
+			ObjectMeta: metav1.ObjectMeta{GenerateName: "e-"}, InvolvedObject: corev1.ObjectReference{Namespace: "default"},
+		}, metav1.CreateOptions{})
+		return err
+	})
+	if rule != "events-write" {
+		t.Errorf("events were limited by %q", rule)
+	}
+	f.awaitPage("/metrics", `metapilot_etcd_gateway_requests_total{code="OK",method="Compact"}`)
+
+	f.stop()
+	f.start()
+	f.done(core.ConfigMaps("default").Create(ctx, &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "after"}}, metav1.CreateOptions{}))
+	f.done(f.Put(ctx, "/other", "")) // Now the watch cache is fresh only after a progress notification.
+	list, err := core.ConfigMaps("default").List(ctx, metav1.ListOptions{})
+	must(t, err)
+	metrics, err := core.RESTClient().Get().AbsPath("/metrics").DoRaw(ctx)
+	fromCache := regexp.MustCompile(`consistent_read_total\{fallback="false",.*resource="configmaps",success="true"`)
+	if must(t, err); len(list.Items) != 1 || !fromCache.Match(metrics) {
+		t.Errorf("got %d ConfigMaps; served from the watch cache: %v", len(list.Items), fromCache.Match(metrics))
+	}
+}
