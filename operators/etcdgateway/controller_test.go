@@ -224,7 +224,8 @@ func (f *fixture) awaitRemoval(d *appsv1.Deployment) {
 func (f *fixture) createTenant(home string) (client.Object, *pki.Authority) {
 	ctx, tc := f.t.Context(), &v1alpha1.TenantCluster{ObjectMeta: named("default", "demo")}
 	must(f.t, f.Patch(ctx, tc, client.RawPatch(types.ApplyPatchType, []byte(`{apiVersion: metapilot.io/v1alpha1,
- kind: TenantCluster, spec: {version: v1.36.3, placement: {nodeSelector: {pool: tenants}}}}`)), client.FieldOwner("test")))
+ kind: TenantCluster, metadata: {name: demo},
+ spec: {version: v1.36.3, placement: {nodeSelector: {pool: tenants}}}}`)), client.FieldOwner("test")))
 	must(f.t, f.Status().Patch(ctx, tc, client.RawPatch(types.MergePatchType, []byte(`{"status": {"namespace": "`+home+`"}}`))))
 	labels := tenantplan.Labels(tc)
 	labels["pod-security.kubernetes.io/enforce"] = "restricted"

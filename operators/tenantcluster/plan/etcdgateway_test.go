@@ -59,8 +59,8 @@ func TestDedicatedEtcdHasItsOwnGateway(t *testing.T) {
 	w := newWorld()
 	w.o.Tenant.Spec.Etcd.Members = 3
 	w.run()
-	events := v1alpha1.DedicatedEtcdStatus{Routed: true}
-	events.Resource = v1alpha1.DedicatedEvents
+	var events v1alpha1.DedicatedEtcdStatus
+	events.Resource, events.Routed = v1alpha1.DedicatedEvents, true
 	w.o.Tenant.Status.DedicatedEtcds = []v1alpha1.DedicatedEtcdStatus{events}
 	w.o.DedicatedEtcd.Clusters = map[v1alpha1.DedicatedResource]ObservedEtcd{
 		events.Resource: {Cluster: clusterWithGateway(true, v1alpha1.EtcdGatewayReady)},
