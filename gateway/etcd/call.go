@@ -58,8 +58,7 @@ func (g *gateway) handle(client *h2.Stream, user string) {
 	var trailers h2.Headers
 	var err error
 	switch {
-	// Older servers accept a path without the slash, which no rule would match.
-	case !strings.HasPrefix(c.method, "/") || !strings.HasPrefix(headers.Get("content-type"), "application/grpc"):
+	case !isCanonical(c.method) || !strings.HasPrefix(headers.Get("content-type"), "application/grpc"):
 		_ = client.WriteHeaders(h2.Headers{{Name: ":status", Value: "415"}}, true) // The client may have gone.
 		return
 	case c.method == "/etcdserverpb.Watch/Watch":
@@ -75,6 +74,11 @@ func (g *gateway) handle(client *h2.Stream, user string) {
 	} else {
 		g.metrics.requests.WithLabelValues(label, code.String()).Inc()
 	}
+}
+
+// isCanonical rejects other spellings of a method, which some versions of etcd accept and no rule would match.
+func isCanonical(method string) bool {
+	return strings.HasPrefix(method, "/") && !strings.ContainsAny(method, "%?#")
 }
 
 // finish sends etcd's trailers or, after an error, the gateway's own. No other goroutine of the call is left.

@@ -55,6 +55,8 @@ func (l *leaseCopies) set(c leaseCopy, until time.Time) {
 	l.until[c] = until
 }
 
+func (c *call) caller() backend.Caller { return backend.Caller{Headers: c.headers, User: c.user} }
+
 // shareLeases prepares the other clusters for a request that attaches or revokes a lease.
 func (e *exchange) shareLeases(ctx context.Context, table *routing.Table, target *backend.Cluster) (err error) {
 	for _, op := range e.parsed.Ops {
@@ -77,12 +79,12 @@ func (e *exchange) copyLease(ctx context.Context, home *backend.Cluster, c lease
 		return nil
 	}
 	now, lease := time.Now(), &pb.LeaseTimeToLiveResponse{}
-	err := home.Call(ctx, leaseService+"LeaseTimeToLive", e.headers, &pb.LeaseTimeToLiveRequest{ID: c.id}, lease)
+	err := home.Call(ctx, leaseService+"LeaseTimeToLive", e.caller(), &pb.LeaseTimeToLiveRequest{ID: c.id}, lease)
 	if err != nil || lease.TTL < 0 { // The target reports a lease that does not exist.
 		return err
 	}
 	grant := &pb.LeaseGrantRequest{ID: c.id, TTL: lease.GrantedTTL}
-	err = c.cluster.Call(ctx, leaseService+"LeaseGrant", e.headers, grant, &pb.LeaseGrantResponse{})
+	err = c.cluster.Call(ctx, leaseService+"LeaseGrant", e.caller(), grant, &pb.LeaseGrantResponse{})
 	if err != nil && !errors.Is(err, rpctypes.ErrGRPCLeaseExist) {
 		return err
 	}
@@ -93,7 +95,7 @@ func (e *exchange) copyLease(ctx context.Context, home *backend.Cluster, c lease
 func (e *exchange) revokeCopies(ctx context.Context, table *routing.Table, id int64) error {
 	for _, cluster := range table.Others() {
 		e.leases.set(leaseCopy{cluster, id}, time.Time{})
-		err := cluster.Call(ctx, leaseService+"LeaseRevoke", e.headers, &pb.LeaseRevokeRequest{ID: id}, &pb.LeaseRevokeResponse{})
+		err := cluster.Call(ctx, leaseService+"LeaseRevoke", e.caller(), &pb.LeaseRevokeRequest{ID: id}, &pb.LeaseRevokeResponse{})
 		if err != nil && status.Code(err) != codes.NotFound {
 			return err
 		}
@@ -127,5 +129,5 @@ func (c *call) renewCopy(l leaseCopy) {
 	defer cancel()
 	request := &pb.LeaseKeepAliveRequest{ID: l.id}
 	// The cluster may have no copy, and the next keep-alive tries again.
-	_ = l.cluster.Call(ctx, leaseService+"LeaseKeepAlive", c.headers, request, &pb.LeaseKeepAliveResponse{})
+	_ = l.cluster.Call(ctx, leaseService+"LeaseKeepAlive", c.caller(), request, &pb.LeaseKeepAliveResponse{})
 }

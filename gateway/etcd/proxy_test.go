@@ -110,6 +110,14 @@ func TestClientsDoNotGetTheGatewaysUser(t *testing.T) {
 	}
 	f.done(f.connect(clientv3.Config{TLS: guest, Username: "root", Password: "secret"}).Put(ctx, "/a", "token"))
 	f.done(f.Put(ctx, "/a", "same certificate"))
+
+	lease, err := f.Grant(ctx, 600)
+	must(t, err)
+	f.push(`routing: {backends: [{name: other, endpoints: [%q]}], routes: [{prefix: /a, backend: other}]}`, cluster.Endpoints()[0])
+	f.done(f.Put(ctx, "/a", "leased", clientv3.WithLease(lease.ID)))
+	if _, err := f.connect(clientv3.Config{TLS: guest}).Revoke(ctx, lease.ID); err == nil || f.count(f.Client, "/a") != 1 {
+		t.Errorf("a client without permission has revoked the copy of a lease: %v", err)
+	}
 }
 
 func TestFailover(t *testing.T) {
@@ -192,7 +200,9 @@ func TestLargeResponsesAreStreamed(t *testing.T) {
 	before := heap()
 	var stalled []*h2.Stream
 	for range clients {
-		stalled = append(stalled, f.startRange("/big/", "/big0"))
+		s := f.sendRange(f.dial(), "/etcdserverpb.KV/Range", "/big/", "/big0")
+		f.done(wire.ReadPrefix(s))
+		stalled = append(stalled, s)
 	}
 	f.done(f.Get(f.ctx(), "/big/0")) // Clients that do not read delay nobody else.
 	if grown := heap() - before; grown > 12<<20 {
@@ -205,17 +215,52 @@ func TestLargeResponsesAreStreamed(t *testing.T) {
 	}
 }
 
-// startRange returns a response that has begun to arrive.
-func (f *fixture) startRange(key, end string) *h2.Stream {
+func TestStalledClientsBlockNoOther(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, etcdtest.Start(t, etcdtest.Options{}))
+	f.done(f.Put(f.ctx(), "/big", strings.Repeat("v", 128<<10)))
+	var stalled []*h2.Stream
+	var conn *h2.Conn
+	for len(stalled) < 400 { // Together they exceed the window of the connection to etcd.
+		if len(stalled)%100 == 0 {
+			conn = f.dial()
+		}
+		stalled = append(stalled, f.sendRange(conn, "/etcdserverpb.KV/Range", "/big", ""))
+	}
+	for _, s := range stalled {
+		_, _ = s.Headers() // etcd has responded, or the stream was evicted.
+	}
+	etcdtest.Eventually(t, func(ctx context.Context) error {
+		_, err := f.Get(ctx, "/big")
+		return err
+	})
+}
+
+func TestOtherSpellingsOfAMethodAreRejected(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t, etcdtest.Start(t, etcdtest.Options{}))
+	for _, method := range []string{"/etcdserverpb.KV/R%61nge", "/etcdserverpb.KV/Range?a", "etcdserverpb.KV/Range"} {
+		s := f.sendRange(f.dial(), method, "/a", "")
+		if f.done(io.ReadAll(s)); s.Trailers().Get(":status") != "415" {
+			t.Errorf("%s: got %v", method, s.Trailers())
+		}
+	}
+}
+
+func (f *fixture) dial() *h2.Conn {
 	socket, err := net.Dial("tcp", f.Listen)
 	must(f.t, err)
 	conn := h2.NewClient(socket)
 	f.t.Cleanup(conn.Close)
+	return conn
+}
+
+// sendRange sends a request whose response is read only as far as the test does.
+func (f *fixture) sendRange(conn *h2.Conn, method, key, end string) *h2.Stream {
 	s, err := conn.Open(h2.Headers{}.With(":method", http.MethodPost).With(":scheme", "http").With(":authority", f.Listen).
-		With(":path", "/etcdserverpb.KV/Range").With("content-type", "application/grpc"))
+		With(":path", method).With("content-type", "application/grpc"))
 	must(f.t, err)
-	must(f.t, s.Send(wire.Frame(&pb.RangeRequest{Key: []byte(key), RangeEnd: []byte(end)}), true))
-	f.done(wire.ReadPrefix(s))
+	_ = s.Send(wire.Frame(&pb.RangeRequest{Key: []byte(key), RangeEnd: []byte(end)}), true) // It may already be rejected.
 	return s
 }
 

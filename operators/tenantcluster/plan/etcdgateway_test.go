@@ -62,9 +62,9 @@ func TestDedicatedEtcdHasItsOwnGateway(t *testing.T) {
 	var events v1alpha1.DedicatedEtcdStatus
 	events.Resource, events.Routed = v1alpha1.DedicatedEvents, true
 	w.o.Tenant.Status.DedicatedEtcds = []v1alpha1.DedicatedEtcdStatus{events}
-	w.o.DedicatedEtcd.Clusters = map[v1alpha1.DedicatedResource]ObservedEtcd{
-		events.Resource: {Cluster: clusterWithGateway(true, v1alpha1.EtcdGatewayReady)},
-	}
+	cluster := clusterWithGateway(true, v1alpha1.EtcdGatewayReady)
+	cluster.Spec.Tenant.Resource = events.Resource
+	w.o.DedicatedEtcd.Clusters = map[v1alpha1.DedicatedResource]ObservedEtcd{events.Resource: {Cluster: cluster}}
 	want := "/events#https://etcd-events-gateway." + Namespace(w.o.Tenant) + ".svc:2379"
 	if f := ours(w.o, APIServer); f[overridesFlag] != want || strings.Contains(f["etcd-servers"], "gateway") {
 		t.Fatalf("got %s and %s", f[overridesFlag], f["etcd-servers"])

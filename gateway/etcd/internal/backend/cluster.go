@@ -142,15 +142,24 @@ func (m *member) leads() bool {
 	return s != nil && s.Leader == s.Header.GetMemberId()
 }
 
-// Call makes a request of the gateway's own on behalf of a client, whose headers provide the auth token.
-func (c *Cluster) Call(ctx context.Context, method string, client h2.Headers, request, reply wire.Message) error {
+// Caller is a client on whose behalf the gateway makes a request.
+type Caller struct {
+	Headers h2.Headers
+	// User is the common name of the client's certificate.
+	User string
+}
+
+// Call makes a request with the permissions of a client.
+func (c *Cluster) Call(ctx context.Context, method string, caller Caller, request, reply wire.Message) error {
 	var metadata h2.Headers
-	if token := client.Get("token"); token != "" {
-		metadata = metadata.With("token", token)
+	for _, name := range []string{"token", "authorization"} {
+		if token := caller.Headers.Get(name); token != "" {
+			metadata = metadata.With(name, token)
+		}
 	}
 	for _, m := range *c.members.Load() {
 		if v := m.view.Load(); v.err == nil && v.conn.Usable() {
-			return m.call(ctx, v.conn, method, metadata, request, reply)
+			return m.call(ctx, v.conn, method, m.withoutOwnUser(v, metadata, caller.User), request, reply)
 		}
 	}
 	return ErrNoMember

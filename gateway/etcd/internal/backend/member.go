@@ -181,14 +181,19 @@ func (m *member) call(
 	return reply.Unmarshal(body[min(len(body), wire.PrefixSize):])
 }
 
-// open forwards a client's headers. The client gets the identity of the gateway's certificate only if that is its own.
+// withoutOwnUser gives a client the identity of the gateway's certificate only if that is its own.
+func (m *member) withoutOwnUser(v *view, headers h2.Headers, user string) h2.Headers {
+	if v.user != "" && v.user != user && !m.authOff.Load() {
+		return headers.With(anonymousHeader, "*/*")
+	}
+	return headers
+}
+
+// open forwards a client's headers.
 func (m *member) open(headers h2.Headers, user string) (*h2.Stream, error) {
 	v := m.view.Load()
 	if v.conn == nil {
 		return nil, h2.ErrRefused
 	}
-	if v.user != "" && v.user != user && !m.authOff.Load() {
-		headers = headers.With(anonymousHeader, "*/*")
-	}
-	return v.conn.Open(headers)
+	return v.conn.Open(m.withoutOwnUser(v, headers, user))
 }

@@ -30,6 +30,8 @@ const (
 	maxStreamID    = 1<<31 - 1
 	maxHeaderBytes = 32 << 10
 	hpackTableSize = 4096
+	// stallTimeout is how long data may stay unread while that window is short.
+	stallTimeout = 2 * time.Second
 	// pendingLimit is how many unwritten bytes block senders. Control frames cannot wait, so a peer that provokes
 	// them without reading is disconnected at pendingAbuse.
 	pendingLimit, pendingAbuse = 64 << 10, 4 << 20
@@ -70,7 +72,9 @@ type Conn struct {
 	// draining is set once a shutdown has begun, and refusing once no stream may start.
 	draining, refusing bool
 
-	sendWindow, peerWindow, peerStreams, unacknowledged int
+	sendWindow, peerWindow, peerStreams int
+	// buffered counts the unread bytes of all streams, and unacknowledged those that the peer does not know were read.
+	buffered, unacknowledged int
 }
 
 // output appends frames to the pending bytes. The connection's mutex is held.
@@ -278,6 +282,18 @@ func (c *Conn) writeHeaders(id uint32, fields []hpack.HeaderField, end bool) {
 	}
 }
 
+// evictStalled cancels the streams that nobody reads once they take half of the window, which the others need.
+func (c *Conn) evictStalled() {
+	if c.buffered < connectionWindow/2 {
+		return
+	}
+	for _, s := range c.streams {
+		if s.buffered > 0 && time.Since(s.waitingSince) > stallTimeout {
+			s.close(http2.ErrCodeCancel)
+		}
+	}
+}
+
 // Open starts a stream. It returns ErrRefused if the connection takes no more.
 func (c *Conn) Open(headers Headers) (*Stream, error) {
 	c.mu.Lock()
@@ -288,6 +304,7 @@ func (c *Conn) Open(headers Headers) (*Stream, error) {
 	if c.refusing {
 		return nil, ErrRefused
 	}
+	c.evictStalled()
 	c.lastID = (c.lastID + 1) | 1
 	s := c.newStream(c.lastID)
 	c.writeHeaders(s.id, headers, false)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"sync"
+	"time"
 
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
@@ -50,6 +51,7 @@ type Stream struct {
 	readable          sync.Cond
 	headers, trailers Headers
 	first, last       *chunk
+	waitingSince      time.Time // when the buffer was last empty or read
 	err               error
 	stopped           bool
 	received, sent    bool // whether that direction has ended
@@ -95,6 +97,10 @@ func (s *Stream) Trailers() Headers {
 }
 
 func (s *Stream) buffer(data []byte) {
+	if s.buffered == 0 {
+		s.waitingSince = time.Now()
+	}
+	s.conn.buffered += len(data)
 	for s.buffered += len(data); len(data) > 0; {
 		if s.last == nil || s.last.end == chunkSize {
 			c := chunks.Get().(*chunk)
@@ -113,7 +119,7 @@ func (s *Stream) buffer(data []byte) {
 // consume removes n bytes from the first chunk.
 func (s *Stream) consume(n int) {
 	c := s.first
-	c.start, s.buffered = c.start+n, s.buffered-n
+	c.start, s.buffered, s.conn.buffered = c.start+n, s.buffered-n, s.conn.buffered-n
 	if s.conn.handle == nil {
 		s.conn.acknowledge(n)
 	}
@@ -144,6 +150,9 @@ func (s *Stream) Read(p []byte) (n int, err error) {
 		copied := copy(p[n:], s.first.data[s.first.start:s.first.end])
 		s.consume(copied)
 		n += copied
+	}
+	if s.first != nil {
+		s.waitingSince = time.Now()
 	}
 	s.replenish()
 	return n, nil

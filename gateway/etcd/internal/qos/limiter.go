@@ -122,8 +122,9 @@ func (r *rule) covers(request *wire.Request) bool {
 // requests that always pass have no operation that a rule can name.
 func exempt(request *wire.Request) bool {
 	return !slices.ContainsFunc(request.Ops, func(op wire.Op) bool {
-		health := string(op.Key) == "health" ||
-			bytes.HasSuffix(op.Key, []byte("/health")) && bytes.Count(op.Key, []byte("/")) <= 2
+		// kube-apiserver reads "health" below its --etcd-prefix. Deeper in the default prefix it is an object's name.
+		key := bytes.TrimPrefix(op.Key, []byte("/registry/"))
+		health := string(key) == "health" || len(key) == len(op.Key) && bytes.HasSuffix(key, []byte("/health"))
 		return len(op.End) > 0 || string(op.Key) != "compact_rev_key" && (op.Kind != wire.Range || !health)
 	})
 }
