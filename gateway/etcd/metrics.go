@@ -7,7 +7,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
-	"github.com/prometheus/client_golang/prometheus/promauto"
 	"golang.org/x/time/rate"
 	"google.golang.org/grpc/codes"
 )
@@ -49,29 +48,28 @@ type methodMetrics struct {
 }
 
 func newMetrics(g *gateway) *metrics {
-	registry := prometheus.NewRegistry()
-	registry.MustRegister(stateCollector{g}, collectors.NewGoCollector(),
-		collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	factory := promauto.With(registry)
-	return &metrics{
-		registry: registry, logHandshake: rate.Sometimes{Interval: 10 * time.Second},
-		requests: factory.NewCounterVec(prometheus.CounterOpts{
+	m := &metrics{
+		registry: prometheus.NewRegistry(), logHandshake: rate.Sometimes{Interval: 10 * time.Second},
+		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "metapilot_etcd_gateway_requests_total", Help: "Finished requests and streams, by gRPC status code.",
 		}, []string{"method", "code"}),
-		durations: factory.NewHistogramVec(prometheus.HistogramOpts{
+		durations: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "metapilot_etcd_gateway_request_duration_seconds", Help: "Duration of requests, with their time in queues.",
 			Buckets: prometheus.ExponentialBuckets(0.001, 4, 8),
 		}, []string{"method"}),
-		responseBytes: factory.NewCounterVec(prometheus.CounterOpts{
+		responseBytes: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "metapilot_etcd_gateway_response_bytes_total", Help: "Bytes of messages forwarded from etcd.",
 		}, []string{"method"}),
-		connections: factory.NewGauge(prometheus.GaugeOpts{
+		connections: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "metapilot_etcd_gateway_client_connections", Help: "Open connections of clients.",
 		}),
-		handshakeFailures: factory.NewCounter(prometheus.CounterOpts{
+		handshakeFailures: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "metapilot_etcd_gateway_handshake_failures_total", Help: "Connections that failed the TLS or HTTP/2 handshake.",
 		}),
 	}
+	m.registry.MustRegister(m.requests, m.durations, m.responseBytes, m.connections, m.handshakeFailures,
+		stateCollector{g}, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	return m
 }
 
 // methodLabel has a fixed set of values, whatever clients send.
@@ -104,32 +102,29 @@ func (c stateCollector) Describe(ch chan<- *prometheus.Desc) {
 }
 
 func (c stateCollector) Collect(ch chan<- prometheus.Metric) {
-	gauge := func(d *prometheus.Desc, value float64, labels ...string) {
-		ch <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, labels...)
-	}
 	c.limiter.EachResult(func(rule, class, result string, count uint64) {
 		ch <- prometheus.MustNewConstMetric(qosRequests, prometheus.CounterValue, float64(count), rule, class, result)
 	})
 	c.limiter.EachClass(func(class string, queued, inFlight int32) {
-		gauge(qosQueued, float64(queued), class)
-		gauge(qosInFlight, float64(inFlight), class)
+		ch <- prometheus.MustNewConstMetric(qosQueued, prometheus.GaugeValue, float64(queued), class)
+		ch <- prometheus.MustNewConstMetric(qosInFlight, prometheus.GaugeValue, float64(inFlight), class)
 	})
 	fenced, valid := 0, 0.0
 	for _, f := range c.router.Fences() {
 		fenced += f.Queued
 	}
-	gauge(fencedWrites, float64(fenced))
+	ch <- prometheus.MustNewConstMetric(fencedWrites, prometheus.GaugeValue, float64(fenced))
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.configError == nil {
 		valid = 1
 	}
-	gauge(configValid, valid)
+	ch <- prometheus.MustNewConstMetric(configValid, prometheus.GaugeValue, valid)
 	for name, cluster := range c.clusters {
 		healthy, _ := cluster.Health()
-		gauge(healthyMembers, float64(healthy), name)
+		ch <- prometheus.MustNewConstMetric(healthyMembers, prometheus.GaugeValue, float64(healthy), name)
 		if share, known := cluster.QuotaUsed(c.limiter.FallbackQuota()); known {
-			gauge(quotaUsed, share, name)
+			ch <- prometheus.MustNewConstMetric(quotaUsed, prometheus.GaugeValue, share, name)
 		}
 	}
 }

@@ -68,8 +68,7 @@ func etcdGatewayStatusOf(view Observed) v1alpha1.EtcdGatewayStatus {
 }
 
 func wantsEtcdGateway(view Observed) bool {
-	c := view.EtcdCluster
-	return c != nil && c.Spec.Tenant != nil && c.Spec.Tenant.Resource == view.DedicatedEtcd.viewed && c.Spec.Gateway != nil
+	return ownsEtcdCluster(view) && view.EtcdCluster.Spec.Gateway != nil
 }
 
 // usesEtcdGateway reports whether API servers should connect to the gateway. They switch to it once it is ready. They
