@@ -134,11 +134,18 @@ func (e *exchange) forward(ctx context.Context, table *routing.Table) (h2.Header
 	}
 	for attempt := 1; ; attempt++ {
 		trailers, err := e.attempt(ctx, target.Cluster)
-		repeatable := errors.Is(err, h2.ErrRefused) || !e.started && !e.writes && e.parsed.Kinds != 0
-		if err == nil || !repeatable || attempt == maxAttempts || ctx.Err() != nil || errors.Is(err, backend.ErrNoMember) {
+		if attempt == maxAttempts || ctx.Err() != nil || !e.canRepeat(err) {
 			return trailers, err
 		}
 	}
+}
+
+// canRepeat reports whether another member may get a request that has failed: one that was not processed, or a read.
+func (e *exchange) canRepeat(err error) bool {
+	if err == nil || errors.Is(err, backend.ErrNoMember) {
+		return false
+	}
+	return errors.Is(err, h2.ErrRefused) || !e.started && !e.writes && e.parsed.Kinds != 0
 }
 
 func (e *exchange) attempt(ctx context.Context, cluster *backend.Cluster) (h2.Headers, error) {

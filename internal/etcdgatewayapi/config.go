@@ -3,6 +3,7 @@
 package etcdgatewayapi
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"net/url"
@@ -10,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	yamlv3 "go.yaml.in/yaml/v3"
 	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -91,11 +93,14 @@ func Parse(data []byte) (Config, error) {
 	if len(data) > MaxConfigBytes {
 		return Config{}, fmt.Errorf("the configuration is larger than %d bytes", MaxConfigBytes)
 	}
-	// A file that is being overwritten is empty for a moment, which must not remove all rules.
-	var c *Config
 	if hugeExponent.Match(data) {
 		return Config{}, errors.New("a quantity has an exponent of more than two digits")
 	}
+	if hasSecondDocument(data) {
+		return Config{}, errors.New("the configuration has several YAML documents; merge them into one")
+	}
+	// A file that is being overwritten is empty for a moment, which must not remove all rules.
+	var c *Config
 	if err := yaml.UnmarshalStrict(data, &c); err != nil {
 		return Config{}, err
 	}
@@ -103,6 +108,20 @@ func Parse(data []byte) (Config, error) {
 		return Config{}, errors.New("the configuration is empty; write {} for one without rules")
 	}
 	return *c, c.Validate()
+}
+
+// hasSecondDocument finds rules that would otherwise be ignored silently.
+func hasSecondDocument(data []byte) bool {
+	decoder := yamlv3.NewDecoder(bytes.NewReader(data))
+	for n := 0; ; n++ {
+		var document yamlv3.Node
+		if decoder.Decode(&document) != nil {
+			return false
+		}
+		if n > 0 && len(document.Content) > 0 && document.Content[0].Tag != "!!null" {
+			return true
+		}
+	}
 }
 
 // hugeExponent finds quantities that would take very long to parse.

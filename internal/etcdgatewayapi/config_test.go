@@ -10,14 +10,15 @@ import (
 const class = "classes: [{name: c, qps: 1}]\n"
 
 var invalid = map[string]string{
-	"# nothing\n":                  "empty",
-	"rule: []":                     `unknown field "rule"`,
-	"presets: [Pods]":              `preset "Pods" is unknown`,
-	"quota: 0":                     "quota must be",
-	`quota: "1e999999999"`:         "exponent",
-	"classes: [{name: c}]":         `class "c": set qps`,
-	"classes: [{name: C, qps: 1}]": "lower-case",
-	"classes: [{name: c, qps: 1, maxWait: 1m}]":                                     "maxWait",
+	"# nothing\n":                               "empty",
+	class + "---\nrules: []":                    "several YAML documents",
+	"rule: []":                                  `unknown field "rule"`,
+	"presets: [Pods]":                           `preset "Pods" is unknown`,
+	"quota: 0":                                  "quota must be",
+	`quota: "1e999999999"`:                      "exponent",
+	"classes: [{name: c}]":                      `class "c": set qps`,
+	"classes: [{name: C, qps: 1}]":              "lower-case",
+	"classes: [{name: c, qps: 1, maxWait: 1m}]": "maxWait",
 	"classes: [{name: c, qps: 1}, {name: c, qps: 2}]":                               "used twice",
 	"rules: [{name: r, class: c}]":                                                  `class "c" does not exist`,
 	class + "rules: [{name: r, class: c, operations: [Compact]}]":                   `operation "Compact" is unknown`,
