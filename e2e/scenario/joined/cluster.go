@@ -126,10 +126,10 @@ func (c *Cluster) describeIfFailed() {
 		return
 	}
 	ctx := context.WithoutCancel(c.Context())
-	for _, what := range []string{"nodes,pods", "events"} {
-		out, _ := c.Inside(ctx, "get", what, "--all-namespaces", "-o", "wide")
-		c.Log(out)
-	}
-	out, _ := c.Worker.Shell(ctx, "tail -n 10 /var/log/pods/*/*/*.log")
+	out, _ := c.Inside(ctx, "get", "nodes,pods", "--all-namespaces")
+	c.Log(out)
+	out, _ = c.Inside(ctx, "get", "events", "--all-namespaces", "--field-selector=type=Warning")
+	c.Log(out)
+	out, _ = c.Worker.Shell(ctx, "tail -n 3 /var/log/pods/*/*/*.log")
 	c.Log(out)
 }

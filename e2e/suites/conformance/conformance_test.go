@@ -47,7 +47,10 @@ func TestConformanceThroughGateways(t *testing.T) {
 }
 
 func run(c *joined.Cluster, name string) {
-	tests := c.Build(component.Conformance, "").Path(component.Conformance)
+	tests := filepath.Join(c.TempDir(), "e2e.test") // Ginkgo knows a compiled suite by this suffix.
+	if err := os.Symlink(c.Build(component.Conformance, "").Path(component.Conformance), tests); err != nil {
+		c.Fatal(err)
+	}
 	loadImages(c, tests)
 	checkout, err := component.Checkout()
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 func TestEtcdGateway(t *testing.T) {
 	s := scenario.New(t)
 	tc := hosted.New(s, "limited", "")
+	tc.Remember("probe")
 	prober := hosted.Probe(tc)
 	qos := func(args ...string) {
 		if out, err := hosted.Metapilot(t.Context(), s, append([]string{"etcd", "qos"}, args...)...); err != nil {
