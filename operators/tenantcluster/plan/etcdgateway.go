@@ -39,9 +39,6 @@ type ObservedEtcdGateway struct {
 	CADigest string
 }
 
-// EtcdGatewaySteps are the actions of the etcdGateway feature, which has none of its own.
-type EtcdGatewaySteps struct{}
-
 // EtcdGatewayName returns the name of the Deployment, Service, ConfigMap and PodDisruptionBudget of a cluster's gateway.
 func EtcdGatewayName(c etcdnames.Cluster) string { return c.Name + "-gateway" }
 

@@ -8,9 +8,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// HibernationState is empty: hibernation needs nothing but the workloads and their pods.
-type HibernationState struct{}
-
 // HibernationSteps are the actions of the hibernation feature.
 type HibernationSteps struct {
 	// ReleaseLeases deletes the leader Leases of the stopped controller manager and scheduler, before Scale. Their

@@ -27,9 +27,6 @@ type NetworkPolicyState struct {
 	Existing []string
 }
 
-// NetworkPolicySteps are the actions of the networkPolicy feature.
-type NetworkPolicySteps struct{}
-
 // Policies use port numbers, because not every network plugin resolves port names.
 const (
 	policyGatewayPort      = 6444

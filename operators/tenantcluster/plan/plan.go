@@ -76,7 +76,6 @@ type Observed struct {
 	APIGateway    APIGatewayState
 	NetworkPolicy NetworkPolicyState
 	Upgrade       UpgradeState
-	Hibernation   HibernationState
 }
 
 // Claims summarizes etcd's PersistentVolumeClaims.
@@ -205,9 +204,7 @@ type Plan struct {
 	Configuration ConfigurationSteps
 	Rotation      RotationSteps
 	Workers       WorkersSteps
-	EtcdGateway   EtcdGatewaySteps
 	APIGateway    APIGatewaySteps
-	NetworkPolicy NetworkPolicySteps
 	Upgrade       UpgradeSteps
 	Hibernation   HibernationSteps
 }
