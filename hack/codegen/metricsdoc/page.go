@@ -13,6 +13,8 @@ var components = []struct{ name, dir string }{
 	{"master-operator", "operators"},
 	{"workload-recommender", "recommender"},
 	{"kvass", "kvass"},
+	{"api-gateway", "gateway/apiserver"},
+	{"etcd-gateway", "gateway/etcd"},
 }
 
 const preamble = `<!-- Generated from the source by make generate. Do not edit. -->

@@ -104,6 +104,8 @@ spec:
         # The server closes connections that ping more often than every 30s.
         - --keepalive-time=40s
         - --health-server-port=8093
+        # The default of 4 logs a line for every sync.
+        - --v=1
         env:
         {{ template "endpointEnv" . }}
         resources:
