@@ -1,8 +1,10 @@
 package plan
 
 import (
+	"net"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -45,6 +47,10 @@ func workersPod(o Observed, c Config, component string, r revision, t *corev1.Po
 		addDefaultArg(&t.Spec.Containers[0], "allow-privileged", "true")
 		if !canAdvertiseService(o) && addDefaultArg(&t.Spec.Containers[0], "endpoint-reconciler-type", "none") {
 			t.Annotations[ManagedEndpointAnnotation] = "true"
+		}
+		if e := endpoint(o); e != nil && IsExposed(o.Tenant) { // The default is at the advertised cluster IP.
+			address := net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port)))
+			addDefaultArg(&t.Spec.Containers[0], "service-account-jwks-uri", "https://"+address+"/openid/v1/jwks")
 		}
 	}
 	if HasTunnel(o.Tenant) {
