@@ -339,6 +339,7 @@ func (c *cluster) testUpgrades(t *testing.T) {
 	pair := issue(c.ca, pki.Request{CommonName: "alice", Organizations: []string{"system:masters"}, Client: true})
 	http1 := &http.Client{Transport: &http.Transport{TLSClientConfig: c.tlsConfig(&pair)}}
 	for _, path := range []string{"exec?command=cat&stdin=true", "portforward"} {
+		//nolint:bodyclose // It is closed; the linter loses it in must.
 		response := must(http1.Do(newRequest(t.Context(), "POST", c.url+"/api/v1/namespaces/default/pods/a/"+path, "",
 			"Connection: Upgrade", "Upgrade: SPDY/3.1")))
 		if response.StatusCode != http.StatusSwitchingProtocols {
@@ -381,6 +382,7 @@ func (c *cluster) testAudit(t *testing.T) {
 }
 
 func (c *cluster) testWatchAndShutdown(t *testing.T) {
+	//nolint:bodyclose // It is closed; the linter loses it in must.
 	response := must(c.alice.Do(newRequest(t.Context(), "GET", c.url+"/api/v1/namespaces/default/secrets?watch=1", "")))
 	defer response.Body.Close()
 	c.mustSend(t, "POST", "/api/v1/namespaces/default/secrets", `{"metadata":{"name":"watched"}}`)

@@ -90,6 +90,7 @@ func TestGoAway(t *testing.T) {
 	reconnects := func(c *http.Client, path string) (reconnected bool) {
 		f.get(t, c, path)
 		trace := &httptrace.ClientTrace{ConnectDone: func(_, _ string, _ error) { reconnected = true }}
+		//nolint:bodyclose // It is closed; the linter loses it in must.
 		must(c.Do(newRequest(httptrace.WithClientTrace(t.Context(), trace), "GET", f.url+"/api", ""))).Body.Close()
 		return reconnected
 	}
@@ -125,6 +126,7 @@ func TestStalledStreamsStarveNobody(t *testing.T) {
 	})
 	stalled := f.clientFor("system:stalled")
 	for i := range streams {
+		//nolint:bodyclose // It is closed; the linter loses it in must.
 		response := must(stalled.Do(newRequest(t.Context(), "GET", fmt.Sprint(f.url, "/api/v1/pods?endless&watch=", i%2), "")))
 		defer response.Body.Close()
 	}

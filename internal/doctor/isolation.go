@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	admissionv1 "k8s.io/api/admissionregistration/v1"
+	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
@@ -32,7 +32,7 @@ func (c *cluster) checkSecretAccess(ctx context.Context) (Result, error) {
 		return pass("the master-operator can access all Secrets; masterOperator.fleetNamespaces narrows that"), nil
 	}
 	for _, object := range []client.Object{
-		&admissionv1.ValidatingAdmissionPolicy{}, &admissionv1.ValidatingAdmissionPolicyBinding{},
+		&admissionregistrationv1.ValidatingAdmissionPolicy{}, &admissionregistrationv1.ValidatingAdmissionPolicyBinding{},
 	} {
 		if err := c.client.Get(ctx, client.ObjectKey{Name: scopePolicy}, object); apierrors.IsNotFound(err) {
 			return fail("the admission policy "+scopePolicy+" or its binding is missing, so the master-operator "+

@@ -105,19 +105,19 @@ func dedicatedSetSurvives(t *testing.T, c client.Client) {
 	}
 }
 
-func (h *hosted) awaitDeployment(name string, replicas int32) *appsv1.Deployment {
+func (h *hosted) awaitAPIServers(replicas int32) *appsv1.Deployment {
 	h.Helper()
 	d := &appsv1.Deployment{}
-	h.await(h.home, name, d, func() bool { return *d.Spec.Replicas == replicas })
+	h.await(h.home, plan.APIServer, d, func() bool { return *d.Spec.Replicas == replicas })
 	return d
 }
 
 func hibernatesAndWakes(t *testing.T, c client.Client) {
 	h := tenantWithEventsEtcd(t, c, "sleepy", "Delete")
-	before := h.awaitDeployment(plan.APIServer, 1)
+	before := h.awaitAPIServers(1)
 	h.patchStatus("default", "sleepy", h.tc, `{"initialization":{"controlPlaneInitialized":true}}`)
 	h.patch(h.tc, `{"spec":{"hibernate":true,"apiServer":{"extraArgs":[{"name":"event-ttl","value":"2h"}]}}}`)
-	h.awaitDeployment(plan.APIServer, 0)
+	h.awaitAPIServers(0)
 	for _, name := range []string{"sleepy", "sleepy-events"} {
 		awaitCondition(t, c, h.tc, v1alpha1.ReconcilingCondition, "True Hibernating", "EtcdCluster "+name+" to pause")
 		h.await(h.home, "etcd-events-0", &corev1.Pod{}, nil)
@@ -132,9 +132,9 @@ func hibernatesAndWakes(t *testing.T, c client.Client) {
 	h.patch(h.tc, `{"spec":{"hibernate":null}}`)
 	h.patchStatus(h.home, "etcd-0", &corev1.Pod{}, readyPod)
 	awaitCondition(t, c, h.tc, v1alpha1.ReconcilingCondition, "True Waking", "etcd-events: ")
-	h.awaitDeployment(plan.APIServer, 0)
+	h.awaitAPIServers(0)
 	h.patchStatus(h.home, "etcd-events-0", &corev1.Pod{}, readyPod)
-	after := h.awaitDeployment(plan.APIServer, 1)
+	after := h.awaitAPIServers(1)
 	if after.Spec.Template.Annotations[plan.HashAnnotation] != before.Spec.Template.Annotations[plan.HashAnnotation] {
 		t.Error("the API servers woke with another template than they had")
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	admissionv1 "k8s.io/api/admissionregistration/v1"
+	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -24,13 +24,13 @@ func created[T any](t *testing.T, create func(context.Context, T, metav1.CreateO
 	}
 }
 
-func hookFor(name, resource string, policy admissionv1.FailurePolicyType, at admissionv1.WebhookClientConfig) admissionv1.ValidatingWebhook {
-	return admissionv1.ValidatingWebhook{
+func hookFor(name, resource string, policy admissionregistrationv1.FailurePolicyType, at admissionregistrationv1.WebhookClientConfig) admissionregistrationv1.ValidatingWebhook {
+	return admissionregistrationv1.ValidatingWebhook{
 		Name: name + ".example.org", FailurePolicy: &policy, ClientConfig: at, AdmissionReviewVersions: []string{"v1"},
-		SideEffects: new(admissionv1.SideEffectClassNone),
-		Rules: []admissionv1.RuleWithOperations{{
-			Operations: []admissionv1.OperationType{admissionv1.Create},
-			Rule:       admissionv1.Rule{APIGroups: []string{""}, APIVersions: []string{"v1"}, Resources: []string{resource}},
+		SideEffects: new(admissionregistrationv1.SideEffectClassNone),
+		Rules: []admissionregistrationv1.RuleWithOperations{{
+			Operations: []admissionregistrationv1.OperationType{admissionregistrationv1.Create},
+			Rule:       admissionregistrationv1.Rule{APIGroups: []string{""}, APIVersions: []string{"v1"}, Resources: []string{resource}},
 		}},
 	}
 }
@@ -39,20 +39,20 @@ func hookFor(name, resource string, policy admissionv1.FailurePolicyType, at adm
 func breakWebhooks(t *testing.T, api kubernetes.Interface) {
 	untrusted := httptest.NewTLSServer(nil)
 	t.Cleanup(untrusted.Close)
-	service := func(name string) admissionv1.WebhookClientConfig {
-		return admissionv1.WebhookClientConfig{Service: &admissionv1.ServiceReference{Namespace: "default", Name: name}}
+	service := func(name string) admissionregistrationv1.WebhookClientConfig {
+		return admissionregistrationv1.WebhookClientConfig{Service: &admissionregistrationv1.ServiceReference{Namespace: "default", Name: name}}
 	}
 	created(t, api.CoreV1().Services("default").Create, &corev1.Service{
 		ObjectMeta: metav1.ObjectMeta{Name: "empty"},
 		Spec:       corev1.ServiceSpec{Selector: map[string]string{"app": "none"}, Ports: []corev1.ServicePort{{Port: 443}}},
 	})
-	created(t, api.AdmissionregistrationV1().ValidatingWebhookConfigurations().Create, &admissionv1.ValidatingWebhookConfiguration{
+	created(t, api.AdmissionregistrationV1().ValidatingWebhookConfigurations().Create, &admissionregistrationv1.ValidatingWebhookConfiguration{
 		ObjectMeta: metav1.ObjectMeta{Name: "hooks"},
-		Webhooks: []admissionv1.ValidatingWebhook{
-			hookFor("gone", "pods", admissionv1.Fail, service("gone")), hookFor("empty", "pods", admissionv1.Fail, service("empty")),
-			hookFor("open", "pods", admissionv1.Ignore, service("gone")),
-			hookFor("url", "secrets", admissionv1.Fail, admissionv1.WebhookClientConfig{URL: &untrusted.URL}),
-			hookFor("unused", "pods", admissionv1.Fail, admissionv1.WebhookClientConfig{URL: &untrusted.URL}),
+		Webhooks: []admissionregistrationv1.ValidatingWebhook{
+			hookFor("gone", "pods", admissionregistrationv1.Fail, service("gone")), hookFor("empty", "pods", admissionregistrationv1.Fail, service("empty")),
+			hookFor("open", "pods", admissionregistrationv1.Ignore, service("gone")),
+			hookFor("url", "secrets", admissionregistrationv1.Fail, admissionregistrationv1.WebhookClientConfig{URL: &untrusted.URL}),
+			hookFor("unused", "pods", admissionregistrationv1.Fail, admissionregistrationv1.WebhookClientConfig{URL: &untrusted.URL}),
 		},
 	})
 	err := wait.PollUntilContextTimeout(t.Context(), 50*time.Millisecond, 2*time.Minute, true, func(ctx context.Context) (bool, error) {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
-	admissionv1 "k8s.io/api/admissionregistration/v1"
+	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	utilnet "k8s.io/apimachinery/pkg/util/net"
@@ -24,7 +24,7 @@ const (
 
 type webhook struct {
 	name    string
-	service *admissionv1.ServiceReference // nil for a URL
+	service *admissionregistrationv1.ServiceReference // nil for a URL
 }
 
 // silentWebhooks describes the fail-closed admission webhooks that do not answer.
@@ -52,8 +52,8 @@ func silentWebhooks(ctx context.Context, api kubernetes.Interface, counted count
 }
 
 func failClosedWebhooks(ctx context.Context, api kubernetes.Interface) (hooks []webhook, err error) {
-	add := func(name string, policy *admissionv1.FailurePolicyType, rules int, config admissionv1.WebhookClientConfig) {
-		if rules > 0 && ptr.Deref(policy, admissionv1.Fail) == admissionv1.Fail {
+	add := func(name string, policy *admissionregistrationv1.FailurePolicyType, rules int, config admissionregistrationv1.WebhookClientConfig) {
+		if rules > 0 && ptr.Deref(policy, admissionregistrationv1.Fail) == admissionregistrationv1.Fail {
 			hooks = append(hooks, webhook{name, config.Service})
 		}
 	}
@@ -100,7 +100,7 @@ func probe(ctx context.Context, api kubernetes.Interface, hook webhook, counted 
 }
 
 // probeService takes any response for an answer, also an error status or a refused TLS handshake.
-func probeService(ctx context.Context, api kubernetes.Interface, ref *admissionv1.ServiceReference) (string, error) {
+func probeService(ctx context.Context, api kubernetes.Interface, ref *admissionregistrationv1.ServiceReference) (string, error) {
 	limited, cancel := context.WithTimeout(ctx, webhookTimeout)
 	defer cancel()
 	target := utilnet.JoinSchemeNamePort("https", ref.Name, strconv.Itoa(int(ptr.Deref(ref.Port, 443))))

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// RotationAnnotationPrefix, followed by the name of a CA or key, is the annotation that shows which generations of
+	// RotationAnnotationPrefix and the name of a CA or key form the annotation that shows which generations of
 	// it a pod was started with.
 	RotationAnnotationPrefix = "rotation.metapilot.io/"
 	// MountedLabel marks the Secrets that are derived from the keyring for pods.

@@ -8,7 +8,7 @@ import (
 const (
 	// AddonLabel marks an object in a tenant as managed by Metapilot. Its value is the add-on's name.
 	AddonLabel = "metapilot.io/addon"
-	// UnmanagedAnnotation, set to "true" on such an object, stops Metapilot from updating and deleting it.
+	// UnmanagedAnnotation stops Metapilot from updating and deleting such an object, if it is "true".
 	UnmanagedAnnotation = "metapilot.io/unmanaged"
 )
 

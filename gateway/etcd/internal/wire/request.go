@@ -108,12 +108,12 @@ func Parse(method string, message []byte) (*Request, error) {
 	case "/etcdserverpb.KV/Txn":
 		r.Reply, err = txnReply, r.parseTxn(message, 0)
 	default:
-		err = r.parseOther(method, message)
+		r.parseOther(method, message)
 	}
 	return r, err
 }
 
-func (r *Request) parseOther(method string, message []byte) error {
+func (r *Request) parseOther(method string, message []byte) {
 	switch method {
 	case "/etcdserverpb.Lease/LeaseGrant":
 		r.add(Op{Kind: LeaseGrant})
@@ -136,7 +136,6 @@ func (r *Request) parseOther(method string, message []byte) error {
 			r.add(Op{Kind: AuthChange})
 		}
 	}
-	return nil
 }
 
 func changesAuth(method string) bool {

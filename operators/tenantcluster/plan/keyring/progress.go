@@ -6,7 +6,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// ProgressConfigMap, in the tenant's namespace, has a Progress for each rotation that has needed work inside the tenant.
+// ProgressConfigMap is in the tenant's namespace. It has a Progress for each rotation that has needed work inside the tenant.
 const ProgressConfigMap = "rotation-progress"
 
 // Progress is how far the phase Rewriting or WaitingForClients is.
