@@ -27,6 +27,9 @@ type query struct{ of, expr, words string }
 // extraFiles names the alerts and dashboards that a component has besides those with its own name.
 var extraFiles = map[string][]string{"master-operator": {"etcd"}}
 
+// fleetMetrics are those of the master-operator that other programs' alerts may use.
+var fleetMetrics = []string{"metapilot_tenant_ready", "metapilot_tenant_hibernated"}
+
 // Check the alerts and the dashboard of a program. It is for tests in a folder below cmd.
 func Check(t *testing.T, program string, exported ...prometheus.Collector) {
 	t.Helper()
@@ -150,7 +153,7 @@ func (q query) mustFit(t *testing.T, known map[string][]string, asked map[string
 	has := slices.Clone(scraped)
 	for _, name := range names {
 		name = parts.ReplaceAllString(name, "")
-		if known[name] == nil {
+		if known[name] == nil && !slices.Contains(fleetMetrics, name) {
 			t.Errorf("%s asks for %s, which is not exported", q.of, name)
 		}
 		has, asked[name] = append(has, known[name]...), true

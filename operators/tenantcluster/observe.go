@@ -91,7 +91,7 @@ func deploymentOf(d appsv1.Deployment) plan.Deployment {
 		Updated: d.Status.UpdatedReplicas, Ready: d.Status.ReadyReplicas, Total: d.Status.Replicas,
 		Current: d.Status.ObservedGeneration >= d.Generation,
 		Hash:    d.Spec.Template.Annotations[plan.HashAnnotation], CreateFailure: deploymentCreateFailure(d),
-		EtcdServers: plan.CountEtcdServers(d.Spec.Template.Spec),
+		EtcdServers: plan.CountEtcdServers(d.Spec.Template.Spec), GatewayImage: plan.GatewayImage(d.Spec.Template.Spec),
 	}
 }
 

@@ -45,6 +45,16 @@ func addAPIGateway(o Observed, c Config, component string, _ revision, t *corev1
 	return nil
 }
 
+// GatewayImage returns the image of a pod's API gateway; empty if it has none.
+func GatewayImage(spec corev1.PodSpec) string {
+	for _, c := range spec.Containers {
+		if c.Name == v1alpha1.APIGatewayComponent {
+			return c.Image
+		}
+	}
+	return ""
+}
+
 func apiGatewayContainer(spec *v1alpha1.APIGateway, image string, args []string) corev1.Container {
 	limit := resource.MustParse("256Mi")
 	if spec.MemoryLimit != nil {

@@ -74,3 +74,18 @@ func TestAPIGatewayRulesRestartNoPod(t *testing.T) {
 		t.Errorf("oversized rules: %v, %+v", c, p.APIGateway.Annotate)
 	}
 }
+
+func TestNewGatewayImageWaitsForTheNextRollout(t *testing.T) {
+	w := worldWithAPIGateway()
+	deployed := w.o.Deployments[APIServer]
+	deployed.GatewayImage = w.c.APIGatewayImage
+	w.o.Deployments[APIServer] = deployed
+	w.c.APIGatewayImage = "example.org/api-gateway:2"
+	if pods, err := template(w.o, w.c, APIServer); err != nil || pods.Annotations[HashAnnotation] != deployed.Hash {
+		t.Errorf("a new release restarts the API servers: %v", err)
+	}
+	w.o.Tenant.Spec.APIServer.ExtraArgs = []v1alpha1.Arg{{Name: "event-ttl", Value: "2h"}}
+	if pods, err := template(w.o, w.c, APIServer); err != nil || GatewayImage(pods.Spec) != w.c.APIGatewayImage {
+		t.Errorf("a rollout keeps the image %s: %v", GatewayImage(pods.Spec), err)
+	}
+}

@@ -115,7 +115,8 @@ type Deployment struct {
 
 	Hash          string // of the template
 	CreateFailure CreateFailure
-	EtcdServers   int32 // number of members in the template's --etcd-servers
+	EtcdServers   int32  // number of members in the template's --etcd-servers
+	GatewayImage  string // of the template's API gateway, if it has one
 }
 
 // rolled is whether all pods are of the newest template.

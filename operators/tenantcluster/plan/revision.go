@@ -35,8 +35,13 @@ const outageBeforeUpgrade = 5 * time.Minute
 func template(o Observed, c Config, component string) (corev1.PodTemplateSpec, error) {
 	wantsLatest := slices.Contains(o.Upgrade.latestTemplates, component) || cannotStart(o, component)
 	if deployed := deployedHash(o, component); deployed != "" && !wantsLatest {
-		for r := revisionInitial; r < latestRevision; r++ {
-			if t, found := releasedTemplate(o, c.at(r), component, r, deployed); found {
+		kept, last := c, latestRevision-1
+		// The gateway's image changes with every release of Metapilot, so it is kept like an older revision.
+		if image := o.Deployments[component].GatewayImage; image != "" && image != c.APIGatewayImage {
+			kept.APIGatewayImage, last = image, latestRevision
+		}
+		for r := revisionInitial; r <= last; r++ {
+			if t, found := releasedTemplate(o, kept.at(r), component, r, deployed); found {
 				return t, nil
 			}
 		}
