@@ -78,7 +78,7 @@ func TestAPIGatewayRulesRestartNoPod(t *testing.T) {
 func TestNewGatewayImageWaitsForTheNextRollout(t *testing.T) {
 	w := worldWithAPIGateway()
 	deployed := w.o.Deployments[APIServer]
-	deployed.GatewayImage = w.c.APIGatewayImage
+	deployed.Hash, deployed.GatewayImage = hashes(t, w)[APIServer], w.c.APIGatewayImage
 	w.o.Deployments[APIServer] = deployed
 	w.c.APIGatewayImage = "example.org/api-gateway:2"
 	if pods, err := template(w.o, w.c, APIServer); err != nil || pods.Annotations[HashAnnotation] != deployed.Hash {
