@@ -1,10 +1,9 @@
 package plan
 
 import (
-	"net"
+	"fmt"
 	"net/netip"
 	"slices"
-	"strconv"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -49,14 +48,20 @@ func workersPod(o Observed, c Config, component string, r revision, t *corev1.Po
 			t.Annotations[ManagedEndpointAnnotation] = "true"
 		}
 		if e := endpoint(o); e != nil && IsExposed(o.Tenant) { // The default is at the advertised cluster IP.
-			address := net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port)))
-			addDefaultArg(&t.Spec.Containers[0], "service-account-jwks-uri", "https://"+address+"/openid/v1/jwks")
+			addDefaultArg(&t.Spec.Containers[0], "service-account-jwks-uri", endpointURL(e)+"/openid/v1/jwks")
 		}
 	}
 	if HasTunnel(o.Tenant) {
 		return addTunnel(o, c, t)
 	}
 	return nil
+}
+
+func endpointURL(e *v1alpha1.Endpoint) string {
+	if strings.Contains(e.Host, ":") { // IPv6
+		return fmt.Sprintf("https://[%s]:%d", e.Host, e.Port)
+	}
+	return fmt.Sprintf("https://%s:%d", e.Host, e.Port)
 }
 
 // addDefaultArg adds a flag unless the user has set it, and reports whether it did.
