@@ -55,7 +55,9 @@ func TestEveryKindDecodesAsInClientGo(t *testing.T) {
 	usual := runtime.WithoutVersionDecoder{Decoder: serializer.NewCodecFactory(scheme).UniversalDeserializer()}
 	fill := randfill.NewWithSeed(1).NilChance(0.3).NumElements(0, 2).Funcs(
 		func(q *resource.Quantity, r randfill.Continue) { q.SetMilli(r.Int63n(1 << 40)) },
-		func(e *runtime.RawExtension, r randfill.Continue) { e.Raw = fmt.Appendf(nil, `{"maxPods":%d}`, r.Intn(250)) },
+		func(e *runtime.RawExtension, r randfill.Continue) {
+			e.Raw = fmt.Appendf(nil, `{"maxPods":%d}`, r.Intn(250))
+		},
 		func(f *metav1.FieldsV1, r randfill.Continue) {
 			*f = *metav1.NewFieldsV1(fmt.Sprintf(`{"f:%d":{}}`, r.Int()))
 		},
