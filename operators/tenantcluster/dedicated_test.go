@@ -130,6 +130,8 @@ func hibernatesAndWakes(t *testing.T, c client.Client) {
 	}
 
 	h.patch(h.tc, `{"spec":{"hibernate":null}}`)
+	// Until the next reconcile, the status is that of the previous generation.
+	h.await("default", "sleepy", h.tc, func() bool { return h.tc.Status.Hibernation.Phase == "Waking" })
 	h.patchStatus(h.home, "etcd-0", &corev1.Pod{}, readyPod)
 	awaitCondition(t, c, h.tc, v1alpha1.ReconcilingCondition, "True Waking", "etcd-events: ")
 	h.awaitAPIServers(0)
