@@ -66,6 +66,7 @@ func TestOnlyNamesAndWordsOfOursAreInASnapshot(t *testing.T) {
 	write(reflect.ValueOf(&p).Elem(), "")
 	windows := []string{"Spec.Maintenance.Schedule", "Spec.Maintenance.TimeZone"}
 	modes := []string{"Spec.Components.Mode.Down", "Spec.Components.Mode.Up", "Spec.Components.Name", "Spec.Mode.Down", "Spec.Mode.Up"}
+	modes = append(modes, "Spec.Components.ComponentPolicy.ListStorms.Mode", "Spec.Defaults.ListStorms.Mode")
 	for _, tc := range []struct {
 		of   any
 		want []string
