@@ -13,7 +13,10 @@ import (
 func (tc tenant) data() string {
 	tc.Helper()
 	digest, count := sha256.New(), 0
-	options := metav1.ListOptions{Limit: 100, FieldSelector: "metadata.name!=probe,metadata.namespace!=kube-system"}
+	// The upgrade adds cluster-info, for kubeadm join.
+	options := metav1.ListOptions{
+		Limit: 100, FieldSelector: "metadata.name!=probe,metadata.name!=cluster-info,metadata.namespace!=kube-system",
+	}
 	for {
 		page, err := tc.API.CoreV1().ConfigMaps(corev1.NamespaceAll).List(tc.Context(), options)
 		must(tc.Scenario, err)
