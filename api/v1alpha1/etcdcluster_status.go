@@ -37,6 +37,11 @@ type EtcdClusterStatus struct {
 	//
 	// +optional
 	Lock *EtcdLock `json:"lock,omitempty"`
+	// Operations are the migrations and mirrors that use the cluster. An entry whose object is gone has no effect.
+	//
+	// +listType=atomic
+	// +optional
+	Operations []EtcdOperationClaim `json:"operations,omitempty"`
 	// Hibernated is true while the cluster's tenant hibernates. The members are stopped, and nothing is repaired,
 	// backed up or inspected.
 	//
@@ -116,6 +121,20 @@ type EtcdLock struct {
 	Name string `json:"name"`
 	// UID is its UID.
 	UID string `json:"uid"`
+}
+
+// EtcdOperationClaim names an operation that uses a running cluster.
+type EtcdOperationClaim struct {
+	// Kind is the kind of the operation's object.
+	Kind string `json:"kind"`
+	// Name is its name.
+	Name string `json:"name"`
+	// UID is its UID.
+	UID string `json:"uid"`
+	// ReadOnly is true if the operation only reads. It then excludes neither another such operation nor a restore.
+	//
+	// +optional
+	ReadOnly bool `json:"readOnly,omitempty"`
 }
 
 // EtcdMember is the state of an etcd member.

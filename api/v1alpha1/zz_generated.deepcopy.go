@@ -1305,6 +1305,11 @@ func (in *EtcdClusterStatus) DeepCopyInto(out *EtcdClusterStatus) {
 		*out = new(EtcdLock)
 		**out = **in
 	}
+	if in.Operations != nil {
+		in, out := &in.Operations, &out.Operations
+		*out = make([]EtcdOperationClaim, len(*in))
+		copy(*out, *in)
+	}
 	if in.WakeTime != nil {
 		in, out := &in.WakeTime, &out.WakeTime
 		*out = (*in).DeepCopy()

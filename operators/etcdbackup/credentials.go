@@ -1,12 +1,9 @@
 package etcdbackup
 
 import (
-	"bytes"
 	"context"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/client-go/util/cert"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -15,14 +12,8 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 )
 
-const (
-	// The agent's client certificate is renewed daily, which lets backups outlast an outage of the operator.
-	certificateValidity = 7 * 24 * time.Hour
-	certificateRenewal  = 6 * 24 * time.Hour
-
-	// apiPrefix marks the keys of the agent's Secret that secure its own API. The others are for etcd.
-	apiPrefix = "api-"
-)
+// apiPrefix marks the keys of the agent's Secret that secure its own API. The others are for etcd.
+const apiPrefix = "api-"
 
 var tlsFiles = []string{agentapi.CAFile, agentapi.CertFile, agentapi.KeyFile}
 
@@ -43,7 +34,7 @@ func (r *Reconciler) secretData(ctx context.Context, s *state) (map[string][]byt
 	if s.secret != nil {
 		stored = s.secret.Data
 	}
-	data, err := r.etcdCredentials(ctx, s, stored)
+	data, err := agentrun.EtcdCredentials(ctx, r.credentialsReader(s.target), s.target, stored, s.Now)
 	if err != nil {
 		return nil, err
 	}
@@ -69,31 +60,6 @@ func (r *Reconciler) credentialsReader(t etcdaccess.Target) client.Reader {
 		return r.Client
 	}
 	return r.Direct
-}
-
-func (r *Reconciler) etcdCredentials(ctx context.Context, s *state, stored map[string][]byte) (map[string][]byte, error) {
-	c, err := etcdaccess.LoadCredentials(ctx, r.credentialsReader(s.target), s.target, agentrun.Name, certificateValidity)
-	if err != nil {
-		return nil, err
-	}
-	if !s.target.Imported && bytes.Equal(c.CA, stored[agentapi.CAFile]) && isFresh(stored, s.Now) {
-		c.Cert, c.Key = stored[agentapi.CertFile], stored[agentapi.KeyFile]
-	}
-	data := map[string][]byte{}
-	for file, value := range map[string][]byte{
-		agentapi.CAFile: c.CA, agentapi.CertFile: c.Cert, agentapi.KeyFile: c.Key,
-		agentapi.UsernameFile: []byte(c.Username), agentapi.PasswordFile: []byte(c.Password),
-	} {
-		if len(value) > 0 {
-			data[file] = value
-		}
-	}
-	return data, nil
-}
-
-func isFresh(stored map[string][]byte, now time.Time) bool {
-	certs, err := cert.ParseCertsPEM(stored[agentapi.CertFile])
-	return err == nil && len(stored[agentapi.KeyFile]) > 0 && certs[0].NotAfter.Sub(now) > certificateRenewal
 }
 
 // bundle returns the cluster's CAs and keys, but only if they will be encrypted.

@@ -1,0 +1,103 @@
+// Package exclusive allows one operation at a time on an EtcdCluster: a migration, a mirror or a restore.
+//
+// Migrations and mirrors record a claim in the cluster's status, and a restore takes its lock. Both are written with an
+// optimistic lock, so of two operations that start at once, one gets a conflict and then sees the other.
+package exclusive
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
+)
+
+// Reason is the condition reason of an operation that is refused because of another.
+const Reason = "OperationInProgress"
+
+// ClaimOf returns the claim of an operation's object.
+func ClaimOf(kind string, o metav1.Object, readOnly bool) v1alpha1.EtcdOperationClaim {
+	return v1alpha1.EtcdOperationClaim{Kind: kind, Name: o.GetName(), UID: string(o.GetUID()), ReadOnly: readOnly}
+}
+
+// Holds reports whether the cluster's status has the claim.
+func Holds(ec *v1alpha1.EtcdCluster, claim v1alpha1.EtcdOperationClaim) bool {
+	return ec != nil && slices.Contains(ec.Status.Operations, claim)
+}
+
+// Conflict names the operation that excludes the claim, such as "EtcdMigration move". It is empty if there is none.
+// Neither the reader nor the cluster may come from a cache.
+func Conflict(
+	ctx context.Context, direct client.Reader, ec *v1alpha1.EtcdCluster, claim v1alpha1.EtcdOperationClaim,
+) (string, error) {
+	if Holds(ec, claim) {
+		return "", nil
+	}
+	if lock := ec.Status.Lock; lock != nil {
+		return lock.Kind + " " + lock.Name, nil
+	}
+	others, err := Live(ctx, direct, ec)
+	for _, other := range others {
+		if other.UID != claim.UID && (!other.ReadOnly || !claim.ReadOnly) {
+			return other.Kind + " " + other.Name, nil
+		}
+	}
+	return "", err
+}
+
+// Live returns the cluster's claims whose objects still exist.
+func Live(ctx context.Context, direct client.Reader, ec *v1alpha1.EtcdCluster) (live []v1alpha1.EtcdOperationClaim, _ error) {
+	for _, claim := range ec.Status.Operations {
+		holder := &metav1.PartialObjectMetadata{}
+		holder.SetGroupVersionKind(v1alpha1.GroupVersion.WithKind(claim.Kind))
+		switch err := direct.Get(ctx, client.ObjectKey{Namespace: ec.Namespace, Name: claim.Name}, holder); {
+		case apierrors.IsNotFound(err):
+		case err != nil:
+			return nil, fmt.Errorf("reading %s %s: %w", claim.Kind, claim.Name, err)
+		case string(holder.UID) == claim.UID:
+			live = append(live, claim)
+		}
+	}
+	return live, nil
+}
+
+// Acquire records the claim in ec, unless Conflict names another operation. It writes nothing if the claim is held, so
+// call it in every reconcile: the EtcdCluster may have been recreated. Retry after a conflict error.
+func Acquire(
+	ctx context.Context, c client.Client, direct client.Reader, ec *v1alpha1.EtcdCluster, claim v1alpha1.EtcdOperationClaim,
+) (conflict string, err error) {
+	if conflict, err = Conflict(ctx, direct, ec, claim); conflict != "" || err != nil || Holds(ec, claim) {
+		return conflict, err
+	}
+	live, err := Live(ctx, direct, ec)
+	if err != nil {
+		return "", err
+	}
+	return "", store(ctx, c, ec, append(without(live, claim.UID), claim))
+}
+
+// Release removes the claim of the operation with this UID from ec, which may be nil.
+func Release(ctx context.Context, c client.Client, ec *v1alpha1.EtcdCluster, uid string) error {
+	if ec == nil {
+		return nil
+	}
+	if rest := without(ec.Status.Operations, uid); len(rest) < len(ec.Status.Operations) {
+		return client.IgnoreNotFound(store(ctx, c, ec, rest))
+	}
+	return nil
+}
+
+func without(claims []v1alpha1.EtcdOperationClaim, uid string) []v1alpha1.EtcdOperationClaim {
+	return slices.DeleteFunc(slices.Clone(claims), func(c v1alpha1.EtcdOperationClaim) bool { return c.UID == uid })
+}
+
+func store(ctx context.Context, c client.Client, ec *v1alpha1.EtcdCluster, claims []v1alpha1.EtcdOperationClaim) error {
+	patch := client.MergeFromWithOptions(ec.DeepCopy(), client.MergeFromWithOptimisticLock{})
+	ec.Status.Operations = claims
+	return c.Status().Patch(ctx, ec, patch, client.FieldOwner(agentrun.FieldManager))
+}
