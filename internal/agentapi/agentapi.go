@@ -157,6 +157,8 @@ type Result struct {
 	SizeBytes        int64  `json:"sizeBytes,omitempty"`
 	EtcdVersion      string `json:"etcdVersion,omitempty"`
 	HasBundle        bool   `json:"hasBundle,omitempty"`
+	// KeepRevision tells seed to start the cluster at Revision, with its history. A migrate agent sets it.
+	KeepRevision bool `json:"keepRevision,omitempty"`
 
 	// ClusterID (hexadecimal) and NewRevision describe the cluster that seed has built.
 	ClusterID   string `json:"clusterID,omitempty"`

@@ -48,10 +48,11 @@ type Config struct {
 // Routing sends keys to other clusters and pauses writes. To move a prefix, wait for all replicas after each step:
 //
 //  1. Add the backend, and a fence. Replicas report the fence as Drained.
-//  2. Copy the last writes, and set Committed. Go on only if all replicas report Committed and not Lifted, and do so
-//     before the deadline. Otherwise remove the fence: nothing has moved.
-//  3. Add the route. Reads and watches move.
-//  4. Remove the fence. The queued writes go to the new backend.
+//  2. Set PauseReads, so that no client sees a later revision of the old backend. Then copy the last writes.
+//  3. Set Committed. Go on only if all replicas report Committed and not Lifted, and do so before the deadline.
+//     Otherwise remove the fence: nothing has moved.
+//  4. Add the route, and remove the fence. The queued requests go to the new backend. Without PauseReads, these are
+//     two steps, because a replica that lags would serve stale reads.
 type Routing struct {
 	Backends []Backend `json:"backends,omitempty"`
 	Routes   []Route   `json:"routes,omitempty"`
@@ -74,7 +75,7 @@ type Route struct {
 	Backend string `json:"backend"`
 	// MinRevision is 0 if the backend has the same history as the previous one, so that watches can resume. Otherwise
 	// it is a revision of this backend above all that the previous one has served: a watch that starts below it is
-	// canceled as compacted, which makes its client list again.
+	// canceled as compacted, which makes its client list again, and so is a read of an earlier revision.
 	MinRevision int64 `json:"minRevision,omitempty"`
 }
 
@@ -86,6 +87,8 @@ type Fence struct {
 	// Deadline is when the fence lifts by itself, unless it is committed.
 	Deadline  time.Time `json:"deadline"`
 	Committed bool      `json:"committed,omitempty"`
+	// PauseReads also queues reads and new watches, and makes clients resume the watches that they have.
+	PauseReads bool `json:"pauseReads,omitempty"`
 }
 
 // Parse reads and validates a configuration in YAML or JSON.
