@@ -225,11 +225,58 @@ type EtcdGatewayStatus struct {
 	//
 	// +optional
 	CADigest string `json:"caDigest,omitempty"`
+	// Backends are the other clusters to which the gateway connects, because of a migration.
+	//
+	// +listType=atomic
+	// +optional
+	Backends []EtcdGatewayBackend `json:"backends,omitempty"`
+	// Routes are the keys that a migration has moved.
+	//
+	// +listType=atomic
+	// +optional
+	Routes []EtcdGatewayRoute `json:"routes,omitempty"`
 	// Replicas lists the gateway's pods.
 	//
 	// +listType=atomic
 	// +optional
 	Replicas []EtcdGatewayReplica `json:"replicas,omitempty"`
+}
+
+// EtcdGatewayBackend is a cluster to which a gateway connects besides its own.
+type EtcdGatewayBackend struct {
+	// Cluster is the name of the EtcdCluster.
+	Cluster string `json:"cluster"`
+	// Endpoints are its client URLs.
+	//
+	// +listType=atomic
+	Endpoints []string `json:"endpoints"`
+}
+
+// EtcdGatewayRoute names the cluster that stores the keys with a prefix.
+type EtcdGatewayRoute struct {
+	// Prefix is empty for all keys that no other route covers.
+	//
+	// +optional
+	Prefix string `json:"prefix,omitempty"`
+	// Cluster is the name of the EtcdCluster. After a rollback it is the gateway's own.
+	Cluster string `json:"cluster"`
+	// MinRevision is the lowest revision from which a watch may start. Clients with an earlier one list again.
+	//
+	// +optional
+	MinRevision int64 `json:"minRevision,omitempty"`
+}
+
+// RoutedTo returns the other EtcdCluster to which the gateway sends the keys with exactly this prefix, or "".
+func (c *EtcdCluster) RoutedTo(prefix string) string {
+	if c == nil || c.Status.Gateway == nil {
+		return ""
+	}
+	for _, route := range c.Status.Gateway.Routes {
+		if route.Prefix == prefix && route.Cluster != c.Name {
+			return route.Cluster
+		}
+	}
+	return ""
 }
 
 // EtcdGatewayReplica is the state of a gateway pod.

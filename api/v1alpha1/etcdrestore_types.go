@@ -47,9 +47,9 @@ func (r *EtcdRestore) GetConditions() []metav1.Condition { return r.Status.Condi
 // SetConditions replaces the status conditions.
 func (r *EtcdRestore) SetConditions(conditions []metav1.Condition) { r.Status.Conditions = conditions }
 
-// EtcdRestoreSpec is the request. Exactly one of backup, survivor and empty is set. Immutable.
+// EtcdRestoreSpec is the request. Exactly one of backup, survivor, empty and agent is set. Immutable.
 //
-// +kubebuilder:validation:XValidation:rule="[has(self.backup), has(self.survivor), has(self.empty) && self.empty].exists_one(x, x)",message="set exactly one of backup, survivor and empty"
+// +kubebuilder:validation:XValidation:rule="[has(self.backup), has(self.survivor), has(self.empty) && self.empty, has(self.agent)].exists_one(x, x)",message="set exactly one of backup, survivor and empty"
 // +kubebuilder:validation:XValidation:rule="self == oldSelf",message="an EtcdRestore is immutable; create a new one"
 type EtcdRestoreSpec struct {
 	// ClusterRef names the EtcdCluster. A tenant's has the name of its TenantCluster.
@@ -66,6 +66,16 @@ type EtcdRestoreSpec struct {
 	//
 	// +optional
 	Empty bool `json:"empty,omitempty"`
+	// Agent takes the data from a running agent. Migrations and mirrors seed their targets with it.
+	//
+	// +optional
+	Agent *RestoreFromAgent `json:"agent,omitempty"`
+	// MinRevision is a revision above which the restored cluster starts, unless the agent keeps the source's revisions.
+	//
+	// +kubebuilder:validation:Minimum=1
+	// +kubebuilder:validation:Maximum=4611686018427387904
+	// +optional
+	MinRevision int64 `json:"minRevision,omitempty"`
 	// DryRun verifies the source and reports what would be restored, without changing anything.
 	//
 	// +optional
@@ -131,6 +141,20 @@ type RestoreFromBackup struct {
 	//
 	// +optional
 	CredentialsOnly bool `json:"credentialsOnly,omitempty"`
+}
+
+// RestoreFromAgent names an etcd-agent that serves a database. The restore neither creates nor deletes it.
+type RestoreFromAgent struct {
+	// PodName is the name of the agent's pod, in the same namespace.
+	//
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=253
+	PodName string `json:"podName"`
+	// SecretName is the name of the agent's Secret, with the keys ca.crt, tls.crt and tls.key of its API.
+	//
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=253
+	SecretName string `json:"secretName"`
 }
 
 // RestoreFromSurvivor selects the member to recover from.

@@ -1846,6 +1846,11 @@ func (in *EtcdRestoreSpec) DeepCopyInto(out *EtcdRestoreSpec) {
 		*out = new(RestoreFromSurvivor)
 		**out = **in
 	}
+	if in.Agent != nil {
+		in, out := &in.Agent, &out.Agent
+		*out = new(RestoreFromAgent)
+		**out = **in
+	}
 	if in.MemoryLimit != nil {
 		in, out := &in.MemoryLimit, &out.MemoryLimit
 		x := (*in).DeepCopy()

@@ -128,7 +128,7 @@ func (r *Reconciler) createPrepare(ctx context.Context, s *state) error {
 }
 
 func (r *Reconciler) createSeed(ctx context.Context, s *state, ordinal int32) error {
-	if s.tls != nil && s.Names.Namespace != s.Restore.Namespace {
+	if s.tls != nil && (s.Names.Namespace != s.Restore.Namespace || s.Restore.Spec.Agent != nil) {
 		secret := &corev1.Secret{ObjectMeta: s.meta(s.Names.Namespace, secretName(s.Restore), seedRole), Data: s.tls}
 		if err := r.put(ctx, secret); err != nil {
 			return err
@@ -158,7 +158,7 @@ func (r *Reconciler) createClaim(ctx context.Context, s *state, ordinal int32) e
 }
 
 func (r *Reconciler) deleteSecrets(ctx context.Context, s *state) error {
-	if s.Restore.Spec.Backup == nil {
+	if s.Restore.Spec.Backup == nil && s.Restore.Spec.Agent == nil {
 		return nil
 	}
 	secrets, _ := s.pullSecrets()

@@ -80,10 +80,10 @@ func (r *Reconciler) newSeedPod(s *state, ordinal int32, revisionFloor int64) *c
 	switch {
 	case spec.Survivor != nil:
 		options.From = agentapi.FromSurvivor
-	case spec.Backup != nil && s.preparePod != nil:
+	case s.preparePod != nil:
 		options.From, options.PrepareURL = agentapi.FromPrepare, r.Locate.URL(s.preparePod)
 		options.TLSDir = pod.MountSecret("tls", secretName(s.Restore))
-	case spec.Backup != nil: // Only for the admission check. Without a URL the agent refuses to run.
+	case !spec.Empty: // Only for the admission check. Without a URL the agent refuses to run.
 		options.From = agentapi.FromPrepare
 	}
 	pod.SetArgs(options.Args())

@@ -21,6 +21,7 @@ import (
 	"github.com/metapilot/metapilot/operators/etcdrestore/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/exclusive"
 )
 
 // state is the input of the plan, and the objects that are needed to carry it out.
@@ -46,8 +47,8 @@ type state struct {
 func (r *Reconciler) observe(ctx context.Context, restore *v1alpha1.EtcdRestore) (*state, error) {
 	s := &state{Observed: plan.Observed{Now: r.Clock.Now(), Restore: restore}}
 	for _, step := range []func(context.Context, *state) error{
-		r.observeCluster, r.observeTenant, r.observeOthers, r.observeWorkload, r.observeSource, r.observePrepare,
-		r.observeSeed,
+		r.observeCluster, r.observeTenant, r.observeOthers, r.observeOperations, r.observeWorkload, r.observeSource,
+		r.observePrepare, r.observeAgent, r.observeSeed,
 	} {
 		if err := step(ctx, s); err != nil {
 			return nil, err
@@ -130,6 +131,20 @@ func (r *Reconciler) observeOthers(ctx context.Context, s *state) error {
 	for _, backup := range backups.Items {
 		if backup.Spec.ClusterRef == s.Restore.Spec.ClusterRef {
 			s.BackedUpRevision = max(s.BackedUpRevision, backup.Status.Revision)
+		}
+	}
+	return err
+}
+
+func (r *Reconciler) observeOperations(ctx context.Context, s *state) error {
+	if s.Cluster == nil {
+		return nil
+	}
+	claims, err := exclusive.Live(ctx, r.Direct, s.Cluster)
+	owner := cmp.Or(metav1.GetControllerOf(s.Restore), &metav1.OwnerReference{})
+	for _, claim := range claims {
+		if !claim.ReadOnly && claim.UID != string(owner.UID) {
+			s.Writer = claim.Kind + " " + claim.Name
 		}
 	}
 	return err

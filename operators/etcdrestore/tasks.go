@@ -2,6 +2,7 @@ package etcdrestore
 
 import (
 	"context"
+	"errors"
 
 	corev1 "k8s.io/api/core/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -75,6 +76,29 @@ func (r *Reconciler) observePrepare(ctx context.Context, s *state) (err error) {
 		if err := r.pollPrepare(ctx, s); err != nil {
 			ctrl.LoggerFrom(ctx).V(1).Info("The prepare agent does not respond", "error", err.Error())
 			s.Prepare.Problem = agentpod.Unreachable(s.preparePod.Name, s.Now.Sub(s.Prepare.Since))
+		}
+	}
+	return nil
+}
+
+// observeAgent lets the pod of spec.agent take the place of the prepare pod.
+func (r *Reconciler) observeAgent(ctx context.Context, s *state) error {
+	from := s.Restore.Spec.Agent
+	if from == nil {
+		return nil
+	}
+	pod, podErr := agentrun.Find[corev1.Pod](ctx, r.Direct, s.key(from.PodName))
+	secret, err := agentrun.Find[corev1.Secret](ctx, r.Direct, s.key(from.SecretName))
+	if pod == nil || secret == nil || pod.Labels[agentrun.NameLabel] != agentrun.Name {
+		return errors.Join(podErr, err)
+	}
+	s.preparePod, s.Prepare.State, s.tls = pod, agentpod.StateOf(pod, s.Now), map[string][]byte{}
+	for _, file := range []string{agentapi.CAFile, agentapi.CertFile, agentapi.KeyFile} {
+		s.tls[file] = secret.Data[file]
+	}
+	if s.Prepare.Running && !s.Prepare.Terminating {
+		if err := r.pollPrepare(ctx, s); err != nil {
+			ctrl.LoggerFrom(ctx).V(1).Info("The agent does not respond", "error", err.Error())
 		}
 	}
 	return nil

@@ -30,7 +30,11 @@ func (c *cluster) readOnly() bool { return c.imported() && !c.Cluster.Spec.Impor
 
 // defragmentation defragments members whose database file is mostly unused.
 func (c *cluster) defragmentation() step {
-	if c.readOnly() || c.RollingOut || !c.isComplete() || len(c.source.Alarms) > 0 {
+	// A migration must not meet a blocked member, and defragments its source itself.
+	migrating := slices.ContainsFunc(c.Cluster.Status.Operations, func(o v1alpha1.EtcdOperationClaim) bool {
+		return o.Kind == "EtcdMigration"
+	})
+	if migrating || c.readOnly() || c.RollingOut || !c.isComplete() || len(c.source.Alarms) > 0 {
 		return step{}
 	}
 	percent := int64(cmp.Or(c.Cluster.Spec.Maintenance.DefragmentAbovePercent, defaultWastePercent))

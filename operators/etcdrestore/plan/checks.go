@@ -13,8 +13,8 @@ import (
 
 // checkRequest refuses what must not run. It is repeated until the lock is taken.
 func (d *decision) checkRequest() phase.Outcome {
-	return phase.First(d.checkCanceled, d.checkCluster, d.checkExclusive, d.checkUnchanged, d.checkQuorum,
-		d.checkConfirmed)
+	return phase.First(d.checkCanceled, d.checkCluster, d.checkExclusive, d.checkMigrations, d.checkUnchanged,
+		d.checkQuorum, d.checkConfirmed)
 }
 
 func (d *decision) checkCanceled() phase.Outcome {
@@ -68,6 +68,20 @@ func (d *decision) checkExclusive() phase.Outcome {
 	}
 	if lock != nil && lock.Kind != LockKind {
 		return d.fail(OperationInProgressReason, busy, lock.Kind, lock.Name)
+	}
+	return phase.Proceed()
+}
+
+// checkMigrations protects a cluster that is being moved or mirrored into, and refuses a restore that no client would see.
+func (d *decision) checkMigrations() phase.Outcome {
+	switch moved := d.Cluster.RoutedTo(""); {
+	case !ReplacesData(d.Restore):
+	case d.Writer != "":
+		return d.fail(OperationInProgressReason, "%s is using this cluster; wait for it or delete it, then create a new "+
+			"EtcdRestore", d.Writer)
+	case moved != "" && d.spec.Backup != nil:
+		return d.fail(ClusterMovedReason, "a migration has moved the data to EtcdCluster %s, which serves this cluster's "+
+			"clients; restore that one", moved)
 	}
 	return phase.Proceed()
 }

@@ -88,7 +88,7 @@ func (d *decision) cleanUp() {
 	if !d.hasFinalizer() {
 		return
 	}
-	if d.Prepare.Exists {
+	if d.ownsPrepare() {
 		d.do(DeletePrepare)
 	}
 	if d.Seed.Exists && !d.Seed.Foreign {
@@ -106,6 +106,8 @@ func (d *decision) do(verb Verb) { d.doFor(verb, 0) }
 func (d *decision) doFor(verb Verb, ordinal int32) {
 	d.plan.Actions = append(d.plan.Actions, Action{verb, ordinal})
 }
+
+func (d *decision) ownsPrepare() bool { return d.Prepare.Exists && d.spec.Agent == nil }
 
 func (d *decision) deleted() bool { return d.Restore.DeletionTimestamp != nil }
 

@@ -35,6 +35,7 @@ const (
 	ClusterChangedReason       = "ClusterChanged"
 	ClusterHasQuorumReason     = "ClusterHasQuorum"
 	ClusterImportedReason      = "ClusterImported"
+	ClusterMovedReason         = "ClusterMoved"
 	ClusterUnavailableReason   = "ClusterUnavailable"
 	ConfirmationRequiredReason = "ConfirmationRequired"
 	CredentialsMissingReason   = "CredentialsMissing"
@@ -64,6 +65,8 @@ type Observed struct {
 	Cluster *v1alpha1.EtcdCluster `json:"cluster"`
 	// Others are the other EtcdRestores of the cluster.
 	Others []v1alpha1.EtcdRestore `json:"others"`
+	// Writer names a migration or mirror that has claimed the cluster, unless it has created this EtcdRestore.
+	Writer string `json:"writer"`
 
 	// Names has no namespace while a tenant has none.
 	Names       etcdnames.Cluster    `json:"names"`
@@ -115,7 +118,7 @@ type Member struct {
 	Corrupt   bool   `json:"corrupt"`
 }
 
-// Task is a prepare or seed pod.
+// Task is a seed pod, a prepare pod, or the pod of spec.agent.
 type Task struct {
 	agentpod.State `json:",inline"`
 	// Foreign is true if the pod belongs to another EtcdRestore.

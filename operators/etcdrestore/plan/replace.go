@@ -21,6 +21,9 @@ func (d *decision) stop() phase.Outcome {
 
 // checkPrepared keeps the cluster running while the verified data is not at hand.
 func (d *decision) checkPrepared() phase.Outcome {
+	if d.spec.Agent != nil {
+		return d.awaitAgent()
+	}
 	if d.spec.Backup == nil {
 		return phase.Proceed()
 	}
@@ -183,7 +186,7 @@ func (d *decision) start() phase.Outcome {
 }
 
 func (d *decision) handOver() phase.Outcome {
-	if d.Prepare.Exists && !d.Prepare.Terminating {
+	if d.ownsPrepare() && !d.Prepare.Terminating {
 		d.do(DeletePrepare)
 	}
 	if !d.holdsLock() {

@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/phase"
 )
 
@@ -22,8 +23,19 @@ func (d *decision) verifySource() phase.Outcome {
 		return phase.First(d.runPrepare, d.checkOwner, d.checkCredentials, d.recordBackup)
 	case d.spec.Survivor != nil:
 		return d.chooseSurvivor()
+	case d.spec.Agent != nil:
+		return phase.First(d.awaitAgent, d.checkCredentials)
 	}
 	return d.checkCredentials()
+}
+
+// awaitAgent proceeds while the agent of spec.agent serves a database. One that was restarted may serve a later one.
+func (d *decision) awaitAgent() phase.Outcome {
+	if d.Prepare.Result == nil {
+		return d.awaitOthers(agentpod.AgentUnreachableReason, "waiting for pod "+d.spec.Agent.PodName+" to serve a database")
+	}
+	d.status.Revision, d.status.Hash = d.Prepare.Result.Revision, d.Prepare.Result.Hash
+	return phase.Proceed()
 }
 
 // runPrepare proceeds while a prepare pod serves the verified data, or has verified it in a dry run.
@@ -109,7 +121,7 @@ func (d *decision) recordBackup() phase.Outcome {
 
 // knownRevision is the highest revision that the cluster is known to have reached.
 func (d *decision) knownRevision() int64 {
-	known := max(d.status.Previous.Revision, d.identity().Revision, d.BackedUpRevision)
+	known := max(d.status.Previous.Revision, d.identity().Revision, d.BackedUpRevision, d.spec.MinRevision)
 	for _, m := range d.Members {
 		known = max(known, m.Revision)
 	}
@@ -131,6 +143,8 @@ func (d *decision) reportDryRun() phase.Outcome {
 		return phase.Succeed(DryRunSucceededReason, "dry run: the backup has CAs and keys; missing ones would be restored")
 	case backup != nil:
 		report = fmt.Sprintf("the backup is intact, and revision %d would be restored", d.status.Revision)
+	case d.spec.Agent != nil:
+		report = fmt.Sprintf("revision %d of the agent would be restored", d.status.Revision)
 	default:
 		report = "all data would be discarded"
 	}

@@ -121,3 +121,18 @@ cases:
 - name: credentials only from an unencrypted backup
   given: {restore: {spec: {backup: {credentialsOnly: true}}}}
   want: Failed Stalled/CredentialsMissing []
+- name: a cluster that a migration uses is not restored
+  given: {writer: EtcdMigration move}
+  want: Failed Stalled/OperationInProgress []
+  message: EtcdMigration move is using this cluster
+- name: a cluster whose data has moved is not restored
+  given: {cluster: {status: {gateway: {routes: [{cluster: next}]}}}}
+  want: Failed Stalled/ClusterMoved []
+  message: EtcdCluster next
+- name: the pod of another operation is awaited, and never created
+  given: {restore: {spec: {backup: null, agent: {podName: p}}}, prepare: {exists: false, running: false, result: null}}
+  want: Verifying Reconciling/AgentUnreachable []
+- name: the minimum revision raises the floor
+  given: {restore: {spec: {backup: null, agent: {podName: p}, minRevision: 5000}}}
+  want: Stopping Reconciling/Stopping []
+  status: '"revision":5000'
