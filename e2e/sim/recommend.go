@@ -126,11 +126,19 @@ func (h *history) lower(p *model.Plan, now time.Time) {
 func (f *fleet) judgeTeeth(c *component, p *model.Plan) string {
 	for _, r := range []model.Resource{model.CPU, model.Memory} {
 		follows := r == model.CPU && c.policy.Follow && p.From.Limits.CPU == 0
-		if f.config.Seasons && !follows && p.To.Steered(r) > p.From.Steered(r) && f.now.Sub(c.truth.lowered[r]) < 24*time.Hour {
+		if f.config.Seasons && !follows && !rolledBackForCPU(p, r) && p.To.Steered(r) > p.From.Steered(r) && f.now.Sub(c.truth.lowered[r]) < 24*time.Hour {
 			return "within a day after a step down of " + string(r)
 		}
 	}
 	return ""
+}
+
+// rolledBackForCPU reports whether memory only returns to its previous size because CPU usage passed its threshold during
+// the observation. That is intended: the scaler cannot tell a daily peak from garbage collection under a smaller limit.
+func rolledBackForCPU(p *model.Plan, r model.Resource) bool {
+	return r == model.Memory && slices.ContainsFunc(p.Proposals, func(proposal model.Proposal) bool {
+		return proposal.Back && proposal.Resource == r && proposal.Source == string(model.CPU) && proposal.Value >= p.To.Steered(r)
+	})
 }
 
 // open: memory of quorums may shrink at night.
