@@ -6,6 +6,7 @@ package testenv
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -62,6 +63,9 @@ func Start(t testing.TB, o Options) *Env {
 		env.ControlPlane.GetAPIServer().Configure().Set(name, value)
 	}
 	if env.Config, err = env.Environment.Start(); err != nil {
+		if env.Environment.Config != nil { // Both are running, and the CRDs were refused.
+			err = errors.Join(err, env.Stop())
+		}
 		t.Fatalf("starting etcd and kube-apiserver from %s: %v", folder, err)
 	}
 	t.Cleanup(func() {
