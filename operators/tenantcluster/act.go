@@ -7,6 +7,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
@@ -67,9 +68,16 @@ func (r *Reconciler) converge(ctx context.Context, tc *v1alpha1.TenantCluster, v
 	return acted || applied || removed || len(p.Issue) > 0, problem
 }
 
+// apply goes on after an error, except with NetworkPolicies: the default deny comes last, and needs all the others.
 func (r *Reconciler) apply(ctx context.Context, objects []metav1.Object) (changed bool, problem error) {
+	policyFailed := false
 	for _, o := range objects {
+		_, isPolicy := o.(*networkingv1.NetworkPolicy)
+		if isPolicy && policyFailed {
+			continue
+		}
 		did, err := r.applier().Apply(ctx, o.(client.Object))
+		policyFailed = policyFailed || isPolicy && err != nil
 		if did {
 			ctrl.LoggerFrom(ctx).Info("Applied object", "object", client.ObjectKeyFromObject(o.(client.Object)), "type", fmt.Sprintf("%T", o))
 		}

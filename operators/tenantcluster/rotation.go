@@ -81,7 +81,8 @@ func (r *Reconciler) observeKeyCopies(ctx context.Context, obs *plan.Observed, v
 		return err
 	}
 	state.BundleCurrent = bytes.Equal(current, v.data(v1alpha1.CredentialsBundleSecret)[v1alpha1.CredentialsBundleKey])
-	if !slices.ContainsFunc(v1alpha1.Credentials(), func(name v1alpha1.Credential) bool {
+	firstEncryption := tc.Spec.Encryption != nil && len(state.Keyring.Encryption.Keys) == 0
+	if !firstEncryption && !slices.ContainsFunc(v1alpha1.Credentials(), func(name v1alpha1.Credential) bool {
 		return state.Keyring.Rotation(name).Phase == v1alpha1.RotationPreparing
 	}) {
 		return nil
@@ -91,11 +92,15 @@ func (r *Reconciler) observeKeyCopies(ctx context.Context, obs *plan.Observed, v
 		return fmt.Errorf("listing EtcdBackups: %w", err)
 	}
 	for _, b := range plan.ActiveBackups(tc, list.Items) {
-		if b.Spec.Storage.EncryptionSecretRef != nil && b.Status.CredentialsDigest != v1alpha1.CredentialsDigest(current) {
+		switch {
+		case b.Spec.Storage.EncryptionSecretRef == nil:
+			state.BackupsWithoutKeys = append(state.BackupsWithoutKeys, b.Name)
+		case b.Status.CredentialsDigest != v1alpha1.CredentialsDigest(current):
 			state.BackupsBehind = append(state.BackupsBehind, b.Name)
 		}
 	}
 	slices.Sort(state.BackupsBehind)
+	slices.Sort(state.BackupsWithoutKeys)
 	return nil
 }
 

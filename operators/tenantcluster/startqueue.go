@@ -7,10 +7,12 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -47,7 +49,8 @@ func (r *Reconciler) startQueueFeature() feature {
 		q, tc := r.StartQueue, obs.Tenant
 		switch {
 		case q == nil:
-		case tc.Status.Initialization.ControlPlaneInitialized || serves(obs.Function):
+		case tc.Status.Initialization.ControlPlaneInitialized || serves(obs.Function),
+			apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.StalledCondition): // It would only block the others.
 			q.release(tc.UID)
 		case obs.Etcd.Spec == nil && len(obs.Pods) == 0 && !plan.HasHadData(tc):
 			obs.StartQueue = q.acquire(tc.UID, q.capacity(ctx, r.Direct, obs.Now), obs.Now)

@@ -68,6 +68,7 @@ func (r *Reconciler) observeRoutes(ctx context.Context, obs *plan.Observed) erro
 		obs.Workers.RoutesUnavailable = fmt.Sprintf("the meta cluster does not serve %s; %s", api.kind, api.remedy)
 	case err != nil: // A route API that is down must not stop the repair of the control plane.
 		obs.Workers.RoutesUnavailable = fmt.Sprintf("cannot list %s: %v", api.kind, err)
+		obs.Workers.RoutesMayRecover = !apierrors.IsForbidden(err)
 	}
 	obs.Workers.Routes = map[string]plan.RouteState{}
 	for _, route := range list.Items {

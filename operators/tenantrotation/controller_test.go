@@ -22,6 +22,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/util/cert"
@@ -205,6 +206,33 @@ func (f *fixture) addKey(name string) {
 	f.k.Encryption = f.k.Encryption.WithNextKey(keyring.Key{Name: name, Secret: []byte(rand.Text() + rand.Text())[:keyring.KeySize]})
 }
 
+func (f *fixture) serveWidgets(served bool) {
+	crd := &unstructured.Unstructured{}
+	crd.SetAPIVersion("apiextensions.k8s.io/v1")
+	crd.SetKind("CustomResourceDefinition")
+	crd.SetName("widgets.example.com")
+	f.must(f.c.Patch(f.t.Context(), crd, client.RawPatch("application/apply-patch+yaml", fmt.Appendf(nil,
+		`{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: widgets.example.com},
+		spec: {group: example.com, scope: Cluster, names: {plural: widgets, kind: Widget},
+		versions: [{name: v1, served: %t, storage: true, schema: {openAPIV3Schema: {type: object}}}]}}`, served,
+	)), client.FieldOwner("test")))
+}
+
+func widget() *unstructured.Unstructured {
+	return &unstructured.Unstructured{Object: map[string]any{
+		"apiVersion": "example.com/v1", "kind": "Widget", "metadata": map[string]any{"name": "a"},
+	}}
+}
+
+func (f *fixture) eventually(try func() error) {
+	f.t.Helper()
+	err := try()
+	for deadline := time.Now().Add(time.Minute); err != nil && time.Now().Before(deadline); err = try() {
+		time.Sleep(100 * time.Millisecond)
+	}
+	f.must(err)
+}
+
 func TestOnAPIServer(t *testing.T) {
 	f := start(t)
 	for i := range manySecrets {
@@ -222,15 +250,20 @@ func TestOnAPIServer(t *testing.T) {
 		t.Errorf("the unserved resources are %v", p.Unserved)
 	}
 	f.expectStored("k8s:enc:secretbox:v1:first:", false)
+	f.serveWidgets(true)
+	f.eventually(func() error { return f.c.Create(t.Context(), widget()) })
+	f.serveWidgets(false)
 
 	e.Current = e.Next
 	f.addKey("second")
 	f.restart(v1alpha1.RotationRewriting)
-	f.work(v1alpha1.CredentialEncryptionKey, "")
+	e.Unserved = f.work(v1alpha1.CredentialEncryptionKey, "").Unserved
 	f.expectStored("k8s:enc:secretbox:v1:second:", false)
 
-	e.Current, e.Next = e.Next, keyring.Layout{} // The first key is gone from here on.
+	e.Current, e.Next = e.Next, keyring.Layout{} // Secrets lose the first key, and the skipped widget keeps it.
 	f.restart(v1alpha1.RotationRewriting)
+	f.serveWidgets(true)
+	f.eventually(func() error { return f.c.Get(t.Context(), client.ObjectKeyFromObject(widget()), widget()) })
 	f.expectStored("k8s:enc:secretbox:v1:second:", false)
 	f.work(v1alpha1.CredentialEncryptionKey, "")
 	f.expectStored("k8s\x00", true)

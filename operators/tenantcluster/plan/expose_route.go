@@ -75,7 +75,7 @@ func route(t *v1alpha1.TenantCluster, service, host, portName string, port int64
 func planRoutes(o Observed, _ Config, p *Plan) fault {
 	t := o.Tenant
 	switch {
-	case !UsesRoute(t):
+	case !UsesRoute(t), o.Workers.RoutesMayRecover:
 		return fault{}
 	case o.Workers.RoutesUnavailable != "":
 		return fault{routesUnavailableReason, o.Workers.RoutesUnavailable}

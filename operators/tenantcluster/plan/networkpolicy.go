@@ -48,9 +48,11 @@ func networkPolicyFeature() feature {
 	return feature{
 		objects: networkPolicyObjects,
 		// No pod is created without the policies that its tenant specifies.
-		hold: func(o Observed, _ Config, _ string) (bool, fault) {
-			wrong := networkPolicyFault(o.Tenant.Spec.NetworkPolicy)
-			return wrong != fault{}, wrong
+		hold: func(o Observed, _ Config, component string) (bool, fault) {
+			spec := o.Tenant.Spec.NetworkPolicy
+			wrong := networkPolicyFault(spec)
+			unprotected := spec != nil && deployedHash(o, component) == "" && !slices.Contains(o.NetworkPolicy.Existing, denyPolicy)
+			return wrong != fault{} || unprotected, wrong
 		},
 	}
 }

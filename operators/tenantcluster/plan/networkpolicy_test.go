@@ -133,3 +133,17 @@ func TestInvalidNetworkPolicyChangesNothing(t *testing.T) {
 		}
 	}
 }
+
+func TestNewTenantWaitsForItsNetworkPolicies(t *testing.T) {
+	w := newWorld()
+	w.o.Tenant.Spec.NetworkPolicy = &v1alpha1.TenantNetworkPolicy{}
+	w.o.Address = "10.0.0.7"
+	w.issueAll()
+	if _, created := templatesOf(Decide(w.o, w.c))[Etcd]; created {
+		t.Fatal("etcd is created although the policies do not exist")
+	}
+	w.o.NetworkPolicy.Existing = []string{denyPolicy}
+	if _, created := templatesOf(Decide(w.o, w.c))[Etcd]; !created {
+		t.Error("etcd is not created although the policies exist")
+	}
+}

@@ -35,6 +35,8 @@ type RotationState struct {
 	BundleCurrent bool
 	// BackupsBehind are the EtcdBackups that store credentials, and do not have the current bundle yet.
 	BackupsBehind []string
+	// BackupsWithoutKeys are the EtcdBackups that store no credentials. They are read only before the first encryption.
+	BackupsWithoutKeys []string
 }
 
 // RotationPod is a pod, as far as it shows which CAs and keys it has.

@@ -3,6 +3,7 @@ package plan
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
@@ -101,7 +102,7 @@ func (s *RotationSteps) advanceEncryption(o Observed) {
 }
 
 // cannotStartEncryption waits for the end of a user's own encryption. API servers with our configuration could not read
-// that data, and the user's flag would be refused from then on.
+// that data, and the user's flag would be refused from then on. It also keeps existing backups restorable.
 func cannotStartEncryption(o Observed) string {
 	inUse := slices.ContainsFunc(o.Configuration.Pods, func(p ConfiguredPod) bool {
 		return p.Component == APIServer && parseArgs(p.Args).last(encryptionFlag) != ""
@@ -109,6 +110,10 @@ func cannotStartEncryption(o Observed) string {
 	if len(encryptionOf(o).Affected()) == 0 && (inUse || userFlags(o.Tenant, APIServer).last(encryptionFlag) != "") {
 		return "API servers use --" + encryptionFlag + " from spec.apiServer.extraArgs; decrypt all objects with that " +
 			"configuration, and then remove the flag"
+	}
+	if names := o.Rotation.BackupsWithoutKeys; len(names) > 0 && len(encryptionOf(o).Keys) == 0 {
+		return "EtcdBackup " + strings.Join(names, ", ") + " stores no keys, so encrypted objects could not be restored from it; " +
+			"set its spec.storage.encryptionSecretRef, or suspend it"
 	}
 	return cannotStartRotation(o)
 }

@@ -98,3 +98,25 @@ func TestEncryptionKeysArePartOfTheFinalBackup(t *testing.T) {
 		t.Errorf("the deletion waits although the keys are stored: %+v", f)
 	}
 }
+
+func TestEncryptionWaitsForBackupsThatStoreKeys(t *testing.T) {
+	w := encryptingWorld()
+	w.o.Rotation.BackupsWithoutKeys = []string{"nightly"}
+	if p := w.advance(); len(p.Rotation.Generate) > 0 || !strings.Contains(p.Status.Rotations[0].Message, "EtcdBackup nightly") {
+		t.Errorf("it generates %v, and reports %+v", p.Rotation.Generate, p.Status.Rotations)
+	}
+}
+
+func TestUpgradeDoesNotStartWithARotation(t *testing.T) {
+	w := newUpgradeWorld(t, "v1.35.4")
+	w.spec().Version = "v1.36.3"
+	w.step()
+	k := keyring.New("id")
+	w.o.Credentials[v1alpha1.KeyringSecret], w.o.Rotation.Keyring = Credential{Digest: k.ID}, k
+	w.spec().Rotation = &v1alpha1.Rotation{Requests: []v1alpha1.RotationRequest{{Name: v1alpha1.CredentialCA, ID: "1"}}}
+	p := Decide(w.o, w.c)
+	blocked := slices.ContainsFunc(p.Status.Upgrade.BlockedBy, func(b v1alpha1.UpgradeBlocker) bool { return b.Name == v1alpha1.CheckRotation })
+	if len(p.Rotation.Generate) != 1 || !blocked {
+		t.Errorf("it generates %v, and the upgrade is %+v", p.Rotation.Generate, p.Status.Upgrade)
+	}
+}

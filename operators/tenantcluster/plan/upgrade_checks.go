@@ -94,7 +94,7 @@ func checkOperations(o Observed) (failed []failedCheck) {
 			name: v1alpha1.CheckRestore, message: fmt.Sprintf("%s %s is replacing the data; wait for it", lock.Kind, lock.Name),
 		})
 	}
-	if running := runningRotations(o.Tenant); len(running) > 0 {
+	if running := runningRotations(o); len(running) > 0 {
 		failed = append(failed, failedCheck{
 			name: v1alpha1.CheckRotation, message: "the rotation of " + strings.Join(running, " and ") + " must finish first",
 		})
@@ -102,10 +102,14 @@ func checkOperations(o Observed) (failed []failedCheck) {
 	return failed
 }
 
-func runningRotations(t *v1alpha1.TenantCluster) (names []string) {
-	for _, r := range t.Status.Rotations {
-		if r.Phase != v1alpha1.RotationPending && r.Phase != v1alpha1.RotationCompleted {
-			names = append(names, string(r.Name))
+// runningRotations reads the keyring, which is ahead of the status, and the status, which outlasts a lost keyring.
+func runningRotations(o Observed) (names []string) {
+	for _, name := range v1alpha1.Credentials() {
+		reported := slices.ContainsFunc(o.Tenant.Status.Rotations, func(r v1alpha1.RotationStatus) bool {
+			return r.Name == name && r.Phase != v1alpha1.RotationPending && r.Phase != v1alpha1.RotationCompleted
+		})
+		if reported || keyringOf(o).Rotation(name).Running() {
+			names = append(names, string(name))
 		}
 	}
 	return names

@@ -42,6 +42,9 @@ type upgrader struct {
 
 func planUpgrade(o Observed, c Config, p *Plan) fault {
 	p.Upgrade = UpgradeSteps{decided: true, outdated: outdatedTemplates(o, c), check: dryRunResult(o, c)}
+	if starting := p.Rotation.Keyring; starting != nil { // A rotation that starts in this reconcile goes first.
+		o.Rotation.Keyring = starting
+	}
 	m := upgrader{o: o, c: c, p: p, u: o.Tenant.Status.Upgrade.DeepCopy()}
 	if upgradable(o) && o.Tenant.DeletionTimestamp.IsZero() {
 		m.advance()
@@ -60,6 +63,8 @@ func (m *upgrader) advance() {
 	case m.o.Upgrade.requested.Awake():
 		m.followCorrection()
 		m.rollOut()
+	case isWaking(m.o): // Time in hibernation does not count toward the timeouts of a phase.
+		m.u.PhaseStartedAt = timeOf(m.o.Now)
 	}
 }
 

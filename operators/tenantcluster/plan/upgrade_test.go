@@ -329,3 +329,16 @@ func TestForcedUpgradeToAnUnsupportedVersionIsWithdrawn(t *testing.T) {
 		t.Errorf("upgrade %+v, conditions %+v", s.Upgrade, s.Conditions)
 	}
 }
+
+func TestUpgradePhaseRestartsItsClockAfterHibernation(t *testing.T) {
+	w := newUpgradeWorld(t, "v1.35.4")
+	w.spec().Version = "v1.36.3"
+	for w.step(); w.status().Upgrade.Phase != v1alpha1.UpgradeAPIServers; {
+		w.step()
+	}
+	w.o.Now = w.o.Now.Add(24 * time.Hour)
+	w.o.Tenant.Status.Hibernation = &v1alpha1.HibernationStatus{Phase: v1alpha1.PhaseWaking}
+	if u := Decide(w.o, w.c).Status.Upgrade; u.Phase != v1alpha1.UpgradeAPIServers || w.o.Now.Sub(u.PhaseStartedAt.Time) > time.Second {
+		t.Errorf("the upgrade is in phase %s since %s", u.Phase, u.PhaseStartedAt)
+	}
+}

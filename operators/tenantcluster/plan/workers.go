@@ -24,6 +24,8 @@ type WorkersState struct {
 	Routes map[string]RouteState
 	// RoutesUnavailable is why the meta cluster cannot have routes of the tenant's type.
 	RoutesUnavailable string
+	// RoutesMayRecover is true if that is a failed request, which needs no user.
+	RoutesMayRecover bool
 }
 
 // WorkersSteps are the actions of the workers feature.

@@ -253,5 +253,6 @@ func tunnelServerFlags() flags {
 		"agent-namespace": metav1.NamespaceSystem, "agent-service-account": TunnelAgent, "authentication-audience": TunnelUser,
 		"enable-lease-controller": "true", "lease-namespace": metav1.NamespaceSystem,
 		"keepalive-time": "30s", // finds agents on failed nodes; the default is an hour
+		"v":              "1",   // the default of 4 logs every connection
 	}
 }

@@ -40,7 +40,8 @@ type Encryption struct {
 	// AcceptedLosses are the last values of v1alpha1.AcceptDataLossAnnotation, by component. Volumes that were rolled
 	// back keep their cluster ID.
 	AcceptedLosses map[string]string `json:"acceptedLosses,omitempty"`
-	// Unserved are the resources that the tenant did not serve when objects were last rewritten.
+	// Unserved are the resources that the tenant did not serve when objects were last rewritten. etcd may still hold
+	// objects of them, such as those of a CRD with no served version, in any earlier layout.
 	Unserved []string `json:"unserved,omitempty"`
 }
 
@@ -87,16 +88,17 @@ func (e Encryption) Affected() []string {
 	if e.Restored {
 		return e.Resources
 	}
-	return union(e.Current.Resources, e.Next.Resources)
+	return union(union(e.Current.Resources, e.Next.Resources), e.Unserved)
 }
 
-// readKeys are the keys that a stored object may need, with the named one first.
-func (e Encryption) readKeys(first string) (keys []Key) {
+// readKeys are the keys that a stored object of a resource may need, with the named one first.
+func (e Encryption) readKeys(resource, first string) (keys []Key) {
+	needsAll := e.Restored || slices.Contains(e.Unserved, resource)
 	for _, key := range e.Keys {
 		switch {
 		case key.Name == first:
 			keys = slices.Insert(keys, 0, key)
-		case e.Restored, key.Name == e.Current.Key, key.Name == e.Next.Key:
+		case needsAll, key.Name == e.Current.Key, key.Name == e.Next.Key:
 			keys = append(keys, key)
 		}
 	}
@@ -113,11 +115,10 @@ func (k *Keyring) EncryptionConfiguration() []byte {
 	if k.Rotation(v1alpha1.CredentialEncryptionKey).Phase == v1alpha1.RotationPreparing {
 		write = e.Current
 	}
-	// The first provider writes, and all of them read.
-	secretbox, identity := object{"secretbox": object{"keys": e.readKeys(write.Key)}}, object{"identity": object{}}
 	var entries []object
 	for _, resource := range e.Affected() {
-		providers := []object{identity, secretbox}
+		// The first provider writes, and all of them read.
+		providers := []object{{"identity": object{}}, {"secretbox": object{"keys": e.readKeys(resource, write.Key)}}}
 		if slices.Contains(write.Resources, resource) {
 			slices.Reverse(providers)
 		}
