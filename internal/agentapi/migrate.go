@@ -19,6 +19,7 @@ import (
 //  2. Run "migrate" with restartPolicy Always, until step 9.
 //  3. With Seed, wait for MigrateAwaitingSeed. Then stop the target, run "seed --from=prepare" with this agent as
 //     --prepare-url, and start the target, as a restore does. The agent notices the seeded target by itself.
+//     Never seed twice: an agent that restarts while the target is down reports MigrateAwaitingSeed again.
 //  4. Add the target as a backend of the gateway. Wait for MigrateReady with a small Lag.
 //  5. Add a fence with a new ID and a deadline. Wait until all replicas report it as Drained.
 //  6. Set the fence's PauseReads, and wait for all replicas. Then call Client.Seal with the fence's ID.
@@ -33,8 +34,9 @@ import (
 // A cold migration stops the writes before step 2, with a fence or by stopping the clients. Without a gateway, steps 5
 // to 8 are only Client.Seal with any ID. A migration from the v2 store is always cold.
 //
-// A rollback before the commit point removes the fence and the agent: the source has not changed. After it, a rollback
-// is another migration, with a new ID, Source and Target exchanged, Overwrite, and no Seed.
+// A rollback before the commit point removes the fence and the agent: the source has not changed, and "cleanup
+// --discard" empties the target. After the commit point, a rollback is another migration, with a new ID, Source and
+// Target exchanged, Overwrite, and no Seed.
 
 // Routes of a migrate agent. It also serves StatusPath with a MigrateStatus, and ResultPath and SnapshotPath for seed.
 const (
@@ -68,6 +70,8 @@ const (
 	ReasonNotSealed = "NotSealed"
 	// ReasonSourceWritten means that a key was written to the source after the seal, so the target does not have it.
 	ReasonSourceWritten = "SourceWritten"
+	// ReasonTargetInUse means that clients have written to the target, so it is not discarded.
+	ReasonTargetInUse = "TargetInUse"
 )
 
 // Etcd is the way to an etcd cluster's members, never through a gateway.
@@ -144,12 +148,16 @@ type CleanupOptions struct {
 	Migration
 	// Defragment also compacts the source, and defragments its members one at a time, the leader last.
 	Defragment bool
+	// Discard is for a migration that was given up, and deletes the copy from the target instead. It needs no Source.
+	// It does nothing to a target that the migration has not claimed, and refuses one that has served clients' writes.
+	Discard bool
 }
 
 // Register adds the flags, with the current values as defaults.
 func (o *CleanupOptions) Register(f *pflag.FlagSet) {
 	o.register(f)
 	f.BoolVar(&o.Defragment, "defragment", o.Defragment, "compact the source and defragment its members afterwards")
+	f.BoolVar(&o.Discard, "discard", o.Discard, "delete the copy from the target of a migration that was given up")
 }
 
 // Args returns the container's arguments.
