@@ -68,6 +68,8 @@ type gateway struct {
 	router  *routing.Router
 	metrics *metrics
 	leases  leaseCopies
+	// compactions has the revisions to which the other routes' clusters are compacted next.
+	compactions compactions
 	// requestBytes and wideWindows bound the memory of large requests and responses.
 	requestBytes *semaphore.Weighted
 	wideWindows  chan struct{}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -50,11 +51,10 @@ func (c *call) request() (trailers h2.Headers, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if c.writes = e.parsed.Kinds&wire.Writes != 0; c.writes {
-		// A write that waits at a fence must not occupy a slot of its class.
-		if err := c.router.AwaitFences(ctx, e.parsed); err != nil {
-			return nil, err
-		}
+	c.writes = e.parsed.Kinds&wire.Writes != 0
+	// A request that waits at a fence must not occupy a slot of its class.
+	if err := c.router.AwaitFences(ctx, e.parsed); err != nil {
+		return nil, err
 	}
 	target, err := c.router.Table().Resolve(e.parsed)
 	if err != nil {
@@ -66,7 +66,7 @@ func (c *call) request() (trailers h2.Headers, err error) {
 	if c.writes {
 		trailers, err = e.write(ctx)
 	} else {
-		trailers, err = e.forward(ctx, c.router.Table())
+		trailers, err = e.query(ctx)
 	}
 	// A response that the client has abandoned still shows the request's cost.
 	if e.cost.Bytes > 0 {
@@ -113,6 +113,19 @@ func (e *exchange) write(ctx context.Context) (h2.Headers, error) {
 	return trailers, err
 }
 
+// query forwards a request that changes no key.
+func (e *exchange) query(ctx context.Context) (h2.Headers, error) {
+	if err := e.router.AwaitFences(ctx, e.parsed); err != nil { // A fence may have come while it was throttled.
+		return nil, err
+	}
+	table := e.router.Table()
+	trailers, err := e.forward(ctx, table)
+	if e.method == compactMethod && err == nil && wire.Code(trailers) == codes.OK {
+		e.compactOthers(ctx, table)
+	}
+	return trailers, err
+}
+
 // definite reports whether etcd has applied or rejected a write for good.
 func definite(code codes.Code) bool {
 	return code != codes.Canceled && code != codes.Unknown && code != codes.DeadlineExceeded &&
@@ -123,6 +136,9 @@ func (e *exchange) forward(ctx context.Context, table *routing.Table) (h2.Header
 	target, err := table.Resolve(e.parsed)
 	if err != nil {
 		return nil, err
+	}
+	if e.parsed.OldestRevision > 0 && e.parsed.OldestRevision < target.MinRevision {
+		return nil, rpctypes.ErrGRPCCompacted
 	}
 	if err := e.shareLeases(ctx, table, target.Cluster); err != nil {
 		return nil, err

@@ -136,3 +136,58 @@ func TestWatchResumesInAClusterWithTheSameHistory(t *testing.T) {
 	f.done(f.Put(f.ctx(), "/after", ""))
 	f.awaitEvent(watch, "/after")
 }
+
+func TestPausedReadsGoToTheNewCluster(t *testing.T) {
+	t.Parallel()
+	f, other := newFixture(t, etcdtest.Start(t, etcdtest.Options{})), etcdtest.Start(t, etcdtest.Options{})
+	ctx, source, target := f.ctx(), f.etcd.Client(), other.Client()
+	f.done(source.Put(ctx, "/pods/a", ""))
+	f.done(target.Put(ctx, "/pods/a", ""))
+	watch := f.Watch(ctx, "/pods/", clientv3.WithPrefix(), clientv3.WithRev(1))
+	f.awaitEvent(watch, "/pods/a")
+
+	backend := fmt.Sprintf(`backends: [{name: new, endpoints: [%q]}]`, other.Endpoints()[0])
+	f.push(`routing: {%s, fences: [{id: move, prefix: /pods/, deadline: %q, pauseReads: true}]}`,
+		backend, time.Now().Add(time.Hour).Format(time.RFC3339))
+	f.awaitPage("/status", `"queued":1}`) // The watch has resumed.
+	read := make(chan int64, 1)
+	go func() { read <- f.count(f.Client, "/pods/new") }()
+	f.awaitPage("/status", `"queued":2}`)
+	f.done(f.Get(ctx, "/nodes/a"))
+	f.done(source.Put(ctx, "/pods/unseen", ""))
+	f.done(target.Put(ctx, "/pods/new", ""))
+
+	f.push(`routing: {%s, routes: [{prefix: /pods/, backend: new}]}`, backend)
+	if f.awaitEvent(watch, "/pods/new"); <-read != 1 {
+		t.Error("the paused read went to the old cluster")
+	}
+}
+
+func TestHistoryOfARoutedCluster(t *testing.T) {
+	t.Parallel()
+	f, other := newFixture(t, etcdtest.Start(t, etcdtest.Options{})), etcdtest.Start(t, etcdtest.Options{})
+	f.push(`routing: {backends: [{name: new, endpoints: [%q]}], routes: [{prefix: /pods/, backend: new, minRevision: 3}]}`,
+		other.Endpoints()[0])
+	compacted := func(revision int64) bool {
+		_, err := f.Get(f.ctx(), "/pods/a", clientv3.WithRev(revision))
+		if !errors.Is(err, rpctypes.ErrCompacted) {
+			must(t, err)
+		}
+		return err != nil
+	}
+	// Each round takes the routed cluster three revisions further: to 4, and then to 7.
+	round := func() {
+		for range 3 {
+			f.done(f.Put(f.ctx(), "/pods/a", ""))
+		}
+		home, err := f.Put(f.ctx(), "/nodes/a", "")
+		must(t, err)
+		f.done(f.Compact(f.ctx(), home.Header.Revision))
+	}
+	if round(); !compacted(2) || compacted(3) {
+		t.Error("reads must start at the route's minRevision")
+	}
+	if round(); !compacted(3) || compacted(4) {
+		t.Error("the history since the previous compaction must be all that is left")
+	}
+}

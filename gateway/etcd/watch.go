@@ -60,7 +60,13 @@ func (w *watchStream) send(framed []byte) error {
 
 func (w *watchStream) create(request *pb.WatchRequest, framed []byte) error {
 	create := request.GetCreateRequest()
-	target, err := w.admit(create)
+	op := wire.Op{Kind: wire.Watch, Span: wire.Span{Key: create.Key, End: create.RangeEnd}}
+	parsed := &wire.Request{Kinds: wire.Watch, Ops: []wire.Op{op}}
+	target, err := w.admit(parsed)
+	// The stream's context ends a moment after its table.
+	if w.router.AwaitFences(w.ctx, parsed) != nil || w.table.Expired.Err() != nil {
+		return errReconnect
+	}
 	if err != nil {
 		return w.respond(wire.Frame(&pb.WatchResponse{
 			Header: &pb.ResponseHeader{}, WatchId: noWatch, Created: true, Canceled: true,
@@ -83,9 +89,7 @@ func (w *watchStream) create(request *pb.WatchRequest, framed []byte) error {
 	return w.sendTo(target.Cluster, framed)
 }
 
-func (w *watchStream) admit(create *pb.WatchCreateRequest) (routing.Target, error) {
-	op := wire.Op{Kind: wire.Watch, Span: wire.Span{Key: create.Key, End: create.RangeEnd}}
-	request := &wire.Request{Kinds: wire.Watch, Ops: []wire.Op{op}}
+func (w *watchStream) admit(request *wire.Request) (routing.Target, error) {
 	target, err := w.table.Resolve(request)
 	if err != nil {
 		return target, err

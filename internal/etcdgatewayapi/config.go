@@ -69,7 +69,7 @@ type Backend struct {
 }
 
 // Route sends the keys with a prefix to a backend. The longest prefix wins. The empty prefix also takes the requests
-// without a key, such as leases and compaction.
+// without a key, such as leases. A compaction makes each other backend drop the history from before the previous one.
 type Route struct {
 	Prefix  string `json:"prefix"`
 	Backend string `json:"backend"`

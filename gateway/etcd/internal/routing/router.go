@@ -21,7 +21,7 @@ const (
 	doubtPeriod = 7 * time.Second
 	// maxDoubts and maxDoubtKey bound the keys that are kept of such writes. Beyond them, all keys are in doubt.
 	maxDoubts, maxDoubtKey = 1024, 512
-	// maxQueued bounds the writes that wait at one fence.
+	// maxQueued bounds the requests that wait at one fence.
 	maxQueued = 1024
 )
 
@@ -35,7 +35,11 @@ type fence struct {
 func (f *fence) active(now time.Time) bool { return f.Committed || now.Before(f.Deadline) }
 
 func (f *fence) covers(request *wire.Request) bool {
-	return slices.ContainsFunc(request.Ops, func(op wire.Op) bool { return op.Kind&wire.Writes != 0 && op.Overlaps(f.span) })
+	paused := wire.Writes
+	if f.PauseReads {
+		paused |= wire.Range | wire.Txn | wire.Watch
+	}
+	return slices.ContainsFunc(request.Ops, func(op wire.Op) bool { return op.Kind&paused != 0 && op.Overlaps(f.span) })
 }
 
 type doubt struct {
@@ -46,6 +50,8 @@ type doubt struct {
 // Router holds the routes, the fences, and the writes that are in flight.
 type Router struct {
 	table atomic.Pointer[Table]
+	// pausesReads lets reads skip the mutex while no fence has PauseReads.
+	pausesReads atomic.Bool
 
 	mu          sync.Mutex
 	fences      []*fence
@@ -85,15 +91,24 @@ func (r *Router) Configure(
 	if err := persist(lifted); err != nil {
 		return err
 	}
-	r.fences = fences
-	if old, next := r.table.Load(), newTable(routing.Routes, clusters); old == nil || !old.equal(next) {
+	// A new table also ends the watches, which then wait at the fence.
+	pauseBegins := slices.ContainsFunc(fences, r.beginsToPauseReads)
+	if r.fences = fences; pauseBegins {
+		r.pausesReads.Store(true)
+	}
+	if old, next := r.table.Load(), newTable(routing.Routes, clusters); old == nil || !old.equal(next) || pauseBegins {
 		if r.table.Store(next); old != nil {
 			old.expire()
 		}
 	}
+	r.pausesReads.Store(slices.ContainsFunc(fences, func(f *fence) bool { return f.PauseReads }))
 	close(r.changed)
 	r.changed = make(chan struct{})
 	return nil
+}
+
+func (r *Router) beginsToPauseReads(f *fence) bool {
+	return f.PauseReads && !slices.ContainsFunc(r.fences, func(old *fence) bool { return old.ID == f.ID && old.PauseReads })
 }
 
 func (r *Router) nextFences(specs []etcdgatewayapi.Fence, lifted []string) (fences []*fence) {
@@ -113,8 +128,11 @@ func (r *Router) nextFences(specs []etcdgatewayapi.Fence, lifted []string) (fenc
 	return fences
 }
 
-// AwaitFences waits until no fence covers a write.
+// AwaitFences waits until no fence covers a request. The caller gets the table afterwards.
 func (r *Router) AwaitFences(ctx context.Context, request *wire.Request) error {
+	if request.Kinds&wire.Writes == 0 && !r.pausesReads.Load() {
+		return nil
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.await(ctx, request)

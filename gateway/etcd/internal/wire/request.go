@@ -90,6 +90,8 @@ type Request struct {
 	Kinds Kind
 	// Reply is the type of the response.
 	Reply Reply
+	// OldestRevision is the lowest revision that a read names, or 0.
+	OldestRevision int64
 }
 
 // Parse reads a request message of a gRPC method. A method that has no keys and writes nothing has no operations.
@@ -149,6 +151,7 @@ func (r *Request) add(op Op) { r.Ops, r.Kinds = append(r.Ops, op), r.Kinds|op.Ki
 const (
 	keyField, rangeEndField, putLeaseField              = 1, 2, 3
 	limitField, keysOnlyField, countOnlyField           = 3, 8, 9
+	revisionField                                       = 4
 	compareField, successField, failureField            = 1, 2, 3
 	compareKeyField, compareEndField                    = 3, 64
 	opRangeField, opPutField, opDeleteField, opTxnField = 1, 2, 3, 4
@@ -167,6 +170,8 @@ func (r *Request) parseOp(kind Kind, message []byte) error {
 			}
 		case number == rangeEndField:
 			op.End = data
+		case number == revisionField:
+			r.readsAt(int64(value))
 		case number == limitField, number == keysOnlyField, number == countOnlyField:
 			op.Variant += value << (16 * (number % 4))
 		}
@@ -174,6 +179,12 @@ func (r *Request) parseOp(kind Kind, message []byte) error {
 	})
 	r.add(op)
 	return err
+}
+
+func (r *Request) readsAt(revision int64) {
+	if revision > 0 && (r.OldestRevision == 0 || revision < r.OldestRevision) {
+		r.OldestRevision = revision
+	}
 }
 
 func (r *Request) parseTxn(message []byte, depth int) error {
