@@ -28,10 +28,11 @@ const (
 
 func rootCommand() *cobra.Command {
 	root := &cobra.Command{
-		Use: "etcd-agent", Short: "Back up and restore etcd", SilenceUsage: true, SilenceErrors: true,
+		Use: "etcd-agent", Short: "Back up, restore and move etcd data", SilenceUsage: true, SilenceErrors: true,
 		Version: version.String(),
 	}
 	root.AddCommand(backupCommand(), prepareCommand(), seedCommand())
+	root.AddCommand(migrateCommand(), cleanupCommand())
 	return root
 }
 

@@ -113,8 +113,12 @@ func stage(ctx context.Context, o Options, v volume) (result Result, err error) 
 	if old > maxPlausibleRevision {
 		old = 0
 	}
-	result.Done, result.NewRevision = true, max(result.Revision, result.HighestRevision, o.MinRevision, old)+RevisionBump
-	if result.ClusterID, err = bootstrap(o, v.staging, path, result.NewRevision); err != nil {
+	bumped := max(result.Revision, result.HighestRevision, o.MinRevision, old) + RevisionBump
+	result.Done, result.NewRevision = true, bumped
+	if result.KeepRevision {
+		result.NewRevision, bumped = result.Revision, 0
+	}
+	if result.ClusterID, err = bootstrap(o, v.staging, path, bumped); err != nil {
 		return Result{}, err
 	}
 	return result, v.writeMarker(result)

@@ -37,10 +37,14 @@ func Create(path string) error {
 
 // Rebase makes the database that of a new cluster. It takes the members and the raft position from template, drops
 // the alarms, and moves the revision to a higher one that is marked as compacted, as etcdutl's --bump-revision does.
+// Revision 0 keeps the revision and the history.
 func Rebase(path, template string, revision int64) error {
 	return transfer(template, path, func(from, to *bolt.Tx) error {
-		errs := []error{to.Bucket(keyBucket).Put(revisionKey(revision, 0), []byte{})}
-		errs = append(errs, to.Bucket(metaBucket).Put(scheduledCompactKey, revisionKey(revision, 0)))
+		var errs []error
+		if revision > 0 {
+			errs = append(errs, to.Bucket(keyBucket).Put(revisionKey(revision, 0), []byte{}),
+				to.Bucket(metaBucket).Put(scheduledCompactKey, revisionKey(revision, 0)))
+		}
 		for _, name := range [][]byte{membersBucket, removedBucket, alarmBucket} {
 			errs = append(errs, copyBucket(from, to, name))
 		}

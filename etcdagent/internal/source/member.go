@@ -136,9 +136,15 @@ func (m *Member) nameError(doing string, err error) error {
 		return ErrCompacted
 	case code == codes.PermissionDenied, errors.Is(etcdErr, rpctypes.ErrAuthFailed),
 		errors.Is(etcdErr, rpctypes.ErrUserEmpty):
-		return agentapi.Refuse(agentapi.ReasonAccessDenied, "%s etcd at %s: %v; backups need a user with the root role",
+		return agentapi.Refuse(agentapi.ReasonAccessDenied, "%s etcd at %s: %v; the agent needs a user with the root role",
 			doing, m.endpoint, etcdErr)
 	default:
 		return agentapi.Refuse(agentapi.ReasonEtcdUnreachable, "%s etcd at %s: %v", doing, m.endpoint, etcdErr)
 	}
 }
+
+// Conn returns the connection, for the calls that Member does not have.
+func (m *Member) Conn() *grpc.ClientConn { return m.conn }
+
+// UsesPassword reports whether the client logs in, which it does again for every stream.
+func (m *Member) UsesPassword() bool { return m.client.Username != "" }

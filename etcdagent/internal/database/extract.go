@@ -1,0 +1,90 @@
+package database
+
+import (
+	"context"
+	"errors"
+	"math"
+
+	bolt "go.etcd.io/bbolt"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+)
+
+// extractBatchBytes is read from the snapshot between two commits. The kernel maps up to 16 times as much.
+const extractBatchBytes = 1 << 20
+
+// Extraction describes a database that is built from a part of a snapshot.
+type Extraction struct {
+	// Snapshot is the path of the snapshot, or "" for none.
+	Snapshot string
+	// Keep selects the keys, whose history is copied with their revisions.
+	Keep func(key []byte) bool
+	// Revision is that of the new database. If it is above the snapshot's, it is marked as compacted.
+	Revision int64
+	// Key and Value are added as the last change of Revision.
+	Key, Value []byte
+}
+
+// Extract writes a new database with the selected keys and all leases, and without users, members or alarms.
+func Extract(ctx context.Context, path string, e Extraction) (err error) {
+	if err := Create(path); err != nil {
+		return err
+	}
+	// The freelist is stored, because bbolt otherwise reads the whole file when it is next opened for writing.
+	db, err := bolt.Open(path, 0o600, &bolt.Options{Timeout: lockTimeout, NoSync: true, NoGrowSync: true})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, db.Close()) }()
+	compactions := map[string]int64{string(scheduledCompactKey): e.Revision}
+	if e.Snapshot != "" {
+		err = transact(e.Snapshot, false, func(from *bolt.Tx) error {
+			if currentRevision(from) == e.Revision {
+				for _, key := range [][]byte{scheduledCompactKey, finishedCompactKey} {
+					compactions[string(key)] = mainRevision(from.Bucket(metaBucket).Get(key))
+				}
+			}
+			keep := func(value []byte) bool { return len(value) > 0 && e.Keep(userKey(value)) }
+			return errors.Join(copyEntries(ctx, from, db, keyBucket, keep),
+				copyEntries(ctx, from, db, leaseBucket, func([]byte) bool { return true }))
+		})
+	}
+	if err != nil {
+		return err
+	}
+	return db.Update(func(tx *bolt.Tx) error { return e.finish(tx, compactions) })
+}
+
+func (e Extraction) finish(tx *bolt.Tx, compactions map[string]int64) error {
+	last := mvccpb.KeyValue{Key: e.Key, Value: e.Value, CreateRevision: e.Revision, ModRevision: e.Revision, Version: 1}
+	value, err := last.Marshal()
+	errs := []error{err, tx.Bucket(keyBucket).Put(revisionKey(e.Revision, math.MaxInt32), value)}
+	for key, revision := range compactions {
+		if revision > 0 {
+			errs = append(errs, tx.Bucket(metaBucket).Put([]byte(key), revisionKey(revision, 0)))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func copyEntries(ctx context.Context, from *bolt.Tx, to *bolt.DB, name []byte, keep func(value []byte) bool) error {
+	if from.Bucket(name) == nil {
+		return nil
+	}
+	cursor := from.Bucket(name).Cursor()
+	for k, v := cursor.First(); k != nil; releasePages(from) {
+		err := to.Update(func(tx *bolt.Tx) error {
+			bucket, err := tx.CreateBucketIfNotExists(name)
+			for read := 0; err == nil && k != nil && read < extractBatchBytes; k, v = cursor.Next() {
+				bucket.FillPercent = 0.9
+				if read += len(k) + len(v); keep(v) {
+					err = bucket.Put(k, v)
+				}
+			}
+			return errors.Join(err, ctx.Err())
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,105 @@
+package migrate
+
+import (
+	"context"
+	"errors"
+	"io"
+	"slices"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/grpc"
+)
+
+const (
+	// minWindow and maxWindow bound the transactions that are sent without waiting for a response.
+	minWindow, maxWindow = 4, 64
+	// nestedOps is the size of a nested transaction. etcd limits the sum over the levels, which allows three.
+	nestedOps = 32
+)
+
+// applyExactly writes each revision as one transaction, which has the same revision in the target.
+//
+// One at a time would be slower than a source with many clients, so a window of them is sent at once. etcd may reorder
+// these. Then the condition on the state fails for the one that comes early and all after it, and they are sent again.
+func (s *session) applyExactly(ctx context.Context, revisions []revision) error {
+	for window := 4 * minWindow; len(revisions) > 0; {
+		if s.target.UsesPassword() {
+			window = 1
+		}
+		applied, err := s.sendWindow(ctx, revisions[:min(window, len(revisions))])
+		revisions, window = revisions[applied:], min(max(2*applied, minWindow), maxWindow)
+		switch {
+		case isLeaseMissing(err):
+			err = s.leases.grantFor(ctx, revisions[0].ops)
+		case errors.Is(err, errTooLarge):
+			err = diverged("the source's revision %d is too large for one transaction in the target", revisions[0].number)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// sendWindow returns how many of the revisions were applied, and the error of the next one.
+func (s *session) sendWindow(ctx context.Context, revisions []revision) (applied int, err error) {
+	ctx, cancel := withTimeout(ctx)
+	defer cancel()
+	t := s.target
+	var responses []func() (*pb.TxnResponse, error)
+	for _, r := range revisions {
+		responses = append(responses, t.send(ctx, t.txn(r.number-1, t.value, nest(r.ops)), len(revisions) > 1))
+	}
+	// All responses are awaited, so that no transaction of this window competes with the next.
+	for i, await := range responses {
+		response, sendErr := await()
+		switch {
+		case i > applied:
+		case sendErr != nil:
+			err = t.explain(sendErr)
+		case !response.Succeeded && i == 0:
+			err = errStateChanged
+		case !response.Succeeded:
+		case response.Header.Revision != revisions[i].number:
+			err = diverged("the target has changes that are not the source's")
+		default:
+			applied++
+			t.stateRevision, t.lastRevision = revisions[i].number, revisions[i].number
+			s.applied.Store(revisions[i].number)
+		}
+	}
+	return applied, err
+}
+
+// send returns a function that waits for the response. With pipelined, the request is on its way when send returns.
+func (t *target) send(ctx context.Context, request *pb.TxnRequest, pipelined bool) func() (*pb.TxnResponse, error) {
+	if !pipelined {
+		return func() (*pb.TxnResponse, error) { return t.kv.Txn(ctx, request) }
+	}
+	stream, err := t.Conn().NewStream(ctx, &grpc.StreamDesc{}, "/etcdserverpb.KV/Txn")
+	if err == nil {
+		err = stream.SendMsg(request)
+	}
+	return func() (*pb.TxnResponse, error) {
+		if err != nil && !errors.Is(err, io.EOF) { // After EOF, receiving reports the cause.
+			return nil, err
+		}
+		response := &pb.TxnResponse{}
+		return response, stream.RecvMsg(response)
+	}
+}
+
+// nest fits a large revision, such as the end of a lease with 1,000 events, within etcd's limit of 128 operations.
+func nest(ops []*pb.RequestOp) []*pb.RequestOp {
+	if len(ops) <= maxBatchOps {
+		return ops
+	}
+	for len(ops) > nestedOps {
+		var groups []*pb.RequestOp
+		for group := range slices.Chunk(ops, nestedOps) {
+			groups = append(groups, &pb.RequestOp{Request: &pb.RequestOp_RequestTxn{RequestTxn: &pb.TxnRequest{Success: group}}})
+		}
+		ops = groups
+	}
+	return ops
+}

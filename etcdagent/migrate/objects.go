@@ -1,0 +1,84 @@
+package migrate
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"strings"
+
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/metapilot/metapilot/internal/agentapi"
+)
+
+// Field numbers of runtime.Unknown, of every built-in object, and of ObjectMeta.
+const (
+	rawField, metadataField             = 2, 1
+	nameField, namespaceField, uidField = 1, 3, 5
+)
+
+var protobufMagic = []byte("k8s\x00")
+
+// objects reads the source, so that a comparison with an API server that uses the target covers the whole way.
+func (a *agent) objects(ctx context.Context, prefix string) (set agentapi.ObjectSet, err error) {
+	seal := a.currentStatus().Seal
+	switch {
+	case seal == nil:
+		return set, agentapi.Refuse(agentapi.ReasonNotSealed, "the target is not sealed")
+	case !strings.HasSuffix(prefix, "/") || !strings.HasPrefix(prefix, a.Prefix):
+		return set, invalid("the prefix of a resource must end with a slash, and be within the migration's prefix")
+	}
+	add := func(kv *mvccpb.KeyValue) error {
+		set.Add(identify(strings.TrimPrefix(string(kv.Key), prefix), kv.Value))
+		return nil
+	}
+	if a.FromV2 { // The v2 store has no history, but it has no writers either.
+		store, err := connectV2(ctx, a.Source)
+		if err == nil {
+			_, err = store.walk(ctx, scope(prefix), func(n v2Node) error { return add(n.keyValue()) })
+		}
+		return set, err
+	}
+	from, err := connect(ctx, "source", a.Source)
+	if err != nil {
+		return set, err
+	}
+	defer from.Close()
+	err = from.newCursor(scope(prefix), seal.SourceRevision).each(ctx, add)
+	return set, err
+}
+
+// identify reads an object's identity. If the value is encrypted, the path has all of it but the UID.
+func identify(path string, value []byte) (namespace, name, uid string) {
+	if envelope, found := bytes.CutPrefix(value, protobufMagic); found {
+		meta := field(field(envelope, rawField), metadataField)
+		return string(field(meta, namespaceField)), string(field(meta, nameField)), string(field(meta, uidField))
+	}
+	var object struct {
+		Metadata struct{ Namespace, Name, UID string }
+	}
+	if json.Unmarshal(value, &object) == nil && object.Metadata.Name != "" {
+		return object.Metadata.Namespace, object.Metadata.Name, object.Metadata.UID
+	}
+	if namespace, name, namespaced := strings.Cut(path, "/"); namespaced {
+		return namespace, name, ""
+	}
+	return "", path, ""
+}
+
+// field returns the first length-delimited field with a number, or nil.
+func field(message []byte, wanted protowire.Number) []byte {
+	for {
+		number, kind, length := protowire.ConsumeField(message)
+		if length < 0 {
+			return nil
+		}
+		if number == wanted && kind == protowire.BytesType {
+			_, _, tagLength := protowire.ConsumeTag(message)
+			value, _ := protowire.ConsumeBytes(message[tagLength:])
+			return value
+		}
+		message = message[length:]
+	}
+}

@@ -1,0 +1,187 @@
+package migrate
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/metapilot/metapilot/etcdagent/internal/source"
+	"github.com/metapilot/metapilot/internal/agentapi"
+)
+
+const (
+	// sealTimeout is below the timeout of agentapi.Client.
+	sealTimeout     = 8 * time.Second
+	catchUpInterval = time.Millisecond
+)
+
+func notReady(format string, args ...any) error {
+	return agentapi.Refuse(agentapi.ReasonNotReady, format, args...)
+}
+
+func (a *agent) sealFor(ctx context.Context, fence string) (*agentapi.Seal, error) {
+	a.sealing.Lock()
+	defer a.sealing.Unlock()
+	a.mu.Lock()
+	status, sealer := a.status, a.sealer
+	a.mu.Unlock()
+	switch {
+	case fence == "":
+		return nil, invalid("the request names no fence")
+	case status.Seal != nil && status.Seal.Fence != fence:
+		return nil, agentapi.Refuse(agentapi.ReasonSealed, "the target is sealed for the fence %q", status.Seal.Fence)
+	case status.Seal != nil:
+		return status.Seal, nil
+	case sealer == nil:
+		return nil, notReady("the agent is in the phase %s", status.Phase)
+	}
+	ctx, cancel := context.WithTimeout(ctx, sealTimeout)
+	defer cancel()
+	return sealer(ctx, fence)
+}
+
+// writeSeal ends the session whatever the outcome, which the next one reads from the target.
+func (a *agent) writeSeal(ctx context.Context, t *target, fence string, sourceRevision int64) (*agentapi.Seal, error) {
+	sealed := t.state
+	sealed.Fence, sealed.SourceRevision = fence, sourceRevision
+	err := t.setState(ctx, sealed)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if err == nil {
+		a.status.Phase, a.status.Seal = agentapi.MigrateSealed, t.seal()
+	}
+	a.sealer = nil
+	a.endSession(errRestart)
+	return t.seal(), err
+}
+
+func (s *session) seal(ctx context.Context, fence string) (*agentapi.Seal, error) {
+	if err := s.leases.sync(ctx); err != nil {
+		return nil, err
+	}
+	cut, err := s.source.revision(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if !reaches(ctx, &s.applied, cut) {
+		return nil, notReady("the target is %d revisions behind the source", cut-s.applied.Load())
+	}
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	current, err := s.target.revision(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if !reaches(ctx, &s.audited, current) {
+		return nil, notReady("the last changes of the target could not be checked")
+	}
+	s.sealed = true
+	return s.writeSeal(ctx, s.target, fence, s.applied.Load())
+}
+
+func reaches(ctx context.Context, value *atomic.Int64, goal int64) bool {
+	for value.Load() < goal {
+		select {
+		case <-ctx.Done():
+			return false
+		case <-time.After(catchUpInterval):
+		}
+	}
+	return true
+}
+
+func (a *agent) unseal(ctx context.Context, fence string) error {
+	a.sealing.Lock()
+	defer a.sealing.Unlock()
+	t, err := connectTarget(ctx, a.Migration)
+	if err != nil {
+		return err
+	}
+	defer t.Close()
+	if fence == "" || t.state.Fence != fence || t.state.Discarded {
+		return nil
+	}
+	if err := checkUnused(ctx, t); err != nil {
+		return err
+	}
+	// The seal has taken a revision, so the target is no longer exact.
+	err = t.setState(ctx, state{Source: t.state.Source, Prefix: t.state.Prefix})
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if err == nil {
+		a.status = agentapi.MigrateStatus{Phase: agentapi.MigrateConnecting, Notice: "a cutover was given up after the seal"}
+	}
+	a.endSession(errRestart)
+	return err
+}
+
+// checkUnused refuses a sealed target in which a key has been written since the seal.
+func checkUnused(ctx context.Context, t *target) error {
+	if t.lastRevision == t.stateRevision {
+		return nil
+	}
+	s := scope(t.state.Prefix)
+	refuse := func(kv *mvccpb.KeyValue) error {
+		if kv.ModRevision <= t.stateRevision {
+			return nil
+		}
+		return agentapi.Refuse(agentapi.ReasonTargetInUse, "the key %.200q was written to %s after the seal, so clients "+
+			"use it; roll back with a migration in the other direction", kv.Key, t.name)
+	}
+	keys := t.newCursor(s, 0)
+	keys.request.KeysOnly = true
+	return keys.each(ctx, refuse)
+}
+
+// watchSealed bridges the time until clients renew their leases in the target, and reports writes that have passed the
+// gateway by.
+func (a *agent) watchSealed(ctx context.Context, t *target) error {
+	a.enter(agentapi.MigrateSealed)
+	// Clients that later connect without the gateway then also learn that their revisions are void.
+	if seal := t.seal(); seal.MinRevision > 0 && !a.sharedTarget() {
+		if err := t.compact(ctx, seal.MinRevision); err != nil {
+			return err
+		}
+	}
+	if a.FromV2 {
+		<-ctx.Done()
+		return nil
+	}
+	from, err := connect(ctx, "source", a.Source)
+	if err != nil {
+		return err
+	}
+	defer from.Close()
+	group, ctx := errgroup.WithContext(ctx)
+	leases := &leaseKeeper{source: from, target: t.cluster}
+	group.Go(func() error { return every(ctx, leaseInterval, leases.sync) })
+	group.Go(func() error {
+		err := from.Watch(ctx, t.state.SourceRevision+1, func(b source.Batch) error {
+			a.reportLateWrites(b.Events)
+			return nil
+		})
+		if errors.Is(err, source.ErrCompacted) { // Cleanup checks the keys themselves.
+			return nil
+		}
+		return err
+	})
+	return group.Wait()
+}
+
+// reportLateWrites ignores deletions, because the source's leases expire.
+func (a *agent) reportLateWrites(events []*mvccpb.Event) {
+	for _, event := range events {
+		if event.Type == mvccpb.PUT && scope(a.Prefix).contains(event.Kv.Key) {
+			a.update(func(s *agentapi.MigrateStatus) { s.Refusal = agentapi.AsRefusal(sourceWritten(event.Kv)) })
+		}
+	}
+}
+
+func sourceWritten(kv *mvccpb.KeyValue) error {
+	return agentapi.Refuse(agentapi.ReasonSourceWritten, "the key %.200q was written to the source at revision %d, after "+
+		"the seal, and the target does not have that; find the client that does not use the gateway", kv.Key, kv.ModRevision)
+}

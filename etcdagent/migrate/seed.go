@@ -1,0 +1,111 @@
+package migrate
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+
+	"github.com/metapilot/metapilot/etcdagent/internal/blob"
+	"github.com/metapilot/metapilot/etcdagent/internal/database"
+	"github.com/metapilot/metapilot/internal/agentapi"
+)
+
+// revisionBump puts a seed that is not exact above the source. It is small, because a rollback has to raise the source
+// as far with writes.
+const revisionBump = 10_000
+
+// The names are fixed, so that a restarted container reuses the space.
+func (a *agent) snapshotPath() string { return filepath.Join(a.ScratchDir, "snapshot.db") }
+func (a *agent) seedPath() string     { return filepath.Join(a.ScratchDir, "seed.db") }
+
+func (a *agent) currentSeed() agentapi.Result {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.seed
+}
+
+func (a *agent) dropSeed() {
+	a.mu.Lock()
+	a.seed = agentapi.Result{}
+	a.mu.Unlock()
+	if a.Seed {
+		_, _ = os.Remove(a.seedPath()), os.Remove(a.snapshotPath()) // They may not exist.
+	}
+}
+
+// offerSeed builds the database unless it exists. unreachable is why the target did not answer, which is expected while
+// it is being seeded.
+func (a *agent) offerSeed(ctx context.Context, unreachable error) error {
+	if !a.currentSeed().Done {
+		a.enter(agentapi.MigrateSnapshotting)
+		a.dropSeed()
+		result, err := a.buildSeed(ctx)
+		if err != nil {
+			return blob.NameNoSpace(err)
+		}
+		a.mu.Lock()
+		a.seed = result
+		a.mu.Unlock()
+	}
+	a.enter(agentapi.MigrateAwaitingSeed)
+	a.update(func(s *agentapi.MigrateStatus) { s.Refusal = agentapi.AsRefusal(unreachable) })
+	return errAwaitingSeed
+}
+
+func (a *agent) buildSeed(ctx context.Context) (agentapi.Result, error) {
+	defer os.Remove(a.snapshotPath())
+	s := state{Prefix: a.Prefix, Exact: a.Prefix == "" && !a.FromV2}
+	e := database.Extraction{Keep: scope(a.Prefix).contains, Key: stateKey(a.ID)}
+	if a.FromV2 {
+		store, err := connectV2(ctx, a.Source)
+		if err != nil {
+			return agentapi.Result{}, err
+		}
+		s.Source, e.Revision = store.id, store.firstIndex
+	} else {
+		var err error
+		if s.Source, e.Revision, err = a.takeSnapshot(ctx); err != nil {
+			return agentapi.Result{}, err
+		}
+		e.Snapshot = a.snapshotPath()
+	}
+	if e.Value = s.encode(); !s.Exact {
+		e.Revision += revisionBump
+	}
+	if err := database.Extract(ctx, a.seedPath(), e); err != nil {
+		return agentapi.Result{}, err
+	}
+	info, err := os.Stat(a.seedPath())
+	if err != nil {
+		return agentapi.Result{}, err
+	}
+	return agentapi.Result{Done: true, Revision: e.Revision, KeepRevision: true, SizeBytes: info.Size()}, nil
+}
+
+func (a *agent) takeSnapshot(ctx context.Context) (clusterID string, revision int64, err error) {
+	c, err := connect(ctx, "source", a.Source)
+	if err != nil {
+		return "", 0, err
+	}
+	defer c.Close()
+	file, err := os.OpenFile(a.snapshotPath(), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return "", 0, err
+	}
+	_, err = c.Snapshot(ctx, io.MultiWriter(file, byteCounter{&a.processed}))
+	if err = errors.Join(err, file.Close()); err != nil {
+		return "", 0, err
+	}
+	revision, err = database.Revision(a.snapshotPath())
+	return c.id, revision, err
+}
+
+type byteCounter struct{ total *atomic.Int64 }
+
+func (c byteCounter) Write(p []byte) (int, error) {
+	c.total.Add(int64(len(p)))
+	return len(p), nil
+}

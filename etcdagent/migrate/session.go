@@ -1,0 +1,180 @@
+package migrate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/metapilot/metapilot/etcdagent/internal/source"
+	"github.com/metapilot/metapilot/internal/agentapi"
+)
+
+const (
+	statusInterval     = 250 * time.Millisecond
+	compactionInterval = 10 * time.Second
+)
+
+// divergence means that replaying cannot make the target equal to the source, so the differences have to be copied.
+type divergence struct{ cause string }
+
+func (d divergence) Error() string { return d.cause }
+
+func diverged(format string, args ...any) error { return divergence{fmt.Sprintf(format, args...)} }
+
+// session replicates over one connection to each cluster.
+type session struct {
+	*agent
+	source *cluster
+	scope  scope
+	exact  bool
+	leases *leaseKeeper
+	// applied is the last revision of the source that the target has, and audited the last checked one of the target.
+	applied, audited atomic.Int64
+
+	// writing guards target and sealed, and makes applied and the target's revision a pair with equal content.
+	writing sync.Mutex
+	target  *target
+	sealed  bool
+}
+
+func (a *agent) replicate(ctx context.Context, t *target) error {
+	from, err := connect(ctx, "source", a.Source)
+	if err != nil {
+		return err
+	}
+	defer from.Close()
+	if err := t.checkSource(from.id); err != nil {
+		return err
+	}
+	s := &session{agent: a, source: from, target: t, scope: scope(a.Prefix), exact: t.state.Exact}
+	s.leases = &leaseKeeper{
+		source: from, target: t.cluster, applied: &s.applied, copyAll: a.Prefix == "", keepEnded: !a.sharedTarget(),
+	}
+	err = s.run(ctx)
+	if d, ok := errors.AsType[divergence](err); ok {
+		return s.fallBack(ctx, d)
+	}
+	return err
+}
+
+func (s *session) run(ctx context.Context) error {
+	group, ctx := errgroup.WithContext(ctx)
+	start := func(task func(context.Context) error) { group.Go(func() error { return task(ctx) }) }
+	start(func(ctx context.Context) error { return every(ctx, leaseInterval, s.leases.sync) })
+	start(func(ctx context.Context) error { return every(ctx, statusInterval, s.reportProgress) })
+	start(func(ctx context.Context) error {
+		if err := s.resume(ctx); err != nil {
+			return err
+		}
+		s.audited.Store(s.target.lastRevision)
+		s.enter(agentapi.MigrateVerifying)
+		start(s.audit)
+		start(s.verify)
+		start(s.followCompaction)
+		return s.replay(ctx)
+	})
+	return group.Wait()
+}
+
+// resume finds the revision after which the replay starts.
+func (s *session) resume(ctx context.Context) error {
+	current, err := s.source.revision(ctx)
+	switch {
+	case err != nil:
+		return err
+	case !s.exact:
+		return s.copyDifferences(ctx, current)
+	case s.target.lastRevision != s.target.stateRevision || s.target.stateRevision > current:
+		return diverged("the target has changes that are not the source's")
+	}
+	s.applied.Store(s.target.stateRevision)
+	return nil
+}
+
+// fallBack makes the next session copy the differences.
+func (s *session) fallBack(ctx context.Context, d divergence) error {
+	s.log.Warn("copying the differences", "cause", d.cause)
+	s.update(func(status *agentapi.MigrateStatus) { status.Notice = d.cause })
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	if s.sealed {
+		return errRestart
+	}
+	if !s.exact {
+		return agentapi.Refuse(agentapi.ReasonContentMismatch, "%s; copying the differences", d.cause)
+	}
+	// A write that was canceled may have been applied.
+	if err := s.target.load(ctx, s.Prefix); err != nil {
+		return err
+	}
+	if next := s.target.state; next.Exact && next.Fence == "" {
+		next.Exact = false
+		if err := s.target.setState(ctx, next); err != nil {
+			return err
+		}
+	}
+	return errRestart
+}
+
+func (s *session) reportProgress(ctx context.Context) error {
+	current, err := s.source.revision(ctx)
+	if err == nil {
+		s.update(func(status *agentapi.MigrateStatus) {
+			status.SourceRevision, status.AppliedRevision = current, s.applied.Load()
+		})
+	}
+	return err
+}
+
+// followCompaction keeps as much history in the target as the source has.
+func (s *session) followCompaction(ctx context.Context) error {
+	var done int64
+	return every(ctx, compactionInterval, func(ctx context.Context) error {
+		if s.sharedTarget() {
+			return nil
+		}
+		revision, err := s.source.compactedRevision(ctx)
+		if revision = min(revision, s.applied.Load(), s.audited.Load()); err != nil || revision <= done {
+			return err
+		}
+		done = revision
+		return s.target.compact(ctx, revision)
+	})
+}
+
+// audit watches the target for changes that no agent has made. With the verification that starts after it, it shows
+// that the target is still equal at the seal, without reading all keys while clients wait.
+func (s *session) audit(ctx context.Context) error {
+	var own int64
+	err := s.target.Watch(ctx, s.audited.Load()+1, func(b source.Batch) error {
+		for _, event := range b.Events {
+			kv := event.Kv
+			if string(kv.Key) == string(s.target.key) {
+				own = kv.ModRevision
+			}
+			if kv.ModRevision != own && (s.exact || s.scope.contains(kv.Key)) {
+				return diverged("the key %.200q was changed in the target, by a client or by the end of its lease", kv.Key)
+			}
+		}
+		s.audited.Store(lastComplete(b.Events, b.Partial))
+		return nil
+	})
+	if errors.Is(err, source.ErrCompacted) {
+		return errRestart
+	}
+	return err
+}
+
+func lastComplete(events []*mvccpb.Event, partial bool) int64 {
+	last := events[len(events)-1].Kv.ModRevision
+	if partial {
+		return last - 1
+	}
+	return last
+}

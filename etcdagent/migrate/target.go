@@ -1,0 +1,195 @@
+package migrate
+
+import (
+	"context"
+	"encoding/json"
+	"sync/atomic"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/metapilot/metapilot/internal/agentapi"
+)
+
+const (
+	// revisionLead is how far a target that is not exact stays above the source. It covers the reads that are in flight
+	// when the gateway pauses reads.
+	revisionLead = 1000
+	// raiseWorkers write at once to raise the revision, so that etcd commits them together.
+	raiseWorkers = 128
+	fillerSuffix = "/filler"
+)
+
+// state is the value of the migration's key in the target. Every write of an agent is conditional on that key and puts
+// it again. So writes apply once and in order, and none applies after the seal, however many agents run.
+type state struct {
+	// Source is the source's cluster ID.
+	Source string `json:"source"`
+	Prefix string `json:"prefix,omitempty"`
+	// Exact means that the target has the source's revisions, up to that of this key.
+	Exact bool `json:"exact,omitempty"`
+	// Fence and SourceRevision are set by the seal.
+	Fence          string `json:"fence,omitempty"`
+	SourceRevision int64  `json:"sourceRevision,omitempty"`
+	Discarded      bool   `json:"discarded,omitempty"`
+}
+
+func (s state) encode() []byte {
+	value, _ := json.Marshal(s) // Strings, numbers and booleans cannot fail.
+	return value
+}
+
+// errStateChanged means that another agent has written, or an earlier write whose outcome was unknown.
+var errStateChanged = agentapi.Refuse(agentapi.ReasonConflict, "the migration's state in the target has changed")
+
+// target writes to the target. It is not safe for concurrent use.
+type target struct {
+	*cluster
+	key   []byte
+	state state
+	// value is the stored form of state, and stateRevision its revision, or 0 if the target is not claimed.
+	value         []byte
+	stateRevision int64
+	// lastRevision is the highest revision that the target is known to have.
+	lastRevision int64
+}
+
+func stateKey(id string) []byte { return []byte(agentapi.MigrationKeyPrefix + id) }
+
+func connectTarget(ctx context.Context, m agentapi.Migration) (*target, error) {
+	c, err := connect(ctx, "target", m.Target)
+	if err != nil {
+		return nil, err
+	}
+	t := &target{cluster: c, key: stateKey(m.ID)}
+	if err := t.load(ctx, m.Prefix); err != nil {
+		c.Close()
+		return nil, err
+	}
+	return t, nil
+}
+
+func (t *target) load(ctx context.Context, prefix string) error {
+	response, err := call(ctx, t.cluster, t.kv.Range, &pb.RangeRequest{Key: t.key})
+	if err != nil {
+		return err
+	}
+	if t.lastRevision = response.Header.Revision; len(response.Kvs) == 0 {
+		return nil
+	}
+	t.value, t.stateRevision = response.Kvs[0].Value, response.Kvs[0].ModRevision
+	if err := json.Unmarshal(t.value, &t.state); err != nil {
+		return agentapi.Refuse(agentapi.ReasonInvalidConfig, "the key %s in %s is not a migration's state: %v", t.key, t.name, err)
+	}
+	if t.state.Prefix != prefix {
+		return agentapi.Refuse(agentapi.ReasonInvalidConfig, "this migration was started for the prefix %q, not %q",
+			t.state.Prefix, prefix)
+	}
+	return nil
+}
+
+func (t *target) claimed() bool { return t.stateRevision > 0 }
+
+// checkSource refuses a source that has been replaced or restored.
+func (t *target) checkSource(id string) error {
+	if t.state.Source != id {
+		return agentapi.Refuse(agentapi.ReasonClusterMismatch,
+			"the source has the cluster ID %s, but the migration started with %s; start a new migration", id, t.state.Source)
+	}
+	return nil
+}
+
+// seal returns nil unless the target is sealed.
+func (t *target) seal() *agentapi.Seal {
+	if t.state.Fence == "" {
+		return nil
+	}
+	seal := &agentapi.Seal{Fence: t.state.Fence, SourceRevision: t.state.SourceRevision, TargetRevision: t.stateRevision}
+	if !t.state.Exact {
+		seal.MinRevision = t.stateRevision
+	}
+	return seal
+}
+
+// txn applies operations if the state is the known one at a revision. The state's event is the first of the revision.
+func (t *target) txn(stateRevision int64, value []byte, ops []*pb.RequestOp) *pb.TxnRequest {
+	compares := []*pb.Compare{
+		{Key: t.key, Target: pb.Compare_MOD, TargetUnion: &pb.Compare_ModRevision{ModRevision: stateRevision}},
+	}
+	if t.claimed() {
+		compares = append(compares, &pb.Compare{Key: t.key, Target: pb.Compare_VALUE, TargetUnion: &pb.Compare_Value{Value: t.value}})
+	}
+	ops = append([]*pb.RequestOp{putOp(&mvccpb.KeyValue{Key: t.key, Value: value})}, ops...)
+	return &pb.TxnRequest{Compare: compares, Success: ops}
+}
+
+func (t *target) commit(ctx context.Context, value []byte, ops []*pb.RequestOp) error {
+	response, err := call(ctx, t.cluster, t.kv.Txn, t.txn(t.stateRevision, value, ops))
+	switch {
+	case err != nil:
+		return err
+	case !response.Succeeded:
+		return errStateChanged
+	}
+	t.value, t.stateRevision, t.lastRevision = value, response.Header.Revision, response.Header.Revision
+	return nil
+}
+
+// write applies operations in one revision.
+func (t *target) write(ctx context.Context, ops []*pb.RequestOp) error {
+	return t.commit(ctx, t.value, ops)
+}
+
+func (t *target) setState(ctx context.Context, s state) error {
+	err := t.commit(ctx, s.encode(), nil)
+	if err == nil {
+		t.state = s
+	}
+	return err
+}
+
+// raiseAbove keeps the target's revision ahead of one of the source, so that no client sees a revision fall. A running
+// etcd has no other way to that than one write per revision.
+func (t *target) raiseAbove(ctx context.Context, sourceRevision int64) (err error) {
+	if t.lastRevision >= sourceRevision+revisionLead {
+		return nil
+	}
+	goal, filler := sourceRevision+revisionLead+raiseWorkers, &pb.PutRequest{Key: []byte(string(t.key) + fillerSuffix)}
+	var missing atomic.Int64
+	missing.Store(goal - t.lastRevision)
+	group, groupCtx := errgroup.WithContext(ctx)
+	for range raiseWorkers {
+		group.Go(func() error {
+			for missing.Add(-1) >= 0 {
+				response, err := call(groupCtx, t.cluster, t.kv.Put, filler)
+				if err != nil || response.Header.Revision >= goal {
+					return err
+				}
+			}
+			return nil
+		})
+	}
+	if err := group.Wait(); err != nil {
+		return err
+	}
+	t.lastRevision, err = t.revision(ctx)
+	return err
+}
+
+// checkEmpty refuses a target that has keys, besides the states of migrations.
+func (t *target) checkEmpty(ctx context.Context) error {
+	kv, err := t.newCursor("", 0).next(ctx)
+	if kv == nil {
+		return err
+	}
+	return agentapi.Refuse(agentapi.ReasonTargetNotEmpty, "%s has keys, such as %.200q; use an empty cluster", t.name, kv.Key)
+}
+
+func putOp(kv *mvccpb.KeyValue) *pb.RequestOp {
+	return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: kv.Key, Value: kv.Value, Lease: kv.Lease}}}
+}
+
+func deleteOp(key []byte) *pb.RequestOp {
+	return &pb.RequestOp{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: key}}}
+}

@@ -1,0 +1,183 @@
+package migrate
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"hash/maphash"
+	"slices"
+	"sync"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+
+	"github.com/metapilot/metapilot/internal/agentapi"
+)
+
+// v2LeasePeriod is the period in which keys that expire share a lease, which ends up to twice as much later.
+const v2LeasePeriod = time.Minute
+
+// v2Session copies a v2 store. The store's history is too short to replay, so a change starts the copy again.
+type v2Session struct {
+	*agent
+	store *v2Store
+	scope scope
+
+	// writing guards the target, and the index up to which it has the store's changes.
+	writing sync.Mutex
+	target  *target
+	index   int64
+}
+
+func (a *agent) copyV2(ctx context.Context, t *target) error {
+	store, err := connectV2(ctx, a.Source)
+	if err != nil {
+		return err
+	}
+	if err := t.checkSource(store.id); err != nil {
+		return err
+	}
+	s := &v2Session{agent: a, store: store, target: t, scope: scope(a.Prefix)}
+	a.enter(agentapi.MigrateCopying)
+	if err := t.write(ctx, nil); err != nil {
+		return err
+	}
+	if err := t.raiseAbove(ctx, store.firstIndex); err != nil {
+		return err
+	}
+	if _, _, err := s.pass(ctx); err != nil {
+		return err
+	}
+	a.enter(agentapi.MigrateVerifying)
+	verification, differed, err := s.pass(ctx)
+	if err != nil {
+		return err
+	}
+	if differed {
+		return errV2Changed
+	}
+	a.becomeReady(verification, s.seal)
+	return every(ctx, time.Second, func(ctx context.Context) error {
+		s.writing.Lock()
+		defer s.writing.Unlock()
+		return s.checkUnchanged(ctx)
+	})
+}
+
+var errV2Changed = notReady("the v2 store has changed while it was copied; stop its clients")
+
+func (s *v2Session) checkUnchanged(ctx context.Context) error {
+	index, unchanged, err := s.store.unchangedSince(ctx, s.scope, s.index)
+	switch {
+	case err != nil:
+		return err
+	case !unchanged:
+		return errV2Changed
+	}
+	s.index = index
+	s.update(func(status *agentapi.MigrateStatus) { status.SourceRevision, status.AppliedRevision = index, index })
+	return nil
+}
+
+func (s *v2Session) seal(ctx context.Context, fence string) (*agentapi.Seal, error) {
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	if err := s.checkUnchanged(ctx); err != nil {
+		return nil, err
+	}
+	if err := s.target.raiseAbove(ctx, s.index); err != nil {
+		return nil, err
+	}
+	return s.writeSeal(ctx, s.target, fence, s.index)
+}
+
+// v2Pass compares every key of the store with the target's, and writes those that differ. The store's order is not that
+// of v3, so it looks the keys up, and keeps 8 bytes of each to find those that only the target has.
+type v2Pass struct {
+	target   *target
+	content  *digest
+	seed     maphash.Seed
+	seen     []uint64
+	differed bool
+}
+
+func (s *v2Session) pass(ctx context.Context) (v agentapi.Verification, differed bool, err error) {
+	p := &v2Pass{target: s.target, content: newDigest(), seed: maphash.MakeSeed()}
+	keys := batch{write: p.writeDifferences}
+	s.index, err = s.store.walk(ctx, s.scope, func(n v2Node) error {
+		kv := n.keyValue()
+		if !n.Expiration.IsZero() { // The lease's ID is its end in Unix time, so that each pass picks the same.
+			kv.Lease = n.Expiration.Truncate(v2LeasePeriod).Add(2 * v2LeasePeriod).Unix()
+		}
+		p.seen = append(p.seen, maphash.Bytes(p.seed, kv.Key))
+		p.content.add(kv)
+		s.processed.Add(sizeOf(kv))
+		return keys.add(ctx, kv.Key, putOp(kv))
+	})
+	if err == nil {
+		err = keys.flush(ctx)
+	}
+	if err == nil {
+		err = p.deleteOthers(ctx, s.scope)
+	}
+	v = agentapi.Verification{SourceRevision: s.index, TargetRevision: s.target.lastRevision}
+	p.content.store(&v)
+	return v, p.differed, err
+}
+
+func (p *v2Pass) writeDifferences(ctx context.Context, puts []*pb.RequestOp) error {
+	t, reads := p.target, &pb.TxnRequest{}
+	for _, op := range puts {
+		read := &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: keyOf(op)}}
+		reads.Success = append(reads.Success, &pb.RequestOp{Request: read})
+	}
+	response, err := call(ctx, t.cluster, t.kv.Txn, reads)
+	if err != nil {
+		return err
+	}
+	var changed []*pb.RequestOp
+	for i, op := range puts {
+		put, have := op.GetRequestPut(), response.Responses[i].GetResponseRange().GetKvs()
+		if len(have) == 0 || !bytes.Equal(have[0].Value, put.Value) || have[0].Lease != put.Lease {
+			changed = append(changed, op)
+		}
+	}
+	if len(changed) == 0 {
+		return nil
+	}
+	p.differed = true
+	if err := t.write(ctx, changed); !isLeaseMissing(err) {
+		return err
+	}
+	return errors.Join(p.grantLeases(ctx, changed), t.write(ctx, changed))
+}
+
+func (p *v2Pass) grantLeases(ctx context.Context, puts []*pb.RequestOp) error {
+	granted := map[int64]bool{0: true}
+	for _, op := range puts {
+		if end := op.GetRequestPut().Lease; !granted[end] {
+			granted[end] = true
+			if err := p.target.grant(ctx, end, max(end-time.Now().Unix(), endedLeaseTTL)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (p *v2Pass) deleteOthers(ctx context.Context, s scope) error {
+	slices.Sort(p.seen)
+	deletions, keys := batch{write: p.target.write}, p.target.newCursor(s, 0)
+	keys.request.KeysOnly = true
+	err := keys.each(ctx, func(kv *mvccpb.KeyValue) error {
+		if _, found := slices.BinarySearch(p.seen, maphash.Bytes(p.seed, kv.Key)); found {
+			return nil
+		}
+		return deletions.add(ctx, kv.Key, deleteOp(kv.Key))
+	})
+	if err != nil {
+		return err
+	}
+	return deletions.flush(ctx)
+}
