@@ -20,7 +20,8 @@ func AddToScheme(s *runtime.Scheme) error {
 		&WorkloadProfile{}, &WorkloadProfileList{}, &WorkloadProfileCheckpoint{}, &WorkloadProfileCheckpointList{},
 		&FleetReport{}, &FleetReportList{}, &ScalingPolicy{}, &ScalingPolicyList{},
 		&EtcdCluster{}, &EtcdClusterList{}, &EtcdBackup{}, &EtcdBackupList{}, &EtcdRestore{}, &EtcdRestoreList{},
-		&EtcdInspection{}, &EtcdInspectionList{}, &UpgradePolicy{}, &UpgradePolicyList{})
+		&EtcdInspection{}, &EtcdInspectionList{}, &NodeOperation{}, &NodeOperationList{},
+		&UpgradePolicy{}, &UpgradePolicyList{})
 	metav1.AddToGroupVersion(s, GroupVersion)
 	return nil
 }

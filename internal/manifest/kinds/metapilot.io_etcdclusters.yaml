@@ -689,6 +689,28 @@ spec:
               gateway:
                 description: Gateway is the state of the gateway.
                 properties:
+                  backends:
+                    description: Backends are the other clusters to which the gateway
+                      connects, because of a migration.
+                    items:
+                      description: EtcdGatewayBackend is a cluster to which a gateway
+                        connects besides its own.
+                      properties:
+                        cluster:
+                          description: Cluster is the name of the EtcdCluster.
+                          type: string
+                        endpoints:
+                          description: Endpoints are its client URLs.
+                          items:
+                            type: string
+                          type: array
+                          x-kubernetes-list-type: atomic
+                      required:
+                      - cluster
+                      - endpoints
+                      type: object
+                    type: array
+                    x-kubernetes-list-type: atomic
                   caDigest:
                     description: CADigest identifies the signing CA and the trust
                       bundle, once all replicas have loaded them.
@@ -744,6 +766,30 @@ spec:
                       - applied
                       - name
                       - ready
+                      type: object
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  routes:
+                    description: Routes are the keys that a migration has moved.
+                    items:
+                      description: EtcdGatewayRoute names the cluster that stores
+                        the keys with a prefix.
+                      properties:
+                        cluster:
+                          description: Cluster is the name of the EtcdCluster. After
+                            a rollback it is the gateway's own.
+                          type: string
+                        minRevision:
+                          description: MinRevision is the lowest revision from which
+                            a watch may start. Clients with an earlier one list again.
+                          format: int64
+                          type: integer
+                        prefix:
+                          description: Prefix is empty for all keys that no other
+                            route covers.
+                          type: string
+                      required:
+                      - cluster
                       type: object
                     type: array
                     x-kubernetes-list-type: atomic
@@ -868,6 +914,33 @@ spec:
                   status describes.
                 format: int64
                 type: integer
+              operations:
+                description: Operations are the migrations and mirrors that use the
+                  cluster. An entry whose object is gone has no effect.
+                items:
+                  description: EtcdOperationClaim names an operation that uses a running
+                    cluster.
+                  properties:
+                    kind:
+                      description: Kind is the kind of the operation's object.
+                      type: string
+                    name:
+                      description: Name is its name.
+                      type: string
+                    readOnly:
+                      description: ReadOnly is true if the operation only reads. It
+                        then excludes neither another such operation nor a restore.
+                      type: boolean
+                    uid:
+                      description: UID is its UID.
+                      type: string
+                  required:
+                  - kind
+                  - name
+                  - uid
+                  type: object
+                type: array
+                x-kubernetes-list-type: atomic
               readyMembers:
                 description: ReadyMembers is the number of healthy and desired members,
                   such as "3/3".

@@ -69,6 +69,26 @@ spec:
           spec:
             description: Spec is the desired state.
             properties:
+              agent:
+                description: Agent takes the data from a running agent. Migrations
+                  and mirrors seed their targets with it.
+                properties:
+                  podName:
+                    description: PodName is the name of the agent's pod, in the same
+                      namespace.
+                    maxLength: 253
+                    minLength: 1
+                    type: string
+                  secretName:
+                    description: SecretName is the name of the agent's Secret, with
+                      the keys ca.crt, tls.crt and tls.key of its API.
+                    maxLength: 253
+                    minLength: 1
+                    type: string
+                required:
+                - podName
+                - secretName
+                type: object
               backup:
                 description: Backup restores from a backup.
                 properties:
@@ -203,6 +223,13 @@ spec:
                   the data. Defaults to 1Gi.
                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                 x-kubernetes-int-or-string: true
+              minRevision:
+                description: MinRevision is a revision above which the restored cluster
+                  starts, unless the agent keeps the source's revisions.
+                format: int64
+                maximum: 4611686018427388000
+                minimum: 1
+                type: integer
               replaceClusterID:
                 description: |-
                   ReplaceClusterID confirms which data is discarded: the EtcdCluster's status.identity.clusterID, or "unknown" if it
@@ -225,8 +252,8 @@ spec:
             type: object
             x-kubernetes-validations:
             - message: set exactly one of backup, survivor and empty
-              rule: '[has(self.backup), has(self.survivor), has(self.empty) && self.empty].exists_one(x,
-                x)'
+              rule: '[has(self.backup), has(self.survivor), has(self.empty) && self.empty,
+                has(self.agent)].exists_one(x, x)'
             - message: an EtcdRestore is immutable; create a new one
               rule: self == oldSelf
           status:
