@@ -3,6 +3,7 @@ package tenantcluster
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -16,6 +17,9 @@ import (
 
 const (
 	removePeriod = time.Second
+	// namespacePeriod is longer, because the end of a namespace is seen by its watch.
+	namespacePeriod = 10 * time.Second
+	namespacePrefix = "namespace "
 	// endGrace, in seconds: nobody is left to be drained.
 	endGrace = int64(1)
 	page     = int64(500)
@@ -29,6 +33,9 @@ func (r *Reconciler) remove(ctx context.Context, tc *v1alpha1.TenantCluster) (re
 	left, err := r.clear(ctx, tc)
 	if err != nil {
 		return reconcile.Result{}, fmt.Errorf("deleting the tenant: %w", err)
+	}
+	if strings.HasPrefix(left, namespacePrefix) {
+		return reconcile.Result{RequeueAfter: namespacePeriod}, r.reportDeleting(ctx, tc, left)
 	}
 	if left != "" {
 		return reconcile.Result{RequeueAfter: removePeriod}, r.reportDeleting(ctx, tc, left)
@@ -99,7 +106,7 @@ func (r *Reconciler) removeKeepFinalizers(ctx context.Context, namespace string)
 func (r *Reconciler) clearNamespace(ctx context.Context, name string) (string, error) {
 	ns := &corev1.Namespace{}
 	if err := r.Direct.Get(ctx, client.ObjectKey{Name: name}, ns); err != nil {
-		return "namespace " + name, client.IgnoreNotFound(err)
+		return namespacePrefix + name, client.IgnoreNotFound(err)
 	}
 	if ns.DeletionTimestamp.IsZero() {
 		if err := r.Client.Delete(ctx, ns); err != nil {
@@ -110,7 +117,7 @@ func (r *Reconciler) clearNamespace(ctx context.Context, name string) (string, e
 	err := r.Client.DeleteAllOf(ctx, &corev1.Pod{}, client.InNamespace(name), &client.DeleteAllOfOptions{
 		DeleteOptions: client.DeleteOptions{GracePeriodSeconds: &grace},
 	})
-	return "namespace " + name, err
+	return namespacePrefix + name, err
 }
 
 // volumesLeft looks for volumes whose claims were the tenant's. One whose class says Retain stays: that is its owner's will.

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -148,7 +149,8 @@ func (c *cluster) recheck(p Plan, s step) time.Duration {
 	if len(p.Actions)+len(p.Expansions) > 0 {
 		return afterAction
 	}
-	if s.Stalled || !s.isSet() {
+	hasPod := slices.ContainsFunc(c.Workload.Slots, func(slot Slot) bool { return slot.Pod != nil })
+	if s.Stalled || !s.isSet() || !hasPod { // The first pod is seen by its watch.
 		return slowly
 	}
 	for _, stored := range c.Cluster.Status.Conditions {
