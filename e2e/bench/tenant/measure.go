@@ -31,7 +31,7 @@ type bencher struct {
 	checkout string
 }
 
-func measure(ctx context.Context, runs int) error {
+func measure(ctx context.Context, runs int, fleet bool) error {
 	checkout, err := component.Checkout()
 	if err != nil {
 		return err
@@ -45,9 +45,13 @@ func measure(ctx context.Context, runs int) error {
 		return err
 	}
 	var rows []bench.Row
-	for _, part := range []func(context.Context) ([]bench.Row, error){
-		func(ctx context.Context) ([]bench.Row, error) { return b.alone(ctx, runs) }, b.together, b.many,
-	} {
+	parts := []func(context.Context) ([]bench.Row, error){
+		func(ctx context.Context) ([]bench.Row, error) { return b.alone(ctx, runs) }, b.together,
+	}
+	if fleet {
+		parts = append(parts, b.many)
+	}
+	for _, part := range parts {
 		some, err := part(ctx)
 		if err != nil {
 			return err
@@ -111,11 +115,29 @@ func (b bencher) create(ctx context.Context, names ...string) (time.Duration, er
 	return time.Since(begun), err
 }
 
+// oneByOne creates each tenant when those before it are Ready, and then deletes all.
+func (b bencher) oneByOne(ctx context.Context, names []string) (total time.Duration, _ error) {
+	for i := range names {
+		took, err := b.create(ctx, names[:i+1]...)
+		if err != nil {
+			return 0, err
+		}
+		total += took
+	}
+	fmt.Printf("%d one by one: all usable after %.1f s\n", len(names), total.Seconds())
+	_, err := b.kubectl(ctx, "delete", "tenantcluster", "--all", "--timeout=5m")
+	return total, err
+}
+
 // together makes ten at once, and weighs them and the operator when they idle.
 func (b bencher) together(ctx context.Context) ([]bench.Row, error) {
 	var names []string
 	for i := range atOnce {
 		names = append(names, fmt.Sprintf("tenant-%d", i))
+	}
+	serial, err := b.oneByOne(ctx, names)
+	if err != nil {
+		return nil, err
 	}
 	took, err := b.create(ctx, names...)
 	if err != nil {
@@ -131,7 +153,8 @@ func (b bencher) together(ctx context.Context) ([]bench.Row, error) {
 		return nil, err
 	}
 	return append([]bench.Row{
-		bench.Plain("create_ten_seconds", "s", took.Seconds(), "ten at once on two cores, until the last is Ready"),
+		bench.Less("create_ten_seconds", "s", took.Seconds(), "one by one", serial.Seconds(),
+			"ten at once on two cores, until the last is Ready"),
 		bench.Plain("delete_ten_seconds", "s", time.Since(begun).Seconds(), "until nothing of them is left"),
 	}, weights...), nil
 }
