@@ -20,6 +20,7 @@ func AddToScheme(s *runtime.Scheme) error {
 		&WorkloadProfile{}, &WorkloadProfileList{}, &WorkloadProfileCheckpoint{}, &WorkloadProfileCheckpointList{},
 		&FleetReport{}, &FleetReportList{}, &ScalingPolicy{}, &ScalingPolicyList{},
 		&EtcdCluster{}, &EtcdClusterList{}, &EtcdBackup{}, &EtcdBackupList{}, &EtcdRestore{}, &EtcdRestoreList{},
+		&EtcdMirror{}, &EtcdMirrorList{},
 		&EtcdInspection{}, &EtcdInspectionList{}, &NodeOperation{}, &NodeOperationList{},
 		&UpgradePolicy{}, &UpgradePolicyList{})
 	metav1.AddToGroupVersion(s, GroupVersion)

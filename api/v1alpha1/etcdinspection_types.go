@@ -63,7 +63,7 @@ type EtcdInspectionSpec struct {
 	//
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=32
-	// +kubebuilder:validation:items:Enum=health;alarms;consistency;quota;latency;leader-changes;resources;large-objects;event-flood;slow-watchers;backup-age;certificate-expiry;version-skew
+	// +kubebuilder:validation:items:Enum=health;alarms;consistency;quota;latency;leader-changes;resources;split;large-objects;event-flood;slow-watchers;backup-age;certificate-expiry;version-skew
 	// +optional
 	Checks []string `json:"checks,omitempty"`
 	// KeyPrefix is the --etcd-prefix of the Kubernetes API servers that use the cluster. Defaults to /registry.

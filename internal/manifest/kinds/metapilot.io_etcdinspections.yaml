@@ -79,6 +79,7 @@ spec:
                   - latency
                   - leader-changes
                   - resources
+                  - split
                   - large-objects
                   - event-flood
                   - slow-watchers
