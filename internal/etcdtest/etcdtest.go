@@ -29,6 +29,8 @@ type Options struct {
 	TLS bool
 	// Flags are added to each member's.
 	Flags []string
+	// Binary is the path of another etcd than the test asset.
+	Binary string
 }
 
 // Cluster is a set of etcd processes, which are killed when the test ends.

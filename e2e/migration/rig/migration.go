@@ -1,0 +1,256 @@
+package rig
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/internal/etcdgatewayapi"
+	"github.com/metapilot/metapilot/internal/etcdtest"
+)
+
+// Step is a point of a migration.
+type Step string
+
+// Steps, in order. The two of a seed are skipped without one.
+const (
+	Started      Step = "Started"
+	AwaitingSeed Step = "AwaitingSeed"
+	Seeded       Step = "Seeded"
+	Ready        Step = "Ready"
+	Fenced       Step = "Fenced"
+	ReadsPaused  Step = "ReadsPaused"
+	Sealed       Step = "Sealed"
+	Committed    Step = "Committed"
+	// HalfRouted is when only the first replica has the route.
+	HalfRouted Step = "HalfRouted"
+	Routed     Step = "Routed"
+)
+
+const (
+	maxAttempts = 12
+	// maxLag is the number of revisions from which a cutover starts.
+	maxLag = 100
+)
+
+// Migration follows the steps that agentapi prescribes.
+type Migration struct {
+	From, To *Etcd
+	// Options need neither ID, endpoints, server nor scratch space.
+	Options agentapi.MigrateOptions
+	// Budget is the duration of a fence. It defaults to 5 seconds.
+	Budget time.Duration
+	// After is called after each step, and again if it is repeated. It may be nil.
+	After func(Step)
+
+	Agent  *Process
+	Client *agentapi.Client
+	Seal   agentapi.Seal
+	// Attempts counts the fences, and Fence is how long the last one stood.
+	Attempts int
+	Fence    time.Duration
+
+	rig *Rig
+}
+
+// Start runs the preflight and the agent, and returns when the target is ready for the cutover.
+func (r *Rig) Start(m *Migration) {
+	r.t.Helper()
+	_, err := r.Preflight(m)
+	Must(r.t, err)
+	m.Options.ScratchDir = r.t.TempDir()
+	m.Agent, m.Client = m.StartAgent()
+	if m.reach(Started); m.Options.Seed {
+		m.seed()
+	}
+	m.awaitReady()
+}
+
+// Preflight completes the options, and checks the migration.
+func (r *Rig) Preflight(m *Migration) (agentapi.Result, error) {
+	m.rig, m.Options.ID = r, r.newName("migration")
+	m.Options.Source.Endpoints, m.Options.Target.Endpoints = []string{m.From.AgentURL}, []string{m.To.AgentURL}
+	o := m.Options
+	o.Preflight = true
+	return r.runAgent(o.Args())
+}
+
+// runAgent runs a command to its end. A refusal is its error.
+func (r *Rig) runAgent(args []string) (agentapi.Result, error) {
+	path := filepath.Join(r.t.TempDir(), "result")
+	exit := Start(r.t, Build(r.t, "etcd-agent"), append(args, "--result-file="+path)...).Wait()
+	message, _ := os.ReadFile(path)
+	result, err := agentapi.ParseResult(string(message))
+	if result.Refusal != nil {
+		return result, result.Refusal
+	}
+	return result, cmp.Or(exit, err)
+}
+
+// StartAgent starts an agent of the migration.
+func (m *Migration) StartAgent() (*Process, *agentapi.Client) {
+	r := m.rig
+	m.Options.Server = agentapi.Server{Listen: etcdtest.Address(r.t), TLSDir: r.tlsDir}
+	client, err := agentapi.NewClient("https://"+m.Options.Server.Listen, r.ca.Cert, r.pair.Cert, r.pair.Key)
+	Must(r.t, err)
+	return Start(r.t, Build(r.t, "etcd-agent"), m.Options.Args()...), client
+}
+
+func (m *Migration) reach(step Step) {
+	if m.After != nil {
+		m.After(step)
+	}
+}
+
+// Await polls the agent's status.
+func (m *Migration) Await(done func(agentapi.MigrateStatus) bool) (status agentapi.MigrateStatus) {
+	m.rig.t.Helper()
+	etcdtest.Eventually(m.rig.t, func(ctx context.Context) (err error) {
+		if status, err = m.Client.MigrateStatus(ctx); err == nil && !done(status) {
+			err = fmt.Errorf("the agent's status is %+v", status)
+		}
+		return err
+	})
+	return status
+}
+
+func (m *Migration) seed() {
+	awaitsSeed := func(s agentapi.MigrateStatus) bool { return s.Phase == agentapi.MigrateAwaitingSeed }
+	m.Await(awaitsSeed)
+	m.To.Kill()
+	m.reach(AwaitingSeed)
+	m.Await(awaitsSeed)
+	_, err := m.rig.runAgent(agentapi.SeedOptions{
+		From: agentapi.FromPrepare, PrepareURL: "https://" + m.Options.Server.Listen, TLSDir: m.rig.tlsDir,
+		RestoreID: m.Options.ID, DataDir: m.To.DataDir, Name: m.To.Name, PeerURL: m.To.PeerURL,
+	}.Args())
+	Must(m.rig.t, err)
+	m.To.Start()
+	m.To.WaitReady()
+	m.reach(Seeded)
+}
+
+// awaitReady also undoes the seal of an attempt that was given up.
+func (m *Migration) awaitReady() {
+	m.rig.t.Helper()
+	m.Await(func(s agentapi.MigrateStatus) bool {
+		if s.Seal != nil {
+			_ = m.Client.Unseal(m.rig.t.Context(), s.Seal.Fence) // The next status tells.
+		}
+		return s.Phase == agentapi.MigrateReady && s.Lag() <= maxLag
+	})
+}
+
+// Cutover moves the gateways' clients to the target, with as many fences as that takes. The agent keeps running.
+func (m *Migration) Cutover() {
+	r := m.rig
+	r.t.Helper()
+	r.addBackend(m.To)
+	for {
+		r.mustPush(r.Gateways)
+		m.reach(Ready)
+		m.awaitReady()
+		start := time.Now()
+		m.Attempts++
+		err := m.commit()
+		if err == nil {
+			m.route()
+			m.Fence = time.Since(start)
+			m.reach(Routed)
+			return
+		}
+		if r.t.Logf("giving up a fence: %v", err); m.Attempts == maxAttempts {
+			r.t.Fatal("no cutover has succeeded")
+		}
+		r.configure(func(routing *etcdgatewayapi.Routing) { routing.Fences = nil })
+	}
+}
+
+// commit takes the steps up to the commit point.
+func (m *Migration) commit() (err error) {
+	r := m.rig
+	fence := etcdgatewayapi.Fence{
+		ID: r.newName("fence"), Prefix: m.Options.Prefix, Deadline: time.Now().Add(cmp.Or(m.Budget, 5*time.Second)),
+	}
+	ctx, cancel := context.WithDeadline(r.t.Context(), fence.Deadline)
+	defer cancel()
+	if err := m.pushFence(ctx, fence, func(s etcdgatewayapi.FenceStatus) bool { return s.Drained }); err != nil {
+		return err
+	}
+	m.reach(Fenced)
+	fence.PauseReads = true
+	if err := m.pushFence(ctx, fence, func(s etcdgatewayapi.FenceStatus) bool { return !s.Lifted }); err != nil {
+		return err
+	}
+	m.reach(ReadsPaused)
+	if err := retry(ctx, func() error { m.Seal, err = m.Client.Seal(ctx, fence.ID); return err }); err != nil {
+		return err
+	}
+	m.reach(Sealed)
+	// A late commit is sent all the same: the gateways have to report it.
+	ctx, cancel = context.WithTimeout(r.t.Context(), 3*time.Second)
+	defer cancel()
+	fence.Committed = true
+	if err := m.pushFence(ctx, fence, func(s etcdgatewayapi.FenceStatus) bool { return s.Committed && !s.Lifted }); err != nil {
+		return err
+	}
+	m.reach(Committed)
+	return nil
+}
+
+func (m *Migration) pushFence(ctx context.Context, f etcdgatewayapi.Fence, ok func(etcdgatewayapi.FenceStatus) bool) error {
+	m.rig.configure(func(routing *etcdgatewayapi.Routing) { routing.Fences = []etcdgatewayapi.Fence{f} })
+	return retry(ctx, func() error {
+		return m.rig.push(ctx, m.rig.Gateways, func(status etcdgatewayapi.Status) error {
+			if !ok(status.Fences[0]) {
+				return fmt.Errorf("the fence is %+v", status.Fences[0])
+			}
+			return nil
+		})
+	})
+}
+
+// retry returns the last error from before the end of the context.
+func retry(ctx context.Context, try func() error) error {
+	last := ctx.Err()
+	for ctx.Err() == nil {
+		err := try()
+		if err == nil {
+			return nil
+		}
+		if ctx.Err() == nil || last == nil {
+			last = err
+		}
+		<-time.After(5 * time.Millisecond)
+	}
+	return cmp.Or(last, ctx.Err())
+}
+
+func (m *Migration) route() {
+	r := m.rig
+	r.configure(func(routing *etcdgatewayapi.Routing) {
+		route := etcdgatewayapi.Route{Prefix: m.Options.Prefix, Backend: m.To.Backend, MinRevision: m.Seal.MinRevision}
+		others := slices.DeleteFunc(routing.Routes, func(old etcdgatewayapi.Route) bool { return old.Prefix == route.Prefix })
+		routing.Routes, routing.Fences = append(others, route), nil
+	})
+	r.mustPush(r.Gateways[:1])
+	m.reach(HalfRouted)
+	r.mustPush(r.Gateways[1:])
+}
+
+// Rollback returns the migration that moves the keys back after the commit point.
+func (m *Migration) Rollback() *Migration {
+	back := &Migration{From: m.To, To: m.From, Budget: m.Budget}
+	back.Options.Prefix, back.Options.Overwrite = m.Options.Prefix, true
+	return back
+}
+
+// Cleanup deletes the prefix from the source, and defragments it.
+func (m *Migration) Cleanup() (agentapi.Result, error) {
+	return m.rig.runAgent(agentapi.CleanupOptions{Migration: m.Options.Migration, Defragment: true}.Args())
+}
