@@ -19,9 +19,9 @@ MODULES := $(dir $(shell git ls-files '*go.mod'))
 ALIGNED := . e2e $(addprefix e2e/components/,kubernetes etcd coredns metrics-server volume-provisioner helm prometheus konnectivity)
 # Linting a module type-checks all that it imports: for a main.go of a few lines on top of Kubernetes or CoreDNS that takes minutes.
 LINTED := . e2e hack/codegen $(addprefix e2e/components/,etcd network-policies pause volume-provisioner workload)
-# What make test runs: the suites need a meta cluster, and e2e/kvass and hack/compat have targets of their own.
+# What make test runs: the suites need a meta cluster, and e2e/kvass, e2e/migration and hack/compat have targets of their own.
 UNITS = $$(go list ./... | grep -v '/hack/compat$$')
-E2E_UNITS = $$(go list ./... | grep -v -e /suites/ -e '/e2e/kvass$$')
+E2E_UNITS = $$(go list ./... | grep -v -e /suites/ -e '/e2e/kvass$$' -e '/e2e/migration$$')
 GOTESTSUM := "$(CURDIR)/bin/gotestsum" --format pkgname --hide-summary skipped
 # Integration tests mostly wait for their API server, so more packages run at once than there are cores.
 TEST_FLAGS = -count=1 -p $(shell echo $$(($$(nproc) + 1))) -timeout 20m
@@ -78,6 +78,10 @@ conformance: seed bin/metacluster bin/metapilot bin/gotestsum ## Upstream's api-
 .PHONY: e2e-kvass
 e2e-kvass: seed bin/gotestsum ## kvass with real Prometheus servers, judged by what they scrape (half an hour); RUN=<regexp> picks some
 	cd e2e && ../bin/gotestsum --format standard-verbose -- ./kvass -count=1 -timeout 2h -run '$(value RUN)'
+
+.PHONY: e2e-migration
+e2e-migration: seed assets bin/gotestsum bin/etcd-3.4 ## Migrations between real processes under faults, and from etcd's v2 store; RUN=<regexp> picks some
+	cd e2e && ../bin/gotestsum --format testname -- ./migration -count=1 -parallel 4 -timeout 40m -run '$(value RUN)'
 
 .PHONY: e2e-cgroupv2
 e2e-cgroupv2: bin/metacluster bin/metapilot ## The meta cluster on cgroup v2 and systemd, in an emulated guest (slow; not part of CI)
@@ -164,6 +168,10 @@ bench-overload: assets bin/kubernetes-1.30 ## Effect and cost of both gateways, 
 	bin/metacluster up --tenant-version v1.36.3 && bin/metacluster install
 	cd e2e && go run ./bench/overload -out ../bench $(ARGS)
 
+.PHONY: bench-migration
+bench-migration: assets ## Pause and memory of etcd migrations, splits and mirrors
+	cd e2e && go test ./bench/migration -count=1 -v -timeout 30m -out "$(CURDIR)/bench" $(ARGS)
+
 .PHONY: bench-fleet
 bench-fleet: assets ## cluster-scaler footprint and latency with 100, 1,000 and 10,000 tenants (an hour); SIZES=100,1000 picks some
 	cd e2e && go run ./bench/fleet -out ../bench $(if $(SIZES),-sizes $(SIZES)) $(ARGS)
@@ -204,6 +212,12 @@ bin/weed:
 	@command -v micromamba >/dev/null || { echo "install micromamba, or put SeaweedFS's weed binary at bin/weed"; exit 1; }
 	micromamba create -qy -p "$(CURDIR)/bin/seaweedfs" -c conda-forge seaweedfs=4.18
 	ln -sf seaweedfs/bin/weed $@
+
+# An etcd that serves the v2 API. The package is only unpacked, so no service starts.
+bin/etcd-3.4:
+	mkdir -p $@.d && cd $@.d && apt-get download etcd-server && dpkg-deb -x etcd-server_*.deb .
+	$@.d/usr/bin/etcd --version | grep 'Version: 3\.4\.' || { echo "this needs Debian 12, or put an etcd 3.4 binary at $@"; exit 1; }
+	mv $@.d/usr/bin/etcd $@ && rm -r $@.d
 
 # An API server whose lists reach etcd.
 bin/kubernetes-1.30:
