@@ -45,6 +45,7 @@ const (
 	APIGateway          = "api-gateway"
 	EtcdGateway         = "etcd-gateway"
 	ClusterAPI          = "cluster-api"
+	Kwok                = "kwok"
 	NetworkPolicies     = "network-policies"
 	VPARecommender      = "vpa-recommender"
 	VPAUpdater          = "vpa-updater"
@@ -101,6 +102,7 @@ func All() []Component {
 		prometheus(Prometheus, "v3.14.0"),
 		prometheus(Promtool, "v3.14.0"),
 		{Name: ClusterAPI, Version: "v1.14.2", Folder: ClusterAPI, Package: "sigs.k8s.io/cluster-api/core", Usually: "4 min"},
+		{Name: Kwok, Version: "v0.8.0", Folder: Kwok, Package: "sigs.k8s.io/kwok/cmd/kwok", Usually: "1 min"},
 		{Name: NetworkPolicies, Version: "v0.7.0", Folder: NetworkPolicies, Package: ".", Usually: "30 s"},
 	}, slices.Concat(workerComponents(), conformanceComponents())...)
 }

@@ -23,6 +23,8 @@ type Config struct {
 	OmitUserIDs bool
 	// APIGatewayImage is the image of the API gateway.
 	APIGatewayImage string
+	// GuardSinglePods gives a single API server and a single etcd member a PodDisruptionBudget at all times.
+	GuardSinglePods bool
 }
 
 // Observed is all that a decision rests on.
@@ -145,6 +147,9 @@ type Pod struct {
 	Empty       bool  // an etcd member that exited because it has no data
 	StartsEmpty bool  // an etcd member that would create a new cluster on an empty volume
 	EtcdServers int32 // number of members in an API server's --etcd-servers
+
+	// Guarded and Surge are what a NodeOperation asks for on behalf of a single API server: a budget, and a second pod.
+	Guarded, Surge bool
 }
 
 // Function is what was seen when the tenant was used through its Service.
