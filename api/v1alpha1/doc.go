@@ -22,7 +22,8 @@ func AddToScheme(s *runtime.Scheme) error {
 		&EtcdCluster{}, &EtcdClusterList{}, &EtcdBackup{}, &EtcdBackupList{}, &EtcdRestore{}, &EtcdRestoreList{},
 		&EtcdMirror{}, &EtcdMirrorList{},
 		&EtcdInspection{}, &EtcdInspectionList{}, &NodeOperation{}, &NodeOperationList{},
-		&UpgradePolicy{}, &UpgradePolicyList{})
+		&UpgradePolicy{}, &UpgradePolicyList{},
+		&NodeGroup{}, &NodeGroupList{})
 	metav1.AddToGroupVersion(s, GroupVersion)
 	return nil
 }

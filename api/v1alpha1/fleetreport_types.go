@@ -86,6 +86,11 @@ type FleetReportStatus struct {
 	// +optional
 	// +listType=atomic
 	Causes []ReportCause `json:"causes,omitempty"`
+	// NodeGroups lists the nodes that each NodeGroup needs or could free now.
+	//
+	// +optional
+	// +listType=atomic
+	NodeGroups []ReportNodeGroup `json:"nodeGroups,omitempty"`
 	// Riskiest lists the tenants with the highest risk score, highest first.
 	//
 	// +optional

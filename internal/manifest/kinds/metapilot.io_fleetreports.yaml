@@ -164,6 +164,59 @@ spec:
                   type: object
                 type: array
                 x-kubernetes-list-type: atomic
+              nodeGroups:
+                description: NodeGroups lists the nodes that each NodeGroup needs
+                  or could free now.
+                items:
+                  description: ReportNodeGroup is a NodeGroup in a FleetReport.
+                  properties:
+                    freed:
+                      description: Freed is the capacity of the removable nodes, according
+                        to the group's template.
+                      properties:
+                        cpu:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          description: CPU is in cores, such as 500m.
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                        memory:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          description: Memory is in bytes, such as 512Mi.
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                      type: object
+                    name:
+                      description: Name is the name of the NodeGroup.
+                      type: string
+                    needed:
+                      description: Needed is the number of nodes that it lacks.
+                      format: int32
+                      type: integer
+                    nodes:
+                      description: Nodes is the number of its nodes.
+                      format: int32
+                      type: integer
+                    removable:
+                      description: Removable is the number of nodes that could be
+                        removed.
+                      format: int32
+                      type: integer
+                    state:
+                      description: State is the reason and message of its Ready condition.
+                      type: string
+                  required:
+                  - name
+                  - needed
+                  - nodes
+                  - removable
+                  - state
+                  type: object
+                type: array
+                x-kubernetes-list-type: atomic
               reactions:
                 description: Reactions gives the scale-up latency by triggering source.
                 items:
