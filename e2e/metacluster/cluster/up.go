@@ -257,16 +257,21 @@ func (u *upping) tenantImages() []component.Built {
 func (u *upping) writeFiles() error {
 	set := part.Render(u.config)
 	u.parts = set.Parts
+	return writeNodeFiles(u.config, set, u.config.Nodes)
+}
+
+// writeNodeFiles writes the files of a set, and copies the nodes' credentials into their folders.
+func writeNodeFiles(config part.Config, set part.Set, nodes []network.Node) error {
 	for path, text := range set.Files {
 		if err := wholefile.Write(path, []byte(text), 0o600); err != nil {
 			return err
 		}
 	}
-	for _, node := range u.config.Nodes {
-		if err := os.MkdirAll(filepath.Join(u.config.NodeFolder(node.Name), "log"), 0o755); err != nil {
+	for _, node := range nodes {
+		if err := os.MkdirAll(filepath.Join(config.NodeFolder(node.Name), "log"), 0o755); err != nil {
 			return err
 		}
-		for from, to := range u.config.NodeFiles(node.Name) {
+		for from, to := range config.NodeFiles(node.Name) {
 			raw, err := os.ReadFile(from)
 			if err != nil {
 				return err

@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/metapilot/metapilot/e2e/metacluster/cgroup"
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
 	"github.com/metapilot/metapilot/e2e/metacluster/machine"
 	"github.com/metapilot/metapilot/e2e/metacluster/network"
@@ -147,15 +146,4 @@ func (w *Worker) Load(ctx context.Context, image component.Built, names ...strin
 }
 
 // Remove switches the worker off and deletes its disk.
-func (w *Worker) Remove() error {
-	err := w.cluster.editParts(func(parts []supervisor.Part) ([]supervisor.Part, error) {
-		return slices.DeleteFunc(parts, func(p supervisor.Part) bool { return p.Name == w.Name || p.Needs == w.Name }), nil
-	})
-	if err == nil {
-		err = cgroup.Kill(w.Name, killLimit)
-	}
-	if err != nil {
-		return err
-	}
-	return errors.Join(cgroup.Remove(w.Name, removeLimit), os.RemoveAll(w.config.NodeFolder(w.Name)))
-}
+func (w *Worker) Remove() error { return w.cluster.removeMachine(w.Name) }

@@ -30,6 +30,9 @@ var (
 // MaxNodes is what fits between the control plane's address and the machine's own.
 const MaxNodes = 100
 
+// MaxAddedNodes is the number of nodes that can be added to a running meta cluster. Their routes exist from the start.
+const MaxAddedNodes = 4
+
 // Node is one node's place in the network.
 type Node struct {
 	Name    string

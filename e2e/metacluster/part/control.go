@@ -16,7 +16,7 @@ const nodeGrace = 20 * time.Second
 func (s *Set) control(c Config) {
 	s.Parts = append(s.Parts, supervisor.Part{
 		Name: Control, Cgroup: filepath.Join(Control, "system", "holder"),
-		Holder: &supervisor.Holder{Hostname: "metapilot-control", Nodes: c.Nodes, Cgroup: Control},
+		Holder: &supervisor.Holder{Hostname: "metapilot-control", Nodes: c.routedNodes(), Cgroup: Control},
 	})
 	add := func(name, path string, args []string) {
 		s.add(Control, name, path, append(args, c.timeoutArgs(name)...), nil)

@@ -1,6 +1,7 @@
 package part
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -69,12 +70,27 @@ func (s *Set) node(c Config, n network.Node) {
 	s.add(n.Name, n.Name+"/kube-proxy", c.Kubernetes["kube-proxy"], proxyArgs(n), nil)
 }
 
+// RenderNode returns the parts of a node that is added to a running meta cluster.
+func RenderNode(c Config, n network.Node) Set {
+	s := Set{Files: map[string]string{}}
+	s.node(c, n)
+	return s
+}
+
+// routedNodes are the nodes and those that may be added later. A tenant's worker has no route to any.
+func (c Config) routedNodes() []network.Node {
+	if len(c.Nodes) == 0 {
+		return nil
+	}
+	return network.Nodes(len(c.Nodes) + network.MaxAddedNodes)
+}
+
 func (c Config) nodeHolder(n network.Node) supervisor.Part {
 	folder := c.NodeFolder(n.Name)
 	return supervisor.Part{
 		Name: n.Name, Needs: Control, Cgroup: filepath.Join(n.Name, "system", "holder"),
 		Holder: &supervisor.Holder{
-			Hostname: n.Name, Node: &n, Nodes: c.Nodes, Cgroup: n.Name, Files: kernelSettings,
+			Hostname: n.Name, Node: &n, Nodes: c.routedNodes(), Cgroup: n.Name, Files: kernelSettings,
 			Binds: []supervisor.Bind{{From: filepath.Join(folder, "log"), At: "/var/log"}, {From: filepath.Join(folder, "lib"), At: "/var/lib"}},
 		},
 	}
@@ -123,6 +139,7 @@ var kernelSettings = []supervisor.File{
 // reservedMemory makes the nodes share the machine's memory, so that the scheduler cannot place more than there is.
 func (c Config) reservedMemory() string {
 	share := max(0, c.Memory-controlMemory) / int64(max(1, len(c.Nodes)))
+	share = cmp.Or(c.NodeMemory, share)
 	return resource.NewQuantity((c.Memory-share)>>20<<20, resource.BinarySI).String()
 }
 

@@ -37,6 +37,7 @@ type Config struct {
 	Etcd       string            // path
 	PauseImage string
 	Memory     int64 // bytes of the machine
+	NodeMemory int64 // bytes of each node; 0 for an equal share of the machine
 	AppArmor   bool  // the kernel enforces AppArmor profiles
 
 	TimeoutFactor int // multiplies the parts' timeouts on a slow machine; 0 means 1

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/e2e/scenario"
+	"github.com/metapilot/metapilot/e2e/scenario/capi"
 	"github.com/metapilot/metapilot/e2e/scenario/hosted"
 )
 
@@ -34,7 +35,7 @@ func await(s *scenario.Scenario, object, jsonpath, want string) {
 
 func TestTenantIsTheControlPlaneOfACluster(t *testing.T) {
 	s := scenario.NewOwn(t)
-	startManager(s)
+	capi.StartManager(s)
 	s.AlsoAsk("cluster.yaml", false, "get", cluster, "-o", "yaml")
 	// Without the manager, a Cluster that a failure leaves behind would keep the namespace from being deleted.
 	t.Cleanup(func() {
@@ -59,7 +60,9 @@ spec:
 	await(s, cluster, endpoint, strings.TrimSpace(tc.Get(endpoint)))
 	await(s, cluster, "{.status.controlPlane['replicas','readyReplicas','availableReplicas','upToDateReplicas']}", "1 1 1 1")
 	ca, err := s.Client.CoreV1().Secrets(s.Namespace).Get(t.Context(), "shop-ca", metav1.GetOptions{})
-	must(s, err)
+	if err != nil {
+		t.Fatal(err)
+	}
 	if len(ca.Data) != 1 || string(ca.Data["tls.crt"]) != string(tc.Config.CAData) {
 		t.Errorf("Secret shop-ca has %d keys, or not the tenant's trust bundle", len(ca.Data))
 	}

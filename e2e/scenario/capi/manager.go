@@ -1,4 +1,6 @@
-package clusterapi
+// Package capi runs Cluster API in a scenario: its own manager, and an infrastructure provider whose machines are nodes
+// of the local meta cluster.
+package capi
 
 import (
 	"encoding/json"
@@ -34,9 +36,9 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: capi-agg
 subjects: [{apiGroup: rbac.authorization.k8s.io, kind: User, name: ` + managerUser + `}]
 `
 
-// startManager installs Cluster API's CRDs and RBAC, and runs its manager as a process for the scenario's namespace.
+// StartManager installs Cluster API's CRDs and RBAC, and runs its manager as a process for the scenario's namespace.
 // Its admission webhooks are not registered.
-func startManager(s *scenario.Scenario) {
+func StartManager(s *scenario.Scenario) {
 	s.Helper()
 	built, folder := s.Build(component.ClusterAPI, ""), s.TempDir()
 	config := filepath.Join(sourceFolder(s), "core", "config")
