@@ -35,7 +35,26 @@ func (r Reader) Gather(ctx context.Context, o report.Options) (*v1alpha1.FleetRe
 			return nil, ListError(each.what, err)
 		}
 	}
-	return b.Report(), nil
+	result := b.Report()
+	return result, r.addNodeGroups(ctx, &result.Status, o.Namespace)
+}
+
+// addNodeGroups tolerates a cluster without their CRD, and a user who may read only tenants and their scaling.
+func (r Reader) addNodeGroups(ctx context.Context, status *v1alpha1.FleetReportStatus, namespace string) error {
+	var list v1alpha1.NodeGroupList
+	err := r.Each(ctx, &list, func() {
+		for i := range list.Items {
+			status.NodeGroups = append(status.NodeGroups, report.NodeGroupLine(&list.Items[i]))
+		}
+	}, client.InNamespace(namespace))
+	switch {
+	case err == nil, apimeta.IsNoMatchError(err):
+	case !apierrors.IsForbidden(err):
+		return ListError("NodeGroups", err)
+	case namespace == "":
+		status.Unknown = append(status.Unknown, "nodes are left out because listing NodeGroups is forbidden")
+	}
+	return nil
 }
 
 // ListError describes a failure to list objects. It suggests installing the CRDs only if they are missing.

@@ -24,6 +24,9 @@ func fleetDocument(r *v1alpha1.FleetReport) *render.Document {
 	if len(s.Causes) > 0 {
 		d.Tables = append(d.Tables, causeTable(s))
 	}
+	if len(s.NodeGroups) > 0 {
+		d.Fields, d.Tables = append(d.Fields, nodeTotals(s.NodeGroups)), append(d.Tables, nodeGroupTable(s.NodeGroups))
+	}
 	return d
 }
 
