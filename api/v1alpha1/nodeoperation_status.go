@@ -64,6 +64,10 @@ type NodeOperationStatus struct {
 	// +listType=atomic
 	// +optional
 	RecentMoves []MoveStart `json:"recentMoves,omitempty"`
+	// StartTime is when the operation left Planning.
+	//
+	// +optional
+	StartTime *metav1.Time `json:"startTime,omitempty"`
 	// CompletionTime is when the operation finished.
 	//
 	// +optional
@@ -224,7 +228,7 @@ const (
 	AllNodesSelectedReason = "AllNodesSelected"
 	// InvalidNodeSelectorReason means that the label selector cannot be parsed.
 	InvalidNodeSelectorReason = "InvalidNodeSelector"
-	// NodeInUseReason means that another NodeOperation is draining a selected node.
+	// NodeInUseReason means that another NodeOperation is draining a selected node. The operation only waits.
 	NodeInUseReason = "NodeInUse"
 	// MoveTimedOutReason means that a move has taken longer than spec.moveTimeout.
 	MoveTimedOutReason = "MoveTimedOut"
@@ -240,6 +244,8 @@ const (
 	UnmanagedPodReason = "UnmanagedPod"
 	// DoNotDisruptReason means that an annotation of cluster-autoscaler or Karpenter forbids evicting a pod.
 	DoNotDisruptReason = "DoNotDisrupt"
+	// ToleratesCordonReason means that a tenant's pod could be scheduled to the cordoned node again.
+	ToleratesCordonReason = "ToleratesCordon"
 	// EtcdUnavailableReason means that an etcd cluster is in no state to give up a member.
 	EtcdUnavailableReason = "EtcdUnavailable"
 )

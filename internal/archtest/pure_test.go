@@ -15,6 +15,7 @@ var pureRooms = []string{
 	"scaler/internal/convert",
 	"kvass/assign", "gitops/report", "internal/render",
 	"internal/rollout", "internal/units", "internal/etcdnames", "internal/etcdinspect/check",
+	"internal/drainapi", "internal/nodefit", "internal/nodeplan",
 	"e2e/metacluster/supervisor/plan",
 }
 
@@ -28,10 +29,13 @@ var valueLibraries = []string{
 	"k8s.io/apimachinery/pkg/apis/meta/v1/validation",
 	"k8s.io/apimachinery/pkg/util/validation/field",
 	"k8s.io/apimachinery/pkg/labels",
+	"k8s.io/component-helpers/resource", "k8s.io/component-helpers/storage/volume", // the scheduler's predicates
+	"k8s.io/component-helpers/scheduling/corev1", "k8s.io/component-helpers/scheduling/corev1/nodeaffinity",
+	"k8s.io/klog/v2", // the zero Logger that those take
 	"k8s.io/apimachinery/pkg/apis/meta/v1",
 	"k8s.io/apimachinery/pkg/types",
 	"k8s.io/apimachinery/pkg/util/intstr",
-	"sigs.k8s.io/yaml",                                                         // of tables that are part of a program
+	"sigs.k8s.io/yaml", // of tables that are part of a program
 	"k8s.io/autoscaler/vertical-pod-autoscaler/pkg/apis/autoscaling.k8s.io/v1", // as which they are kept
 	"k8s.io/autoscaler/vertical-pod-autoscaler/pkg/recommender/util",           // decaying histograms
 }

@@ -583,6 +583,10 @@ spec:
                   leave.
                 format: int32
                 type: integer
+              startTime:
+                description: StartTime is when the operation left Planning.
+                format: date-time
+                type: string
             type: object
         required:
         - spec
