@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/drainapi"
 	"github.com/metapilot/metapilot/internal/etcdnames"
 )
 
@@ -61,7 +62,10 @@ func Resolve(ctx context.Context, reader client.Reader, ec *v1alpha1.EtcdCluster
 		return resolveImported(own, spec.Imported)
 	case spec.Managed != nil:
 		m := spec.Managed
-		t := Target{Cluster: own, Members: m.Members, Storage: m.Storage, InitialData: m.InitialData, ExtraArgs: m.ExtraArgs}
+		t := Target{
+			Cluster: own, Members: drainapi.Members(ec, m.Members), Storage: m.Storage, InitialData: m.InitialData,
+			ExtraArgs: m.ExtraArgs,
+		}
 		return t.withMembers(ec.Status.Endpoints), nil
 	case spec.Tenant != nil:
 		return resolveTenant(ctx, reader, ec)
@@ -127,7 +131,7 @@ func resolveTenant(ctx context.Context, reader client.Reader, ec *v1alpha1.EtcdC
 	}
 	t := Target{
 		Cluster: etcdnames.ForTenantComponent(namespace.Name, resource.Component()),
-		Members: tc.Spec.Etcd.Members, Storage: tc.Spec.Etcd.Storage,
+		Members: drainapi.Members(ec, tc.Spec.Etcd.Members), Storage: tc.Spec.Etcd.Storage,
 		InitialData: tc.Spec.InitialData, ExtraArgs: tc.Spec.Etcd.ExtraArgs, Tenant: tc,
 	}
 	return t.withMembers(ec.Status.Endpoints), nil

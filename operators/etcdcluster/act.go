@@ -55,9 +55,9 @@ func (s *session) act(ctx context.Context, p plan.Plan) time.Duration {
 }
 
 // isNotYet recognizes expected refusals: etcd accepts a change only after its members have been connected for 5 seconds,
-// and promotes only a learner that has caught up.
+// and promotes only a learner that has caught up. A PodDisruptionBudget refuses an eviction with 429.
 func isNotYet(err error) bool {
-	return apierrors.IsConflict(err) || slices.ContainsFunc(
+	return apierrors.IsConflict(err) || apierrors.IsTooManyRequests(err) || slices.ContainsFunc(
 		[]error{rpctypes.ErrUnhealthy, rpctypes.ErrMemberLearnerNotReady, rpctypes.ErrMemberNotEnoughStarted},
 		func(expected error) bool { return errors.Is(err, expected) })
 }
@@ -120,6 +120,8 @@ func (s *session) execute(ctx context.Context, action plan.Action) error {
 			grace = 0
 		}
 		return client.IgnoreNotFound(s.Client.Delete(ctx, &corev1.Pod{ObjectMeta: object}, same, grace))
+	case plan.EvictPod:
+		return s.evict(ctx, object, action.UID)
 	case plan.ExpandClaim:
 		patch := fmt.Appendf(nil, `{"metadata":{"uid":%q},"spec":{"resources":{"requests":{"storage":%q}}}}`,
 			action.UID, resource.NewQuantity(action.Number, resource.BinarySI))

@@ -29,6 +29,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/apply"
+	"github.com/metapilot/metapilot/internal/drainapi"
 	"github.com/metapilot/metapilot/operators/etcdgateway/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
@@ -75,9 +76,10 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 }
 
 var membersChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
-	before, after := e.ObjectOld.(*v1alpha1.EtcdCluster).Status, e.ObjectNew.(*v1alpha1.EtcdCluster).Status
+	old, current := e.ObjectOld.(*v1alpha1.EtcdCluster), e.ObjectNew.(*v1alpha1.EtcdCluster)
+	before, after := old.Status, current.Status
 	return !slices.Equal(before.Endpoints, after.Endpoints) || before.Hibernated != after.Hibernated ||
-		before.Namespace != after.Namespace
+		before.Namespace != after.Namespace || drainapi.Requests(old) != drainapi.Requests(current)
 }}
 
 func clustersOfTenant(_ context.Context, o client.Object) []reconcile.Request {

@@ -20,6 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/drainapi"
 	"github.com/metapilot/metapilot/internal/etcdnames"
 	"github.com/metapilot/metapilot/operators/internal/etcdpod"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
@@ -27,7 +28,8 @@ import (
 
 // etcdClusterChanged ignores revisions and sizes. Each reconcile writes a canary, which changes them again.
 var etcdClusterChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
-	return !equality.Semantic.DeepEqual(relevantStatus(e.ObjectOld), relevantStatus(e.ObjectNew))
+	return !equality.Semantic.DeepEqual(relevantStatus(e.ObjectOld), relevantStatus(e.ObjectNew)) ||
+		drainapi.Requests(e.ObjectOld.(*v1alpha1.EtcdCluster)) != drainapi.Requests(e.ObjectNew.(*v1alpha1.EtcdCluster))
 }}
 
 func relevantStatus(o client.Object) v1alpha1.EtcdClusterStatus {

@@ -7,6 +7,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/metapilot/metapilot/internal/drainapi"
 	"github.com/metapilot/metapilot/internal/podresize"
 	"github.com/metapilot/metapilot/operators/internal/etcdpod"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
@@ -18,6 +19,7 @@ func podOf(p *corev1.Pod, component string) plan.Pod {
 		Terminating: !p.DeletionTimestamp.IsZero(), Since: p.CreationTimestamp.Time,
 		Finished:    p.Status.Phase == corev1.PodFailed || p.Status.Phase == corev1.PodSucceeded,
 		EtcdServers: plan.CountEtcdServers(p.Spec),
+		Guarded:     p.Annotations[drainapi.GuardAnnotation] != "", Surge: p.Annotations[drainapi.SurgeAnnotation] != "",
 		StartsEmpty: slices.ContainsFunc(p.Spec.Containers, func(c corev1.Container) bool {
 			return slices.Contains(c.Args, "--initial-cluster-state=new")
 		}),

@@ -32,7 +32,7 @@ func (c *cluster) membership() step {
 		return c.removeLost()
 	}
 	return firstOf(c.removeLost, c.advanceLearner, c.addLearner, c.removeExcess, c.evacuate, c.restartForDiagnosis,
-		c.fullVolumes)
+		c.fullVolumes, c.requestedMove)
 }
 
 func (c *cluster) removeLost() step {

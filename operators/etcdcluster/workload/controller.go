@@ -28,6 +28,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/apply"
+	"github.com/metapilot/metapilot/internal/drainapi"
 	"github.com/metapilot/metapilot/internal/etcdaccess"
 	"github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
@@ -74,7 +75,7 @@ func affectsWorkload(e event.UpdateEvent) bool {
 	inputs := func(o client.Object) []any {
 		ec := o.(*v1alpha1.EtcdCluster)
 		return []any{
-			ec.UID, ec.Generation, ec.Annotations[fluxmeta.ReconcileRequestAnnotation],
+			ec.UID, ec.Generation, ec.Annotations[fluxmeta.ReconcileRequestAnnotation], drainapi.IsGuarded(ec),
 			ec.Status.Replicas, ec.Status.Lock, ec.Status.Identity != nil,
 			apimeta.FindStatusCondition(ec.Status.Conditions, v1alpha1.WorkloadReadyCondition) != nil,
 		}

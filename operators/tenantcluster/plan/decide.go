@@ -51,6 +51,7 @@ func Decide(o Observed, c Config) Plan {
 		p.Restart = restart(o)
 	}
 	featureFault := finishFeatures(o, c, &p)
+	protectFromDrains(o, c, &p)
 	p.Status = status(o, p, cmp.Or(
 		finalBackupFault(o), credentialsFault(o), dataLoss(o), namespaceConflict(o), wrong, featureFault,
 		preflightFault(o, p.Preflight), etcdClusterFault(o), startFault(o), o.Sizing.fault()))

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/drainapi"
 )
 
 // claimSettle is how long after the newest of too few claims a stopped etcd waits for the others. A restore creates them
@@ -146,7 +147,7 @@ func MayRestartMember(t *v1alpha1.TenantCluster, c *v1alpha1.EtcdCluster, broken
 // etcdServers is the number of members that API servers should connect to. They leave members before those are removed,
 // and get new ones in one rollout, once all of them vote.
 func etcdServers(o Observed) int32 {
-	wanted, deployed := o.Tenant.Spec.Etcd.Members, o.Deployments[APIServer].EtcdServers
+	wanted, deployed := drainapi.Members(o.EtcdCluster, o.Tenant.Spec.Etcd.Members), o.Deployments[APIServer].EtcdServers
 	if deployed == 0 || wanted <= deployed {
 		return wanted
 	}

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/drainapi"
 	"github.com/metapilot/metapilot/operators/internal/etcdpod"
 )
 
@@ -69,7 +70,7 @@ func (p *Plan) runWorkload(o Observed, c Config, isNew bool) problem {
 		p.Apply = append(p.Apply, bootstrapConfigMap(o.Cluster, count))
 	}
 	p.Apply = append(p.Apply, statefulSet(o, template, templates, count))
-	if count > 1 {
+	if needsBudget(o, c, count) {
 		p.Apply = append(p.Apply, budget(o.Cluster, count))
 	} else if o.Budget { // It would block every drain of the single member's node.
 		p.Remove = append(p.Remove, &policyv1.PodDisruptionBudget{ObjectMeta: OwnedMeta(o.Cluster, o.Cluster.Name)})
@@ -78,6 +79,11 @@ func (p *Plan) runWorkload(o Observed, c Config, isNew bool) problem {
 	p.Restart = nextRestart(o, hash, count)
 	return cmp.Or(invalid, rollbackProblem(templates), admissionProblem(o, hash), startProblem(o, isNew),
 		rolloutProblem(o, hash, templates, p.Restart))
+}
+
+// needsBudget is true for a single member only while a NodeOperation can move it.
+func needsBudget(o Observed, c Config, count int32) bool {
+	return count > 1 || (count == 1 && (c.GuardSinglePods || drainapi.IsGuarded(o.Cluster)))
 }
 
 // history returns the evidence that the cluster has had data or is to get it from a backup, or "" if it is new. Only a

@@ -22,6 +22,8 @@ type Config struct {
 	PullSecrets []types.NamespacedName
 	// OmitUserIDs leaves user and group IDs to the platform.
 	OmitUserIDs bool
+	// GuardSinglePods gives a single member a PodDisruptionBudget at all times.
+	GuardSinglePods bool
 }
 
 // Observed is the state of a cluster's objects. It must not come from a cache: a stale view could bootstrap a cluster

@@ -1,0 +1,78 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/drainapi"
+	"github.com/metapilot/metapilot/internal/rollout"
+)
+
+// EvictPod evicts the pod of a voter, which its PodDisruptionBudget may refuse for now.
+const EvictPod Operation = "EvictPod"
+
+// WaitingToMoveReason means that a NodeOperation has asked for a member to be moved, which is not safe yet.
+const WaitingToMoveReason = "WaitingToMove"
+
+// requestedMove takes a member off its node for a NodeOperation. The pod is evicted before the member is removed: the
+// budget then accounts for it, so that a concurrent kubectl drain cannot evict a second member.
+func (c *cluster) requestedMove() step {
+	request := drainapi.MoveOf(c.Cluster)
+	if request == nil {
+		return step{}
+	}
+	m, found := c.find(func(m member) bool { return hex(m.ID) == request.MemberID && !m.Learner })
+	if !found {
+		return step{}
+	}
+	why := "NodeOperation " + request.Operation + " is draining its node"
+	original := m.Pod != nil && m.Pod.UID == request.PodUID && !m.Pod.Terminating
+	switch {
+	case request.Replace && !m.healthy && (!original || !m.Pod.running() || m.Node.Down):
+		return c.replace(m, why)
+	case original:
+		return c.evict(m, *request, why)
+	}
+	return step{}
+}
+
+func (c *cluster) evict(m member, request drainapi.Move, why string) step {
+	if wait := c.whyNotEvict(m, request); wait != "" {
+		return progress(WaitingToMoveReason, fmt.Sprintf("%s has to move, because %s; %s", m.name, why, wait))
+	}
+	s := progress(v1alpha1.ReplacingMemberReason, fmt.Sprintf("moving %s, because %s", m.name, why))
+	stored := apimeta.FindStatusCondition(c.Cluster.Status.Conditions, v1alpha1.ReconcilingCondition)
+	switch {
+	case stored == nil || stored.Reason != s.Reason: // The reason stops resizes and rollouts, once they have seen it.
+	case c.isLeader(m):
+		s.actions = []Action{moveLeader(m, c.successorOf(m))}
+	default:
+		s.actions = []Action{{Operation: EvictPod, Name: m.name, UID: m.Pod.UID}}
+	}
+	return s
+}
+
+func (c *cluster) whyNotEvict(m member, request drainapi.Move) string {
+	switch {
+	case len(c.voters()) < drainapi.GrownMembers:
+		return "waiting for the cluster to have three members"
+	case request.Replace && !c.Workload.Joinable:
+		return c.waitForTemplate().Message
+	case c.RollingOut && !request.Grow: // A grown cluster counts as rolling out, and restarts no member.
+		return "waiting for the rollout to finish"
+	}
+	var gate []rollout.Member
+	for _, other := range c.members {
+		gate = append(gate, rollout.Member{Name: other.name, Outdated: other.ID == m.ID, Healthy: other.healthy})
+	}
+	return rollout.Next(gate).Wait
+}
+
+// successorOf prefers a member on another node, which will not have to hand over again.
+func (c *cluster) successorOf(leader member) member {
+	others := slices.DeleteFunc(c.healthyVoters(), func(m member) bool { return m.ID == leader.ID })
+	return others[max(0, slices.IndexFunc(others, func(m member) bool { return m.Node.Name != leader.Node.Name }))]
+}
