@@ -180,6 +180,10 @@ bench-fleet: assets ## cluster-scaler footprint and latency with 100, 1,000 and 
 bench-year: ## Cost and shortfall of 1,000 tenants over a year, compared with VPA, a size table and an oracle (45 minutes); ARGS="-tenants 100 -days 60" is short
 	cd e2e && nice -n 19 go run ./bench/year -out ../bench $(ARGS)
 
+.PHONY: bench-nodes
+bench-nodes: assets bin/metapilot ## Planning for 1,000 simulated nodes, and draining a zone, compared with kubectl drain
+	cd e2e && go run ./bench/nodes -out ../bench $(ARGS)
+
 .PHONY: bench-kvass
 bench-kvass: ## Planning time, balance and moves for 100,000 targets, compared with hashmod, a hash ring and least-count
 	cd e2e && go run ./bench/kvass -out ../bench $(ARGS)
