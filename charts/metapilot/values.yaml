@@ -87,6 +87,9 @@ masterOperator:
   fleetNamespaces: []
   # Like `fleetNamespaces`, for all namespaces with the label `metapilot.io/fleet-namespace=true`.
   labeledFleetNamespaces: false
+  # Move tenants off nodes that are cordoned, or that cluster-autoscaler or Karpenter is emptying. Single API servers and
+  # etcd members then always have a PodDisruptionBudget. See docs/guides/drain-nodes.md.
+  followNodeDrains: false
   # Whether to install the MutatingAdmissionPolicy for in-place resizing of tenants: `enabled`, `disabled`, or `auto`
   # (on Kubernetes 1.36 and later).
   sizingPolicy: auto

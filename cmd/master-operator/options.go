@@ -27,6 +27,7 @@ type options struct {
 
 	pullSecrets  []types.NamespacedName
 	fixedUserIDs bool
+	followDrains bool
 	jitter       program.Jitter
 
 	scope   secretscope.Scope
@@ -60,6 +61,9 @@ func (o *options) flagSet() *pflag.FlagSet {
 	f.BoolVar(&o.fixedUserIDs, "fixed-user-ids", true,
 		"Run the pods of tenants, standalone etcd clusters and etcd agents as user and group 65532. "+
 			"Set to false on OpenShift, which assigns the IDs itself.")
+	f.BoolVar(&o.followDrains, "follow-node-drains", false,
+		"Move tenants off nodes that are cordoned, or that cluster-autoscaler or Karpenter is emptying. "+
+			"Single API servers and etcd members then always have a PodDisruptionBudget.")
 	o.registerIsolation(f)
 	o.jitter.Register(f)
 	o.Register(f, "TenantClusters")
@@ -94,7 +98,7 @@ func (o *options) registerIsolation(f *pflag.FlagSet) {
 	f.BoolVar(&o.scope.Labeled, "labeled-fleet-namespaces", false,
 		"Like --fleet-namespaces, for all namespaces with the label metapilot.io/fleet-namespace=true.")
 	f.StringVar(&o.network.SystemNamespace, "system-namespace", "",
-		"Namespace of Metapilot's controllers, which the NetworkPolicies of tenants admit. "+
+		"Namespace of Metapilot's controllers, which the NetworkPolicies of tenants admit, and of NodeOperations. "+
 			"If empty, that of the leader election Lease is used.")
 	f.StringSliceVar(&o.dnsFlags, "cluster-dns", nil,
 		"Addresses that the NetworkPolicies of tenants allow for DNS, besides the cluster's DNS pods. "+

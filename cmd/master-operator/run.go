@@ -12,6 +12,7 @@ import (
 	"github.com/metapilot/metapilot/internal/secretscope"
 	etcdplan "github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
 	"github.com/metapilot/metapilot/operators/etcdfleet"
+	"github.com/metapilot/metapilot/operators/nodefleet"
 	"github.com/metapilot/metapilot/operators/tenantcluster"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 	"github.com/metapilot/metapilot/operators/tenantrotation"
@@ -35,8 +36,12 @@ func run(ctx context.Context, o options) error {
 		return err
 	}
 	err = errors.Join(setupTenantControllers(m, o), etcdfleet.SetupWithManager(m, tenantcluster.Owner, etcdfleet.Options{
-		Pods:       etcdplan.Config{Images: o.images, PullSecrets: o.pullSecrets, OmitUserIDs: !o.fixedUserIDs},
+		Pods: etcdplan.Config{
+			Images: o.images, PullSecrets: o.pullSecrets, OmitUserIDs: !o.fixedUserIDs, GuardSinglePods: o.followDrains,
+		},
 		AgentImage: o.agentImage, GatewayImage: o.etcdGatewayImage, Workers: o.Workers,
+	}), nodefleet.SetupWithManager(m, tenantcluster.Owner, nodefleet.Options{
+		Namespace: o.network.SystemNamespace, FollowDrains: o.followDrains,
 	}))
 	if err != nil {
 		return err
@@ -49,7 +54,7 @@ func setupTenantControllers(m ctrl.Manager, o options) (err error) {
 	recorder := m.GetEventRecorder(tenantcluster.Owner)
 	config := plan.Config{
 		Images: o.images, SizeInTemplate: !o.policy, PullSecrets: o.pullSecrets, OmitUserIDs: !o.fixedUserIDs,
-		APIGatewayImage: o.apiGatewayImage,
+		APIGatewayImage: o.apiGatewayImage, GuardSinglePods: o.followDrains,
 	}
 	for _, controller := range []interface{ SetupWithManager(ctrl.Manager) error }{
 		&tenantcluster.Reconciler{

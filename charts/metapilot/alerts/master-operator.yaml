@@ -57,6 +57,28 @@ groups:
       description: >-
         The control plane may serve while its workers or outside clients are affected. The condition's message has the cause.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilottenantfeaturenotready
+  - alert: MetapilotNodeOperationStalled
+    expr: metapilot_node_operation_stalled == 1
+    for: 10m
+    labels:
+      severity: warning
+    annotations:
+      summary: >-
+        NodeOperation {{ $labels.namespace }}/{{ $labels.name }} is stalled: {{ $labels.reason }}.
+      description: >-
+        Its nodes may stay cordoned and half drained. The Stalled condition has the cause and the remedy.
+      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotnodeoperationstalled
+  - alert: MetapilotNodeOperationSlow
+    expr: metapilot_node_operation_remaining_pods > 0
+    for: 6h
+    labels:
+      severity: warning
+    annotations:
+      summary: >-
+        NodeOperation {{ $labels.namespace }}/{{ $labels.name }} has been draining for 6 hours.
+      description: >-
+        It is paused, or waits for a budget, an etcd cluster or a limit. status.plan says what each pod waits for.
+      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotnodeoperationslow
   - alert: MetapilotTenantOperationSlow
     expr: metapilot_tenant_operation_in_progress == 1
     for: 6h

@@ -21,6 +21,9 @@
 {{- if .labeledFleetNamespaces }}
 {{- $args = append $args "--labeled-fleet-namespaces=true" }}
 {{- end }}
+{{- if .followNodeDrains }}
+{{- $args = append $args "--follow-node-drains=true" }}
+{{- end }}
 {{- $args = concat $args (include "metapilot.logArgs" $ | fromYamlArray) }}
 {{- $program := dict "root" $ "name" "master-operator" "image" "master-operator" "values" . "args" $args
   "port" (dict "name" "metrics" "number" 8080) "healthPort" "health" }}
@@ -74,6 +77,12 @@ rules:
 - {apiGroups: [route.openshift.io], resources: [routes/custom-host], verbs: [create, update]}
 - {apiGroups: [metapilot.io], resources: [upgradepolicies], verbs: [get, list, watch]}
 - {apiGroups: [metapilot.io], resources: [upgradepolicies/status], verbs: [update, patch]}
+# To drain nodes.
+- {apiGroups: [metapilot.io], resources: [nodeoperations], verbs: [get, list, watch, create, patch, delete]}
+- {apiGroups: [metapilot.io], resources: [nodeoperations/status], verbs: [update, patch]}
+- {apiGroups: [""], resources: [nodes], verbs: [watch, patch]}
+- {apiGroups: [""], resources: [persistentvolumeclaims, persistentvolumes], verbs: [watch]}
+- {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
 # To honor a paused Cluster of Cluster API.
 - {apiGroups: [cluster.x-k8s.io], resources: [clusters], verbs: [get]}
 - {apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch, update]}

@@ -53,6 +53,9 @@ spec:
   - name: master-operator
     expression: "request.userInfo.username == 'system:serviceaccount:{{ .Release.Namespace }}:master-operator'"
   - {name: not-an-event, expression: "request.resource.resource != 'events'"}
+  # Changing a node and evicting a pod reveal no Secret.
+  - {name: not-a-node-update, expression: "request.resource.resource != 'nodes' || request.operation != 'UPDATE'"}
+  - {name: not-an-eviction, expression: "request.kind.kind != 'Eviction'"}
   variables:
   - {name: isNamespace, expression: "request.resource.resource == 'namespaces'"}
   - {name: isBinding, expression: "request.resource.resource == 'rolebindings'"}

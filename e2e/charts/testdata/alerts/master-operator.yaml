@@ -81,6 +81,38 @@ tests:
         description: >-
           The control plane may serve while its workers or outside clients are affected. The condition's message has the cause.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilottenantfeaturenotready
+- name: MetapilotNodeOperationStalled fires only after 10m
+  interval: 1m
+  input_series:
+  - {series: 'metapilot_node_operation_stalled{namespace="metapilot-system", name="a", reason="NoCapacity"}', values: '1x400'}
+  alert_rule_test:
+  - {alertname: MetapilotNodeOperationStalled, eval_time: 5m, exp_alerts: []}
+  - alertname: MetapilotNodeOperationStalled
+    eval_time: 15m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: metapilot-system, name: a, reason: NoCapacity}
+      exp_annotations:
+        summary: >-
+          NodeOperation metapilot-system/a is stalled: NoCapacity.
+        description: >-
+          Its nodes may stay cordoned and half drained. The Stalled condition has the cause and the remedy.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotnodeoperationstalled
+- name: MetapilotNodeOperationSlow fires only after 6h
+  interval: 1m
+  input_series:
+  - {series: 'metapilot_node_operation_remaining_pods{namespace="metapilot-system", name="a"}', values: '1x400'}
+  alert_rule_test:
+  - {alertname: MetapilotNodeOperationSlow, eval_time: 5h, exp_alerts: []}
+  - alertname: MetapilotNodeOperationSlow
+    eval_time: 6h30m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: metapilot-system, name: a}
+      exp_annotations:
+        summary: >-
+          NodeOperation metapilot-system/a has been draining for 6 hours.
+        description: >-
+          It is paused, or waits for a budget, an etcd cluster or a limit. status.plan says what each pod waits for.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotnodeoperationslow
 - name: MetapilotTenantOperationSlow fires only after 6h
   interval: 1m
   input_series:

@@ -8,6 +8,7 @@ networkPolicy:
 monitoring: {secureMetrics: true, certSecret: metrics, serviceMonitors: true, alerts: true, dashboards: true, labels: {release: prometheus}}
 masterOperator:
   fleetNamespaces: [eu-1, eu-2]
+  followNodeDrains: true
   labeledFleetNamespaces: true
   tenantImages:
     repository: ""

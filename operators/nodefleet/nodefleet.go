@@ -1,0 +1,43 @@
+// Package nodefleet registers the controllers of the meta cluster's nodes, which share a cache.
+package nodefleet
+
+import (
+	"errors"
+
+	"k8s.io/utils/clock"
+	ctrl "sigs.k8s.io/controller-runtime"
+
+	"github.com/metapilot/metapilot/operators/internal/nodecache"
+	"github.com/metapilot/metapilot/operators/nodeoperation"
+)
+
+// Options configure the controllers.
+type Options struct {
+	// Namespace is the only one whose objects may change nodes.
+	Namespace string
+	// FollowDrains moves tenants off the nodes that other tools are emptying.
+	FollowDrains bool
+}
+
+type controller interface{ SetupWithManager(ctrl.Manager) error }
+
+// SetupWithManager registers the controllers. The name is the source of their events.
+func SetupWithManager(m ctrl.Manager, name string, o Options) error {
+	cache, err := nodecache.New(m)
+	if err != nil {
+		return err
+	}
+	cached, direct, recorder, now := m.GetClient(), m.GetAPIReader(), m.GetEventRecorder(name), clock.RealClock{}
+	controllers := []controller{
+		&nodeoperation.Reconciler{
+			Client: cached, Cluster: cache, Direct: direct, Recorder: recorder, Clock: now, Namespace: o.Namespace,
+		},
+	}
+	if o.FollowDrains {
+		controllers = append(controllers, &nodeoperation.Follower{Client: cached, Nodes: cache, Namespace: o.Namespace})
+	}
+	for _, c := range controllers {
+		err = errors.Join(err, c.SetupWithManager(m))
+	}
+	return err
+}

@@ -1,0 +1,112 @@
+package nodeoperation
+
+import (
+	"context"
+	"encoding/json"
+	"sync"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/workqueue"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/drainapi"
+	"github.com/metapilot/metapilot/operators/nodeoperation/plan"
+)
+
+const (
+	parallelRequests = 16
+	// requestTimeout keeps the client from following a budget's Retry-After with an outdated decision.
+	requestTimeout = 5 * time.Second
+)
+
+type action struct {
+	name   string
+	object client.Object
+	run    func(context.Context) error
+}
+
+// act returns the errors by object. They cause no back-off: one refused eviction must not delay the other moves.
+func (r *Reconciler) act(ctx context.Context, p plan.Plan) map[types.UID]string {
+	var mutex sync.Mutex
+	actions, failures := r.actionsOf(p), map[types.UID]string{}
+	workqueue.ParallelizeUntil(ctx, parallelRequests, len(actions), func(i int) {
+		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+		defer cancel()
+		a := actions[i]
+		log := ctrl.LoggerFrom(ctx).WithValues("action", a.name, "object", client.ObjectKeyFromObject(a.object))
+		switch err := a.run(ctx); {
+		case err == nil:
+			log.Info("Changed an object for a NodeOperation")
+		case apierrors.IsNotFound(err), apierrors.IsConflict(err):
+		default:
+			if !apierrors.IsTooManyRequests(err) && r.errors[a.object.GetUID()] != err.Error() {
+				log.Error(err, "Failed to change an object for a NodeOperation")
+			}
+			mutex.Lock()
+			defer mutex.Unlock()
+			failures[a.object.GetUID()] = err.Error()
+		}
+	})
+	return failures
+}
+
+func (r *Reconciler) actionsOf(p plan.Plan) (actions []action) {
+	for _, c := range p.Nodes {
+		metadata := annotationPatch(c.Node, map[string]string{drainapi.CordonAnnotation: c.Operation})
+		metadata["resourceVersion"] = c.Node.ResourceVersion
+		name := "Uncordon"
+		if c.Unschedulable {
+			name = "Cordon"
+		}
+		actions = append(actions, r.patch(name, &corev1.Node{ObjectMeta: identity(c.Node)},
+			map[string]any{"metadata": metadata, "spec": map[string]any{"unschedulable": c.Unschedulable}}))
+	}
+	for _, c := range p.Pods {
+		actions = append(actions, r.patch("AnnotatePod", &corev1.Pod{ObjectMeta: identity(c.Object)},
+			map[string]any{"metadata": annotationPatch(c.Object, c.Annotations)}))
+	}
+	for _, c := range p.EtcdClusters {
+		actions = append(actions, r.patch("AnnotateEtcdCluster", &v1alpha1.EtcdCluster{ObjectMeta: identity(c.Object)},
+			map[string]any{"metadata": annotationPatch(c.Object, c.Annotations)}))
+	}
+	for _, pod := range p.Evictions {
+		actions = append(actions, action{"Evict", pod, func(ctx context.Context) error {
+			options := &metav1.DeleteOptions{Preconditions: metav1.NewUIDPreconditions(string(pod.UID))}
+			return r.Client.SubResource("eviction").Create(ctx, &corev1.Pod{ObjectMeta: identity(pod)},
+				&policyv1.Eviction{DeleteOptions: options})
+		}})
+	}
+	return actions
+}
+
+// identity is used in place of a cached object, into which the client would decode the response.
+func identity(o metav1.Object) metav1.ObjectMeta {
+	return metav1.ObjectMeta{Namespace: o.GetNamespace(), Name: o.GetName(), UID: o.GetUID()}
+}
+
+func annotationPatch(o metav1.Object, changes map[string]string) map[string]any {
+	annotations := map[string]any{}
+	for name, value := range changes {
+		if annotations[name] = nil; value != "" {
+			annotations[name] = value
+		}
+	}
+	return map[string]any{"uid": o.GetUID(), "annotations": annotations}
+}
+
+func (r *Reconciler) patch(name string, object client.Object, patch map[string]any) action {
+	return action{name, object, func(ctx context.Context) error {
+		body, err := json.Marshal(patch)
+		if err != nil {
+			return err
+		}
+		return r.Client.Patch(ctx, object, client.RawPatch(types.MergePatchType, body))
+	}}
+}

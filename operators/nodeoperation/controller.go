@@ -1,0 +1,118 @@
+// Package nodeoperation is the controller of NodeOperations. It cordons nodes and evicts pods itself, and asks the
+// controllers of tenants and EtcdClusters for surges and member moves through package drainapi.
+package nodeoperation
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	fluxmeta "github.com/fluxcd/pkg/apis/meta"
+	"github.com/fluxcd/pkg/runtime/predicates"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/tools/events"
+	"k8s.io/utils/clock"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/nodesnapshot"
+	"github.com/metapilot/metapilot/operators/nodeoperation/plan"
+)
+
+const (
+	// lingerPeriod is how long the cluster is checked for leftovers after the last operation, whose final writes may
+	// not have been in the cache when it ended.
+	lingerPeriod   = 10 * time.Second
+	lingerInterval = 2 * time.Second
+	conflictRetry  = 200 * time.Millisecond
+)
+
+// Reconciler decides for all NodeOperations at once. Its only request has no name.
+type Reconciler struct {
+	// Client reads Metapilot's kinds from the manager's cache.
+	Client client.Client
+	// Cluster reads all nodes, pods, volumes and PodDisruptionBudgets.
+	Cluster client.Reader
+	// Direct reads the operations.
+	Direct   client.Reader
+	Recorder events.EventRecorder
+	Clock    clock.PassiveClock
+	// Namespace is the only one whose operations run.
+	Namespace string
+
+	lastActive time.Time
+	published  map[series]bool
+	// errors are those of the last actions. They only end up in messages.
+	errors map[types.UID]string
+}
+
+// SetupWithManager registers the controller. It watches only the operations, and polls while one is unfinished.
+func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
+	all := func(context.Context, client.Object) []reconcile.Request { return []reconcile.Request{{}} }
+	return ctrl.NewControllerManagedBy(m).Named("nodeoperation").
+		Watches(&v1alpha1.NodeOperation{}, handler.EnqueueRequestsFromMapFunc(all), builder.WithPredicates(
+			predicate.Or(predicate.GenerationChangedPredicate{}, predicates.ReconcileRequestedPredicate{}))).
+		Complete(r)
+}
+
+// Reconcile stores the next step of every operation, and then takes it.
+func (r *Reconciler) Reconcile(ctx context.Context, _ reconcile.Request) (reconcile.Result, error) {
+	o, err := r.observeOperations(ctx)
+	if err != nil {
+		return retry(err)
+	}
+	defer func() { r.published = measure(o.Operations, r.published) }()
+	if slices.ContainsFunc(o.Operations, func(op *v1alpha1.NodeOperation) bool {
+		return plan.NeedsDecision(op, o.Replan[op.UID])
+	}) {
+		r.lastActive = o.Now
+	} else if o.Now.Sub(r.lastActive) > lingerPeriod {
+		return reconcile.Result{}, nil
+	}
+	if o.Snapshot, err = nodesnapshot.Read(ctx, r.Cluster, r.Client); err != nil {
+		return reconcile.Result{}, err
+	}
+	p := plan.Decide(o)
+	for _, report := range p.Reports {
+		if err := r.report(ctx, report); err != nil {
+			return retry(err)
+		}
+	}
+	r.errors = r.act(ctx, p)
+	if p.Recheck == 0 {
+		p.Recheck = lingerInterval
+	}
+	return reconcile.Result{RequeueAfter: p.Recheck}, nil
+}
+
+func retry(err error) (reconcile.Result, error) {
+	if apierrors.IsConflict(err) || apierrors.IsNotFound(err) {
+		return reconcile.Result{RequeueAfter: conflictRetry}, nil
+	}
+	return reconcile.Result{}, err
+}
+
+// observeOperations also adds and removes their finalizers.
+func (r *Reconciler) observeOperations(ctx context.Context) (plan.Observed, error) {
+	var list v1alpha1.NodeOperationList
+	if err := r.Direct.List(ctx, &list); err != nil {
+		return plan.Observed{}, fmt.Errorf("listing NodeOperations: %w", err)
+	}
+	o := plan.Observed{Now: r.Clock.Now(), Namespace: r.Namespace, Errors: r.errors, Replan: map[types.UID]bool{}}
+	var err error
+	for i := range list.Items {
+		op := &list.Items[i]
+		request, _ := fluxmeta.ReconcileAnnotationValue(op.Annotations)
+		o.Operations, o.Replan[op.UID] = append(o.Operations, op), request != op.Status.LastHandledReconcileAt
+		err = errors.Join(err, r.setFinalizer(ctx, op))
+	}
+	return o, err
+}

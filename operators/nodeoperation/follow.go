@@ -1,0 +1,96 @@
+package nodeoperation
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/drainapi"
+	"github.com/metapilot/metapilot/operators/internal/nodecache"
+)
+
+// followerLabel marks the operations that the Follower has created, and may delete.
+const followerLabel = "metapilot.io/follows-drain"
+
+// drainTaints are set on a node that is about to be emptied: by cluster-autoscaler, and by Karpenter since and before 1.0.
+var drainTaints = []string{"ToBeDeletedByClusterAutoscaler", "karpenter.sh/disrupted", "karpenter.sh/disruption"}
+
+// Follower keeps a NodeOperation in mode Follow for each node that another tool is emptying. A request names a node.
+type Follower struct {
+	Client    client.Client
+	Nodes     *nodecache.Cache
+	Namespace string
+}
+
+// SetupWithManager registers the controller.
+func (f *Follower) SetupWithManager(m ctrl.Manager) error {
+	return ctrl.NewControllerManagedBy(m).Named("drainfollower").
+		WatchesRawSource(f.Nodes.Source(&corev1.Node{}, &handler.EnqueueRequestForObject{})).
+		Watches(&v1alpha1.NodeOperation{}, handler.EnqueueRequestsFromMapFunc(followedNode)).
+		Complete(f)
+}
+
+func followedNode(_ context.Context, o client.Object) []reconcile.Request {
+	names := o.(*v1alpha1.NodeOperation).Spec.Nodes.Names
+	if o.GetLabels()[followerLabel] == "" || len(names) != 1 {
+		return nil
+	}
+	return []reconcile.Request{{NamespacedName: client.ObjectKey{Name: names[0]}}}
+}
+
+// Reconcile deletes the operation when its node takes pods again, which cancels it. If the node is gone, its moves
+// finish first.
+func (f *Follower) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
+	node, op := &corev1.Node{}, &v1alpha1.NodeOperation{}
+	nodeErr := f.Nodes.Get(ctx, request.NamespacedName, node)
+	if client.IgnoreNotFound(nodeErr) != nil {
+		return reconcile.Result{}, nodeErr
+	}
+	emptied := nodeErr == nil && isBeingEmptied(node)
+	switch err := f.Client.Get(ctx, client.ObjectKey{Namespace: f.Namespace, Name: followerName(request.Name)}, op); {
+	case apierrors.IsNotFound(err) && emptied:
+		return reconcile.Result{}, client.IgnoreAlreadyExists(f.Client.Create(ctx, f.operationFor(node)))
+	case err != nil:
+		return reconcile.Result{}, client.IgnoreNotFound(err)
+	case op.Labels[followerLabel] == "" || op.DeletionTimestamp != nil:
+	case emptied && op.Labels[followerLabel] == string(node.UID):
+	case nodeErr == nil || len(op.Status.Moves) == 0:
+		return reconcile.Result{}, client.IgnoreNotFound(f.Client.Delete(ctx, op, client.Preconditions{UID: &op.UID}))
+	}
+	return reconcile.Result{}, nil
+}
+
+// isBeingEmptied cannot tell kubectl drain from kubectl cordon, because both leave the same trace.
+func isBeingEmptied(node *corev1.Node) bool {
+	return (node.Spec.Unschedulable && node.Annotations[drainapi.CordonAnnotation] == "") ||
+		slices.ContainsFunc(node.Spec.Taints, func(t corev1.Taint) bool { return slices.Contains(drainTaints, t.Key) })
+}
+
+func followerName(node string) string {
+	const longestNodeName = 240
+	if len(node) > longestNodeName {
+		return fmt.Sprintf("follow-%x", sha256.Sum256([]byte(node)))
+	}
+	return "follow-" + node
+}
+
+func (f *Follower) operationFor(node *corev1.Node) *v1alpha1.NodeOperation {
+	return &v1alpha1.NodeOperation{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: f.Namespace, Name: followerName(node.Name), Labels: map[string]string{followerLabel: string(node.UID)},
+		},
+		Spec: v1alpha1.NodeOperationSpec{
+			Mode: v1alpha1.NodeOperationFollow, Nodes: v1alpha1.NodeSelection{Names: []string{node.Name}},
+		},
+	}
+}

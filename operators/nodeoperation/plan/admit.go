@@ -1,0 +1,128 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/drainapi"
+	"github.com/metapilot/metapilot/internal/nodeplan"
+)
+
+func (r *run) isMoving(m nodeplan.Move) bool {
+	return slices.ContainsFunc(r.Status.Moves, func(active v1alpha1.ActiveMove) bool {
+		return active.Name == m.Name && active.Namespace == m.Namespace
+	})
+}
+
+// admit starts the moves that are safe and within the limits, and notes in the others what they wait for.
+func (r *run) admit(moves []nodeplan.Move) {
+	for _, m := range moves {
+		if r.isMoving(m) && !m.Leaving {
+			r.spendBudget(m)
+		}
+	}
+	for i := range moves {
+		m := &moves[i]
+		if m.BlockedBy != "" || m.Leaving || r.isMoving(*m) {
+			continue
+		}
+		start := v1alpha1.MoveStart{Time: metav1.NewTime(r.Now.Truncate(time.Second)), Zone: m.Zone, Tenant: m.Tenant}
+		if m.Message = r.whyWait(*m, start); m.Message == "" {
+			r.start(*m, start)
+			m.Message = "it is being moved"
+		}
+	}
+}
+
+func (r *run) whyWait(m nodeplan.Move, start v1alpha1.MoveStart) string {
+	if limit := r.usage.exceeded(r.spec.Limits, start); limit != "" {
+		return limit
+	}
+	switch budget := m.DisruptionBudget; {
+	case m.BudgetRepair != "":
+		return "waiting for PodDisruptionBudget " + m.Budget + " to be created or repaired"
+	case m.Etcd != nil:
+		return r.whyEtcdIsBusy(m)
+	case m.Strategy == v1alpha1.EvictStrategy && budget != nil && nodeplan.IsReady(m.Pod) &&
+		budget.Status.DisruptionsAllowed <= r.usage.disruptions[budget.UID]:
+		return fmt.Sprintf("waiting for PodDisruptionBudget %s, which has %d healthy pods and needs %d",
+			budget.Name, budget.Status.CurrentHealthy, budget.Status.DesiredHealthy)
+	}
+	return ""
+}
+
+// whyEtcdIsBusy only keeps a move from taking a slot in vain. The EtcdCluster's controller probes before it evicts.
+func (r *run) whyEtcdIsBusy(m nodeplan.Move) string {
+	s, name := m.Etcd.Status, keyOf(m.Etcd)
+	switch {
+	case r.usage.etcds[name] || drainapi.MoveOf(m.Etcd) != nil:
+		return "waiting for another member of EtcdCluster " + name + " to move"
+	case s.Lock != nil || slices.ContainsFunc(s.Operations, func(c v1alpha1.EtcdOperationClaim) bool {
+		return c.Kind == "EtcdMigration"
+	}):
+		return "waiting for the restore or migration of EtcdCluster " + name
+	case len(s.Members) != nodeplan.DesiredMembers(m.Etcd) || memberNamed(m.Etcd, m.Name) == nil:
+		return "waiting for EtcdCluster " + name + " to have its members"
+	case !othersVote(m.Etcd, m.Name):
+		return "waiting for the other members of EtcdCluster " + name + " to be healthy"
+	case m.Strategy == v1alpha1.GrowAndMoveStrategy && holdsTemplates(r.planner.Tenant(m.Tenant)):
+		return "waiting for the upgrade or rotation of TenantCluster " + m.Tenant
+	}
+	return ""
+}
+
+// holdsTemplates is true while a tenant's API servers could not be pointed at further members.
+func holdsTemplates(t *v1alpha1.TenantCluster) bool {
+	if t == nil {
+		return false
+	}
+	upgrading := t.Status.Upgrade != nil && !slices.Contains([]v1alpha1.UpgradePhase{
+		v1alpha1.UpgradePreflight, v1alpha1.UpgradeQueued, v1alpha1.UpgradeCompleted, v1alpha1.UpgradeCanceled,
+	}, t.Status.Upgrade.Phase)
+	return upgrading || slices.ContainsFunc(t.Status.Rotations, func(r v1alpha1.RotationStatus) bool {
+		return r.Phase != v1alpha1.RotationCompleted
+	})
+}
+
+func keyOf(o metav1.Object) string { return o.GetNamespace() + "/" + o.GetName() }
+
+// othersVote reports whether all members but the named one are healthy voters.
+func othersVote(ec *v1alpha1.EtcdCluster, except string) bool {
+	return !slices.ContainsFunc(ec.Status.Members, func(m v1alpha1.EtcdMember) bool {
+		return m.Name != except && (!m.Healthy || m.Role == "Learner")
+	})
+}
+
+func memberNamed(ec *v1alpha1.EtcdCluster, name string) *v1alpha1.EtcdMember {
+	if i := slices.IndexFunc(ec.Status.Members, func(m v1alpha1.EtcdMember) bool { return m.Name == name }); i >= 0 {
+		return &ec.Status.Members[i]
+	}
+	return nil
+}
+
+func (r *run) spendBudget(m nodeplan.Move) {
+	if m.DisruptionBudget != nil && nodeplan.IsReady(m.Pod) {
+		r.usage.disruptions[m.DisruptionBudget.UID]++
+	}
+}
+
+func (r *run) start(m nodeplan.Move, start v1alpha1.MoveStart) {
+	active := v1alpha1.ActiveMove{
+		MoveStart: start, Namespace: m.Namespace, Name: m.Name, UID: m.Pod.UID, Node: m.Node, Strategy: m.Strategy,
+	}
+	if m.Etcd != nil {
+		active.EtcdCluster, active.MemberID = keyOf(m.Etcd), memberNamed(m.Etcd, m.Name).ID
+	} else if m.Tenant != "" {
+		active.Component = m.Pod.Labels[v1alpha1.ComponentLabel]
+		active.ReadyPods = countReady(r.planner.ComponentPods(m.Namespace, active.Component))
+	}
+	r.spendBudget(m)
+	r.usage.countActive(active)
+	r.usage.countRecent([]v1alpha1.MoveStart{start}, r.Now)
+	r.Status.Moves, r.Started = append(r.Status.Moves, active), append(r.Started, active)
+	r.Status.RecentMoves = append(r.Status.RecentMoves, start)
+}

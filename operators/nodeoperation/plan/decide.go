@@ -1,0 +1,201 @@
+// Package plan decides the next step of all NodeOperations together, because they share limits and capacity. It does
+// no I/O.
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/nodeplan"
+	"github.com/metapilot/metapilot/operators/internal/phase"
+)
+
+// Reasons of conditions, besides those in the API package and the names of phases.
+const (
+	DryRunReason          = "DryRun"
+	PausedReason          = "Paused"
+	WrongNamespaceReason  = "WrongNamespace"
+	RepairingBudgetReason = "RepairingBudget"
+	BudgetMissingReason   = "BudgetNotRepaired"
+	CordoningReason       = "Cordoning"
+	DrainedReason         = "Drained"
+)
+
+const (
+	// listedPods bounds the size of a status.
+	listedPods = 200
+	// recheckMoving is the interval between waves.
+	recheckMoving = 500 * time.Millisecond
+)
+
+// Observed is the input of Decide.
+type Observed struct {
+	Now time.Time
+	// Namespace is the only one whose operations run.
+	Namespace string
+	// Operations must not come from a cache, or a limit could be exceeded.
+	Operations []*v1alpha1.NodeOperation
+	// Replan names the operations for which a user has requested a reconcile.
+	Replan   map[types.UID]bool
+	Snapshot nodeplan.Snapshot
+	// Errors are those of the last actions, by the UID of the pod or node.
+	Errors map[types.UID]string
+}
+
+// Plan is the result of Decide. The caller stores all Reports with optimistic locks first, and acts only if that works.
+type Plan struct {
+	// Reports has an entry for each operation whose status may have changed.
+	Reports []Report
+	// Nodes, Pods and EtcdClusters are the changes to make, and Evictions the pods to evict.
+	Nodes        []NodeChange
+	Pods         []AnnotationChange[*corev1.Pod]
+	EtcdClusters []AnnotationChange[*v1alpha1.EtcdCluster]
+	Evictions    []*corev1.Pod
+	// Recheck is 0 if no operation has anything left to do.
+	Recheck time.Duration
+}
+
+// Report is the new state of an operation.
+type Report struct {
+	Operation  *v1alpha1.NodeOperation
+	Status     v1alpha1.NodeOperationStatus
+	Conditions []metav1.Condition
+	// Started are the moves that this decision has admitted.
+	Started []v1alpha1.ActiveMove
+}
+
+// fleet is what the operations share in one decision.
+type fleet struct {
+	Observed
+	planner  *nodeplan.Planner
+	usage    *usage
+	requests *requests
+}
+
+// run is one operation in one decision.
+type run struct {
+	*fleet
+	Report
+	spec v1alpha1.NodeOperationSpec
+	// nodes are the selected nodes that still exist.
+	nodes []*corev1.Node
+}
+
+// Decide returns the next step. Running operations go first and older ones before newer ones, so that a new operation
+// takes neither capacity nor a slot from them.
+func Decide(o Observed) Plan {
+	f := &fleet{Observed: o, planner: nodeplan.New(o.Snapshot, o.Now), usage: newUsage(), requests: newRequests()}
+	var runs []*run
+	for _, op := range o.Operations {
+		if op.Namespace == o.Namespace {
+			f.usage.countRecent(op.Status.RecentMoves, o.Now)
+		}
+		if NeedsDecision(op, o.Replan[op.UID]) {
+			runs = append(runs, f.newRun(op))
+		}
+	}
+	slices.SortFunc(runs, func(a, b *run) int {
+		return cmp.Or(cmp.Compare(a.rank(), b.rank()),
+			a.Operation.CreationTimestamp.Compare(b.Operation.CreationTimestamp.Time), cmp.Compare(a.name(), b.name()))
+	})
+	var p Plan
+	for _, r := range runs {
+		result := r.step()
+		r.Status.Phase, r.Conditions = result.Phase, result.Conditions
+		if phase.Finished(result.Phase) || result.Phase == v1alpha1.NodeOperationCancelled {
+			r.Status.CompletionTime = &metav1.Time{Time: o.Now}
+		}
+		if len(r.Status.Moves) > 0 {
+			result.Recheck = recheckMoving
+		}
+		p.Reports, p.Recheck = append(p.Reports, r.Report), min(cmp.Or(p.Recheck, result.Recheck), result.Recheck)
+	}
+	f.requests.addChanges(&p, o.Snapshot)
+	return p
+}
+
+// NeedsDecision is false for a finished operation, and for a dry run whose plan stands: the plan that a user reviews
+// must not change by itself.
+func NeedsDecision(op *v1alpha1.NodeOperation, replan bool) bool {
+	stands := op.Spec.DryRun && op.Status.Phase == v1alpha1.NodeOperationPlanned &&
+		op.Status.ObservedGeneration == op.Generation && op.DeletionTimestamp == nil && !replan
+	return !op.Finished() && !stands
+}
+
+func (f *fleet) newRun(op *v1alpha1.NodeOperation) *run {
+	r := &run{fleet: f, Report: Report{Operation: op, Status: *op.Status.DeepCopy()}, spec: op.Spec}
+	r.Status.RecentMoves = slices.DeleteFunc(r.Status.RecentMoves, func(m v1alpha1.MoveStart) bool { return !isRecent(m, f.Now) })
+	if !r.isRunning() {
+		return r
+	}
+	r.nodes = f.planner.NodesOf(op)
+	f.planner.Hold(op.Name, r.nodes)
+	r.dropFinishedMoves()
+	for _, m := range r.Status.Moves {
+		f.usage.countActive(m)
+	}
+	return r
+}
+
+func (r *run) name() string { return r.Operation.Name }
+
+func (r *run) isRunning() bool {
+	return r.Operation.Namespace == r.Namespace && nodeplan.IsRunning(r.Operation)
+}
+
+func (r *run) rank() int {
+	if r.isRunning() {
+		return 0
+	}
+	return 1
+}
+
+func (r *run) step() phase.Result {
+	stored := r.Operation.Status.Phase
+	switch {
+	case r.Operation.Namespace != r.Namespace:
+		return phase.Fail(WrongNamespaceReason, fmt.Sprintf("nodes belong to the whole meta cluster, so NodeOperations run only "+
+			"in namespace %s; create it there", r.Namespace)).Result(stored)
+	case r.spec.Cancel || r.Operation.DeletionTimestamp != nil:
+		return r.cancel()
+	case stored == v1alpha1.NodeOperationPlanned:
+		stored = v1alpha1.NodeOperationPlanning
+	}
+	result := phase.Machine{
+		{Phase: v1alpha1.NodeOperationPlanning, Message: "selecting nodes", Run: r.plan},
+		{Phase: v1alpha1.NodeOperationPreparing, Message: "checking PodDisruptionBudgets", Run: r.prepare},
+		{Phase: v1alpha1.NodeOperationDraining, Message: "moving pods", Run: r.drain},
+	}.Run(stored)
+	if (r.spec.DryRun && result.Phase == phase.Succeeded) || (r.isReviewed() && result.Phase == stored) {
+		result.Phase = v1alpha1.NodeOperationPlanned
+	}
+	return result
+}
+
+// isReviewed is true for a dry run that has been turned off and has not started yet.
+func (r *run) isReviewed() bool {
+	return !r.spec.DryRun && r.Operation.Status.Phase == v1alpha1.NodeOperationPlanned
+}
+
+// cancel only waits: whatever no operation asks for any more is withdrawn, and its nodes are uncordoned.
+func (r *run) cancel() phase.Result {
+	r.Status.Moves = nil
+	if left := leftOf(r.name(), r.Snapshot); left != nil || r.Operation.Status.Phase == v1alpha1.NodeOperationDraining {
+		message := "uncordoning the nodes, and withdrawing requests to move pods"
+		if left != nil && r.Errors[left.GetUID()] != "" {
+			message += ": " + r.Errors[left.GetUID()]
+		}
+		return phase.Wait(v1alpha1.NodeOperationCancelling, message).Result(v1alpha1.NodeOperationCancelling)
+	}
+	result := phase.Fail(v1alpha1.NodeOperationCancelled,
+		"the operation was cancelled, and the nodes that it had cordoned are uncordoned").Result("")
+	result.Phase = v1alpha1.NodeOperationCancelled
+	return result
+}

@@ -1,0 +1,144 @@
+package plan
+
+import (
+	"cmp"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/drainapi"
+	"github.com/metapilot/metapilot/internal/nodeplan"
+)
+
+// original returns the pod that a move is about, or nil once it is gone.
+func (r *run) original(m v1alpha1.ActiveMove) *corev1.Pod {
+	if pod := r.planner.Pod(m.Namespace, m.Name); pod != nil && pod.UID == m.UID && !r.planner.IsGone(pod) {
+		return pod
+	}
+	return nil
+}
+
+func countReady(pods []*corev1.Pod) (ready int32) {
+	for _, pod := range pods {
+		if nodeplan.IsReady(pod) {
+			ready++
+		}
+	}
+	return ready
+}
+
+// dropFinishedMoves ends a tenant's move only when the replacement serves, so that the limits bound the disruption.
+func (r *run) dropFinishedMoves() {
+	var remaining []v1alpha1.ActiveMove
+	for _, m := range r.Status.Moves {
+		if !r.hasFinished(&m) {
+			remaining = append(remaining, m)
+		}
+	}
+	r.Status.Moves = remaining
+}
+
+func (r *run) hasFinished(m *v1alpha1.ActiveMove) bool {
+	if m.EtcdCluster != "" {
+		return r.memberHasMoved(m)
+	}
+	pods := r.planner.ComponentPods(m.Namespace, m.Component)
+	return r.original(*m) == nil && countReady(pods) >= min(m.ReadyPods, int32(len(pods)))
+}
+
+// memberHasMoved also starts the shrinking of a grown cluster.
+func (r *run) memberHasMoved(m *v1alpha1.ActiveMove) bool {
+	ec := r.planner.EtcdCluster(m.EtcdCluster)
+	if ec == nil || r.yields(*m, ec) {
+		return true
+	}
+	complete := len(ec.Status.Members) == nodeplan.DesiredMembers(ec) && othersVote(ec, "")
+	if m.Shrinking { // Without Reconciling, the temporary members' pods and volumes are gone too.
+		return complete && drainapi.MoveOf(ec) == nil && r.hasShrunk(*m, ec)
+	}
+	if !complete || !r.runsElsewhere(*m, ec) {
+		return false
+	}
+	m.Shrinking = m.Strategy == v1alpha1.GrowAndMoveStrategy
+	return !m.Shrinking
+}
+
+// yields gives up a move, so that what is left on the node is planned anew. Another tool may have evicted a different
+// member first, which then has to be replaced before this one can go.
+func (r *run) yields(m v1alpha1.ActiveMove, ec *v1alpha1.EtcdCluster) bool {
+	if ec.Status.Hibernated || ec.Status.Lock != nil {
+		return true
+	}
+	pod := r.original(m)
+	return m.Strategy != v1alpha1.GrowAndMoveStrategy && pod != nil && nodeplan.IsReady(pod) && !othersVote(ec, m.Name)
+}
+
+// hasShrunk does not trust the status alone, which may predate the withdrawal of the request.
+func (r *run) hasShrunk(m v1alpha1.ActiveMove, ec *v1alpha1.EtcdCluster) bool {
+	specified := int32(1)
+	if tenant := r.planner.Tenant(m.Tenant); tenant != nil && ec.Spec.Tenant != nil {
+		specified = tenant.Spec.Etcd.Members
+	} else if ec.Spec.Managed != nil {
+		specified = ec.Spec.Managed.Members
+	}
+	return len(ec.Status.Members) == int(specified) &&
+		!apimeta.IsStatusConditionTrue(ec.Status.Conditions, v1alpha1.ReconcilingCondition)
+}
+
+// runsElsewhere is also true if the member was dropped by a scale-down.
+func (r *run) runsElsewhere(m v1alpha1.ActiveMove, ec *v1alpha1.EtcdCluster) bool {
+	member, pod := memberNamed(ec, m.Name), r.planner.Pod(m.Namespace, m.Name)
+	if member == nil {
+		return pod == nil
+	}
+	return pod != nil && pod.UID != m.UID && nodeplan.IsReady(pod) && member.Node == pod.Spec.NodeName
+}
+
+// advanceMoves asks for the next step of each move, and notes what it waits for.
+func (r *run) advanceMoves() {
+	for i := range r.Status.Moves {
+		m := &r.Status.Moves[i]
+		if m.EtcdCluster != "" {
+			m.Message = r.advanceMember(*m)
+		} else {
+			m.Message = r.advancePod(*m)
+		}
+	}
+}
+
+func (r *run) advanceMember(m v1alpha1.ActiveMove) string {
+	ec := r.planner.EtcdCluster(m.EtcdCluster)
+	if !m.Shrinking {
+		r.requests.annotate(ec, drainapi.MoveAnnotation, drainapi.Move{
+			Operation: r.name(), MemberID: m.MemberID, PodUID: string(m.UID),
+			Replace: m.Strategy != v1alpha1.MoveMemberStrategy, Grow: m.Strategy == v1alpha1.GrowAndMoveStrategy,
+		}.String())
+	}
+	c := cmp.Or(apimeta.FindStatusCondition(ec.Status.Conditions, v1alpha1.StalledCondition),
+		apimeta.FindStatusCondition(ec.Status.Conditions, v1alpha1.ReconcilingCondition))
+	if c == nil {
+		return withError("waiting for EtcdCluster "+m.EtcdCluster, r.Errors[ec.UID])
+	}
+	return "EtcdCluster " + m.EtcdCluster + ": " + c.Message
+}
+
+func (r *run) advancePod(m v1alpha1.ActiveMove) string {
+	pod := r.original(m)
+	switch {
+	case pod == nil:
+		return "waiting for its replacement to be ready"
+	case pod.DeletionTimestamp != nil:
+		return "waiting for it to terminate"
+	case m.Strategy == v1alpha1.SurgeStrategy && nodeplan.IsReady(pod):
+		r.requests.annotate(pod, drainapi.SurgeAnnotation, r.name())
+		if !slices.ContainsFunc(r.planner.ComponentPods(m.Namespace, m.Component), func(other *corev1.Pod) bool {
+			return other.UID != pod.UID && nodeplan.IsReady(other)
+		}) {
+			return withError("waiting for a second API server to be ready", r.Errors[pod.UID])
+		}
+	}
+	r.requests.evictions = append(r.requests.evictions, pod)
+	return withError("evicting it", r.Errors[pod.UID])
+}

@@ -1,0 +1,213 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/drainapi"
+	"github.com/metapilot/metapilot/internal/nodefit"
+	"github.com/metapilot/metapilot/internal/nodeplan"
+	"github.com/metapilot/metapilot/operators/internal/phase"
+)
+
+// budgetTimeout is how long a pod's controller gets to repair its PodDisruptionBudget.
+const budgetTimeout = 2 * time.Minute
+
+func (r *run) follows() bool { return r.spec.Mode == v1alpha1.NodeOperationFollow }
+
+func (r *run) paused() phase.Outcome {
+	return phase.Wait(PausedReason, fmt.Sprintf("spec.paused is set; %d moves are still in progress", len(r.Status.Moves)))
+}
+
+// plan selects the nodes. After a dry run it takes only those of the reviewed plan that still meet the criteria.
+func (r *run) plan() phase.Outcome {
+	spec := r.spec
+	if r.isReviewed() {
+		spec.Nodes.Names, spec.Nodes.Count = nil, 0
+		for _, node := range r.Status.Nodes {
+			spec.Nodes.Names = append(spec.Nodes.Names, node.Name)
+		}
+	}
+	result := r.planner.Plan(spec)
+	if !r.isReviewed() || len(result.Nodes) > 0 {
+		r.Status.Nodes = result.NodeStatuses()
+	}
+	r.record(result)
+	switch problem := result.Problem; {
+	case problem.Reason == v1alpha1.NodeInUseReason:
+		return phase.Wait(problem.Reason, problem.Message)
+	case problem.Reason != "" && (!r.follows() || len(result.Nodes) == 0):
+		return phase.Stall(problem.Reason, problem.Message+"; nothing was cordoned or evicted")
+	case r.spec.DryRun:
+		return phase.Succeed(DryRunReason, fmt.Sprintf("draining %d nodes would move %d pods; see status.plan, and unset "+
+			"spec.dryRun to start", len(result.Nodes), len(result.Moves)))
+	case r.spec.Paused:
+		return r.paused()
+	}
+	r.planner.Hold(r.name(), result.Nodes)
+	r.planner.Reserve(r.spec, result.Nodes)
+	r.Status.StartTime = &metav1.Time{Time: r.Now}
+	return phase.Proceed()
+}
+
+// record updates the plan and the counts in the status.
+func (r *run) record(result nodeplan.Result) {
+	s := &r.Status
+	s.Plan, s.RemainingPods, s.BlockedPods = result.Summary(listedPods), int32(len(result.Moves)), 0
+	remaining := map[string]int32{}
+	for _, m := range result.Moves {
+		if remaining[m.Node]++; m.BlockedBy != "" {
+			s.BlockedPods++
+		}
+	}
+	for i := range s.Nodes {
+		s.Nodes[i].RemainingPods = remaining[s.Nodes[i].Name]
+	}
+	s.DrainedNodes = fmt.Sprintf("%d/%d", len(s.Nodes)-len(remaining), len(s.Nodes))
+}
+
+// revalidate plans the remaining pods on the current state, and asks for the budgets that they need.
+func (r *run) revalidate() nodeplan.Result {
+	result := r.planner.Reserve(r.spec, r.nodes)
+	result.Moves = slices.DeleteFunc(result.Moves, r.hasReturned)
+	for i := range result.Moves {
+		m := &result.Moves[i]
+		if r.isMoving(*m) { // Its own move makes it look unhealthy, or takes its capacity.
+			m.BlockedBy, m.Message = "", "it is being moved"
+		}
+		if m.Guard {
+			r.requests.guard(r.name(), *m)
+		}
+	}
+	result.Problem = nodeplan.FirstBlocked(result.Moves)
+	return result
+}
+
+// hasReturned is true for a new pod that the cordon does not keep out. Evicting it might never end.
+func (r *run) hasReturned(m nodeplan.Move) bool {
+	return m.Tenant == "" && nodefit.ToleratesCordon(m.Pod) && r.Status.StartTime != nil &&
+		!m.Pod.CreationTimestamp.Before(r.Status.StartTime)
+}
+
+// prepare waits until every pod has the right budget, which the pod's own controller creates or repairs.
+func (r *run) prepare() phase.Outcome {
+	result := r.revalidate()
+	r.record(result)
+	if problem := result.Problem; problem.Reason != "" && !r.follows() {
+		return phase.Stall(problem.Reason, problem.Message+"; nothing was cordoned or evicted")
+	}
+	i := slices.IndexFunc(result.Moves, func(m nodeplan.Move) bool { return m.BudgetRepair != "" })
+	switch {
+	case i >= 0 && !r.follows(): // Following cannot wait: the other tool does not.
+		return r.awaitBudget(result.Moves[i])
+	case r.spec.Paused:
+		return r.paused()
+	}
+	return phase.Proceed()
+}
+
+func (r *run) awaitBudget(m nodeplan.Move) phase.Outcome {
+	budget := fmt.Sprintf("PodDisruptionBudget %s/%s", m.Namespace, m.Budget)
+	since := apimeta.FindStatusCondition(r.Status.Conditions, v1alpha1.ReconcilingCondition)
+	ready := apimeta.FindStatusCondition(r.Status.Conditions, v1alpha1.ReadyCondition)
+	if (since != nil && r.Now.Sub(since.LastTransitionTime.Time) > budgetTimeout && since.Reason == RepairingBudgetReason) ||
+		(ready != nil && ready.Reason == BudgetMissingReason) {
+		return phase.Stall(BudgetMissingReason, fmt.Sprintf("%s is still missing or wrong; check the conditions of %s, and "+
+			"that it is not paused", budget, m.Tenant))
+	}
+	return phase.Wait(RepairingBudgetReason, "waiting for "+budget+" to be created or repaired")
+}
+
+func (r *run) drain() phase.Outcome {
+	result := r.revalidate()
+	done := len(result.Moves)+len(r.Status.Moves) == 0
+	open := r.cordon(done)
+	if open == nil && !r.spec.Paused {
+		r.admit(result.Moves)
+	}
+	r.advanceMoves()
+	r.record(result)
+	switch {
+	case open != nil:
+		return phase.Wait(CordoningReason, withError("cordoning node "+open.Name, r.Errors[open.UID]))
+	case done:
+		return r.finish()
+	case r.spec.Paused:
+		return r.paused()
+	}
+	return r.progress(result)
+}
+
+func withError(message, err string) string {
+	if err == "" {
+		return message
+	}
+	return message + ": " + err
+}
+
+// cordon keeps the nodes cordoned, and returns one that is not yet. Emptiness counts only on cordoned nodes, because a
+// pod may have arrived since the plan.
+func (r *run) cordon(done bool) (open *corev1.Node) {
+	if r.follows() || (done && len(r.spec.Pods) > 0) {
+		return nil
+	}
+	for _, node := range r.nodes {
+		if r.requests.cordons[node.Name] = r.name(); !node.Spec.Unschedulable {
+			open = cmp.Or(open, node)
+		}
+	}
+	return open
+}
+
+// finish hands the nodes over before the operation succeeds, so that deleting it then cannot uncordon them.
+func (r *run) finish() phase.Outcome {
+	for _, node := range r.nodes {
+		if node.Annotations[drainapi.CordonAnnotation] == r.name() && len(r.spec.Pods) == 0 {
+			r.requests.released[node.Name] = true
+		}
+	}
+	if left := leftOf(r.name(), r.Snapshot); left != nil {
+		return phase.Wait(v1alpha1.NodeOperationDraining, withError("all pods have moved; cleaning up", r.Errors[left.GetUID()]))
+	}
+	switch {
+	case r.follows():
+		return phase.Succeed(DrainedReason, "no pod of a tenant or an EtcdCluster is left on the nodes")
+	case len(r.spec.Pods) > 0:
+		return phase.Succeed(DrainedReason, "none of the pods is left on the nodes")
+	}
+	return phase.Succeed(DrainedReason, "the nodes are empty, and stay cordoned until they are removed or uncordoned")
+}
+
+func (r *run) progress(result nodeplan.Result) phase.Outcome {
+	for _, m := range r.Status.Moves {
+		if limit := r.moveTimeout(); r.Now.Sub(m.Time.Time) > limit {
+			return phase.Stall(v1alpha1.MoveTimedOutReason, fmt.Sprintf("moving pod %s/%s has taken more than %s: %s; remove "+
+				"the cause, or cancel the operation", m.Namespace, m.Name, limit, m.Message))
+		}
+	}
+	if len(r.Status.Moves) > 0 {
+		m := r.Status.Moves[0]
+		return phase.Wait(v1alpha1.NodeOperationDraining, fmt.Sprintf("%d pods remain; moving %s/%s: %s",
+			len(result.Moves), m.Namespace, m.Name, m.Message))
+	}
+	if result.Problem.Reason != "" {
+		return phase.Stall(result.Problem.Reason, result.Problem.Message)
+	}
+	m := result.Moves[0]
+	return phase.Wait(v1alpha1.NodeOperationDraining, fmt.Sprintf("%d pods remain; %s/%s: %s",
+		len(result.Moves), m.Namespace, m.Name, m.Message))
+}
+
+func (r *run) moveTimeout() time.Duration {
+	if r.spec.MoveTimeout == nil {
+		return 15 * time.Minute
+	}
+	return r.spec.MoveTimeout.Duration
+}

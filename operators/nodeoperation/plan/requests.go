@@ -1,0 +1,113 @@
+package plan
+
+import (
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/metapilot/metapilot/internal/drainapi"
+	"github.com/metapilot/metapilot/internal/nodeplan"
+)
+
+// NodeChange sets whether a node is cordoned, and by which operation. Apply it only to the observed version of the
+// node, so that a user's own cordon is never taken for an operation's.
+type NodeChange struct {
+	Node          *corev1.Node
+	Unschedulable bool
+	// Operation is empty to remove the annotation.
+	Operation string
+}
+
+// AnnotationChange sets annotations. An empty value removes one.
+type AnnotationChange[T metav1.Object] struct {
+	Object      T
+	Annotations map[string]string
+}
+
+var requestAnnotations = []string{drainapi.GuardAnnotation, drainapi.SurgeAnnotation, drainapi.MoveAnnotation}
+
+type annotationKey struct {
+	object types.UID
+	name   string
+}
+
+// requests collects what the operations ask for now. Whatever else they have left in the cluster is withdrawn, so
+// cancelling, deleting and crashing need no cleanup of their own.
+type requests struct {
+	// cordons are the nodes to keep cordoned, with the name of each operation.
+	cordons map[string]string
+	// released are the nodes that stay cordoned without an operation.
+	released    map[string]bool
+	annotations map[annotationKey]string
+	evictions   []*corev1.Pod
+}
+
+func newRequests() *requests {
+	return &requests{cordons: map[string]string{}, released: map[string]bool{}, annotations: map[annotationKey]string{}}
+}
+
+func (r *requests) annotate(o metav1.Object, name, value string) {
+	r.annotations[annotationKey{o.GetUID(), name}] = value
+}
+
+func (r *requests) guard(operation string, m nodeplan.Move) {
+	if m.Etcd != nil {
+		r.annotate(m.Etcd, drainapi.GuardAnnotation, operation)
+	} else {
+		r.annotate(m.Pod, drainapi.GuardAnnotation, operation)
+	}
+}
+
+// leftOf returns an object that still has an annotation of the operation, or nil.
+func leftOf(operation string, s nodeplan.Snapshot) metav1.Object {
+	for _, node := range s.Nodes {
+		if node.Annotations[drainapi.CordonAnnotation] == operation {
+			return node
+		}
+	}
+	for _, pod := range s.Pods {
+		if pod.Annotations[drainapi.GuardAnnotation] == operation || pod.Annotations[drainapi.SurgeAnnotation] == operation {
+			return pod
+		}
+	}
+	for _, ec := range s.EtcdClusters {
+		if m := drainapi.MoveOf(ec); ec.Annotations[drainapi.GuardAnnotation] == operation || (m != nil && m.Operation == operation) {
+			return ec
+		}
+	}
+	return nil
+}
+
+func (r *requests) addChanges(p *Plan, s nodeplan.Snapshot) {
+	for _, node := range s.Nodes {
+		wanted, owner := r.cordons[node.Name], node.Annotations[drainapi.CordonAnnotation]
+		switch {
+		case r.released[node.Name]:
+			p.Nodes = append(p.Nodes, NodeChange{Node: node, Unschedulable: true})
+		case wanted != "" && (!node.Spec.Unschedulable || (owner != "" && owner != wanted)):
+			p.Nodes = append(p.Nodes, NodeChange{Node: node, Unschedulable: true, Operation: wanted})
+		case wanted == "" && owner != "":
+			p.Nodes = append(p.Nodes, NodeChange{Node: node})
+		}
+	}
+	p.Pods, p.Evictions = annotationChanges(r, s.Pods), r.evictions
+	p.EtcdClusters = annotationChanges(r, s.EtcdClusters)
+}
+
+func annotationChanges[T metav1.Object](r *requests, objects []T) (changes []AnnotationChange[T]) {
+	for _, o := range objects {
+		var differences map[string]string
+		for _, name := range requestAnnotations {
+			if wanted := r.annotations[annotationKey{o.GetUID(), name}]; wanted != o.GetAnnotations()[name] {
+				if differences == nil {
+					differences = map[string]string{}
+				}
+				differences[name] = wanted
+			}
+		}
+		if differences != nil {
+			changes = append(changes, AnnotationChange[T]{o, differences})
+		}
+	}
+	return changes
+}

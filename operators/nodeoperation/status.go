@@ -1,0 +1,68 @@
+package nodeoperation
+
+import (
+	"context"
+	"fmt"
+
+	fluxmeta "github.com/fluxcd/pkg/apis/meta"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/conditions"
+	"github.com/metapilot/metapilot/operators/nodeoperation/plan"
+)
+
+// finalizer keeps a deleted operation until it has uncordoned its nodes.
+const finalizer = "metapilot.io/node-operation"
+
+func (r *Reconciler) setFinalizer(ctx context.Context, op *v1alpha1.NodeOperation) error {
+	before, changed := op.DeepCopy(), false
+	switch {
+	case op.Finished():
+		changed = controllerutil.RemoveFinalizer(op, finalizer)
+	case op.DeletionTimestamp == nil && op.Namespace == r.Namespace && !op.Spec.DryRun:
+		changed = controllerutil.AddFinalizer(op, finalizer)
+	}
+	if !changed {
+		return nil
+	}
+	return r.Client.Patch(ctx, op, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}))
+}
+
+// report stores a status with an optimistic lock, and emits an event when its reason changes.
+func (r *Reconciler) report(ctx context.Context, report plan.Report) error {
+	op, before := report.Operation, report.Operation.Status
+	op.Status = report.Status
+	op.Status.ObservedGeneration = op.Generation
+	op.Status.LastHandledReconcileAt, _ = fluxmeta.ReconcileAnnotationValue(op.Annotations)
+	conditions.Set(op, r.Clock.Now(), report.Conditions...)
+	if equality.Semantic.DeepEqual(before, op.Status) {
+		return nil
+	}
+	if err := r.Client.Status().Update(ctx, op); err != nil {
+		return fmt.Errorf("updating the status of NodeOperation %s: %w", op.Name, err)
+	}
+	for _, m := range report.Started {
+		movesStarted.WithLabelValues(string(m.Strategy)).Inc()
+	}
+	previous := apimeta.FindStatusCondition(before.Conditions, v1alpha1.ReadyCondition)
+	ready := apimeta.FindStatusCondition(op.Status.Conditions, v1alpha1.ReadyCondition)
+	if previous == nil || previous.Reason != ready.Reason {
+		eventType := corev1.EventTypeNormal
+		if isStalled(op) {
+			eventType = corev1.EventTypeWarning
+		}
+		r.Recorder.Eventf(op, nil, eventType, ready.Reason, "Drain", "%.1000s", ready.Message)
+	}
+	return nil
+}
+
+// isStalled is false for an operation that was cancelled, which needs nobody's attention.
+func isStalled(op *v1alpha1.NodeOperation) bool {
+	return op.Status.Phase != v1alpha1.NodeOperationCancelled &&
+		apimeta.IsStatusConditionTrue(op.Status.Conditions, v1alpha1.StalledCondition)
+}
