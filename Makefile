@@ -6,6 +6,8 @@ SHELL := /bin/bash -o pipefail
 # share the build cache, also across checkouts. The linter runs go vet.
 export CGO_ENABLED := 0
 export GOFLAGS := $(filter-out -trimpath -gcflags=% -vet=%,$(GOFLAGS)) -trimpath -gcflags=all=-dwarf=false -vet=off
+# Omit the cloud SDKs of kvass, which take minutes to compile. Images, releases and make test-discovery have them.
+GOFLAGS += -tags=remove_all_sd
 
 # One seed per run, for all randomized tests (internal/testseed). SEED=<n> repeats a run.
 ifeq ($(SEED),)
@@ -14,7 +16,8 @@ endif
 export SEED
 
 RUN ?= .
-MODULES := $(dir $(shell git ls-files '*go.mod'))
+# Thanos is left out so that CI does not download its dependencies; tidy it by hand.
+MODULES := $(filter-out e2e/components/thanos/,$(dir $(shell git ls-files '*go.mod')))
 # What make demo and make test build; these modules use the same version of every library that they share.
 ALIGNED := . e2e $(addprefix e2e/components/,kubernetes etcd coredns metrics-server volume-provisioner helm prometheus konnectivity kwok)
 # Linting a module type-checks all that it imports: for a main.go of a few lines on top of Kubernetes or CoreDNS that takes minutes.
@@ -53,6 +56,10 @@ test: seed assets bin/gotestsum bin/helm ## Unit, property and integration tests
 .PHONY: test-race
 test-race: seed assets bin/gotestsum ## The concurrent packages under the race detector; needs a C compiler
 	CGO_ENABLED=1 $(GOTESTSUM) -- -race -skip '$(RACE_SKIP)' $(TEST_FLAGS) $(RACE)
+
+.PHONY: test-discovery
+test-discovery: bin/gotestsum ## kvass with every service discovery of Prometheus, against local fake servers
+	$(GOTESTSUM) -- -count=1 -tags= ./cmd/kvass
 
 .PHONY: compat
 compat: bin/gotestsum ## Check that the Go API, CRDs, flags, Helm values, metrics and stored data of the last release still work

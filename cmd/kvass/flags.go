@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/metapilot/metapilot/kvass/assign"
+	"github.com/metapilot/metapilot/kvass/config"
 	"github.com/metapilot/metapilot/kvass/wire"
 )
 
@@ -25,6 +26,7 @@ func addAliases(f *pflag.FlagSet, aliases map[string]string) {
 
 func (o *options) flags(f *pflag.FlagSet) {
 	f.StringVar(&o.config, "config.file", "prometheus.yml", "Prometheus configuration file. Reloaded on change.")
+	o.Loader = loaderFlags(f)
 	f.StringVar(&o.Kept, "config.last-good-file", "",
 		"File that stores the last good configuration, used when --config.file is invalid at startup. "+
 			"Defaults to <leader.file>.config, or to none with --leader.lease.")
@@ -122,6 +124,16 @@ func (o *options) policyFlags(f *pflag.FlagSet) {
 		"How long a drained Prometheus keeps running to serve queries. Match its --storage.tsdb.retention.time.")
 	f.Float64Var(&o.Policy.Budget, "tenant.series", defaults.Budget,
 		"Series budget of each tenant. Targets over the budget go to quarantine shards. 0 means unlimited.")
+}
+
+func loaderFlags(f *pflag.FlagSet) *config.Loader {
+	loader := &config.Loader{}
+	f.BoolVar(&loader.ExpandEnv, "config.expand-env", false,
+		"Replace $(NAME) in --config.file with environment variables. Always on if the file is compressed with gzip, "+
+			"as that of the Prometheus Operator is.")
+	f.StringArrayVar(&loader.ScrapeConfigFiles, "config.scrape-config-files", nil,
+		"Glob pattern to use as scrape_config_files, for a generated --config.file that has none. Repeatable.")
+	return loader
 }
 
 func accessFlags(f *pflag.FlagSet, a *wire.Access) {

@@ -9,10 +9,14 @@ import (
 
 	"github.com/metapilot/metapilot/internal/monitoringtest"
 	"github.com/metapilot/metapilot/kvass/coordinator"
+	"github.com/metapilot/metapilot/kvass/coordinator/discovery"
 )
 
 func TestAlertsAndDashboardAskForWhatIsExported(t *testing.T) {
 	registry := prometheus.NewRegistry()
 	coordinator.New(coordinator.Options{}, coordinator.Deps{HTTP: http.DefaultClient, Log: slog.New(slog.DiscardHandler), Registry: registry})
+	if _, err := discovery.New(t.Context(), slog.New(slog.DiscardHandler), registry, discovery.Hold{}); err != nil {
+		t.Fatal(err)
+	}
 	monitoringtest.Check(t, "kvass", registry)
 }

@@ -30,6 +30,7 @@ func sidecarCommand() *cobra.Command {
 	f.StringVar(&o.Name, "name", host, "Name of the shard; the host name if unset.")
 	f.StringVar(&o.Config, "config.file", "prometheus.yml",
 		"Prometheus configuration file, the same as the coordinator's. Reloaded on change.")
+	o.Loader = loaderFlags(f)
 	f.StringVar(&o.Folder, "output-dir", "shard", "Directory for the generated configuration, target files and state. "+
 		"Start Prometheus with --config.file=<dir>/prometheus.yml --web.enable-lifecycle.")
 	f.StringVar(&o.Server, "prometheus.url", "http://127.0.0.1:9090", "URL of Prometheus, Prometheus Agent or vmagent.")

@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"go.yaml.in/yaml/v3"
 )
@@ -64,6 +65,34 @@ func appliedFields(root *yaml.Node) map[position]string {
 		}
 	}
 	return fields
+}
+
+// unsupportedJobs returns the names of the jobs with a service discovery among unknownFields.
+func unsupportedJobs(d *document, unknownFields [][]string) (names []string) {
+	if d.root == nil {
+		return nil
+	}
+	unknownAt := map[position]bool{}
+	for _, field := range unknownFields {
+		unknownAt[position{number(field[1]), field[2]}] = strings.HasSuffix(field[2], "_sd_configs")
+	}
+	for _, section := range entries(d.root, nil) {
+		if section.key.Value != "scrape_configs" {
+			continue
+		}
+		for _, job := range resolve(section.value).Content {
+			var named struct {
+				Name string `yaml:"job_name"`
+			}
+			affected := slices.ContainsFunc(entries(job, nil), func(e entry) bool {
+				return unknownAt[position{e.key.Line, e.key.Value}]
+			})
+			if affected && job.Decode(&named) == nil {
+				names = append(names, named.Name)
+			}
+		}
+	}
+	return names
 }
 
 type entry struct{ key, value *yaml.Node }

@@ -37,6 +37,11 @@ type File struct {
 	Warnings []string
 	// Blind says that a job has a service discovery that this version does not know: its targets are lacking.
 	Blind bool
+	// Unsupported are the names of the jobs with such a service discovery.
+	Unsupported []string
+
+	text      []byte // Raw, as the Loader prepared it
+	templated bool   // The text was written for a config reloader.
 
 	own      int                    // how many of Jobs are in Raw; they come first
 	seen     map[string]os.FileInfo // before the files were read, by path
@@ -52,20 +57,31 @@ type Part struct {
 }
 
 // Read a configuration. The error says what is wrong where, and what to write instead.
-func Read(path string) (_ *File, err error) {
+func Read(path string) (*File, error) { return Loader{}.Read(path) }
+
+// Again reads a configuration from the texts that it had, whatever is on the disk now.
+func Again(path string, raw []byte, parts []Part) (*File, error) {
+	return Loader{}.Again(path, raw, parts)
+}
+
+// FromText is like [Again], but reads the files of scrape_config_files from the disk.
+func FromText(path string, raw []byte) (*File, error) { return Loader{}.FromText(path, raw) }
+
+// Read is [Read] with the loader's settings.
+func (l Loader) Read(path string) (_ *File, err error) {
 	defer strange(path, &err)
 	f := &File{Path: path, seen: map[string]os.FileInfo{}}
 	if f.Raw, err = f.read(path); err != nil {
 		return nil, err
 	}
-	return f, f.parse(f.readParts)
+	return f, f.parse(l, f.readParts)
 }
 
-// Again reads a configuration from the texts that it had, whatever is on the disk now.
-func Again(path string, raw []byte, parts []Part) (_ *File, err error) {
+// Again is [Again] with the loader's settings.
+func (l Loader) Again(path string, raw []byte, parts []Part) (_ *File, err error) {
 	defer strange(path, &err)
 	f := &File{Path: path, Raw: raw, seen: map[string]os.FileInfo{path: nil}} // no file is the Same
-	return f, f.parse(func(c *config.Config) error {
+	return f, f.parse(l, func(c *config.Config) error {
 		for _, part := range parts {
 			if err := f.add(part.Path, part.Raw, c.GlobalConfig); err != nil {
 				return err
@@ -75,15 +91,18 @@ func Again(path string, raw []byte, parts []Part) (_ *File, err error) {
 	})
 }
 
-// FromText is like [Again], but reads the files of scrape_config_files from the disk.
-func FromText(path string, raw []byte) (_ *File, err error) {
+// FromText is [FromText] with the loader's settings.
+func (l Loader) FromText(path string, raw []byte) (_ *File, err error) {
 	defer strange(path, &err)
 	f := &File{Path: path, Raw: raw, seen: map[string]os.FileInfo{path: nil}}
-	return f, f.parse(f.readParts)
+	return f, f.parse(l, f.readParts)
 }
 
 // parse the main file, and the others as they are given.
-func (f *File) parse(others func(*config.Config) error) error {
+func (f *File) parse(l Loader, others func(*config.Config) error) error {
+	if err := l.prepare(f); err != nil {
+		return err
+	}
 	c, err := f.load()
 	if err != nil {
 		return err
@@ -95,13 +114,22 @@ func (f *File) parse(others func(*config.Config) error) error {
 	if err := others(c); err != nil {
 		return err
 	}
-	if len(c.RuleFiles) > 0 {
+	if f.hasRules(c.RuleFiles) {
 		f.Warnings = append(f.Warnings, f.Path+": rule_files: each shard evaluates these rules on its own series only, "+
 			"so sums are too low and absent() fires; "+
 			"move them to a global evaluator such as Thanos Ruler")
 	}
 	f.Hash = f.hash()
 	return f.unique()
+}
+
+// hasRules reports whether shards would evaluate rules. The Prometheus Operator names rule files that exist only where
+// its ConfigMaps are mounted.
+func (f *File) hasRules(patterns []string) bool {
+	return slices.ContainsFunc(patterns, func(pattern string) bool {
+		found, _ := filepath.Glob(pattern) // Prometheus reports an invalid pattern.
+		return !f.templated || len(found) > 0
+	})
 }
 
 // strange makes an error of what nobody foresaw: YAML can be written in more ways than people and programs do, and a shard must not end by one.
@@ -151,11 +179,11 @@ func (f *File) load() (c *config.Config, err error) {
 		c, err = config.Load(string(text), slog.New(slog.DiscardHandler))
 		return err
 	}
-	problem := f.understand(f.Path, f.Raw, read)
+	problem := f.understand(f.Path, f.text, read)
 	if problem == nil {
 		return c, nil
 	}
-	scraping, err := only(f.Raw, "global", "scrape_configs", "scrape_config_files")
+	scraping, err := only(f.text, "global", "scrape_configs", "scrape_config_files")
 	if err != nil || f.understand(f.Path, scraping, read) != nil {
 		return nil, problem
 	}

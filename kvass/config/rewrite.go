@@ -79,7 +79,7 @@ func (f *File) Rewrite(folder string) (parts []Part, err error) {
 		path := filepath.Join(folder, name)
 		parts, names = append(parts, Part{Path: path, Raw: raw}), append(names, strconv.Quote(path))
 	}
-	raw, err := rewrite(Part{Path: f.Path, Raw: f.Raw, jobs: f.Jobs[:f.own]}, folder, names)
+	raw, err := rewrite(Part{Path: f.Path, Raw: f.text, jobs: f.Jobs[:f.own]}, folder, names)
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,7 @@ import (
 
 var (
 	// shardPlaceholder is replaced by the Prometheus Operator's config reloader, or by a similar tool.
-	shardPlaceholder = regexp.MustCompile(`[$%][({]SHARD[)}]`)
+	shardPlaceholder = regexp.MustCompile(`[$%][({](SHARD|INZONE_SHARD|TOPOLOGY_ZONE)[)}]`)
 	// placeholder is an environment variable for that reloader, or for vmagent.
 	placeholder = regexp.MustCompile(`\$\([A-Z_][A-Z0-9_]*\)|%\{[A-Za-z_]\w*\}`)
 )
@@ -22,8 +22,12 @@ const (
 		"remove it and its hashmod rule"
 	hashmodWarning = "filters targets by the result of hashmod, so some are scraped by no shard; " +
 		"if it is left from earlier sharding, remove it and its hashmod rule"
-	placeholderWarning = "contains an environment variable, which kvass does not expand in relabel_configs; write the value"
+	placeholderWarning = "contains an environment variable, which was not expanded; " +
+		"write the value, or for $(NAME) set the variable and --config.expand-env on the coordinator"
 )
+
+// currentShardLabel is where the Prometheus Operator stores $(SHARD), to drop all targets on a retired shard.
+const currentShardLabel = "__tmp_current_shard"
 
 // reviewRules removes the rules with which each server selects its own share of the targets, and warns about rules
 // that probably do not work as intended. Generated files repeat a rule in every job, so it is reported once.
@@ -39,6 +43,9 @@ func (f *File) reviewRules(path string, jobs []*config.ScrapeConfig) {
 		}
 		job.RelabelConfigs = slices.DeleteFunc(job.RelabelConfigs, selectsShard)
 	}
+	if f.templated { // The operator adds the rules to every job, and its users cannot remove them.
+		delete(count, shardRuleWarning)
+	}
 	for _, warning := range []string{shardRuleWarning, hashmodWarning, placeholderWarning} {
 		switch n := count[warning]; {
 		case n == 1:
@@ -50,7 +57,10 @@ func (f *File) reviewRules(path string, jobs []*config.ScrapeConfig) {
 }
 
 func selectsShard(rule *relabel.Config) bool {
-	return rule.Action == relabel.Keep && shardPlaceholder.MatchString(rule.Regex.String())
+	if rule.Action != relabel.Keep {
+		return rule.TargetLabel == currentShardLabel
+	}
+	return shardPlaceholder.MatchString(rule.Regex.String()) || slices.Contains(rule.SourceLabels, currentShardLabel)
 }
 
 // ruleWarning returns the warning for a rule, if any. hashed tracks the labels that depend on hashmod so far.

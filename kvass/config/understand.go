@@ -15,7 +15,7 @@ import (
 
 // understand reads a text, and again without the fields that the library does not know until it knows all. The warnings name them.
 func (f *File) understand(path string, raw []byte, read func([]byte) error) error {
-	var warnings []string
+	var warnings, unsupported []string
 	blind := false
 	for {
 		d, err := parse(raw)
@@ -25,12 +25,14 @@ func (f *File) understand(path string, raw []byte, read func([]byte) error) erro
 		err = read(raw)
 		if err == nil {
 			f.Warnings, f.Blind = append(f.Warnings, warnings...), f.Blind || blind
+			f.Unsupported = append(f.Unsupported, unsupported...)
 			return nil
 		}
 		fields := unknown.FindAllStringSubmatch(err.Error(), -1)
 		if err := checkApplied(path, d, fields); err != nil {
 			return err
 		}
+		unsupported = append(unsupported, unsupportedJobs(d, fields)...)
 		e := &edit{document: d}
 		for _, field := range fields {
 			if warning, lacks := e.without(path, number(field[1]), field[2]); warning != "" {
@@ -62,7 +64,7 @@ func (e *edit) without(path string, line int, name string) (warning string, blin
 
 // unfound is what an unknown service discovery means in a job: shards get none at all.
 const unfound = "its targets are not scraped; export them for file_sd_configs or http_sd_configs, or use " +
-	"static_configs, dns_sd_configs, kubernetes_sd_configs or consul_sd_configs"
+	"a service discovery that kvass supports"
 
 var (
 	unknown  = regexp.MustCompile(`line (\d+): field (.+) not found in type`)

@@ -5,6 +5,7 @@
 package coordinator
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"net/http"
@@ -42,6 +43,8 @@ type Options struct {
 	Tenant, Zone string
 	// Kept is the file that keeps the last good configuration for the next start; empty if none does.
 	Kept string
+	// Loader reads the configuration. It is a pointer so that Options stay comparable; nil has the defaults.
+	Loader *config.Loader
 }
 
 // Deps are what a coordinator works with.
@@ -97,6 +100,7 @@ type placed struct {
 
 // New coordinator, which follows until it is given a term.
 func New(o Options, d Deps) *Coordinator {
+	o.Loader = cmp.Or(o.Loader, &config.Loader{})
 	c := &Coordinator{
 		Options: o, Deps: d, peers: newPeers(d.HTTP), metrics: newMetrics(d.Registry), passed: make(chan struct{}, 1),
 		placed: map[wire.Key]placed{}, known: map[wire.Key]bool{}, pulled: map[string]*pulled{}, churns: map[string]*churn{},

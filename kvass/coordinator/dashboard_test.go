@@ -25,6 +25,7 @@ func exported(t *testing.T) []labels.Labels {
 	registry := prometheus.NewPedanticRegistry()
 	m := newMetrics(registry)
 	m.moves.WithLabelValues("ShardLost").Inc()
+	m.reportUndiscovered([]string{"custom"}, nil)
 	now := time.Now()
 	m.tell(&View{At: now}, &View{At: now.Add(time.Second), Leads: true, Shards: []Shard{{Shard: shards.Shard{Name: "a"}}}}, nil)
 	families, err := registry.Gather()

@@ -26,17 +26,18 @@ type configured struct {
 
 // edited is the user's configuration as it is, and as it was before the last edits.
 type edited struct {
-	path  string
-	now   *config.File // as it could be read last
-	good  *config.File // the last one that a shard's server has read, or that none has refused
-	since time.Time    // when now became another one than that
+	path   string
+	loader *config.Loader
+	now    *config.File // as it could be read last
+	good   *config.File // the last one that a shard's server has read, or that none has refused
+	since  time.Time    // when now became another one than that
 
 	saveFailed time.Time // When saving good failed; zero if it is saved.
 }
 
 // Follow the user's configuration. While it is broken, or shards refuse it, the last good one stays in use. If none is kept from before, a broken one is an error at the start.
 func (c *Coordinator) Follow(ctx context.Context, path string) error {
-	e := &edited{path: path, good: c.loadLastGood(ctx, path)}
+	e := &edited{path: path, loader: c.Loader, good: c.loadLastGood(ctx, path)}
 	if err := e.read(); err != nil && e.good == nil {
 		return fmt.Errorf("%w; fix the file: there is no saved configuration to fall back to "+
 			"(set --config.last-good-file or --config.last-good-secret to save one)", err)
@@ -72,7 +73,7 @@ func (e *edited) read() error {
 	if e.now != nil && e.now.Same() {
 		return nil
 	}
-	now, err := config.Read(e.path)
+	now, err := e.loader.Read(e.path)
 	if err != nil {
 		return err
 	}

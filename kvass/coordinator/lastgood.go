@@ -84,7 +84,7 @@ func (c *Coordinator) saveLastGood(f *config.File) bool {
 func (c *Coordinator) loadLastGood(ctx context.Context, path string) *config.File {
 	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
-	f, err := load(ctx, c.store(), path)
+	f, err := load(ctx, c.store(), c.Loader, path)
 	if err != nil {
 		c.Log.Error("Failed to load the last good configuration", "error", err)
 		return nil
@@ -92,7 +92,7 @@ func (c *Coordinator) loadLastGood(ctx context.Context, path string) *config.Fil
 	return f
 }
 
-func load(ctx context.Context, store Store, path string) (*config.File, error) {
+func load(ctx context.Context, store Store, loader *config.Loader, path string) (*config.File, error) {
 	data, err := store.Load(ctx)
 	if err != nil || data == nil {
 		return nil, err
@@ -102,7 +102,7 @@ func load(ctx context.Context, store Store, path string) (*config.File, error) {
 		return nil, err
 	}
 	if saved.PartsOmitted {
-		return config.FromText(path, saved.Raw)
+		return loader.FromText(path, saved.Raw)
 	}
-	return config.Again(path, saved.Raw, saved.Parts)
+	return loader.Again(path, saved.Raw, saved.Parts)
 }

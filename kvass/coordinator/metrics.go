@@ -1,6 +1,10 @@
 package coordinator
 
-import "github.com/prometheus/client_golang/prometheus"
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/metapilot/metapilot/kvass/coordinator/discovery"
+)
 
 // metrics of a coordinator. Target-seconds are how long targets were in a state, added up: a gap that is over by the next scrape shows all the same.
 type metrics struct {
@@ -15,6 +19,9 @@ type metrics struct {
 	took      prometheus.Histogram
 	leads     prometheus.Gauge
 	notes     prometheus.Gauge
+
+	undiscovered *prometheus.GaugeVec
+	reported     map[undiscoveredJob]bool // the series of undiscovered
 }
 
 func newMetrics(r prometheus.Registerer) *metrics {
@@ -44,8 +51,11 @@ func newMetrics(r prometheus.Registerer) *metrics {
 		}),
 		leads: prometheus.NewGauge(prometheus.GaugeOpts{Namespace: "metapilot_kvass", Name: "leader", Help: "1 if this coordinator is the leader, 0 otherwise."}),
 		notes: prometheus.NewGauge(prometheus.GaugeOpts{Namespace: "metapilot_kvass", Name: "notes", Help: "Number of warnings on the status page."}),
+		undiscovered: gauge("job_undiscovered", "1 for a job whose targets cannot be discovered, by reason: "+
+			"Unsupported (unknown service discovery), NoResponse (a provider has not responded yet).", "scrape_job", "reason"),
 	}
-	r.MustRegister(m.targets, m.seconds, m.duplicate, m.moves, m.shards, m.load, m.series, m.debt, m.took, m.leads, m.notes)
+	r.MustRegister(m.targets, m.seconds, m.duplicate, m.moves, m.shards, m.load, m.series, m.debt, m.took, m.leads, m.notes,
+		m.undiscovered)
 	return m
 }
 
@@ -97,4 +107,28 @@ func (m *metrics) tellShards(v *View) {
 	m.shards.WithLabelValues("present").Set(float64(len(v.Shards)))
 	m.shards.WithLabelValues("wanted").Set(float64(v.Wanted))
 	m.shards.WithLabelValues("lost").Set(lost)
+}
+
+type undiscoveredJob struct{ name, reason string }
+
+// reportUndiscovered deletes series one by one. After a Reset, a scrape could miss one and restart the alert's timer.
+func (m *metrics) reportUndiscovered(unsupported []string, jobs []discovery.Job) {
+	current := map[undiscoveredJob]bool{}
+	for _, name := range unsupported {
+		current[undiscoveredJob{name, "Unsupported"}] = true
+	}
+	for i := range jobs {
+		if jobs[i].Silent > 0 {
+			current[undiscoveredJob{jobs[i].Name, "NoResponse"}] = true
+		}
+	}
+	for job := range m.reported {
+		if !current[job] {
+			m.undiscovered.DeleteLabelValues(job.name, job.reason)
+		}
+	}
+	for job := range current {
+		m.undiscovered.WithLabelValues(job.name, job.reason).Set(1)
+	}
+	m.reported = current
 }

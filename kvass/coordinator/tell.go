@@ -66,6 +66,7 @@ func (c *Coordinator) tell(l *look, plan *assign.Plan, orders assign.Orders) {
 		v.Leads, v.Epoch = true, term.Epoch()
 	}
 	c.metrics.tell(c.view.Swap(v), v, l.holders)
+	c.metrics.reportUndiscovered(c.told.Load().Unsupported, l.set.Jobs)
 }
 
 func (c *Coordinator) shardsOf(l *look, plan *assign.Plan, orders assign.Orders) []Shard {

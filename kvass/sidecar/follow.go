@@ -22,7 +22,7 @@ import (
 func (s *Sidecar) follow(ctx context.Context) {
 	f, err := s.file, error(nil)
 	if f == nil || !f.Same() {
-		f, err = config.Read(s.Config)
+		f, err = s.Loader.Read(s.Config)
 	}
 	if s.file = f; err != nil {
 		s.file = nil

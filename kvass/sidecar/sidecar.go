@@ -9,6 +9,7 @@
 package sidecar
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -32,6 +33,8 @@ type Options struct {
 	Folder string
 	Server string // URL of Prometheus
 	Data   string // folder of Prometheus's blocks, if Thanos's sidecar uploads them; empty if nobody does
+	// Loader reads Config. It is a pointer so that Options stay comparable; nil has the defaults.
+	Loader *config.Loader
 }
 
 // Sidecar of one server.
@@ -69,7 +72,7 @@ func New(o Options, log *slog.Logger) (*Sidecar, error) {
 	if err != nil {
 		return nil, err
 	}
-	o.Folder = folder
+	o.Folder, o.Loader = folder, cmp.Or(o.Loader, &config.Loader{})
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return nil, err
 	}
@@ -89,7 +92,7 @@ func New(o Options, log *slog.Logger) (*Sidecar, error) {
 		return nil, err
 	}
 	s.waits = h.Alone && len(h.Targets) > 0 && !s.server.runs()
-	s.adopt(config.Read(o.Config))
+	s.adopt(s.Loader.Read(o.Config))
 	if s.places == nil { // the last good one is in use
 		s.reuse()
 	}

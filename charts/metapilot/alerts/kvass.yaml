@@ -51,3 +51,33 @@ groups:
         Shards that do not respond to the coordinator: {{ $value }}.
       description: Their targets are reassigned to other shards, as far as capacity allows.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassshardslost
+  - alert: KvassJobNotDiscovered
+    expr: >-
+      metapilot_kvass_job_undiscovered == 1
+      and on (instance) metapilot_kvass_leader == 1
+    for: 10m
+    labels:
+      severity: critical
+    annotations:
+      summary: >-
+        Targets of job {{ $labels.scrape_job }} cannot be discovered: {{ $labels.reason }}.
+      description: The job's service discovery is unsupported or has not responded. Its new targets are not scraped.
+      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassjobnotdiscovered
+  - alert: KvassDiscoveryFailing
+    # Consul, DNS, file and Kubernetes discovery count their failures without naming the job.
+    expr: >-
+      (sum by (instance, mechanism, config) (increase(prometheus_sd_refresh_failures_total[10m]))
+      or label_replace(sum by (instance) (increase(prometheus_sd_consul_rpc_failures_total[10m])), "mechanism", "consul", "", "")
+      or label_replace(sum by (instance) (increase(prometheus_sd_dns_lookup_failures_total[10m])), "mechanism", "dns", "", "")
+      or label_replace(sum by (instance) (increase(prometheus_sd_file_read_errors_total[10m])), "mechanism", "file", "", "")
+      or label_replace(sum by (instance) (increase(prometheus_sd_kubernetes_failures_total[10m])), "mechanism", "kubernetes", "", "")
+      ) > 0
+      and on (instance) metapilot_kvass_leader == 1
+    for: 15m
+    labels:
+      severity: warning
+    annotations:
+      summary: >-
+        Service discovery {{ $labels.mechanism }} keeps failing{{ with $labels.config }} for job {{ . }}{{ end }}.
+      description: Known targets are still scraped, but changes to them are missed.
+      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassdiscoveryfailing

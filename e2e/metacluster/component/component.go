@@ -53,6 +53,7 @@ const (
 	Prometheus          = "prometheus"
 	Promtool            = "promtool"
 	VMAgent             = "vmagent"
+	Thanos              = "thanos"
 	Helm                = "helm"
 	KustomizeController = "kustomize-controller"
 	HelmController      = "helm-controller"
@@ -87,7 +88,7 @@ func All() []Component {
 		own(MasterOperator, "operators"),
 		own(ClusterScaler, "scaler"),
 		own(WorkloadRecommender, "recommender"),
-		own(Kvass, "kvass"),
+		kvass(),
 		own(EtcdAgent, "etcdagent"),
 		own(APIGateway, "gateway"),
 		own(EtcdGateway, "gateway"),
@@ -101,6 +102,10 @@ func All() []Component {
 		{Name: KustomizeController, Version: "v1.9.5", Folder: Flux, Package: fluxcd + KustomizeController, Usually: "4 min"},
 		prometheus(Prometheus, "v3.14.0"),
 		prometheus(Promtool, "v3.14.0"),
+		{
+			Name: Thanos, Version: "v0.42.0", Folder: Thanos, Package: "github.com/thanos-io/thanos/cmd/thanos",
+			Tags: []string{"netgo", "slicelabels"}, Usually: "10 min",
+		},
 		{Name: ClusterAPI, Version: "v1.14.2", Folder: ClusterAPI, Package: "sigs.k8s.io/cluster-api/core", Usually: "4 min"},
 		{Name: Kwok, Version: "v0.8.0", Folder: Kwok, Package: "sigs.k8s.io/kwok/cmd/kwok", Usually: "1 min"},
 		{Name: NetworkPolicies, Version: "v0.7.0", Folder: NetworkPolicies, Package: ".", Usually: "30 s"},
@@ -116,6 +121,13 @@ func prometheus(program, version string) Component {
 		Vars:    []string{"github.com/prometheus/common/version.Version=" + strings.TrimPrefix(version, "v")},
 		Usually: "6 min",
 	}
+}
+
+// kvass omits the cloud SDKs, which take minutes to compile. Released images have them.
+func kvass() Component {
+	c := own(Kvass, "kvass")
+	c.Tags = []string{"remove_all_sd"}
+	return c
 }
 
 // own is a program of this repository.

@@ -25,7 +25,7 @@ import (
 func TestAllIsWellOnlyWhereAllIsFound(t *testing.T) {
 	for kind, want := range map[string]string{
 		"static_configs": `<p class="verdict">All 0 targets are scraped`,
-		"ec2_sd_configs": `<p class="verdict warn">All 0 discovered targets are scraped`,
+		"own_sd_configs": `<p class="verdict warn">All 0 discovered targets are scraped`,
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			folder := t.TempDir()

@@ -61,3 +61,40 @@ tests:
   input_series: []
   alert_rule_test:
   - {alertname: KvassNoLeader, eval_time: 10m, exp_alerts: [*none]}
+- name: service discovery fails on the leader
+  interval: 1m
+  input_series:
+  - {series: 'metapilot_kvass_leader{instance="a"}', values: '1x60'}
+  - {series: 'metapilot_kvass_leader{instance="b"}', values: '0x60'}
+  - {series: 'metapilot_kvass_job_undiscovered{instance="a", scrape_job="vms", reason="NoResponse"}', values: '1x60'}
+  - {series: 'metapilot_kvass_job_undiscovered{instance="b", scrape_job="vms", reason="NoResponse"}', values: '1x60'}
+  - {series: 'metapilot_kvass_job_undiscovered{instance="a", scrape_job="slow", reason="NoResponse"}', values: '1x3 stale'}
+  - {series: 'prometheus_sd_refresh_failures_total{instance="a", mechanism="ec2", config="vms"}', values: '0+1x60'}
+  - {series: 'prometheus_sd_refresh_failures_total{instance="b", mechanism="ec2", config="vms"}', values: '0+1x60'}
+  - {series: 'prometheus_sd_refresh_failures_total{instance="a", mechanism="http", config="once"}', values: '0x3 1x56'}
+  - {series: 'prometheus_sd_refresh_failures_total{instance="a", mechanism="dns", config="names"}', values: '0x60'}
+  - {series: 'prometheus_sd_dns_lookup_failures_total{instance="a"}', values: '0+2x60'}
+  - {series: 'prometheus_sd_kubernetes_failures_total{instance="a"}', values: '0x60'}
+  alert_rule_test:
+  - {alertname: KvassJobNotDiscovered, eval_time: 9m, exp_alerts: []}
+  - alertname: KvassJobNotDiscovered
+    eval_time: 11m
+    exp_alerts:
+    - exp_labels: {severity: critical, instance: a, scrape_job: vms, reason: NoResponse}
+      exp_annotations:
+        summary: "Targets of job vms cannot be discovered: NoResponse."
+        description: The job's service discovery is unsupported or has not responded. Its new targets are not scraped.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassjobnotdiscovered
+  - alertname: KvassDiscoveryFailing
+    eval_time: 20m
+    exp_alerts:
+    - exp_labels: {severity: warning, instance: a, mechanism: ec2, config: vms}
+      exp_annotations:
+        summary: Service discovery ec2 keeps failing for job vms.
+        description: Known targets are still scraped, but changes to them are missed.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassdiscoveryfailing
+    - exp_labels: {severity: warning, instance: a, mechanism: dns}
+      exp_annotations:
+        summary: Service discovery dns keeps failing.
+        description: Known targets are still scraped, but changes to them are missed.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassdiscoveryfailing
