@@ -52,6 +52,11 @@ monitoring:
   serviceMonitors: false
   # Create a PrometheusRule from `alerts/`. The runbooks are in docs/operations/runbooks.md.
   alerts: false
+  # Create the ConfigMap `metapilot-rules` from `alerts/`, which the region chart's Thanos Ruler loads.
+  ruleConfigMap: false
+  # Prometheus API with the series of all shards, such as `http://thanos-query.metapilot-system:9090`. It is the default
+  # of `workloadRecommender.prometheus.url`, and with `dashboards` their Grafana data source.
+  queryURL: ""
   # Create ConfigMaps from `dashboards/`, labeled for the dashboard sidecar of Grafana's chart.
   dashboards: false
   # Extra labels on the ServiceMonitors and the PrometheusRule, to match your Prometheus's selectors.
@@ -187,8 +192,21 @@ kvass:
   volumes: []
   # Extra volume mounts of the container.
   volumeMounts: []
-  # ConfigMap with `prometheus.yml`, mounted at `/etc/prometheus`. Required.
+  # ConfigMap with `prometheus.yml`, mounted at `/etc/prometheus`. Required unless `operator.prometheus` is set.
   configMap: ""
+  # Use the configuration that the Prometheus Operator generates instead of `configMap`. Implies `kubernetesDiscovery`;
+  # see docs/guides/prometheus-operator.md.
+  operator:
+    # Name of a Prometheus resource in the release namespace.
+    prometheus: ""
+    # Its `spec.secrets`.
+    secrets: []
+    # Its `spec.configMaps`.
+    configMaps: []
+  # Environment variables of the coordinator, such as credentials for cloud service discovery.
+  env: []
+  # Annotations of the coordinator's ServiceAccount, such as the cloud role for service discovery.
+  serviceAccountAnnotations: {}
   # Secret with the token shared with the sidecars, in the key `token`. Required.
   tokenSecret: ""
   # StatefulSets whose pods are the shards. Several StatefulSets are replicas of each other. Required.
@@ -198,5 +216,5 @@ kvass:
   # Grant the RBAC permissions that `kubernetes_sd_configs` need.
   kubernetesDiscovery: false
   # Generate scrape configurations for all tenant control planes. `prometheus.yml` must set `scrape_config_files:
-  # [/tenants/*.yml]`.
+  # [/tenants/*.yml]`; with `operator`, kvass adds that.
   tenants: false

@@ -113,8 +113,10 @@ autopilot:
 
 # Settings of the `kvass` stage.
 kvass:
-  # The kvass image; see docs/getting-started/install.md. Required.
+  # The kvass image; see docs/getting-started/install.md. Required unless `repository` is set.
   image: ""
+  # Registry and path of the Metapilot images. If `image` is empty, it is `<repository>/kvass:<appVersion>`.
+  repository: ""
   # The Prometheus image, version 3.0 or later.
   prometheus: quay.io/prometheus/prometheus:v3.14.0
   # Names of image pull Secrets in the release namespace.
@@ -126,18 +128,107 @@ kvass:
   shards: 2
   # Secret with the token shared with the coordinator, in the key `token`.
   tokenSecret: kvass
-  # The unsharded `prometheus.yml`. The external label `shard` is for Thanos. If all shards remote-write to one backend,
-  # set `external_labels: null` and add `--view=single` to `kvass.args` of the `metapilot` chart.
+  # The unsharded `prometheus.yml`. The default external label `shard` is removed if `thanos` or `remoteWrite` is used.
   config: {global: {scrape_interval: 30s, external_labels: {shard: "${POD_NAME}"}}, scrape_config_files: ["/tenants/*.yml"]}
-  # NetworkPolicies that deny all traffic of the shards, and all egress of the coordinator, that they do not need.
+  # Scrape jobs that are added to `config`.
+  jobs:
+    # Container usage from the kubelets, for the workload-recommender and for reports. Requires
+    # `kvass.kubernetesDiscovery` in the `metapilot` chart.
+    cadvisor:
+      # Add the job.
+      enabled: false
+      # Do not verify the kubelets' certificates. Needed where they are self-signed, as kubeadm's are by default.
+      insecureSkipVerify: false
+    # Metapilot's controllers and the coordinator, for the alerts and dashboards.
+    metapilot:
+      # Add the jobs.
+      enabled: false
+      # Must equal `monitoring.secureMetrics` of the `metapilot` chart. The controllers' certificates are not verified.
+      secureMetrics: false
+  # One query endpoint, `http://thanos-query.<namespace>:9090`, and rules that see the series of all shards.
+  thanos:
+    # Add a Thanos sidecar to each shard, which restarts it, and install Thanos Query and Thanos Ruler.
+    enabled: false
+    # The Thanos image.
+    image: quay.io/thanos/thanos:v0.42.0
+    sidecar:
+      # Extra flags; see `thanos sidecar --help`.
+      args: []
+      # Requests and limits.
+      resources:
+        requests: {cpu: 50m, memory: 128Mi}
+        limits: {memory: 2Gi}
+    query:
+      # Number of pods.
+      replicas: 2
+      # How the series of a moved target are joined: `chain` or `penalty`; see docs/concepts/kvass.md.
+      deduplication: chain
+      # Extra flags; see `thanos query --help`.
+      args: []
+      # Requests and limits.
+      resources:
+        requests: {cpu: 100m, memory: 256Mi}
+        limits: {memory: 4Gi}
+    ruler:
+      # Number of pods. Each evaluates all rules. 0 installs no ruler.
+      replicas: 2
+      # Rule groups, in the format of a Prometheus rule file.
+      groups: []
+      # ConfigMaps with more rule files (`*.yaml` or `*.yml`), reloaded on change. They need not exist yet. The default is
+      # what `monitoring.ruleConfigMap` of the `metapilot` chart creates.
+      configMaps: [metapilot-rules]
+      # URLs of Alertmanagers, such as `dns+http://alertmanager-operated.monitoring.svc:9093`. If empty, alerts are
+      # evaluated but not sent.
+      alertmanagers: []
+      # Interval of groups that set none.
+      evaluationInterval: 30s
+      # How long the results of rules are kept.
+      retention: 15d
+      # Size of each pod's volume, of the class `kvass.storage.class`.
+      storageSize: 5Gi
+      # Image of the container that reloads changed rule files.
+      reloaderImage: quay.io/prometheus-operator/prometheus-config-reloader:v0.95.2
+      # Extra flags; see `thanos rule --help`.
+      args: []
+      # Requests and limits.
+      resources:
+        requests: {cpu: 50m, memory: 128Mi}
+        limits: {memory: 2Gi}
+      # Extra volumes of the pod, such as credentials for Alertmanager.
+      volumes: []
+      # Extra volume mounts of the ruler.
+      volumeMounts: []
+  # Entries of `remote_write`, to send all series to an existing store instead of using `thanos`. Also add
+  # `--storage.mode=single` to `kvass.args` of the `metapilot` chart.
+  remoteWrite: []
+  # Use the configuration that the Prometheus Operator generates instead of `config`. Set the same in the `metapilot`
+  # chart; see docs/guides/prometheus-operator.md.
+  operator:
+    # Name of a Prometheus resource in the release namespace.
+    prometheus: ""
+    # Its `spec.secrets`.
+    secrets: []
+    # Its `spec.configMaps`.
+    configMaps: []
+  # Extra flags of Prometheus, such as `--storage.tsdb.retention.time=30d`.
+  args: []
+  # Extra containers of each shard. They can mount the volume `data`.
+  containers: []
+  # Extra volumes of each shard.
+  volumes: []
+  # Extra volume mounts of Prometheus, the kvass sidecar and the Thanos sidecar.
+  volumeMounts: []
+  # NetworkPolicies that deny all traffic of the shards and Thanos, and all egress of the coordinator, that they do not
+  # need.
   networkPolicy:
     # Create them.
     enabled: false
-    # Peers that may query the shards, such as Grafana, in the format of `ingress.from`.
+    # Peers that may query the shards and Thanos Query, such as Grafana, in the format of `ingress.from`.
     from: []
     # Addresses of the meta cluster's API servers. If empty, ports 443 and 6443 are allowed at any address.
     apiServerCIDRs: []
-    # Further rules in the format of `egress`, for remote write and for targets outside tenants.
+    # Further rules in the format of `egress`, for remote write, service discovery, targets outside tenants, and
+    # Alertmanagers on another port than 9093.
     egress: []
   # Volume of each shard. An empty `class` uses the default StorageClass.
   storage: {class: "", size: 50Gi}

@@ -126,6 +126,7 @@ func (o *initOptions) files() (map[string][]byte, error) {
 	}
 	replace := func(name, old, text string) { files[name] = bytes.ReplaceAll(files[name], []byte(old), []byte(text)) }
 	replace("base/metapilot.yaml", exampleRegistry, o.registry)
+	replace("base/monitoring/prometheus.yaml", exampleRegistry, o.registry)
 	for name := range files {
 		if o.version != "" && path.Dir(name) == ".github/workflows" {
 			replace(name, "vars.METAPILOT_VERSION", "vars.METAPILOT_VERSION || '"+o.version+"'")

@@ -70,6 +70,10 @@ func TestAPIServerTakesTheCharts(t *testing.T) {
 		{Region, values(t, "{stage: kvass, kvass: {image: example.org/kvass}}")},
 		{Region, values(t, "{stage: kvass, kvass: {image: a, networkPolicy: {enabled: true}}}")},
 		{Region, values(t, shardPolicies)},
+		{Region, values(t, thanosShards)},
+		{Region, values(t, operatorShards)},
+		{Metapilot, values(t, operatorLeader)},
+		{Metapilot, values(t, queryClients)},
 	} {
 		made, err := Render(of.chart, namespace, component.DefaultVersion, of.values)
 		if err != nil {

@@ -3,6 +3,7 @@ package kvass
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -27,7 +28,7 @@ var programs = sync.OnceValues(func() (map[string]string, error) {
 		return nil, err
 	}
 	kvass := filepath.Join(checkout, "bin", "kvass")
-	build := exec.Command("go", "build", "-o", kvass, "./cmd/kvass")
+	build := exec.Command("go", "build", "-tags=remove_all_sd", "-o", kvass, "./cmd/kvass")
 	build.Dir = checkout
 	if out, err := build.CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("building kvass: %w\n%s", err, out)
@@ -170,6 +171,7 @@ type fleet struct {
 	address string // of the coordinator
 	flags   []string
 	lead    *program
+	binary  string // of Prometheus; empty for the oldest supported version
 }
 
 // member is a Prometheus and its sidecar.
@@ -233,7 +235,11 @@ func (f *fleet) run(s *member) {
 // scrape by a shard's Prometheus.
 func (f *fleet) scrape(s *member) {
 	f.t.Helper()
-	s.prometheus = start(f.t, "prometheus", "--config.file", filepath.Join(s.folder, "prometheus.yml"), "--web.enable-lifecycle",
+	all, err := programs()
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	s.prometheus = run(f.t, cmp.Or(f.binary, all["prometheus"]), "--config.file", filepath.Join(s.folder, "prometheus.yml"), "--web.enable-lifecycle",
 		"--storage.tsdb.path", filepath.Join(s.folder, "data"), "--web.listen-address", s.server)
 }
 

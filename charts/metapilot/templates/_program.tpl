@@ -37,6 +37,10 @@ metadata:
   name: {{ .name }}
   namespace: {{ .root.Release.Namespace }}
   {{- include "metapilot.labels" . | nindent 2 }}
+  {{- with .values.serviceAccountAnnotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -108,6 +112,10 @@ containers:
   imagePullPolicy: {{ .root.Values.images.pullPolicy }}
   {{- with concat $args .values.args }}
   args:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+  {{- with .values.env }}
+  env:
     {{- toYaml . | nindent 4 }}
   {{- end }}
   ports:

@@ -46,3 +46,26 @@ Secrets are mounted without subPath, so that the kubelet updates the files when 
 {{- end }}
 {{- dict "args" $args "volumes" $volumes "mounts" $mounts | toJson }}
 {{- end }}
+
+{{/*
+The volumes and mounts with the files that the Prometheus Operator's configuration refers to, at the operator's paths,
+as a JSON object. Takes kvass.operator. The region chart has the same template for the shards.
+*/}}
+{{- define "metapilot.operatorFiles" -}}
+{{- $assets := list }}
+{{- /* The operator starts another Secret for each MiB of TLS assets. */}}
+{{- range until 4 }}
+{{- $assets = append $assets (dict "secret" (dict "name" (printf "prometheus-%s-tls-assets-%d" $.prometheus .) "optional" true)) }}
+{{- end }}
+{{- $volumes := list (dict "name" "tls-assets" "projected" (dict "sources" $assets)) }}
+{{- $mounts := list (dict "name" "tls-assets" "mountPath" "/etc/prometheus/certs" "readOnly" true) }}
+{{- range $i, $name := .secrets }}
+{{- $volumes = append $volumes (dict "name" (printf "secret-%d" $i) "secret" (dict "secretName" $name)) }}
+{{- $mounts = append $mounts (dict "name" (printf "secret-%d" $i) "mountPath" (printf "/etc/prometheus/secrets/%s" $name) "readOnly" true) }}
+{{- end }}
+{{- range $i, $name := .configMaps }}
+{{- $volumes = append $volumes (dict "name" (printf "configmap-%d" $i) "configMap" (dict "name" $name)) }}
+{{- $mounts = append $mounts (dict "name" (printf "configmap-%d" $i) "mountPath" (printf "/etc/prometheus/configmaps/%s" $name) "readOnly" true) }}
+{{- end }}
+{{- dict "volumes" $volumes "mounts" $mounts | toJson }}
+{{- end }}

@@ -1,8 +1,29 @@
 {{- if .Values.monitoring.dashboards }}
+{{- with .Values.monitoring.queryURL }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: metapilot-datasource
+  namespace: {{ $.Release.Namespace }}
+  {{- include "metapilot.labels" (dict "root" $ "name" "metapilot") | nindent 2 }}
+    grafana_datasource: "1"
+data:
+  metapilot.yaml: |
+    apiVersion: 1
+    datasources:
+    {{- /* Grafana expands $NAME in provisioning files and turns $$ into $. */}}
+    - {name: Metapilot, uid: metapilot, type: prometheus, access: proxy, url: {{ replace "$" "$$" . | quote }}}
+{{- end }}
 {{- range $program, $values := dict "master-operator" .Values.masterOperator "workload-recommender" .Values.workloadRecommender
   "cluster-scaler" .Values.clusterScaler "kvass" .Values.kvass "etcd" .Values.masterOperator
   "gateways" .Values.masterOperator }}
 {{- if $values.enabled }}
+{{- $dashboard := printf "dashboards/%s.json" $program | $.Files.Get | fromJson }}
+{{- range $dashboard.templating.list }}
+{{- if and $.Values.monitoring.queryURL (eq .type "datasource") }}
+{{- $_ := set . "current" (dict "text" "Metapilot" "value" "metapilot") }}
+{{- end }}
+{{- end }}
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -13,7 +34,7 @@ metadata:
     grafana_dashboard: "1"
 data:
   {{ $program }}.json: |-
-    {{ printf "dashboards/%s.json" $program | $.Files.Get | fromJson | toRawJson }}
+    {{ toRawJson $dashboard }}
 {{- end }}
 {{- end }}
 {{- end }}

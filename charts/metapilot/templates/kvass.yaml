@@ -1,17 +1,34 @@
 {{- with .Values.kvass }}
 {{- if .enabled }}
-{{- $config := required "kvass.configMap is required: set it to the ConfigMap that contains prometheus.yml" .configMap }}
+{{- $operator := dig "operator" "prometheus" "" . }}
+{{- $discovery := or .kubernetesDiscovery $operator }}
+{{- $file := "/etc/prometheus/prometheus.yml" }}
+{{- $config := dict "name" "config" "configMap" (dict "name" .configMap) }}
+{{- if and $operator .configMap }}
+{{- fail "kvass.configMap and kvass.operator.prometheus are mutually exclusive" }}
+{{- else if $operator }}
+{{- $file = "/etc/prometheus/config/prometheus.yaml.gz" }}
+{{- $config = dict "name" "config" "secret" (dict "secretName" (printf "prometheus-%s" $operator)) }}
+{{- else if not .configMap }}
+{{- fail "kvass.configMap is required: set it to the ConfigMap that contains prometheus.yml" }}
+{{- end }}
 {{- $token := required "kvass.tokenSecret is required: set it to the Secret with the sidecars' token in the key \"token\"" .tokenSecret }}
 {{- $sets := .statefulSets }}
 {{- if not $sets }}{{ fail "kvass.statefulSets is required: list the StatefulSets whose pods are the shards" }}{{ end }}
-{{- $args := list "coordinator" "--config.file=/etc/prometheus/prometheus.yml" "--access.token-file=/etc/kvass/token" "--web.listen-address=:9096"
+{{- $args := list "coordinator" (printf "--config.file=%s" $file) "--access.token-file=/etc/kvass/token" "--web.listen-address=:9096"
   (printf "--leader.lease=%s/kvass" $.Release.Namespace) (printf "--shards.namespace=%s" $.Release.Namespace) (printf "--shards.statefulset=%s" (join "," $sets)) }}
 {{- $args = append $args (printf "--config.last-good-secret=%s/kvass-last-good" $.Release.Namespace) }}
 {{- if .maxShards }}
 {{- $args = append $args (printf "--shards.max=%v" .maxShards) }}
 {{- end }}
-{{- $volumes := list (dict "name" "config" "configMap" (dict "name" $config)) (dict "name" "token" "secret" (dict "secretName" $token)) }}
-{{- $mounts := list (dict "name" "config" "mountPath" "/etc/prometheus" "readOnly" true) (dict "name" "token" "mountPath" "/etc/kvass" "readOnly" true) }}
+{{- $volumes := list $config (dict "name" "token" "secret" (dict "secretName" $token)) }}
+{{- $mounts := list (dict "name" "config" "mountPath" (dir $file) "readOnly" true) (dict "name" "token" "mountPath" "/etc/kvass" "readOnly" true) }}
+{{- if $operator }}
+{{- $files := include "metapilot.operatorFiles" .operator | fromJson }}
+{{- $volumes = concat $volumes $files.volumes }}
+{{- $mounts = concat $mounts $files.mounts }}
+{{- if .tenants }}{{ $args = append $args "--config.scrape-config-files=/tenants/*.yml" }}{{ end }}
+{{- end }}
 {{- $init := list }}
 {{- if .tenants }}
 {{- $volumes = append $volumes (dict "name" "tenants" "emptyDir" dict) }}
@@ -90,7 +107,7 @@ subjects:
   name: kvass
   namespace: {{ $.Release.Namespace }}
 {{- end }}
-{{- if or .tenants .kubernetesDiscovery }}
+{{- if or .tenants $discovery }}
 ---
 # For kubernetes_sd_configs.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -99,7 +116,7 @@ metadata:
   name: metapilot:kvass
   {{- include "metapilot.labels" $program | nindent 2 }}
 rules:
-{{- if not .kubernetesDiscovery }}
+{{- if not $discovery }}
 - {apiGroups: [""], resources: [pods], verbs: [get, list, watch]}
 {{- else }}
 - {apiGroups: [""], resources: [namespaces, nodes, pods, services, endpoints], verbs: [get, list, watch]}

@@ -1,6 +1,10 @@
 {{- with .Values.workloadRecommender }}
 {{- if .enabled }}
-{{- $prometheus := include "metapilot.prometheus" . | fromJson }}
+{{- $source := deepCopy (.prometheus | default dict) }}
+{{- if not (or $source.url (contains "--prometheus-url" (join " " .args))) }}
+{{- $_ := set $source "url" ($.Values.monitoring.queryURL | default "") }}
+{{- end }}
+{{- $prometheus := include "metapilot.prometheus" (dict "prometheus" $source "args" .args) | fromJson }}
 {{- $args := concat $prometheus.args (include "metapilot.logArgs" $ | fromYamlArray) }}
 {{- $program := dict "root" $ "name" "workload-recommender" "image" "workload-recommender" "values" . "args" $args
   "volumes" $prometheus.volumes "mounts" $prometheus.mounts

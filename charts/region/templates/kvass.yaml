@@ -1,9 +1,24 @@
 {{- if eq .Values.stage "kvass" }}
 {{- with .Values.kvass }}
-{{- $image := required "kvass.image is required: set it to the kvass image in your registry" .image }}
+{{- $image := .image }}
+{{- if and .repository (not $image) }}{{ $image = printf "%s/kvass:%s" .repository $.Chart.AppVersion }}{{ end }}
+{{- $image = required "kvass.image is required: set it to the kvass image in your registry" $image }}
+{{- $thanos := dig "thanos" "enabled" false . }}
+{{- $operator := dig "operator" "prometheus" "" . }}
+{{- $volumes := .volumes | default list }}
+{{- $mounts := .volumeMounts | default list }}
+{{- if $operator }}
+{{- if or .remoteWrite (include "region.jobs" $ | trim) }}
+{{- fail "kvass.remoteWrite and kvass.jobs have no effect with kvass.operator.prometheus: use the Prometheus resource and ServiceMonitors" }}
+{{- end }}
+{{- $files := include "region.operatorFiles" .operator | fromJson }}
+{{- $volumes = concat $files.volumes $volumes }}
+{{- $mounts = concat $files.mounts $mounts }}
+{{- end }}
 {{- $labels := include "region.labels" (dict "root" $) }}
 {{- $select := "{app.kubernetes.io/name: prometheus, app.kubernetes.io/part-of: metapilot-region}" }}
-{{- $safe := "{allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}" }}
+{{- $safe := include "region.containerSecurity" . }}
+{{- if not $operator }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -13,8 +28,9 @@ metadata:
     {{- $labels | nindent 4 }}
 data:
   prometheus.yml: |
-    {{- toYaml .config | nindent 4 }}
+    {{- include "region.prometheusConfig" $ | nindent 4 }}
 ---
+{{- end }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -33,6 +49,12 @@ rules:
 # Only the client certificates for scraping tenants.
 - {apiGroups: [""], resources: [secrets], resourceNames: [cluster-scaler], verbs: [list, watch]}
 - {apiGroups: [""], resources: [pods], verbs: [get, list, watch]}
+{{- if or $operator (dig "jobs" "cadvisor" "enabled" false .) }}
+- {apiGroups: [""], resources: [nodes/metrics], verbs: [get]}
+{{- end }}
+{{- if $operator }}
+- {nonResourceURLs: [/metrics, /metrics/slis], verbs: [get]}
+{{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -59,6 +81,9 @@ spec:
   ports:
   - {name: prometheus, port: 9090}
   - {name: sidecar, port: 9095}
+  {{- if $thanos }}
+  - {name: grpc, port: 10901}
+  {{- end }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -79,13 +104,7 @@ spec:
       labels: {{ $select }}
     spec:
       serviceAccountName: prometheus
-      {{- with .pullSecrets }}
-      imagePullSecrets:
-        {{- range . }}
-        - name: {{ . | quote }}
-        {{- end }}
-      {{- end }}
-      securityContext: {runAsNonRoot: true, {{ if dig "fixedUserIDs" true . }}runAsUser: 65532, fsGroup: 65532, {{ end }}seccompProfile: {type: RuntimeDefault}}
+      {{- include "region.podSecurity" . | nindent 6 }}
       # Linux limits inotify instances per user and node, and all shards run as the same user.
       topologySpreadConstraints:
       - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {{ $select }}}}
@@ -107,18 +126,36 @@ spec:
       - name: sidecar
         image: {{ $image }}
         restartPolicy: Always
-        args: [sidecar, --config.file=/etc/prometheus/prometheus.yml, --folder=/data/shard, "--web.listen-address=:9095", --access.token-file=/etc/kvass/token]
+        args:
+        - sidecar
+        {{- if $operator }}
+        - --config.file=/etc/prometheus/config/prometheus.yaml.gz
+        - --config.scrape-config-files=/tenants/*.yml
+        {{- else }}
+        - --config.file=/etc/prometheus/prometheus.yml
+        {{- end }}
+        - --folder=/data/shard
+        - --web.listen-address=:9095
+        - --access.token-file=/etc/kvass/token
+        {{- if $operator }}
+        env: [{name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
+        {{- end }}
         startupProbe: {tcpSocket: {port: 9095}, periodSeconds: 1, failureThreshold: 60}
         securityContext: {{ $safe }}
         volumeMounts:
         - {name: tenants, mountPath: /tenants}
-        - {name: config, mountPath: /etc/prometheus}
+        - {name: config, mountPath: /etc/prometheus{{ if $operator }}/config{{ end }}}
         - {name: token, mountPath: /etc/kvass}
         - {name: data, mountPath: /data}
+        {{- include "region.items" .volumeMounts | indent 8 }}
       containers:
       - name: prometheus
         image: {{ .prometheus }}
-        args: [--config.file=/data/shard/prometheus.yml, --storage.tsdb.path=/data/prometheus, --web.enable-lifecycle]
+        args:
+        - --config.file=/data/shard/prometheus.yml
+        - --storage.tsdb.path=/data/prometheus
+        - --web.enable-lifecycle
+        {{- include "region.items" .args | indent 8 }}
         env: [{name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}]
         ports: [{name: prometheus, containerPort: 9090}]
         readinessProbe: {httpGet: {path: /-/ready, port: 9090}, periodSeconds: 5}
@@ -128,10 +165,36 @@ spec:
         volumeMounts:
         - {name: token, mountPath: /etc/kvass}
         - {name: data, mountPath: /data}
+        {{- include "region.items" $mounts | indent 8 }}
+      {{- if $thanos }}
+      - name: thanos
+        image: {{ .thanos.image | quote }}
+        args:
+        - sidecar
+        - --http-address=:10902
+        - --grpc-address=:10901
+        - --prometheus.url=http://127.0.0.1:9090
+        - --tsdb.path=/data/prometheus
+        # Also how soon a new shard announces that it has data.
+        - --prometheus.get_config_interval=10s
+        {{- include "region.items" .thanos.sidecar.args | indent 8 }}
+        ports: [{name: grpc, containerPort: 10901}]
+        resources: {{ toJson .thanos.sidecar.resources }}
+        securityContext: {{ $safe }}
+        volumeMounts:
+        - {name: data, mountPath: /data}
+        {{- include "region.items" .volumeMounts | indent 8 }}
+      {{- end }}
+      {{- include "region.items" .containers | indent 6 }}
       volumes:
       - {name: tenants, emptyDir: {}}
+      {{- if $operator }}
+      - {name: config, secret: {secretName: {{ printf "prometheus-%s" $operator | quote }}}}
+      {{- else }}
       - {name: config, configMap: {name: prometheus}}
+      {{- end }}
       - {name: token, secret: {secretName: {{ .tokenSecret | quote }}}}
+      {{- include "region.items" $volumes | indent 6 }}
   volumeClaimTemplates:
   - metadata: {name: data}
     spec:

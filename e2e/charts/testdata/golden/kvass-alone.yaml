@@ -359,3 +359,31 @@ spec:
       for: 5m
       labels:
         severity: warning
+    - alert: KvassJobNotDiscovered
+      annotations:
+        description: The job's service discovery is unsupported or has not responded.
+          Its new targets are not scraped.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassjobnotdiscovered
+        summary: 'Targets of job {{ $labels.scrape_job }} cannot be discovered: {{ $labels.reason
+          }}.'
+      expr: metapilot_kvass_job_undiscovered == 1 and on (instance) metapilot_kvass_leader
+        == 1
+      for: 10m
+      labels:
+        severity: critical
+    - alert: KvassDiscoveryFailing
+      annotations:
+        description: Known targets are still scraped, but changes to them are missed.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#kvassdiscoveryfailing
+        summary: Service discovery {{ $labels.mechanism }} keeps failing{{ with $labels.config
+          }} for job {{ . }}{{ end }}.
+      expr: (sum by (instance, mechanism, config) (increase(prometheus_sd_refresh_failures_total[10m]))
+        or label_replace(sum by (instance) (increase(prometheus_sd_consul_rpc_failures_total[10m])),
+        "mechanism", "consul", "", "") or label_replace(sum by (instance) (increase(prometheus_sd_dns_lookup_failures_total[10m])),
+        "mechanism", "dns", "", "") or label_replace(sum by (instance) (increase(prometheus_sd_file_read_errors_total[10m])),
+        "mechanism", "file", "", "") or label_replace(sum by (instance) (increase(prometheus_sd_kubernetes_failures_total[10m])),
+        "mechanism", "kubernetes", "", "") ) > 0 and on (instance) metapilot_kvass_leader
+        == 1
+      for: 15m
+      labels:
+        severity: warning
