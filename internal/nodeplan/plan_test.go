@@ -9,6 +9,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -193,6 +194,28 @@ func TestPlansOverfillNoNodeAndIgnoreTheOrderOfInput(t *testing.T) {
 		random.Shuffle(len(c.Nodes), reflect.Swapper(c.Nodes))
 		if again := plan(c, s); describe(again) != describe(r) {
 			t.Fatalf("got %s, and then %s", describe(r), describe(again))
+		}
+	}
+}
+
+// BenchmarkPlan chooses 250 of 1,000 nodes with 10,000 pods.
+func BenchmarkPlan(b *testing.B) {
+	c := nodetest.New()
+	for i := range 1000 {
+		c.AddNode(fmt.Sprintf("%c%d", 'a'+i%20, i))
+	}
+	for i := range 2000 {
+		var nodes []string
+		for replica := range 5 {
+			nodes = append(nodes, c.Nodes[(5*i+replica)%len(c.Nodes)].Name)
+		}
+		for _, pod := range c.AddAPIServers(fmt.Sprint("t", i), nodes...) {
+			pod.Spec.Containers[0].Resources.Requests["memory"] = resource.MustParse("512Mi")
+		}
+	}
+	for b.Loop() {
+		if r := plan(c, selection{Count: 250, OrderBy: v1alpha1.LeastUtilizedOrder}); len(r.Moves) != 2500 {
+			b.Fatalf("%d moves: %v", len(r.Moves), r.Problem)
 		}
 	}
 }

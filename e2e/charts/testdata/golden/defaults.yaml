@@ -288,6 +288,12 @@ rules:
 - {apiGroups: [route.openshift.io], resources: [routes/custom-host], verbs: [create, update]}
 - {apiGroups: [metapilot.io], resources: [upgradepolicies], verbs: [get, list, watch]}
 - {apiGroups: [metapilot.io], resources: [upgradepolicies/status], verbs: [update, patch]}
+# To drain nodes.
+- {apiGroups: [metapilot.io], resources: [nodeoperations], verbs: [get, list, watch, create, patch, delete]}
+- {apiGroups: [metapilot.io], resources: [nodeoperations/status], verbs: [update, patch]}
+- {apiGroups: [""], resources: [nodes], verbs: [watch, patch]}
+- {apiGroups: [""], resources: [persistentvolumeclaims, persistentvolumes], verbs: [watch]}
+- {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
 # To honor a paused Cluster of Cluster API.
 - {apiGroups: [cluster.x-k8s.io], resources: [clusters], verbs: [get]}
 - {apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch, update]}
