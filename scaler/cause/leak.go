@@ -2,6 +2,7 @@ package cause
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/metapilot/metapilot/scaler/estimator"
@@ -11,14 +12,15 @@ import (
 // A leak is a line, and nothing less than hours of it, after a day in which the season would have shown, and above all that was used in a week.
 // The numbers are ours.
 const (
-	leakPeaks = 12  // of half an hour
-	leakFit   = 0.9 // coefficient of determination
-	longLeak  = 40  // peaks: most of a day, in which no office hours rise all the time
-	leakRise  = 20  // percent, from the first of them to the last
-	leakKnown = 24  // hours that the profile knows
-	leakKept  = 80  // percent of the last peak that is still in use
-	leakTop   = 98  // percent of the highest in a week
-	recent    = 30 * time.Minute
+	leakPeaks   = 12  // of half an hour
+	leakFit     = 0.9 // coefficient of determination
+	longLeak    = 40  // peaks: most of a day, in which no office hours rise all the time
+	leakRise    = 20  // percent, from the first of them to the last
+	leakKnown   = 24  // hours that the profile knows
+	leakKept    = 80  // percent of the last peak that is still in use
+	leakTop     = 98  // percent of the highest in a week
+	leakRepeats = 90  // percent of the last peak from which an earlier one counts as the same
+	recent      = 30 * time.Minute
 )
 
 // leak: memory has been rising along a line for hours, and nothing of it is given back.
@@ -35,12 +37,19 @@ func leak(s *sight) model.Cause {
 		if n := len(all); n < of.peaks || of.sure > maybe && n < longLeak {
 			continue
 		}
-		if c := s.rises(all[len(all)-of.peaks:]); c.Says != "" {
+		earlier, rise := all[:len(all)-of.peaks], all[len(all)-of.peaks:]
+		if c := s.rises(rise); c.Says != "" && !reachedBefore(earlier, rise[len(rise)-1].Memory) {
 			c.Confidence = of.sure
 			return c
 		}
 	}
 	return none
+}
+
+// reachedBefore reports whether usage was about as high earlier in the last day, and fell again without an OOM kill.
+// That is a daily rhythm, not a leak.
+func reachedBefore(earlier []model.Sample, peak int64) bool {
+	return slices.ContainsFunc(earlier, func(p model.Sample) bool { return p.Memory*100 >= peak*leakRepeats })
 }
 
 // rises is the cause if the peaks are a line upwards to the top of the week, and still in use.
