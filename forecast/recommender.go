@@ -81,7 +81,8 @@ func (Recommender) Advise(
 	if !known {
 		algorithmName = algorithm.Name
 	}
-	history := model.NewContainer()
+	history, settings := model.NewContainer(), estimator.SettingsFor(spec)
+	settings.SkipBacktest = true
 	var published [model.Resources]estimator.Published
 	var series [model.Resources]snapshot.Advised
 	for i := range cpu {
@@ -89,7 +90,7 @@ func (Recommender) Advise(
 		addSample(history, now, model.CPU, cpu[i])
 		addSample(history, now, model.Memory, memory[i])
 		if algorithm.Name == "auto" {
-			estimator.Learn(history)
+			settings.Learn(history)
 		}
 		if (i+1)%(h.AdviceSeconds/h.StepSeconds) != 0 {
 			continue

@@ -36,6 +36,10 @@ type WorkloadProfileStatus struct {
 	//
 	// +optional
 	Algorithm string `json:"algorithm,omitempty"`
+	// TargetExceedance is the target exceedance in use. Unset unless the algorithm is auto.
+	//
+	// +optional
+	TargetExceedance string `json:"targetExceedance,omitempty"`
 	// Replicas is the number of replicas observed within the last day. Peaks are those of the replica with the highest
 	// usage.
 	//
@@ -129,6 +133,11 @@ type ResourceProfile struct {
 	//
 	// +optional
 	Reason string `json:"reason,omitempty"`
+	// MarginPercent is the margin that the auto algorithm adds to its estimate of CPU usage. It grows while usage exceeds
+	// the recommendation more often than the target exceedance allows. Unset for memory and other algorithms.
+	//
+	// +optional
+	MarginPercent *int32 `json:"marginPercent,omitempty"`
 	// Samples is the number of accepted samples.
 	//
 	// +optional
@@ -186,7 +195,7 @@ type UsageWindow struct {
 type AlgorithmProfile struct {
 	// Name is the name of the algorithm.
 	Name string `json:"name"`
-	// Chosen is true if the auto algorithm currently selects this one.
+	// Chosen is true if the auto algorithm currently selects this one. It selects one only for memory.
 	//
 	// +optional
 	Chosen bool `json:"chosen,omitempty"`

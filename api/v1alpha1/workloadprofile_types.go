@@ -51,6 +51,14 @@ type WorkloadProfileSpec struct {
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:XValidation:rule="self in ['auto', 'peak-trend', 'window', 'seasonal', 'headroom', 'vpa']",message="must be auto, peak-trend, window, seasonal, headroom or vpa"
 	Algorithm string `json:"algorithm,omitempty"`
+	// TargetExceedance is the share of time in which CPU usage may exceed the recommendation of the auto algorithm,
+	// from 0.01% to 5%. A lower value requests more CPU. Defaults to the workload-recommender's --target-exceedance
+	// flag, which defaults to 0.25%.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=5
+	// +kubebuilder:validation:XValidation:rule="self.matches('^(5([.]00?)?|[1-4]([.][0-9]{1,2})?|0[.](0[1-9]|[1-9][0-9]?))%$')",message="must be a percentage from 0.01% to 5% with at most two decimals, such as 0.25%"
+	TargetExceedance string `json:"targetExceedance,omitempty"`
 	// Containers sets bounds on the recommendations per container. The name "*" matches all containers without their
 	// own entry.
 	//
@@ -61,7 +69,8 @@ type WorkloadProfileSpec struct {
 	Containers []ContainerBounds `json:"containers,omitempty"`
 }
 
-// ProfileTarget refers to a Deployment, StatefulSet, DaemonSet, or any resource with a scale subresource.
+// ProfileTarget refers to a Deployment, StatefulSet, DaemonSet, Job, CronJob, or any resource with a scale
+// subresource.
 type ProfileTarget struct {
 	// APIVersion is the API version of the workload. Defaults to apps/v1.
 	//

@@ -4630,6 +4630,11 @@ func (in *ResourceProfile) DeepCopyInto(out *ResourceProfile) {
 		x := (*in).DeepCopy()
 		*out = &x
 	}
+	if in.MarginPercent != nil {
+		in, out := &in.MarginPercent, &out.MarginPercent
+		*out = new(int32)
+		**out = **in
+	}
 	if in.Since != nil {
 		in, out := &in.Since, &out.Since
 		*out = (*in).DeepCopy()

@@ -120,6 +120,9 @@ workloadRecommender:
   replicas: 2
   # Extra flags; see `workload-recommender --help`.
   args: []
+  # More kinds whose workloads get a profile automatically, such as
+  # `{group: argoproj.io, version: v1alpha1, kind: Rollout, resource: rollouts}`. They must have a scale subresource.
+  extraKinds: []
   # Measured heap: 391 MiB with 100,000 containers. Allow twice the heap for garbage collection.
   resources:
     requests: {cpu: 100m, memory: 128Mi}

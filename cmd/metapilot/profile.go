@@ -20,8 +20,8 @@ func explainProfileCommand(o *options) *cobra.Command {
 		Short: "Show a workload's usage and recommended size",
 		Long: `Show a workload's usage and recommended size, from its WorkloadProfile.
 
-A tenant's workloads run in the pod namespace that metapilot status TENANT shows. The algorithm in
-use is marked with *. Wide output adds more percentiles and each algorithm's reason.`,
+A tenant's workloads run in the pod namespace that metapilot status TENANT shows. The algorithm that
+auto uses for memory is marked with *. Wide output adds percentiles and each algorithm's reason.`,
 		Example: `  metapilot explain profile etcd -n POD_NAMESPACE
   metapilot explain profile deployment/web -n shop -o wide`,
 		Args: exactArgs("WORKLOAD"),
@@ -73,6 +73,9 @@ func writeProfile(out *render.Text, p *v1alpha1.WorkloadProfile, now time.Time) 
 	fields := []render.Field{
 		field("Workload", fmt.Sprintf("%s %s/%s", p.Spec.TargetRef.Kind, p.Namespace, p.Spec.TargetRef.Name)),
 		field("Algorithm", s.Algorithm), field("Samples", samples),
+	}
+	if s.TargetExceedance != "" {
+		fields = append(fields, field("Target exceedance", s.TargetExceedance+" of the time, for CPU"))
 	}
 	for _, source := range s.Sources {
 		if source.LastSample != nil {

@@ -35,6 +35,9 @@ func (o *options) flagSet() *pflag.FlagSet {
 	f := pflag.NewFlagSet("workload-recommender", pflag.ContinueOnError)
 	f.StringVar(&o.profile.Algorithm, "algorithm", "auto",
 		"Algorithm for workloads that do not specify one: "+strings.Join(estimator.Names(), ", ")+".")
+	f.StringVar(&o.profile.TargetExceedance, "target-exceedance", estimator.DefaultTargetExceedance,
+		"Share of time in which CPU usage may exceed the recommendation of the auto algorithm, for profiles that do "+
+			"not specify one. From 0.01% to 5%.")
 	f.DurationVar(&o.profile.Period, "recommender-interval", time.Minute,
 		"Interval at which usage is sampled and recommendations are computed.")
 	f.DurationVar(&o.profile.Save, "checkpoint-interval", 5*time.Minute,
@@ -84,6 +87,9 @@ func (o *options) prometheusOptions() prometheus.Options {
 func (o *options) check() error {
 	if _, known := estimator.Named(o.profile.Algorithm); !known {
 		return fmt.Errorf("invalid --algorithm %q: must be one of %s", o.profile.Algorithm, strings.Join(estimator.Names(), ", "))
+	}
+	if _, err := estimator.ParseTargetExceedance(o.profile.TargetExceedance); err != nil {
+		return fmt.Errorf("invalid --target-exceedance: %w", err)
 	}
 	for flag, given := range map[string]time.Duration{
 		"recommender-interval": o.profile.Period, "checkpoint-interval": o.profile.Save, "status-interval": o.profile.Tell,

@@ -47,6 +47,19 @@ func TestInvalidPrometheusValuesAreRejected(t *testing.T) {
 	}
 }
 
+func TestExtraKindsGetAFlagAndRBAC(t *testing.T) {
+	made, err := renderRecommender(t, `extraKinds: [{group: argoproj.io, version: v1alpha1, kind: Rollout, resource: rollouts}]`)
+	for _, want := range []string{"--extra-workload-kind=Rollout.v1alpha1.argoproj.io\n", `["rollouts"], verbs: [get, list, watch]`} {
+		if err != nil || !strings.Contains(made, want) {
+			t.Errorf("want manifests with %q; error: %v", want, err)
+		}
+	}
+	if _, err := renderRecommender(t, `extraKinds: [{group: apps, version: v1, kind: ReplicaSet}]`); err == nil ||
+		!strings.Contains(err.Error(), "resource") {
+		t.Errorf("a kind without a resource: got error %v", err)
+	}
+}
+
 func TestLogLevelReachesEveryController(t *testing.T) {
 	// "log: null" stands for helm upgrade --reuse-values from a chart that did not have the value.
 	for given, want := range map[string]int{"log: {level: debug}": 3, "log: {}": 0, "log: null": 0} {

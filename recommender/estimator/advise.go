@@ -16,13 +16,22 @@ func Advise(
 	c *model.Container, a Algorithm, spec *v1alpha1.WorkloadProfileSpec, name string, now time.Time,
 	previous [model.Resources]Published,
 ) (advice [model.Resources]Limited) {
+	return MemoryPolicy{}.Advise(c, a, spec, name, now, previous)
+}
+
+// Advise is like the function Advise, with the policy applied to memory.
+func (p MemoryPolicy) Advise(
+	c *model.Container, a Algorithm, spec *v1alpha1.WorkloadProfileSpec, name string, now time.Time,
+	previous [model.Resources]Published,
+) (advice [model.Resources]Limited) {
 	rule := containerRule(spec, name)
 	bounds := [model.Resources]Bounds{
 		model.CPU:    {Min: millicores(rule.Min.CPU), Max: millicores(rule.Max.CPU)},
 		model.Memory: {Min: byteCount(rule.Min.Memory), Max: byteCount(rule.Max.Memory)},
 	}
+	recommended := [model.Resources]Recommendation{model.CPU: a.Recommend(c, model.CPU), model.Memory: p.recommend(c, a)}
 	for r := range model.Resources {
-		advice[r] = Limit(c, r, now, previous[r], bounds[r], a.Recommend(c, r))
+		advice[r] = p.limit(c, r, now, previous[r], bounds[r], recommended[r])
 	}
 	proportion := Proportion{Min: byteCount(rule.MemoryPerCore.Min), Max: byteCount(rule.MemoryPerCore.Max)}
 	proportion.Keep(&advice[model.CPU], &advice[model.Memory], bounds[model.CPU], bounds[model.Memory])

@@ -24,14 +24,15 @@ const (
 // of it today is a tenth more tomorrow: on traces of services two thirds halve the changes, for three points of slack at most.
 var keep = [model.Resources]float64{0.65, 0.9}
 
-// rest is for how many slots what was raised is not lowered: an hour of CPU, for a burst comes seldom alone.
-var rest = [model.Resources]uint8{12, 0}
-
-// Auto recommends what the algorithm recommends that has done best on this container. Call Learn first, once a pass.
+// Auto recommends CPU with a margin that is calibrated to the target exceedance, and memory by the algorithm that has
+// scored best on this container. Call Learn first, once a pass.
 func Auto(c *model.Container, r model.Resource) Recommendation {
 	l, u := &c.Learned[r], c.Usage(r)
 	if u.Samples() == 0 {
 		return abstain(nothingSeen)
+	}
+	if r == model.CPU {
+		return calibrated(c)
 	}
 	a := All[l.Chosen]
 	got := a.Recommend(c, r)
@@ -39,16 +40,10 @@ func Auto(c *model.Container, r model.Resource) Recommendation {
 	if grown := growth(u, r); grown > got.Target { // what did best while nothing grew would be too late
 		got = around(grown, "1h peak plus 3h of projected growth")
 	}
-	later := got.Later
 	got = atLeastNow(c, r, got.Target, got.Reason)
-	switch held := float64(l.Held); {
-	case got.Target >= held:
-	case l.Raised < rest[r]:
-		got = around(held, a.Name+" scores best; not lowered because it was raised within the last hour")
-	case got.Target > held*keep[r]:
-		got = around(held, got.Reason)
+	if held := float64(l.Held); got.Target < held && got.Target > held*keep[r] {
+		return around(held, got.Reason)
 	}
-	got.Later = later
 	return got
 }
 
@@ -61,37 +56,44 @@ func Loss(r model.Resource, s model.Score) float64 {
 // peaks gives up 10 to 20 points of slack for a point of exceedance. Memory: a kill.
 var underCost = [model.Resources]float32{13, 200}
 
-// Learn scores all algorithms on the slots that have passed since it was called last, and chooses.
+// Learn is Settings.Learn with the default settings.
 func Learn(c *model.Container) {
-	for r := range model.Resources {
-		u, l := c.Usage(r), &c.Learned[r]
-		if u.Samples() == 0 {
-			continue
+	s := DefaultSettings()
+	s.Learn(c)
+}
+
+// Learn updates what Auto recommends, and scores all algorithms on the slots since the last call.
+func (s *Settings) Learn(c *model.Container) {
+	if c.Usage(model.CPU).Samples() > 0 {
+		elapsed := advance(c, model.CPU)
+		if elapsed > 0 && !s.SkipBacktest {
+			learn(c, model.CPU)
 		}
-		peaks := u.Recent(2, nil)
-		if newest := uint8(u.Newest()); newest != l.Slot {
-			l.Raised += min(newest-l.Slot, math.MaxUint8-l.Raised)
-			l.Slot = newest
-			learn(c, r, peaks)
+		s.calibrate(c, elapsed)
+	}
+	if c.Usage(model.Memory).Samples() > 0 {
+		if advance(c, model.Memory) > 0 {
+			learn(c, model.Memory)
 		}
-		hold(c, r)
+		c.Learned[model.Memory].Held = float32(Auto(c, model.Memory).Target)
 	}
 }
 
-// hold remembers what is recommended, for a target that is only a little lower is not followed.
-func hold(c *model.Container, r model.Resource) {
+// advance returns the number of slots that began since the last call, modulo 256.
+func advance(c *model.Container, r model.Resource) int {
 	l := &c.Learned[r]
-	target := float32(Auto(c, r).Target)
-	if target > l.Held {
-		l.Raised = 0
-	}
-	l.Held = target
+	elapsed := uint8(c.Usage(r).Newest()) - l.Slot
+	l.Slot += elapsed
+	l.Raised += min(elapsed, math.MaxUint8-l.Raised)
+	return int(elapsed)
 }
 
 // learn scores the slot that has just begun by its first sample, and the one before by the rest of it, with what each algorithm held when that one
 // began.
-func learn(c *model.Container, r model.Resource, used []float64) {
+func learn(c *model.Container, r model.Resource) {
 	u, l := c.Usage(r), &c.Learned[r]
+	var buffer [2]float64
+	used := u.Recent(len(buffer), buffer[:0])
 	known := u.Span() - 24*time.Hour
 	cost := 1 / float32(perSlot(c, u))
 	rate := float32(1 / min(memory, max(1, float64(known/model.Slot))))
@@ -107,7 +109,7 @@ func learn(c *model.Container, r model.Resource, used []float64) {
 		}
 		apply(s, r, target, rate)
 	}
-	if known >= 0 {
+	if known >= 0 && r == model.Memory {
 		choose(l, r)
 	}
 }

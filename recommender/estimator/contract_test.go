@@ -88,21 +88,15 @@ func TestStepIsFollowed(t *testing.T) {
 
 func TestAutoChoosesWhatDoesBestAndStays(t *testing.T) {
 	c := model.NewContainer()
-	now := feed(c, start, 2*24*time.Hour, steady(500, 1<<30))
-	burst := func(at time.Time) (float64, float64) {
-		if at.Hour() == 3 && at.Minute() == 0 {
-			return 5000, 1 << 30 // one sample a day, that peaks of days are wasted on
-		}
-		return 500, 1 << 30
-	}
-	now = feed(c, now, 6*24*time.Hour, burst)
-	if got := All[c.Learned[model.CPU].Chosen].Name; got == "peak-trend" {
-		t.Errorf("%s was chosen: %+v", got, c.Learned[model.CPU].Scores)
+	now := feed(c, start, 2*24*time.Hour, steady(500, 4<<30))
+	now = feed(c, now, 2*24*time.Hour, steady(500, 1<<30))
+	if got := All[c.Learned[model.Memory].Chosen].Name; got != "window" {
+		t.Errorf("%s was chosen, although window follows a drop first: %+v", got, c.Learned[model.Memory].Scores)
 	}
 	switches := 0
 	for range 5 * 24 {
-		before := c.Learned[model.CPU].Chosen
-		if now = feed(c, now, time.Hour, burst); c.Learned[model.CPU].Chosen != before {
+		before := c.Learned[model.Memory].Chosen
+		if now = feed(c, now, time.Hour, steady(500, 1<<30)); c.Learned[model.Memory].Chosen != before {
 			switches++
 		}
 	}

@@ -1,5 +1,5 @@
-// Package estimator recommends amounts: one file for each algorithm, one line for each in All, and auto, which scores all of them on what is
-// really used and follows the one that does best.
+// Package estimator recommends amounts: one file for each algorithm, one line for each in All, and auto. For memory, auto scores all of them on
+// actual usage and follows the best. For CPU, it calibrates a margin to the target exceedance (calibrate.go).
 //
 // It owns the arithmetic from history to an amount, the bump after kills, what may not be recommended for want of data, and floors, caps and
 // rounding. It never reads a clock, never changes a workload, and changes nothing of a container but what auto has learned about it.

@@ -40,6 +40,12 @@ const (
 // Limit makes of a recommendation what may be published: at least what kills have taught, no decrease for want of data, within bounds, in round
 // numbers.
 func Limit(c *model.Container, r model.Resource, now time.Time, before Published, b Bounds, got Recommendation) Limited {
+	return MemoryPolicy{}.limit(c, r, now, before, b, got)
+}
+
+func (p MemoryPolicy) limit(
+	c *model.Container, r model.Resource, now time.Time, before Published, b Bounds, got Recommendation,
+) Limited {
 	l := Limited{Recommendation: got, Usual: b.cap(r, got.Target)}
 	if got.Target == 0 {
 		l.Usual = 0
@@ -47,13 +53,10 @@ func Limit(c *model.Container, r model.Resource, now time.Time, before Published
 	if l.Target < got.Later && now.Unix()-c.Usage(r).End() > int64(silent/time.Second) {
 		l.raise(got.Later, "no samples for 10m, and the daily low may have ended")
 	}
-	if floor := c.Floor().Need; r == model.Memory && l.Target < floor {
+	if floor := p.floor(c.Floor()); r == model.Memory && l.Target < floor {
 		l.raise(floor, fmt.Sprintf("raised to the floor learned from %d OOM kill(s)", c.Floor().Kills))
 	}
-	if why := cmp.Or(before.Doubt, unsure(c.Usage(r), now)); l.Target < before.Target && why != "" {
-		l.raise(before.Target, "not decreased: "+why)
-		l.Usual = 0
-	}
+	l.keepIfUnsure(c.Usage(r), now, before)
 	if l.Target == 0 {
 		return l
 	}
@@ -64,6 +67,17 @@ func Limit(c *model.Container, r model.Resource, now time.Time, before Published
 	}
 	l.Target, l.Lower, l.Upper = b.cap(r, l.Target), b.cap(r, l.Lower), b.cap(r, l.Upper)
 	return l
+}
+
+// keepIfUnsure keeps the published target if the history does not justify a decrease.
+func (l *Limited) keepIfUnsure(u *model.Usage, now time.Time, before Published) {
+	if l.Target >= before.Target {
+		return
+	}
+	if why := cmp.Or(before.Doubt, unsure(u, now)); why != "" {
+		l.raise(before.Target, "not decreased: "+why)
+		l.Usual = 0
+	}
 }
 
 func (l *Limited) raise(target float64, why string) {

@@ -11,6 +11,10 @@ const (
 	seen = 72
 	// twoDays of coarse peaks, so that what comes once a day is in it.
 	twoDays = 16
+	// currentRise is the number of coarse peaks that may belong to the rise in progress: up to 12 hours.
+	currentRise = 4
+	// rhythmTolerance is how far a rhythm may exceed its earlier peak. It is half of the margin for memory.
+	rhythmTolerance = 1.1
 )
 
 // PeakTrend recommends the peak of two days and what it will have grown by, for what leaks or is being filled.
@@ -39,7 +43,13 @@ func growth(u *model.Usage, r model.Resource) float64 {
 	if more < now/20 {
 		return 0
 	}
-	return min(now+more, 2*now) * spare[model.Memory]
+	projected := min(now+more, 2*now)
+	// A rise within the range of earlier days is a daily or weekly rhythm, and is expected to end where it did before.
+	var buffer [model.Week]float64
+	if earlier := highest(u.Weekly(model.Week, buffer[:0])[:model.Week-currentRise]); now <= earlier*rhythmTolerance {
+		projected = min(projected, max(now, earlier))
+	}
+	return projected * spare[model.Memory]
 }
 
 func highest(peaks []float64) (most float64) {

@@ -29,6 +29,7 @@ func used(seed uint64, days int) (*Container, time.Time) {
 	}
 	c.Add(now, CPU, Sample{"pod-0", now, math.NaN()})
 	c.Learned[CPU] = Learned{Scores: [Candidates]Score{{Held: 100, Over: 0.5}}, Held: 130, Slot: 77, Raised: 9, Chosen: 2, Slots: 5}
+	c.use[CPU].Excess, c.DailyLow = -12.5, true
 	return c, now
 }
 
@@ -71,7 +72,7 @@ func alike(t *testing.T, a, b *Container) {
 			t.Fatalf("%v: peak, trend, samples and span are %v, and %v after a restart", r, figures(x), figures(y))
 		}
 	}
-	if a.Floor() != b.Floor() || a.Learned != b.Learned {
+	if a.Floor() != b.Floor() || a.Learned != b.Learned || a.DailyLow != b.DailyLow || a.use[CPU].Excess != b.use[CPU].Excess {
 		t.Fatal("after a restart the floor or what was learned is another one")
 	}
 	if a.Lasting() != b.Lasting() || a.Replicas() != b.Replicas() || a.Faults(Invalid) != b.Faults(Invalid) {
@@ -129,6 +130,19 @@ func TestDamageIsSeen(t *testing.T) {
 			t.Fatalf("byte %d was changed, and it was restored", n)
 		}
 	}
+}
+
+func TestFormat2LoadsWithoutCalibration(t *testing.T) {
+	const calibrationAndChecksum = 5 + 4
+	c, _ := used(1, 2)
+	state := c.Save()
+	w := writer{buffer: append([]byte{2}, state[1:len(state)-calibrationAndChecksum]...)}
+	restored, err := Restore(w.sealed())
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.use[CPU].Excess, c.DailyLow = 0, false
+	alike(t, c, restored)
 }
 
 func TestANewerCheckpointIsToldApart(t *testing.T) {

@@ -13,6 +13,8 @@ type Container struct {
 	replicas []replica // that were seen within a day; the order says nothing
 	floor    Floor
 	faults   [faults]uint8
+	// DailyLow is true while the CPU recommendation is lowered for the quiet hours of the day.
+	DailyLow bool
 	Learned  [Resources]Learned
 }
 
@@ -100,7 +102,11 @@ func (c *Container) add(now time.Time, r Resource, s Sample) Fault {
 	case at < last:
 		return OutOfOrder
 	}
+	interval := at - p.last[r]
 	p.last[r] = at
+	if r == CPU {
+		c.countExcess(p, s.Amount, interval)
+	}
 	c.learn(p, r, s)
 	if jumped {
 		return ClockJump

@@ -12,8 +12,8 @@ type Learned struct {
 	Held   float32 // thousandths of a core or bytes: what was recommended last
 	Slot   uint8   // up to which was scored, in its lower bits
 	Raised uint8   // how many slots ago more was recommended than before, 255 at most
-	Chosen uint8   // candidate
-	Slots  uint8   // for which another one has been better, and clearly
+	Chosen uint8   // candidate; unused for CPU
+	Slots  uint8   // memory: for which another one has been clearly better; CPU: unused capacity towards a decrease
 }
 
 // Score is how one algorithm would have done.

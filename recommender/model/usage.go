@@ -51,6 +51,9 @@ type Usage struct {
 	day, days  ring
 	first, end uint32 // unix seconds of the first and of the last sample
 	samples    uint32
+	// Excess is the time in seconds that CPU usage was above Learned.Held. Package estimator subtracts the time that the
+	// target exceedance allows, so it can be negative. It is always 0 for memory.
+	Excess float32
 }
 
 func newUsage(r Resource) Usage {

@@ -92,7 +92,7 @@ func (r *Recommender) fill(ctx context.Context, p *v1alpha1.WorkloadProfile, t t
 			own = append(own, one)
 		}
 	}
-	h.replay(now, historian.Name(), own)
+	h.replay(now, historian.Name(), own, settingsFor(r.targetExceedance(p)))
 	return true
 }
 

@@ -14,7 +14,10 @@ import (
 
 // describe writes everything that is known of a workload.
 func (h *history) describe(s *v1alpha1.WorkloadProfileStatus, now time.Time, t target, c choice, advice []advised) {
-	s.Algorithm = c.algorithm.Name
+	s.Algorithm, s.TargetExceedance = c.algorithm.Name, ""
+	if c.algorithm.Name == "auto" {
+		s.TargetExceedance = c.targetExceedance
+	}
 	if len(advice) == 0 {
 		return // what was known before is better than nothing
 	}
@@ -25,11 +28,16 @@ func (h *history) describe(s *v1alpha1.WorkloadProfileStatus, now time.Time, t t
 	for _, a := range advice {
 		known := h.containers[a.container]
 		s.Replicas = max(s.Replicas, int32(known.Replicas()))
-		s.Containers = append(s.Containers, v1alpha1.ContainerProfile{
+		container := v1alpha1.ContainerProfile{
 			Name: a.container, Recommended: sized(asks(t, a.container), a),
 			CPU: figures(known, model.CPU, now, a), Memory: figures(known, model.Memory, now, a),
 			OOMFloor: floorOf(known.Floor()), BadSamples: badSamples(known),
-		})
+		}
+		if s.TargetExceedance != "" {
+			percent := int32(math.Round(100 * (settingsFor(s.TargetExceedance).Margin(known) - 1)))
+			container.CPU.MarginPercent = &percent
+		}
+		s.Containers = append(s.Containers, container)
 	}
 }
 
@@ -113,7 +121,7 @@ func algorithms(c *model.Container, r model.Resource) (all []v1alpha1.AlgorithmP
 	learned := &c.Learned[r]
 	for i, a := range estimator.All {
 		got := a.Recommend(c, r)
-		one := v1alpha1.AlgorithmProfile{Name: a.Name, Chosen: int(learned.Chosen) == i, Reason: got.Reason}
+		one := v1alpha1.AlgorithmProfile{Name: a.Name, Chosen: r == model.Memory && int(learned.Chosen) == i, Reason: got.Reason}
 		if got.Target > 0 {
 			one.Target, one.Lower, one.Upper = amount(r, got.Target), amount(r, got.Lower), amount(r, got.Upper)
 		}

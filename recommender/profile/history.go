@@ -70,22 +70,22 @@ func (h *history) add(now time.Time, from string, r source.Reading) model.Fault 
 }
 
 // replay counts the past, and has auto learn from it as it would have at the time.
-func (h *history) replay(now time.Time, from string, past []source.Reading) {
+func (h *history) replay(now time.Time, from string, past []source.Reading, settings *estimator.Settings) {
 	slices.SortStableFunc(past, func(a, b source.Reading) int { return cmp.Compare(a.At.UnixNano(), b.At.UnixNano()) })
 	var slot time.Time
 	for _, r := range past {
 		if next := r.At.Truncate(model.Slot); next.After(slot) {
 			slot = next
-			h.learn()
+			h.learn(settings)
 		}
 		h.add(now, from, r)
 	}
-	h.learn()
+	h.learn(settings)
 }
 
-func (h *history) learn() {
+func (h *history) learn(settings *estimator.Settings) {
 	for _, c := range h.containers {
-		estimator.Learn(c)
+		settings.Learn(c)
 	}
 }
 

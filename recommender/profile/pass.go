@@ -103,7 +103,7 @@ func (r *Recommender) write(ctx context.Context, w written) error {
 	}
 	problem := r.finish(ctx, w.profile, w.target, w.history)
 	for _, v := range w.vpas {
-		advice := w.history.advise(r.Clock.Now(), w.profile, r.choose(w.profile, w.target))
+		advice := w.target.current(w.history.adviseAutoscaler(r.Clock.Now(), w.profile, r.choose(w.profile, w.target), v))
 		problem = errors.Join(problem, r.serve(ctx, v, w.target, w.history, advice))
 	}
 	return problem
@@ -181,7 +181,7 @@ func (r *Recommender) attend(ctx context.Context, p *v1alpha1.WorkloadProfile, u
 	if r.fill(ctx, p, t, h) {
 		r.feed(h, t, used)
 	}
-	h.learn()
+	h.learn(settingsFor(r.targetExceedance(p)))
 	h.clean(t)
 	return t, nil
 }

@@ -56,6 +56,9 @@ type Options struct {
 	Period    time.Duration // between two passes
 	Save      time.Duration // between two checkpoints of a profile
 	Tell      time.Duration // between two statuses of a profile that change nothing but figures
+
+	// TargetExceedance applies to profiles that state none. Empty means estimator.DefaultTargetExceedance.
+	TargetExceedance string
 }
 
 // SetupWithManager registers the loop, which begins when this program leads.

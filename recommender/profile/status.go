@@ -1,6 +1,7 @@
 package profile
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -25,7 +26,7 @@ func (r *Recommender) report(ctx context.Context, p *v1alpha1.WorkloadProfile, t
 	choice := r.choose(p, t)
 	var advice []advised
 	if t.fault.reason == "" {
-		advice = h.advise(now, p, choice)
+		advice = t.current(h.advise(now, p, choice))
 	}
 	setConditions(after, now, r.conditions(h, t, choice, advice)...)
 	changed := !equality.Semantic.DeepEqual(after.Status.Conditions, p.Status.Conditions) ||
@@ -66,23 +67,34 @@ func setConditions(p *v1alpha1.WorkloadProfile, now time.Time, desired ...metav1
 
 // choice is the algorithm that a profile gets.
 type choice struct {
-	algorithm estimator.Algorithm
-	unknown   string // what was asked for instead, and who has; empty if it is known
+	algorithm        estimator.Algorithm
+	targetExceedance string
+	unknown          string // what was asked for instead, and who has; empty if it is known
+}
+
+func (r *Recommender) targetExceedance(p *v1alpha1.WorkloadProfile) string {
+	return cmp.Or(p.Spec.TargetExceedance, r.Options.TargetExceedance, estimator.DefaultTargetExceedance)
+}
+
+func settingsFor(targetExceedance string) *estimator.Settings {
+	s := estimator.SettingsFor(&v1alpha1.WorkloadProfileSpec{TargetExceedance: targetExceedance})
+	return &s
 }
 
 func (r *Recommender) choose(p *v1alpha1.WorkloadProfile, t target) choice {
+	exceedance := r.targetExceedance(p)
 	name, who := p.Spec.Algorithm, "spec.algorithm"
 	if name == "" && t.object != nil {
 		name, who = t.object.GetAnnotations()[v1alpha1.AlgorithmAnnotation], fmt.Sprintf("the annotation %s of %s", v1alpha1.AlgorithmAnnotation, named(p.Spec.TargetRef))
 	}
 	fallback, _ := estimator.Named(r.Options.Algorithm)
 	if name == "" {
-		return choice{algorithm: fallback}
+		return choice{algorithm: fallback, targetExceedance: exceedance}
 	}
 	if a, ok := estimator.Named(name); ok {
-		return choice{algorithm: a}
+		return choice{algorithm: a, targetExceedance: exceedance}
 	}
-	return choice{fallback, fmt.Sprintf("%s specifies unknown algorithm %q; use one of %s; "+
+	return choice{fallback, exceedance, fmt.Sprintf("%s specifies unknown algorithm %q; use one of %s; "+
 		"until then, %s is used and recommendations are not decreased",
 		who, name, strings.Join(estimator.Names(), ", "), fallback.Name)}
 }
@@ -157,7 +169,7 @@ func progress(ready metav1.Condition) metav1.Condition {
 	switch {
 	case ready.Status == metav1.ConditionTrue:
 		return conditions.IsNot(v1alpha1.ReconcilingCondition, ready.Reason, ready.Message)
-	case ready.Reason == "UnknownKind":
+	case ready.Reason == reasonUnknownKind, ready.Reason == reasonNoSelector:
 		return conditions.Is(v1alpha1.StalledCondition, ready.Reason, ready.Message)
 	}
 	return conditions.Is(v1alpha1.ReconcilingCondition, ready.Reason, ready.Message)

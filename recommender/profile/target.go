@@ -7,14 +7,13 @@ import (
 	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
-	autoscalingv1 "k8s.io/api/autoscaling/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -40,6 +39,11 @@ func (t target) has(container string) bool {
 	return len(t.pods) == 0
 }
 
+// current drops the advice for containers that no pod has any more, such as renamed ones. Their history is kept.
+func (t target) current(advice []advised) []advised {
+	return slices.DeleteFunc(advice, func(a advised) bool { return !t.has(a.container) })
+}
+
 // fault is a reason, as conditions have it, and what a person has to know.
 type fault struct{ reason, message string }
 
@@ -54,11 +58,13 @@ func (r *Recommender) find(ctx context.Context, p *v1alpha1.WorkloadProfile) (ta
 		t.fault = fault{"TargetNotFound", named(p.Spec.TargetRef) + " not found; recommendations are frozen until it exists again"}
 		return t, nil
 	case apimeta.IsNoMatchError(err):
-		t.fault = fault{"UnknownKind", fmt.Sprintf("the cluster has no kind %s in %s with a scale subresource; "+
+		t.fault = fault{reasonUnknownKind, fmt.Sprintf("the cluster has no kind %s in %s with a scale subresource; "+
 			"recreate the profile with a valid targetRef", p.Spec.TargetRef.Kind, p.Spec.TargetRef.APIVersion)}
 		return t, nil
 	case err != nil:
 		return t, fmt.Errorf("reading %s: %w", named(p.Spec.TargetRef), err)
+	case t.fault.reason != "":
+		return t, nil
 	}
 	var pods corev1.PodList
 	if err := r.Client.List(ctx, &pods, client.InNamespace(p.Namespace), client.MatchingLabelsSelector{Selector: t.selector}, client.UnsafeDisableDeepCopy); err != nil {
@@ -77,7 +83,7 @@ func (r *Recommender) workload(ctx context.Context, namespace string, ref v1alph
 	key := client.ObjectKey{Namespace: namespace, Name: ref.Name}
 	o := builtin(ref)
 	if o == nil {
-		return r.scaled(ctx, key, ref)
+		return r.otherWorkload(ctx, key, ref)
 	}
 	err := r.Client.Get(ctx, key, o)
 	if apierrors.IsNotFound(err) { // the cache has only what the selector admits
@@ -112,31 +118,16 @@ func selectorOf(o client.Object) *metav1.LabelSelector {
 	return nil // selects nothing
 }
 
-// scaled reads a target of any other kind through its scale subresource.
-func (r *Recommender) scaled(ctx context.Context, key client.ObjectKey, ref v1alpha1.ProfileTarget) (target, error) {
-	version, err := schema.ParseGroupVersion(ref.APIVersion)
-	if err != nil {
-		return target{}, &apimeta.NoKindMatchError{GroupKind: schema.GroupKind{Kind: ref.Kind}}
-	}
-	o := &unstructured.Unstructured{}
-	o.SetGroupVersionKind(version.WithKind(ref.Kind))
-	if err := r.Live.Get(ctx, key, o); err != nil {
-		return target{}, err
-	}
-	scale := &autoscalingv1.Scale{}
-	if err := r.Client.SubResource("scale").Get(ctx, o, scale); err != nil {
-		return target{}, err
-	}
-	selector, err := labels.Parse(scale.Status.Selector)
-	if err != nil || selector.Empty() {
-		return target{object: o, selector: labels.Nothing()}, nil
-	}
-	return target{object: o, selector: selector}, nil
-}
-
 // owns tells the workload's own pods from those of another one whose selector is too wide. ReplicaSets are named after their Deployment.
 func owns(workload client.Object, pod *corev1.Pod) bool {
 	owner := metav1.GetControllerOf(pod)
+	switch w := workload.(type) {
+	case *batchv1.CronJob:
+		return startedBy(w, owner)
+	case *unstructured.Unstructured:
+		// A custom resource may run its pods through any other kind, so only its selector identifies them.
+		return owner == nil || owner.Kind != w.GetKind() || owner.UID == w.GetUID()
+	}
 	switch {
 	case owner == nil:
 		return true
@@ -160,7 +151,7 @@ func madeFor(ref v1alpha1.ProfileTarget, pod string) bool {
 		return two && made(first) && made(second) && len(second) == generated
 	case "StatefulSet":
 		return strings.Trim(rest, "0123456789") == ""
-	case "DaemonSet":
+	case "DaemonSet", "ReplicaSet", "ReplicationController", "Job":
 		return made(rest) && len(rest) == generated
 	}
 	return false

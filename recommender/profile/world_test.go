@@ -302,6 +302,8 @@ func TestProfiles(t *testing.T) {
 		"AnUnknownAlgorithmDecreasesNothing": testUnknownAlgorithm,
 		"StatusFollowsFluxConventions":       testStatusConventions,
 		"BoundsAndProportionsAreKept":        testBounds,
+		"TargetExceedanceIsValidatedAndUsed": testTargetExceedance,
+		"ARenamedContainerIsNotListed":       testRenamedContainer,
 		"WrongSamplesAreToldAndNotCounted":   testLies,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, newWorld(t, env.Config)) })

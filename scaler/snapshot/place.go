@@ -144,6 +144,9 @@ func (g *Gatherer) profiles(ctx context.Context, at *home) (map[workload]*profil
 			p := &list.Items[i]
 			if of := (workload{p.Spec.TargetRef.Kind, p.Spec.TargetRef.Name}); at.wanted[of] {
 				one := &profile{spec: *p.Spec.DeepCopy(), algorithm: strings.Clone(p.Status.Algorithm)}
+				if one.spec.TargetExceedance == "" { // The workload-recommender's flag applies.
+					one.spec.TargetExceedance = strings.Clone(p.Status.TargetExceedance)
+				}
 				found[of], named[strings.Clone(p.Name)] = one, one
 			}
 		}

@@ -206,6 +206,17 @@ spec:
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
+              targetExceedance:
+                description: |-
+                  TargetExceedance is the share of time in which CPU usage may exceed the recommendation of the auto algorithm,
+                  from 0.01% to 5%. A lower value requests more CPU. Defaults to the workload-recommender's --target-exceedance
+                  flag, which defaults to 0.25%.
+                maxLength: 5
+                type: string
+                x-kubernetes-validations:
+                - message: must be a percentage from 0.01% to 5% with at most two
+                    decimals, such as 0.25%
+                  rule: self.matches('^(5([.]00?)?|[1-4]([.][0-9]{1,2})?|0[.](0[1-9]|[1-9][0-9]?))%$')
               targetRef:
                 description: TargetRef refers to the workload, in the profile's namespace.
                   Immutable.
@@ -354,7 +365,8 @@ spec:
                                 x-kubernetes-int-or-string: true
                               chosen:
                                 description: Chosen is true if the auto algorithm
-                                  currently selects this one.
+                                  currently selects this one. It selects one only
+                                  for memory.
                                 type: boolean
                               exceeded:
                                 anyOf:
@@ -434,6 +446,12 @@ spec:
                             A smaller size is insufficient.
                           pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                           x-kubernetes-int-or-string: true
+                        marginPercent:
+                          description: |-
+                            MarginPercent is the margin that the auto algorithm adds to its estimate of CPU usage. It grows while usage exceeds
+                            the recommendation more often than the target exceedance allows. Unset for memory and other algorithms.
+                          format: int32
+                          type: integer
                         reason:
                           description: Reason explains the target.
                           type: string
@@ -559,7 +577,8 @@ spec:
                                 x-kubernetes-int-or-string: true
                               chosen:
                                 description: Chosen is true if the auto algorithm
-                                  currently selects this one.
+                                  currently selects this one. It selects one only
+                                  for memory.
                                 type: boolean
                               exceeded:
                                 anyOf:
@@ -639,6 +658,12 @@ spec:
                             A smaller size is insufficient.
                           pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                           x-kubernetes-int-or-string: true
+                        marginPercent:
+                          description: |-
+                            MarginPercent is the margin that the auto algorithm adds to its estimate of CPU usage. It grows while usage exceeds
+                            the recommendation more often than the target exceedance allows. Unset for memory and other algorithms.
+                          format: int32
+                          type: integer
                         reason:
                           description: Reason explains the target.
                           type: string
@@ -886,6 +911,10 @@ spec:
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
+              targetExceedance:
+                description: TargetExceedance is the target exceedance in use. Unset
+                  unless the algorithm is auto.
+                type: string
             type: object
         required:
         - spec

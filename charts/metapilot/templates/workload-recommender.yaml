@@ -6,6 +6,9 @@
 {{- end }}
 {{- $prometheus := include "metapilot.prometheus" (dict "prometheus" $source "args" .args) | fromJson }}
 {{- $args := concat $prometheus.args (include "metapilot.logArgs" $ | fromYamlArray) }}
+{{- range .extraKinds }}
+{{- $args = append $args (printf "--extra-workload-kind=%s.%s.%s" .kind .version .group) }}
+{{- end }}
 {{- $program := dict "root" $ "name" "workload-recommender" "image" "workload-recommender" "values" . "args" $args
   "volumes" $prometheus.volumes "mounts" $prometheus.mounts
   "port" (dict "name" "metrics" "number" 8080) "healthPort" "health" }}
@@ -25,6 +28,11 @@ rules:
 - {apiGroups: [""], resources: [pods], verbs: [get, list, watch]}
 - {apiGroups: [""], resources: [events], verbs: [list]}
 - {apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [get, list, watch]}
+- {apiGroups: [batch], resources: [jobs, cronjobs], verbs: [get]}
+- {apiGroups: ["*"], resources: ["*/scale"], verbs: [get]}
+{{- range .extraKinds }}
+- {apiGroups: [{{ quote .group }}], resources: [{{ quote .resource }}], verbs: [get, list, watch]}
+{{- end }}
 - {apiGroups: [autoscaling.k8s.io], resources: [verticalpodautoscalers], verbs: [get, list, watch]}
 - {apiGroups: [autoscaling.k8s.io], resources: [verticalpodautoscalers/status], verbs: [patch]}
 - {apiGroups: [autoscaling.k8s.io], resources: [verticalpodautoscalercheckpoints], verbs: [get, create, update]}

@@ -1,0 +1,189 @@
+package estimator
+
+import (
+	"math"
+	"slices"
+
+	"github.com/metapilot/metapilot/recommender/model"
+)
+
+// This file has auto's CPU recommendation: a high percentile of usage, times a margin. Both follow the debt, which is
+// the time that usage was above the recommendation minus the time that the target allows. Its unit is one day's
+// allowance. See docs/adr/0056-calibrated-cpu-recommendations.md.
+const (
+	// minDebt and maxDebt keep a long calm period from excusing later misses, and an incident from raising the margin
+	// for months.
+	minDebt, maxDebt = -2, 40
+	// maxDebtForLows is the debt above which recent quiet hours are no longer trusted to predict the next ones.
+	maxDebtForLows = 2
+	// tailGain is the relative decrease of the share above the percentile, per unit of debt. A margin alone would not
+	// reach rare spikes that are many times the usual usage.
+	tailGain = 0.03
+	// minMargin keeps constant usage below the recommendation.
+	minMargin = 1.01
+	// minStep is the smallest change of the recommendation. Autoscalers ignore changes of up to 10%.
+	minStep = 0.101
+	// peakHeadroom multiplies an observed peak where that is used in place of the percentile.
+	peakHeadroom = 1.1
+	// lowerTailDivisor makes decreases go by a higher percentile than increases, so that noise causes neither.
+	lowerTailDivisor = 8
+	// idleToLower is the unused capacity after which the recommendation is lowered: an hour of all of it, or ten hours
+	// of a tenth. Its unit is tenths of the recommendation times slots.
+	idleToLower = 10 * quick
+
+	secondsPerDay = 24 * 60 * 60
+)
+
+// calibration is one update of a container's CPU recommendation.
+type calibration struct {
+	settings  *Settings
+	container *model.Container
+	usage     *model.Usage
+	state     *model.Learned
+	day, week []float64 // peaks, oldest first
+	debt      float64
+	margin    float64
+	tail      float64 // share of samples above the measured percentile
+	weekPeak  float64
+}
+
+// calibrate updates the CPU recommendation. elapsed is the number of slots that began since the last call.
+func (s *Settings) calibrate(c *model.Container, elapsed int) {
+	u, state := c.Usage(model.CPU), &c.Learned[model.CPU]
+	held, peak := float64(state.Held), u.Peak(max(1, elapsed))
+	if elapsed == 0 && peak <= held {
+		return
+	}
+	var dayBuffer [model.Day]float64
+	var weekBuffer [model.Week]float64
+	day, week := u.Recent(model.Day, dayBuffer[:0]), u.Weekly(model.Week, weekBuffer[:0])
+	observed := observedSlots(day[model.Day-elapsed:])
+	s.repay(u, observed)
+
+	debt := s.debt(u)
+	k := calibration{
+		settings: s, container: c, usage: u, state: state, day: day, week: week, weekPeak: highest(week),
+		debt: debt, margin: s.Margin(c), tail: s.TailFactor * s.TargetExceedance * math.Exp(-tailGain*debt),
+	}
+	// The oldest slots of the day are the next ones, as they were yesterday.
+	if max(peak, highest(day[:lead])) > held && k.raise() {
+		return
+	}
+	if observed > 0 && state.Raised >= quick && u.Span() >= young {
+		k.lower(observed)
+	}
+}
+
+func observedSlots(peaks []float64) (n int) {
+	for _, p := range peaks {
+		if p >= 0 {
+			n++
+		}
+	}
+	return n
+}
+
+// repay subtracts the exceedance that the target allows in the given number of slots.
+func (s *Settings) repay(u *model.Usage, slots int) {
+	debt := s.debt(u) - float64(slots)/model.Day
+	u.Excess = float32(max(minDebt, debt) * s.TargetExceedance * secondsPerDay)
+}
+
+func (s *Settings) debt(u *model.Usage) float64 {
+	return min(maxDebt, max(minDebt, float64(u.Excess)/(s.TargetExceedance*secondsPerDay)))
+}
+
+// Margin returns the factor that auto currently applies to its estimate of the container's CPU usage.
+func (s *Settings) Margin(c *model.Container) float64 {
+	return max(minMargin, s.InitialMargin*math.Exp(s.Gain*s.debt(c.Usage(model.CPU))))
+}
+
+// above returns the usage that the given share of samples exceeds.
+func (k *calibration) above(share float64) float64 {
+	return 1000 * k.usage.Percentile(max(0, 1-share))
+}
+
+// estimate returns the recommendation that the history calls for, and the level that usage currently sustains.
+func (k *calibration) estimate() (target, sustained float64) {
+	// With an exponential tail, dividing the share by four adds the same amount each time.
+	measured := k.above(k.tail)
+	extrapolated := min(2*measured-k.above(4*k.tail), k.weekPeak)
+
+	var hour [quick]float64
+	copy(hour[:], k.day[model.Day-quick:])
+	sustained = max(k.container.Lasting(), again(hour[:]), k.unprecedented())
+	return min(max(extrapolated, sustained)*k.margin, k.weekPeak*peakHeadroom), sustained
+}
+
+// unprecedented returns the peak of the newest slot if it is far above the rest of the history, and otherwise 0. Such
+// usage is not one of the container's usual spikes, so the recommendation follows it without waiting for a second sample.
+func (k *calibration) unprecedented() float64 {
+	const factor = 3
+	newest := k.day[model.Day-1]
+	if newest < k.weekPeak/peakHeadroom || newest < factor*max(highest(k.day[:model.Day-1]), highest(k.week[:model.Week-1])) {
+		return 0
+	}
+	return newest
+}
+
+// raise responds to usage above the recommendation. An isolated spike only adds to the debt.
+func (k *calibration) raise() bool {
+	target, sustained := k.estimate()
+	held := float64(k.state.Held)
+	least := held * (1 + minStep)
+	if target <= least && sustained <= held {
+		return false
+	}
+	k.hold(max(target, least), false)
+	k.state.Raised = 0
+	return true
+}
+
+// lower decreases the recommendation when a daily low begins, or when enough of it has been unused.
+func (k *calibration) lower(slots int) {
+	held := float64(k.state.Held)
+	most := held * (1 - minStep)
+	target, _ := k.estimate()
+	target = max(target, min(k.above(k.tail/lowerTailDivisor), k.weekPeak)*k.margin)
+	if k.debt <= maxDebtForLows {
+		// After a level shift, the histogram remembers the old level for a week.
+		if peak := slices.Max(k.day); observedSlots(k.day) >= minObservedSlots {
+			target = min(target, peak*k.margin*peakHeadroom)
+		}
+		if low := k.dailyLow(min(held, target)); low > 0 && low < most {
+			k.hold(low, true)
+			return
+		}
+	}
+	if target >= most {
+		k.state.Slots = 0
+		return
+	}
+	idle := float64(k.state.Slots) + math.Round(10*(1-target/held))*float64(slots)
+	if idle >= idleToLower {
+		k.hold(target, k.container.DailyLow)
+		return
+	}
+	k.state.Slots = uint8(idle)
+}
+
+// minObservedSlots is how many of a day's slots need samples for its peak to be trusted.
+const minObservedSlots = model.Day * 4 / 5
+
+func (k *calibration) hold(target float64, dailyLow bool) {
+	k.state.Held, k.state.Slots, k.container.DailyLow = float32(target), 0, dailyLow
+}
+
+// calibrated returns the CPU recommendation of the last call of Learn.
+func calibrated(c *model.Container) Recommendation {
+	held := float64(c.Learned[model.CPU].Held)
+	if held == 0 {
+		return PeakTrend(c, model.CPU) // Learn has not been called.
+	}
+	if !c.DailyLow {
+		return around(held, "calibrated to the target exceedance")
+	}
+	got := around(held, "peak usage at this time of day, plus the calibrated margin")
+	got.Later = c.Usage(model.CPU).Peak(model.Day) * peakHeadroom
+	return got
+}
