@@ -184,7 +184,7 @@ bench-fleet: assets ## cluster-scaler footprint and latency with 100, 1,000 and 
 	cd e2e && go run ./bench/fleet -out ../bench $(if $(SIZES),-sizes $(SIZES)) $(ARGS)
 
 .PHONY: bench-year
-bench-year: ## Cost and shortfall of 1,000 tenants over a year, compared with VPA, a size table and an oracle (45 minutes); ARGS="-tenants 100 -days 60" is short
+bench-year: ## Cost and shortfall of 12 tenants over a year, with and without follow, compared with VPA, a size table and an oracle; ARGS="-tenants 1000" takes about an hour
 	cd e2e && nice -n 19 go run ./bench/year -out ../bench $(ARGS)
 
 .PHONY: bench-nodes

@@ -21,7 +21,7 @@ func main() {
 	flag.StringVar(&o.traces, "traces", "", "folder with nab/*.csv (timestamp,value) and crane/*.csv (ts,value); required")
 	flag.StringVar(&o.out, "out", "bench", "folder for recommender.json")
 	flag.Uint64Var(&o.seed, "seed", 1, "of the synthetic series")
-	flag.BoolVar(&o.each, "each", false, "print every series and algorithm")
+	flag.BoolVar(&o.each, "each", false, "print the result of each series")
 	flag.Parse()
 	if err := measure(o); err != nil {
 		fmt.Fprintln(os.Stderr, "bench-recommender:", err)

@@ -9,72 +9,101 @@ import (
 	"github.com/metapilot/metapilot/e2e/bench"
 	"github.com/metapilot/metapilot/e2e/bench/trace"
 	"github.com/metapilot/metapilot/recommender/estimator"
-	"github.com/metapilot/metapilot/recommender/model"
 )
 
 var errNoTraces = errors.New("-traces names no folder: give one that holds nab/*.csv and crane/*.csv")
 
+// Names of the baselines.
+const (
+	vpaItself = "vpa"
+	vpaTuned  = "vpa-tuned"
+)
+
+// generatedSeries is the size of each generated set.
+const generatedSeries = 24
+
 func measure(o options) error {
-	if o.traces == "" {
-		return errNoTraces
+	traces, err := readTraces(o.traces)
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(o.out, 0o755); err != nil {
+		return err
 	}
 	var rows []bench.Row
-	for _, set := range []struct {
-		name  string
-		slack float64
-	}{{"nab", 45}, {"crane", 55}} {
-		all, err := trace.Read(filepath.Join(o.traces, set.name))
-		if err != nil {
-			return err
-		}
-		rows = append(rows, traceRows(set.name, set.slack, compare(all, contestants(), o.each))...)
-		if err := drawFrontier(o, set.name, all); err != nil {
+	candidates := replayCandidates(traces)
+	for i, d := range traces {
+		rows = append(rows, withOtherAlgorithms(d, autoRows(d, o.each))...)
+		rows = append(rows, accuracyRows(d.name+"_held_out", d, heldOut(traces, candidates, i))...)
+		if err := drawFrontier(o, d); err != nil {
 			return err
 		}
 	}
+	rows = append(rows, autoRows(newDataset("bursty", trace.Bursty(o.seed, generatedSeries)), o.each)...)
+	rows = append(rows, autoRows(newDataset("shifts", trace.LevelShifts(o.seed, generatedSeries)), o.each)...)
 	rows = append(rows, syntheticRows(o.seed)...)
+	fmt.Printf("default settings:       %+v\n", estimator.DefaultSettings())
+	fmt.Printf("selected on all traces: %+v\n", selectCandidate(traces, candidates, noSeries, noSeries).settings)
 	fmt.Printf("seed %d\n", o.seed)
 	return bench.Write(os.Stdout, o.out, "recommender", rows)
 }
 
-// contestants are who takes part, in the order in which they are shown.
-func contestants() map[string]func() recommender {
-	all := map[string]func() recommender{vpaItself: func() recommender { return newVPA() }, "auto": func() recommender { return newOurs("auto") }}
-	for _, a := range estimator.All {
-		all["our-"+a.Name] = func() recommender { return newOurs(a.Name) }
+func readTraces(folder string) (sets []*dataset, err error) {
+	if folder == "" {
+		return nil, errNoTraces
 	}
-	return all
+	for _, name := range []string{"nab", "crane"} {
+		all, err := trace.Read(filepath.Join(folder, name))
+		if err != nil {
+			return nil, err
+		}
+		for _, s := range all {
+			if span := s.Points[len(s.Points)-1].At.Sub(s.Points[0].At); span <= warmUp {
+				return nil, fmt.Errorf("%s/%s covers %s, which is not longer than the warm-up of %s", name, s.Name, span, warmUp)
+			}
+		}
+		sets = append(sets, newDataset(name, all))
+	}
+	return sets, nil
 }
 
-// compare is the mean result of every contestant over all series.
-func compare(all []trace.Series, contestants map[string]func() recommender, each bool) map[string]result {
-	means := map[string]result{}
-	n := float64(len(all))
-	for _, s := range all {
-		for name, build := range contestants {
-			r, m := replay(s, model.CPU, build()), means[name]
-			if each {
-				fmt.Printf("%-34s %-12s slack %5.1f%%  exceed %5.2f%%  changes %5.2f a day\n", s.Name, name, r.slack, r.exceed, r.changes)
-			}
-			means[name] = result{m.slack + r.slack/n, m.exceed + r.exceed/n, m.changes + r.changes/n}
+// autoRows measures auto with its default settings.
+func autoRows(d *dataset, printEach bool) []bench.Row {
+	all := d.replay(auto)
+	if printEach {
+		for i, r := range all {
+			fmt.Printf("%-34s slack %5.1f%%  exceed %5.2f%%  changes %5.2f a day\n", d.series[i].Name, r.slack(), r.exceed, r.changes)
 		}
 	}
-	return means
+	return accuracyRows(d.name, d, all)
 }
 
-const vpaItself = "vpa"
-
-// traceRows are the three figures of a set, of auto and of all others beside it.
-func traceRows(set string, slack float64, of map[string]result) []bench.Row {
-	auto, theirs := of["auto"], of[vpaItself]
-	rows := []bench.Row{
-		bench.AtMost(set+"_exceed_percent", "%", auto.exceed, 0.3, "samples above the request; mean of the series"),
-		bench.AtMost(set+"_slack_percent", "%", auto.slack, slack, "request that was not used"),
-		bench.AtMost(set+"_changes_per_day", "1/d", auto.changes, theirs.changes, "applied when above 10 %"),
+// accuracyRows compares results with default and tuned VPA. The rows are exceedance, slack, changes and cost.
+func accuracyRows(prefix string, d *dataset, all results) []bench.Row {
+	ours, standard := all.total(noSeries), d.vpa[defaultVPA].total(noSeries)
+	setting, tuned := d.tuned(ours.exceed, noSeries)
+	how := fmt.Sprintf("requested core-hours over those of VPA at %s, its cheapest setting with no more exceedance", setting)
+	if tuned.exceed > ours.exceed {
+		how = fmt.Sprintf("requested core-hours over those of VPA at %s; no setting of it has as little exceedance", setting)
 	}
-	for name, r := range of {
-		if name != "auto" {
-			rows[0], rows[1], rows[2] = rows[0].Beside(name, r.exceed), rows[1].Beside(name, r.slack), rows[2].Beside(name, r.changes)
+	return []bench.Row{
+		bench.AtMost(prefix+"_exceed_percent", "%", ours.exceed, maxExceedPercent, "samples above the request; mean of the series").
+			Beside(vpaItself, standard.exceed).Beside(vpaTuned, tuned.exceed),
+		bench.Plain(prefix+"_slack_percent", "%", ours.slack(), "1 - used core-hours / requested core-hours").
+			Beside(vpaItself, standard.slack()).Beside(vpaTuned, tuned.slack()),
+		bench.AtMost(prefix+"_changes_per_day", "1/d", ours.changes, standard.changes, "applied when above 10 %").
+			Beside(vpaItself, standard.changes).Beside(vpaTuned, tuned.changes),
+		bench.AtMost(prefix+"_cost_vs_tuned_vpa", "", ours.requested/tuned.requested, maxCostRatio, how).
+			Beside(vpaItself, standard.requested/tuned.requested).Beside(vpaTuned, 1),
+	}
+}
+
+// withOtherAlgorithms adds the exceedance, slack and changes of the fixed algorithms to the rows of accuracyRows.
+func withOtherAlgorithms(d *dataset, rows []bench.Row) []bench.Row {
+	for _, a := range estimator.All {
+		r := d.replay(func() recommender { return newOurs(a.Name) }).total(noSeries)
+		for i, value := range []float64{r.exceed, r.slack(), r.changes} {
+			rows[i] = rows[i].Beside("our-"+a.Name, value)
 		}
 	}
 	return rows

@@ -5,6 +5,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"runtime"
+	"syscall"
 	"time"
 
 	"github.com/metapilot/metapilot/e2e/bench"
@@ -37,6 +38,8 @@ func syntheticRows(seed uint64) []bench.Row {
 	theirSaved, theirSlack := growth(seed, itself)
 	rows = append(rows, atLeast("growth_saved_percent", "%", saved, 95, "leaks and ramps that never exceed what is recommended").Beside(vpaItself, theirSaved),
 		bench.Plain("growth_slack_percent", "%", slack, "the same series").Beside(vpaItself, theirSlack))
+	rows = append(rows, bench.AtMost("memory_rhythm_over_peak", "", rhythm(auto()), 1.35,
+		"highest recommendation over the peak, from the third day of memory that triples every day").Beside(vpaItself, rhythm(itself())))
 	return append(rows, scaleRows()...)
 }
 
@@ -133,6 +136,19 @@ func grow(random *rand.Rand, by recommender) (kept bool, slack float64) {
 	return kept, slack
 }
 
+// rhythm returns the highest recommendation for memory with a daily cycle, as a multiple of the daily peak.
+func rhythm(by recommender) (highest float64) {
+	const peak = 3000 * mi
+	for slot := range 7 * model.Day {
+		use := peak * (2 - math.Cos(2*math.Pi*float64(slot)/model.Day)) / 3
+		target := by.see(only, model.Memory, trace.Point{At: epoch.Add(time.Duration(slot) * model.Slot), Amount: use})
+		if slot >= 2*model.Day {
+			highest = max(highest, target/peak)
+		}
+	}
+	return highest
+}
+
 // scaleRows measure what 100,000 containers cost. They are a tenth of that many, with a day of history for their memory, and with three and in the low of
 // the third for their time, so that all algorithms have to say something.
 func scaleRows() []bench.Row {
@@ -147,18 +163,18 @@ func scaleRows() []bench.Row {
 	for i, c := range all {
 		live(c, i, model.Day, 3*model.Day)
 	}
-	began := time.Now()
+	began := cpuSeconds()
 	for _, c := range all {
 		estimator.Learn(c)
 		for r := range model.Resources {
 			estimator.Limit(c, r, epoch.Add(3*24*time.Hour), estimator.Published{}, estimator.Bounds{}, estimator.Auto(c, r))
 		}
 	}
-	pass := time.Since(began).Seconds() * times
+	pass := (cpuSeconds() - began) * times
 	saved, other := restart(all)
 	return []bench.Row{
 		bench.AtMost("heap_mib_100k", "MiB", used, 400, "ten times 10,000 with a day of history"),
-		bench.AtMost("pass_seconds_100k", "s", pass, 5, "ten times 10,000 on one thread, all algorithms scored on three days, at night"),
+		bench.AtMost("pass_seconds_100k", "s", pass, 5, "CPU time, ten times 10,000, all algorithms scored on three days, at night"),
 		bench.Plain("checkpoint_bytes", "B", saved/n, "of a container with one replica and a day of history"),
 		bench.AtMost("restart_other_recommendations", "", other, 0, "of 10,000 containers, all algorithms, both resources and both bounds, restored from checkpoints"),
 	}
@@ -195,6 +211,15 @@ func restart(all []*model.Container) (saved, other float64) {
 		}
 	}
 	return saved, other
+}
+
+// cpuSeconds is the CPU time of this process, which other load on the machine does not inflate.
+func cpuSeconds() float64 {
+	var usage syscall.Rusage
+	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
+		return math.NaN()
+	}
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano()).Seconds()
 }
 
 func heap() uint64 {

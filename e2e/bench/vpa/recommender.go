@@ -63,6 +63,11 @@ func (v *Recommender) Killed(pod string, at time.Time, requested float64) {
 // Gone is a pod that another one has taken the place of. What it used goes on to count.
 func (v *Recommender) Gone(pod string) { delete(v.pods, pod) }
 
+// CPUPercentile returns VPA's estimate of CPU at a percentile, in millicores and without a margin.
+func (v *Recommender) CPUPercentile(percentile float64) float64 {
+	return float64(vpalogic.NewPercentileCPUEstimator(percentile).GetCPUEstimation(v.total))
+}
+
 // Amounts are a recommendation for one resource, in thousandths of a core or bytes.
 type Amounts struct{ Target, Lower, Upper float64 }
 

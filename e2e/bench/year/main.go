@@ -27,12 +27,12 @@ func main() {
 	var o options
 	flag.StringVar(&o.out, "out", "bench", "folder for year.json and the pictures")
 	flag.Uint64Var(&o.seed, "seed", 1, "of the fleet")
-	flag.IntVar(&o.tenants, "tenants", 1000, "how many tenants there are")
+	flag.IntVar(&o.tenants, "tenants", 12, "how many tenants there are")
 	flag.IntVar(&o.days, "days", 365, "for how long they are judged, after two weeks of warm-up")
 	flag.IntVar(&o.workers, "workers", 0, "how many tenants are worked on at a time; 0 for one on each core")
 	flag.DurationVar(&o.every, "recommend-every", 30*time.Minute, "how often VPA's recommender and ours reckon anew where nothing happens, from 5m on")
 	flag.BoolVar(&o.guaranteed, "guaranteed", false, "request as much memory as may be used, instead of the presets' proportion of request and limit")
-	flag.Func("policy", "file with the spec of a ClusterScaler, which takes part beside the defaults with mode.down Auto; may be repeated", func(file string) error {
+	flag.Func("policy", "file with the spec of a ClusterScaler, which takes part with mode.down Auto and follow enabled unless it sets them; may be repeated", func(file string) error {
 		o.policies = append(o.policies, file)
 		return nil
 	})

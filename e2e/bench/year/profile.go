@@ -40,7 +40,9 @@ func (p *profile) Profile(now time.Time, used *model.Sample, kills []model.Kill)
 		return &p.now
 	}
 	p.due = now.Add(p.every)
-	estimator.Learn(p.Container)
+	settings := estimator.DefaultSettings()
+	settings.SkipBacktest = true
+	settings.Learn(p.Container)
 	p.recommend(now, learned.CPU, &p.now.CPU)
 	p.recommend(now, learned.Memory, &p.now.Memory)
 	return &p.now

@@ -48,7 +48,7 @@ func newWorld(o options) (*world, error) {
 		return nil, err
 	}
 	w := &world{options: o, begin: begin.AddDate(0, 0, -warmUp), warmUp: warmUp * perDay, steps: (warmUp + o.days) * perDay, table: table}
-	policies := []named{policyOf("ours", defaults())}
+	policies := []named{policyOf("ours", defaults()), policyOf("ours, no follow", withoutFollow())}
 	for _, file := range o.policies {
 		spec, err := readPolicy(file)
 		if err != nil {
@@ -72,6 +72,13 @@ func policyOf(name string, spec *v1alpha1.ClusterScalerSpec) named {
 func defaults() *v1alpha1.ClusterScalerSpec {
 	spec := &v1alpha1.ClusterScalerSpec{}
 	spec.Mode.Down, spec.Defaults.Follow.Enabled = v1alpha1.ModeAuto, ptr.To(true)
+	return spec
+}
+
+// withoutFollow differs from the product's defaults only in that it scales down.
+func withoutFollow() *v1alpha1.ClusterScalerSpec {
+	spec := &v1alpha1.ClusterScalerSpec{}
+	spec.Mode.Down = v1alpha1.ModeAuto
 	return spec
 }
 
