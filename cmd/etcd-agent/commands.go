@@ -32,6 +32,7 @@ func rootCommand() *cobra.Command {
 		Version: version.String(),
 	}
 	root.AddCommand(backupCommand(), prepareCommand(), seedCommand())
+	root.AddCommand(mirrorCommand(), learnerCommand())
 	root.AddCommand(migrateCommand(), cleanupCommand())
 	return root
 }

@@ -1,0 +1,52 @@
+package main
+
+import (
+	"context"
+	"log/slog"
+	"os"
+	"runtime/debug"
+
+	"github.com/spf13/cobra"
+
+	"github.com/metapilot/metapilot/etcdagent/mirror"
+	"github.com/metapilot/metapilot/internal/agentapi"
+)
+
+// mirrorMemoryLimit makes the garbage collector work harder before the agent passes 128 MiB.
+const mirrorMemoryLimit = 80 << 20
+
+func mirrorCommand() *cobra.Command {
+	var o agentapi.MirrorOptions
+	cmd := &cobra.Command{
+		Use: "mirror", Short: "Keep a standby copy of keys, values and leases", Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return runMirror(cmd, mirror.New, o) },
+	}
+	o.Register(cmd.Flags())
+	return cmd
+}
+
+func learnerCommand() *cobra.Command {
+	var o agentapi.LearnerOptions
+	cmd := &cobra.Command{
+		Use: "learner", Short: "Join a learner to a cluster, report its lag, and serve its database", Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return runMirror(cmd, mirror.NewLearner, o) },
+	}
+	o.Register(cmd.Flags())
+	return cmd
+}
+
+func runMirror[Options any, Agent interface{ Run(context.Context) error }](
+	cmd *cobra.Command, create func(Options, *slog.Logger) (Agent, error), o Options,
+) error {
+	if os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetMemoryLimit(mirrorMemoryLimit)
+	}
+	agent, err := create(o, logger(cmd))
+	if err == nil {
+		err = agent.Run(cmd.Context())
+	}
+	if err != nil {
+		return report(cmd, "", agentapi.Result{}, err)
+	}
+	return nil
+}

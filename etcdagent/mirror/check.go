@@ -1,0 +1,146 @@
+package mirror
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/mvccpb"
+
+	"github.com/metapilot/metapilot/internal/agentapi"
+)
+
+const (
+	maxExamples = 5
+	// recheckAfter replaces the interval after a check that has found differences or had no result.
+	recheckAfter = time.Minute
+)
+
+var errRepair = errors.New("a consistency check has found differences, which a copy repairs")
+
+// position pairs a revision of the source with the revision of the target that must equal it.
+type position struct{ source, target int64 }
+
+func (t *term) runDueChecks(ctx context.Context, s state) error {
+	if !s.complete() {
+		return nil
+	}
+	requested := t.agent.requested()
+	lowest, _ := s.revisions()
+	last := cmp.Or(t.revisionCheck.Load(), &agentapi.MirrorCheck{})
+	if revision := requested.checkRevision; revision != 0 && revision != last.RequestedRevision && revision <= lowest {
+		result, err := t.compare(ctx, func(i int) (position, error) { return t.locate(ctx, s, i, revision) })
+		if err != nil {
+			return err
+		}
+		result.RequestedRevision = revision
+		t.revisionCheck.Store(result)
+		return nil
+	}
+	return t.checkCurrent(ctx, s, requested.check)
+}
+
+func (t *term) checkCurrent(ctx context.Context, s state, request string) error {
+	last := cmp.Or(t.check.Load(), &agentapi.MirrorCheck{})
+	if request = cmp.Or(request, last.Request); request == last.Request && !t.isDue(last) {
+		return nil
+	}
+	result, err := t.compare(ctx, func(i int) (position, error) {
+		return position{s.checkpoints[i].Revision, s.targetRevision}, nil
+	})
+	if err != nil {
+		return err
+	}
+	result.Request = request
+	t.check.Store(result)
+	t.agent.log.Info("checked the consistency", "revision", result.Revision, "keys", result.Keys,
+		"differences", result.Differences, "error", result.Error)
+	if result.Differences == 0 || !t.agent.options.Repair {
+		return nil
+	}
+	s.progress.Check = result
+	if err := t.commit(ctx, putJSON(progressKey, s.progress)); err != nil {
+		return err
+	}
+	t.agent.recopy.Store(true)
+	return errRepair
+}
+
+func (t *term) isDue(last *agentapi.MirrorCheck) bool {
+	interval := t.agent.options.CheckInterval
+	if last.Differences > 0 && t.agent.options.Repair { // This also confirms a repair.
+		interval = min(cmp.Or(interval, recheckAfter), recheckAfter)
+	}
+	return interval > 0 && time.Since(last.Time) >= interval
+}
+
+// locate finds the first checkpoint of a prefix that includes a revision, by bisecting the target's history.
+func (t *term) locate(ctx context.Context, s state, prefix int, revision int64) (position, error) {
+	found, low, lowIsCompacted := position{s.checkpoints[prefix].Revision, s.targetRevision}, s.owner.BaseRevision, false
+	for found.target-low > 1 {
+		middle := low + (found.target-low)/2
+		then, err := load(ctx, t.target, middle)
+		switch {
+		case err != nil && !errors.Is(err, errCompacted):
+			return position{}, err
+		case prefix >= len(then.checkpoints) || then.checkpoints[prefix].Revision < revision:
+			low, lowIsCompacted = middle, err != nil
+		default:
+			found = position{then.checkpoints[prefix].Revision, middle}
+		}
+	}
+	if lowIsCompacted {
+		return position{}, errCompacted
+	}
+	return found, nil
+}
+
+// compare reads both clusters at past revisions, so the mirror continues meanwhile.
+func (t *term) compare(ctx context.Context, positionOf func(prefix int) (position, error)) (*agentapi.MirrorCheck, error) {
+	var total tally
+	for i, prefix := range t.agent.options.Prefixes {
+		at, err := positionOf(i)
+		if err == nil {
+			d := diff{
+				source: t.source, target: t.target, sourceRevision: at.source, targetRevision: at.target,
+				workers: t.agent.workers, found: total.addDifferences, counted: total.addKeys,
+			}
+			err = d.run(ctx, prefix)
+		}
+		if errors.Is(err, errCompacted) {
+			const cause = "the source or the target has compacted the revision; choose a later one, or raise the workers"
+			return &agentapi.MirrorCheck{Time: time.Now().UTC(), Error: cause}, nil
+		} else if err != nil {
+			return nil, err
+		}
+		total.result.Revision = min(cmp.Or(total.result.Revision, at.source), at.source)
+	}
+	total.result.Time = time.Now().UTC()
+	slices.Sort(total.result.Examples)
+	return &total.result, nil
+}
+
+type tally struct {
+	mu     sync.Mutex
+	result agentapi.MirrorCheck
+}
+
+func (t *tally) addKeys(n int64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.result.Keys += n
+}
+
+func (t *tally) addDifferences(_ context.Context, events []*mvccpb.Event) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.result.Differences += int64(len(events))
+	for _, event := range events[:min(len(events), maxExamples-len(t.result.Examples))] {
+		t.result.Examples = append(t.result.Examples, fmt.Sprintf("%.200q", event.Kv.Key))
+	}
+	return nil
+}

@@ -1,0 +1,185 @@
+package mirror
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"go.etcd.io/etcd/server/v3/storage/datadir"
+
+	"github.com/metapilot/metapilot/etcdagent/internal/database"
+	"github.com/metapilot/metapilot/etcdagent/internal/server"
+	"github.com/metapilot/metapilot/internal/agentapi"
+)
+
+// A learner is read through its metrics, which need no login. It could not serve one without the source.
+const (
+	revisionMetric = "etcd_debugging_mvcc_current_revision"
+	appliedMetric  = "etcd_server_proposals_applied_total"
+)
+
+// Learner is the agent beside a learner.
+type Learner struct {
+	options        agentapi.LearnerOptions
+	log            *slog.Logger
+	source, target *cluster
+	// lag follows raft indexes, which also count the changes of users and leases.
+	lag lagTracker
+
+	mu     sync.Mutex
+	status agentapi.MirrorStatus
+	result agentapi.Result
+}
+
+// NewLearner validates the options.
+func NewLearner(o agentapi.LearnerOptions, log *slog.Logger) (*Learner, error) {
+	if len(o.Source.Endpoints) == 0 || len(o.Target.Endpoints) == 0 || o.Name == "" || o.PeerURL == "" || o.DataDir == "" {
+		return nil, agentapi.Refuse(agentapi.ReasonInvalidConfig,
+			"--source-endpoints, --target-endpoints, --name, --peer-url and --data-dir are required")
+	}
+	return &Learner{options: o, log: log, source: sourceCluster(o.Source), target: targetCluster(o.Target)}, nil
+}
+
+// Run follows the learner, or serves its database, until the context ends.
+func (l *Learner) Run(ctx context.Context) error {
+	work := l.follow
+	if l.options.Promote {
+		work = l.offer
+	}
+	return server.Run(ctx, l.options.Server, l.routes(), prometheus.NewRegistry(), func(ctx context.Context) error {
+		for {
+			if err := work(ctx); ctx.Err() == nil {
+				l.update(func(s *agentapi.MirrorStatus) { setRefusal(s, err, l.log) })
+			}
+			if pause(ctx, retryInterval) != nil {
+				return nil
+			}
+		}
+	})
+}
+
+// Status returns the learner's state. Only the operator, which outlasts this process, knows whether the learner has
+// ever caught up, so Complete says only that it has data.
+func (l *Learner) Status() agentapi.MirrorStatus {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.status
+}
+
+func (l *Learner) update(change func(*agentapi.MirrorStatus)) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	change(&l.status)
+}
+
+// follow keeps the learner in the source's member list and measures its lag, until the source fails.
+func (l *Learner) follow(ctx context.Context) error {
+	l.readLearner(ctx)
+	from, _, err := l.source.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer from.Close()
+	for {
+		if err := l.join(ctx, from); err != nil {
+			return err
+		}
+		mark, err := from.mark(ctx)
+		if err != nil {
+			return err
+		}
+		status, err := from.status(ctx)
+		if err != nil {
+			return err
+		}
+		l.lag.observe(mark.Time, int64(status.RaftAppliedIndex), l.readLearner(ctx))
+		l.update(func(s *agentapi.MirrorStatus) {
+			s.SourceReachable, s.SourceRevision, s.Refusal = true, max(mark.Revision, s.Revision), nil
+			s.SyncedUntil = l.lag.syncedUntil
+		})
+		if err := pause(ctx, retryInterval); err != nil {
+			return err
+		}
+	}
+}
+
+// readLearner reports the learner's revision, and returns its applied index, which is 0 while its etcd is not running.
+func (l *Learner) readLearner(ctx context.Context) int64 {
+	values, err := scrape(ctx, l.options.MetricsURL, "", revisionMetric, appliedMetric)
+	if err != nil {
+		values = []int64{0, 0}
+	}
+	hasData := l.hasData()
+	l.update(func(s *agentapi.MirrorStatus) {
+		s.Leader, s.Started, s.Complete, s.Revision = true, s.Started || hasData, hasData, values[0]
+	})
+	return values[1]
+}
+
+func (l *Learner) hasData() bool {
+	_, err := os.Stat(datadir.ToWALDir(l.options.DataDir))
+	return !os.IsNotExist(err) // An unreadable volume must not get the learner replaced.
+}
+
+func (l *Learner) databasePath() string { return datadir.ToBackendFileName(l.options.DataDir) }
+
+// offer serves the database, and reports whether the target is still empty. It keeps serving if it is not, because the
+// restore that downloads the database stops the target.
+func (l *Learner) offer(ctx context.Context) error {
+	if !l.Status().Promoted {
+		if err := l.describeDatabase(ctx); err != nil {
+			return err
+		}
+	}
+	target, _, err := l.target.connect(ctx)
+	if err != nil {
+		return err
+	}
+	defer target.Close()
+	empty, err := checkEmpty(ctx, target)
+	l.update(func(s *agentapi.MirrorStatus) { s.TargetClusterID = empty.ClusterID })
+	return err
+}
+
+func (l *Learner) describeDatabase(ctx context.Context) error {
+	file, err := os.Stat(l.databasePath())
+	var revision int64
+	if err == nil {
+		revision, err = database.Revision(l.databasePath())
+	}
+	if err != nil {
+		return agentapi.Refuse(agentapi.ReasonNoSurvivorData, "cannot read the learner's database: %v; restore a backup", err)
+	}
+	mark := lastContact(ctx, l.source)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.result = agentapi.Result{Done: true, Revision: revision, SizeBytes: file.Size(), StartTime: time.Now().UTC()}
+	l.status = agentapi.MirrorStatus{
+		Started: true, Leader: true, Complete: true, Promoted: true, Revision: revision,
+		SourceRevision: max(mark.Revision, revision), SourceReachable: mark.Revision >= revision,
+	}
+	return nil
+}
+
+func (l *Learner) routes() http.Handler {
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET "+agentapi.StatusPath, func(w http.ResponseWriter, _ *http.Request) { server.WriteJSON(w, l.Status()) })
+	mux.HandleFunc("GET "+agentapi.ResultPath, func(w http.ResponseWriter, _ *http.Request) {
+		l.mu.Lock()
+		result := l.result
+		l.mu.Unlock()
+		server.WriteJSON(w, result)
+	})
+	mux.HandleFunc("GET "+agentapi.SnapshotPath, func(w http.ResponseWriter, r *http.Request) {
+		if !l.Status().Promoted {
+			http.Error(w, "the learner is not being promoted", http.StatusNotFound)
+			return
+		}
+		http.ServeFile(w, r, l.databasePath())
+	})
+	return mux
+}

@@ -1,0 +1,139 @@
+package mirror
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strconv"
+	"time"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/metapilot/metapilot/internal/agentapi"
+)
+
+// The keys in the target. Their values are JSON, which later versions must still read.
+const (
+	ownerKey    = agentapi.MirrorKeyPrefix + "owner"
+	progressKey = agentapi.MirrorKeyPrefix + "progress"
+)
+
+func checkpointKey(stream int) string {
+	return agentapi.MirrorKeyPrefix + "checkpoint/" + strconv.Itoa(stream)
+}
+
+// Values of owner.Phase. A target never returns to an earlier one.
+const (
+	mirroring = "Mirroring"
+	promoting = "Promoting"
+	promoted  = "Promoted"
+)
+
+// owner says whose standby the target is. Its modification revision is the epoch that fences writes.
+type owner struct {
+	ID              string   `json:"id"`
+	Prefixes        []string `json:"prefixes"`
+	SourceClusterID string   `json:"sourceClusterID"`
+	// BaseRevision is the target's revision before the first write.
+	BaseRevision int64  `json:"baseRevision"`
+	Phase        string `json:"phase"`
+	Replica      string `json:"replica,omitempty"`
+	// Diverged is set for good once the source has gone back in time, which its later writes would hide.
+	Diverged string `json:"diverged,omitempty"`
+}
+
+// progress is the leader's heartbeat.
+type progress struct {
+	SourceRevision int64 `json:"sourceRevision"`
+	// SourceReachable is recorded by the promotion.
+	SourceReachable bool                  `json:"sourceReachable,omitempty"`
+	SyncedUntil     time.Time             `json:"syncedUntil,omitzero"`
+	Check           *agentapi.MirrorCheck `json:"check,omitempty"`
+	RevisionCheck   *agentapi.MirrorCheck `json:"revisionCheck,omitempty"`
+}
+
+// checkpoint is the position of one prefix.
+type checkpoint struct {
+	// Revision is the source's revision up to which all changes are applied. It is 0 before the first copy has ended.
+	Revision int64 `json:"revision"`
+	// Partial is true while some later changes are applied too. With Copying, they came from a copy, which has to be
+	// repeated. Otherwise they are part of one revision that exceeds a transaction.
+	Partial bool `json:"partial,omitempty"`
+	Copying bool `json:"copying,omitempty"`
+}
+
+func (c checkpoint) complete() bool { return c.Revision > 0 && !c.Partial }
+
+// state is what the target had at one revision.
+type state struct {
+	owner       owner
+	progress    progress
+	checkpoints []checkpoint
+	// epoch and heartbeat are the modification revisions of owner and progress, or 0.
+	epoch, heartbeat int64
+	targetRevision   int64
+}
+
+// load reads the state at a revision of the target, or at the current one for 0.
+func load(ctx context.Context, target *member, revision int64) (state, error) {
+	response, err := call(ctx, target, "reading the checkpoint from", target.kv.Range, &pb.RangeRequest{
+		Key: []byte(agentapi.MirrorKeyPrefix), RangeEnd: []byte(clientv3.GetPrefixRangeEnd(agentapi.MirrorKeyPrefix)),
+		Revision: revision,
+	})
+	if err != nil {
+		return state{}, err
+	}
+	s := state{targetRevision: response.Header.Revision}
+	if revision > 0 {
+		s.targetRevision = revision
+	}
+	decode := func(key string, into any) int64 {
+		i := slices.IndexFunc(response.Kvs, func(kv *mvccpb.KeyValue) bool { return string(kv.Key) == key })
+		if i < 0 {
+			return 0
+		}
+		if cause := json.Unmarshal(response.Kvs[i].Value, into); cause != nil {
+			err = agentapi.Refuse(agentapi.ReasonTargetNotEmpty, "the target's key %s is damaged: %v; use an empty target", key, cause)
+		}
+		return response.Kvs[i].ModRevision
+	}
+	s.epoch, s.heartbeat = decode(ownerKey, &s.owner), decode(progressKey, &s.progress)
+	s.checkpoints = make([]checkpoint, len(s.owner.Prefixes))
+	for i := range s.checkpoints {
+		decode(checkpointKey(i), &s.checkpoints[i])
+	}
+	return s, err
+}
+
+// revisions returns the lowest and the highest checkpoint.
+func (s state) revisions() (lowest, highest int64) {
+	for i, c := range s.checkpoints {
+		if i == 0 || c.Revision < lowest {
+			lowest = c.Revision
+		}
+		highest = max(highest, c.Revision)
+	}
+	return lowest, highest
+}
+
+func (s state) complete() bool {
+	return len(s.checkpoints) > 0 && !slices.ContainsFunc(s.checkpoints, func(c checkpoint) bool { return !c.complete() })
+}
+
+func putJSON(key string, value any) *pb.RequestOp {
+	data, _ := json.Marshal(value) // The records have only strings, numbers and times.
+	return putOp(&pb.PutRequest{Key: []byte(key), Value: data})
+}
+
+func putOp(request *pb.PutRequest) *pb.RequestOp {
+	return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: request}}
+}
+
+func modifiedAt(key string, revision int64) *pb.Compare {
+	return &pb.Compare{
+		Key: []byte(key), Target: pb.Compare_MOD, Result: pb.Compare_EQUAL,
+		TargetUnion: &pb.Compare_ModRevision{ModRevision: revision},
+	}
+}
