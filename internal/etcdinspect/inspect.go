@@ -90,11 +90,8 @@ func (in Inspector) Collect(
 		return nil, err
 	}
 	d := &check.Data{
-		Cluster:    check.Cluster{Namespace: ec.Namespace, Name: ec.Name, Imported: c.target.Imported},
+		Cluster:    describeCluster(ec, c.target),
 		Thresholds: ptr.Deref(spec.Thresholds, v1alpha1.EtcdThresholds{}),
-	}
-	if stalled := apimeta.FindStatusCondition(ec.Status.Conditions, v1alpha1.StalledCondition); stalled != nil {
-		d.Cluster.Stalled = stalled.Message
 	}
 	inputs := check.Inputs(checks)
 	c.collectFromMembers(ctx, d, inputs, history)
@@ -106,6 +103,20 @@ func (in Inspector) Collect(
 	}
 	d.Now = time.Now().Truncate(time.Second)
 	return d, ctx.Err()
+}
+
+func describeCluster(ec *v1alpha1.EtcdCluster, target etcdaccess.Target) check.Cluster {
+	c := check.Cluster{Namespace: ec.Namespace, Name: ec.Name, Imported: target.Imported}
+	if stalled := apimeta.FindStatusCondition(ec.Status.Conditions, v1alpha1.StalledCondition); stalled != nil {
+		c.Stalled = stalled.Message
+	}
+	if target.Tenant != nil && ec.Spec.Tenant.Resource == "" {
+		c.Tenant = target.Tenant.Name
+		for _, dedicated := range target.Tenant.Status.DedicatedEtcds {
+			c.Dedicated = append(c.Dedicated, dedicated.Resource)
+		}
+	}
+	return c
 }
 
 // collectFromMembers reads each member before and after the window, so that checks can tell lasting from passing states.

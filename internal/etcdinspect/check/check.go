@@ -52,6 +52,7 @@ var all = []Check{
 	{"latency", MetricsInput, checkLatency},
 	{"leader-changes", MetricsInput, checkLeaderChanges},
 	{"resources", KeyspaceInput | WritesInput, checkResources},
+	{"split", KeyspaceInput | WritesInput, checkSplit},
 	{"large-objects", KeyspaceInput, checkLargeObjects},
 	{"event-flood", KeyspaceInput | WritesInput, checkEventFlood},
 	{"slow-watchers", MetricsInput, checkSlowWatchers},

@@ -20,7 +20,7 @@ func histogram(fast, slow uint64, slowAbove float64) Histogram {
 
 func healthy() *Data {
 	d := &Data{
-		Now: now, Cluster: Cluster{Namespace: "fleet", Name: "demo"},
+		Now: now, Cluster: Cluster{Namespace: "fleet", Name: "demo", Tenant: "demo"},
 		Hashes:       Hashes{Revision: 9, ByMember: map[string]uint32{"m0": 7, "m1": 7, "m2": 7}},
 		Keyspace:     Keyspace{Resources: map[string]Usage{"pods": {10, 100}}, Largest: []Object{{"/a", 10}}},
 		Writes:       Writes{PerSecond: map[string]float64{"leases": 2}},
@@ -99,6 +99,20 @@ var scenarios = []struct {
 		d.Keyspace.Resources["jobs"], d.Writes.PerSecond["leases"], d.Writes.PerSecond["events"] = Usage{Keys: 150_000}, 500, 900
 	}},
 	{"resources", "Unknown", func(d *Data, _ *Member) { d.Writes.Error = "permission denied" }},
+	{"split", "Passed, Info leases, Info pods", func(d *Data, _ *Member) {
+		d.Keyspace.Resources["pods"], d.Writes.PerSecond["leases"] = Usage{Bytes: 256 << 20}, 100
+	}},
+	{"split", "Passed", func(d *Data, _ *Member) { // Neither has more than half.
+		d.Keyspace.Resources["pods"], d.Keyspace.Resources["events"] = Usage{Bytes: 1 << 30}, Usage{Bytes: 1 << 30}
+	}},
+	{"split", "Passed", func(d *Data, _ *Member) { d.Keyspace.Resources["widgets.example.com"] = Usage{Bytes: 1 << 30} }},
+	{"split", "Passed", func(d *Data, _ *Member) {
+		d.Keyspace.Resources["pods"], d.Cluster.Dedicated = Usage{Bytes: 1 << 30}, []v1alpha1.DedicatedResource{"pods"}
+	}},
+	{"split", "Unknown", func(d *Data, _ *Member) {
+		d.Keyspace.Resources["pods"], d.Keyspace.Error = Usage{Bytes: 1 << 30}, "timed out"
+	}},
+	{"split", "NotApplicable", func(d *Data, _ *Member) { d.Cluster.Tenant = "" }},
 	{"large-objects", "Failed, Warning /a", func(d *Data, _ *Member) { d.Keyspace.Largest[0].Bytes = 512 << 10 }},
 	{"large-objects", "Unknown", func(d *Data, _ *Member) { d.Keyspace.Error = "timed out" }},
 	{"event-flood", "Failed, Warning stored Events, Warning Event writes, Warning /web", func(d *Data, _ *Member) {

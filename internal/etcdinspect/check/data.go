@@ -29,6 +29,9 @@ type Data struct {
 type Cluster struct {
 	Namespace, Name string
 	Imported        bool
+	// Tenant is set for a tenant's main etcd, and Dedicated then has the resources that are stored elsewhere.
+	Tenant    string
+	Dedicated []v1alpha1.DedicatedResource
 	// Stalled is the message of its Stalled condition.
 	Stalled string
 }
