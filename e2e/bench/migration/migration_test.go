@@ -16,7 +16,9 @@ import (
 var out = flag.String("out", "", "folder for migration.json")
 
 // measurements run one at a time. The rows of those that -run skips are kept.
-var measurements = map[string]func(*testing.T) []bench.Row{"cutover": measureCutovers, "memory": measureMemory}
+var measurements = map[string]func(*testing.T) []bench.Row{
+	"cutover": measureCutovers, "memory": measureMemory, "mirror": measureMirror,
+}
 
 func TestMigration(t *testing.T) {
 	if *out == "" {
