@@ -127,13 +127,14 @@ type MirrorConsistencyCheck struct {
 }
 
 // MirrorLearner configures the learner. It and the source's members must reach each other's peer URLs.
+//
+// +kubebuilder:validation:XValidation:rule="has(self.peerURL) ? has(oldSelf.peerURL) && self.peerURL == oldSelf.peerURL : !has(oldSelf.peerURL) && has(self.peerSecretRef) == has(oldSelf.peerSecretRef)",message="the peer URL is immutable, and so is the use of peerSecretRef with the default one; create a new EtcdMirror"
 type MirrorLearner struct {
 	// PeerURL is where the source's members reach port 2380 of the Service NAME-learner. Defaults to the Service's DNS
 	// name. Immutable.
 	//
 	// +kubebuilder:validation:MaxLength=300
 	// +kubebuilder:validation:XValidation:rule="self.matches('^https?://[^/@?#,=$ ]+:[0-9]+$')",message="must have the form https://host:port or http://host:port"
-	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="peerURL is immutable; create a new EtcdMirror"
 	// +optional
 	PeerURL string `json:"peerURL,omitempty"`
 	// PeerSecretRef refers to a Secret with ca.crt, and a tls.crt and tls.key for the peer URL that the source's members

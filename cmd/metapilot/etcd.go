@@ -25,6 +25,7 @@ CLUSTER is the name of an EtcdCluster. A tenant's has the name of its TenantClus
 	}
 	cmd.AddCommand(etcdStatusCommand(o), etcdInspectCommand(o), etcdBackupCommand(o), etcdRestoreCommand(o),
 		etcdKeysCommand(o), etcdGetCommand(o), etcdExportCommand(o), etcdQoSCommand(o), etcdKeygenCommand())
+	cmd.AddCommand(etcdPromoteCommand(o))
 	return cmd
 }
 

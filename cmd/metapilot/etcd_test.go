@@ -173,6 +173,7 @@ func TestEtcdCommands(t *testing.T) {
 	t.Run("port-forward", f.testPortForward)
 	t.Run("backup", f.testBackup)
 	t.Run("restore", f.testRestore)
+	t.Run("promote", f.testPromote)
 	t.Run("export", f.testExport)
 }
 

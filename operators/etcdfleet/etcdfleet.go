@@ -13,6 +13,7 @@ import (
 	"github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
 	"github.com/metapilot/metapilot/operators/etcdgateway"
 	"github.com/metapilot/metapilot/operators/etcdinspection"
+	"github.com/metapilot/metapilot/operators/etcdmirror"
 	"github.com/metapilot/metapilot/operators/etcdrestore"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
 )
@@ -48,6 +49,10 @@ func SetupWithManager(m ctrl.Manager, name string, o Options) error {
 		},
 		&etcdbackup.Reconciler{
 			Client: cached, Direct: direct, Cache: cache, Recorder: recorder, Clock: now, Config: agents, Workers: o.Workers,
+		},
+		&etcdmirror.Reconciler{
+			Client: cached, Direct: direct, Cache: cache, Recorder: recorder, Clock: now, Config: agents,
+			Images: o.Pods.Images, Workers: o.Workers,
 		},
 		&etcdrestore.Reconciler{
 			Client: cached, Direct: direct, Recorder: recorder, Clock: now, Config: agents, Workers: o.Workers,

@@ -121,9 +121,13 @@ spec:
                     x-kubernetes-validations:
                     - message: must have the form https://host:port or http://host:port
                       rule: self.matches('^https?://[^/@?#,=$ ]+:[0-9]+$')
-                    - message: peerURL is immutable; create a new EtcdMirror
-                      rule: self == oldSelf
                 type: object
+                x-kubernetes-validations:
+                - message: the peer URL is immutable, and so is the use of peerSecretRef
+                    with the default one; create a new EtcdMirror
+                  rule: 'has(self.peerURL) ? has(oldSelf.peerURL) && self.peerURL
+                    == oldSelf.peerURL : !has(oldSelf.peerURL) && has(self.peerSecretRef)
+                    == has(oldSelf.peerSecretRef)'
               maxLag:
                 default: 30s
                 description: MaxLag is the lag above which the mirror is not Ready.

@@ -154,3 +154,21 @@ groups:
         Its findings about EtcdCluster {{ $labels.cluster }} are outdated. Check its Ready condition and the
         master-operator.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdinspectionoverdue
+  - alert: MetapilotEtcdMirrorLagging
+    expr: metapilot_etcd_mirror_lag_seconds > metapilot_etcd_mirror_max_lag_seconds
+    for: 5m
+    labels:
+      severity: warning
+    annotations:
+      summary: EtcdMirror {{ $labels.namespace }}/{{ $labels.name }} is lagging.
+      description: A promotion would lose more writes than spec.maxLag allows. Its Ready condition has the cause.
+      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdmirrorlagging
+  - alert: MetapilotEtcdMirrorNotPromotable
+    expr: metapilot_etcd_mirror_promotable == 0
+    for: 30m
+    labels:
+      severity: warning
+    annotations:
+      summary: EtcdMirror {{ $labels.namespace }}/{{ $labels.name }} has no usable standby.
+      description: The copy has not finished, or differs from the source. Its Ready condition has the cause.
+      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdmirrornotpromotable

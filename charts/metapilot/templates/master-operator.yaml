@@ -44,6 +44,10 @@ rules:
 - {apiGroups: [metapilot.io], resources: [etcdbackups, etcdrestores], verbs: [get, list, watch, update, patch]}
 - {apiGroups: [metapilot.io], resources: [etcdinspections], verbs: [get, list, watch]}
 - {apiGroups: [metapilot.io], resources: [etcdclusters/status, etcdbackups/status, etcdrestores/status, etcdinspections/status], verbs: [update, patch]}
+# A mirror prepares its target with an EtcdRestore.
+- {apiGroups: [metapilot.io], resources: [etcdmirrors], verbs: [get, list, watch, patch]}
+- {apiGroups: [metapilot.io], resources: [etcdmirrors/status, etcdmirrors/finalizers], verbs: [update, patch]}
+- {apiGroups: [metapilot.io], resources: [etcdrestores], verbs: [create]}
 # For owner references that block deletion.
 - {apiGroups: [metapilot.io], resources: [etcdbackups/finalizers, etcdrestores/finalizers], verbs: [update]}
 # To expand the volumes of etcd members, and to replace lost ones.

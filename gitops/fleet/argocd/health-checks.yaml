@@ -43,4 +43,5 @@ data:
   resource.customizations.health.metapilot.io_EtcdBackup: *health
   resource.customizations.health.metapilot.io_EtcdRestore: *health
   resource.customizations.health.metapilot.io_EtcdInspection: *health
+  resource.customizations.health.metapilot.io_EtcdMirror: *health
   resource.customizations.health.metapilot.io_UpgradePolicy: *health

@@ -255,3 +255,41 @@ tests:
         description: >-
           Its findings about EtcdCluster a are outdated. Check its Ready condition and the master-operator.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdinspectionoverdue
+- name: MetapilotEtcdMirrorLagging
+  interval: 1m
+  input_series:
+  - series: 'metapilot_etcd_mirror_lag_seconds{namespace="fleet", name="dr"}'
+    values: '31x90'
+  - series: 'metapilot_etcd_mirror_lag_seconds{namespace="fleet", name="fine"}'
+    values: '2x90'
+  - series: 'metapilot_etcd_mirror_max_lag_seconds{namespace="fleet", name="dr"}'
+    values: '30x90'
+  - series: 'metapilot_etcd_mirror_max_lag_seconds{namespace="fleet", name="fine"}'
+    values: '30x90'
+  alert_rule_test:
+  - {alertname: MetapilotEtcdMirrorLagging, eval_time: 4m, exp_alerts: []}
+  - alertname: MetapilotEtcdMirrorLagging
+    eval_time: 70m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: fleet, name: dr}
+      exp_annotations:
+        summary: EtcdMirror fleet/dr is lagging.
+        description: A promotion would lose more writes than spec.maxLag allows. Its Ready condition has the cause.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdmirrorlagging
+- name: MetapilotEtcdMirrorNotPromotable
+  interval: 1m
+  input_series:
+  - series: 'metapilot_etcd_mirror_promotable{namespace="fleet", name="dr"}'
+    values: '0x90'
+  - series: 'metapilot_etcd_mirror_promotable{namespace="fleet", name="fine"}'
+    values: '1x90'
+  alert_rule_test:
+  - {alertname: MetapilotEtcdMirrorNotPromotable, eval_time: 29m, exp_alerts: []}
+  - alertname: MetapilotEtcdMirrorNotPromotable
+    eval_time: 70m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: fleet, name: dr}
+      exp_annotations:
+        summary: EtcdMirror fleet/dr has no usable standby.
+        description: The copy has not finished, or differs from the source. Its Ready condition has the cause.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdmirrornotpromotable

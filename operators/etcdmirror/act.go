@@ -1,0 +1,192 @@
+package etcdmirror
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/apply"
+	"github.com/metapilot/metapilot/internal/etcdaccess"
+	"github.com/metapilot/metapilot/operators/etcdmirror/plan"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/exclusive"
+)
+
+func (r *Reconciler) act(ctx context.Context, s *state, p *plan.Plan) error {
+	sendRequests(ctx, s, p)
+	switch p.Workload {
+	case plan.Run, plan.Serve:
+		if err := r.claim(ctx, s); err != nil {
+			return err
+		}
+		if err := r.run(ctx, s, p); err != nil {
+			return err
+		}
+	case plan.Remove:
+		return errors.Join(r.remove(ctx, s), r.leaveSource(ctx, s, p))
+	}
+	if p.Restore != nil {
+		return client.IgnoreAlreadyExists(r.Client.Create(ctx, s.newRestore(p.Restore)))
+	}
+	return nil
+}
+
+// claim precedes the first agent. Later it only renews the claims on clusters that were recreated, if they are free.
+func (r *Reconciler) claim(ctx context.Context, s *state) error {
+	for _, c := range s.claims() {
+		other, err := exclusive.Acquire(ctx, r.Client, r.Direct, c.cluster, c.claim)
+		if err != nil {
+			return err
+		}
+		if other != "" && s.Mirror.Status.Phase == v1alpha1.MirrorPreflight {
+			return fmt.Errorf("%s has started to use EtcdCluster %s", other, c.cluster.Name)
+		}
+	}
+	return nil
+}
+
+func (r *Reconciler) run(ctx context.Context, s *state, p *plan.Plan) error {
+	secret := &corev1.Secret{ObjectMeta: meta(s.Mirror, secretName(s.Mirror)), Data: s.secretData}
+	objects := []client.Object{secret}
+	copies, _ := s.inputs.PullSecrets(secret.ObjectMeta, nil)
+	for _, pullSecret := range copies {
+		objects = append(objects, pullSecret)
+	}
+	if s.Mirror.Spec.Learner != nil {
+		return r.runLearner(ctx, s, p, objects)
+	}
+	return r.apply(ctx, append(objects, s.newDeployment(r.Config))...)
+}
+
+func (r *Reconciler) apply(ctx context.Context, objects ...client.Object) error {
+	applier := apply.Applier{Client: r.Cache, Owner: agentrun.FieldManager, History: &r.writes}
+	for _, object := range objects {
+		if _, err := applier.Apply(ctx, object); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *Reconciler) runLearner(ctx context.Context, s *state, p *plan.Plan, secrets []client.Object) error {
+	if err := r.changeFinalizer(ctx, s.Mirror, controllerutil.AddFinalizer); err != nil {
+		return err
+	}
+	if s.volume == nil && p.Workload == plan.Run {
+		if err := r.Client.Create(ctx, s.newVolume()); client.IgnoreAlreadyExists(err) != nil {
+			return err
+		}
+	}
+	set := s.newLearner(r.Config, p)
+	hash := set.Spec.Template.Annotations[templateAnnotation]
+	if s.learner != nil && s.learner.Spec.Template.Annotations[templateAnnotation] == hash {
+		return errors.Join(r.apply(ctx, append(secrets, s.newService(), set)...), r.replaceOutdated(ctx, s, hash))
+	}
+	// A StatefulSet has no condition for a rejected pod, and the running one must not be deleted for such a pod.
+	pod := &corev1.Pod{ObjectMeta: meta(s.Mirror, set.Name+"-0"), Spec: *set.Spec.Template.Spec.DeepCopy()}
+	if err := r.Client.Create(ctx, pod, client.DryRunAll); client.IgnoreAlreadyExists(err) != nil {
+		return err
+	}
+	return r.apply(ctx, append(secrets, s.newService(), set)...)
+}
+
+// replaceOutdated deletes the learner's pod once the StatefulSet would create it from the current template.
+func (r *Reconciler) replaceOutdated(ctx context.Context, s *state, hash string) (err error) {
+	for i, pod := range s.pods {
+		if pod.Annotations[templateAnnotation] != hash && s.learner.Status.ObservedGeneration == s.learner.Generation {
+			err = errors.Join(err, agentrun.DeletePod(ctx, r.Client, &s.pods[i], false))
+		}
+	}
+	return err
+}
+
+func (r *Reconciler) remove(ctx context.Context, s *state) error {
+	errs := []error{
+		deleteIfExists(ctx, r.Client, s.deployment), deleteIfExists(ctx, r.Client, s.learner),
+		deleteIfExists(ctx, r.Client, s.service), deleteIfExists(ctx, r.Client, s.secret),
+	}
+	for _, c := range s.claims() {
+		errs = append(errs, exclusive.Release(ctx, r.Client, c.cluster, c.claim.UID))
+	}
+	return errors.Join(errs...)
+}
+
+func deleteIfExists[T any, P interface {
+	*T
+	client.Object
+}](ctx context.Context, c client.Client, object P) error {
+	if object == nil {
+		return nil
+	}
+	return client.IgnoreNotFound(c.Delete(ctx, object))
+}
+
+// leaveSource does not return the error of an unreachable source, which is usual after a promotion.
+func (r *Reconciler) leaveSource(ctx context.Context, s *state, p *plan.Plan) error {
+	if !p.RemoveLearner {
+		return nil
+	}
+	switch err := r.removeLearner(ctx, s); {
+	case err == nil:
+	case !p.GiveUp:
+		ctrl.LoggerFrom(ctx).Info("The learner is still a member of the source", "error", err.Error())
+		return nil
+	default:
+		r.Recorder.Eventf(s.Mirror, nil, corev1.EventTypeWarning, "LearnerNotRemoved", "Delete", "the source may still list "+
+			"the learner %s: %s; remove it with etcdctl member remove", workloadName(s.Mirror), agentpod.Truncate(err.Error()))
+	}
+	p.Status.Learner, p.Recheck = nil, 0
+	return r.changeFinalizer(ctx, s.Mirror, controllerutil.RemoveFinalizer)
+}
+
+func (r *Reconciler) removeLearner(ctx context.Context, s *state) error {
+	if s.Source == nil {
+		return fmt.Errorf("EtcdCluster %s does not exist", s.Mirror.Spec.Source.Name)
+	}
+	ctx, cancel := context.WithTimeout(ctx, 2*agentrun.CallTimeout)
+	defer cancel()
+	source, err := etcdaccess.Resolve(ctx, r.Client, s.Source)
+	if err != nil {
+		return err
+	}
+	credentials, err := etcdaccess.LoadCredentials(ctx, r.Direct, source, operatorUser, 2*agentrun.CallTimeout)
+	if err != nil {
+		return err
+	}
+	c, err := etcdaccess.Connect(credentials, source.Endpoints(), etcdaccess.WithContext(ctx))
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	list, err := c.MemberList(ctx)
+	if err != nil {
+		return err
+	}
+	for _, m := range list.Members {
+		if m.IsLearner && slices.Contains(m.PeerURLs, peerURL(s.Mirror)) && (m.Name == "" || m.Name == workloadName(s.Mirror)) {
+			_, err = c.MemberRemove(ctx, m.ID)
+		}
+	}
+	return err
+}
+
+// changeFinalizer updates m in place, so that the status is written at the new resource version.
+func (r *Reconciler) changeFinalizer(ctx context.Context, m *v1alpha1.EtcdMirror, change func(client.Object, string) bool) error {
+	patch := client.MergeFromWithOptions(m.DeepCopy(), client.MergeFromWithOptimisticLock{})
+	if !change(m, plan.Finalizer) {
+		return nil
+	}
+	if err := r.Client.Patch(ctx, m, patch); !apierrors.IsNotFound(err) || m.DeletionTimestamp == nil {
+		return err
+	}
+	return nil
+}

@@ -1,0 +1,120 @@
+package etcdmirror
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/operators/etcdmirror/plan"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
+)
+
+// observeAgents polls all replicas at the same time.
+func (r *Reconciler) observeAgents(ctx context.Context, s *state) error {
+	var pods corev1.PodList
+	if err := r.Cache.List(ctx, &pods, client.InNamespace(s.Mirror.Namespace), client.MatchingLabels(labels(s.Mirror))); err != nil {
+		return fmt.Errorf("listing agent pods: %w", err)
+	}
+	s.pods, s.clients = pods.Items, map[string]*agentapi.Client{}
+	slices.SortFunc(s.pods, func(a, b corev1.Pod) int { return strings.Compare(a.Name, b.Name) })
+	s.Agents = make([]plan.Agent, len(s.pods))
+	var polls sync.WaitGroup
+	for i := range s.pods {
+		pod, agent := &s.pods[i], &s.Agents[i]
+		agent.Name, agent.State = pod.Name, agentpod.StateOf(pod, s.Now)
+		if refusal := agentrun.ExitResult(pod).Refusal; refusal != nil {
+			agent.Problem = agentrun.AsProblem(refusal)
+		}
+		if !agent.Running || agent.Terminating || s.secret == nil {
+			continue
+		}
+		if c, err := r.Locate.Connect(pod, s.secret.Data); err == nil { // The plan reports an agent without a report.
+			s.clients[pod.Name] = c
+			polls.Go(func() { agent.Report = poll(ctx, c, pod.Name) })
+		}
+	}
+	polls.Wait()
+	s.Agents = append(s.Agents, rejectedPods(s.deployment)...)
+	return nil
+}
+
+// rejectedPods stands in for the pods that admission has kept the Deployment from creating.
+func rejectedPods(d *appsv1.Deployment) (all []plan.Agent) {
+	if d == nil {
+		return nil
+	}
+	for _, c := range d.Status.Conditions {
+		if c.Type == appsv1.DeploymentReplicaFailure && c.Status == corev1.ConditionTrue {
+			all = append(all, plan.Agent{State: agentpod.State{Problem: agentpod.Refused("an agent's pod is rejected: " + c.Message)}})
+		}
+	}
+	return all
+}
+
+func poll(ctx context.Context, c *agentapi.Client, pod string) *plan.Report {
+	ctx, cancel := context.WithTimeout(ctx, agentrun.CallTimeout)
+	defer cancel()
+	status, err := c.MirrorStatus(ctx)
+	if err != nil {
+		ctrl.LoggerFrom(ctx).V(1).Info("The agent does not respond", "pod", pod, "error", err.Error())
+		return nil
+	}
+	report := &plan.Report{
+		Refusal: agentrun.AsProblem(status.Refusal), Started: status.Started, Leader: status.Leader,
+		Complete: status.Complete, Promoted: status.Promoted, SourceReachable: status.SourceReachable,
+		CopiedKeys: status.CopiedKeys, Revision: status.Revision, SourceRevision: status.SourceRevision,
+		TargetRevision: status.TargetRevision, SyncedUntil: status.SyncedUntil, TargetClusterID: status.TargetClusterID,
+		Check: checkOf(status.Check), RevisionCheck: checkOf(status.RevisionCheck),
+	}
+	switch report.Refusal.Reason {
+	case agentapi.ReasonMirrorRevisionTooLow:
+		report.RevisionTooLow = true
+	case agentapi.ReasonSourceUnreachable, agentapi.ReasonMirrorTargetUnreachable, agentapi.ReasonFailed:
+		report.Refusal.Transient = true
+	}
+	if status.Check != nil {
+		report.HandledRequest = status.Check.Request
+	}
+	if status.MemberID != "" {
+		report.Learner = &v1alpha1.MirrorLearnerStatus{MemberID: status.MemberID, InitialCluster: status.InitialCluster}
+	}
+	return report
+}
+
+func checkOf(c *agentapi.MirrorCheck) *v1alpha1.MirrorCheck {
+	if c == nil {
+		return nil
+	}
+	return &v1alpha1.MirrorCheck{
+		Time: metav1.NewTime(c.Time.Truncate(time.Second)), RequestedRevision: c.RequestedRevision, Revision: c.Revision,
+		Keys: c.Keys, Differences: c.Differences, Examples: c.Examples, Error: c.Error,
+	}
+}
+
+// sendRequests only logs a failure, because the plan repeats a request until the agent reports its result.
+func sendRequests(ctx context.Context, s *state, p *plan.Plan) {
+	ctx, cancel := context.WithTimeout(ctx, agentrun.CallTimeout)
+	defer cancel()
+	var err error
+	switch spec := s.Mirror.Spec; {
+	case p.Promote != "":
+		err = s.clients[p.Promote].PromoteMirror(ctx, spec.Promote != nil && spec.Promote.Force)
+	case p.Check != "":
+		err = s.clients[p.Check].CheckMirror(ctx, s.Request, consistencyCheck(s.Mirror).Revision)
+	}
+	if err != nil {
+		ctrl.LoggerFrom(ctx).Error(err, "Failed to send a request to the agent")
+	}
+}

@@ -1,0 +1,119 @@
+// Package etcdmirror runs the agents of each EtcdMirror, reports their lag, and promotes the standby.
+package etcdmirror
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/fluxcd/pkg/runtime/jitter"
+	"github.com/fluxcd/pkg/runtime/predicates"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/client-go/tools/events"
+	"k8s.io/utils/clock"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/apply"
+	"github.com/metapilot/metapilot/internal/conditions"
+	"github.com/metapilot/metapilot/operators/etcdmirror/plan"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/etcdcache"
+	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
+)
+
+// conflictRetry follows a write that lost a race, and refusalRetry one that admission has rejected.
+const conflictRetry, refusalRetry = 100 * time.Millisecond, 10 * time.Second
+
+// Reconciler reconciles EtcdMirrors.
+type Reconciler struct {
+	Client client.Client // reads come from the manager's cache
+	// Direct reads all that a decision rests on: a stale phase could start agents again after a promotion.
+	Direct   client.Reader
+	Cache    *etcdcache.Cache // holds the agents' objects
+	Recorder events.EventRecorder
+	Clock    clock.PassiveClock
+	Config   agentrun.Config
+	// Images has the image of a learner.
+	Images  tenantplan.Images
+	Workers int
+	// Locate replaces the address of agent pods in tests.
+	Locate agentrun.Locator
+
+	writes apply.History
+}
+
+// SetupWithManager registers the controller. Clusters and restores are not watched, because a mirror is polled anyway.
+func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
+	b := ctrl.NewControllerManagedBy(m).Named("etcdmirror").
+		For(&v1alpha1.EtcdMirror{}, builder.WithPredicates(
+			predicate.Or(predicate.GenerationChangedPredicate{}, predicates.ReconcileRequestedPredicate{}))).
+		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers})
+	for _, kind := range []client.Object{&corev1.Pod{}, &appsv1.Deployment{}, &appsv1.StatefulSet{}} {
+		b = b.WatchesRawSource(r.Cache.Source(kind, handler.EnqueueRequestsFromMapFunc(mirrorOf)))
+	}
+	return b.Complete(r)
+}
+
+func mirrorOf(_ context.Context, o client.Object) []reconcile.Request {
+	labels := o.GetLabels()
+	if labels[agentrun.NameLabel] != agentrun.Name || labels[agentrun.RoleLabel] != role {
+		return nil
+	}
+	key := client.ObjectKey{Namespace: o.GetNamespace(), Name: labels[agentrun.InstanceLabel]}
+	return []reconcile.Request{{NamespacedName: key}}
+}
+
+// Reconcile observes, decides, acts and reports.
+func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
+	mirror, err := agentrun.Find[v1alpha1.EtcdMirror](ctx, r.Direct, request.NamespacedName)
+	if mirror == nil {
+		if err == nil {
+			forget(request.NamespacedName)
+		}
+		return reconcile.Result{}, err
+	}
+	s, err := r.observe(ctx, mirror)
+	if err != nil {
+		return reconcile.Result{}, fmt.Errorf("observing: %w", err)
+	}
+	p := plan.Decide(s.Observed)
+	actErr := r.act(ctx, s, &p)
+	if apierrors.IsConflict(actErr) {
+		return reconcile.Result{RequeueAfter: conflictRetry}, nil
+	}
+	reportErr := r.report(ctx, mirror, p, actErr)
+	switch {
+	case apierrors.IsConflict(reportErr):
+		return reconcile.Result{RequeueAfter: conflictRetry}, nil
+	case agentrun.IsRefused(actErr) && reportErr == nil:
+		return reconcile.Result{RequeueAfter: refusalRetry}, nil
+	case actErr != nil || reportErr != nil:
+		return reconcile.Result{}, errors.Join(actErr, reportErr)
+	}
+	return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(p.Recheck)}, nil
+}
+
+func (r *Reconciler) report(ctx context.Context, before *v1alpha1.EtcdMirror, p plan.Plan, actErr error) error {
+	if before.DeletionTimestamp != nil {
+		return nil
+	}
+	after := before.DeepCopy()
+	after.Status = *p.Status.DeepCopy()
+	after.Status.ObservedGeneration = after.Generation
+	if actErr != nil && after.Status.Phase != v1alpha1.MirrorPromoted {
+		p.Conditions = append(p.Conditions, agentrun.WriteFailed(actErr)...)
+	}
+	conditions.Set(after, r.Clock.Now(), p.Conditions...)
+	measure(after)
+	return agentrun.PatchStatus(ctx, r.Client, r.Recorder, before, after)
+}

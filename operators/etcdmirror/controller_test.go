@@ -1,0 +1,150 @@
+package etcdmirror
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/prometheus/client_golang/prometheus/testutil"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/etcdtest"
+)
+
+const ends = "source: {name: prod}, target: {name: standby}"
+
+func TestController(t *testing.T) {
+	e := newEnvironment(t)
+	for name, run := range map[string]func(*fixture){"keys": testKeys, "learner": testLearner, "rules": testValidation} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			run(e.newFixture(t, name))
+		})
+	}
+}
+
+func testKeys(f *fixture) {
+	t, ctx := f.t, f.t.Context()
+	_, err := f.target.Client().Put(ctx, "/theirs", "")
+	must(t, err, f.create(kind, "dr", "{"+ends+", consistencyCheck: {interval: 0s}}"))
+	f.await("dr", "TargetNotEmpty", "/theirs")
+	must(t, f.create(kind, "second", "{"+ends+"}"))
+	f.await("second", "OperationInProgress", "EtcdMirror dr is using EtcdCluster standby")
+	_, err = f.target.Client().Delete(ctx, "/theirs")
+	must(t, err, f.Delete(ctx, f.mirror))
+	f.runRestore()
+	f.await("dr", "InSync", "")
+
+	f.write("/1")
+	frozen := f.mirror.Status.Leader
+	f.node.signal(frozen, syscall.SIGSTOP)
+	f.write("/2")
+	killed := f.mirror.Status.Leader
+	f.node.signal(frozen, syscall.SIGCONT)
+	f.node.signal(killed, syscall.SIGKILL)
+	last := f.write("/3")
+	must(t, f.patch(fmt.Sprintf(`{metadata: {annotations: {reconcile.fluxcd.io/requestedAt: now}},
+  spec: {consistencyCheck: {revision: %d}}}`, last-1)))
+	s := f.awaitStatus("dr", "both checks", func(s v1alpha1.EtcdMirrorStatus) bool {
+		return s.LastHandledReconcileAt == "now" && s.RevisionCheck != nil
+	})
+	if s.LastCheck.Keys != 3 || s.RevisionCheck.Keys != 2 || s.LastCheck.Differences+s.RevisionCheck.Differences > 0 {
+		t.Errorf("got the checks %+v and %+v", s.LastCheck, s.RevisionCheck)
+	}
+
+	f.source.Members[0].Kill()
+	must(t, f.Delete(ctx, f.cluster("prod")))
+	f.await("dr", "SourceUnreachable", "")
+	if got := testutil.ToFloat64(mirrorPromotable.WithLabelValues("keys", "dr", "prod", "standby")); got != 1 {
+		t.Errorf("metapilot_etcd_mirror_promotable is %v", got)
+	}
+	must(t, f.patch("spec: {promote: {}}"))
+	f.await("dr", "Promoted", fmt.Sprint("every write after revision ", last))
+	f.requirePromoted(3)
+}
+
+func testLearner(f *fixture) {
+	t, ctx := f.t, f.t.Context()
+	spec := fmt.Sprintf(`{%s, learner: {peerURL: "http://%s"}}`, ends, f.peer)
+	must(t, f.create(kind, "dr", spec))
+	f.await("dr", "InSync", "")
+	f.write("/1")
+	f.awaitMembers(2)
+	last := f.write("/2")
+	must(t, f.patch("spec: {promote: {}}"))
+	f.runRestore()
+	f.await("dr", "Promoted", fmt.Sprint("none up to the source's revision ", last))
+	f.requirePromoted(2)
+	f.awaitMembers(1)
+
+	must(t, f.Delete(ctx, f.mirror), f.create(kind, "again", spec))
+	f.node.claimDir = t.TempDir()
+	f.await("again", "TargetNotEmpty", "")
+	f.awaitMembers(1)
+	_, err := f.target.Client().Delete(ctx, "/", clientv3.WithPrefix())
+	must(t, err)
+	f.awaitMembers(2)
+	must(t, f.Delete(ctx, f.mirror))
+	f.awaitMembers(1)
+}
+
+func (f *fixture) awaitMembers(want int) {
+	f.t.Helper()
+	c := f.source.Client()
+	etcdtest.Eventually(f.t, func(ctx context.Context) error {
+		list, err := c.MemberList(ctx)
+		if err == nil && len(list.Members) != want {
+			err = fmt.Errorf("the source has the members %v, want %d", list.Members, want)
+		}
+		return err
+	})
+}
+
+func (f *fixture) requirePromoted(keys int64) {
+	f.t.Helper()
+	got, err := f.target.Client().Get(f.t.Context(), "/0", clientv3.WithRange("/9"))
+	if must(f.t, err); got.Count != keys || got.Header.Revision < 1e12 {
+		f.t.Errorf("the target has %d keys at revision %d, want %d above the source's revisions", got.Count, got.Header.Revision, keys)
+	}
+	etcdtest.Eventually(f.t, func(ctx context.Context) error {
+		var pods corev1.PodList
+		err := f.List(ctx, &pods, client.MatchingLabels(labels(f.mirror)))
+		if claims := f.cluster("standby").Status.Operations; len(pods.Items)+len(claims) > 0 {
+			err = fmt.Errorf("%d pods and the claims %v are left", len(pods.Items), claims)
+		}
+		return err
+	})
+}
+
+func testValidation(f *fixture) {
+	const absent = "source: {name: a}, target: {name: b}"
+	rejects := func(err error, want string) {
+		f.t.Helper()
+		if err == nil || !strings.Contains(err.Error(), want) {
+			f.t.Errorf("got %v, want %q", err, want)
+		}
+	}
+	for spec, want := range map[string]string{
+		"source: {name: a}, target: {name: a}":        "must differ",
+		absent + ", prefixes: [/a, /a/b]":             "must not overlap",
+		absent + `, prefixes: ["/a,b"]`:               "should match",
+		absent + ", prefixes: [/a], learner: {}":      "do not apply to a learner",
+		absent + ", learner: {peerURL: example}":      "must have the form",
+		absent + ", maxLag: 1s":                       "at least 2s",
+		absent + ", consistencyCheck: {interval: 1s}": "at least 10s",
+	} {
+		rejects(f.create(kind, "invalid", "{"+spec+"}"), want)
+	}
+	must(f.t, f.create(kind, "valid", "{"+absent+", prefixes: [/registry/pods/, /a-b_c.d]}"))
+	f.await("valid", "ClusterUnavailable", "EtcdCluster a, does not exist")
+	rejects(f.patch("spec: {prefixes: null}"), "immutable")
+	rejects(f.patch("spec: {target: {name: c}}"), "immutable")
+	must(f.t, f.create(kind, "learner", "{"+absent+", learner: {}}"))
+	f.await("learner", "ClusterUnavailable", "")
+	rejects(f.patch(`spec: {learner: {peerURL: "http://other:2380"}}`), "immutable")
+}

@@ -1,0 +1,110 @@
+package etcdmirror
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
+)
+
+const (
+	kind = "EtcdMirror"
+	role = "mirror"
+
+	templateAnnotation   = "metapilot.io/template-hash"
+	defaultReplicas      = 2
+	defaultCheckInterval = time.Hour
+)
+
+func secretName(m *v1alpha1.EtcdMirror) string { return m.Name + "-mirror-agent" }
+
+// workloadName names the Deployment, or the learner with its StatefulSet, Service and volume.
+func workloadName(m *v1alpha1.EtcdMirror) string {
+	if m.Spec.Learner != nil {
+		return m.Name + "-learner"
+	}
+	return m.Name + "-mirror"
+}
+
+// restoreName differs between phases, and between mirrors of the same name.
+func restoreName(m *v1alpha1.EtcdMirror) string {
+	return m.Name + "-" + agentrun.Digest(m.UID, m.Status.Phase)[:8]
+}
+
+func labels(m *v1alpha1.EtcdMirror) map[string]string {
+	return agentrun.Labels(m.Spec.Target.Name, role, m.Name)
+}
+
+func meta(m *v1alpha1.EtcdMirror, name string) metav1.ObjectMeta {
+	return agentrun.OwnedMeta(m, kind, name, labels(m))
+}
+
+func consistencyCheck(m *v1alpha1.EtcdMirror) *v1alpha1.MirrorConsistencyCheck {
+	return cmp.Or(m.Spec.ConsistencyCheck, &v1alpha1.MirrorConsistencyCheck{})
+}
+
+func (s *state) newPod(c agentrun.Config) *agentrun.Pod {
+	pod := agentrun.NewPod(c, cmp.Or(s.Mirror.Spec.MemoryLimit, new(resource.MustParse("256Mi"))))
+	pod.RestartPolicy = corev1.RestartPolicyAlways
+	_, pod.ImagePullSecrets = s.inputs.PullSecrets(meta(s.Mirror, secretName(s.Mirror)), nil)
+	return pod
+}
+
+// mountAccess mounts a cluster's credentials, and returns the matching flags.
+func (s *state) mountAccess(pod *agentrun.Pod, prefix string) agentapi.Etcd {
+	access := agentapi.Etcd{Endpoints: strings.Split(string(s.secretData[prefix+endpointsKey]), ",")}
+	var items []corev1.KeyToPath
+	for _, file := range append([]string{agentapi.UsernameFile, agentapi.PasswordFile}, tlsFiles...) {
+		if s.secretData[prefix+file] != nil {
+			items = append(items, corev1.KeyToPath{Key: prefix + file, Path: file})
+		}
+	}
+	if len(items) > 0 {
+		access.CredentialsDir = pod.MountSecret(strings.TrimSuffix(prefix, "-"), secretName(s.Mirror), items...)
+	}
+	return access
+}
+
+func (s *state) template(pod *agentrun.Pod) corev1.PodTemplateSpec {
+	hash := agentrun.Digest(pod.PodSpec, restartingData(s.secretData))
+	return corev1.PodTemplateSpec{
+		ObjectMeta: metav1.ObjectMeta{Labels: labels(s.Mirror), Annotations: map[string]string{templateAnnotation: hash}},
+		Spec:       pod.PodSpec,
+	}
+}
+
+func (s *state) newDeployment(c agentrun.Config) *appsv1.Deployment {
+	m, pod := s.Mirror, s.newPod(c)
+	selector, check := &metav1.LabelSelector{MatchLabels: labels(m)}, consistencyCheck(m)
+	pod.Affinity = &corev1.Affinity{PodAntiAffinity: &corev1.PodAntiAffinity{
+		PreferredDuringSchedulingIgnoredDuringExecution: []corev1.WeightedPodAffinityTerm{{
+			Weight: 100, PodAffinityTerm: corev1.PodAffinityTerm{TopologyKey: corev1.LabelHostname, LabelSelector: selector},
+		}},
+	}}
+	pod.SetArgs(agentapi.MirrorOptions{
+		Server: pod.Serve(secretName(m), ""), Source: s.mountAccess(pod, sourcePrefix), Target: s.mountAccess(pod, targetPrefix),
+		// Not the UID, so that an EtcdMirror that is recreated from Git or a backup resumes.
+		ID: m.Namespace + "/" + m.Name, Prefixes: m.Spec.Prefixes, Workers: int(m.Spec.Workers), Repair: check.Repair,
+		CheckInterval: cmp.Or(check.Interval, &metav1.Duration{Duration: defaultCheckInterval}).Duration,
+	}.Args())
+	return &appsv1.Deployment{ObjectMeta: meta(m, workloadName(m)), Spec: appsv1.DeploymentSpec{
+		Replicas: new(cmp.Or(m.Spec.Replicas, defaultReplicas)), RevisionHistoryLimit: new(int32(1)),
+		Selector: selector, Template: s.template(pod),
+	}}
+}
+
+func (s *state) newRestore(spec *v1alpha1.EtcdRestoreSpec) *v1alpha1.EtcdRestore {
+	restore := &v1alpha1.EtcdRestore{ObjectMeta: meta(s.Mirror, restoreName(s.Mirror)), Spec: *spec.DeepCopy()}
+	if restore.Spec.Agent != nil {
+		restore.Spec.Agent.SecretName = secretName(s.Mirror)
+	}
+	return restore
+}

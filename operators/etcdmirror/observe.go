@@ -1,0 +1,139 @@
+package etcdmirror
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	fluxmeta "github.com/fluxcd/pkg/apis/meta"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/operators/etcdmirror/plan"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/exclusive"
+)
+
+// state is the input of the plan, and what is needed to carry it out.
+type state struct {
+	plan.Observed
+
+	// What exists.
+	secret     *corev1.Secret
+	deployment *appsv1.Deployment
+	learner    *appsv1.StatefulSet
+	service    *corev1.Service
+	volume     *corev1.PersistentVolumeClaim
+	pods       []corev1.Pod
+	clients    map[string]*agentapi.Client // by pod
+
+	// What the agents need. It is complete unless there is a SetupProblem.
+	inputs     agentrun.Inputs
+	secretData map[string][]byte
+	etcdImage  string
+}
+
+func (s *state) key(name string) client.ObjectKey {
+	return client.ObjectKey{Namespace: s.Mirror.Namespace, Name: name}
+}
+
+func (s *state) reject(reason, format string, args ...any) {
+	s.SetupProblem = cmp.Or(s.SetupProblem, agentpod.Problem{Reason: reason, Message: fmt.Sprintf(format, args...)})
+}
+
+// claimed is a cluster with the mirror's claim on it.
+type claimed struct {
+	cluster *v1alpha1.EtcdCluster
+	claim   v1alpha1.EtcdOperationClaim
+}
+
+// claims covers the clusters that exist. Several mirrors may read one source.
+func (s *state) claims() (all []claimed) {
+	if s.Target != nil {
+		all = append(all, claimed{s.Target, exclusive.ClaimOf(kind, s.Mirror, false)})
+	}
+	if s.Source != nil {
+		all = append(all, claimed{s.Source, exclusive.ClaimOf(kind, s.Mirror, true)})
+	}
+	return all
+}
+
+func (r *Reconciler) observe(ctx context.Context, m *v1alpha1.EtcdMirror) (*state, error) {
+	s := &state{Observed: plan.Observed{Now: r.Clock.Now(), Mirror: m, Headroom: agentapi.MirrorHeadroom}}
+	s.Request, _ = fluxmeta.ReconcileAnnotationValue(m.Annotations)
+	steps := []func(context.Context, *state) error{r.observeClusters, r.observeObjects, r.observeAgents}
+	if m.Status.Phase != v1alpha1.MirrorPromoted && m.DeletionTimestamp == nil {
+		steps = append(steps, r.observeInputs, r.observeLearnerInputs)
+	}
+	for _, step := range steps {
+		if err := step(ctx, s); err != nil {
+			return nil, err
+		}
+	}
+	return s, nil
+}
+
+func (r *Reconciler) observeClusters(ctx context.Context, s *state) (err error) {
+	if s.Source, err = agentrun.Find[v1alpha1.EtcdCluster](ctx, r.Direct, s.key(s.Mirror.Spec.Source.Name)); err != nil {
+		return err
+	}
+	if s.Target, err = agentrun.Find[v1alpha1.EtcdCluster](ctx, r.Direct, s.key(s.Mirror.Spec.Target.Name)); err != nil {
+		return err
+	}
+	for _, c := range s.claims() {
+		other, err := exclusive.Conflict(ctx, r.Direct, c.cluster, c.claim)
+		if err != nil {
+			return err
+		}
+		if other != "" {
+			s.Conflict = fmt.Sprintf("%s is using EtcdCluster %s", other, c.cluster.Name)
+		}
+	}
+	return nil
+}
+
+func (r *Reconciler) observeObjects(ctx context.Context, s *state) (err error) {
+	m := s.Mirror
+	if s.secret, err = findOwn[corev1.Secret](ctx, r, s, secretName(m)); err != nil {
+		return err
+	}
+	if m.Status.Phase == v1alpha1.MirrorPreflight || m.Status.Phase == v1alpha1.MirrorPromoting {
+		if s.Restore, err = findOwn[v1alpha1.EtcdRestore](ctx, r, s, restoreName(m)); err != nil {
+			return err
+		}
+	}
+	if m.Spec.Learner == nil {
+		s.deployment, err = findOwn[appsv1.Deployment](ctx, r, s, workloadName(m))
+		return err
+	}
+	if s.learner, err = findOwn[appsv1.StatefulSet](ctx, r, s, workloadName(m)); err != nil {
+		return err
+	}
+	if s.service, err = findOwn[corev1.Service](ctx, r, s, workloadName(m)); err != nil {
+		return err
+	}
+	s.volume, err = findOwn[corev1.PersistentVolumeClaim](ctx, r, s, workloadName(m))
+	return err
+}
+
+// findOwn returns nil for another owner's object, which is therefore neither overwritten nor deleted.
+func findOwn[T any, P interface {
+	*T
+	client.Object
+}](ctx context.Context, r *Reconciler, s *state, name string) (*T, error) {
+	object, err := agentrun.Find[T, P](ctx, r.Direct, s.key(name))
+	if object == nil {
+		return nil, err
+	}
+	if owner := metav1.GetControllerOf(P(object)); owner == nil || owner.Kind != kind || owner.Name != s.Mirror.Name {
+		s.reject(plan.NameConflictReason, "the mirror needs the name %s for a %T, but another object has it; rename that "+
+			"or the EtcdMirror", name, *object)
+		return nil, nil
+	}
+	return object, nil
+}

@@ -1,0 +1,143 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/phase"
+)
+
+// catchUpTimeout is how long a promotion waits for a standby that lags behind a reachable source.
+const catchUpTimeout = 10 * time.Second
+
+// mirror proceeds only for a promotion, which must not depend on the source in any way.
+func (d *decision) mirror() phase.Outcome {
+	waiting := d.run(Run)
+	r := d.agent.Report
+	switch {
+	case r == nil:
+		return waiting
+	case r.Promoted: // The EtcdMirror was recreated without its status.
+		return phase.Proceed()
+	case d.spec.Promote == nil:
+		d.requestChecks()
+		return phase.First(d.checkSetup, d.checkAdvancing, d.checkConsistent, d.checkLag)
+	}
+	return d.checkPromotable()
+}
+
+func (d *decision) checkPromotable() phase.Outcome {
+	if c := d.promotable(); c.Status != metav1.ConditionTrue && !d.forced() {
+		return stall(c.Reason, "the promotion waits, because %s; set spec.promote.force to accept that, or remove "+
+			"spec.promote", c.Message)
+	}
+	return phase.Proceed()
+}
+
+func (d *decision) forced() bool { return d.spec.Promote != nil && d.spec.Promote.Force }
+
+func (d *decision) requestChecks() {
+	revision := cmp.Or(d.spec.ConsistencyCheck, &v1alpha1.MirrorConsistencyCheck{}).Revision
+	checked := cmp.Or(d.status.RevisionCheck, &v1alpha1.MirrorCheck{}).RequestedRevision
+	switch {
+	case d.spec.Learner != nil:
+		d.status.LastHandledReconcileAt = d.Request
+	case d.Request != "" && d.Request != d.status.LastHandledReconcileAt, revision != 0 && revision != checked:
+		d.plan.Check = d.agent.Name
+	}
+}
+
+func (d *decision) checkAdvancing() phase.Outcome {
+	switch r := d.agent.Report; {
+	case r.Refusal.Reason != "":
+		d.steady = true
+		return d.checkRefusal()
+	case d.spec.Learner != nil && !d.isComplete():
+		return phase.Wait(CopyingReason, fmt.Sprintf("the learner is receiving the database; if this persists, see the log "+
+			"of container etcd in pod %s, and check that it and the members reach each other's peer URLs", d.agent.Name))
+	case !d.isComplete():
+		return phase.Wait(CopyingReason, fmt.Sprintf("copying the keys; %d so far", r.CopiedKeys))
+	}
+	return phase.Proceed()
+}
+
+func (d *decision) checkConsistent() phase.Outcome {
+	switch {
+	case !d.hasDifferences():
+		return phase.Proceed()
+	case d.spec.ConsistencyCheck != nil && d.spec.ConsistencyCheck.Repair:
+		return phase.Wait(MismatchReason, d.differences()+"; waiting for a check after the repair")
+	}
+	return stall(MismatchReason, "%s; stop any client that writes to the target, and set spec.consistencyCheck.repair",
+		d.differences())
+}
+
+func (d *decision) checkLag() phase.Outcome {
+	if limit := MaxLag(d.Mirror); d.status.Lag == nil || d.status.Lag.Duration > limit {
+		return phase.Wait(LaggingReason, fmt.Sprintf("the standby is more than %s behind the source; check the link to "+
+			"the source and the target's disks", limit))
+	}
+	d.inSync, d.steady = true, d.plan.Check == ""
+	return d.wait("mirroring")
+}
+
+// catchUp waits for the writes that the source acknowledged before the promotion was requested.
+func (d *decision) catchUp() phase.Outcome {
+	d.run(Run) // The next phase reports a missing agent.
+	start := cmp.Or(d.status.PhaseStartTime, &metav1.Time{}).Time
+	caughtUp := d.status.SyncedUntil != nil && d.status.SyncedUntil.After(start)
+	if caughtUp || !d.status.SourceReachable || d.agent.Report != nil && d.agent.Report.Promoted || d.Now.Sub(start) >= catchUpTimeout {
+		return phase.Proceed()
+	}
+	return d.wait("replaying the last changes")
+}
+
+func (d *decision) promote() phase.Outcome {
+	if d.spec.Learner != nil {
+		return d.promoteLearner()
+	}
+	waiting := d.run(Run)
+	r := d.agent.Report
+	switch {
+	case r == nil:
+		return waiting
+	case r.Promoted:
+		d.status.TargetRevision = r.TargetRevision
+		return d.promoted()
+	}
+	d.plan.Promote = d.agent.Name
+	switch {
+	case !r.Complete && !d.forced():
+		return stall(IncompleteReason, "the promotion waits for a copy to finish; set spec.promote.force to accept an "+
+			"incomplete one")
+	case r.Refusal.Reason != "" && (r.RevisionTooLow || r.Refusal.Transient):
+		return d.checkRefusal()
+	}
+	return d.wait("fencing the agents and activating the leases")
+}
+
+func (d *decision) promoteLearner() phase.Outcome {
+	waiting := d.run(Serve)
+	switch r := d.agent.Report; {
+	case d.Restore != nil:
+		d.status.TargetRevision = d.Restore.Status.NewRevision
+		return phase.First(d.awaitRestore, d.promoted)
+	case r == nil:
+		return waiting
+	case !r.Promoted && r.Started:
+		return phase.First(d.checkSetup, func() phase.Outcome { return d.wait("stopping the learner") })
+	}
+	return phase.First(d.checkRefusal, func() phase.Outcome {
+		return d.restore(v1alpha1.EtcdRestoreSpec{Agent: &v1alpha1.RestoreFromAgent{PodName: d.agent.Name}})
+	})
+}
+
+func (d *decision) promoted() phase.Outcome {
+	d.status.Leader = ""
+	return phase.Succeed(v1alpha1.MirrorPromoted, fmt.Sprintf("EtcdCluster %s is ready for clients. Possible loss: %s",
+		d.spec.Target.Name, d.status.PossibleLoss))
+}
