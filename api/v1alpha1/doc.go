@@ -21,6 +21,7 @@ func AddToScheme(s *runtime.Scheme) error {
 		&FleetReport{}, &FleetReportList{}, &ScalingPolicy{}, &ScalingPolicyList{},
 		&EtcdCluster{}, &EtcdClusterList{}, &EtcdBackup{}, &EtcdBackupList{}, &EtcdRestore{}, &EtcdRestoreList{},
 		&EtcdMirror{}, &EtcdMirrorList{},
+		&EtcdMigration{}, &EtcdMigrationList{},
 		&EtcdInspection{}, &EtcdInspectionList{}, &NodeOperation{}, &NodeOperationList{},
 		&UpgradePolicy{}, &UpgradePolicyList{},
 		&NodeGroup{}, &NodeGroupList{})

@@ -1,17 +1,20 @@
 package v1alpha1
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 	"strings"
 )
 
-// DedicatedResource is a resource of a tenant that can be stored in an etcd cluster of its own.
+// DedicatedResource is a built-in resource of a tenant that can be stored in an etcd cluster of its own. kube-apiserver
+// cannot do that for a custom resource.
 //
-// +kubebuilder:validation:Enum=events;leases;pods
-// +kubebuilder:validation:MaxLength=6
+// +kubebuilder:validation:Enum=configmaps;controllerrevisions;cronjobs;daemonsets;deployments;endpoints;endpointslices;events;jobs;leases;nodes;persistentvolumeclaims;persistentvolumes;pods;replicasets;secrets;serviceaccounts;services;statefulsets
+// +kubebuilder:validation:MaxLength=22
 type DedicatedResource string
 
-// Values of DedicatedResource.
+// The values of DedicatedResource that have a size of their own.
 const (
 	// DedicatedEvents are the Events of both API groups.
 	DedicatedEvents DedicatedResource = "events"
@@ -21,12 +24,60 @@ const (
 	DedicatedPods DedicatedResource = "pods"
 )
 
-// DedicatedEtcdsFixedReason means that spec.etcd.dedicated names other resources than the tenant was created with.
+// DedicatedEtcdsFixedReason means that spec.etcd.dedicated lacks a resource that the tenant stores in its own etcd.
 const DedicatedEtcdsFixedReason = "DedicatedEtcdsFixed"
 
-// DedicatedResources returns all values of DedicatedResource.
-func DedicatedResources() []DedicatedResource {
-	return []DedicatedResource{DedicatedEvents, DedicatedLeases, DedicatedPods}
+// SplitFailedReason means that a resource in spec.etcd.dedicated was not moved to its own etcd.
+const SplitFailedReason = "SplitFailed"
+
+// dedicatedStorage has the API group of each resource, and its folder in etcd where that is not its name.
+var dedicatedStorage = map[DedicatedResource]struct{ group, folder string }{
+	"configmaps":             {},
+	"controllerrevisions":    {group: "apps"},
+	"cronjobs":               {group: "batch"},
+	"daemonsets":             {group: "apps"},
+	"deployments":            {group: "apps"},
+	"endpoints":              {folder: "services/endpoints"},
+	"endpointslices":         {group: "discovery.k8s.io"},
+	"events":                 {},
+	"jobs":                   {group: "batch"},
+	"leases":                 {group: "coordination.k8s.io"},
+	"nodes":                  {folder: "minions"},
+	"persistentvolumeclaims": {},
+	"persistentvolumes":      {},
+	"pods":                   {},
+	"replicasets":            {group: "apps"},
+	"secrets":                {},
+	"serviceaccounts":        {},
+	"services":               {folder: "services/specs"},
+	"statefulsets":           {group: "apps"},
+}
+
+var dedicatedResources = slices.Sorted(maps.Keys(dedicatedStorage))
+
+// DedicatedResources returns all values of DedicatedResource, in alphabetical order.
+func DedicatedResources() []DedicatedResource { return slices.Clone(dedicatedResources) }
+
+// IsValid reports whether the resource is one of DedicatedResources.
+func (r DedicatedResource) IsValid() bool {
+	_, found := dedicatedStorage[r]
+	return found
+}
+
+// Group returns the resource's API group, which serves it in version v1.
+func (r DedicatedResource) Group() string { return dedicatedStorage[r].group }
+
+// KeyPrefix returns the prefix of the resource's keys in a tenant's etcd, or "" for no resource.
+func (r DedicatedResource) KeyPrefix() string {
+	if r == "" {
+		return ""
+	}
+	return "/registry/" + cmp.Or(dedicatedStorage[r].folder, string(r)) + "/"
+}
+
+// HasOwnSizing reports whether spec.sizing has a field for the resource's etcd. The others have the main etcd's size.
+func (r DedicatedResource) HasOwnSizing() bool {
+	return r == DedicatedEvents || r == DedicatedLeases || r == DedicatedPods
 }
 
 // Component returns the name of the resource's etcd within a tenant, such as etcd-events, or "etcd" for no resource. It
@@ -44,7 +95,7 @@ func (r DedicatedResource) ClusterName(tenant string) string {
 // EtcdComponent reports whether a component of a tenant is an etcd. The resource is empty for the main etcd.
 func EtcdComponent(component string) (resource DedicatedResource, isEtcd bool) {
 	name, found := strings.CutPrefix(component, "etcd-")
-	if found && slices.Contains(DedicatedResources(), DedicatedResource(name)) {
+	if found && DedicatedResource(name).IsValid() {
 		return DedicatedResource(name), true
 	}
 	return "", component == "etcd"
@@ -52,7 +103,7 @@ func EtcdComponent(component string) (resource DedicatedResource, isEtcd bool) {
 
 // DedicatedEtcd is the master-operator's record of an etcd cluster that stores one resource of a tenant.
 type DedicatedEtcd struct {
-	// Resource is events, leases or pods.
+	// Resource is the resource, such as events.
 	Resource DedicatedResource `json:"resource"`
 	// Initialized is true once the members have formed a cluster. It never starts empty after that.
 	//
@@ -62,12 +113,21 @@ type DedicatedEtcd struct {
 	//
 	// +optional
 	Routed bool `json:"routed,omitempty"`
+	// Moved is true if a split has moved the resource to this cluster. Until it is routed, the API servers reach it
+	// through the main etcd's gateway.
+	//
+	// +optional
+	Moved bool `json:"moved,omitempty"`
 }
 
 // DedicatedEtcdStatus is the state of one dedicated etcd cluster.
 type DedicatedEtcdStatus struct {
 	// Name is the name of the component, such as etcd-events.
 	Name string `json:"name"`
+	// Removing is true while a cluster is deleted whose split was rolled back or has failed.
+	//
+	// +optional
+	Removing bool `json:"removing,omitempty"`
 
 	DedicatedEtcd `json:",inline"`
 	EtcdStatus    `json:",inline"`

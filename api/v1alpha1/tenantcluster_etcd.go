@@ -1,6 +1,9 @@
 package v1alpha1
 
-import "k8s.io/apimachinery/pkg/api/resource"
+import (
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
 
 // Etcd configures a tenant's etcd cluster.
 type Etcd struct {
@@ -44,14 +47,20 @@ type Etcd struct {
 	// +listType=map
 	// +listMapKey=path
 	Files []File `json:"files,omitempty"`
-	// Dedicated lists the resources that get an etcd cluster of their own: events, leases or pods. All other fields of
-	// spec.etcd apply to each of them. If unset, the preset decides; an empty list means none. The set is fixed when
-	// the tenant is created.
+	// Dedicated lists the resources that get an etcd cluster of their own, such as events, leases or pods. All other
+	// fields of spec.etcd apply to each of them. If unset, the preset decides when the tenant is created; an empty list
+	// means none. Adding a resource splits it from the running main etcd. Removing it before the soak has ended rolls
+	// that back.
 	//
 	// +optional
-	// +kubebuilder:validation:MaxItems=3
+	// +kubebuilder:validation:MaxItems=8
 	// +listType=set
 	Dedicated []DedicatedResource `json:"dedicated,omitzero"`
+	// SplitSoak is how long the main etcd keeps a resource that was split from it, for a rollback. Defaults to 1h.
+	//
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s')",message="must be a duration such as 0s or 24h"
+	// +optional
+	SplitSoak *metav1.Duration `json:"splitSoak,omitempty"`
 }
 
 // EtcdStorage configures the volume of an etcd member.

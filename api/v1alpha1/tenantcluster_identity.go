@@ -26,7 +26,7 @@ type TenantIdentity struct {
 	Etcd *EtcdIdentity `json:"etcd,omitempty"`
 	// DedicatedEtcds are the etcd clusters that store one resource each. They stay when the preset changes.
 	//
-	// +kubebuilder:validation:MaxItems=3
+	// +kubebuilder:validation:MaxItems=32
 	// +listType=map
 	// +listMapKey=resource
 	// +optional

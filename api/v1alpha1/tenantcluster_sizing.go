@@ -37,7 +37,7 @@ type Sizing struct {
 	Scheduler *ComponentSizing `json:"scheduler,omitempty"`
 }
 
-// EtcdFor returns the sizing of a resource's dedicated etcd, or of the main etcd for no resource. It may be nil.
+// EtcdFor returns the sizing of a resource's dedicated etcd, or else that of the main etcd. It may be nil.
 func (s Sizing) EtcdFor(resource DedicatedResource) *EtcdSizing {
 	switch resource {
 	case DedicatedEvents:

@@ -14,7 +14,7 @@ import (
 func requireCRDs(mapper apimeta.RESTMapper) error {
 	var missing []string
 	for _, kind := range []string{
-		"TenantCluster", "UpgradePolicy", "EtcdCluster", "EtcdBackup", "EtcdRestore", "EtcdInspection",
+		"TenantCluster", "UpgradePolicy", "EtcdCluster", "EtcdBackup", "EtcdRestore", "EtcdInspection", "EtcdMigration",
 		"EtcdMirror", "NodeOperation",
 	} {
 		_, err := mapper.RESTMapping(v1alpha1.GroupVersion.WithKind(kind).GroupKind(), v1alpha1.GroupVersion.Version)

@@ -24,6 +24,7 @@ CLUSTER is the name of an EtcdCluster. A tenant's has the name of its TenantClus
   metapilot etcd inspect demo -n fleet`,
 	}
 	cmd.AddCommand(etcdStatusCommand(o), etcdInspectCommand(o), etcdBackupCommand(o), etcdRestoreCommand(o),
+		etcdMigrateCommand(o), etcdSplitCommand(o),
 		etcdKeysCommand(o), etcdGetCommand(o), etcdExportCommand(o), etcdQoSCommand(o), etcdKeygenCommand())
 	cmd.AddCommand(etcdPromoteCommand(o))
 	return cmd

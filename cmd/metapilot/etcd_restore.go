@@ -51,6 +51,7 @@ type etcdRestoreOptions struct {
 	point                        etcdPoint
 	member                       string
 	survivor, empty, dryRun, yes bool
+	all                          bool
 	waiting                      etcdWaitOptions
 }
 
@@ -70,6 +71,9 @@ the source has been verified. The exit code is 1 if the restore is refused, fail
 	}
 	r.register(cmd.Flags())
 	return runWithOutput(cmd, func(cmd *cobra.Command, args []string) (result, error) {
+		if r.all {
+			return r.runAll(cmd, o, args[0])
+		}
 		er, err := r.run(cmd, o, args[0])
 		if err != nil {
 			return result{}, err
@@ -89,11 +93,13 @@ func (r *etcdRestoreOptions) register(f *pflag.FlagSet) {
 	f.StringVar(&r.member, "member", "", "Member to use with --survivor. Defaults to the one with the most recent data.")
 	f.BoolVar(&r.empty, "empty", false, "Discard the data and start again without any.")
 	f.BoolVar(&r.dryRun, "dry-run", false, "Verify the source and report what would be restored, without changing anything.")
+	f.BoolVar(&r.all, "all", false, "Restore the main etcd and all dedicated etcds of the tenant CLUSTER from their backups.")
 	f.BoolVarP(&r.yes, "yes", "y", false, "Skip the confirmation.")
 }
 
 // etcdRestoreConflicts lists the flags that have no meaning together with another.
 var etcdRestoreConflicts = map[string][]string{
+	"all":              {"survivor", "empty", "backup", "revision", "credentials-only"},
 	"survivor":         {"empty", "backup", "revision", "time", "allow-foreign", "credentials-only"},
 	"empty":            {"backup", "revision", "time", "allow-foreign", "credentials-only"},
 	"credentials-only": {"revision", "time", "allow-foreign"},

@@ -138,6 +138,7 @@ func (r *revoker) needed(ctx context.Context, ns *corev1.Namespace) (bool, error
 func (r *revoker) hasFleetObjects(ctx context.Context, namespace string) (bool, error) {
 	for _, list := range []client.ObjectList{
 		&v1alpha1.TenantClusterList{}, &v1alpha1.EtcdClusterList{}, &v1alpha1.EtcdBackupList{}, &v1alpha1.EtcdRestoreList{},
+		&v1alpha1.EtcdMigrationList{},
 	} {
 		err := r.cached.List(ctx, list, client.InNamespace(namespace), client.UnsafeDisableDeepCopy)
 		if err != nil || apimeta.LenList(list) > 0 {

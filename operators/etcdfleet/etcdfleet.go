@@ -13,6 +13,7 @@ import (
 	"github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
 	"github.com/metapilot/metapilot/operators/etcdgateway"
 	"github.com/metapilot/metapilot/operators/etcdinspection"
+	"github.com/metapilot/metapilot/operators/etcdmigration"
 	"github.com/metapilot/metapilot/operators/etcdmirror"
 	"github.com/metapilot/metapilot/operators/etcdrestore"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
@@ -40,6 +41,9 @@ func SetupWithManager(m ctrl.Manager, name string, o Options) error {
 	agents := etcdbackup.Config{Image: o.AgentImage, PullSecrets: o.Pods.PullSecrets, OmitUserIDs: o.Pods.OmitUserIDs}
 	gateways := agents
 	gateways.Image = o.GatewayImage
+	routers := &etcdgateway.Reconciler{
+		Client: cached, Direct: direct, Cache: cache, Recorder: recorder, Clock: now, Config: gateways, Workers: o.Workers,
+	}
 	for _, controller := range []interface{ SetupWithManager(ctrl.Manager) error }{
 		&etcdcluster.Reconciler{
 			Client: cached, Direct: direct, Cache: cache, Recorder: recorder, Clock: now, Workers: o.Workers,
@@ -57,8 +61,9 @@ func SetupWithManager(m ctrl.Manager, name string, o Options) error {
 		&etcdrestore.Reconciler{
 			Client: cached, Direct: direct, Recorder: recorder, Clock: now, Config: agents, Workers: o.Workers,
 		},
-		&etcdgateway.Reconciler{
-			Client: cached, Direct: direct, Cache: cache, Recorder: recorder, Clock: now, Config: gateways, Workers: o.Workers,
+		routers,
+		&etcdmigration.Reconciler{
+			Client: cached, Direct: direct, Gateways: routers, Recorder: recorder, Clock: now, Config: agents, Workers: o.Workers,
 		},
 		&etcdinspection.Reconciler{Client: cached, Direct: direct, Recorder: recorder, Clock: now, Workers: o.Workers},
 	} {

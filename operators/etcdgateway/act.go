@@ -24,24 +24,33 @@ func (r *Reconciler) act(ctx context.Context, g *gateway) error {
 	if g.Problem != "" {
 		return nil
 	}
-	if err := g.note(r.storeConfig(ctx, g, g.desiredConfig())); err != nil {
+	config := g.desiredConfig()
+	var err error
+	if config.Routing, err = r.maintainRouting(ctx, g); err != nil {
 		return err
 	}
-	var err error
+	if err := g.note(r.storeConfig(ctx, g, config)); err != nil {
+		return err
+	}
 	if g.Problem == "" && (g.Cluster.Spec.Gateway != nil || !g.target.Imported) { // Those pods need spec.gateway's Secret.
 		err = g.note(r.applyObjects(ctx, g))
 	}
-	if g.ConfigVersion = g.config.Version; g.deployment != nil {
-		for _, c := range g.deployment.Status.Conditions {
-			if c.Type == appsv1.DeploymentReplicaFailure && c.Status == corev1.ConditionTrue {
-				g.Problem = cmp.Or(g.Problem, agentpod.Refused(c.Message).Message)
-			}
-		}
-	}
+	err = errors.Join(err, g.note(r.applyBackendCredentials(ctx, g)))
+	g.ConfigVersion, g.Problem = g.config.Version, cmp.Or(g.Problem, g.backendProblem, g.replicaFailure())
+	g.Backends, g.Routes = g.describeRouting()
 	for i, ack := range r.push(ctx, g) {
 		g.Replicas = append(g.Replicas, g.replica(&g.pods[i], ack))
 	}
 	return err
+}
+
+func (g *gateway) replicaFailure() string {
+	for _, c := range cmp.Or(g.deployment, &appsv1.Deployment{}).Status.Conditions {
+		if c.Type == appsv1.DeploymentReplicaFailure && c.Status == corev1.ConditionTrue {
+			return agentpod.Refused(c.Message).Message
+		}
+	}
+	return ""
 }
 
 // applyObjects keeps a gateway that is being removed in working order, too.

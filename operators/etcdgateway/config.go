@@ -10,12 +10,12 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/etcdaccess"
 	"github.com/metapilot/metapilot/internal/etcdgatewayapi"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 )
@@ -29,7 +29,7 @@ const (
 // desiredConfig keeps the stored routing, and the stored rules unless the spec has valid ones.
 func (g *gateway) desiredConfig() etcdgatewayapi.Config {
 	config := g.config
-	config.Endpoints = g.endpoints()
+	config.Endpoints = endpointsOf(g.target)
 	if spec := g.Cluster.Spec.Gateway; spec != nil {
 		if err := etcdgatewayapi.ValidateQoS(spec.EtcdQoS); err != nil {
 			g.InvalidRules = fmt.Sprintf("spec.gateway is invalid, so the previous rules stay in effect: %v", err)
@@ -41,17 +41,23 @@ func (g *gateway) desiredConfig() etcdgatewayapi.Config {
 	return config
 }
 
-// endpoints leaves out the members that a scale-down is going to remove.
-func (g *gateway) endpoints() []string {
-	if g.target.Imported {
-		return g.target.Endpoints()
+// endpointsOf leaves out the members that a scale-down is going to remove.
+func endpointsOf(t etcdaccess.Target) []string {
+	if t.Imported {
+		return t.Endpoints()
 	}
-	desired := g.target.ClientURLs(g.target.Members)
-	staying := slices.DeleteFunc(g.target.Endpoints(), func(u string) bool { return !slices.Contains(desired, u) })
+	desired := t.ClientURLs(t.Members)
+	staying := slices.DeleteFunc(t.Endpoints(), func(u string) bool { return !slices.Contains(desired, u) })
 	if len(staying) == 0 { // A restore may have seeded only a later ordinal.
-		return g.target.Endpoints()
+		return t.Endpoints()
 	}
 	return staying
+}
+
+// QuotaBytes returns the quota that a cluster's spec states, or 0. Members before etcd 3.6 do not report theirs.
+func QuotaBytes(ec *v1alpha1.EtcdCluster, t etcdaccess.Target) int64 {
+	spec := cmp.Or(ec.Spec.Gateway, &v1alpha1.EtcdGateway{})
+	return cmp.Or(spec.Quota, quotaFlag(t.ExtraArgs), &resource.Quantity{}).Value()
 }
 
 func quotaFlag(args []v1alpha1.Arg) *resource.Quantity {
@@ -74,17 +80,24 @@ func (r *Reconciler) recoverConfig(ctx context.Context, g *gateway) error {
 	}
 	if g.config.Version == 0 && slices.ContainsFunc(g.pods, func(p corev1.Pod) bool { return isRunning(&p) }) {
 		return problem("ConfigMap " + g.name() + " is missing or invalid, and no replica has responded with its " +
-			"content; to start again from spec.gateway alone, delete the gateway's pods")
+			"content; to start again from spec.gateway and status.gateway.routes, delete the gateway's pods")
+	}
+	if g.config.Version == 0 {
+		g.config.Routing = g.lastReportedRouting()
 	}
 	g.Routed = hasRouting(g.config)
 	return nil
 }
 
-func hasRouting(c etcdgatewayapi.Config) bool { return len(c.Routing.Routes)+len(c.Routing.Fences) > 0 }
+// hasRouting reports whether clients depend on the gateway. A route to its own cluster only makes them list again.
+func hasRouting(c etcdgatewayapi.Config) bool {
+	return len(c.Routing.Fences) > 0 ||
+		slices.ContainsFunc(c.Routing.Routes, func(r etcdgatewayapi.Route) bool { return r.Backend != etcdgatewayapi.DefaultBackend })
+}
 
 // storeConfig writes the ConfigMap with an optimistic lock. A changed configuration gets a higher version.
 func (r *Reconciler) storeConfig(ctx context.Context, g *gateway, config etcdgatewayapi.Config) error {
-	if config.Version == 0 || !equality.Semantic.DeepEqual(config, g.config) {
+	if config.Version == 0 || agentrun.Digest(config) != agentrun.Digest(g.config) { // Semantic equality panics on a time.Time.
 		config.Version = max(g.config.Version+1, g.Now.UnixMilli())
 	}
 	configJSON, configErr := json.Marshal(config)
@@ -117,32 +130,4 @@ func (r *Reconciler) writeConfigMap(ctx context.Context, g *gateway, data map[st
 		return err
 	}
 	return r.Client.Create(ctx, stored, client.FieldOwner(agentrun.FieldManager))
-}
-
-// Route replaces the routes and fences of a cluster's gateway, and returns the response of each pod that may serve,
-// also of a terminating one. It reads no cache. Call it again with the same routing to poll; a step of
-// etcdgatewayapi.Routing is complete once every Acknowledgement has no error and shows it.
-func (r *Reconciler) Route(
-	ctx context.Context, ec *v1alpha1.EtcdCluster, routing etcdgatewayapi.Routing,
-) ([]Acknowledgement, error) {
-	if err := routing.Validate(); err != nil {
-		return nil, err
-	}
-	g, err := r.observe(ctx, ec, r.Direct)
-	if err != nil {
-		return nil, err
-	}
-	if g.config.Version == 0 || ec.Spec.Gateway == nil {
-		return nil, fmt.Errorf("EtcdCluster %s has no gateway", ec.Name)
-	}
-	config := g.config
-	config.Routing = routing
-	if err := r.storeConfig(ctx, g, config); err != nil {
-		return nil, err
-	}
-	// A pod that was created before the write may have mounted the earlier configuration.
-	if g, err = r.observe(ctx, ec, r.Direct); err != nil {
-		return nil, err
-	}
-	return r.push(ctx, g), nil
 }

@@ -34,6 +34,10 @@ type gateway struct {
 	// config is the stored configuration, and spec the spec.gateway from which it was made.
 	config etcdgatewayapi.Config
 	spec   *v1alpha1.EtcdGateway
+
+	// backends are the resolved clusters of config.Routing, by backend name. backendProblem is why one is missing.
+	backends       map[string]etcdaccess.Target
+	backendProblem string
 }
 
 func (g *gateway) name() string  { return tenantplan.EtcdGatewayName(g.target.Cluster) }
@@ -84,9 +88,7 @@ func (r *Reconciler) observe(ctx context.Context, ec *v1alpha1.EtcdCluster, read
 	g.credentials = findOwn[corev1.Secret](ctx, reader, g, credentialsSuffix, &err)
 	g.Endpoint, g.Members = g.url(), g.target.Members
 	g.readConfigMap()
-	var pods corev1.PodList
-	err = errors.Join(err, reader.List(ctx, &pods, client.InNamespace(g.target.Namespace), client.MatchingLabels(g.selector())))
-	g.pods = slices.DeleteFunc(pods.Items, finished)
+	err = errors.Join(err, g.listPods(ctx, reader))
 	if err == nil && g.config.Version == 0 {
 		err = g.note(r.recoverConfig(ctx, g))
 	}
@@ -94,6 +96,13 @@ func (r *Reconciler) observe(ctx context.Context, ec *v1alpha1.EtcdCluster, read
 		err = errors.Join(err, r.observeClients(ctx, g))
 	}
 	return g, err
+}
+
+func (g *gateway) listPods(ctx context.Context, reader client.Reader) error {
+	var pods corev1.PodList
+	err := reader.List(ctx, &pods, client.InNamespace(g.target.Namespace), client.MatchingLabels(g.selector()))
+	g.pods = slices.DeleteFunc(pods.Items, finished)
+	return err
 }
 
 // readConfigMap treats invalid content like a missing ConfigMap: it is rebuilt from the spec and the replicas.
@@ -114,18 +123,23 @@ func finished(pod corev1.Pod) bool {
 }
 
 // observeClients finds out whether an API server uses the gateway, or may yet be created from a template that does.
-func (r *Reconciler) observeClients(ctx context.Context, g *gateway) error {
-	uses := func(pod corev1.PodSpec) bool {
-		return slices.ContainsFunc(pod.Containers[0].Args, func(arg string) bool { return strings.Contains(arg, g.url()) })
-	}
-	key := client.ObjectKey{Namespace: g.target.Namespace, Name: tenantplan.APIServer}
-	d, err := agentrun.Find[appsv1.Deployment](ctx, r.Client, key)
-	if err != nil {
-		return err
-	}
-	g.InUse = d != nil && (uses(d.Spec.Template.Spec) || d.Status.Replicas > d.Status.UpdatedReplicas)
-	var pods corev1.PodList
-	err = r.Client.List(ctx, &pods, client.InNamespace(key.Namespace), client.MatchingLabels{v1alpha1.ComponentLabel: key.Name})
-	g.InUse = g.InUse || slices.ContainsFunc(pods.Items, func(p corev1.Pod) bool { return !finished(p) && uses(p.Spec) })
+func (r *Reconciler) observeClients(ctx context.Context, g *gateway) (err error) {
+	g.InUse, err = anyAPIServer(ctx, r.Client, g.target.Namespace, func(pod corev1.PodSpec) bool { return hasArg(pod, g.url()) })
 	return err
+}
+
+func hasArg(pod corev1.PodSpec, text string) bool {
+	return slices.ContainsFunc(pod.Containers[0].Args, func(arg string) bool { return strings.Contains(arg, text) })
+}
+
+// anyAPIServer reports whether a tenant has an API server that matches, or may yet create one.
+func anyAPIServer(ctx context.Context, r client.Reader, namespace string, matches func(corev1.PodSpec) bool) (bool, error) {
+	key := client.ObjectKey{Namespace: namespace, Name: tenantplan.APIServer}
+	d, err := agentrun.Find[appsv1.Deployment](ctx, r, key)
+	if err != nil || d != nil && (matches(d.Spec.Template.Spec) || d.Status.Replicas > d.Status.UpdatedReplicas) {
+		return true, err
+	}
+	var pods corev1.PodList
+	err = r.List(ctx, &pods, client.InNamespace(key.Namespace), client.MatchingLabels{v1alpha1.ComponentLabel: key.Name})
+	return slices.ContainsFunc(pods.Items, func(p corev1.Pod) bool { return !finished(p) && matches(p.Spec) }), err
 }

@@ -113,8 +113,21 @@ func (g *gateway) replica(pod *corev1.Pod, ack Acknowledgement) plan.Replica {
 	}
 	if ack.Err != nil {
 		r.Problem = agentpod.Truncate(ack.Err.Error())
-	} else if why, found := ack.Status.Unreachable[etcdgatewayapi.DefaultBackend]; found {
-		r.Problem = agentpod.Truncate("it reaches no healthy etcd member: " + why)
+	} else {
+		r.Problem = agentpod.Truncate(unreachable(ack.Status))
 	}
 	return r
+}
+
+// unreachable ignores a backend without a route, which a migration may have stopped in order to seed it.
+func unreachable(s etcdgatewayapi.Status) string {
+	for _, route := range s.Routing.Routes {
+		if why, found := s.Unreachable[route.Backend]; found && route.Backend != etcdgatewayapi.DefaultBackend {
+			return "it reaches no healthy member of EtcdCluster " + strings.TrimPrefix(route.Backend, backendPrefix) + ": " + why
+		}
+	}
+	if why, found := s.Unreachable[etcdgatewayapi.DefaultBackend]; found {
+		return "it reaches no healthy etcd member: " + why
+	}
+	return ""
 }

@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	// The suffixes of the gateway's Secrets. An operation that adds a backend with its own credentials creates the last.
+	// The suffixes of the gateway's Secrets.
 	adminSuffix, credentialsSuffix, backendsSuffix = "-admin", "-credentials", "-backends"
 
 	// The certificate is renewed after two thirds of its validity.

@@ -68,7 +68,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	for _, object := range Watched() {
 		b = b.Watches(object, handler.EnqueueRequestsFromMapFunc(tenantOf))
 	}
-	return b.Complete(r)
+	return watchSplits(b).Complete(r)
 }
 
 // Watched are the kinds that the operator makes, and the pods that come of them.

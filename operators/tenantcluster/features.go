@@ -18,7 +18,7 @@ type feature struct {
 
 func (r *Reconciler) features() []feature {
 	return []feature{
-		r.dedicatedEtcdFeature(), r.configurationFeature(), r.rotationFeature(), r.workersFeature(),
+		r.dedicatedEtcdFeature(), r.splitFeature(), r.configurationFeature(), r.rotationFeature(), r.workersFeature(),
 		r.etcdGatewayFeature(), r.apiGatewayFeature(), r.networkPolicyFeature(), r.upgradeFeature(), r.hibernationFeature(),
 		r.clusterAPIFeature(), r.startQueueFeature(),
 	}

@@ -107,6 +107,16 @@ groups:
         The cluster may be stopped meanwhile. Run metapilot -n {{ $labels.namespace }} etcd status
         {{ $labels.cluster }} for the cause and the remedy.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdrestorestalled
+  - alert: MetapilotEtcdMigrationStalled
+    expr: metapilot_etcd_migration_stalled == 1
+    for: 10m
+    labels:
+      severity: warning
+    annotations:
+      summary: EtcdMigration {{ $labels.namespace }}/{{ $labels.name }} needs manual action.
+      description: >-
+        Run kubectl -n {{ $labels.namespace }} describe etcdmigration {{ $labels.name }} for the cause and the remedy.
+      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdmigrationstalled
   - alert: MetapilotEtcdCriticalFinding
     expr: metapilot_etcd_inspection_findings{level="Critical"} > 0
     for: 6m

@@ -35,3 +35,14 @@ groups:
       description: >-
         It has rejected more than one request per second for 15 minutes. Find the client, or raise the limit.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdgatewayrejecting
+  - alert: MetapilotEtcdGatewayFenced
+    expr: sum by (namespace) (metapilot_etcd_gateway_fenced_writes) > 0
+    for: 1m
+    labels:
+      severity: critical
+    annotations:
+      summary: >-
+        The etcd gateway in namespace {{ $labels.namespace }} holds writes at a fence.
+      description: >-
+        A migration has paused its clients for over a minute. Check that the master-operator runs.
+      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdgatewayfenced

@@ -42,6 +42,7 @@ data:
   resource.customizations.health.metapilot.io_EtcdCluster: *health
   resource.customizations.health.metapilot.io_EtcdBackup: *health
   resource.customizations.health.metapilot.io_EtcdRestore: *health
+  resource.customizations.health.metapilot.io_EtcdMigration: *health
   resource.customizations.health.metapilot.io_EtcdInspection: *health
   resource.customizations.health.metapilot.io_EtcdMirror: *health
   resource.customizations.health.metapilot.io_UpgradePolicy: *health

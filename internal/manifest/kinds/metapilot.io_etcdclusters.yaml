@@ -543,10 +543,26 @@ spec:
                     description: Resource is set for a dedicated etcd, whose name
                       is that of the tenant, a dash and the resource. Immutable.
                     enum:
+                    - configmaps
+                    - controllerrevisions
+                    - cronjobs
+                    - daemonsets
+                    - deployments
+                    - endpoints
+                    - endpointslices
                     - events
+                    - jobs
                     - leases
+                    - nodes
+                    - persistentvolumeclaims
+                    - persistentvolumes
                     - pods
-                    maxLength: 6
+                    - replicasets
+                    - secrets
+                    - serviceaccounts
+                    - services
+                    - statefulsets
+                    maxLength: 22
                     type: string
                 type: object
                 x-kubernetes-validations:

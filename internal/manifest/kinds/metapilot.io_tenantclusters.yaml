@@ -912,19 +912,37 @@ spec:
                 properties:
                   dedicated:
                     description: |-
-                      Dedicated lists the resources that get an etcd cluster of their own: events, leases or pods. All other fields of
-                      spec.etcd apply to each of them. If unset, the preset decides; an empty list means none. The set is fixed when
-                      the tenant is created.
+                      Dedicated lists the resources that get an etcd cluster of their own, such as events, leases or pods. All other
+                      fields of spec.etcd apply to each of them. If unset, the preset decides when the tenant is created; an empty list
+                      means none. Adding a resource splits it from the running main etcd. Removing it before the soak has ended rolls
+                      that back.
                     items:
-                      description: DedicatedResource is a resource of a tenant that
-                        can be stored in an etcd cluster of its own.
+                      description: |-
+                        DedicatedResource is a built-in resource of a tenant that can be stored in an etcd cluster of its own. kube-apiserver
+                        cannot do that for a custom resource.
                       enum:
+                      - configmaps
+                      - controllerrevisions
+                      - cronjobs
+                      - daemonsets
+                      - deployments
+                      - endpoints
+                      - endpointslices
                       - events
+                      - jobs
                       - leases
+                      - nodes
+                      - persistentvolumeclaims
+                      - persistentvolumes
                       - pods
-                      maxLength: 6
+                      - replicasets
+                      - secrets
+                      - serviceaccounts
+                      - services
+                      - statefulsets
+                      maxLength: 22
                       type: string
-                    maxItems: 3
+                    maxItems: 8
                     type: array
                     x-kubernetes-list-type: set
                   extraArgs:
@@ -1038,6 +1056,13 @@ spec:
                     - message: must be 1, or 3 to tolerate the loss of one member,
                         or 5 to tolerate the loss of two
                       rule: self in [1, 3, 5]
+                  splitSoak:
+                    description: SplitSoak is how long the main etcd keeps a resource
+                      that was split from it, for a rollback. Defaults to 1h.
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be a duration such as 0s or 24h
+                      rule: duration(self) >= duration('0s')
                   storage:
                     default: {}
                     description: |-
@@ -1279,13 +1304,34 @@ spec:
                           description: Initialized is true once the members have formed
                             a cluster. It never starts empty after that.
                           type: boolean
+                        moved:
+                          description: |-
+                            Moved is true if a split has moved the resource to this cluster. Until it is routed, the API servers reach it
+                            through the main etcd's gateway.
+                          type: boolean
                         resource:
-                          description: Resource is events, leases or pods.
+                          description: Resource is the resource, such as events.
                           enum:
+                          - configmaps
+                          - controllerrevisions
+                          - cronjobs
+                          - daemonsets
+                          - deployments
+                          - endpoints
+                          - endpointslices
                           - events
+                          - jobs
                           - leases
+                          - nodes
+                          - persistentvolumeclaims
+                          - persistentvolumes
                           - pods
-                          maxLength: 6
+                          - replicasets
+                          - secrets
+                          - serviceaccounts
+                          - services
+                          - statefulsets
+                          maxLength: 22
                           type: string
                         routed:
                           description: Routed is true if the API servers store the
@@ -1294,7 +1340,7 @@ spec:
                       required:
                       - resource
                       type: object
-                    maxItems: 3
+                    maxItems: 32
                     type: array
                     x-kubernetes-list-map-keys:
                     - resource
@@ -2789,6 +2835,11 @@ spec:
                         servers connect to. A scale-down waits for it to drop.
                       format: int32
                       type: integer
+                    moved:
+                      description: |-
+                        Moved is true if a split has moved the resource to this cluster. Until it is routed, the API servers reach it
+                        through the main etcd's gateway.
+                      type: boolean
                     name:
                       description: Name is the name of the component, such as etcd-events.
                       type: string
@@ -2796,13 +2847,33 @@ spec:
                       description: ReadyMembers is the number of healthy and desired
                         members, such as "3/3".
                       type: string
+                    removing:
+                      description: Removing is true while a cluster is deleted whose
+                        split was rolled back or has failed.
+                      type: boolean
                     resource:
-                      description: Resource is events, leases or pods.
+                      description: Resource is the resource, such as events.
                       enum:
+                      - configmaps
+                      - controllerrevisions
+                      - cronjobs
+                      - daemonsets
+                      - deployments
+                      - endpoints
+                      - endpointslices
                       - events
+                      - jobs
                       - leases
+                      - nodes
+                      - persistentvolumeclaims
+                      - persistentvolumes
                       - pods
-                      maxLength: 6
+                      - replicasets
+                      - secrets
+                      - serviceaccounts
+                      - services
+                      - statefulsets
+                      maxLength: 22
                       type: string
                     routed:
                       description: Routed is true if the API servers store the resource
@@ -2915,13 +2986,34 @@ spec:
                           description: Initialized is true once the members have formed
                             a cluster. It never starts empty after that.
                           type: boolean
+                        moved:
+                          description: |-
+                            Moved is true if a split has moved the resource to this cluster. Until it is routed, the API servers reach it
+                            through the main etcd's gateway.
+                          type: boolean
                         resource:
-                          description: Resource is events, leases or pods.
+                          description: Resource is the resource, such as events.
                           enum:
+                          - configmaps
+                          - controllerrevisions
+                          - cronjobs
+                          - daemonsets
+                          - deployments
+                          - endpoints
+                          - endpointslices
                           - events
+                          - jobs
                           - leases
+                          - nodes
+                          - persistentvolumeclaims
+                          - persistentvolumes
                           - pods
-                          maxLength: 6
+                          - replicasets
+                          - secrets
+                          - serviceaccounts
+                          - services
+                          - statefulsets
+                          maxLength: 22
                           type: string
                         routed:
                           description: Routed is true if the API servers store the
@@ -2930,7 +3022,7 @@ spec:
                       required:
                       - resource
                       type: object
-                    maxItems: 3
+                    maxItems: 32
                     type: array
                     x-kubernetes-list-map-keys:
                     - resource

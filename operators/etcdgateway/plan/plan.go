@@ -15,6 +15,7 @@ const MinReplicas = 2
 
 const (
 	restPeriod, problemPeriod, startPeriod = 30 * time.Second, 10 * time.Second, time.Second
+	detachPeriod                           = 2 * time.Second
 	// startGrace is how long a new pod is polled at startPeriod.
 	startGrace = time.Minute
 )
@@ -35,6 +36,11 @@ type Observed struct {
 	Members       int32
 	CADigest      string
 	Replicas      []Replica
+	// Backends and Routes are those of the stored configuration. They are unknown while ConfigVersion is 0.
+	Backends []v1alpha1.EtcdGatewayBackend
+	Routes   []v1alpha1.EtcdGatewayRoute
+	// Detaching is true while a route waits for the tenant's API servers to connect to its cluster directly.
+	Detaching bool
 }
 
 // Replica is a pod that may still serve.
@@ -60,9 +66,15 @@ func ShouldRemove(o Observed) bool { return o.Cluster.Spec.Gateway == nil && !o.
 func Status(o Observed) (*v1alpha1.EtcdGatewayStatus, time.Duration) {
 	s := &v1alpha1.EtcdGatewayStatus{
 		ObservedGeneration: o.Cluster.Generation, Endpoint: o.Endpoint, ConfigVersion: o.ConfigVersion,
-		MembersInUse: o.Members, CADigest: o.CADigest,
+		MembersInUse: o.Members, CADigest: o.CADigest, Backends: o.Backends, Routes: o.Routes,
+	}
+	if last := o.Cluster.Status.Gateway; last != nil && o.ConfigVersion == 0 { // A lost configuration is rebuilt from these.
+		s.Backends, s.Routes = last.Backends, last.Routes
 	}
 	recheck := restPeriod
+	if o.Detaching {
+		recheck = detachPeriod
+	}
 	for _, r := range o.Replicas {
 		applied := r.ConfigVersion != 0 && r.ConfigVersion == o.ConfigVersion
 		s.Replicas = append(s.Replicas, v1alpha1.EtcdGatewayReplica{

@@ -14,9 +14,9 @@ import (
 
 const overridesFlag = "etcd-servers-overrides"
 
-// overrideKeys are the resources as --etcd-servers-overrides names them. The Events of events.k8s.io follow the core ones.
-var overrideKeys = map[v1alpha1.DedicatedResource]string{
-	v1alpha1.DedicatedEvents: "/events", v1alpha1.DedicatedLeases: "coordination.k8s.io/leases", v1alpha1.DedicatedPods: "/pods",
+// overrideKey is a resource as --etcd-servers-overrides names it. The Events of events.k8s.io follow the core ones.
+func overrideKey(resource v1alpha1.DedicatedResource) string {
+	return resource.Group() + "/" + string(resource)
 }
 
 // DedicatedEtcdState is what the dedicatedEtcd feature has observed.
@@ -69,7 +69,7 @@ func addOverrides(o Observed, component string, f flags) {
 	for _, view := range dedicatedViews(o) {
 		if isRouted(view) {
 			servers := strings.Join(EtcdNames(view).ClientURLs(etcdServers(view)), ";")
-			overrides = append(overrides, overrideKeys[view.DedicatedEtcd.viewed]+"#"+servers)
+			overrides = append(overrides, overrideKey(view.DedicatedEtcd.viewed)+"#"+servers)
 		}
 	}
 	if len(overrides) > 0 {
@@ -82,7 +82,7 @@ func countOverrideServers(args []string, resource v1alpha1.DedicatedResource) in
 	for _, arg := range args {
 		overrides, found := strings.CutPrefix(arg, "--"+overridesFlag+"=")
 		for override := range strings.SplitSeq(overrides, ",") {
-			if servers, matches := strings.CutPrefix(override, overrideKeys[resource]+"#"); found && matches {
+			if servers, matches := strings.CutPrefix(override, overrideKey(resource)+"#"); found && matches {
 				return int32(strings.Count(servers, ";") + 1)
 			}
 		}

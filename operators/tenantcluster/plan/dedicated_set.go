@@ -9,8 +9,7 @@ import (
 )
 
 // WithDedicatedEtcds returns the observation with a copy of the tenant, whose status.dedicatedEtcds lists the etcds that
-// it has now. Everything else reads the set from there. To split a running tenant, add an entry that is neither
-// initialized nor routed: it is then created, and API servers use it once it is routed.
+// it has now. Everything else reads the set from there. A split adds an entry that is neither initialized nor routed.
 func WithDedicatedEtcds(o Observed) Observed {
 	t := *o.Tenant
 	t.Status.DedicatedEtcds = nil
@@ -75,7 +74,7 @@ func recoveredRecord(o Observed, resource v1alpha1.DedicatedResource) (v1alpha1.
 	for _, c := range o.Copies {
 		ours := c.Namespace == Namespace(t) || ca != "" && c.Digests[CA] == ca
 		if copied, found := findRecord(c.DedicatedEtcds, resource); found && ours {
-			record.Routed = copied.Routed
+			record.Routed = copied.Routed || copied.Moved
 			return record, true
 		}
 	}
@@ -146,16 +145,18 @@ func IsEtcd(component string) bool {
 // IsComponent reports whether a tenant can have a component of this name.
 func IsComponent(name string) bool { return IsEtcd(name) || slices.Contains(Components, name) }
 
-// dedicatedSetFault rejects a spec that names other dedicated etcds than the tenant has. A preset may differ.
+// dedicatedSetFault rejects a spec that lacks a resource which API servers store in its own etcd. A preset may differ.
 func dedicatedSetFault(t *v1alpha1.TenantCluster) fault {
-	have := dedicatedResourcesOf(t)
-	if t.Spec.Etcd.Dedicated == nil || slices.Equal(requestedResources(t), have) {
+	var names []string
+	lacks := false
+	for _, resource := range v1alpha1.DedicatedResources() {
+		if record, has := dedicatedRecord(Observed{Tenant: t}, resource); has && record.Routed {
+			names, lacks = append(names, string(resource)), lacks || isDropped(t, resource)
+		}
+	}
+	if !lacks {
 		return fault{}
 	}
-	var names []string
-	for _, resource := range have {
-		names = append(names, string(resource))
-	}
-	return fault{v1alpha1.DedicatedEtcdsFixedReason, fmt.Sprintf("spec.etcd.dedicated is not applied, because API servers "+
-		"would no longer find the stored objects in another etcd; set it to [%s], or remove it", strings.Join(names, ", "))}
+	return fault{v1alpha1.DedicatedEtcdsFixedReason, fmt.Sprintf("spec.etcd.dedicated is not applied, because a resource "+
+		"cannot move back into the main etcd; include [%s] in it, or remove it", strings.Join(names, ", "))}
 }

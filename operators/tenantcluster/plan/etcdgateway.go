@@ -74,6 +74,8 @@ func usesEtcdGateway(view Observed) bool {
 	seen, phase := etcdGatewayOf(view), etcdGatewayStatusOf(view).Phase
 	_, hasTemplate := view.Deployments[APIServer]
 	switch {
+	case hasMovedData(view):
+		return true
 	case !wantsEtcdGateway(view):
 		return seen.InTemplate && seen.Deployed && phase != v1alpha1.EtcdGatewayRemoving
 	case hasTemplate:

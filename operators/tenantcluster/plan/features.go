@@ -36,7 +36,7 @@ type feature struct {
 // features are listed in the order in which their hooks run.
 func features() []feature {
 	return []feature{
-		dedicatedEtcdFeature(), configurationFeature(), rotationFeature(), workersFeature(), etcdGatewayFeature(),
+		dedicatedEtcdFeature(), splitFeature(), configurationFeature(), rotationFeature(), workersFeature(), etcdGatewayFeature(),
 		apiGatewayFeature(), networkPolicyFeature(), upgradeFeature(), hibernationFeature(),
 		startQueueFeature(),
 	}

@@ -39,7 +39,11 @@ func componentPods(components ...string) *metav1.LabelSelector {
 }
 
 func allEtcdPods() *metav1.LabelSelector {
-	return componentPods(Etcd, "etcd-events", "etcd-leases", "etcd-pods")
+	components := []string{Etcd}
+	for _, resource := range v1alpha1.DedicatedResources() {
+		components = append(components, resource.Component())
+	}
+	return componentPods(components...)
 }
 
 func namedPods(name string) *metav1.LabelSelector {

@@ -71,6 +71,7 @@ type Observed struct {
 	// What the features have observed.
 	StartQueue    StartQueueState
 	DedicatedEtcd DedicatedEtcdState
+	Split         SplitState
 	Configuration ConfigurationState
 	Rotation      RotationState
 	Workers       WorkersState
@@ -207,6 +208,7 @@ type Plan struct {
 
 	// The actions of the features.
 	DedicatedEtcd DedicatedEtcdSteps
+	Split         SplitSteps
 	Configuration ConfigurationSteps
 	Rotation      RotationSteps
 	Workers       WorkersSteps

@@ -21,11 +21,13 @@ const (
 // Components lists the components of a tenant in display order.
 var Components = []string{Etcd, APIServer, "kube-controller-manager", "kube-scheduler"}
 
-// ComponentsOf returns Components, followed by the tenant's dedicated etcds.
+// ComponentsOf returns Components, followed by the tenant's dedicated etcds that have a size of their own.
 func ComponentsOf(tc *v1alpha1.TenantCluster) []string {
 	all := slices.Clip(Components)
 	for _, dedicated := range tc.Status.DedicatedEtcds {
-		all = append(all, dedicated.Name)
+		if dedicated.Resource.HasOwnSizing() {
+			all = append(all, dedicated.Name)
+		}
 	}
 	return all
 }

@@ -48,7 +48,7 @@ func (r *Resolver) findTenant(ctx context.Context, cs *v1alpha1.ClusterScaler, n
 func possibleComponents(tc *v1alpha1.TenantCluster) []string {
 	all := ComponentsOf(tc)
 	for _, resource := range v1alpha1.DedicatedResources() {
-		if len(tc.Status.Sizes) == 0 {
+		if len(tc.Status.Sizes) == 0 && resource.HasOwnSizing() {
 			all = append(all, resource.Component())
 		}
 	}

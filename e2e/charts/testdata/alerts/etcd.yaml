@@ -183,6 +183,22 @@ tests:
         description: >-
           The cluster may be stopped meanwhile. Run metapilot -n fleet etcd status a for the cause and the remedy.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdrestorestalled
+- name: MetapilotEtcdMigrationStalled
+  interval: 1m
+  input_series:
+  - {series: 'metapilot_etcd_migration_stalled{namespace="fleet", name="m1", cluster="a"}', values: '1x30'}
+  - {series: 'metapilot_etcd_migration_stalled{namespace="fleet", name="m2", cluster="b"}', values: '0x30'}
+  alert_rule_test:
+  - {alertname: MetapilotEtcdMigrationStalled, eval_time: 5m, exp_alerts: []}
+  - alertname: MetapilotEtcdMigrationStalled
+    eval_time: 20m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: fleet, name: m1, cluster: a}
+      exp_annotations:
+        summary: EtcdMigration fleet/m1 needs manual action.
+        description: >-
+          Run kubectl -n fleet describe etcdmigration m1 for the cause and the remedy.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdmigrationstalled
 - name: MetapilotEtcdCriticalFinding
   interval: 1m
   input_series:

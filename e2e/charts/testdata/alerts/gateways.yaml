@@ -49,3 +49,19 @@ tests:
         description: >-
           It has rejected more than one request per second for 15 minutes. Find the client, or raise the limit.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdgatewayrejecting
+- name: MetapilotEtcdGatewayFenced ignores a short pause
+  interval: 1m
+  input_series:
+  - {series: 'metapilot_etcd_gateway_fenced_writes{namespace="tc-a"}', values: '0 3 0 0 5x10'}
+  alert_rule_test:
+  - {alertname: MetapilotEtcdGatewayFenced, eval_time: 3m, exp_alerts: []}
+  - alertname: MetapilotEtcdGatewayFenced
+    eval_time: 8m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: tc-a}
+      exp_annotations:
+        summary: >-
+          The etcd gateway in namespace tc-a holds writes at a fence.
+        description: >-
+          A migration has paused its clients for over a minute. Check that the master-operator runs.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotetcdgatewayfenced

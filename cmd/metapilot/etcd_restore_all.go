@@ -1,0 +1,105 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/etcdops"
+	"github.com/metapilot/metapilot/internal/render"
+)
+
+// runAll restores all etcds of a tenant. It takes a second round for those that a rebuilt tenant learns of from its backup.
+func (r *etcdRestoreOptions) runAll(cmd *cobra.Command, o *options, name string) (result, error) {
+	spec, err := r.spec(cmd.Flags())
+	if err != nil {
+		return result{}, err
+	}
+	c, ec, err := o.etcdCluster(cmd, name)
+	if err != nil {
+		return result{}, err
+	}
+	if ec.TenantName() != ec.Name {
+		return result{}, fmt.Errorf("--all needs the name of a tenant, which %s is not", name)
+	}
+	ctx, cancel := r.waiting.context(cmd)
+	defer cancel()
+	var all []v1alpha1.EtcdRestore
+	for range 2 {
+		restores, err := newTenantRestores(ctx, c, client.ObjectKeyFromObject(ec), spec, all)
+		if err == nil {
+			err = r.runTogether(ctx, cmd, c, restores)
+		}
+		if err != nil {
+			return result{}, err
+		}
+		all = append(all, restores...)
+	}
+	return result{data: newList(all), text: func(out *render.Text) {
+		for i := range all {
+			writeEtcdRestore(out, &all[i])
+		}
+	}}, nil
+}
+
+// newTenantRestores returns a restore for each etcd that holds data of the tenant and has none yet. It fails, before
+// anything is created, if one has no backup.
+func newTenantRestores(
+	ctx context.Context, c client.Client, key client.ObjectKey, spec *v1alpha1.EtcdRestoreSpec, done []v1alpha1.EtcdRestore,
+) (restores []v1alpha1.EtcdRestore, _ error) {
+	tc := &v1alpha1.TenantCluster{}
+	if err := c.Get(ctx, key, tc); err != nil {
+		return nil, fmt.Errorf("reading TenantCluster %s: %w", key, err)
+	}
+	names := []string{tc.Name}
+	for _, record := range tc.Status.DedicatedEtcds {
+		if record.Routed || record.Moved {
+			names = append(names, record.Resource.ClusterName(tc.Name))
+		}
+	}
+	for _, name := range names {
+		if slices.ContainsFunc(done, func(er v1alpha1.EtcdRestore) bool { return er.Spec.ClusterRef.Name == name }) {
+			continue
+		}
+		ec, err := etcdops.GetCluster(ctx, c, client.ObjectKey{Namespace: key.Namespace, Name: name})
+		if err != nil {
+			return nil, err
+		}
+		er, err := etcdops.NewRestore(ctx, c, ec, spec)
+		if err != nil {
+			return nil, err
+		}
+		restores = append(restores, *er)
+	}
+	return restores, nil
+}
+
+// runTogether creates all restores before it waits, so that the tenant serves a mix of old and new data only briefly.
+func (r *etcdRestoreOptions) runTogether(ctx context.Context, cmd *cobra.Command, c client.Client, restores []v1alpha1.EtcdRestore) error {
+	if len(restores) > 0 && !r.dryRun && !r.yes {
+		for i := range restores[1:] {
+			etcdProgress(cmd)(etcdops.Consequence(&restores[i+1]))
+		}
+		if err := confirmEtcdRestore(cmd, &restores[0]); err != nil {
+			return err
+		}
+	}
+	for i := range restores {
+		if err := c.Create(ctx, &restores[i]); err != nil {
+			return fmt.Errorf("creating the EtcdRestore of %s: %w", restores[i].Spec.ClusterRef.Name, err)
+		}
+		etcdProgress(cmd)("Created EtcdRestore " + withKind(&restores[i]).Name + ".")
+	}
+	for i := 0; r.waiting.wait && i < len(restores); i++ {
+		er, err := etcdops.AwaitRestore(ctx, c, &restores[i], etcdProgress(cmd))
+		if err != nil {
+			return err
+		}
+		restores[i] = *withKind(er)
+	}
+	return nil
+}

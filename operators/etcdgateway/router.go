@@ -1,0 +1,98 @@
+package etcdgateway
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/etcdaccess"
+	"github.com/metapilot/metapilot/internal/etcdgatewayapi"
+)
+
+// ErrNoGateway means that a cluster's gateway has no configuration and no running pod.
+var ErrNoGateway = errors.New("has no gateway")
+
+// Router changes the routes and fences of one gateway. It reads no cache, and is not safe for concurrent use.
+type Router struct {
+	r *Reconciler
+	g *gateway
+}
+
+// Router returns the router of a cluster's gateway, or ErrNoGateway.
+func (r *Reconciler) Router(ctx context.Context, ec *v1alpha1.EtcdCluster) (*Router, error) {
+	g, err := r.observe(ctx, ec, r.Direct)
+	switch {
+	case err != nil:
+		return nil, err
+	case g.config.Version == 0 && !slices.ContainsFunc(g.pods, func(p corev1.Pod) bool { return isRunning(&p) }):
+		return nil, fmt.Errorf("EtcdCluster %s %w", ec.Name, ErrNoGateway)
+	case g.Problem != "":
+		return nil, fmt.Errorf("the gateway of EtcdCluster %s: %s", ec.Name, g.Problem)
+	}
+	return &Router{r, g}, nil
+}
+
+// Routing returns a copy of the stored routing.
+func (r *Router) Routing() etcdgatewayapi.Routing {
+	stored := r.g.config.Routing
+	return etcdgatewayapi.Routing{
+		Backends: slices.Clone(stored.Backends), Routes: slices.Clone(stored.Routes), Fences: slices.Clone(stored.Fences),
+	}
+}
+
+// BackendName returns the name of the backend that stands for an EtcdCluster.
+func (r *Router) BackendName(cluster string) string { return r.g.backendName(cluster) }
+
+// ClusterName is the inverse of BackendName.
+func (r *Router) ClusterName(backend string) string { return r.g.clusterName(backend) }
+
+// Bypassed reports whether an API server of the gateway's tenant may connect to etcd directly, or is being replaced.
+func (r *Router) Bypassed(ctx context.Context) (bool, error) {
+	if r.g.target.Tenant == nil {
+		return false, nil
+	}
+	return anyAPIServer(ctx, r.r.Direct, r.g.target.Namespace, func(pod corev1.PodSpec) bool { return !hasArg(pod, r.g.url()) })
+}
+
+// Backend returns the backend for another EtcdCluster. The controller then keeps its endpoints and credentials current.
+func (r *Router) Backend(ec *v1alpha1.EtcdCluster, t etcdaccess.Target) etcdgatewayapi.Backend {
+	return r.g.backend(ec, t)
+}
+
+// Store replaces the routing. It returns a conflict if the configuration has changed since it was read.
+func (r *Router) Store(ctx context.Context, routing etcdgatewayapi.Routing) error {
+	if err := routing.Validate(); err != nil {
+		return err
+	}
+	config := r.g.config
+	config.Routing = routing
+	return r.r.storeConfig(ctx, r.g, config)
+}
+
+// Push sends the stored configuration to each pod that may serve, also to a terminating one. A step of
+// etcdgatewayapi.Routing is complete once every Acknowledgement has no error and shows it.
+func (r *Router) Push(ctx context.Context) ([]Acknowledgement, error) {
+	// The pods are listed anew, because one that was created before the last write may have the earlier configuration.
+	if err := r.g.listPods(ctx, r.r.Direct); err != nil {
+		return nil, err
+	}
+	return r.r.push(ctx, r.g), nil
+}
+
+// Route stores a routing and pushes it. Call it again with the same routing to poll.
+func (r *Reconciler) Route(
+	ctx context.Context, ec *v1alpha1.EtcdCluster, routing etcdgatewayapi.Routing,
+) ([]Acknowledgement, error) {
+	router, err := r.Router(ctx, ec)
+	if err != nil {
+		return nil, err
+	}
+	if err := router.Store(ctx, routing); err != nil {
+		return nil, err
+	}
+	return router.Push(ctx)
+}

@@ -1,0 +1,151 @@
+// Package etcdmigration carries out EtcdMigrations. Agent pods move the data, and the source's gateway pauses and routes
+// the clients. The controller polls the API server while a migration runs, and never decides on cached data.
+package etcdmigration
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	fluxmeta "github.com/fluxcd/pkg/apis/meta"
+	"github.com/fluxcd/pkg/runtime/predicates"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/client-go/tools/events"
+	"k8s.io/utils/clock"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/conditions"
+	"github.com/metapilot/metapilot/operators/etcdgateway"
+	"github.com/metapilot/metapilot/operators/etcdmigration/plan"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
+)
+
+const (
+	// A failed step is retried at a fixed interval: a growing back-off would keep clients paused after the cause is gone.
+	conflictRetry, errorRetry = 10 * time.Millisecond, time.Second
+	// urgentPoll is the time between polls of a gateway that is draining.
+	urgentPoll = 5 * time.Millisecond
+	// urgentLimit is how long one reconcile goes on without reading the EtcdMigration again.
+	urgentLimit = 10 * time.Second
+)
+
+// Reconciler reconciles EtcdMigrations.
+type Reconciler struct {
+	Client   client.Client // reads come from the cache
+	Direct   client.Reader
+	Gateways *etcdgateway.Reconciler
+	Recorder events.EventRecorder
+	Clock    clock.PassiveClock
+	Config   agentrun.Config
+	Workers  int
+	// Locate and DialTenant replace the addresses of agent pods and of a tenant's API in tests.
+	Locate     agentrun.Locator
+	DialTenant tenantaccess.Dialer
+}
+
+// SetupWithManager registers the controller.
+func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
+	return ctrl.NewControllerManagedBy(m).Named("etcdmigration").
+		For(&v1alpha1.EtcdMigration{}, builder.WithPredicates(
+			predicate.Or(predicate.GenerationChangedPredicate{}, predicates.ReconcileRequestedPredicate{}))).
+		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers}).
+		Complete(r)
+}
+
+// Reconcile takes one step of a migration, or all steps for which clients are paused.
+func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
+	recheck, err := r.reconcile(ctx, request.NamespacedName)
+	switch {
+	case apierrors.IsConflict(err):
+		recheck = conflictRetry
+	case err != nil:
+		ctrl.LoggerFrom(ctx).Error(err, "Failed to take the next step of the migration")
+		recheck = errorRetry
+	}
+	return reconcile.Result{RequeueAfter: recheck}, nil
+}
+
+func (r *Reconciler) reconcile(ctx context.Context, key client.ObjectKey) (time.Duration, error) {
+	m, err := agentrun.Find[v1alpha1.EtcdMigration](ctx, r.Direct, key)
+	if err != nil {
+		return 0, err
+	}
+	if m == nil {
+		forget(key)
+		return 0, nil
+	}
+	s := &state{Observed: plan.Observed{Migration: m}}
+	if plan.Done(m) {
+		return 0, r.report(ctx, s, plan.Plan{Status: m.Status})
+	}
+	if err := r.observe(ctx, s); err != nil {
+		return 0, r.reportError(ctx, s, err)
+	}
+	return r.advance(ctx, s)
+}
+
+// advance keeps its worker while clients are paused, so that no other migration's step can prolong the pause.
+func (r *Reconciler) advance(ctx context.Context, s *state) (time.Duration, error) {
+	for start := r.Clock.Now(); ; {
+		p, err := r.step(ctx, s)
+		if err != nil || !p.Urgent {
+			return p.Recheck, err
+		}
+		if r.Clock.Since(start) > urgentLimit {
+			return urgentPoll, nil
+		}
+		if len(p.Actions) == 0 && !s.statusChanged {
+			<-time.After(urgentPoll)
+		}
+		if err := s.pollGateway(ctx); err != nil {
+			return 0, err
+		}
+	}
+}
+
+// step decides, acts and reports.
+func (r *Reconciler) step(ctx context.Context, s *state) (plan.Plan, error) {
+	s.Now = r.Clock.Now()
+	p := plan.Decide(s.Observed)
+	if err := r.act(ctx, s, p); err != nil {
+		return p, r.reportError(ctx, s, err)
+	}
+	return p, r.report(ctx, s, p)
+}
+
+func (r *Reconciler) reportError(ctx context.Context, s *state, err error) error {
+	if apierrors.IsConflict(err) || s.Migration.Finished() {
+		return err
+	}
+	return errors.Join(err, r.report(ctx, s, plan.Plan{Status: s.Migration.Status, Conditions: agentrun.WriteFailed(err)}))
+}
+
+func (r *Reconciler) report(ctx context.Context, s *state, p plan.Plan) error {
+	before, after := s.Migration, s.Migration.DeepCopy()
+	after.Status = *p.Status.DeepCopy()
+	after.Status.ObservedGeneration = after.Generation
+	if request, ok := fluxmeta.ReconcileAnnotationValue(after.Annotations); ok {
+		after.Status.LastHandledReconcileAt = request
+	}
+	if len(p.Conditions) == 0 {
+		p.Conditions = before.Status.Conditions
+	}
+	conditions.Set(after, r.Clock.Now(), p.Conditions...)
+	if err := agentrun.PatchStatus(ctx, r.Client, r.Recorder, before, after); err != nil {
+		return fmt.Errorf("writing the status: %w", err)
+	}
+	s.statusChanged = after.ResourceVersion != before.ResourceVersion
+	if s.statusChanged || !p.Urgent { // A status that was not stored, because the object is gone, must not be acted on.
+		s.Migration = after
+	}
+	measure(s.Migration)
+	return nil
+}

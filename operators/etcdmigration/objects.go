@@ -1,0 +1,104 @@
+package etcdmigration
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/internal/etcdaccess"
+	"github.com/metapilot/metapilot/operators/etcdgateway"
+	"github.com/metapilot/metapilot/operators/etcdmigration/plan"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
+)
+
+// maxOwnedName is the limit of the names of EtcdRestores and EtcdBackups.
+const maxOwnedName = 50
+
+// shortName shortens a name until a suffix fits.
+func shortName(name, suffix string) string {
+	return name[:min(len(name), maxOwnedName-len(suffix))] + suffix
+}
+
+func restoreName(m *v1alpha1.EtcdMigration) string {
+	return shortName(m.Name, "-seed-"+agentrun.Digest(m.UID)[:8])
+}
+
+func (s *state) meta(name string, role plan.Role) metav1.ObjectMeta {
+	m := s.Migration
+	return agentrun.OwnedMeta(m, plan.Kind, name, agentrun.Labels(m.Spec.Source.Name, string(role), m.Name))
+}
+
+// newRestore is valid only for the target that preflight has found empty.
+func newRestore(s *state) *v1alpha1.EtcdRestore {
+	m := s.Migration
+	return &v1alpha1.EtcdRestore{ObjectMeta: agentrun.OwnedMeta(m, plan.Kind, restoreName(m), nil), Spec: v1alpha1.EtcdRestoreSpec{
+		ClusterRef: m.Spec.Target, ReplaceClusterID: m.Status.TargetClusterID, MemoryLimit: m.Spec.MemoryLimit,
+		Agent: &v1alpha1.RestoreFromAgent{PodName: plan.PodName(m, plan.MigrateRole), SecretName: secretName(m)},
+	}}
+}
+
+func (r *Reconciler) createPod(ctx context.Context, s *state, role plan.Role) error {
+	copies, refs := s.pullSecrets()
+	if err := each(ctx, copies, r.create); err != nil {
+		return err
+	}
+	if err := r.storeSecret(ctx, s); err != nil {
+		return err
+	}
+	pod := agentrun.NewPod(r.Config, s.Migration.Spec.MemoryLimit)
+	tenantplan.Place(s.source.Tenant, &pod.PodSpec)
+	pod.ImagePullSecrets = refs
+	pod.SetArgs(s.agentArgs(pod, role))
+	return r.create(ctx, &corev1.Pod{ObjectMeta: s.meta(plan.PodName(s.Migration, role), role), Spec: pod.PodSpec})
+}
+
+// agentArgs also adds to the pod what the arguments refer to.
+func (s *state) agentArgs(pod *agentrun.Pod, role plan.Role) []string {
+	m := s.Migration
+	options := agentapi.MigrateOptions{Migration: agentapi.Migration{
+		ID: string(m.UID), Prefix: plan.Prefix(m),
+		Source: s.mountEtcd(pod, sourcePrefix, s.source), Target: s.mountEtcd(pod, targetPrefix, s.target),
+	}}
+	switch role {
+	case plan.CleanupRole:
+		return agentapi.CleanupOptions{Migration: options.Migration, Defragment: true}.Args()
+	case plan.DiscardRole:
+		return agentapi.CleanupOptions{Migration: options.Migration, Discard: true}.Args()
+	case plan.RollbackRole:
+		options.ID, options.Overwrite = options.ID+"-rollback", true
+		options.Source, options.Target = options.Target, options.Source
+		options.TargetQuotaBytes = etcdgateway.QuotaBytes(s.Source.Object, s.source)
+	default:
+		options.Seed, options.FromV2 = plan.Seeds(m, s.Target.Object), m.Spec.Mode == v1alpha1.MigrationV2ToV3
+		options.TargetQuotaBytes = etcdgateway.QuotaBytes(s.Target.Object, s.target)
+	}
+	if options.Seed {
+		options.ScratchDir = pod.MountScratch()
+	}
+	if options.Preflight = role == plan.PreflightRole; !options.Preflight {
+		pod.RestartPolicy, options.Server = corev1.RestartPolicyAlways, pod.Serve(secretName(m), "")
+	}
+	return options.Args()
+}
+
+// mountEtcd names the desired members, which do not change while one is replaced or the target is seeded.
+func (s *state) mountEtcd(pod *agentrun.Pod, prefix string, t etcdaccess.Target) agentapi.Etcd {
+	etcd := agentapi.Etcd{Endpoints: t.Endpoints()}
+	if !t.Imported {
+		etcd.Endpoints = t.ClientURLs(t.Members)
+	}
+	var items []corev1.KeyToPath
+	for _, name := range slices.Sorted(maps.Keys(s.files(prefix))) {
+		items = append(items, corev1.KeyToPath{Key: prefix + name, Path: name})
+	}
+	if len(items) > 0 {
+		etcd.CredentialsDir = pod.MountSecret(prefix+"etcd", secretName(s.Migration), items...)
+	}
+	return etcd
+}

@@ -1,0 +1,113 @@
+package plan
+
+import (
+	"cmp"
+
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/phase"
+)
+
+// minReplicas is the number of the gateway's replicas without which one may just have been killed with writes in flight.
+const minReplicas = 2
+
+// prepare finds a gateway that cannot reach the target before anything is copied.
+func (d *decision) prepare() phase.Outcome {
+	d.deletePods(PreflightRole)
+	return phase.First(d.checkClusters, d.enableGateway, d.checkGateway)
+}
+
+func (d *decision) enableGateway() phase.Outcome {
+	if c := d.Gateway.Cluster; c != nil && c.Spec.Tenant != nil && c.Spec.Gateway == nil {
+		d.do(EnableGateway)
+		return d.wait("enabling the gateway of EtcdCluster %s", c.Name)
+	}
+	return phase.Proceed()
+}
+
+// checkGateway proceeds if all clients are behind the gateway, and each of its replicas can use the destination.
+func (d *decision) checkGateway() phase.Outcome {
+	g, name := d.Gateway, d.status.Gateway
+	switch {
+	case !d.hasGateway():
+		return phase.Proceed()
+	case g.Cluster == nil || g.Cluster.Spec.Gateway == nil:
+		return phase.Stall(GatewayUnavailableReason, "EtcdCluster "+name+" has no gateway any more; set its spec.gateway again")
+	case !g.Exists:
+		return d.awaitOthers(GatewayUnavailableReason, "waiting for the gateway of EtcdCluster %s; see its status.gateway", name)
+	case !g.HasBackend:
+		d.do(AddBackend)
+		return d.wait("connecting the gateway to EtcdCluster %s", d.destination().Object.Name)
+	}
+	return d.checkReplicas()
+}
+
+func (d *decision) checkReplicas() phase.Outcome {
+	for _, r := range d.Gateway.Replicas {
+		if r.Problem != "" {
+			return d.awaitOthers(GatewayUnavailableReason, "waiting for gateway pod %s: %s", r.Name, r.Problem)
+		}
+		if r.Unreachable != "" {
+			return d.awaitOthers(GatewayUnavailableReason, "gateway pod %s cannot use EtcdCluster %s yet: %s",
+				r.Name, d.destination().Object.Name, r.Unreachable)
+		}
+	}
+	switch {
+	case len(d.Gateway.Replicas) < minReplicas:
+		return d.awaitOthers(GatewayUnavailableReason, "waiting for the gateway of EtcdCluster %s to have %d pods",
+			d.status.Gateway, minReplicas)
+	case d.Gateway.Bypassed:
+		return d.awaitOthers(GatewayUnavailableReason, "waiting for the tenant's API servers to finish rolling out "+
+			"behind the gateway; see the TenantCluster's conditions")
+	}
+	return phase.Proceed()
+}
+
+func (d *decision) copyForward() phase.Outcome {
+	return phase.First(d.fenceColdCopy, d.runAgent, d.seed, d.awaitCopy, func() phase.Outcome {
+		if d.Backups.Missing {
+			d.do(CopyBackups)
+		}
+		return phase.Proceed()
+	})
+}
+
+// fenceColdCopy pauses the writes before the copy starts. If that fence is given up, the copy goes on without one.
+func (d *decision) fenceColdCopy() phase.Outcome {
+	switch {
+	case d.spec.Mode != v1alpha1.MigrationCold || !d.hasGateway():
+		return phase.Proceed()
+	case d.status.Fence != nil:
+		return phase.First(d.checkFence, d.awaitDrained)
+	case d.status.Attempts == 0:
+		return phase.First(d.checkClusters, d.checkGateway, d.raiseFence)
+	}
+	return d.removeFence()
+}
+
+// seed has an EtcdRestore replace the empty target's data with the agent's database.
+func (d *decision) seed() phase.Outcome {
+	r, awaited := d.Restore, d.Agent.Step == StepAwaitingSeed
+	switch {
+	case r == nil && awaited:
+		d.do(CreateRestore)
+		return d.wait("seeding the target")
+	case r == nil || r.Status.Phase == v1alpha1.RestoreSucceeded:
+		return phase.Proceed()
+	}
+	if stalled := apimeta.FindStatusCondition(r.Status.Conditions, v1alpha1.StalledCondition); stalled != nil {
+		return phase.Stall(SeedFailedReason, "EtcdRestore "+r.Name+" cannot seed the target: "+stalled.Message+
+			". If it has failed, delete it to try again")
+	}
+	return d.wait("seeding the target: EtcdRestore %s is %s", r.Name, cmp.Or(r.Status.Phase, "starting"))
+}
+
+func (d *decision) awaitCopy() phase.Outcome {
+	return phase.First(d.checkRefusal, func() phase.Outcome {
+		if d.Agent.Step != StepReady {
+			return d.wait("copying the data; the agent's step is %s", d.Agent.Step)
+		}
+		return phase.Proceed()
+	})
+}

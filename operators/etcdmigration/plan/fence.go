@@ -1,0 +1,229 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/phase"
+)
+
+const (
+	// maxLag is the number of revisions that may be left to replay when the fence goes up.
+	maxLag = 500
+	// firstBackoff outlasts the time for which a gateway doubts a write. It doubles with each attempt.
+	firstBackoff, maxBackoff = 10 * time.Second, 5 * time.Minute
+	// attemptsBeforeStall is the number of abandoned fences after which a user should look. The attempts go on.
+	attemptsBeforeStall = 3
+	// quietPeriod is how long a source without a gateway must have had no write.
+	quietPeriod = 10 * time.Second
+
+	// pausedMessage is the same for all steps under the fence, so that they need no status write.
+	pausedMessage = "the gateway is holding the clients' requests"
+)
+
+// cutOver proceeds at the commit point.
+func (d *decision) cutOver() phase.Outcome {
+	switch {
+	case !d.hasGateway():
+		return phase.First(d.runAgent, d.sealWithoutGateway)
+	case d.status.Fence == nil:
+		return phase.First(d.removeFence, d.runAgent, d.unseal, d.backOff, d.awaitCopy, d.awaitDestination, d.checkGateway,
+			d.awaitLag, d.raiseFence)
+	}
+	d.plan.Urgent = true
+	return phase.First(d.checkFence, d.checkAgent, d.awaitDrained, d.seal, d.commitFence)
+}
+
+// removeFence removes a fence that the status no longer has.
+func (d *decision) removeFence() phase.Outcome {
+	if d.Gateway.Fence.ID == "" {
+		return phase.Proceed()
+	}
+	d.do(SetFence)
+	d.plan.Urgent = true
+	return d.wait("removing the fence")
+}
+
+// unseal resumes the replay after an abandoned fence. No client was routed, because that needs a stored commit.
+func (d *decision) unseal() phase.Outcome {
+	if id := d.Agent.Seal.Fence; id != "" {
+		d.add(Action{Verb: UnsealAgent, Fence: Fence{ID: id}})
+		return d.wait("resuming the replay")
+	}
+	return phase.Proceed()
+}
+
+func (d *decision) backOff() phase.Outcome {
+	last := d.status.LastAbandoned
+	if last == nil || d.Now.Sub(last.Time.Time) >= min(maxBackoff, firstBackoff<<min(max(d.status.Attempts-1, 0), 8)) {
+		return phase.Proceed()
+	}
+	message := fmt.Sprintf("attempt %d at the cutover was given up, because %s; no client has moved, and it is tried again",
+		d.status.Attempts, last.Message)
+	if d.status.Attempts >= attemptsBeforeStall {
+		return phase.Stall(FenceAbandonedReason, message+". Remove the cause, or raise spec.maxPause")
+	}
+	return phase.Wait(FenceAbandonedReason, message)
+}
+
+// awaitDestination lets clients move only to a cluster that has all its members and its backups.
+func (d *decision) awaitDestination() phase.Outcome {
+	c := d.destination().Object
+	return phase.First(func() phase.Outcome { return d.awaitServing(c) }, func() phase.Outcome {
+		if apimeta.IsStatusConditionFalse(c.Status.Conditions, v1alpha1.MembersHealthyCondition) {
+			return d.awaitOthers(ClusterUnavailableReason, "waiting for all members of EtcdCluster %s to be healthy", c.Name)
+		}
+		if Reversed(d.Migration) {
+			return phase.Proceed()
+		}
+		return block(d.Backups.Pending)
+	})
+}
+
+func (d *decision) awaitLag() phase.Outcome {
+	if d.Agent.Lag > maxLag {
+		return d.awaitOthers(d.status.Phase, "waiting for the replay to catch up with the writes; see status.progress")
+	}
+	return phase.Proceed()
+}
+
+// raiseFence only stores the attempt. The gateway gets it with the next decision.
+func (d *decision) raiseFence() phase.Outcome {
+	d.status.Attempts++
+	now := d.Now.Truncate(time.Microsecond)
+	d.status.Fence = &v1alpha1.EtcdMigrationFence{
+		ID: d.fenceID(), StartTime: metav1.NewMicroTime(now), Deadline: metav1.NewMicroTime(now.Add(maxPause(d.spec))),
+		Replicas: d.replicaNames(),
+	}
+	d.plan.Urgent = true
+	return d.wait(pausedMessage)
+}
+
+func (d *decision) fenceID() string {
+	return fmt.Sprintf("%s%s-%d", FencePrefix(d.Migration), AgentRole(d.Migration), d.status.Attempts)
+}
+
+func (d *decision) replicaNames() (names []string) {
+	for _, r := range d.Gateway.Replicas {
+		names = append(names, r.Name)
+	}
+	return names
+}
+
+func (d *decision) abandon(format string, args ...any) phase.Outcome {
+	message := fmt.Sprintf(format, args...)
+	d.status.Fence, d.plan.Urgent = nil, true
+	d.status.LastAbandoned = &v1alpha1.EtcdMigrationAbandonedFence{Time: metav1.NewTime(d.Now.Truncate(time.Second)), Message: message}
+	return phase.Wait(FenceAbandonedReason, "giving up the fence, because "+message)
+}
+
+// checkFence proceeds only if every replica that has served since the fence went up is known to hold it. After the
+// deadline, a replica may have lifted the fence and vanished, so even a fence that all others have committed is given up.
+func (d *decision) checkFence() phase.Outcome {
+	fence := d.status.Fence
+	if !d.Now.Before(fence.Deadline.Time) {
+		return d.abandon("it took longer than spec.maxPause of %s", fence.Deadline.Sub(fence.StartTime.Time))
+	}
+	if !d.Gateway.Exists || !slices.Equal(d.replicaNames(), fence.Replicas) {
+		return d.abandon("the gateway's pods have changed")
+	}
+	for _, r := range d.Gateway.Replicas {
+		if r.Problem != "" {
+			return d.abandon("gateway pod %s has failed: %s", r.Name, r.Problem)
+		}
+		if r.Lifted {
+			return d.abandon("gateway pod %s has lifted the fence; check its node's clock", r.Name)
+		}
+	}
+	return phase.Proceed()
+}
+
+func (d *decision) checkAgent() phase.Outcome {
+	switch a, id := d.Agent, d.status.Fence.ID; {
+	case d.SealProblem != "":
+		return d.abandon("the agent could not copy the last changes: %s", d.SealProblem)
+	case a == nil || a.Step != StepReady && a.Seal.Fence != id:
+		return d.abandon("the agent is not ready")
+	case a.Seal.Fence == id && (d.Gateway.Fence.ID != id || !d.Gateway.Fence.PauseReads):
+		return d.abandon("the fence was removed from the gateway")
+	}
+	return phase.Proceed()
+}
+
+func (d *decision) setFence(pauseReads, committed bool) phase.Outcome {
+	fence := d.status.Fence
+	d.add(Action{Verb: SetFence, Fence: Fence{fence.ID, fence.Deadline.Time, pauseReads, committed}})
+	return d.wait(pausedMessage)
+}
+
+func (d *decision) allReplicas(holds func(Replica) bool) bool {
+	return !slices.ContainsFunc(d.Gateway.Replicas, func(r Replica) bool { return !holds(r) })
+}
+
+func (d *decision) awaitDrained() phase.Outcome {
+	if d.Gateway.Fence.ID != d.status.Fence.ID {
+		return d.setFence(false, false)
+	}
+	if !d.allReplicas(func(r Replica) bool { return r.Drained }) {
+		return d.wait(pausedMessage)
+	}
+	return phase.Proceed()
+}
+
+// seal first pauses the reads, so that no client sees a revision that the destination does not exceed.
+func (d *decision) seal() phase.Outcome {
+	switch id := d.status.Fence.ID; {
+	case !d.allReplicas(func(r Replica) bool { return r.Unreachable == "" }):
+		return d.wait(pausedMessage)
+	case !d.Gateway.Fence.PauseReads:
+		return d.setFence(true, false)
+	case d.Agent.Seal.Fence != id:
+		d.add(Action{Verb: SealAgent, Fence: Fence{ID: id}})
+		return d.wait(pausedMessage)
+	}
+	return phase.Proceed()
+}
+
+func (d *decision) commitFence() phase.Outcome {
+	if !d.Gateway.Fence.Committed {
+		return d.setFence(true, true)
+	}
+	if !d.allReplicas(func(r Replica) bool { return r.Committed }) {
+		return d.wait(pausedMessage)
+	}
+	return d.commit()
+}
+
+func (d *decision) commit() phase.Outcome {
+	seal := d.Agent.Seal
+	cutover := &v1alpha1.EtcdMigrationCutover{
+		Time: metav1.NewTime(d.Now.Truncate(time.Second)), Hash: d.Agent.Hash,
+		FromRevision: seal.FromRevision, ToRevision: seal.ToRevision, MinRevision: seal.MinRevision,
+	}
+	if Reversed(d.Migration) {
+		d.status.RollbackCutover = cutover
+	} else {
+		d.status.Cutover = cutover
+	}
+	return phase.Proceed()
+}
+
+// sealWithoutGateway relies on the user to have stopped the clients, and waits while the source shows that they have not.
+func (d *decision) sealWithoutGateway() phase.Outcome {
+	if d.Agent.Seal.Fence != "" {
+		return d.commit()
+	}
+	return phase.First(d.awaitCopy, d.awaitDestination, func() phase.Outcome {
+		if from, _ := Ends(d.Migration); d.Now.Sub(d.status.Progress.SourceRevisionTime.Time) < quietPeriod {
+			return d.awaitOthers(SourceInUseReason, "waiting until EtcdCluster %s has had no write for %s; stop its clients",
+				from, quietPeriod)
+		}
+		d.add(Action{Verb: SealAgent, Fence: Fence{ID: d.fenceID()}})
+		return d.wait("copying the last changes")
+	})
+}

@@ -1,0 +1,267 @@
+package plan_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/testseed"
+	"github.com/metapilot/metapilot/operators/etcdmigration/plan"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
+)
+
+const forward = "Preflight Preparing Copying Fencing Switching Verifying Soaking"
+
+var kinds = map[string]func(*world){
+	"hot":   func(*world) {},
+	"cold":  func(w *world) { w.o.Migration.Spec.Mode = v1alpha1.MigrationCold },
+	"split": (*world).asSplit,
+	"v2":    func(w *world) { w.o.Migration.Spec.Mode = v1alpha1.MigrationV2ToV3 },
+	"cold without a gateway": func(w *world) {
+		w.o.Migration.Spec.Mode, w.o.Source.Object.Spec.Gateway = v1alpha1.MigrationCold, nil
+	},
+}
+
+func (w *world) expect(prefix, part string) {
+	w.t.Helper()
+	if got := w.state(); !strings.HasPrefix(got, prefix) || !strings.Contains(got, part) {
+		w.t.Fatalf("got %s\nwant %s with %q", got, prefix, part)
+	}
+}
+
+func (w *world) stall() {
+	w.t.Helper()
+	w.runUntil(func() bool { return strings.Contains(w.state(), "Stalled") })
+}
+
+func TestEachKindPassesAllPhases(t *testing.T) {
+	for name, kind := range kinds {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			kind(w)
+			w.finish()
+			if got := strings.Join(w.phases, " "); got != forward+" CleaningUp Succeeded" {
+				t.Errorf("got the phases %s", got)
+			}
+			if status := w.o.Migration.Status; (status.Gateway != "") != (status.Cutover.Pause != nil) || status.Attempts > 1 {
+				t.Errorf("got %+v", status)
+			}
+		})
+	}
+}
+
+func TestColdMigrationFencesBeforeItCopies(t *testing.T) {
+	w := newWorld(t)
+	kinds["cold"](w)
+	w.runUntil(func() bool { return w.o.Pods[plan.MigrateRole].Exists })
+	written := w.acknowledged
+	if w.reach(v1alpha1.MigrationSwitching); w.acknowledged != written {
+		t.Errorf("%d writes were acknowledged during the copy", w.acknowledged-written)
+	}
+}
+
+func TestPreflightRefusesWithoutAChange(t *testing.T) {
+	routed := func(from, to string) v1alpha1.EtcdCluster {
+		ec := cluster(from, v1alpha1.EtcdClusterSpec{})
+		ec.Status.Gateway = &v1alpha1.EtcdGatewayStatus{Routes: []v1alpha1.EtcdGatewayRoute{{Cluster: to}}}
+		return *ec
+	}
+	for _, c := range []struct {
+		reason, message string
+		given           func(*world)
+	}{
+		{"UnsupportedResource", "custom resources", func(w *world) { w.o.Migration.Spec.Resource = "widgets.example.com" }},
+		{"InvalidRequest", "spec.etcd.dedicated", func(w *world) { w.o.Migration.Spec.Resource = "pods" }},
+		{"OperationInProgress", "EtcdMirror m is using EtcdCluster new", func(w *world) { w.o.Target.Conflict = "EtcdMirror m" }},
+		{"GatewayRequired", "spec.gateway", func(w *world) { w.o.Source.Object.Spec.Gateway = nil }},
+		{"ClusterReadOnly", "allowMaintenance", func(w *world) { w.o.Target.Object.Spec.Imported = &v1alpha1.ImportedEtcd{} }},
+		{"InvalidRequest", "belongs to a tenant", func(w *world) { w.o.Target.Object.Spec.Tenant = &v1alpha1.TenantEtcd{} }},
+		{"ClusterMoved", "has moved to next", func(w *world) { w.o.Source.Object = new(routed("old", "next")) }},
+		{"InvalidRequest", "no fence would pause them all", func(w *world) { w.o.Source.RoutedFrom = []v1alpha1.EtcdCluster{routed("x", "old")} }},
+		{"InvalidRequest", "serves the clients of x", func(w *world) { w.o.Target.RoutedFrom = []v1alpha1.EtcdCluster{routed("x", "new")} }},
+		{"TargetNotEmpty", "has keys", func(w *world) {
+			w.asSplit()
+			w.runUntil(func() bool { return w.o.Pods[plan.PreflightRole].Finished })
+			w.o.Pods[plan.PreflightRole] = plan.Task{
+				State: agentpod.State{Exists: true, Finished: true}, Refusal: agentpod.Problem{Reason: "TargetNotEmpty", Message: "it has keys"},
+			}
+		}},
+	} {
+		w := newWorld(t)
+		c.given(w)
+		w.finish()
+		w.expect("Failed Stalled/"+c.reason, c.message)
+		for _, verb := range []plan.Verb{plan.EnableGateway, plan.AddBackend, plan.SetFence, plan.CreateRestore} {
+			if slices.Contains(w.actions, verb) {
+				t.Errorf("%s: the refused migration did %s", c.reason, verb)
+			}
+		}
+	}
+}
+
+func TestDryRunClaimsNothing(t *testing.T) {
+	w := newWorld(t)
+	w.o.Migration.Spec.DryRun = true
+	w.finish()
+	w.expect("Succeeded Ready/DryRunSucceeded", "7 keys")
+	if slices.Contains(w.actions, plan.Claim) || len(w.backends) > 1 {
+		t.Errorf("got the actions %v", w.actions)
+	}
+}
+
+func TestALaterMigrationUsesTheGatewayOfTheFirst(t *testing.T) {
+	w := newWorld(t)
+	first := cluster("first", v1alpha1.EtcdClusterSpec{Tenant: &v1alpha1.TenantEtcd{}})
+	first.Status.Gateway = &v1alpha1.EtcdGatewayStatus{Routes: []v1alpha1.EtcdGatewayRoute{{Cluster: "old"}}}
+	w.o.Source.Object.Spec.Gateway, w.o.Source.RoutedFrom = nil, []v1alpha1.EtcdCluster{*first}
+	if w.reach(v1alpha1.MigrationPreparing); w.o.Migration.Status.Gateway != "first" {
+		t.Errorf("got %+v", w.o.Migration.Status)
+	}
+}
+
+// The operator restarts at every step, and stays away for longer than the fence lasts.
+func TestRestartAtEveryStep(t *testing.T) {
+	for name, kind := range kinds {
+		for _, rollback := range []bool{false, true} {
+			for _, crash := range []bool{false, true} {
+				t.Run(fmt.Sprint(name, "/", rollback, "/", crash), func(t *testing.T) {
+					for at := 0; restartAt(t, kind, at, rollback, crash); at++ {
+						t.Log("restarted at step", at)
+					}
+				})
+			}
+		}
+	}
+}
+
+// restartAt reports whether the migration had that many steps.
+func restartAt(t *testing.T, kind func(*world), at int, rollback, crash bool) bool {
+	w, steps := newWorld(t), 0
+	kind(w)
+	m := w.o.Migration
+	m.Spec.Soak.Duration = time.Hour
+	w.runUntil(func() bool {
+		if m.Status.Phase == v1alpha1.MigrationSoaking {
+			m.Spec.Rollback, m.Spec.Soak.Duration = rollback, 0
+		}
+		if steps++; steps == at {
+			w.step(crash)
+			w.pass(20 * time.Minute)
+		}
+		return plan.Done(m)
+	})
+	w.finish()
+	if want := map[bool]string{false: "Succeeded", true: "RolledBack"}[m.Spec.Rollback]; m.Status.Phase != want {
+		t.Fatalf("got %s after %v", w.state(), w.phases)
+	}
+	return at <= steps
+}
+
+func TestAnExpiredFenceIsNeverCommitted(t *testing.T) {
+	w := newWorld(t)
+	for attempt := int32(1); attempt <= 3; attempt++ {
+		w.runUntil(func() bool { return w.fence.Committed })
+		w.pass(6 * time.Second)
+		w.step(false)
+		w.expect("Fencing Reconciling/FenceAbandoned", "spec.maxPause of 5s")
+		if w.step(false); w.fence.ID != "" || w.o.Migration.Status.Attempts != attempt {
+			t.Fatalf("got %+v in attempt %d", w.fence, attempt)
+		}
+	}
+	w.stall()
+	w.expect("Fencing Stalled/FenceAbandoned", "raise spec.maxPause")
+	w.finish()
+	w.expect("Succeeded Ready/Migrated", "through the gateway of old")
+}
+
+func TestTheCutoverWaitsForTheTargetsBackup(t *testing.T) {
+	w := newWorld(t)
+	w.o.Backups = plan.Backups{Missing: true, Pending: agentpod.Problem{Reason: plan.BackupPendingReason, Message: "no bucket"}}
+	w.stall()
+	if w.expect("Fencing Stalled/BackupPending", "no bucket"); !w.o.Backups.Copied || w.o.Migration.Status.Attempts > 0 {
+		t.Fatalf("got the actions %v", w.actions)
+	}
+	w.o.Migration.Spec.Rollback = true
+	if w.finish(); w.o.Backups.Copied || w.backends["new"] || w.home != "old" {
+		t.Errorf("got the actions %v", w.actions)
+	}
+	w.expect("RolledBack Ready/RolledBack", "the copy was deleted")
+}
+
+func TestDifferentObjectsPreventTheCleanup(t *testing.T) {
+	w := newWorld(t)
+	w.asSplit()
+	w.o.Objects.Mismatch = "pods differ"
+	w.stall()
+	w.pass(24 * time.Hour)
+	w.step(false)
+	w.expect("Verifying Stalled/ObjectsDiffer", "pods differ")
+	w.o.Objects, w.o.Migration.Spec.Rollback = plan.Comparison{}, true
+	w.finish()
+	w.expect("RolledBack", "old has the data again")
+}
+
+func TestALostCommittedFenceIsNotRouted(t *testing.T) {
+	w := newWorld(t)
+	w.reach(v1alpha1.MigrationSwitching)
+	w.fence = plan.Fence{}
+	w.stall()
+	w.expect("Switching Stalled/FenceLost", "they now use old")
+	w.o.Migration.DeletionTimestamp = &metav1.Time{}
+	if w.finish(); w.home != "old" {
+		t.Error("the clients were routed to a target that lacks their writes")
+	}
+}
+
+// The world fails the test if a write is lost or two clusters take writes.
+func TestRandomFaults(t *testing.T) {
+	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
+	for run := range 1500 {
+		w := newWorld(t)
+		kinds[[]string{"hot", "cold", "split"}[run%3]](w)
+		m := w.o.Migration
+		w.step(false)
+		for range random.IntN(150) {
+			if !plan.Done(m) {
+				w.disturb(random)
+				w.step(random.IntN(6) == 0)
+			}
+		}
+		for _, r := range w.replicas {
+			r.down = false
+		}
+		w.finish()
+		if home := map[bool]string{true: m.Spec.Target.Name, false: "old"}[m.Status.Cutover != nil && m.Status.RollbackCutover == nil]; !w.detached() &&
+			(w.home != home || w.stored[home] != w.acknowledged) {
+			t.Fatalf("the clients use %s after %v: %s", w.home, w.phases, w.state())
+		}
+	}
+}
+
+func (w *world) disturb(random *rand.Rand) {
+	i := random.IntN(len(w.replicas))
+	switch r := w.replicas[i]; random.IntN(120) {
+	case 0, 1, 2:
+		w.pass(time.Duration(random.IntN(8000)) * time.Millisecond)
+	case 3, 4:
+		r.down = true
+	case 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16:
+		r.down = false
+	case 17, 18: // A new pod starts with the stored configuration.
+		w.replicas[i] = &replica{name: r.name + "'", home: w.home, fence: w.fence}
+	case 19, 20:
+		delete(w.o.Pods, plan.AgentRole(w.o.Migration))
+	case 21:
+		w.o.Migration.Spec.Rollback = true
+	case 22:
+		if random.IntN(3) == 0 {
+			w.o.Migration.DeletionTimestamp = &metav1.Time{}
+		}
+	}
+}

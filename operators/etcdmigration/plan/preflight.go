@@ -1,0 +1,186 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/phase"
+)
+
+// preflight refuses what must not run. It writes to neither cluster.
+func (d *decision) preflight() phase.Outcome {
+	return phase.First(d.checkResource, d.checkExclusive, d.checkClusters, d.checkSplit, d.chooseGateway, d.checkTarget,
+		d.claim, d.checkServing, d.runPreflight)
+}
+
+func refuse(reason, format string, args ...any) phase.Outcome {
+	return phase.Fail(reason, fmt.Sprintf(format, args...)+". Neither cluster was changed")
+}
+
+func (d *decision) checkResource() phase.Outcome {
+	if d.isSplit() && !v1alpha1.DedicatedResource(d.spec.Resource).IsValid() {
+		return refuse(UnsupportedResourceReason, "resource %q cannot be split: kube-apiserver stores all custom "+
+			"resources in its main etcd, and the built-in ones that can move are %v", d.spec.Resource, v1alpha1.DedicatedResources())
+	}
+	return phase.Proceed()
+}
+
+// checkExclusive fails instead of waiting, because the request was made for data that the other operation changes.
+func (d *decision) checkExclusive() phase.Outcome {
+	for _, c := range []Cluster{d.Source, d.Target} {
+		if c.Conflict != "" {
+			return refuse(OperationInProgressReason, "%s is using EtcdCluster %s; wait for it or delete it, then create a "+
+				"new EtcdMigration", c.Conflict, c.Object.Name)
+		}
+	}
+	return phase.Proceed()
+}
+
+// checkClusters proceeds if an agent can be given both clusters.
+func (d *decision) checkClusters() phase.Outcome {
+	names := []string{d.spec.Source.Name, d.spec.Target.Name}
+	for i, c := range []Cluster{d.Source, d.Target} {
+		if c.Object == nil {
+			return d.awaitOthers(ClusterUnavailableReason, "EtcdCluster %s does not exist; create it", names[i])
+		}
+		if c.Problem != "" {
+			return d.awaitOthers(ClusterUnavailableReason, "EtcdCluster %s cannot be used: %s", names[i], c.Problem)
+		}
+	}
+	return phase.Proceed()
+}
+
+func (d *decision) checkSplit() phase.Outcome {
+	source, target := d.Source.Object, d.Target.Object
+	resource := v1alpha1.DedicatedResource(d.spec.Resource)
+	switch {
+	case !d.isSplit():
+	case source.TenantName() != source.Name || target.TenantName() != source.Name || target.Spec.Tenant.Resource != resource ||
+		d.Migration.Name != target.Name && !d.spec.DryRun:
+		return refuse(InvalidRequestReason, "a resource moves only from a tenant's main etcd to its dedicated one; add "+
+			"it to spec.etcd.dedicated of the TenantCluster instead")
+	case source.RoutedTo(resource.KeyPrefix()) != "":
+		return refuse(ClusterMovedReason, "%s have already moved to EtcdCluster %s", resource, target.Name)
+	}
+	return phase.Proceed()
+}
+
+// chooseGateway finds the gateway through which the clients reach the source. After an earlier migration, that is the
+// gateway of the earlier source.
+func (d *decision) chooseGateway() phase.Outcome {
+	owner, inbound := d.Source.Object, d.Source.RoutedFrom
+	switch moved := owner.RoutedTo(""); {
+	case moved != "":
+		return refuse(ClusterMovedReason, "the data of EtcdCluster %s has moved to %s; use that as the source", owner.Name, moved)
+	case len(inbound) == 0:
+	case len(inbound) > 1 || owner.Spec.Gateway != nil || inbound[0].RoutedTo("") != owner.Name:
+		return refuse(InvalidRequestReason, "clients reach EtcdCluster %s through the gateway of %s and in other ways, so "+
+			"no fence would pause them all; leave them one gateway", owner.Name, inbound[0].Name)
+	default:
+		owner = &inbound[0]
+	}
+	return d.useGateway(owner)
+}
+
+func (d *decision) useGateway(owner *v1alpha1.EtcdCluster) phase.Outcome {
+	available := owner.Spec.Gateway != nil || owner.Spec.Tenant != nil // A tenant's clients follow a new gateway.
+	switch d.status.Gateway = ""; {
+	case d.spec.Mode == v1alpha1.MigrationV2ToV3 && owner.Spec.Imported == nil:
+		return refuse(InvalidRequestReason, "mode V2ToV3 needs an imported source, because the clusters that Metapilot "+
+			"runs serve no v2 store")
+	case d.spec.Mode == v1alpha1.MigrationV2ToV3:
+	case available:
+		d.status.Gateway = owner.Name
+	case d.spec.Mode != v1alpha1.MigrationCold:
+		return refuse(GatewayRequiredReason, "a hot migration pauses and routes the clients in the source's gateway; set "+
+			"spec.gateway of EtcdCluster %s and point all clients at it, or stop them and use mode Cold", owner.Name)
+	}
+	return phase.Proceed()
+}
+
+func (d *decision) checkTarget() phase.Outcome {
+	target := d.Target.Object
+	returns := target.Name == d.status.Gateway
+	switch {
+	case isReadOnly(target):
+		return refuse(ClusterReadOnlyReason, "%s", readOnlyMessage(target))
+	case len(d.Target.RoutedFrom) > 0:
+		return refuse(InvalidRequestReason, "EtcdCluster %s serves the clients of %s; use another target",
+			target.Name, d.Target.RoutedFrom[0].Name)
+	case target.RoutedTo("") != "" && !returns:
+		return refuse(ClusterMovedReason, "the clients of EtcdCluster %s use %s; use another target", target.Name, target.RoutedTo(""))
+	case target.Spec.Tenant != nil && !d.isSplit() && !returns:
+		return refuse(InvalidRequestReason, "EtcdCluster %s belongs to a tenant; use a managed or imported target", target.Name)
+	}
+	return phase.Proceed()
+}
+
+func isReadOnly(c *v1alpha1.EtcdCluster) bool {
+	return c.Spec.Imported != nil && !c.Spec.Imported.AllowMaintenance
+}
+
+func readOnlyMessage(c *v1alpha1.EtcdCluster) string {
+	return "Metapilot may only read EtcdCluster " + c.Name + "; set its spec.imported.allowMaintenance to true"
+}
+
+func (d *decision) claim() phase.Outcome {
+	if d.spec.DryRun || d.Source.Claimed && d.Target.Claimed {
+		return phase.Proceed()
+	}
+	d.do(Claim)
+	return d.wait("claiming both clusters")
+}
+
+// checkServing leaves a v2 source to the agent, because its EtcdCluster is probed through the v3 API.
+func (d *decision) checkServing() phase.Outcome {
+	if d.spec.Mode == v1alpha1.MigrationV2ToV3 {
+		return d.awaitServing(d.Target.Object)
+	}
+	return phase.First(
+		func() phase.Outcome { return d.awaitServing(d.Source.Object) },
+		func() phase.Outcome { return d.awaitServing(d.Target.Object) })
+}
+
+func (d *decision) awaitServing(c *v1alpha1.EtcdCluster) phase.Outcome {
+	ready := cmp.Or(apimeta.FindStatusCondition(c.Status.Conditions, v1alpha1.ReadyCondition),
+		&metav1.Condition{Message: "it has no status yet"})
+	if ready.Status != metav1.ConditionTrue || c.Status.Hibernated || c.Status.Identity == nil {
+		return d.awaitOthers(ClusterUnavailableReason, "waiting for EtcdCluster %s to serve: %s", c.Name, ready.Message)
+	}
+	return phase.Proceed()
+}
+
+func (d *decision) runPreflight() phase.Outcome {
+	task := d.Pods[PreflightRole]
+	// A pod reports on the cluster that the target was when it started.
+	if id := d.Target.Object.Status.Identity.ClusterID; id != d.status.TargetClusterID {
+		if !d.deletePods(PreflightRole) {
+			d.status.TargetClusterID = id
+		}
+		return d.wait("checking both clusters")
+	}
+	switch {
+	case task.Refusal.Reason != "":
+		return refuse(task.Refusal.Reason, "%s", task.Refusal.Message)
+	case task.Result == nil:
+		return phase.First(func() phase.Outcome { return d.runPod(PreflightRole) },
+			func() phase.Outcome { return d.wait("checking both clusters") })
+	}
+	d.status.Keys, d.status.SizeBytes = task.Result.Keys, task.Result.SizeBytes
+	if d.spec.DryRun {
+		return phase.Succeed(DryRunSucceededReason, d.dryRunReport())
+	}
+	return phase.Proceed()
+}
+
+func (d *decision) dryRunReport() string {
+	how := "the source's clients must be stopped first"
+	if d.hasGateway() {
+		how = fmt.Sprintf("the gateway of %s would pause its clients for at most %s", d.status.Gateway, maxPause(d.spec))
+	}
+	return fmt.Sprintf("dry run: all checks have passed; %d keys of %d bytes would move, and %s", d.status.Keys, d.status.SizeBytes, how)
+}

@@ -1,0 +1,113 @@
+package plan
+
+import (
+	"fmt"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/phase"
+)
+
+// abort ends a migration that has moved no client. The agent stays while a restore downloads from it.
+func (d *decision) abort() phase.Outcome {
+	return phase.First(d.removeFence, d.endRestore, d.discard, func() phase.Outcome {
+		if d.Gateway.Exists {
+			d.do(RemoveBackend)
+		}
+		d.deleteBackups()
+		message := "the clients have stayed with the source, which is unchanged; the target keeps what was copied"
+		if d.Pods[DiscardRole].Result != nil {
+			message = "the clients have stayed with the source, which is unchanged; the copy was deleted from the target"
+		} else if d.status.Cutover != nil {
+			message = "the source's v2 store is unchanged; what clients have written to the target cannot be copied to it"
+		}
+		return phase.Succeed(RolledBackReason, message)
+	})
+}
+
+func (d *decision) endRestore() phase.Outcome {
+	if d.Restore == nil {
+		return phase.Proceed()
+	}
+	if d.Restore.DeletionTimestamp == nil {
+		d.do(DeleteRestore)
+	}
+	return d.wait("waiting for EtcdRestore %s to end", d.Restore.Name)
+}
+
+// discard empties the target for another attempt, if it can. Deleting an EtcdMigration deletes no data, and the target
+// of a split is removed by its tenant.
+func (d *decision) discard() phase.Outcome {
+	task := d.Pods[DiscardRole]
+	wanted := !d.deleted() && !d.isSplit() && d.status.Cutover == nil && d.status.Progress != nil
+	if !wanted || task.Result != nil || task.Refusal.Reason != "" || d.phaseAge() >= settleTime {
+		return phase.Proceed()
+	}
+	if d.deletePods(MigrateRole) {
+		return d.wait("waiting for pod %s to terminate", PodName(d.Migration, MigrateRole))
+	}
+	return phase.First(d.checkClusters, func() phase.Outcome { return d.runPod(DiscardRole) },
+		func() phase.Outcome { return d.wait("deleting the copy from the target") })
+}
+
+func (d *decision) deleteBackups() {
+	if d.Backups.Copied {
+		d.do(DeleteBackups)
+	}
+}
+
+func (d *decision) startRollback() phase.Result {
+	d.status.Attempts, d.status.LastAbandoned, d.status.Progress = 0, nil, nil
+	if d.spec.Mode == v1alpha1.MigrationV2ToV3 {
+		return d.aborting().Run("")
+	}
+	return d.backward().Run("")
+}
+
+// copyBack starts once the first agent is gone, which would renew the target's leases.
+func (d *decision) copyBack() phase.Outcome {
+	if d.deletePods(MigrateRole) {
+		return d.wait("waiting for pod %s to terminate", PodName(d.Migration, MigrateRole))
+	}
+	if source := d.Source.Object; source != nil && isReadOnly(source) {
+		return phase.Stall(ClusterReadOnlyReason, readOnlyMessage(source))
+	}
+	return phase.First(d.runAgent, d.awaitCopy)
+}
+
+func (d *decision) finishRollback() phase.Outcome {
+	if d.deleted() {
+		return d.endRollback()
+	}
+	return phase.First(d.verify, d.endRollback)
+}
+
+// endRollback waits for the tenant's record. Without the EtcdMigration, the tenant would keep the target.
+func (d *decision) endRollback() phase.Outcome {
+	t, resource := d.Tenant, v1alpha1.DedicatedResource(d.spec.Resource)
+	if d.isSplit() && t != nil && t.DeletionTimestamp == nil && t.DedicatedEtcdStatus(resource).Moved {
+		return d.awaitOthers(d.status.Phase, "waiting for TenantCluster %s to record the rollback", t.Name)
+	}
+	d.deleteBackups()
+	return phase.Succeed(RolledBackReason, fmt.Sprintf("EtcdCluster %s has the data again, with all that was written to %s",
+		d.spec.Source.Name, d.spec.Target.Name))
+}
+
+// mayStopHere reports whether a migration that is deleted after its commit point can end without a further step. A
+// committed fence never lifts, so it must first be replaced with its route.
+func (d *decision) mayStopHere() bool {
+	if d.inPhase(v1alpha1.MigrationSwitching, v1alpha1.MigrationRollbackSwitching) {
+		return !d.Gateway.Fence.Committed && !d.isRouted()
+	}
+	return !d.inPhase(v1alpha1.MigrationRollbackVerifying)
+}
+
+// stopHere leaves the clients where they are, and deletes no data.
+func (d *decision) stopHere() phase.Outcome {
+	if d.status.Fence != nil {
+		d.status.Fence, d.plan.Urgent = nil, true
+		return d.wait("removing the fence")
+	}
+	return phase.First(d.removeFence, func() phase.Outcome {
+		return phase.Succeed(CanceledReason, "the EtcdMigration was deleted after its commit point; no data was deleted")
+	})
+}

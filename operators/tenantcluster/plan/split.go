@@ -1,0 +1,207 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// A split gives a resource of a running tenant its own etcd. The record of that etcd passes through these states:
+//
+//	added     the etcd is created, and an EtcdMigration with its name copies the resource
+//	Moved     the main etcd's gateway routes the resource to it
+//	Routed    the soak has ended, and the API servers connect to it themselves
+//	Removing  instead of Routed, if the spec has dropped the resource and the data is in the main etcd
+
+// maxEtcdClusterName is the CRD's limit for the name of a dedicated etcd.
+const maxEtcdClusterName = 57
+
+// SplitState is what the split feature has observed.
+type SplitState struct {
+	// Migrations are those of the dedicated etcds, except the finished ones of routed etcds.
+	Migrations map[v1alpha1.DedicatedResource]*v1alpha1.EtcdMigration
+
+	removing []v1alpha1.DedicatedEtcdStatus // set by adjustForSplits
+}
+
+// SplitSteps are the actions of the split feature.
+type SplitSteps struct {
+	// Create is to be created. Update are those whose spec is to be replaced.
+	Create *v1alpha1.EtcdMigration
+	Update []*v1alpha1.EtcdMigration
+	// Remove are the etcds to delete, with their volumes and EtcdMigrations.
+	Remove []v1alpha1.DedicatedResource
+
+	// records are stored besides those of the etcds that this plan renders.
+	records []v1alpha1.DedicatedEtcdStatus
+}
+
+func splitFeature() feature {
+	return feature{
+		adjust: adjustForSplits, objects: backendPolicyObjects, finish: finishSplits,
+		status: func(_ Observed, p Plan, s *v1alpha1.TenantClusterStatus, desired []metav1.Condition) []metav1.Condition {
+			s.DedicatedEtcds = append(s.DedicatedEtcds, p.Split.records...)
+			return desired
+		},
+		recheck: func(_ Observed, p Plan) time.Duration {
+			if len(p.Split.records) > 0 {
+				return startPeriod
+			}
+			return 0
+		},
+	}
+}
+
+// adjustForSplits advances the records, and hides the etcds that are being removed from the rest of the decision.
+func adjustForSplits(o Observed, _ Config) Observed {
+	t := *o.Tenant
+	t.Status.DedicatedEtcds = nil
+	for _, s := range o.Tenant.Status.DedicatedEtcds {
+		if s.Removing {
+			o.Split.removing = append(o.Split.removing, s)
+			continue
+		}
+		if !s.Routed {
+			s = advanceSplit(o, s)
+		}
+		t.Status.DedicatedEtcds = append(t.Status.DedicatedEtcds, s)
+	}
+	o.Tenant = &t
+	return o
+}
+
+func advanceSplit(o Observed, s v1alpha1.DedicatedEtcdStatus) v1alpha1.DedicatedEtcdStatus {
+	m, hasRoute := o.Split.Migrations[s.Resource], o.EtcdCluster.RoutedTo(s.Resource.KeyPrefix()) != ""
+	switch {
+	case m != nil && m.Status.RollbackCutover != nil:
+		s.Moved = s.Moved && hasRoute
+	case hasRoute:
+		s.Moved, s.Routed = true, m == nil || m.Finished() || m.Status.Phase == v1alpha1.MigrationCleaningUp
+	}
+	// API servers that start without the gateway, as in a rebuilt tenant, must not look in the main etcd.
+	s.Routed = s.Routed || s.Moved && !usesEtcdGateway(o)
+	s.Removing = !s.Routed && !s.Moved && isDropped(o.Tenant, s.Resource) && isSettled(m)
+	return s
+}
+
+// isDropped is false without spec.etcd.dedicated, which keeps the etcds that the tenant has.
+func isDropped(t *v1alpha1.TenantCluster, resource v1alpha1.DedicatedResource) bool {
+	return t.Spec.Etcd.Dedicated != nil && !slices.Contains(t.Spec.Etcd.Dedicated, resource)
+}
+
+// isSettled reports whether a migration, which may be nil, has left the data in its source for good.
+func isSettled(m *v1alpha1.EtcdMigration) bool {
+	return m == nil || !isActive(m) && m.Status.Phase != v1alpha1.MigrationSucceeded
+}
+
+// isActive is true until a migration has released its clusters.
+func isActive(m *v1alpha1.EtcdMigration) bool {
+	return m != nil && (!m.Finished() || len(m.Finalizers) > 0)
+}
+
+func finishSplits(o Observed, _ Config, p *Plan) (first fault) {
+	for _, s := range o.Split.removing {
+		if hasLeftovers(o, s.Resource) {
+			p.Split.Remove, p.Split.records = append(p.Split.Remove, s.Resource), append(p.Split.records, s)
+		}
+	}
+	for _, view := range dedicatedViews(o) {
+		if m := o.Split.Migrations[view.DedicatedEtcd.viewed]; m != nil {
+			first = cmp.Or(first, followSplit(o.Tenant, m, p))
+		} else if p.Split.Create == nil && mayStartSplit(o, view) {
+			p.Split.Create = newSplit(o.Tenant, view.DedicatedEtcd.viewed)
+		}
+	}
+	return cmp.Or(first, addSplitRecords(o, p))
+}
+
+func hasLeftovers(o Observed, resource v1alpha1.DedicatedResource) bool {
+	seen := o.DedicatedEtcd.Clusters[resource]
+	return seen.Found || len(seen.Pods) > 0 || seen.Claims == nil || seen.Claims.Count > 0 ||
+		ownsEtcdCluster(EtcdView(o, resource)) || o.Split.Migrations[resource] != nil
+}
+
+func maySplit(t *v1alpha1.TenantCluster) bool {
+	return t.Status.Initialization.ControlPlaneInitialized && Serving(t.Status.Conditions) && !t.Spec.Hibernate &&
+		t.DeletionTimestamp.IsZero()
+}
+
+// addSplitRecords only stores the records. The next reconcile then observes the etcds before it creates them.
+func addSplitRecords(o Observed, p *Plan) fault {
+	t := o.Tenant
+	for _, resource := range t.Spec.Etcd.Dedicated {
+		isRemoving := func(s v1alpha1.DedicatedEtcdStatus) bool { return s.Resource == resource }
+		if t.DedicatedEtcdStatus(resource).Resource != "" || slices.ContainsFunc(o.Split.removing, isRemoving) || !maySplit(t) {
+			continue
+		}
+		if name := resource.ClusterName(t.Name); len(name) > maxEtcdClusterName {
+			return fault{v1alpha1.SplitFailedReason, fmt.Sprintf("%s cannot be split, because the name %s of their "+
+				"EtcdCluster has more than %d characters; remove them from spec.etcd.dedicated", resource, name, maxEtcdClusterName)}
+		}
+		p.Split.records = append(p.Split.records, v1alpha1.DedicatedEtcdStatus{
+			Name: resource.Component(), DedicatedEtcd: v1alpha1.DedicatedEtcd{Resource: resource},
+		})
+	}
+	return fault{}
+}
+
+// mayStartSplit lets one split run at a time, because a second one would be refused.
+func mayStartSplit(o, view Observed) bool {
+	s := o.Tenant.DedicatedEtcdStatus(view.DedicatedEtcd.viewed)
+	for _, other := range o.Split.Migrations {
+		if isActive(other) {
+			return false
+		}
+	}
+	return !s.Routed && !s.Moved && s.Initialized && !view.BootstrapExists && ownsEtcdCluster(view) &&
+		!isDropped(o.Tenant, s.Resource) && maySplit(o.Tenant)
+}
+
+func newSplit(t *v1alpha1.TenantCluster, resource v1alpha1.DedicatedResource) *v1alpha1.EtcdMigration {
+	name := resource.ClusterName(t.Name)
+	return &v1alpha1.EtcdMigration{
+		ObjectMeta: metav1.ObjectMeta{Namespace: t.Namespace, Name: name, Labels: Labels(t), OwnerReferences: []metav1.OwnerReference{{
+			APIVersion: v1alpha1.GroupVersion.String(), Kind: "TenantCluster", Name: t.Name, UID: t.UID,
+		}}},
+		Spec: v1alpha1.EtcdMigrationSpec{
+			Source: v1alpha1.EtcdClusterRef{Name: t.Name}, Target: v1alpha1.EtcdClusterRef{Name: name},
+			Mode: v1alpha1.MigrationHot, Resource: string(resource), Soak: t.Spec.Etcd.SplitSoak,
+		},
+	}
+}
+
+// followSplit passes the tenant's spec on to a migration, and reports one that has ended without the move.
+func followSplit(t *v1alpha1.TenantCluster, m *v1alpha1.EtcdMigration, p *Plan) fault {
+	resource := v1alpha1.DedicatedResource(m.Spec.Resource)
+	if t.DedicatedEtcdStatus(resource).Routed {
+		return fault{}
+	}
+	dropped := isDropped(t, resource)
+	if !m.Finished() {
+		next := m.DeepCopy()
+		next.Spec.Rollback, next.Spec.Soak = m.Spec.Rollback || dropped, cmp.Or(t.Spec.Etcd.SplitSoak, m.Spec.Soak)
+		if !reflect.DeepEqual(next.Spec, m.Spec) {
+			p.Split.Update = append(p.Split.Update, next)
+		}
+		return fault{}
+	}
+	if dropped || m.Status.Phase == v1alpha1.MigrationSucceeded {
+		return fault{}
+	}
+	ready := cmp.Or(findCondition(m.Status.Conditions, v1alpha1.ReadyCondition), &metav1.Condition{})
+	return fault{v1alpha1.SplitFailedReason, fmt.Sprintf("%s stay in the main etcd, because EtcdMigration %s has ended "+
+		"with %s: %s. Remove them from spec.etcd.dedicated, and add them again to retry", m.Spec.Resource, m.Name, ready.Reason, ready.Message)}
+}
+
+// hasMovedData reports whether an etcd's gateway routes keys to another cluster, so that no client may go around it.
+func hasMovedData(view Observed) bool {
+	return slices.ContainsFunc(etcdGatewayStatusOf(view).Routes, func(r v1alpha1.EtcdGatewayRoute) bool {
+		return r.Cluster != etcdClusterName(view)
+	})
+}

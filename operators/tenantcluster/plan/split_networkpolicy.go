@@ -1,0 +1,64 @@
+package plan
+
+import (
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	networkingv1 "k8s.io/api/networking/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+const backendsPolicy = "etcd-gateway-backends"
+
+// backendPolicyObjects lets the gateways reach the clusters outside the tenant's namespace to which a migration has
+// connected them. Like every policy, it allows all else that its pods need.
+func backendPolicyObjects(o Observed, _ Config) (wanted, unwanted []metav1.Object) {
+	var rules []networkingv1.NetworkPolicyEgressRule
+	for _, view := range allEtcds(o) {
+		for _, backend := range etcdGatewayStatusOf(view).Backends {
+			rules = append(rules, backendRules(o.Tenant, backend)...)
+		}
+	}
+	switch spec := o.Tenant.Spec.NetworkPolicy; {
+	case spec == nil || len(rules) == 0:
+		// A recreated EtcdCluster has no status yet, while its gateway still routes.
+		unknown := spec != nil && len(o.EtcdGateway.Gateways) > 0 && etcdClusterStatus(o).Gateway == nil
+		if slices.Contains(o.NetworkPolicy.Existing, backendsPolicy) && !unknown {
+			unwanted = append(unwanted, denyAll(o, backendsPolicy))
+		}
+	case networkPolicyFault(spec) == fault{}:
+		p := etcdGatewayNetworkPolicy(o)
+		p.Name, p.Spec.Egress = backendsPolicy, append(p.Spec.Egress, rules...)
+		wanted = append(wanted, p)
+	}
+	return wanted, unwanted
+}
+
+// backendRules allows any destination for a host name that is not a managed cluster's, because a policy cannot name it.
+func backendRules(t *v1alpha1.TenantCluster, backend v1alpha1.EtcdGatewayBackend) (rules []networkingv1.NetworkPolicyEgressRule) {
+	for _, endpoint := range backend.Endpoints {
+		_, address, _ := strings.Cut(endpoint, "://")
+		colon := strings.LastIndex(address, ":")
+		port, err := strconv.ParseUint(address[colon+1:], 10, 16)
+		host := strings.Trim(address[:max(colon, 0)], "[]")
+		if err != nil || strings.HasSuffix(host, "."+Namespace(t)+".svc") {
+			continue
+		}
+		rule := networkingv1.NetworkPolicyEgressRule{Ports: tcpPorts(int32(port))}
+		if strings.HasSuffix(host, "."+backend.Cluster+"."+t.Namespace+".svc") {
+			members := namedPods(Etcd)
+			members.MatchLabels[v1alpha1.EtcdClusterLabel] = backend.Cluster
+			rule.To = []networkingv1.NetworkPolicyPeer{{NamespaceSelector: namespaceNamed(t.Namespace), PodSelector: members}}
+			return []networkingv1.NetworkPolicyEgressRule{rule}
+		}
+		if ip, err := netip.ParseAddr(host); err == nil {
+			rule.To = []networkingv1.NetworkPolicyPeer{{IPBlock: &networkingv1.IPBlock{CIDR: netip.PrefixFrom(ip, ip.BitLen()).String()}}}
+		}
+		rules = append(rules, rule)
+	}
+	return rules
+}

@@ -1,0 +1,121 @@
+package plan
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	networkingv1 "k8s.io/api/networking/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// splitting is a serving tenant whose etcd for pods has formed and is not routed.
+func splitting(phase string, moved bool) *world {
+	w := servingWithPodsEtcd(v1alpha1.DedicatedEtcd{Initialized: true, Moved: moved})
+	t := w.o.Tenant
+	t.Spec.Etcd.Dedicated = []v1alpha1.DedicatedResource{"pods"}
+	t.Status.Conditions = nil
+	for _, kind := range servingConditions {
+		t.Status.Conditions = append(t.Status.Conditions, conditionTrue(kind, "Serving", ""))
+	}
+	w.o.EtcdCluster = missingEtcdCluster(Observed{Tenant: t})
+	w.o.EtcdCluster.Status.Gateway = &v1alpha1.EtcdGatewayStatus{}
+	w.o.DedicatedEtcd.Clusters = map[v1alpha1.DedicatedResource]ObservedEtcd{
+		"pods": {Found: true, Cluster: missingEtcdCluster(EtcdView(w.o, "pods"))},
+	}
+	if moved {
+		w.o.EtcdCluster.Status.Gateway.Routes = []v1alpha1.EtcdGatewayRoute{{Prefix: "/registry/pods/", Cluster: "demo-pods"}}
+	}
+	if phase != "" {
+		m := newSplit(t, "pods")
+		m.Status.Phase = phase
+		w.o.Split.Migrations = map[v1alpha1.DedicatedResource]*v1alpha1.EtcdMigration{"pods": m}
+	}
+	return w
+}
+
+func describeSplit(p Plan) string {
+	var words []string
+	add := func(word string, applies bool) {
+		if applies {
+			words = append(words, word)
+		}
+	}
+	for _, s := range p.Status.DedicatedEtcds {
+		add(s.Name, true)
+		add("moved", s.Moved)
+		add("routed", s.Routed)
+		add("removing", s.Removing)
+	}
+	add("create", p.Split.Create != nil)
+	add("rollback", len(p.Split.Update) > 0 && p.Split.Update[0].Spec.Rollback)
+	add("remove", len(p.Split.Remove) > 0)
+	if c := findCondition(p.Status.Conditions, v1alpha1.StalledCondition); c != nil {
+		add(c.Reason, true)
+	}
+	return strings.Join(words, " ")
+}
+
+func TestSplit(t *testing.T) {
+	drop := func(o *Observed) { o.Tenant.Spec.Etcd.Dedicated = []v1alpha1.DedicatedResource{} }
+	removing := func(o *Observed) { drop(o); o.Tenant.Status.DedicatedEtcds[0].Removing = true }
+	for name, test := range map[string]struct {
+		phase string
+		moved bool
+		given func(*Observed)
+		want  string
+	}{
+		"a new resource gets a record first": {given: func(o *Observed) { o.Tenant.Status.DedicatedEtcds = nil }, want: "etcd-pods"},
+		"a formed etcd gets its migration":   {want: "etcd-pods create"},
+		"a second split waits": {given: func(o *Observed) {
+			o.Split.Migrations = map[v1alpha1.DedicatedResource]*v1alpha1.EtcdMigration{"events": {}}
+		}, want: "etcd-pods"},
+		"API servers keep their flags during the soak": {"Soaking", true, nil, "etcd-pods moved"},
+		"they are routed after it":                     {"CleaningUp", true, nil, "etcd-pods moved routed"},
+		"and if the migration is deleted":              {"", true, nil, "etcd-pods moved routed"},
+		"and if the gateway is gone":                   {"Soaking", true, func(o *Observed) { o.EtcdCluster.Status.Gateway = nil }, "etcd-pods moved routed"},
+		"a refusal stalls the tenant":                  {"Failed", false, nil, "etcd-pods SplitFailed"},
+		"dropping the resource rolls back":             {"Soaking", true, drop, "etcd-pods moved rollback"},
+		"but not after the soak":                       {"CleaningUp", true, drop, "etcd-pods moved routed DedicatedEtcdsFixed"},
+		"a committed rollback clears the record": {"RollbackVerifying", true, func(o *Observed) {
+			o.Split.Migrations["pods"].Status.RollbackCutover, o.EtcdCluster.Status.Gateway = &v1alpha1.EtcdMigrationCutover{}, nil
+		}, "etcd-pods"},
+		"the removal is recorded first": {"RolledBack", false, drop, "etcd-pods removing"},
+		"and then carried out":          {"RolledBack", false, removing, "etcd-pods removing remove"},
+		"until nothing is left": {given: func(o *Observed) {
+			removing(o)
+			o.DedicatedEtcd.Clusters["pods"] = ObservedEtcd{Claims: &Claims{}}
+		}},
+	} {
+		w := splitting(test.phase, test.moved)
+		if test.given != nil {
+			test.given(&w.o)
+		}
+		if got := describeSplit(Decide(w.o, w.c)); got != test.want {
+			t.Errorf("%s: got %q, want %q", name, got, test.want)
+		}
+	}
+}
+
+func TestGatewayMayReachItsBackends(t *testing.T) {
+	w := splitting("", false)
+	tc := w.o.Tenant
+	tc.Spec.NetworkPolicy = &v1alpha1.TenantNetworkPolicy{}
+	for endpoint, want := range map[string]string{
+		"https://etcd-pods-0.etcd-pods." + Namespace(tc) + ".svc:2379": "",
+		"https://next-0.next." + tc.Namespace + ".svc:2379":            "metapilot.io/etcd-cluster: next",
+		"https://[2001:db8::1]:12379":                                  "2001:db8::1/128",
+		"https://etcd.example.com:4001":                                "4001",
+	} {
+		w.o.EtcdCluster.Status.Gateway.Backends = []v1alpha1.EtcdGatewayBackend{{Cluster: "next", Endpoints: []string{endpoint}}}
+		got := ""
+		if wanted, _ := backendPolicyObjects(w.o, w.c); len(wanted) > 0 {
+			rules := wanted[0].(*networkingv1.NetworkPolicy).Spec.Egress
+			got = fmt.Sprint(rules[len(rules)-1].To, rules[len(rules)-1].Ports[0].Port)
+		}
+		if !strings.Contains(got, want) || (got == "") != (want == "") {
+			t.Errorf("%s: got the rule %s, want one with %q", endpoint, got, want)
+		}
+	}
+}
