@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -40,6 +42,12 @@ func TestExactReplay(t *testing.T) {
 	last := f.put(f.source, "/large", strings.Repeat("x", 1400<<10))
 	f.start()
 	f.awaitPhase(agentapi.MigrateReady)
+	etcdtest.Eventually(t, func(ctx context.Context) error {
+		if _, err := f.target.Get(ctx, pods+"a", clientv3.WithRev(compacted)); !errors.Is(err, rpctypes.ErrCompacted) {
+			return errors.Join(errors.New("the target has not followed the compaction"), err)
+		}
+		return nil
+	})
 	unused := f.grant(700)
 
 	seal := f.mustSeal("a")
@@ -52,9 +60,6 @@ func TestExactReplay(t *testing.T) {
 	}
 	if old, err := f.target.Get(ctx, pods+"a", clientv3.WithRev(first)); err != nil || string(old.Kvs[0].Value) != "2" {
 		t.Errorf("reading the history: %v, %v", old, err)
-	}
-	if _, err := f.target.Get(ctx, pods+"a", clientv3.WithRev(compacted-1)); !errors.Is(err, rpctypes.ErrCompacted) {
-		t.Errorf("reading before the compaction: %v", err)
 	}
 
 	f.stop()
@@ -266,6 +271,39 @@ func TestPreflight(t *testing.T) {
 	f.done(f.source.AuthEnable(ctx))
 	_, err := check(func(*Options) {})
 	wantReason(t, err, agentapi.ReasonAuthMismatch)
+}
+
+func TestImportedClustersWithPasswords(t *testing.T) {
+	t.Parallel()
+	f, ctx := newFixture(t), t.Context()
+	source := etcdtest.Start(t, etcdtest.Options{Members: 3})
+	dir := t.TempDir()
+	must(t, os.WriteFile(filepath.Join(dir, agentapi.UsernameFile), []byte("root"), 0o600),
+		os.WriteFile(filepath.Join(dir, agentapi.PasswordFile), []byte("secret"), 0o600))
+	login := func(c *clientv3.Client) *clientv3.Client {
+		f.done(c.UserAdd(ctx, "root", "secret"))
+		f.done(c.UserGrantRole(ctx, "root", "root"))
+		f.done(c.AuthEnable(ctx))
+		c, err := clientv3.New(clientv3.Config{Endpoints: c.Endpoints(), Username: "root", Password: "secret"})
+		must(t, err)
+		t.Cleanup(func() { c.Close() })
+		return c
+	}
+	f.source, f.target = login(source.Client(source.Endpoints()[0])), login(f.target)
+	f.Source, f.Target.CredentialsDir = agentapi.Etcd{Endpoints: source.Endpoints(), CredentialsDir: dir}, dir
+	f.fill(pods, 10, clientv3.WithLease(f.grant(600)))
+	o := f.Options
+	o.Preflight = true
+	f.done(Run(ctx, o, f.log()))
+	f.start()
+	f.awaitPhase(agentapi.MigrateReady)
+	source.Members[1].Kill()
+	etcdtest.Eventually(t, func(ctx context.Context) error {
+		_, err := f.source.Put(ctx, pods+"1", "x")
+		return err
+	})
+	f.mustSeal("a")
+	f.wantEqual(false)
 }
 
 func TestIdentify(t *testing.T) {
