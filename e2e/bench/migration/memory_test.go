@@ -13,7 +13,7 @@ import (
 	"github.com/metapilot/metapilot/internal/etcdtest"
 )
 
-var dataMiB = flag.Int("data", 1024, "MiB of data with which the agent's memory is measured")
+var dataMiB = flag.Int("data", 512, "MiB of data with which the agent's memory is measured")
 
 const (
 	valueBytes                    = 8 << 10

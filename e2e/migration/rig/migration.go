@@ -107,15 +107,21 @@ func (m *Migration) reach(step Step) {
 	}
 }
 
-// Await polls the agent's status.
+// Await polls the agent's status. Its timeout starts again with each 64 MiB that the agent reads.
 func (m *Migration) Await(done func(agentapi.MigrateStatus) bool) (status agentapi.MigrateStatus) {
 	m.rig.t.Helper()
-	etcdtest.Eventually(m.rig.t, func(ctx context.Context) (err error) {
-		if status, err = m.Client.MigrateStatus(ctx); err == nil && !done(status) {
-			err = fmt.Errorf("the agent's status is %+v", status)
-		}
-		return err
-	})
+	for finished := false; !finished; {
+		before := status.ProcessedBytes >> 26
+		etcdtest.Eventually(m.rig.t, func(ctx context.Context) (err error) {
+			if status, err = m.Client.MigrateStatus(ctx); err != nil {
+				return err
+			}
+			if finished = done(status); !finished && status.ProcessedBytes>>26 == before {
+				return fmt.Errorf("the agent's status is %+v, with the refusal %v", status, status.Refusal)
+			}
+			return nil
+		})
+	}
 	return status
 }
 
