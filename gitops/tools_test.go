@@ -173,7 +173,7 @@ func TestArgoCDHealthChecks(t *testing.T) {
 		t.Fatalf("cannot read the health checks: %v", err)
 	}
 	const ready, unready = `{type = "Ready", status = "True"}`, `{type = "Ready", status = "False"}`
-	for _, kind := range []string{"TenantCluster", "ClusterScaler", "ScalingPolicy", "EtcdCluster", "EtcdBackup", "EtcdRestore", "EtcdInspection", "UpgradePolicy"} {
+	for _, kind := range []string{"TenantCluster", "ClusterScaler", "ScalingPolicy", "EtcdCluster", "EtcdBackup", "EtcdRestore", "EtcdInspection", "UpgradePolicy", "NodeGroup"} {
 		for status, want := range map[string]string{
 			`{conditions = {{type = "Reconciling", status = "True", reason = "UpgradePaused", observedGeneration = 2}}}`: "Suspended",
 			`nil`: "Progressing",

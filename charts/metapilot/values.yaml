@@ -41,6 +41,9 @@ priorityClass:
   # Its priority. Kubernetes does not allow changing it later.
   value: 1000000
 
+# NodeGroup specs, by name; see docs/guides/node-groups.md.
+nodeGroups: {}
+
 monitoring:
   # Serve the controllers' metrics over TLS, and only to clients with the ClusterRole `metapilot:metrics-reader`. The
   # ServiceMonitors follow; other scrape configurations need `scheme: https` and a token.

@@ -15,7 +15,7 @@ func requireCRDs(mapper apimeta.RESTMapper) error {
 	var missing []string
 	for _, kind := range []string{
 		"TenantCluster", "UpgradePolicy", "EtcdCluster", "EtcdBackup", "EtcdRestore", "EtcdInspection", "EtcdMigration",
-		"EtcdMirror", "NodeOperation",
+		"EtcdMirror", "NodeOperation", "NodeGroup",
 	} {
 		_, err := mapper.RESTMapping(v1alpha1.GroupVersion.WithKind(kind).GroupKind(), v1alpha1.GroupVersion.Version)
 		if apimeta.IsNoMatchError(err) {

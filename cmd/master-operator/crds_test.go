@@ -16,7 +16,7 @@ func TestMissingCRDsAreNamed(t *testing.T) {
 			mapper.Add(v1alpha1.GroupVersion.WithKind(kind), apimeta.RESTScopeNamespace)
 		}
 	}
-	install("TenantCluster", "EtcdBackup", "EtcdMigration", "EtcdMirror", "NodeOperation")
+	install("TenantCluster", "EtcdBackup", "EtcdMigration", "EtcdMirror", "NodeOperation", "NodeGroup")
 	const want = "missing CRDs: UpgradePolicy, EtcdCluster, EtcdRestore, EtcdInspection; install or upgrade the metapilot-crds chart"
 	if err := requireCRDs(mapper); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got error %v, want %q", err, want)

@@ -147,7 +147,7 @@ func TestFirstReportOnTheExample(t *testing.T) {
 func ordinaryRepository(t *testing.T, archive string) string {
 	t.Helper()
 	folder := starter(t, "--example")
-	sh(t, folder, "git", "rm", "-rq", "base", "regions", "clusters", "charts/metapilot", "charts/metapilot-crds")
+	sh(t, folder, "git", "rm", "-rq", "base", "regions", "nodes", "clusters", "charts/metapilot", "charts/metapilot-crds")
 	writeArchive(t, folder, archive)
 	commit(t, folder)
 	return folder

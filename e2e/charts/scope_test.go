@@ -80,12 +80,28 @@ func (f installation) operatorIsConfined() {
 			return wantError(operator.Create(f.Context(), f.parse(manifest), client.DryRunAll), want)
 		})
 	}
+	f.onlyHarmlessPlaceholdersAreAdmitted(operator)
 	label := client.RawPatch("application/merge-patch+json",
 		[]byte(`{"metadata": {"labels": {"`+v1alpha1.FleetNamespaceLabel+`": "true"}}}`))
 	other := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "other"}}
 	f.must(wantError(operator.Patch(f.Context(), other, label), "not in other"))
 	f.must(wantError(operator.Delete(f.Context(), other), "not in other"))
 	f.must(wantError(operator.List(f.Context(), &corev1.SecretList{}), "cannot list resource"))
+}
+
+func (f installation) onlyHarmlessPlaceholdersAreAdmitted(operator client.Client) {
+	const placeholder = `{apiVersion: v1, kind: Pod,
+  metadata: {namespace: metapilot-system, name: a, labels: {metapilot.io/placeholder: headroom}},
+  spec: {priorityClassName: metapilot-placeholder, automountServiceAccountToken: false,
+    securityContext: {runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}},
+    containers: [{name: a, image: a, securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}}], %s}}`
+	withSecret := f.parse(fmt.Sprintf(placeholder, "volumes: [{name: a, secret: {secretName: a}}]"))
+	f.eventually(func() error {
+		return wantError(operator.Create(f.Context(), withSecret, client.DryRunAll), "not in metapilot-system")
+	})
+	pod := f.parse(fmt.Sprintf(placeholder, "enableServiceLinks: false"))
+	f.must(operator.Create(f.Context(), pod))
+	f.must(operator.Delete(f.Context(), pod))
 }
 
 func wantError(err error, text string) error {

@@ -8,6 +8,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"github.com/metapilot/metapilot/operators/internal/nodecache"
+	"github.com/metapilot/metapilot/operators/nodegroup"
 	"github.com/metapilot/metapilot/operators/nodeoperation"
 )
 
@@ -29,6 +30,9 @@ func SetupWithManager(m ctrl.Manager, name string, o Options) error {
 	}
 	cached, direct, recorder, now := m.GetClient(), m.GetAPIReader(), m.GetEventRecorder(name), clock.RealClock{}
 	controllers := []controller{
+		&nodegroup.Reconciler{
+			Client: cached, Cluster: cache, Direct: direct, Recorder: recorder, Clock: now, Namespace: o.Namespace,
+		},
 		&nodeoperation.Reconciler{
 			Client: cached, Cluster: cache, Direct: direct, Recorder: recorder, Clock: now, Namespace: o.Namespace,
 		},

@@ -90,3 +90,30 @@ groups:
       description: >-
         It is paused or waits for something. The TenantCluster's status shows the phase and the cause.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilottenantoperationslow
+  - alert: MetapilotNodeGroupStalled
+    expr: metapilot_node_group_stalled{reason!="BreakerOpen"} == 1
+    for: 15m
+    labels:
+      severity: warning
+    annotations:
+      summary: NodeGroup {{ $labels.name }} is stalled with the reason {{ $labels.reason }}.
+      description: It may not add, remove or repair nodes until the cause in its Stalled condition is fixed.
+      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotnodegroupstalled
+  - alert: MetapilotNodeGroupLacksNodes
+    expr: metapilot_node_group_nodes{state="needed"} > 0
+    for: 20m
+    labels:
+      severity: warning
+    annotations:
+      summary: NodeGroup {{ $labels.name }} lacks nodes.
+      description: Control-plane pods, scale-ups or headroom have waited for a node for 20 minutes.
+      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotnodegrouplacksnodes
+  - alert: MetapilotNodeGroupBreakerOpen
+    expr: metapilot_node_group_breaker_open == 1
+    for: 5m
+    labels:
+      severity: critical
+    annotations:
+      summary: Many nodes are not Ready, and NodeGroup {{ $labels.name }} repairs none.
+      description: So many failures probably have a common cause, such as a zone or network outage.
+      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotnodegroupbreakeropen

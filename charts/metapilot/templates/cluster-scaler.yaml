@@ -20,6 +20,8 @@ rules:
 - {apiGroups: [metapilot.io], resources: [clusterscalers/finalizers], verbs: [update]}
 - {apiGroups: [metapilot.io], resources: [scalingrecords], verbs: [get, list, watch, create, delete]}
 - {apiGroups: [metapilot.io], resources: [workloadprofiles, scalingpolicies], verbs: [get, list, watch]}
+# For FleetReports.
+- {apiGroups: [metapilot.io], resources: [nodegroups], verbs: [list]}
 - {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [get, list, watch, patch]}
 - {apiGroups: [""], resources: [pods], verbs: [get, list, watch]}
 - {apiGroups: [""], resources: [nodes], verbs: [get, list, watch]}

@@ -91,6 +91,12 @@ rules:
 - {apiGroups: [""], resources: [nodes], verbs: [watch, patch]}
 - {apiGroups: [""], resources: [persistentvolumeclaims, persistentvolumes], verbs: [watch]}
 - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
+# NodeGroups label nodes, read blocked scale-ups, and scale and replace Machines.
+- {apiGroups: [metapilot.io], resources: [nodegroups, clusterscalers], verbs: [get, list, watch]}
+- {apiGroups: [metapilot.io], resources: [nodegroups/status], verbs: [update]}
+- {apiGroups: [cluster.x-k8s.io], resources: [machinedeployments], verbs: [get]}
+- {apiGroups: [cluster.x-k8s.io], resources: [machinedeployments/scale], verbs: [patch]}
+- {apiGroups: [cluster.x-k8s.io], resources: [machines], verbs: [list, patch, delete]}
 # To honor a paused Cluster of Cluster API.
 - {apiGroups: [cluster.x-k8s.io], resources: [clusters], verbs: [get]}
 - {apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch, update]}

@@ -74,9 +74,19 @@ spec:
     expression: >-
       variables.isBinding && (object == null || oldObject != null && has(oldObject.metadata.deletionTimestamp) &&
       !has(object.metadata.finalizers))
+  # A placeholder pod of a NodeGroup has no access to a Secret or a token.
+  - name: isPlaceholder
+    expression: >-
+      request.kind.kind == 'Pod' && request.namespace == '{{ .Release.Namespace }}' &&
+      'metapilot.io/placeholder' in (oldObject != null ? oldObject : object).metadata.?labels.orValue({}) &&
+      (request.operation == 'DELETE' || request.operation == 'CREATE' &&
+      !object.spec.?automountServiceAccountToken.orValue(true) && !has(object.spec.volumes) && !has(object.spec.initContainers) &&
+      !object.spec.?hostPID.orValue(false) && !object.spec.?hostNetwork.orValue(false) && object.spec.securityContext.runAsNonRoot &&
+      object.spec.containers.all(c, !has(c.env) && !has(c.envFrom) && !c.securityContext.allowPrivilegeEscalation &&
+      !has(c.securityContext.capabilities.add)))
   - {name: level, expression: "'pod-security.kubernetes.io/enforce'"}
   validations:
-  - expression: "variables.inTenant || variables.inFleet || variables.revokes"
+  - expression: "variables.inTenant || variables.inFleet || variables.revokes || variables.isPlaceholder"
     messageExpression: "'the master-operator may write only in fleet and tenant namespaces, not in ' + variables.target"
     reason: Forbidden
   - expression: >-

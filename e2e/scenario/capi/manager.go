@@ -36,8 +36,8 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: capi-agg
 subjects: [{apiGroup: rbac.authorization.k8s.io, kind: User, name: ` + managerUser + `}]
 `
 
-// StartManager installs Cluster API's CRDs and RBAC, and runs its manager as a process for the scenario's namespace.
-// Its admission webhooks are not registered.
+// StartManager installs Cluster API's CRDs and RBAC, and runs its manager as a process. Its admission webhooks are not
+// registered. It watches all namespaces, because with --namespace its MachineSet controller fails on every reconcile.
 func StartManager(s *scenario.Scenario) {
 	s.Helper()
 	built, folder := s.Build(component.ClusterAPI, ""), s.TempDir()
@@ -54,7 +54,7 @@ func StartManager(s *scenario.Scenario) {
 	log, err := os.Create(filepath.Join(folder, "manager.log"))
 	must(s, err)
 	manager := exec.Command(built.Path(component.ClusterAPI), "--kubeconfig="+managerKubeconfig(s, folder),
-		"--namespace="+s.Namespace, "--webhook-cert-dir="+folder, fmt.Sprint("--webhook-port=", freePort(s)),
+		"--webhook-cert-dir="+folder, fmt.Sprint("--webhook-port=", freePort(s)),
 		"--health-addr=0", "--diagnostics-address=0", "--insecure-diagnostics")
 	manager.Stdout, manager.Stderr, manager.SysProcAttr = log, log, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	must(s, manager.Start())

@@ -100,8 +100,8 @@ func awaitNodeGroup(s *scenario.Scenario, want string) {
 	s.Helper()
 	s.Eventually("the NodeGroup reports "+want, hosted.Usable, func(ctx context.Context) (bool, string) {
 		out, err := s.TryKubectl(ctx, "-n", install.Namespace, "get", "nodegroup/e2e", "-o",
-			`jsonpath={range .status.conditions[?(@.type=="Ready")]}{.status} {.message}{end}`)
-		return strings.HasPrefix(out, want), fmt.Sprint(out, err)
+			`jsonpath={range .status.conditions[?(@.type=="Ready")]}{.message}{end}`)
+		return out == want, fmt.Sprint(out, err)
 	})
 }
 
@@ -111,23 +111,23 @@ func TestRescueGetsANewNodeAndScaleInReturnsOne(t *testing.T) {
 	startNodeGroup(s)
 	s.Apply(fmt.Sprintf(groupWorkload, "neighbor", "wait", 416))
 	first := awaitOnlyPod(s, "neighbor", 416)
-	s.Apply(fmt.Sprintf(groupWorkload, "hungry", `hog, "90"`, 64))
+	s.Apply(fmt.Sprintf(groupWorkload, "hungry", `hog, "70"`, 64))
 	s.Apply(hungryScaler)
 
 	second := awaitOnlyPod(s, "hungry", 96)
 	if second == first {
 		t.Fatalf("the pod grew on %s, which should have been full", first)
 	}
-	awaitNodeGroup(s, "True 2 nodes")
+	awaitNodeGroup(s, "2 nodes")
 	const events = "involvedObject.name=e2e,reason=MovingPod"
 	if out := s.Kubectl("-n", install.Namespace, "get", "events", "--field-selector", events); !strings.Contains(out, s.Namespace+"/hungry") {
 		t.Errorf("the NodeGroup did not move the pod for its blocked scale-up:\n%s", out)
 	}
 
 	s.Apply(fmt.Sprintf(groupWorkload, "neighbor", "wait", 16))
-	awaitNodeGroup(s, "True 2 nodes; dry run: would remove "+first)
+	awaitNodeGroup(s, "2 nodes; dry run: would remove "+first)
 	s.Kubectl("-n", install.Namespace, "patch", "nodegroup/e2e", "--type=merge", "-p", `{"spec":{"scaleIn":{"mode":"Auto","after":"1s"}}}`)
-	awaitNodeGroup(s, "True 1 node")
+	awaitNodeGroup(s, "1 node")
 	if nodes := strings.TrimSpace(s.Kubectl("get", "nodes", "-l", "pool=e2e", "-o", "name")); nodes != "node/"+second {
 		t.Errorf("the group has %q, want only %s", nodes, second)
 	}

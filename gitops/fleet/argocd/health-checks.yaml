@@ -46,3 +46,4 @@ data:
   resource.customizations.health.metapilot.io_EtcdInspection: *health
   resource.customizations.health.metapilot.io_EtcdMirror: *health
   resource.customizations.health.metapilot.io_UpgradePolicy: *health
+  resource.customizations.health.metapilot.io_NodeGroup: *health

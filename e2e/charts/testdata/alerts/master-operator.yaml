@@ -129,3 +129,45 @@ tests:
         description: >-
           It is paused or waits for something. The TenantCluster's status shows the phase and the cause.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilottenantoperationslow
+- name: MetapilotNodeGroupStalled fires only after 15m
+  interval: 1m
+  input_series:
+  - {series: 'metapilot_node_group_stalled{namespace="system", name="general", reason="OverlappingGroups"}', values: '1x60'}
+  alert_rule_test:
+  - {alertname: MetapilotNodeGroupStalled, eval_time: 4m, exp_alerts: []}
+  - alertname: MetapilotNodeGroupStalled
+    eval_time: 30m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: system, name: general, reason: OverlappingGroups}
+      exp_annotations:
+        summary: NodeGroup general is stalled with the reason OverlappingGroups.
+        description: It may not add, remove or repair nodes until the cause in its Stalled condition is fixed.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotnodegroupstalled
+- name: MetapilotNodeGroupLacksNodes fires only after 20m
+  interval: 1m
+  input_series:
+  - {series: 'metapilot_node_group_nodes{namespace="system", name="general", state="needed"}', values: '1x60'}
+  alert_rule_test:
+  - {alertname: MetapilotNodeGroupLacksNodes, eval_time: 4m, exp_alerts: []}
+  - alertname: MetapilotNodeGroupLacksNodes
+    eval_time: 30m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: system, name: general, state: needed}
+      exp_annotations:
+        summary: NodeGroup general lacks nodes.
+        description: Control-plane pods, scale-ups or headroom have waited for a node for 20 minutes.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotnodegrouplacksnodes
+- name: MetapilotNodeGroupBreakerOpen fires only after 5m
+  interval: 1m
+  input_series:
+  - {series: 'metapilot_node_group_breaker_open{namespace="system", name="general"}', values: '1x60'}
+  alert_rule_test:
+  - {alertname: MetapilotNodeGroupBreakerOpen, eval_time: 4m, exp_alerts: []}
+  - alertname: MetapilotNodeGroupBreakerOpen
+    eval_time: 30m
+    exp_alerts:
+    - exp_labels: {severity: critical, namespace: system, name: general}
+      exp_annotations:
+        summary: Many nodes are not Ready, and NodeGroup general repairs none.
+        description: So many failures probably have a common cause, such as a zone or network outage.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotnodegroupbreakeropen

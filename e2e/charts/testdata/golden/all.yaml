@@ -1,4 +1,19 @@
 ---
+# Below every ordinary pod, but not below the -10 under which cluster-autoscaler adds no node.
+apiVersion: scheduling.k8s.io/v1
+kind: PriorityClass
+metadata:
+  name: metapilot-placeholder
+  labels:
+    app.kubernetes.io/name: master-operator
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+value: -9
+preemptionPolicy: Never
+description: Placeholder pods of Metapilot's NodeGroups.
+---
 # Kept on uninstall, like the tenants: their pods could not be replaced without it.
 apiVersion: scheduling.k8s.io/v1
 kind: PriorityClass
@@ -373,7 +388,7 @@ metadata:
     grafana_dashboard: "1"
 data:
   master-operator.json: |-
-    {"editable":true,"graphTooltip":1,"panels":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":4,"x":0,"y":0},"id":1,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"count(metapilot_tenant_ready)","legendFormat":"","refId":"A"}],"title":"Tenants","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Run metapilot status for the cause.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"red","value":1}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":4,"y":0},"id":2,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"count(metapilot_tenant_ready == 0) or vector(0)","legendFormat":"","refId":"A"}],"title":"Unusable tenants","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"By default, certificates are renewed when a third of their validity is left.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"red","value":null},{"color":"orange","value":172800},{"color":"green","value":518400}]},"unit":"s"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":9,"y":0},"id":3,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"min(metapilot_tenant_certificate_not_after_timestamp_seconds) - time()","legendFormat":"","refId":"A"}],"title":"Next certificate expiry","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"The quota is 2 GiB unless spec.etcd.extraArgs sets another.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"orange","value":1610612736},{"color":"red","value":1932735283}]},"unit":"bytes"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":14,"y":0},"id":4,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max(metapilot_tenant_etcd_database_bytes)","legendFormat":"","refId":"A"}],"title":"Largest etcd database","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Write, read and watch through each tenant's endpoint.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"orange","value":1},{"color":"red","value":5}]},"unit":"s"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":19,"y":0},"id":5,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.99, sum by (le) (rate(metapilot_tenant_canary_seconds_bucket[$__range])))","legendFormat":"","refId":"A"}],"title":"Canary latency, p99","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":4},"id":6,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (namespace) (metapilot_tenant_ready == bool 0)","legendFormat":"{{namespace}}","refId":"A"}],"title":"Unusable tenants, by namespace","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Write, read and watch through each tenant's endpoint.","fieldConfig":{"defaults":{"min":0,"unit":"s"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":4},"id":7,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.5, sum by (le) (rate(metapilot_tenant_canary_seconds_bucket[$__rate_interval])))","legendFormat":"p50","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.99, sum by (le) (rate(metapilot_tenant_canary_seconds_bucket[$__rate_interval])))","legendFormat":"p99","refId":"B"}],"title":"Canary latency","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":9,"w":8,"x":0,"y":12},"id":8,"options":{"displayMode":"basic","orientation":"horizontal","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"metapilot_tenant_ready == 0","instant":true,"legendFormat":"{{namespace}}/{{name}}","refId":"A"}],"title":"Currently unusable tenants","type":"bargauge"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"The largest member of each tenant.","fieldConfig":{"defaults":{"min":0,"unit":"bytes"},"overrides":[]},"gridPos":{"h":9,"w":8,"x":8,"y":12},"id":9,"options":{"displayMode":"basic","orientation":"horizontal","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"topk(10, metapilot_tenant_etcd_database_bytes)","instant":true,"legendFormat":"{{namespace}}/{{name}}","refId":"A"}],"title":"Largest etcd databases","type":"bargauge"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"s"},"overrides":[]},"gridPos":{"h":9,"w":8,"x":16,"y":12},"id":10,"options":{"displayMode":"basic","orientation":"horizontal","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"bottomk(10, metapilot_tenant_certificate_not_after_timestamp_seconds - time())","instant":true,"legendFormat":"{{namespace}}/{{name}}","refId":"A"}],"title":"Certificates expiring first","type":"bargauge"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Per second.","fieldConfig":{"defaults":{"min":0,"unit":"reqps"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":21},"id":11,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (controller) (rate(controller_runtime_reconcile_total{controller=~\"tenantcluster.*\"}[$__rate_interval]))","legendFormat":"{{controller}}","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (controller) (rate(controller_runtime_reconcile_errors_total{controller=~\"tenantcluster.*\"}[$__rate_interval]))","legendFormat":"{{controller}}: failed","refId":"B"}],"title":"Reconciles","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":21},"id":12,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (controller) (workqueue_depth{controller=~\"tenantcluster.*\"})","legendFormat":"{{controller}}","refId":"A"}],"title":"Work queue depth","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":29},"id":13,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (condition) (metapilot_tenant_feature_not_ready)","legendFormat":"{{condition}}","refId":"A"}],"title":"Tenants with a feature that is not ready","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":29},"id":14,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (operation) (metapilot_tenant_operation_in_progress)","legendFormat":"{{operation}}","refId":"A"}],"title":"Upgrades and rotations in progress","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":37},"id":15,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (namespace) (metapilot_tenant_hibernated)","legendFormat":"{{namespace}}","refId":"A"}],"title":"Hibernated tenants","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":37},"id":16,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"60 * sum by (strategy) (rate(metapilot_node_operation_moves_total[5m]))","legendFormat":"{{strategy}}","refId":"A"}],"title":"Pods moved by NodeOperations, per minute","type":"timeseries"}],"refresh":"30s","schemaVersion":41,"tags":["metapilot"],"templating":{"list":[{"label":"Data source","name":"datasource","query":"prometheus","type":"datasource"}]},"time":{"from":"now-6h","to":"now"},"timezone":"browser","title":"Metapilot / tenants","uid":"metapilot-tenants"}
+    {"editable":true,"graphTooltip":1,"panels":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":4,"x":0,"y":0},"id":1,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"count(metapilot_tenant_ready)","legendFormat":"","refId":"A"}],"title":"Tenants","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Run metapilot status for the cause.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"red","value":1}]},"unit":"short"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":4,"y":0},"id":2,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"count(metapilot_tenant_ready == 0) or vector(0)","legendFormat":"","refId":"A"}],"title":"Unusable tenants","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"By default, certificates are renewed when a third of their validity is left.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"red","value":null},{"color":"orange","value":172800},{"color":"green","value":518400}]},"unit":"s"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":9,"y":0},"id":3,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"min(metapilot_tenant_certificate_not_after_timestamp_seconds) - time()","legendFormat":"","refId":"A"}],"title":"Next certificate expiry","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"The quota is 2 GiB unless spec.etcd.extraArgs sets another.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"orange","value":1610612736},{"color":"red","value":1932735283}]},"unit":"bytes"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":14,"y":0},"id":4,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max(metapilot_tenant_etcd_database_bytes)","legendFormat":"","refId":"A"}],"title":"Largest etcd database","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Write, read and watch through each tenant's endpoint.","fieldConfig":{"defaults":{"thresholds":{"mode":"absolute","steps":[{"color":"green","value":null},{"color":"orange","value":1},{"color":"red","value":5}]},"unit":"s"},"overrides":[]},"gridPos":{"h":4,"w":5,"x":19,"y":0},"id":5,"options":{"colorMode":"value","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.99, sum by (le) (rate(metapilot_tenant_canary_seconds_bucket[$__range])))","legendFormat":"","refId":"A"}],"title":"Canary latency, p99","type":"stat"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":4},"id":6,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (namespace) (metapilot_tenant_ready == bool 0)","legendFormat":"{{namespace}}","refId":"A"}],"title":"Unusable tenants, by namespace","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Write, read and watch through each tenant's endpoint.","fieldConfig":{"defaults":{"min":0,"unit":"s"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":4},"id":7,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.5, sum by (le) (rate(metapilot_tenant_canary_seconds_bucket[$__rate_interval])))","legendFormat":"p50","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"histogram_quantile(0.99, sum by (le) (rate(metapilot_tenant_canary_seconds_bucket[$__rate_interval])))","legendFormat":"p99","refId":"B"}],"title":"Canary latency","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":9,"w":8,"x":0,"y":12},"id":8,"options":{"displayMode":"basic","orientation":"horizontal","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"metapilot_tenant_ready == 0","instant":true,"legendFormat":"{{namespace}}/{{name}}","refId":"A"}],"title":"Currently unusable tenants","type":"bargauge"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"The largest member of each tenant.","fieldConfig":{"defaults":{"min":0,"unit":"bytes"},"overrides":[]},"gridPos":{"h":9,"w":8,"x":8,"y":12},"id":9,"options":{"displayMode":"basic","orientation":"horizontal","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"topk(10, metapilot_tenant_etcd_database_bytes)","instant":true,"legendFormat":"{{namespace}}/{{name}}","refId":"A"}],"title":"Largest etcd databases","type":"bargauge"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"s"},"overrides":[]},"gridPos":{"h":9,"w":8,"x":16,"y":12},"id":10,"options":{"displayMode":"basic","orientation":"horizontal","reduceOptions":{"calcs":["lastNotNull"]}},"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"bottomk(10, metapilot_tenant_certificate_not_after_timestamp_seconds - time())","instant":true,"legendFormat":"{{namespace}}/{{name}}","refId":"A"}],"title":"Certificates expiring first","type":"bargauge"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"Per second.","fieldConfig":{"defaults":{"min":0,"unit":"reqps"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":21},"id":11,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (controller) (rate(controller_runtime_reconcile_total{controller=~\"tenantcluster.*\"}[$__rate_interval]))","legendFormat":"{{controller}}","refId":"A"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (controller) (rate(controller_runtime_reconcile_errors_total{controller=~\"tenantcluster.*\"}[$__rate_interval]))","legendFormat":"{{controller}}: failed","refId":"B"}],"title":"Reconciles","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":21},"id":12,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (controller) (workqueue_depth{controller=~\"tenantcluster.*\"})","legendFormat":"{{controller}}","refId":"A"}],"title":"Work queue depth","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":29},"id":13,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (condition) (metapilot_tenant_feature_not_ready)","legendFormat":"{{condition}}","refId":"A"}],"title":"Tenants with a feature that is not ready","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":29},"id":14,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (operation) (metapilot_tenant_operation_in_progress)","legendFormat":"{{operation}}","refId":"A"}],"title":"Upgrades and rotations in progress","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":0,"y":37},"id":15,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"sum by (namespace) (metapilot_tenant_hibernated)","legendFormat":"{{namespace}}","refId":"A"}],"title":"Hibernated tenants","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":12,"x":12,"y":37},"id":16,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"60 * sum by (strategy) (rate(metapilot_node_operation_moves_total[5m]))","legendFormat":"{{strategy}}","refId":"A"}],"title":"Pods moved by NodeOperations, per minute","type":"timeseries"},{"datasource":{"type":"prometheus","uid":"${datasource}"},"description":"","fieldConfig":{"defaults":{"min":0,"unit":"short"},"overrides":[]},"gridPos":{"h":8,"w":24,"x":0,"y":45},"id":17,"targets":[{"datasource":{"type":"prometheus","uid":"${datasource}"},"expr":"max by (name, state) (metapilot_node_group_nodes)","legendFormat":"{{name}} {{state}}","refId":"A"}],"title":"Nodes of node groups","type":"timeseries"}],"refresh":"30s","schemaVersion":41,"tags":["metapilot"],"templating":{"list":[{"label":"Data source","name":"datasource","query":"prometheus","type":"datasource"}]},"time":{"from":"now-6h","to":"now"},"timezone":"browser","title":"Metapilot / tenants","uid":"metapilot-tenants"}
 ---
 apiVersion: v1
 kind: ConfigMap
@@ -407,6 +422,8 @@ rules:
 - {apiGroups: [metapilot.io], resources: [clusterscalers/finalizers], verbs: [update]}
 - {apiGroups: [metapilot.io], resources: [scalingrecords], verbs: [get, list, watch, create, delete]}
 - {apiGroups: [metapilot.io], resources: [workloadprofiles, scalingpolicies], verbs: [get, list, watch]}
+# For FleetReports.
+- {apiGroups: [metapilot.io], resources: [nodegroups], verbs: [list]}
 - {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [get, list, watch, patch]}
 - {apiGroups: [""], resources: [pods], verbs: [get, list, watch]}
 - {apiGroups: [""], resources: [nodes], verbs: [get, list, watch]}
@@ -537,6 +554,12 @@ rules:
 - {apiGroups: [""], resources: [nodes], verbs: [watch, patch]}
 - {apiGroups: [""], resources: [persistentvolumeclaims, persistentvolumes], verbs: [watch]}
 - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
+# NodeGroups label nodes, read blocked scale-ups, and scale and replace Machines.
+- {apiGroups: [metapilot.io], resources: [nodegroups, clusterscalers], verbs: [get, list, watch]}
+- {apiGroups: [metapilot.io], resources: [nodegroups/status], verbs: [update]}
+- {apiGroups: [cluster.x-k8s.io], resources: [machinedeployments], verbs: [get]}
+- {apiGroups: [cluster.x-k8s.io], resources: [machinedeployments/scale], verbs: [patch]}
+- {apiGroups: [cluster.x-k8s.io], resources: [machines], verbs: [list, patch, delete]}
 # To honor a paused Cluster of Cluster API.
 - {apiGroups: [cluster.x-k8s.io], resources: [clusters], verbs: [get]}
 - {apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch, update]}
@@ -1578,6 +1601,28 @@ spec:
   matchResources:
     namespaceSelector: {matchExpressions: [{key: metapilot.io/tenant, operator: Exists}]}
 ---
+apiVersion: metapilot.io/v1alpha1
+kind: NodeGroup
+metadata:
+  name: "general"
+  namespace: metapilot-system
+  labels:
+    app.kubernetes.io/name: master-operator
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+spec:
+  maxNodes: 10
+  provider:
+    placeholders: {}
+  selector:
+    matchLabels:
+      pool: general
+  template:
+    cpu: 16
+    memory: 60Gi
+---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -2016,6 +2061,38 @@ spec:
       for: 6h
       labels:
         severity: warning
+    - alert: MetapilotNodeGroupStalled
+      annotations:
+        description: It may not add, remove or repair nodes until the cause in its Stalled
+          condition is fixed.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotnodegroupstalled
+        summary: NodeGroup {{ $labels.name }} is stalled with the reason {{ $labels.reason
+          }}.
+      expr: metapilot_node_group_stalled{reason!="BreakerOpen"} == 1
+      for: 15m
+      labels:
+        severity: warning
+    - alert: MetapilotNodeGroupLacksNodes
+      annotations:
+        description: Control-plane pods, scale-ups or headroom have waited for a node
+          for 20 minutes.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotnodegrouplacksnodes
+        summary: NodeGroup {{ $labels.name }} lacks nodes.
+      expr: metapilot_node_group_nodes{state="needed"} > 0
+      for: 20m
+      labels:
+        severity: warning
+    - alert: MetapilotNodeGroupBreakerOpen
+      annotations:
+        description: So many failures probably have a common cause, such as a zone or
+          network outage.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotnodegroupbreakeropen
+        summary: Many nodes are not Ready, and NodeGroup {{ $labels.name }} repairs
+          none.
+      expr: metapilot_node_group_breaker_open == 1
+      for: 5m
+      labels:
+        severity: critical
   - name: workload-recommender
     rules:
     - alert: MetapilotRecommenderSilent
@@ -2191,9 +2268,19 @@ spec:
     expression: >-
       variables.isBinding && (object == null || oldObject != null && has(oldObject.metadata.deletionTimestamp) &&
       !has(object.metadata.finalizers))
+  # A placeholder pod of a NodeGroup has no access to a Secret or a token.
+  - name: isPlaceholder
+    expression: >-
+      request.kind.kind == 'Pod' && request.namespace == 'metapilot-system' &&
+      'metapilot.io/placeholder' in (oldObject != null ? oldObject : object).metadata.?labels.orValue({}) &&
+      (request.operation == 'DELETE' || request.operation == 'CREATE' &&
+      !object.spec.?automountServiceAccountToken.orValue(true) && !has(object.spec.volumes) && !has(object.spec.initContainers) &&
+      !object.spec.?hostPID.orValue(false) && !object.spec.?hostNetwork.orValue(false) && object.spec.securityContext.runAsNonRoot &&
+      object.spec.containers.all(c, !has(c.env) && !has(c.envFrom) && !c.securityContext.allowPrivilegeEscalation &&
+      !has(c.securityContext.capabilities.add)))
   - {name: level, expression: "'pod-security.kubernetes.io/enforce'"}
   validations:
-  - expression: "variables.inTenant || variables.inFleet || variables.revokes"
+  - expression: "variables.inTenant || variables.inFleet || variables.revokes || variables.isPlaceholder"
     messageExpression: "'the master-operator may write only in fleet and tenant namespaces, not in ' + variables.target"
     reason: Forbidden
   - expression: >-

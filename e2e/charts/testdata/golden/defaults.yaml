@@ -1,4 +1,19 @@
 ---
+# Below every ordinary pod, but not below the -10 under which cluster-autoscaler adds no node.
+apiVersion: scheduling.k8s.io/v1
+kind: PriorityClass
+metadata:
+  name: metapilot-placeholder
+  labels:
+    app.kubernetes.io/name: master-operator
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+value: -9
+preemptionPolicy: Never
+description: Placeholder pods of Metapilot's NodeGroups.
+---
 # Kept on uninstall, like the tenants: their pods could not be replaced without it.
 apiVersion: scheduling.k8s.io/v1
 kind: PriorityClass
@@ -200,6 +215,8 @@ rules:
 - {apiGroups: [metapilot.io], resources: [clusterscalers/finalizers], verbs: [update]}
 - {apiGroups: [metapilot.io], resources: [scalingrecords], verbs: [get, list, watch, create, delete]}
 - {apiGroups: [metapilot.io], resources: [workloadprofiles, scalingpolicies], verbs: [get, list, watch]}
+# For FleetReports.
+- {apiGroups: [metapilot.io], resources: [nodegroups], verbs: [list]}
 - {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [get, list, watch, patch]}
 - {apiGroups: [""], resources: [pods], verbs: [get, list, watch]}
 - {apiGroups: [""], resources: [nodes], verbs: [get, list, watch]}
@@ -298,6 +315,12 @@ rules:
 - {apiGroups: [""], resources: [nodes], verbs: [watch, patch]}
 - {apiGroups: [""], resources: [persistentvolumeclaims, persistentvolumes], verbs: [watch]}
 - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
+# NodeGroups label nodes, read blocked scale-ups, and scale and replace Machines.
+- {apiGroups: [metapilot.io], resources: [nodegroups, clusterscalers], verbs: [get, list, watch]}
+- {apiGroups: [metapilot.io], resources: [nodegroups/status], verbs: [update]}
+- {apiGroups: [cluster.x-k8s.io], resources: [machinedeployments], verbs: [get]}
+- {apiGroups: [cluster.x-k8s.io], resources: [machinedeployments/scale], verbs: [patch]}
+- {apiGroups: [cluster.x-k8s.io], resources: [machines], verbs: [list, patch, delete]}
 # To honor a paused Cluster of Cluster API.
 - {apiGroups: [cluster.x-k8s.io], resources: [clusters], verbs: [get]}
 - {apiGroups: [events.k8s.io], resources: [events], verbs: [create, patch, update]}

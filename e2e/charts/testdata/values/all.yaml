@@ -28,3 +28,5 @@ kvass:
   maxShards: 10
   kubernetesDiscovery: true
   tenants: true
+nodeGroups:
+  general: {selector: {matchLabels: {pool: general}}, template: {cpu: 16, memory: 60Gi}, maxNodes: 10, provider: {placeholders: {}}}

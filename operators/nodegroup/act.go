@@ -1,0 +1,70 @@
+package nodegroup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/operators/nodegroup/plan"
+)
+
+// act executes a group's plan. Every write has a precondition, and one that fails is decided again by the next scan.
+func (r *Reconciler) act(ctx context.Context, g plan.Group, p *plan.GroupPlan) error {
+	var problem error
+	// done records an outcome, and reports whether the write took place.
+	done := func(err error, what string) bool {
+		if err != nil && !apierrors.IsConflict(err) && !apierrors.IsNotFound(err) && !apierrors.IsAlreadyExists(err) && problem == nil {
+			problem = fmt.Errorf("%s: %w", what, err)
+		}
+		return err == nil
+	}
+	labeled := true
+	for _, change := range p.Nodes {
+		patch := client.MergeFromWithOptions(change.Before, client.MergeFromWithOptimisticLock{})
+		labeled = done(r.Client.Patch(ctx, change.After.DeepCopy(), patch), "updating node "+change.Before.Name) && labeled
+	}
+	for _, pod := range p.DeletePlaceholders {
+		done(r.Client.Delete(ctx, pod, client.Preconditions{UID: &pod.UID}), "deleting placeholder pod "+pod.Name)
+	}
+	for _, pod := range p.CreatePlaceholders {
+		done(r.Client.Create(ctx, pod), "creating placeholder pod "+pod.Name)
+	}
+	for _, op := range p.DeleteOperations {
+		done(r.Client.Delete(ctx, op, client.Preconditions{UID: &op.UID}), "deleting NodeOperation "+op.Name)
+	}
+	for _, op := range p.CreateOperations {
+		// The plan has counted on the new labels.
+		if labeled && done(r.Client.Create(ctx, op), "creating NodeOperation "+op.Name) {
+			r.Recorder.Eventf(g.NodeGroup, op, corev1.EventTypeNormal, "OperationCreated", "Drain",
+				"Created NodeOperation %s for node %s", op.Name, op.Spec.Nodes.Names[0])
+		}
+	}
+	return errors.Join(problem, r.actOnMachines(ctx, g, p))
+}
+
+func (r *Reconciler) actOnMachines(ctx context.Context, g plan.Group, p *plan.GroupPlan) error {
+	name := plan.DeploymentName(g.NodeGroup)
+	var problem error
+	report := func(err error, reason, action string) {
+		if err == nil {
+			r.Recorder.Eventf(g.NodeGroup, nil, corev1.EventTypeNormal, reason, reason, "%s", action)
+		} else if !apierrors.IsConflict(err) && !apierrors.IsNotFound(err) {
+			problem = errors.Join(problem, fmt.Errorf("%s: %w", action, err))
+		}
+	}
+	if m := p.MarkMachine; m != nil {
+		report(markMachine(ctx, r.Client, name.Namespace, m), "MarkMachine", "marking Machine "+m.Name+" for deletion")
+	}
+	if m := p.DeleteMachine; m != nil {
+		report(deleteMachine(ctx, r.Client, name.Namespace, m), "DeleteMachine", "deleting Machine "+m.Name+" to replace it")
+	}
+	if p.Replicas != nil {
+		report(scaleDeployment(ctx, r.Client, name, g.Deployment.ResourceVersion, *p.Replicas), "ScaleMachines",
+			fmt.Sprintf("scaling MachineDeployment %s from %d to %d", name, g.Deployment.Replicas, *p.Replicas))
+	}
+	return problem
+}

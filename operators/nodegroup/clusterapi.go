@@ -1,0 +1,187 @@
+package nodegroup
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/operators/nodegroup/plan"
+)
+
+// Names from sigs.k8s.io/cluster-api/api/core/v1beta2.
+const (
+	deploymentNameLabel     = "cluster.x-k8s.io/deployment-name"
+	deleteMachineAnnotation = "cluster.x-k8s.io/delete-machine"
+	pausedCondition         = "Paused"
+	upToDateCondition       = "UpToDate"
+	// notUpToDateReason means that the Machine differs from the template. With the other reason, Updating, it is being
+	// updated in place or has another kubelet than its spec names, and a replacement could be the same.
+	notUpToDateReason = "NotUpToDate"
+)
+
+var clusterAPI = schema.GroupVersion{Group: "cluster.x-k8s.io", Version: "v1beta2"}
+
+// reconcilingManagers would reset the replicas, and Cluster API would then delete Machines of its own choice.
+var reconcilingManagers = []string{"kustomize-controller", "helm-controller", "argocd-controller", "capi-topology"}
+
+// machineDeployment and machine have the fields that are read. The API module is not imported for so few.
+type machineDeployment struct {
+	metav1.ObjectMeta `json:"metadata"`
+
+	Spec struct {
+		Replicas *int32 `json:"replicas"`
+		Paused   bool   `json:"paused"`
+		Rollout  struct {
+			Strategy struct {
+				Type string `json:"type"`
+			} `json:"strategy"`
+		} `json:"rollout"`
+	} `json:"spec"`
+	Status struct {
+		ObservedGeneration int64              `json:"observedGeneration"`
+		Conditions         []metav1.Condition `json:"conditions"`
+	} `json:"status"`
+}
+
+type machine struct {
+	metav1.ObjectMeta `json:"metadata"`
+
+	Spec struct {
+		ProviderID string `json:"providerID"`
+	} `json:"spec"`
+	Status struct {
+		NodeRef struct {
+			Name string `json:"name"`
+		} `json:"nodeRef"`
+		Conditions []metav1.Condition `json:"conditions"`
+	} `json:"status"`
+}
+
+func clusterAPIObject(kind, namespace, name string) *unstructured.Unstructured {
+	object := &unstructured.Unstructured{}
+	object.SetGroupVersionKind(clusterAPI.WithKind(kind))
+	object.SetNamespace(namespace)
+	object.SetName(name)
+	return object
+}
+
+// readDeployment reads the replicas before the Machines, so that a scale-down is never seen as still to be made.
+func readDeployment(ctx context.Context, reader client.Reader, name client.ObjectKey) (*plan.Deployment, error) {
+	object := clusterAPIObject("MachineDeployment", name.Namespace, name.Name)
+	if err := reader.Get(ctx, name, object); err != nil {
+		return nil, err
+	}
+	var md machineDeployment
+	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, &md); err != nil {
+		return nil, err
+	}
+	deployment := &plan.Deployment{
+		ResourceVersion: md.ResourceVersion, Current: md.Status.ObservedGeneration == md.Generation,
+		OnDelete: md.Spec.Rollout.Strategy.Type == "OnDelete", Conflict: md.conflict(),
+	}
+	if md.Spec.Replicas != nil {
+		deployment.Replicas = *md.Spec.Replicas
+	}
+	var err error
+	deployment.Machines, err = readMachines(ctx, reader, name)
+	return deployment, err
+}
+
+func (md *machineDeployment) conflict() string {
+	switch {
+	case md.DeletionTimestamp != nil:
+		return "it is being deleted"
+	case md.Spec.Paused || apimeta.IsStatusConditionTrue(md.Status.Conditions, pausedCondition):
+		return "it or its Cluster is paused; resume it"
+	case md.Spec.Replicas == nil:
+		return "spec.replicas is not set; check that Cluster API's webhooks run"
+	}
+	for _, entry := range md.ManagedFields {
+		var fields map[string]map[string]any
+		if entry.FieldsV1 == nil || !slices.Contains(reconcilingManagers, entry.Manager) ||
+			json.Unmarshal(entry.FieldsV1.GetRawBytes(), &fields) != nil {
+			continue
+		}
+		if _, owns := fields["f:spec"]["f:replicas"]; owns {
+			return entry.Manager + " sets its replicas, and would undo every change; see the node groups guide to hand them over"
+		}
+	}
+	return ""
+}
+
+func readMachines(ctx context.Context, reader client.Reader, deployment client.ObjectKey) (all []plan.Machine, err error) {
+	for next := ""; ; {
+		var list unstructured.UnstructuredList
+		list.SetGroupVersionKind(clusterAPI.WithKind("MachineList"))
+		if err := reader.List(ctx, &list, client.InNamespace(deployment.Namespace), client.Limit(500), client.Continue(next),
+			client.MatchingLabels{deploymentNameLabel: deployment.Name}); err != nil {
+			return nil, err
+		}
+		for _, item := range list.Items {
+			var m machine
+			if err := runtime.DefaultUnstructuredConverter.FromUnstructured(item.Object, &m); err != nil {
+				return nil, err
+			}
+			all = append(all, m.observed())
+		}
+		if next = list.GetContinue(); next == "" {
+			return all, nil
+		}
+	}
+}
+
+func (m *machine) observed() plan.Machine {
+	result := plan.Machine{
+		Name: m.Name, UID: m.UID, ProviderID: m.Spec.ProviderID, HasNode: m.Status.NodeRef.Name != "",
+		Deleting: m.DeletionTimestamp != nil, Marked: metav1.HasAnnotation(m.ObjectMeta, deleteMachineAnnotation),
+	}
+	if c := apimeta.FindStatusCondition(m.Status.Conditions, upToDateCondition); c != nil {
+		result.Outdated = c.Reason == notUpToDateReason
+	}
+	for _, conditionType := range []string{"BootstrapConfigReady", "InfrastructureReady"} {
+		c := apimeta.FindStatusCondition(m.Status.Conditions, conditionType)
+		if c != nil && c.Status != metav1.ConditionTrue && result.Problem == "" {
+			result.Problem = fmt.Sprintf("%s is %s (%s) %.300s", c.Type, c.Status, c.Reason, c.Message)
+		}
+	}
+	return result
+}
+
+// explainUnreadable returns the remedy for an error that a retry will not fix, or "".
+func explainUnreadable(err error) string {
+	switch {
+	case apimeta.IsNoMatchError(err):
+		return "this cluster does not serve " + clusterAPI.String() + "; install Cluster API 1.11 or later"
+	case apierrors.IsNotFound(err):
+		return "not found; create it, or correct spec.provider.machineDeployment"
+	case apierrors.IsForbidden(err):
+		return err.Error()
+	}
+	return ""
+}
+
+// scaleDeployment fails with a conflict if the MachineDeployment has changed since it was read.
+func scaleDeployment(ctx context.Context, c client.Client, name client.ObjectKey, resourceVersion string, replicas int32) error {
+	patch := fmt.Appendf(nil, `{"metadata":{"resourceVersion":%q},"spec":{"replicas":%d}}`, resourceVersion, replicas)
+	return c.SubResource("scale").Patch(ctx, clusterAPIObject("MachineDeployment", name.Namespace, name.Name),
+		client.RawPatch(types.MergePatchType, patch))
+}
+
+func markMachine(ctx context.Context, c client.Client, namespace string, m *plan.Machine) error {
+	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"annotations":{%q:"metapilot"}}}`, m.UID, deleteMachineAnnotation)
+	return c.Patch(ctx, clusterAPIObject("Machine", namespace, m.Name), client.RawPatch(types.MergePatchType, patch))
+}
+
+func deleteMachine(ctx context.Context, c client.Client, namespace string, m *plan.Machine) error {
+	return c.Delete(ctx, clusterAPIObject("Machine", namespace, m.Name), client.Preconditions{UID: &m.UID})
+}

@@ -1,0 +1,83 @@
+package plan
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/nodefit"
+	"github.com/metapilot/metapilot/internal/nodeplan"
+)
+
+// newCluster returns a simulation of the nodes, as this decision has changed them so far.
+func (d *decision) newCluster() *nodefit.Cluster { return d.newClusterWith(nil, nil) }
+
+func (d *decision) newClusterWith(edited []*corev1.Node, edit func(*corev1.Node) *corev1.Node) *nodefit.Cluster {
+	nodes := maps.Clone(d.nodes)
+	for _, node := range edited {
+		nodes[node.Name] = edit(node)
+	}
+	return nodefit.New(slices.SortedFunc(maps.Values(nodes), byName), d.Cluster.Pods)
+}
+
+func byName(a, b *corev1.Node) int { return cmp.Compare(a.Name, b.Name) }
+
+// needsNoNode reports whether a pod needs no place elsewhere when its node goes.
+func needsNoNode(pod *corev1.Pod) bool {
+	return nodeplan.StaysOnNode(pod) || nodefit.IsExpendable(pod) || pod.DeletionTimestamp != nil
+}
+
+// movablePods returns the pods that a node's removal displaces, the largest first.
+func (d *decision) movablePods(node string) []*corev1.Pod {
+	pods := slices.DeleteFunc(slices.Clone(d.podsOn[node]), needsNoNode)
+	slices.SortFunc(pods, largerFirst)
+	return pods
+}
+
+func largerFirst(a, b *corev1.Pod) int {
+	x, y := nodefit.Requests(a), nodefit.Requests(b)
+	return cmp.Or(y.Memory().Cmp(*x.Memory()), y.Cpu().Cmp(*x.Cpu()), cmp.Compare(podName(a), podName(b)))
+}
+
+// volumesByClaim indexes the bound volumes.
+func volumesByClaim(volumes []*corev1.PersistentVolume) map[types.NamespacedName]*corev1.PersistentVolume {
+	index := map[types.NamespacedName]*corev1.PersistentVolume{}
+	for _, volume := range volumes {
+		if claim := volume.Spec.ClaimRef; claim != nil && volume.Status.Phase == corev1.VolumeBound {
+			index[types.NamespacedName{Namespace: claim.Namespace, Name: claim.Name}] = volume
+		}
+	}
+	return index
+}
+
+func (d *decision) volumesOf(pod *corev1.Pod) (volumes []*corev1.PersistentVolume) {
+	for _, v := range pod.Spec.Volumes {
+		if claim := v.PersistentVolumeClaim; claim != nil {
+			if volume := d.volumes[types.NamespacedName{Namespace: pod.Namespace, Name: claim.ClaimName}]; volume != nil {
+				volumes = append(volumes, volume)
+			}
+		}
+	}
+	return volumes
+}
+
+// volumesAfterMove has none for an etcd member, which a NodeOperation replaces if its volume cannot follow it.
+func (d *decision) volumesAfterMove(pod *corev1.Pod) []*corev1.PersistentVolume {
+	if owner := metav1.GetControllerOfNoCopy(pod); isControlPlane(pod) && owner != nil && owner.Kind == "StatefulSet" {
+		return nil
+	}
+	return d.volumesOf(pod)
+}
+
+// planDrain returns what a NodeOperation would do with a node.
+func (d *decision) planDrain(node string) nodeplan.Result {
+	if d.planner == nil {
+		d.planner = nodeplan.New(d.Cluster, d.Now)
+	}
+	return d.planner.Plan(v1alpha1.NodeOperationSpec{Nodes: v1alpha1.NodeSelection{Names: []string{node}}})
+}

@@ -1,0 +1,125 @@
+package plan
+
+import (
+	"fmt"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/nodefit"
+)
+
+const (
+	// blockedTimeout is how long an operation may be unable to start before another node gets its turn.
+	blockedTimeout = 5 * time.Minute
+	// cacheGrace is how long the cached node and pods may contradict a finished drain.
+	cacheGrace = time.Minute
+)
+
+// followOperations cancels the group's operations or removes the nodes that they have drained.
+func (d *decision) followOperations(g *group) {
+	for _, p := range []purpose{repair, move, upgrade, scaleIn} {
+		switch op := g.operations[p]; {
+		case op == nil:
+		case op.DeletionTimestamp != nil:
+			g.progress(p.reason(), "waiting for the deletion of NodeOperation "+op.Name)
+		default:
+			d.follow(g, p, op)
+		}
+	}
+	for _, b := range g.out.Status.Backoffs {
+		if b.Message != "" && d.nodes[b.Node] != nil {
+			g.stall(ReasonDrainBlocked, fmt.Sprintf("node %s: %s; the next attempt is at %s, or on a reconcile request",
+				b.Node, b.Message, b.Until.UTC().Format(time.RFC3339)))
+		}
+	}
+}
+
+func (d *decision) follow(g *group, p purpose, op *v1alpha1.NodeOperation) {
+	g.busy = &metav1.Condition{Reason: p.reason(), Message: describe(op)}
+	node := d.drainedNode(op)
+	switch {
+	case node == nil:
+		g.drop(op)
+	case !op.Finished():
+		d.followDrain(g, p, op, node)
+	case op.Status.Phase != v1alpha1.NodeOperationSucceeded:
+		failure := "NodeOperation " + op.Name + " is " + op.Status.Phase
+		if ready := apimeta.FindStatusCondition(op.Status.Conditions, v1alpha1.ReadyCondition); ready != nil {
+			failure += ": " + ready.Message
+		}
+		d.retire(g, op, failure)
+	case p == move:
+		d.retire(g, op, "")
+	default:
+		d.removeNode(g, p, op, node)
+	}
+}
+
+func (d *decision) followDrain(g *group, p purpose, op *v1alpha1.NodeOperation, node *corev1.Node) {
+	stalled := apimeta.FindStatusCondition(op.Status.Conditions, v1alpha1.StalledCondition)
+	switch {
+	case !g.mayDrain() || g.mode(p) != v1alpha1.ModeAuto || d.obsolete(g, p, node):
+		g.drop(op)
+	case p == scaleIn && g.granted+g.denied > 0:
+		d.retire(g, op, "")
+	case stalled == nil:
+	case op.Status.Phase == v1alpha1.NodeOperationPlanning && d.Now.Sub(stalled.LastTransitionTime.Time) >= blockedTimeout:
+		d.retire(g, op, stalled.Message)
+	default:
+		g.stall(ReasonDrainBlocked, "NodeOperation "+op.Name+": "+stalled.Message)
+	}
+}
+
+// obsolete reports whether the reason for a drain has gone.
+func (d *decision) obsolete(g *group, p purpose, node *corev1.Node) bool {
+	machine := g.machines[node.Name]
+	return p != move && d.groupOf[node.Name] != g || p == repair && nodefit.IsReady(node) ||
+		p == upgrade && (machine == nil || !machine.Outdated)
+}
+
+// removeNode has the provider remove a drained node.
+func (d *decision) removeNode(g *group, p purpose, op *v1alpha1.NodeOperation, node *corev1.Node) {
+	var waited time.Duration
+	if op.Status.CompletionTime != nil {
+		waited = d.Now.Sub(op.Status.CompletionTime.Time)
+	}
+	g.busy.Message = "waiting for the provider to remove the drained node " + node.Name
+	switch machine := g.machines[node.Name]; {
+	case !node.Spec.Unschedulable || len(d.movablePods(node.Name)) > 0:
+		if waited >= cacheGrace {
+			d.retire(g, op, "it was uncordoned or has received pods after its drain, so it was not removed")
+		}
+		return
+	case machine != nil && !machine.Deleting && g.mayRemove(p, machine):
+		g.removeMachine(p, machine)
+	}
+	if waited >= g.Spec.ScaleOut.Timeout.Duration {
+		g.stall(ReasonNodeNotRemoved, fmt.Sprintf("node %s is drained, but has not been removed within %s; check the "+
+			"provider and the group's mode, and remove the node or uncordon it", node.Name, g.Spec.ScaleOut.Timeout.Duration))
+	}
+}
+
+func (g *group) mayRemove(p purpose, machine *Machine) bool {
+	return g.usable && !g.breakerOpen && (g.mode(p) == v1alpha1.ModeAuto || machine.Marked)
+}
+
+// removeMachine takes one step. A scale-in marks the Machine and then lowers the replicas, which is not repeated
+// because they then differ from the number of Machines.
+func (g *group) removeMachine(p purpose, machine *Machine) {
+	deployment := g.Deployment
+	switch {
+	case p != scaleIn:
+		g.out.DeleteMachine = machine
+	case deployment.rollingOut() && int(deployment.Replicas) >= len(deployment.Machines):
+		g.out.DeleteMachine = machine // It is replaced, but no other Machine is at risk.
+	case !deployment.settled(machine):
+	case !machine.Marked:
+		g.out.MarkMachine = machine
+	default:
+		g.out.Replicas = new(deployment.Replicas - 1)
+	}
+}

@@ -1,0 +1,166 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// Reasons of a NodeGroup's conditions.
+const (
+	ReasonReady = "Ready"
+
+	ReasonWrongNamespace     = "WrongNamespace"
+	ReasonInvalidSpec        = "InvalidSpec"
+	ReasonSelectsEverything  = "SelectorMatchesEverything"
+	ReasonSelectsNothing     = "SelectorMatchesNothing"
+	ReasonOverlappingGroups  = "OverlappingGroups"
+	ReasonSelected           = "Selected"
+	ReasonPaused             = "Paused"
+	ReasonRollingOut         = "RollingOut"
+	ReasonRolloutRefused     = "RolloutRefused"
+	ReasonRolloutReverted    = "RolloutReverted"
+	ReasonProviderUnusable   = "ProviderUnusable"
+	ReasonProviderNoCapacity = "ProviderNoCapacity"
+	ReasonScalingOut         = "ScalingOut"
+	ReasonMaxNodesReached    = "MaxNodesReached"
+	ReasonNodesNeeded        = "NodesNeeded"
+	ReasonNoTemplateFits     = "NoTemplateFits"
+	ReasonEnoughNodes        = "EnoughNodes"
+	ReasonHealthy            = "Healthy"
+	ReasonNodesNotReady      = "NodesNotReady"
+	ReasonBreakerOpen        = "BreakerOpen"
+	ReasonScalingIn          = "ScalingIn"
+	ReasonUpgrading          = "Upgrading"
+	ReasonRepairing          = "Repairing"
+	ReasonMovingPod          = "MovingPod"
+	ReasonDrainBlocked       = "DrainBlocked"
+	ReasonNodeNotRemoved     = "NodeNotRemoved"
+)
+
+// group is a NodeGroup during a decision.
+type group struct {
+	Group
+	out        GroupPlan
+	selector   labels.Selector
+	nodes      []*corev1.Node // by name
+	operations map[purpose]*v1alpha1.NodeOperation
+	// inactive is true if the group is invalid or paused. It then only cancels what it has started.
+	inactive bool
+
+	machines    map[string]*Machine // by node
+	usable      bool                // the provider can be asked for changes
+	exhausted   bool                // the provider has not delivered in time
+	breakerOpen bool
+	size        int32 // nodes that stay, and upcoming ones
+	upcoming    int32 // nodes that were requested or are starting
+	granted     int32 // further nodes to request
+	denied      int32 // further nodes that cannot be requested
+	unhealthy   []*corev1.Node
+	outdated    []*corev1.Node
+	replace     *corev1.Node // the next node to repair or upgrade
+	replaceFor  purpose
+
+	stalled, busy *metav1.Condition // the first of each
+	notes         []string
+}
+
+func (d *decision) newGroup(observed Group) *group {
+	g := &group{Group: observed, operations: map[purpose]*v1alpha1.NodeOperation{}, selector: labels.Nothing()}
+	old := g.Status.DeepCopy()
+	g.out.Status = v1alpha1.NodeGroupStatus{Rollout: old.Rollout, BreakerClosesAt: old.BreakerClosesAt}
+	g.out.Status.Backoffs = slices.DeleteFunc(old.Backoffs, func(b v1alpha1.NodeGroupBackoff) bool {
+		return g.Retry || !d.Now.Before(b.Until.Time)
+	})
+	for i := range d.Operations {
+		if op := &d.Operations[i]; metav1.IsControlledBy(op, g.NodeGroup) {
+			g.operations[purpose(strings.TrimPrefix(op.Name, g.Name+"."))] = op
+		}
+	}
+	return g
+}
+
+func (g *group) set(conditionType string, ok bool, reason, message string) {
+	status := metav1.ConditionFalse
+	if ok {
+		status = metav1.ConditionTrue
+	}
+	g.out.Status.Conditions = append(g.out.Status.Conditions,
+		metav1.Condition{Type: conditionType, Status: status, Reason: reason, Message: message})
+}
+
+func (g *group) stall(reason, message string) {
+	if g.stalled == nil {
+		g.stalled = &metav1.Condition{Reason: reason, Message: message}
+	}
+}
+
+func (g *group) progress(reason, message string) {
+	if g.busy == nil {
+		g.busy = &metav1.Condition{Reason: reason, Message: message}
+	}
+}
+
+func (g *group) note(format string, args ...any) {
+	g.notes = append(g.notes, fmt.Sprintf(format, args...))
+}
+
+// conclude sets Ready, Reconciling and Stalled.
+func (g *group) conclude() {
+	switch {
+	case g.stalled != nil:
+		g.set(v1alpha1.StalledCondition, true, g.stalled.Reason, g.stalled.Message)
+		g.set(v1alpha1.ReadyCondition, false, g.stalled.Reason, g.stalled.Message)
+	case g.Spec.Paused:
+		g.set(v1alpha1.ReadyCondition, true, ReasonPaused, "nothing is changed while spec.paused is set")
+	case g.busy != nil:
+		g.set(v1alpha1.ReconcilingCondition, true, g.busy.Reason, g.busy.Message)
+		g.set(v1alpha1.ReadyCondition, false, g.busy.Reason, g.busy.Message)
+	default:
+		summary := append([]string{count(len(g.nodes), "node")}, g.notes...)
+		g.set(v1alpha1.ReadyCondition, true, ReasonReady, strings.Join(summary, "; "))
+	}
+}
+
+// mayDrain reports whether the group may evict pods at all.
+func (g *group) mayDrain() bool { return !g.inactive && g.usable && !g.exhausted && !g.breakerOpen }
+
+func (g *group) hasPlaceholders() bool {
+	return g.Spec.Provider != nil && g.Spec.Provider.Placeholders != nil
+}
+
+func (g *group) ownerReference() metav1.OwnerReference {
+	return metav1.OwnerReference{
+		APIVersion: v1alpha1.GroupVersion.String(), Kind: "NodeGroup", Name: g.Name, UID: g.UID, Controller: new(true),
+	}
+}
+
+func count[N int | int32](n N, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
+
+// abridge joins the first few items.
+func abridge(items []string) string {
+	const shown = 3
+	if len(items) <= shown {
+		return strings.Join(items, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(items[:shown], ", "), len(items)-shown)
+}
+
+func names(nodes []*corev1.Node) string {
+	all := make([]string, len(nodes))
+	for i, node := range nodes {
+		all[i] = node.Name
+	}
+	return abridge(all)
+}

@@ -1,0 +1,199 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// purpose is why a group runs a NodeOperation. It is the suffix of the operation's name, so that the API server admits
+// only one of each.
+type purpose string
+
+const (
+	repair  purpose = "repair"
+	move    purpose = "move"
+	upgrade purpose = "upgrade"
+	scaleIn purpose = "scale-in"
+)
+
+// componentAnnotation is on an operation that moves a pod. Its value names the pod's component.
+const componentAnnotation = "metapilot.io/moved-component"
+
+func (p purpose) reason() string {
+	return map[purpose]string{
+		repair: ReasonRepairing, move: ReasonMovingPod, upgrade: ReasonUpgrading, scaleIn: ReasonScalingIn,
+	}[p]
+}
+
+func (g *group) mode(p purpose) v1alpha1.ModeType {
+	return map[purpose]v1alpha1.ModeType{
+		repair: g.Spec.Repair.Mode, move: g.Spec.ScaleOut.Mode, upgrade: g.Spec.Upgrade.Mode, scaleIn: g.Spec.ScaleIn.Mode,
+	}[p]
+}
+
+// nodeOf returns the node of a group's operation, which may be nil.
+func nodeOf(op *v1alpha1.NodeOperation) string {
+	if op == nil || len(op.Spec.Nodes.Names) == 0 {
+		return ""
+	}
+	return op.Spec.Nodes.Names[0]
+}
+
+func (g *group) start(p purpose, node string, pods ...v1alpha1.PodReference) *v1alpha1.NodeOperation {
+	op := &v1alpha1.NodeOperation{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: g.Namespace, Name: g.Name + "." + string(p), Labels: map[string]string{v1alpha1.NodeGroupLabel: g.Name},
+			OwnerReferences: []metav1.OwnerReference{g.ownerReference()},
+		},
+		Spec: v1alpha1.NodeOperationSpec{Nodes: v1alpha1.NodeSelection{Names: []string{node}}, Pods: pods},
+	}
+	g.operations[p] = op
+	g.out.CreateOperations = append(g.out.CreateOperations, op)
+	g.busy = &metav1.Condition{Reason: p.reason(), Message: describe(op)}
+	return op
+}
+
+func describe(op *v1alpha1.NodeOperation) string {
+	if pods := op.Spec.Pods; len(pods) > 0 {
+		return fmt.Sprintf("NodeOperation %s moves pod %s/%s off node %s, which is too full for its scale-up",
+			op.Name, pods[0].Namespace, pods[0].Name, nodeOf(op))
+	}
+	return fmt.Sprintf("NodeOperation %s drains node %s", op.Name, nodeOf(op))
+}
+
+func (d *decision) startOperations(g *group) {
+	if !g.mayDrain() {
+		return
+	}
+	if g.replace != nil && g.operations[g.replaceFor] == nil {
+		d.startReplacement(g)
+	}
+	if g.operations[move] == nil && g.mode(move) == v1alpha1.ModeAuto {
+		d.startMove(g)
+	}
+	if g.mode(scaleIn) == v1alpha1.ModeAuto && g.quiet() && (g.Deployment == nil || g.Deployment.settled(nil)) {
+		d.startScaleIn(g)
+	}
+}
+
+// quiet reports whether the group can afford a disruption that is not urgent.
+func (g *group) quiet() bool {
+	return len(g.operations) == 0 && len(g.unhealthy) == 0 && g.upcoming+g.granted == 0
+}
+
+// startReplacement drains a node once all its pods fit elsewhere.
+func (d *decision) startReplacement(g *group) {
+	for _, w := range d.demand {
+		if w.kind != displacedPod || w.owner != g || w.node != "" {
+			continue
+		}
+		if w.group == nil || w.denied {
+			g.stall(ReasonDrainBlocked, fmt.Sprintf("cannot %s node %s: pod %s fits on no other node, and none can be "+
+				"requested for it; add capacity", g.replaceFor, g.replace.Name, podName(w.pod)))
+		}
+		return
+	}
+	if g.replaceFor == repair || g.quiet() {
+		g.start(g.replaceFor, g.replace.Name)
+	}
+}
+
+// startMove moves a pod whose scale-up fits on another node. The scaler resizes it there.
+func (d *decision) startMove(g *group) {
+	for _, w := range d.demand {
+		if w.kind != blockedGrowth || w.node == "" || w.node == w.running.Spec.NodeName || d.mover(w) != g {
+			continue
+		}
+		source := w.running.Spec.NodeName
+		if !g.mayMove(w.target, source) || d.inOperation(source) {
+			continue
+		}
+		op := g.start(move, source, v1alpha1.PodReference{Namespace: w.running.Namespace, Name: w.running.Name})
+		op.Annotations = map[string]string{componentAnnotation: w.target.name()}
+		return
+	}
+}
+
+// mover returns the group that is responsible for a move: that of the destination, or else that of the source.
+func (d *decision) mover(w *demand) *group {
+	if g := d.groupOf[w.node]; g != nil && g.usable {
+		return g
+	}
+	return d.groupOf[w.running.Spec.NodeName]
+}
+
+// mayMove bounds the moves of a component, because the scheduler may choose another full node.
+func (g *group) mayMove(t *target, node string) bool {
+	var moves int32
+	for _, b := range g.out.Status.Backoffs {
+		if b.Component == t.name() {
+			moves++
+		}
+	}
+	return !g.backingOff(node, t.name()) && moves <= t.component.Replicas
+}
+
+func (d *decision) inOperation(node string) bool {
+	return slices.ContainsFunc(d.Operations, func(op v1alpha1.NodeOperation) bool {
+		return !op.Finished() && !op.Spec.DryRun &&
+			slices.ContainsFunc(op.Status.Nodes, func(n v1alpha1.DrainedNode) bool { return n.Name == node })
+	})
+}
+
+// startScaleIn removes one node at a time in the whole cluster, because the simulation knows nothing of other drains.
+func (d *decision) startScaleIn(g *group) {
+	removable := g.out.Status.RemovableNodes
+	draining := slices.ContainsFunc(d.Operations, func(op v1alpha1.NodeOperation) bool {
+		return op.Status.Phase == v1alpha1.NodeOperationPreparing || op.Status.Phase == v1alpha1.NodeOperationDraining ||
+			op.Labels[v1alpha1.NodeGroupLabel] != "" && !op.Finished()
+	})
+	if len(removable) > 0 && !draining && !d.shrinking && d.Now.Sub(removable[0].Since.Time) >= g.Spec.ScaleIn.After.Duration {
+		d.shrinking = true
+		g.start(scaleIn, removable[0].Name)
+	}
+}
+
+func (g *group) backingOff(node, component string) bool {
+	return hasBackoff(g.out.Status.Backoffs, node, component)
+}
+
+func hasBackoff(backoffs []v1alpha1.NodeGroupBackoff, node, component string) bool {
+	return slices.ContainsFunc(backoffs, func(b v1alpha1.NodeGroupBackoff) bool {
+		return b.Node == node && b.Component == component
+	})
+}
+
+// backoff is how long an operation is not repeated on a node.
+const backoff = 30 * time.Minute
+
+// retire deletes an operation and does not repeat it for a while. The backoff is stored first.
+func (d *decision) retire(g *group, op *v1alpha1.NodeOperation, failure string) {
+	node, component := nodeOf(op), op.Annotations[componentAnnotation]
+	if hasBackoff(g.Status.Backoffs, node, component) {
+		g.drop(op)
+	} else {
+		g.out.Status.Backoffs = append(g.out.Status.Backoffs, v1alpha1.NodeGroupBackoff{
+			Node: node, Component: component, Message: failure, Until: metav1.NewTime(d.Now.Add(backoff).Truncate(time.Second)),
+		})
+	}
+}
+
+// drop deletes an operation. If it has not finished, that cancels it and uncordons its node.
+func (g *group) drop(op *v1alpha1.NodeOperation) {
+	g.out.DeleteOperations = append(g.out.DeleteOperations, op)
+}
+
+// drainedNode returns the node of an operation, or nil if it is gone.
+func (d *decision) drainedNode(op *v1alpha1.NodeOperation) *corev1.Node {
+	node := d.nodes[nodeOf(op)]
+	if node != nil && len(op.Status.Nodes) > 0 && op.Status.Nodes[0].UID != node.UID {
+		return nil
+	}
+	return node
+}

@@ -1,0 +1,158 @@
+package plan
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/nodefit"
+)
+
+// PlaceholderPriorityClass is created by the chart. Its value is negative, but not below the -10 under which
+// cluster-autoscaler adds no node for a pod.
+const PlaceholderPriorityClass = "metapilot-placeholder"
+
+func (g *group) headroomRequests() corev1.ResourceList {
+	spec, requests := g.Spec.Headroom, corev1.ResourceList{}
+	if spec.CPU != nil {
+		requests[corev1.ResourceCPU] = *spec.CPU
+	}
+	if spec.Memory != nil {
+		requests[corev1.ResourceMemory] = *spec.Memory
+	}
+	if spec.GPUs > 0 {
+		requests[corev1.ResourceName(g.Spec.Template.GPU.Resource)] = *resource.NewQuantity(int64(spec.GPUs), resource.DecimalSI)
+	}
+	return requests
+}
+
+// headroomPods are the pods that must fit on the group's nodes.
+func (g *group) headroomPods() (pods []*corev1.Pod) {
+	if g.Spec.Headroom == nil {
+		return nil
+	}
+	for i := range g.Spec.Headroom.Pods {
+		name := fmt.Sprintf("%s-headroom-%d", g.Name, i+1)
+		pods = append(pods, &corev1.Pod{
+			ObjectMeta: metav1.ObjectMeta{Namespace: g.Namespace, Name: name},
+			Spec:       g.podSpec(g.headroomRequests()),
+		})
+	}
+	return pods
+}
+
+// podSpec is that of a pod that runs on the group's nodes only.
+func (g *group) podSpec(requests corev1.ResourceList) corev1.PodSpec {
+	spec := corev1.PodSpec{NodeSelector: map[string]string{corev1.LabelArchStable: g.Spec.Template.Architecture}}
+	maps.Copy(spec.NodeSelector, g.Spec.Selector.MatchLabels)
+	var term corev1.NodeSelectorTerm
+	for _, e := range g.Spec.Selector.MatchExpressions {
+		term.MatchExpressions = append(term.MatchExpressions,
+			corev1.NodeSelectorRequirement{Key: e.Key, Operator: corev1.NodeSelectorOperator(e.Operator), Values: e.Values})
+	}
+	if len(term.MatchExpressions) > 0 {
+		spec.Affinity = &corev1.Affinity{NodeAffinity: &corev1.NodeAffinity{
+			RequiredDuringSchedulingIgnoredDuringExecution: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{term}},
+		}}
+	}
+	for _, key := range g.taintKeys() {
+		spec.Tolerations = append(spec.Tolerations, corev1.Toleration{Key: key, Operator: corev1.TolerationOpExists})
+	}
+	limits := maps.Clone(requests) // Extended resources need one.
+	delete(limits, corev1.ResourceCPU)
+	spec.Containers = []corev1.Container{{Name: "pause", Resources: corev1.ResourceRequirements{Requests: requests, Limits: limits}}}
+	return spec
+}
+
+// taintKeys are those of the spec, and of the stable revision that nodes have until the rollout reaches them.
+func (g *group) taintKeys() (keys []string) {
+	taints := g.Spec.Template.Taints
+	if stable := g.out.Status.Rollout.Stable; stable != nil {
+		taints = slices.Concat(taints, stable.Taints)
+	}
+	for _, taint := range taints {
+		keys = append(keys, taint.Key)
+	}
+	slices.Sort(keys)
+	return slices.Compact(keys)
+}
+
+// placeholder returns a pod of the size of a demand. Its name changes with its spec.
+func (g *group) placeholder(w *demand) *corev1.Pod {
+	spec := g.podSpec(nodefit.Requests(w.pod))
+	spec.PriorityClassName, spec.TerminationGracePeriodSeconds = PlaceholderPriorityClass, new(int64(0))
+	spec.AutomountServiceAccountToken, spec.EnableServiceLinks = new(false), new(false)
+	spec.SecurityContext = &corev1.PodSecurityContext{
+		RunAsNonRoot: new(true), SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault},
+	}
+	spec.Containers[0].Image = g.Spec.Provider.Placeholders.Image
+	spec.Containers[0].SecurityContext = &corev1.SecurityContext{
+		AllowPrivilegeEscalation: new(false), Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
+	}
+	role := "demand"
+	if w.kind == headroom {
+		role = "headroom"
+	}
+	return &corev1.Pod{Spec: spec, ObjectMeta: metav1.ObjectMeta{
+		Namespace: g.Namespace, Name: g.Name + "-" + role + "-" + digest(podName(w.pod), spec),
+		Labels: map[string]string{v1alpha1.NodeGroupLabel: g.Name, v1alpha1.PlaceholderLabel: role},
+		Annotations: map[string]string{
+			"kubernetes.io/description": w.description, "cluster-autoscaler.kubernetes.io/safe-to-evict": "true",
+		},
+		OwnerReferences: []metav1.OwnerReference{g.ownerReference()},
+	}}
+}
+
+// syncPlaceholders publishes the demand that an autoscaler cannot see by itself. A paused group keeps its placeholders.
+func (d *decision) syncPlaceholders(g *group) {
+	if g.Spec.Paused {
+		return
+	}
+	wanted, yielded := d.wantedPlaceholders(g), d.nodesForGrowth()
+	for _, pod := range d.Cluster.Pods {
+		if pod.Labels[v1alpha1.PlaceholderLabel] == "" || !metav1.IsControlledBy(pod, g.NodeGroup) {
+			continue
+		}
+		if pod.DeletionTimestamp == nil && (wanted[pod.Name] == nil || nodefit.IsFinished(pod) || yielded[pod.Spec.NodeName]) {
+			g.out.DeletePlaceholders = append(g.out.DeletePlaceholders, pod)
+		}
+		delete(wanted, pod.Name)
+	}
+	for _, name := range slices.Sorted(maps.Keys(wanted)) {
+		// New headroom could take the capacity that was just given up.
+		if pod := wanted[name]; len(yielded) == 0 || pod.Labels[v1alpha1.PlaceholderLabel] != "headroom" {
+			g.out.CreatePlaceholders = append(g.out.CreatePlaceholders, pod)
+		}
+	}
+}
+
+func (d *decision) wantedPlaceholders(g *group) map[string]*corev1.Pod {
+	wanted := map[string]*corev1.Pod{}
+	if g.inactive || !g.hasPlaceholders() || g.Spec.ScaleOut.Mode != v1alpha1.ModeAuto {
+		return wanted
+	}
+	for _, w := range d.demand {
+		if w.kind != pendingPod && w.group == g && !w.denied || w.kind == headroom && w.owner == g && w.node != "" {
+			pod := g.placeholder(w)
+			wanted[pod.Name] = pod
+		}
+	}
+	return wanted
+}
+
+// nodesForGrowth are those on which a blocked scale-up fits. Placeholders have to leave them, because a resize in place
+// preempts nothing. A scale-up that waits for a retry time does not count yet.
+func (d *decision) nodesForGrowth() map[string]bool {
+	nodes := map[string]bool{}
+	for _, w := range d.demand {
+		if w.kind == blockedGrowth && w.node != "" && w.target.component.Held.Until == nil {
+			nodes[w.node] = true
+		}
+	}
+	return nodes
+}

@@ -1,0 +1,133 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/nodefit"
+)
+
+// placement simulates the scheduling of all demand on existing and future nodes.
+type placement struct {
+	cluster    *nodefit.Cluster
+	groups     []*group // in the order of preference
+	blueprints map[*group]blueprint
+	future     map[string]*group // by node
+}
+
+// placeDemand places demand on existing nodes, then on nodes that are or can be requested, and the rest on nodes that
+// cannot be requested, in order to report them.
+func (d *decision) placeDemand(groups []*group) {
+	d.collectDemand(groups)
+	p := placement{cluster: d.newCluster(), blueprints: map[*group]blueprint{}, future: map[string]*group{}}
+	for _, g := range groups {
+		if g.replace != nil {
+			p.cluster.Exclude(g.replace.Name)
+		}
+		if g.Spec.ScaleOut.Mode != v1alpha1.ModeOff {
+			p.groups, p.blueprints[g] = append(p.groups, g), d.newBlueprint(g)
+		}
+	}
+	slices.SortStableFunc(p.groups, cheaperFirst)
+	unplaced := slices.DeleteFunc(slices.Clone(d.demand), p.placeOnExisting)
+	p.addExpectedNodes()
+	unplaced = slices.DeleteFunc(unplaced, func(w *demand) bool { return p.placeOnFuture(w, false) })
+	for _, w := range unplaced {
+		if !p.placeOnFuture(w, true) && len(p.groups) > 0 {
+			d.homeless = append(d.homeless, w.description)
+		}
+	}
+}
+
+// cheaperFirst prefers nodes without GPUs, and then small ones.
+func cheaperFirst(a, b *group) int {
+	gpus := func(g *group) int32 {
+		if g.Spec.Template.GPU == nil {
+			return 0
+		}
+		return g.Spec.Template.GPU.Count
+	}
+	x, y := &a.Spec.Template, &b.Spec.Template
+	return cmp.Or(cmp.Compare(gpus(a), gpus(b)), x.Memory.Cmp(y.Memory), x.CPU.Cmp(y.CPU), cmp.Compare(a.Name, b.Name))
+}
+
+func (p *placement) placeOnExisting(w *demand) bool {
+	if w.kind == blockedGrowth {
+		home, mark := w.running.Spec.NodeName, p.cluster.Mark()
+		if p.cluster.Remove(w.running); p.cluster.Fits(w.pod, home) == "" {
+			p.cluster.Add(w.pod, home)
+			w.node = home
+			return true
+		}
+		p.cluster.Rollback(mark)
+	}
+	w.node, _ = p.cluster.Place(w.pod, w.volumes...)
+	return w.node != ""
+}
+
+// mayGrow reports whether another node can be requested. An autoscaler has its own alternatives when it lacks capacity.
+func (g *group) mayGrow() bool {
+	return g.usable && g.Spec.ScaleOut.Mode == v1alpha1.ModeAuto && (!g.exhausted || g.hasPlaceholders()) &&
+		g.size+g.granted < g.Spec.MaxNodes
+}
+
+// addExpectedNodes adds the nodes that are on their way, and those that minNodes calls for.
+func (p *placement) addExpectedNodes() {
+	for _, g := range p.groups {
+		for i := int32(0); i < g.upcoming && !g.exhausted; i++ {
+			p.addNode(g)
+		}
+		for !g.hasPlaceholders() && g.size+g.granted+g.denied < g.Spec.MinNodes {
+			if !g.mayGrow() {
+				g.denied++
+				continue
+			}
+			g.granted++
+			p.addNode(g)
+		}
+	}
+}
+
+func (p *placement) addNode(g *group) string {
+	name := fmt.Sprintf("%s/%d", g.Name, len(p.future)) // No real node has a slash in its name.
+	p.future[name] = g
+	p.blueprints[g].addTo(p.cluster, name)
+	return name
+}
+
+func (p *placement) placeOnFuture(w *demand, denied bool) bool {
+	w.denied = denied
+	if len(p.future) > 0 {
+		if node, _ := p.cluster.Place(w.pod, w.volumes...); node != "" {
+			if w.group = p.future[node]; w.group == nil {
+				w.node = node // A further zone or host can satisfy a spread constraint on an existing node.
+			}
+			return true
+		}
+	}
+	for _, g := range p.groups {
+		if (denied || g.mayGrow()) && p.placeOnNewNode(w, g) {
+			return true
+		}
+	}
+	return false
+}
+
+func (p *placement) placeOnNewNode(w *demand, g *group) bool {
+	mark := p.cluster.Mark()
+	name := p.addNode(g)
+	if p.cluster.Remove(w.pod); p.cluster.Fits(w.pod, name, w.volumes...) != "" {
+		p.cluster.Rollback(mark)
+		delete(p.future, name)
+		return false
+	}
+	p.cluster.Add(w.pod, name)
+	if w.group = g; w.denied {
+		g.denied++
+	} else {
+		g.granted++
+	}
+	return true
+}

@@ -1,0 +1,136 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/nodefit"
+)
+
+// rollOut brings the template's labels and taints to the nodes: a new revision in batches, a stable one at once.
+func (d *decision) rollOut(g *group) {
+	state := &g.out.Status.Rollout
+	want := v1alpha1.NodeGroupRevision{Selector: g.Spec.Selector, NodeGroupMetadata: g.Spec.Template.NodeGroupMetadata}
+	if revision := digest(want); revision != state.Revision || g.Retry {
+		state.Revision, state.Failure = revision, ""
+	}
+	switch {
+	// A failure was stored by an earlier decision, so the revert cannot be forgotten halfway.
+	case state.Failure != "", state.Stable != nil && digest(*state.Stable) == state.Revision:
+		d.keepStable(g, func(*corev1.Node) bool { return true })
+	case d.advance(g):
+		state.Stable = want.DeepCopy()
+	}
+	if state.Failure != "" {
+		g.stall(ReasonRolloutReverted, "the labels and taints were reverted because "+state.Failure+
+			"; correct spec.template, or set the annotation reconcile.fluxcd.io/requestedAt to try again")
+	}
+	state.Updated = 0
+	for _, node := range g.nodes {
+		if sameMetadata(node, g.updated(node)) {
+			state.Updated++
+		}
+	}
+}
+
+// updated returns the node with the metadata of the spec.
+func (g *group) updated(node *corev1.Node) *corev1.Node {
+	return withMetadata(node, g.Spec.Template.NodeGroupMetadata, "", time.Time{})
+}
+
+// stable returns the node with the metadata of the stable revision, which has none for a node that it did not select.
+func (g *group) stable(node *corev1.Node) *corev1.Node {
+	if stable := g.out.Status.Rollout.Stable; stable != nil {
+		selector, err := metav1.LabelSelectorAsSelector(&stable.Selector)
+		if err == nil && selector.Matches(labels.Set(node.Labels)) {
+			return withMetadata(node, stable.NodeGroupMetadata, "", time.Time{})
+		}
+	}
+	return withoutMetadata(node)
+}
+
+// keepStable gives nodes the stable revision. It leaves a node alone if only the record of its batch differs.
+func (d *decision) keepStable(g *group, include func(*corev1.Node) bool) {
+	for i, node := range g.nodes {
+		after := g.stable(node)
+		if include(node) && (!sameMetadata(node, after) || g.out.Status.Rollout.Failure != "") {
+			d.change(g, i, after)
+		}
+	}
+}
+
+// advance takes the next step of a rollout, and reports whether it is complete.
+func (d *decision) advance(g *group) (complete bool) {
+	state := &g.out.Status.Rollout
+	var remaining []int
+	var done []*corev1.Node
+	for i, node := range g.nodes {
+		if !sameMetadata(node, g.updated(node)) {
+			remaining = append(remaining, i)
+		} else if appliedTo(node).Revision == state.Revision {
+			done = append(done, node)
+		}
+	}
+	batch, started := lastBatch(done)
+	failure, doubt := d.batchHealth(g, done, batch, started)
+	switch {
+	case failure != "":
+		state.Failure = failure
+	case doubt != "" || d.Now.Sub(started) < g.Spec.Rollout.Soak.Duration:
+		g.progress(ReasonRollingOut, cmp.Or(doubt, "watching "+names(batch)+" with the new labels and taints"))
+	case len(remaining) == 0:
+		return true
+	default:
+		d.startBatch(g, remaining, len(done) == 0)
+	}
+	// Nodes that join meanwhile must not go without the taints that the others have.
+	d.keepStable(g, func(node *corev1.Node) bool { return node.Annotations[AppliedAnnotation] == "" })
+	return false
+}
+
+func lastBatch(done []*corev1.Node) (batch []*corev1.Node, started time.Time) {
+	for _, node := range done {
+		at := appliedTo(node).At
+		if at.After(started) {
+			batch, started = nil, at
+		}
+		if at.Equal(started) {
+			batch = append(batch, node)
+		}
+	}
+	return batch, started
+}
+
+func (d *decision) startBatch(g *group, remaining []int, canary bool) {
+	size := g.Spec.Rollout.BatchSize
+	if canary {
+		if pod := d.strandedPod(g); pod != nil {
+			g.stall(ReasonRolloutRefused, fmt.Sprintf("with the new labels and taints, no node would accept pod %s if it "+
+				"were recreated; first change its node selector or tolerations", podName(pod)))
+			return
+		}
+		size = g.Spec.Rollout.Canaries
+	}
+	// A canary proves the most if it is Ready and runs many pods.
+	evidence := func(i int) int {
+		if !nodefit.IsReady(g.nodes[i]) {
+			return -1
+		}
+		return len(d.podsOn[g.nodes[i].Name])
+	}
+	slices.SortStableFunc(remaining, func(a, b int) int { return cmp.Compare(evidence(b), evidence(a)) })
+	var batch []*corev1.Node
+	for _, i := range remaining[:min(int(size), len(remaining))] {
+		d.change(g, i, withMetadata(g.nodes[i], g.Spec.Template.NodeGroupMetadata, g.out.Status.Rollout.Revision, d.Now))
+		batch = append(batch, g.nodes[i])
+	}
+	slices.SortFunc(batch, byName)
+	g.progress(ReasonRollingOut, "watching "+names(batch)+" with the new labels and taints")
+}

@@ -1,0 +1,78 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/metapilot/metapilot/internal/nodefit"
+)
+
+// unreadyGrace is how long a pod on an updated node may be unready, as when a new label starts a DaemonSet.
+const unreadyGrace = 2 * time.Minute
+
+// batchHealth returns why the rollout has failed, or why the last batch cannot be judged yet.
+func (d *decision) batchHealth(g *group, done, batch []*corev1.Node, started time.Time) (failure, doubt string) {
+	for _, node := range done {
+		if ready, since := nodeReady(node); !ready && !since.Before(appliedTo(node).At) {
+			return "node " + node.Name + " is no longer Ready", ""
+		}
+	}
+	if pod, node := d.repelledPod(g, done); pod != nil {
+		return fmt.Sprintf("pod %s is unschedulable, and would fit on node %s without them", podName(pod), node), ""
+	}
+	for _, node := range batch {
+		for _, pod := range d.podsOn[node.Name] {
+			c := podConditionFalse(pod, corev1.PodReady)
+			if c == nil || c.LastTransitionTime.Time.Before(started) || pod.DeletionTimestamp != nil {
+				continue
+			}
+			if d.Now.Sub(c.LastTransitionTime.Time) >= unreadyGrace {
+				return fmt.Sprintf("pod %s on node %s is no longer Ready", podName(pod), node.Name), ""
+			}
+			doubt = fmt.Sprintf("waiting for pod %s on node %s to be Ready", podName(pod), node.Name)
+		}
+	}
+	return "", doubt
+}
+
+// repelledPod finds an unschedulable pod that only the new labels and taints keep off an updated node.
+func (d *decision) repelledPod(g *group, done []*corev1.Node) (*corev1.Pod, string) {
+	pending := slices.DeleteFunc(slices.Clone(d.podsOn[""]), func(pod *corev1.Pod) bool { return !unschedulable(pod) })
+	if len(pending) == 0 || len(done) == 0 {
+		return nil, ""
+	}
+	after, before := d.newCluster(), d.newClusterWith(done, g.stable)
+	for _, pod := range pending {
+		for _, node := range done {
+			volumes := d.volumesOf(pod)
+			if after.Fits(pod, node.Name, volumes...) != "" && before.Fits(pod, node.Name, volumes...) == "" {
+				return pod, node.Name
+			}
+		}
+	}
+	return nil, ""
+}
+
+// strandedPod finds a control-plane pod that the labels and taints of no node would admit after the whole rollout.
+// It would keep running, so no canary would show that.
+func (d *decision) strandedPod(g *group) *corev1.Pod {
+	var after []*corev1.Node
+	for _, node := range d.Cluster.Nodes {
+		if d.groupOf[node.Name] == g {
+			node = g.updated(node)
+		}
+		after = append(after, node)
+	}
+	for _, node := range g.nodes {
+		for _, pod := range d.podsOn[node.Name] {
+			admits := func(node *corev1.Node) bool { return nodefit.Admits(pod, node) }
+			if isControlPlane(pod) && admits(node) && !slices.ContainsFunc(after, admits) {
+				return pod
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,74 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// maxListedDemand is the length of status.demand.
+const maxListedDemand = 10
+
+// scaleOut requests the nodes that placeDemand has granted, and reports those that are missing.
+func (d *decision) scaleOut(g *group) {
+	status := &g.out.Status
+	var causes []string
+	for _, w := range d.demand {
+		if w.group == g {
+			causes = append(causes, w.description)
+		}
+	}
+	status.Demand = slices.Clone(causes[:min(len(causes), maxListedDemand)])
+	status.Needed = g.upcoming + g.granted + g.denied
+	if g.exhausted && g.Deployment != nil { // The denied nodes stand in for those that have not come.
+		status.Needed = max(g.upcoming, g.denied)
+	}
+	if g.upcoming+g.granted == 0 || !g.usable {
+		status.WaitingSince, g.exhausted = nil, false
+	} else if status.WaitingSince == nil {
+		status.WaitingSince = new(metav1.NewTime(d.Now.Truncate(time.Second)))
+	}
+	// A scale-in is cancelled or completed first, or both would change the replicas.
+	if g.granted > 0 && g.Deployment != nil && !g.shrinking() {
+		g.out.Replicas = new(g.Deployment.Replicas + g.granted)
+	}
+	need := count(status.Needed, "more node")
+	if len(causes) > 0 {
+		need += " for " + abridge(causes)
+	}
+	d.reportCapacity(g, need)
+}
+
+// shrinking reports whether a scale-in has yet to lower the replicas.
+func (g *group) shrinking() bool {
+	machine := g.machines[nodeOf(g.operations[scaleIn])]
+	return machine != nil && !machine.Deleting
+}
+
+func (d *decision) reportCapacity(g *group, need string) {
+	lacks := func(reason, message string, report func(reason, message string)) {
+		g.set(v1alpha1.CapacityAvailableCondition, false, reason, message)
+		report(reason, message)
+	}
+	note := func(_, message string) { g.note("%s", message) }
+	switch {
+	case g.exhausted:
+		lacks(ReasonProviderNoCapacity, fmt.Sprintf("the group needs %s, but none has become Ready within %s, so no node is drained: %s",
+			need, g.Spec.ScaleOut.Timeout.Duration, g.providerHint()), g.stall)
+	case g.denied > 0 && g.usable && g.Spec.ScaleOut.Mode == v1alpha1.ModeAuto:
+		lacks(ReasonMaxNodesReached, fmt.Sprintf("the group needs %s; raise spec.maxNodes from %d", need, g.Spec.MaxNodes), g.stall)
+	case g.denied > 0:
+		lacks(ReasonNodesNeeded, "dry run: would request "+need, note)
+	case g.upcoming+g.granted > 0:
+		lacks(ReasonScalingOut, "waiting for "+need, g.progress)
+	case len(d.homeless) > 0:
+		lacks(ReasonNoTemplateFits, "no node and no group's template fits "+abridge(d.homeless)+
+			"; compare its requests, node selector, tolerations and volumes with spec.template", note)
+	default:
+		g.set(v1alpha1.CapacityAvailableCondition, true, ReasonEnoughNodes, "the group needs no further node")
+	}
+}

@@ -1,0 +1,109 @@
+package plan
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/internal/nodefit"
+)
+
+// defaultMaxPods is the kubelet's default.
+const defaultMaxPods = 110
+
+func (g *group) templateResources() corev1.ResourceList {
+	template := &g.Spec.Template
+	resources := corev1.ResourceList{corev1.ResourceCPU: template.CPU, corev1.ResourceMemory: template.Memory}
+	if gpu := template.GPU; gpu != nil {
+		resources[corev1.ResourceName(gpu.Resource)] = *resource.NewQuantity(int64(gpu.Count), resource.DecimalSI)
+	}
+	return resources
+}
+
+// sample returns the node that the next one will resemble most, or nil.
+func (g *group) sample() (newest *corev1.Node) {
+	for _, node := range g.nodes {
+		if isUsable(node) && g.replaceable(node) && (newest == nil || node.CreationTimestamp.After(newest.CreationTimestamp.Time)) {
+			newest = node
+		}
+	}
+	return newest
+}
+
+// futureNode predicts the next node of the group.
+func (g *group) futureNode(name string) *corev1.Node {
+	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: g.joinLabels()}}
+	node.Labels[corev1.LabelHostname] = name
+	node.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}
+	node.Status.Allocatable = corev1.ResourceList{corev1.ResourcePods: *resource.NewQuantity(defaultMaxPods, resource.DecimalSI)}
+	sample := g.sample()
+	if sample != nil {
+		maps.Copy(node.Status.Allocatable, sample.Status.Allocatable)
+	}
+	// If the template overstates the Machines, each new node would be too small, and another would be requested.
+	representative := sample != nil && g.machines[sample.Name] != nil && !g.machines[sample.Name].Outdated
+	for name, amount := range g.templateResources() {
+		if actual := node.Status.Allocatable[name]; !representative || actual.IsZero() || amount.Cmp(actual) < 0 {
+			node.Status.Allocatable[name] = amount
+		}
+	}
+	if g.out.Status.Rollout.Failure != "" {
+		return g.stable(node)
+	}
+	return withMetadata(node, g.Spec.Template.NodeGroupMetadata, "", time.Time{})
+}
+
+// joinLabels are those that all nodes of the group have joined with, such as their zone, and those that the spec implies.
+func (g *group) joinLabels() map[string]string {
+	common := map[string]string{}
+	for i, node := range g.nodes {
+		own := withoutMetadata(node).Labels
+		if i == 0 {
+			common = own
+		}
+		maps.DeleteFunc(common, func(key, value string) bool { return own[key] != value })
+	}
+	for _, e := range g.Spec.Selector.MatchExpressions {
+		if e.Operator == metav1.LabelSelectorOpIn && !slices.Contains(e.Values, common[e.Key]) {
+			common[e.Key] = e.Values[0]
+		} else if _, exists := common[e.Key]; e.Operator == metav1.LabelSelectorOpExists && !exists {
+			common[e.Key] = ""
+		}
+	}
+	maps.Copy(common, g.Spec.Selector.MatchLabels)
+	common[corev1.LabelOSStable], common[corev1.LabelArchStable] = "linux", g.Spec.Template.Architecture
+	return common
+}
+
+// blueprint is a future node with the DaemonSet pods that it will run.
+type blueprint struct {
+	node    *corev1.Node
+	daemons []*corev1.Pod
+}
+
+func (d *decision) newBlueprint(g *group) blueprint {
+	b := blueprint{node: g.futureNode("new")}
+	if sample := g.sample(); sample != nil {
+		for _, pod := range d.podsOn[sample.Name] {
+			if owner := metav1.GetControllerOfNoCopy(pod); owner != nil && owner.Kind == "DaemonSet" {
+				b.daemons = append(b.daemons, pod)
+			}
+		}
+	}
+	return b
+}
+
+func (b blueprint) addTo(cluster *nodefit.Cluster, name string) {
+	node := b.node.DeepCopy()
+	node.Name, node.Labels[corev1.LabelHostname] = name, name
+	cluster.AddNode(node)
+	for _, daemon := range b.daemons {
+		pod := *daemon
+		pod.Name += "-" + name
+		cluster.Add(&pod, name)
+	}
+}
