@@ -10,6 +10,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/scaler/explain"
 	"github.com/metapilot/metapilot/scaler/plan"
 	"github.com/metapilot/metapilot/scaler/policy"
 )
@@ -48,7 +49,7 @@ func writeOutputOf(t *testing.T, d *datadriven.TestData, out *render.Text, now t
 		cs, records := readDocuments[v1alpha1.ScalingRecord](t, d)
 		var minutes int
 		d.MaybeScanArgs(t, "silent", &minutes)
-		(&explanation{scaler: cs, records: records, downtime: time.Duration(minutes) * time.Minute, now: now}).write(out)
+		(&explain.Explanation{Scaler: cs, Records: records, Downtime: time.Duration(minutes) * time.Minute, Now: now}).Write(out)
 	case "records":
 		_, records := readDocuments[v1alpha1.ScalingRecord](t, d)
 		out.Table("", recordTable(records, false, now))

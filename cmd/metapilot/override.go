@@ -229,33 +229,3 @@ func overrideNotes(cs *v1alpha1.ClusterScaler, o *v1alpha1.SizeOverride) (notes 
 func exceeds(have, floor *resource.Quantity) bool {
 	return have != nil && floor != nil && have.Cmp(*floor) > 0
 }
-
-// findOverride returns a component's override, which may have expired, or nil.
-func findOverride(cs *v1alpha1.ClusterScaler, component string) *v1alpha1.SizeOverride {
-	i := slices.IndexFunc(cs.Spec.Overrides, func(o v1alpha1.SizeOverride) bool { return o.Name == component })
-	if i < 0 {
-		return nil
-	}
-	return &cs.Spec.Overrides[i]
-}
-
-func formatOverride(o *v1alpha1.SizeOverride, now time.Time) string {
-	if o == nil {
-		return ""
-	}
-	var floors []string
-	if o.Memory != nil {
-		floors = append(floors, "memory limit "+o.Memory.String())
-	}
-	if o.CPU != nil {
-		floors = append(floors, "CPU request "+o.CPU.String())
-	}
-	end := "until cleared"
-	switch {
-	case !o.Active(now):
-		end = "expired at " + formatTime(o.Until.Time)
-	case o.Until != nil:
-		end = "until " + formatTime(o.Until.Time)
-	}
-	return fmt.Sprintf("at least %s, %s: %s", strings.Join(floors, " and "), end, render.Sanitize(o.Reason))
-}

@@ -123,35 +123,3 @@ func writeTenant(out *render.Text, tc *v1alpha1.TenantCluster, pods []podSummary
 		out.Table("", table)
 	}
 }
-
-const tenantNotReconciled = "not reconciled yet; check that the master-operator is running (metapilot doctor)"
-
-// tenantMessage explains why a tenant is stalled, not ready or rolling out. Otherwise it is empty.
-func tenantMessage(tc *v1alpha1.TenantCluster) string {
-	ready := apimeta.FindStatusCondition(tc.Status.Conditions, v1alpha1.ReadyCondition)
-	stalled := trueCondition(tc.Status.Conditions, v1alpha1.StalledCondition)
-	rollout := trueCondition(tc.Status.Conditions, v1alpha1.ReconcilingCondition)
-	switch {
-	case stalled != nil && trueCondition(tc.Status.Conditions, v1alpha1.AvailableCondition) != nil:
-		return "stalled, but still serving: " + formatCondition(stalled)
-	case stalled != nil:
-		return "stalled: " + formatCondition(stalled)
-	case tc.Status.Hibernation != nil && tc.Status.Hibernation.Phase == v1alpha1.PhaseHibernated:
-		return "hibernated; start it with metapilot wake"
-	case ready == nil:
-		return tenantNotReconciled
-	case ready.Status != metav1.ConditionTrue:
-		return formatCondition(ready)
-	case rollout != nil:
-		return "in progress: " + formatCondition(rollout)
-	}
-	return ""
-}
-
-// trueCondition returns the condition if it is present and true, and otherwise nil.
-func trueCondition(conditions []metav1.Condition, conditionType string) *metav1.Condition {
-	if !apimeta.IsStatusConditionTrue(conditions, conditionType) {
-		return nil
-	}
-	return apimeta.FindStatusCondition(conditions, conditionType)
-}

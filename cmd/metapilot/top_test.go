@@ -4,12 +4,6 @@ import (
 	"bytes"
 	"strings"
 	"testing"
-	"time"
-
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/render"
 )
 
 func TestTopClientsFromALog(t *testing.T) {
@@ -32,23 +26,5 @@ Trace[2]: "List" resource:pods,user-agent:large/1,verb:LIST (01-Jan-2026 00:00:0
 		if !strings.Contains(strings.Join(strings.Fields(out.String()), " "), want) {
 			t.Errorf("%s: want %q, got %v and\n%s", args, want, err, &out)
 		}
-	}
-}
-
-func TestExplainNamesTheClientUntilTheRuleExpires(t *testing.T) {
-	now := time.Now()
-	rule := &v1alpha1.APIGatewayRule{Name: "storm-1", ExpiresAt: &metav1.Time{Time: now.Add(time.Minute)}}
-	e := &explanation{
-		scaler: &v1alpha1.ClusterScaler{}, now: now,
-		tenant:  &v1alpha1.TenantCluster{Spec: v1alpha1.TenantClusterSpec{APIGateway: &v1alpha1.APIGateway{}}},
-		records: []v1alpha1.ScalingRecord{{Spec: v1alpha1.ScalingRecordSpec{Rule: rule, DryRun: true, Reason: "user app"}}},
-	}
-	var out strings.Builder
-	e.writeGateway(render.NewText(&out, false))
-	if h := e.listStorm(); h == nil || !strings.Contains(h.summary, "proposed") || !strings.Contains(out.String(), "user app") {
-		t.Errorf("got %v and\n%s", h, &out)
-	}
-	if e.now = now.Add(time.Minute); e.listStorm() != nil {
-		t.Error("an expired rule is still reported")
 	}
 }

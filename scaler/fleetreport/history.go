@@ -34,7 +34,7 @@ func (r Reader) Charts(ctx context.Context, of *v1alpha1.FleetReport, m Measured
 				continue
 			}
 			drawn[key] = true
-			all, created, err := r.histories(ctx, key, of, m)
+			all, created, err := r.Histories(ctx, key, of, m)
 			if err != nil {
 				return nil, err
 			}
@@ -47,9 +47,9 @@ func (r Reader) Charts(ctx context.Context, of *v1alpha1.FleetReport, m Measured
 	return charts, nil
 }
 
-// histories returns those of a ClusterScaler's components, and when its tenant was created. There are none if the
+// Histories returns those of a ClusterScaler's components, and when its tenant was created. There are none if the
 // ClusterScaler is gone, or if the tenant is newer than the report.
-func (r Reader) histories(
+func (r Reader) Histories(
 	ctx context.Context, key client.ObjectKey, of *v1alpha1.FleetReport, m Measured,
 ) (all []report.History, created time.Time, err error) {
 	var cs v1alpha1.ClusterScaler

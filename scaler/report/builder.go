@@ -36,6 +36,7 @@ type Builder struct {
 	holds     map[string]*hold
 	reactions map[string]*reaction
 	causes    map[string]*cause
+	onSaving  func(Item)
 	podless   int // changes of which it is not known how many pods they were about
 	sizeless  int // components of which it is not known how many pods they have
 	gone      int // decisions of ClusterScalers that are no more
@@ -170,6 +171,7 @@ func (b *Builder) stands(p *part, c *v1alpha1.ScaledComponent) {
 			l.would.add(one)
 		}
 	}
+	b.itemize(p, one, Item{Status: c, Next: w})
 	p.tenant.would.add(one)
 	p.tenant.steps = append(p.tenant.steps, short(stepWords(c, w)))
 	if w.Decision == v1alpha1.DecisionHold {
@@ -225,6 +227,7 @@ func (b *Builder) sizingRecord(r *v1alpha1.ScalingRecord) {
 // done counts what was carried out.
 func (b *Builder) done(p *part, r *v1alpha1.ScalingRecord) {
 	one := b.changeOf(r.Spec.Decision, plan.SizeOf(r.Spec.From), plan.SizeOf(r.Spec.To), podsOf(r, p.replicas))
+	b.itemize(p, one, Item{Record: r})
 	p.each(func(l *line) {
 		l.done.add(one)
 		switch r.Status.Phase {

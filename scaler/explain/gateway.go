@@ -1,4 +1,4 @@
-package main
+package explain
 
 import (
 	"fmt"
@@ -9,23 +9,23 @@ import (
 	"github.com/metapilot/metapilot/internal/render"
 )
 
-func (e *explanation) gateway() *v1alpha1.APIGateway {
-	if e.tenant == nil {
+func (e *Explanation) gateway() *v1alpha1.APIGateway {
+	if e.Tenant == nil {
 		return nil
 	}
-	return e.tenant.Spec.APIGateway
+	return e.Tenant.Spec.APIGateway
 }
 
-func (e *explanation) ruleExpired(rule *v1alpha1.APIGatewayRule) bool {
-	return rule.ExpiresAt != nil && !e.now.Before(rule.ExpiresAt.Time)
+func (e *Explanation) ruleExpired(rule *v1alpha1.APIGatewayRule) bool {
+	return rule.ExpiresAt != nil && !e.Now.Before(rule.ExpiresAt.Time)
 }
 
 // stormRecords returns the newest record of each rule that is proposed or in force.
-func (e *explanation) stormRecords() (current []*v1alpha1.ScalingRecord) {
+func (e *Explanation) stormRecords() (current []*v1alpha1.ScalingRecord) {
 	seen := map[string]bool{}
-	for i := range e.records {
-		r := &e.records[i]
-		if e.gateway() == nil || r.Spec.Rule == nil || r.Spec.TargetUID != e.tenant.UID || seen[r.Spec.Rule.Name] {
+	for i := range e.Records {
+		r := &e.Records[i]
+		if e.gateway() == nil || r.Spec.Rule == nil || r.Spec.TargetUID != e.Tenant.UID || seen[r.Spec.Rule.Name] {
 			continue
 		}
 		seen[r.Spec.Rule.Name] = true
@@ -37,32 +37,32 @@ func (e *explanation) stormRecords() (current []*v1alpha1.ScalingRecord) {
 	return current
 }
 
-func (e *explanation) listStorm() *headline {
+func (e *Explanation) listStorm() *Headline {
 	records := e.stormRecords()
 	if len(records) == 0 {
 		return nil
 	}
 	r := records[0]
-	h := &headline{
-		summary: "List storm: the API gateway has a rule against a client",
-		reason:  r.Spec.Reason,
-		remedy:  "make the client use an informer; to lift the rule now, set listStorms.mode to DryRun",
+	h := &Headline{
+		Summary: "List storm: the API gateway has a rule against a client",
+		Reason:  r.Spec.Reason,
+		Remedy:  "make the client use an informer; to lift the rule now, set listStorms.mode to DryRun",
 	}
 	if r.Spec.DryRun {
-		h.summary = fmt.Sprintf("List storm %s ago: a rule against a client is proposed", formatAge(r.Spec.DecidedAt.Time, e.now))
-		h.remedy = fmt.Sprintf("check metapilot -n %s top clients %s; then copy spec.rule of ScalingRecord %s to the "+
-			"tenant's spec.apiGateway.rules, or set listStorms.mode to Auto", r.Namespace, e.tenant.Name, r.Name)
+		h.Summary = fmt.Sprintf("List storm %s ago: a rule against a client is proposed", FormatAge(r.Spec.DecidedAt.Time, e.Now))
+		h.Remedy = fmt.Sprintf("check metapilot -n %s top clients %s; then copy spec.rule of ScalingRecord %s to the "+
+			"tenant's spec.apiGateway.rules, or set listStorms.mode to Auto", r.Namespace, e.Tenant.Name, r.Name)
 	}
 	return h
 }
 
-func (e *explanation) writeGateway(out *render.Text) {
+func (e *Explanation) writeGateway(out *render.Text) {
 	spec := e.gateway()
 	if spec == nil {
 		return
 	}
 	var fields []render.Field
-	if s := e.tenant.Status.APIGateway; s != nil {
+	if s := e.Tenant.Status.APIGateway; s != nil {
 		fields = append(fields, field("Gateways", fmt.Sprintf("%d of %d use the current rules", s.UpdatedGateways, s.Gateways)))
 		for _, problem := range s.Errors {
 			fields = append(fields, field("Error", problem))

@@ -1,33 +1,37 @@
-package main
+package explain
 
 import (
 	"strings"
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/render"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
 	"github.com/metapilot/metapilot/scaler/replay"
 )
 
+var monday = time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC)
+
 // everyFinding is a ClusterScaler with all kinds of findings at once. The most urgent are listed last.
 const everyFinding = `
 metadata: {namespace: fleet, name: demo}
 spec:
-  pause: {reason: migration}
-  overrides: [{name: etcd, memory: 1Gi, reason: import}]
+  pause: {Reason: migration}
+  overrides: [{name: etcd, memory: 1Gi, Reason: import}]
 status:
   mode: {up: Auto, down: DryRun}
   policy: [{field: pause, value: incident, from: ScalingPolicy fleet/all}]
   probe: {state: Failing, says: timeout}
   conditions:
   - {type: Ready, status: "True"}
-  - {type: UsageKnown, status: "False", reason: NoReading, message: no metrics}
-  - {type: Reconciling, status: "True", reason: Resizing, message: resizing}
-  - {type: Stalled, status: "True", reason: RescueBlocked, message: stalled}
+  - {type: UsageKnown, status: "False", Reason: NoReading, message: no metrics}
+  - {type: Reconciling, status: "True", Reason: Resizing, message: resizing}
+  - {type: Stalled, status: "True", Reason: RescueBlocked, message: stalled}
   components:
   - {name: etcd, size: {requests: {cpu: 2}}, held: {guard: cooldown, wants: {requests: {cpu: 2}}}}
   - {name: kube-scheduler, size: {requests: {cpu: 2}}, would: {decision: Down, to: {requests: {cpu: 1}}}}
@@ -36,15 +40,17 @@ status:
 
 func TestHeadlinesAreOrderedByUrgency(t *testing.T) {
 	cs := &v1alpha1.ClusterScaler{}
-	must(t, yaml.UnmarshalStrict([]byte(everyFinding), cs))
-	e, status := &explanation{scaler: cs, downtime: time.Hour, now: monday}, &cs.Status
+	if err := yaml.UnmarshalStrict([]byte(everyFinding), cs); err != nil {
+		t.Fatal(err)
+	}
+	e, status := &Explanation{Scaler: cs, Downtime: time.Hour, Now: monday}, &cs.Status
 	dropCondition := func() { status.Conditions = status.Conditions[:len(status.Conditions)-1] }
 	dropComponent := func() { status.Components = status.Components[:len(status.Components)-1] }
 	for _, step := range []struct {
 		want    string
 		resolve func()
 	}{
-		{"Failing: the cluster-scaler has been down for 60m", func() { e.downtime = 0 }},
+		{"Failing: the cluster-scaler has been down for 60m", func() { e.Downtime = 0 }},
 		{"Stalled: the ClusterScaler", func() { status.Conditions[3].Reason = "BadMaintenance" }},
 		{"Failing: the tenant has not passed its API probe", func() { status.Probe = nil }},
 		{"Stalled: the ClusterScaler", dropCondition},
@@ -59,7 +65,7 @@ func TestHeadlinesAreOrderedByUrgency(t *testing.T) {
 		{"Restart blocked: etcd, by guard cooldown", dropComponent},
 		{"Nothing needs attention.", func() {}},
 	} {
-		if got := e.headline().summary; !strings.HasPrefix(got, step.want) {
+		if got := e.Headline().Summary; !strings.HasPrefix(got, step.want) {
 			t.Fatalf("got %q, want %q", got, step.want)
 		}
 		step.resolve()
@@ -88,14 +94,20 @@ func TestEveryGuardHasARemedy(t *testing.T) {
 	}
 }
 
-func TestOverrideWarnsAboutAnotherFieldManager(t *testing.T) {
-	cs := &v1alpha1.ClusterScaler{}
-	must(t, yaml.UnmarshalStrict([]byte(strings.Replace(everyFinding, "RescueBlocked", "ForeignWriter", 1)), cs))
-	if notes := overrideNotes(cs, &cs.Spec.Overrides[0]); !strings.Contains(notes, "another field manager") {
-		t.Errorf("notes are %q", notes)
+func TestExplainNamesTheClientUntilTheRuleExpires(t *testing.T) {
+	now := time.Now()
+	rule := &v1alpha1.APIGatewayRule{Name: "storm-1", ExpiresAt: &metav1.Time{Time: now.Add(time.Minute)}}
+	e := &Explanation{
+		Scaler: &v1alpha1.ClusterScaler{}, Now: now,
+		Tenant:  &v1alpha1.TenantCluster{Spec: v1alpha1.TenantClusterSpec{APIGateway: &v1alpha1.APIGateway{}}},
+		Records: []v1alpha1.ScalingRecord{{Spec: v1alpha1.ScalingRecordSpec{Rule: rule, DryRun: true, Reason: "user app"}}},
 	}
-	cs.Status.Conditions = nil
-	if notes := overrideNotes(cs, &cs.Spec.Overrides[0]); notes != "" {
-		t.Errorf("without another field manager, notes are %q", notes)
+	var out strings.Builder
+	e.writeGateway(render.NewText(&out, false))
+	if h := e.listStorm(); h == nil || !strings.Contains(h.Summary, "proposed") || !strings.Contains(out.String(), "user app") {
+		t.Errorf("got %v and\n%s", h, &out)
+	}
+	if e.Now = now.Add(time.Minute); e.listStorm() != nil {
+		t.Error("an expired rule is still reported")
 	}
 }

@@ -1,4 +1,4 @@
-package main
+package explain
 
 import (
 	"fmt"
@@ -11,26 +11,26 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// write prints the headline, then the details of the ClusterScaler and of each component.
-func (e *explanation) write(out *render.Text) {
-	h := e.headline()
-	out.Linef("%s", h.summary)
-	out.Fields("  ", field("Reason", h.reason), field("Change", h.change), field("Remedy", h.remedy))
+// Write prints the headline, then the details of the ClusterScaler and of each component.
+func (e *Explanation) Write(out *render.Text) {
+	h := e.Headline()
+	out.Linef("%s", h.Summary)
+	out.Fields("  ", field("Reason", h.Reason), field("Change", h.Change), field("Remedy", h.Remedy))
 	out.Blank()
 	out.Fields("", e.scalerFields()...)
-	for i := range e.scaler.Status.Components {
-		c := &e.scaler.Status.Components[i]
+	for i := range e.Scaler.Status.Components {
+		c := &e.Scaler.Status.Components[i]
 		out.Blank()
 		out.Linef("%s", c.Name)
-		out.Fields("  ", e.componentFields(c)...)
+		out.Fields("  ", e.ComponentFields(c)...)
 	}
 	e.writeGateway(out)
 }
 
-func (e *explanation) scalerFields() []render.Field {
-	cs := e.scaler
+func (e *Explanation) scalerFields() []render.Field {
+	cs := e.Scaler
 	fields := []render.Field{
-		field("Name", cs.Namespace+"/"+targetName(cs)),
+		field("Name", cs.Namespace+"/"+TargetName(cs)),
 		field("Mode", formatMode(cs.Status.Mode)),
 		field("Pause", e.formatPause()),
 		field("Probe", e.formatProbe()),
@@ -38,33 +38,34 @@ func (e *explanation) scalerFields() []render.Field {
 	if len(cs.Status.Policy) > 0 {
 		fields = append(fields, field("Policy", fmt.Sprintf("customized; see metapilot -n %s explain policy %s", cs.Namespace, cs.Name)))
 	}
-	if e.tenant != nil {
-		fields = append(fields, field("Tenant", tenantMessage(e.tenant)))
+	if e.Tenant != nil {
+		fields = append(fields, field("Tenant", TenantMessage(e.Tenant)))
 	}
-	for _, c := range abnormalConditions(cs.Status.Conditions) {
-		fields = append(fields, field("Condition", fmt.Sprintf("%s=%s, %s", c.Type, c.Status, formatCondition(&c))))
+	for _, c := range AbnormalConditions(cs.Status.Conditions) {
+		fields = append(fields, field("Condition", fmt.Sprintf("%s=%s, %s", c.Type, c.Status, FormatCondition(&c))))
 	}
 	if cs.Status.ObservedGeneration != cs.Generation {
 		fields = append(fields, field("Warning", "the status does not reflect the latest spec yet"))
 	}
-	for _, warning := range e.warnings {
+	for _, warning := range e.Warnings {
 		fields = append(fields, field("Warning", warning))
 	}
 	return fields
 }
 
-func (e *explanation) componentFields(c *v1alpha1.ScaledComponent) []render.Field {
+// ComponentFields describes one component. Fields that do not apply have no value.
+func (e *Explanation) ComponentFields(c *v1alpha1.ScaledComponent) []render.Field {
 	mode, status := "", c.Says
-	if own := e.mode(c.Name); own != e.scaler.Status.Mode {
+	if own := e.Mode(c.Name); own != e.Scaler.Status.Mode {
 		mode = formatMode(own)
 	}
 	if c.Held != nil && strings.HasSuffix(status, c.Held.Reason) { // Shown in full as Blocked.
 		status = ""
 	}
 	fields := []render.Field{
-		field("Size", formatSize(c.Size)),
+		field("Size", FormatSize(c.Size)),
 		field("Mode", mode),
-		field("Override", formatOverride(findOverride(e.scaler, c.Name), e.now)),
+		field("Override", FormatOverride(FindOverride(e.Scaler, c.Name), e.Now)),
 		field("HPA", c.Autoscaler),
 		field("Resizing", c.Waits),
 		field("Last change", e.formatLastChange(c)),
@@ -87,10 +88,10 @@ func (e *explanation) componentFields(c *v1alpha1.ScaledComponent) []render.Fiel
 	return fields
 }
 
-// mode returns the effective mode of a component.
-func (e *explanation) mode(component string) v1alpha1.ScalingMode {
-	mode := e.scaler.Status.Mode
-	for _, v := range e.scaler.Status.Policy {
+// Mode returns the effective mode of a component.
+func (e *Explanation) Mode(component string) v1alpha1.ScalingMode {
+	mode := e.Scaler.Status.Mode
+	for _, v := range e.Scaler.Status.Policy {
 		switch {
 		case v.Component != component:
 		case v.Field == "mode.up":
@@ -106,19 +107,19 @@ func formatMode(m v1alpha1.ScalingMode) string {
 	return fmt.Sprintf("up %s, down %s", render.OrDash(string(m.Up)), render.OrDash(string(m.Down)))
 }
 
-func (e *explanation) formatPause() string {
-	switch p := e.scaler.Spec.Pause; {
+func (e *Explanation) formatPause() string {
+	switch p := e.Scaler.Spec.Pause; {
 	case p == nil:
 		return ""
-	case p.Until != nil && !e.now.Before(p.Until.Time):
-		return "expired at " + formatTime(p.Until.Time)
+	case p.Until != nil && !e.Now.Before(p.Until.Time):
+		return "expired at " + FormatTime(p.Until.Time)
 	default:
 		return "active" + formatUntil(p.Until) + ": " + p.Reason
 	}
 }
 
-func (e *explanation) formatProbe() string {
-	p := e.scaler.Status.Probe
+func (e *Explanation) formatProbe() string {
+	p := e.Scaler.Status.Probe
 	if p == nil {
 		return ""
 	}
@@ -134,28 +135,28 @@ func (e *explanation) formatProbe() string {
 	}
 }
 
-func (e *explanation) probeDuration() string {
-	if since := e.scaler.Status.Probe.Since; since != nil {
-		return " for " + formatAge(since.Time, e.now)
+func (e *Explanation) probeDuration() string {
+	if since := e.Scaler.Status.Probe.Since; since != nil {
+		return " for " + FormatAge(since.Time, e.Now)
 	}
 	return ""
 }
 
 // recordsOf returns the records of a component's current target, newest first.
-func (e *explanation) recordsOf(c *v1alpha1.ScaledComponent) []v1alpha1.ScalingRecord {
-	return slices.DeleteFunc(slices.Clone(e.records), func(r v1alpha1.ScalingRecord) bool {
+func (e *Explanation) recordsOf(c *v1alpha1.ScaledComponent) []v1alpha1.ScalingRecord {
+	return slices.DeleteFunc(slices.Clone(e.Records), func(r v1alpha1.ScalingRecord) bool {
 		return r.Spec.Component != c.Name || r.Spec.TargetUID != c.TargetUID
 	})
 }
 
 // formatLastChange describes the newest resize that was applied.
-func (e *explanation) formatLastChange(c *v1alpha1.ScaledComponent) string {
+func (e *Explanation) formatLastChange(c *v1alpha1.ScaledComponent) string {
 	resizes := []v1alpha1.Decision{v1alpha1.DecisionUp, v1alpha1.DecisionDown, v1alpha1.DecisionFollow, v1alpha1.DecisionRevert}
 	for _, r := range e.recordsOf(c) {
 		applied := !r.Spec.DryRun && r.Status.Phase != v1alpha1.PhaseFailed && r.Status.Phase != ""
 		if applied && slices.Contains(resizes, r.Spec.Decision) {
 			return fmt.Sprintf("%s (%s ago; %s: %s; record %s)",
-				r.Spec.Reason, formatAge(r.Spec.DecidedAt.Time, e.now), r.Status.Phase, r.Status.Message, r.Name)
+				r.Spec.Reason, FormatAge(r.Spec.DecidedAt.Time, e.Now), r.Status.Phase, r.Status.Message, r.Name)
 		}
 	}
 	return "none recorded"
@@ -165,20 +166,20 @@ func (e *explanation) formatLastChange(c *v1alpha1.ScaledComponent) string {
 const dryRunValidity = 2 * time.Hour
 
 // formatDryRun describes the newest decision if it is a recent dry run of a scale-down.
-func (e *explanation) formatDryRun(c *v1alpha1.ScaledComponent) string {
+func (e *Explanation) formatDryRun(c *v1alpha1.ScaledComponent) string {
 	records := e.recordsOf(c)
 	if len(records) == 0 {
 		return ""
 	}
 	r := &records[0]
-	if !r.Spec.DryRun || r.Spec.Decision != v1alpha1.DecisionDown || e.now.Sub(r.Spec.DecidedAt.Time) > dryRunValidity {
+	if !r.Spec.DryRun || r.Spec.Decision != v1alpha1.DecisionDown || e.Now.Sub(r.Spec.DecidedAt.Time) > dryRunValidity {
 		return ""
 	}
-	text := "would scale down to " + formatSize(r.Spec.To)
+	text := "would scale down to " + FormatSize(r.Spec.To)
 	if r.Spec.Saving != nil {
-		text += "; saves " + formatSaving(r.Spec.Saving)
+		text += "; saves " + FormatSaving(r.Spec.Saving)
 	}
-	return fmt.Sprintf("%s (%s ago; record %s)", text, formatAge(r.Spec.DecidedAt.Time, e.now), r.Name)
+	return fmt.Sprintf("%s (%s ago; record %s)", text, FormatAge(r.Spec.DecidedAt.Time, e.Now), r.Name)
 }
 
 // formatBlocked omits the part of the guard's message that repeats a root cause, which has its own line.
@@ -190,7 +191,7 @@ func formatBlocked(c *v1alpha1.ScaledComponent) string {
 	for i := range c.Causes {
 		reason, _, _ = strings.Cut(reason, ": "+c.Causes[i].Says)
 	}
-	return fmt.Sprintf("by guard %s%s: %s (desired: %s)", c.Held.Guard, formatUntil(c.Held.Until), reason, formatSize(c.Held.Wants))
+	return fmt.Sprintf("by guard %s%s: %s (desired: %s)", c.Held.Guard, formatUntil(c.Held.Until), reason, FormatSize(c.Held.Wants))
 }
 
 func formatCause(c *v1alpha1.Cause) string {
@@ -202,7 +203,7 @@ func formatCause(c *v1alpha1.Cause) string {
 }
 
 // formatIdle describes for how long each resource has been larger than needed.
-func (e *explanation) formatIdle(idle *v1alpha1.Idle) string {
+func (e *Explanation) formatIdle(idle *v1alpha1.Idle) string {
 	if idle == nil {
 		return ""
 	}
@@ -216,7 +217,7 @@ func (e *explanation) formatIdle(idle *v1alpha1.Idle) string {
 			needed = r.Highest.MilliValue()
 		}
 		parts = append(parts, fmt.Sprintf("%s for %s, at most %s needed",
-			resource, formatAge(r.Since.Time, e.now), model.Short(resource, needed)))
+			resource, FormatAge(r.Since.Time, e.Now), model.Short(resource, needed)))
 	}
 	add(model.Memory, idle.Memory)
 	add(model.CPU, idle.CPU)
@@ -224,8 +225,8 @@ func (e *explanation) formatIdle(idle *v1alpha1.Idle) string {
 	return strings.Join(parts, "; ")
 }
 
-func (e *explanation) killField(k *v1alpha1.OOMKill) render.Field {
-	age := formatAge(k.Time.Time, e.now)
+func (e *Explanation) killField(k *v1alpha1.OOMKill) render.Field {
+	age := FormatAge(k.Time.Time, e.Now)
 	if k.Cause == "" {
 		return field("OOM kill", fmt.Sprintf("%s ago, %s at %s", age, k.Pod, model.Short(model.Memory, k.Limit)))
 	}

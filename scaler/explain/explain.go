@@ -1,0 +1,54 @@
+// Package explain describes what needs attention for a tenant, and why each component has its size. The CLI and the
+// console share it.
+package explain
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	coordinationv1 "k8s.io/api/coordination/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/actuator"
+	"github.com/metapilot/metapilot/scaler/internal/target"
+)
+
+// Explanation holds the objects that describe one tenant. Its methods do not modify them.
+type Explanation struct {
+	Scaler   *v1alpha1.ClusterScaler  // Only Headline accepts nil, for a tenant without autoscaling.
+	Tenant   *v1alpha1.TenantCluster  // Nil for plain workloads, or if it cannot be read.
+	Records  []v1alpha1.ScalingRecord // Newest first.
+	Downtime time.Duration            // Of the cluster-scaler; zero if it is running.
+	Warnings []string                 // About optional inputs that could not be read.
+	Now      time.Time
+}
+
+// TargetName is the name that users pass for a ClusterScaler: its tenant's, or its own if it manages plain workloads.
+func TargetName(cs *v1alpha1.ClusterScaler) string { return cmp.Or(target.TenantOf(cs), cs.Name) }
+
+// TakesPrecedence chooses between ClusterScalers with the same target name. That of a tenant wins, and then the older
+// one, because only it acts.
+func TakesPrecedence(cs, other *v1alpha1.ClusterScaler) bool {
+	if a, b := target.TenantOf(cs) != "", target.TenantOf(other) != ""; a != b {
+		return a
+	}
+	return target.Older(cs, other)
+}
+
+// ScalerDowntime returns the time since the cluster-scaler renewed its Lease, or zero if it did so recently.
+func ScalerDowntime(ctx context.Context, c client.Reader, namespace string) (time.Duration, error) {
+	var lease coordinationv1.Lease
+	if err := c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: actuator.Owner}, &lease); err != nil {
+		return 0, err
+	}
+	if lease.Spec.RenewTime == nil || lease.Spec.LeaseDurationSeconds == nil {
+		return 0, nil
+	}
+	age := time.Since(lease.Spec.RenewTime.Time)
+	if age < 2*time.Duration(*lease.Spec.LeaseDurationSeconds)*time.Second {
+		return 0, nil
+	}
+	return age, nil
+}

@@ -1,0 +1,159 @@
+package explain
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/duration"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/scaler/model"
+	"github.com/metapilot/metapilot/scaler/plan"
+)
+
+// TenantNotReconciled describes a TenantCluster without conditions.
+const TenantNotReconciled = "not reconciled yet; check that the master-operator is running (metapilot doctor)"
+
+func field(name, value string) render.Field { return render.Field{Name: name, Value: value} }
+
+// FormatAge returns the time since an event, or a dash if that is unknown.
+func FormatAge(since, now time.Time) string {
+	if since.IsZero() {
+		return "-"
+	}
+	return duration.HumanDuration(now.Sub(since))
+}
+
+// FormatTime returns a time in UTC.
+func FormatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+
+// FormatCondition returns the reason and the message.
+func FormatCondition(c *metav1.Condition) string { return c.Reason + ": " + c.Message }
+
+// FormatSize describes a size in one line.
+func FormatSize(s v1alpha1.Size) string {
+	size := plan.SizeOf(s)
+	text := fmt.Sprintf("requests %s %s", model.Short(model.CPU, size.Requests.CPU), model.Short(model.Memory, size.Requests.Memory))
+	if size.Limits.CPU > 0 {
+		text += ", CPU limit " + model.Short(model.CPU, size.Limits.CPU)
+	}
+	if size.Limits.Memory > 0 {
+		text += ", memory limit " + model.Short(model.Memory, size.Limits.Memory)
+	}
+	if size.Replicas > 0 {
+		text += ", " + render.Count(size.Replicas, "replica")
+	}
+	return text
+}
+
+// SizeChanges lists the amounts that differ between two sizes.
+func SizeChanges(before, after v1alpha1.Size) (changes []string) {
+	from, to := plan.SizeOf(before), plan.SizeOf(after)
+	for _, amount := range []struct {
+		name     string
+		resource model.Resource
+		from, to int64
+	}{
+		{"cpu", model.CPU, from.Requests.CPU, to.Requests.CPU},
+		{"memory", model.Memory, from.Requests.Memory, to.Requests.Memory},
+		{"CPU limit", model.CPU, from.Limits.CPU, to.Limits.CPU},
+		{"memory limit", model.Memory, from.Limits.Memory, to.Limits.Memory},
+		{"replicas", model.Replicas, from.Replicas, to.Replicas},
+	} {
+		if amount.from != amount.to {
+			changes = append(changes, fmt.Sprintf("%s %s -> %s",
+				amount.name, model.Short(amount.resource, amount.from), model.Short(amount.resource, amount.to)))
+		}
+	}
+	return changes
+}
+
+// FormatSaving describes what a scale-down frees.
+func FormatSaving(s *v1alpha1.Saving) string {
+	saved := plan.SizeOf(v1alpha1.Size{Requests: s.Requests, Limits: s.Limits})
+	return plan.Saving{Pods: int(s.Pods), Requests: saved.Requests, Limits: saved.Limits}.String()
+}
+
+// AbnormalConditions returns the conditions that report a problem, each message once.
+func AbnormalConditions(conditions []metav1.Condition) (abnormal []metav1.Condition) {
+	seen := map[string]bool{}
+	for _, c := range conditions {
+		if c.Type == v1alpha1.ReconcilingCondition && c.Status == metav1.ConditionTrue {
+			seen[c.Message] = c.Reason == resizingReason // Ready repeats it, but a resize is not a problem.
+		}
+	}
+	for _, c := range conditions {
+		isTrue := c.Status == metav1.ConditionTrue
+		if c.Type != v1alpha1.ReconcilingCondition && isTrue == (c.Type == v1alpha1.StalledCondition) && !seen[c.Message] {
+			abnormal, seen[c.Message] = append(abnormal, c), true
+		}
+	}
+	return abnormal
+}
+
+// TenantMessage explains why a tenant is stalled, not ready or rolling out. Otherwise it is empty.
+func TenantMessage(tc *v1alpha1.TenantCluster) string {
+	ready := apimeta.FindStatusCondition(tc.Status.Conditions, v1alpha1.ReadyCondition)
+	stalled := TrueCondition(tc.Status.Conditions, v1alpha1.StalledCondition)
+	rollout := TrueCondition(tc.Status.Conditions, v1alpha1.ReconcilingCondition)
+	switch {
+	case stalled != nil && TrueCondition(tc.Status.Conditions, v1alpha1.AvailableCondition) != nil:
+		return "stalled, but still serving: " + FormatCondition(stalled)
+	case stalled != nil:
+		return "stalled: " + FormatCondition(stalled)
+	case tc.Status.Hibernation != nil && tc.Status.Hibernation.Phase == v1alpha1.PhaseHibernated:
+		return "hibernated; start it with metapilot wake"
+	case ready == nil:
+		return TenantNotReconciled
+	case ready.Status != metav1.ConditionTrue:
+		return FormatCondition(ready)
+	case rollout != nil:
+		return "in progress: " + FormatCondition(rollout)
+	}
+	return ""
+}
+
+// TrueCondition returns the condition if it is present and true, and otherwise nil.
+func TrueCondition(conditions []metav1.Condition, conditionType string) *metav1.Condition {
+	if !apimeta.IsStatusConditionTrue(conditions, conditionType) {
+		return nil
+	}
+	return apimeta.FindStatusCondition(conditions, conditionType)
+}
+
+// FindOverride returns a component's override, which may have expired, or nil.
+// FindOverride returns the override of a component, or nil.
+func FindOverride(cs *v1alpha1.ClusterScaler, component string) *v1alpha1.SizeOverride {
+	i := slices.IndexFunc(cs.Spec.Overrides, func(o v1alpha1.SizeOverride) bool { return o.Name == component })
+	if i < 0 {
+		return nil
+	}
+	return &cs.Spec.Overrides[i]
+}
+
+// FormatOverride describes an override, which may be nil.
+func FormatOverride(o *v1alpha1.SizeOverride, now time.Time) string {
+	if o == nil {
+		return ""
+	}
+	var floors []string
+	if o.Memory != nil {
+		floors = append(floors, "memory limit "+o.Memory.String())
+	}
+	if o.CPU != nil {
+		floors = append(floors, "CPU request "+o.CPU.String())
+	}
+	end := "until cleared"
+	switch {
+	case !o.Active(now):
+		end = "expired at " + FormatTime(o.Until.Time)
+	case o.Until != nil:
+		end = "until " + FormatTime(o.Until.Time)
+	}
+	return fmt.Sprintf("at least %s, %s: %s", strings.Join(floors, " and "), end, render.Sanitize(o.Reason))
+}

@@ -1,0 +1,372 @@
+package explain
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/duration"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/model"
+	"github.com/metapilot/metapilot/scaler/plan"
+)
+
+// Reasons of a ClusterScaler's Reconciling condition.
+const (
+	resizingReason  = "Resizing"
+	actFailedReason = "ActFailed"
+)
+
+// Reasons of a ClusterScaler's Stalled condition that mean a component is short of resources now.
+const (
+	rescueBlockedReason    = "RescueBlocked"
+	admissionRefusedReason = "AdmissionRefused"
+)
+
+// Severity ranks headlines across tenants. A higher one is more urgent.
+type Severity int
+
+// Values of Severity.
+const (
+	Healthy Severity = iota
+	Info
+	InProgress
+	Warning
+	Critical
+)
+
+// Headline is the one thing that matters most about a tenant now. Reason, Change and Remedy may be empty.
+type Headline struct {
+	Severity                        Severity
+	Summary, Reason, Change, Remedy string
+}
+
+type check struct {
+	severity Severity
+	find     func() *Headline
+}
+
+// Headline returns the most urgent finding.
+func (e *Explanation) Headline() *Headline {
+	for _, c := range e.checks() {
+		if h := c.find(); h != nil {
+			h.Severity = c.severity
+			return h
+		}
+	}
+	return &Headline{Summary: "Nothing needs attention."}
+}
+
+// checks returns the checks in the order in which their findings take precedence.
+func (e *Explanation) checks() []check {
+	if e.Scaler == nil {
+		return []check{{Critical, e.tenantStalled}, {Info, e.hibernated}, {Critical, e.tenantNotReady}, {Info, notAutoscaled}}
+	}
+	return []check{
+		{Critical, e.controllerDown}, {Critical, e.rescueStalled}, {Critical, e.tenantStalled}, {Info, e.hibernated},
+		{Critical, e.tenantNotReady}, {Critical, e.probeFailing},
+		{Warning, e.scalerStalled}, {Warning, e.scalerFailing}, {Warning, e.eachComponent(e.scaleUpBlocked)},
+		{InProgress, e.inProgress}, {InProgress, e.eachComponent(resizePending)},
+		{Warning, e.listStorm}, {Warning, e.degraded}, {Warning, e.eachComponent(needsManualFix)},
+		{Info, e.eachComponent(e.overrideActive)}, {Info, e.paused},
+		{Info, e.eachComponent(e.scaleDownBlocked)}, {Info, e.eachComponent(e.restartBlocked)},
+	}
+}
+
+func notAutoscaled() *Headline {
+	return &Headline{
+		Summary: "Not autoscaled: the tenant has no ClusterScaler",
+		Remedy:  "to enable autoscaling, create a ClusterScaler with the tenant's name",
+	}
+}
+
+// eachComponent makes a check that returns the finding of the first component that has one.
+func (e *Explanation) eachComponent(check func(*v1alpha1.ScaledComponent) *Headline) func() *Headline {
+	return func() *Headline {
+		for i := range e.Scaler.Status.Components {
+			if h := check(&e.Scaler.Status.Components[i]); h != nil {
+				return h
+			}
+		}
+		return nil
+	}
+}
+
+func (e *Explanation) controllerDown() *Headline {
+	if e.Downtime == 0 {
+		return nil
+	}
+	return &Headline{
+		Summary: "Failing: the cluster-scaler has been down for " + duration.HumanDuration(e.Downtime),
+		Reason:  "its Lease is not being renewed, so OOM kills are not handled and the details below are outdated",
+		Remedy:  "run metapilot doctor; to raise a tenant's size meanwhile, use metapilot override --direct",
+	}
+}
+
+func (e *Explanation) tenantConditions() []metav1.Condition {
+	if e.Tenant == nil {
+		return nil
+	}
+	return e.Tenant.Status.Conditions
+}
+
+func conditionHeadline(summary string, c *metav1.Condition) *Headline {
+	return &Headline{Summary: fmt.Sprintf("%s (%s)", summary, c.Reason), Reason: c.Message}
+}
+
+// rescueStalled is the only stall of a ClusterScaler that outranks an outage, because it is the likely cause.
+func (e *Explanation) rescueStalled() *Headline {
+	c := TrueCondition(e.Scaler.Status.Conditions, v1alpha1.StalledCondition)
+	if c == nil || c.Reason != rescueBlockedReason && c.Reason != admissionRefusedReason {
+		return nil
+	}
+	return e.scalerStalled()
+}
+
+func (e *Explanation) scalerStalled() *Headline {
+	if c := TrueCondition(e.Scaler.Status.Conditions, v1alpha1.StalledCondition); c != nil {
+		h := conditionHeadline("Stalled: the ClusterScaler needs manual action", c)
+		if blocked := e.eachComponent(e.scaleUpBlocked)(); blocked != nil {
+			h.Change, h.Remedy = blocked.Change, blocked.Remedy
+		}
+		return h
+	}
+	return nil
+}
+
+func (e *Explanation) tenantStalled() *Headline {
+	if c := TrueCondition(e.tenantConditions(), v1alpha1.StalledCondition); c != nil {
+		if TrueCondition(e.tenantConditions(), v1alpha1.AvailableCondition) != nil {
+			return conditionHeadline("Stalled: the TenantCluster is still serving, but needs manual action", c)
+		}
+		return conditionHeadline("Stalled: the TenantCluster needs manual action", c)
+	}
+	return nil
+}
+
+func (e *Explanation) hibernated() *Headline {
+	if e.Tenant == nil || !e.Tenant.Asleep() {
+		return nil
+	}
+	return &Headline{
+		Summary: string(e.Tenant.Status.Hibernation.Phase) + ": spec.hibernate stops the tenant's pods, so nothing is scaled",
+		Remedy:  fmt.Sprintf("to start it at its last size, run metapilot wake %s -n %s", e.Tenant.Name, e.Tenant.Namespace),
+	}
+}
+
+func (e *Explanation) tenantNotReady() *Headline {
+	if c := apimeta.FindStatusCondition(e.tenantConditions(), v1alpha1.ReadyCondition); c != nil && c.Status == metav1.ConditionFalse {
+		return conditionHeadline("Not ready: the tenant's control plane", c)
+	}
+	return nil
+}
+
+func (e *Explanation) probeFailing() *Headline {
+	status := &e.Scaler.Status
+	if status.Probe != nil && status.Probe.State == v1alpha1.ProbeFailing {
+		return &Headline{Summary: "Failing: the tenant has not passed its API probe" + e.probeDuration(), Reason: status.Probe.Says}
+	}
+	return nil
+}
+
+func (e *Explanation) scalerFailing() *Headline {
+	status := &e.Scaler.Status
+	ready := apimeta.FindStatusCondition(status.Conditions, v1alpha1.ReadyCondition)
+	retrying := TrueCondition(status.Conditions, v1alpha1.ReconcilingCondition)
+	switch {
+	case ready == nil:
+		return &Headline{
+			Summary: "Not ready: the ClusterScaler has not been reconciled yet",
+			Remedy:  "if this persists, run metapilot doctor",
+		}
+	case ready.Status != metav1.ConditionTrue && (retrying == nil || retrying.Reason == actFailedReason):
+		return conditionHeadline("Failing: the ClusterScaler is not Ready", ready)
+	}
+	return nil
+}
+
+func (e *Explanation) inProgress() *Headline {
+	if c := TrueCondition(e.Scaler.Status.Conditions, v1alpha1.ReconcilingCondition); c != nil {
+		return conditionHeadline("In progress: the ClusterScaler is reconciling", c)
+	}
+	if c := TrueCondition(e.tenantConditions(), v1alpha1.ReconcilingCondition); c != nil {
+		return conditionHeadline("In progress: the TenantCluster is reconciling", c)
+	}
+	if e.Scaler.Status.ObservedGeneration != e.Scaler.Generation {
+		return &Headline{Summary: "In progress: the ClusterScaler's latest spec has not been reconciled yet"}
+	}
+	return nil
+}
+
+func resizePending(c *v1alpha1.ScaledComponent) *Headline {
+	if c.Waits == "" {
+		return nil
+	}
+	return &Headline{Summary: "In progress: resizing " + c.Name, Reason: c.Waits}
+}
+
+func (e *Explanation) degraded() *Headline {
+	abnormal := AbnormalConditions(e.Scaler.Status.Conditions)
+	if len(abnormal) == 0 {
+		return nil
+	}
+	return conditionHeadline(fmt.Sprintf("Degraded: %s is %s", abnormal[0].Type, abnormal[0].Status), &abnormal[0])
+}
+
+// needsManualFix finds a root cause that scaling does not address.
+func needsManualFix(c *v1alpha1.ScaledComponent) *Headline {
+	for _, cause := range c.Causes {
+		if !cause.Mends {
+			return &Headline{Summary: fmt.Sprintf("Degraded: %s (%s)", c.Name, cause.Type), Reason: cause.Says, Remedy: cause.Helps}
+		}
+	}
+	return nil
+}
+
+func (e *Explanation) overrideActive(c *v1alpha1.ScaledComponent) *Headline {
+	o := FindOverride(e.Scaler, c.Name)
+	if o == nil || !o.Active(e.Now) {
+		return nil
+	}
+	return &Headline{
+		Summary: fmt.Sprintf("Override active: %s, %s", c.Name, FormatOverride(o, e.Now)),
+		Remedy:  fmt.Sprintf("to end it, run metapilot -n %s override %s %s --clear", e.Scaler.Namespace, TargetName(e.Scaler), c.Name),
+	}
+}
+
+func (e *Explanation) paused() *Headline {
+	if pause := e.Scaler.Spec.Pause; pause != nil && (pause.Until == nil || e.Now.Before(pause.Until.Time)) {
+		return &Headline{
+			Summary: "Paused: by the ClusterScaler" + formatUntil(pause.Until),
+			Reason:  pause.Reason,
+			Remedy:  "to resume, remove spec.pause from the ClusterScaler",
+		}
+	}
+	for _, v := range e.Scaler.Status.Policy {
+		if v.Field == "pause" && strings.HasPrefix(v.From, "ScalingPolicy ") && !pauseExpired(v.Value, e.Now) {
+			return &Headline{Summary: "Paused: by " + v.From, Reason: v.Value, Remedy: "to resume, remove spec.pause from " + v.From}
+		}
+	}
+	return nil
+}
+
+// pauseExpired reads the end of a pause from its entry in status.policy, which is "REASON[, until TIME]".
+func pauseExpired(value string, now time.Time) bool {
+	parts := strings.Split(value, ", until ")
+	until, err := time.Parse(time.RFC3339, parts[len(parts)-1])
+	return err == nil && !now.Before(until)
+}
+
+func (e *Explanation) scaleUpBlocked(c *v1alpha1.ScaledComponent) *Headline {
+	if c.Held != nil && exceedsSize(c.Held.Wants, c.Size) {
+		return e.blocked("Scale-up", c)
+	}
+	if c.Would != nil && c.Would.Decision == v1alpha1.DecisionUp && e.Mode(c.Name).Up == v1alpha1.ModeDryRun {
+		return dryRunHeadline("Scale-up", "mode.up", c)
+	}
+	return nil
+}
+
+func (e *Explanation) scaleDownBlocked(c *v1alpha1.ScaledComponent) *Headline {
+	if c.Held != nil && exceedsSize(c.Size, c.Held.Wants) {
+		return e.blocked("Scale-down", c)
+	}
+	if c.Would == nil || c.Would.Decision != v1alpha1.DecisionDown {
+		return nil
+	}
+	switch mode := e.Mode(c.Name); {
+	case mode.Down == v1alpha1.ModeDryRun:
+		return dryRunHeadline("Scale-down", "mode.down", c)
+	case mode.Down == v1alpha1.ModeAuto && mode.Up == v1alpha1.ModeDryRun: // it could not be rolled back
+		return dryRunHeadline("Scale-down", "mode.up", c)
+	}
+	return nil
+}
+
+// restartBlocked covers the remaining blocked changes, which keep the size.
+func (e *Explanation) restartBlocked(c *v1alpha1.ScaledComponent) *Headline {
+	if c.Held == nil {
+		return nil
+	}
+	return e.blocked("Restart", c)
+}
+
+// exceedsSize reports whether a is larger than b in any amount that both specify.
+func exceedsSize(a, b v1alpha1.Size) bool {
+	amounts := func(s model.Size) [5]int64 {
+		return [...]int64{s.Requests.CPU, s.Requests.Memory, s.Limits.CPU, s.Limits.Memory, s.Replicas}
+	}
+	larger := amounts(plan.SizeOf(a))
+	for i, amount := range amounts(plan.SizeOf(b)) {
+		if amount > 0 && larger[i] > amount {
+			return true
+		}
+	}
+	return false
+}
+
+func (e *Explanation) blocked(action string, c *v1alpha1.ScaledComponent) *Headline {
+	return &Headline{
+		Summary: fmt.Sprintf("%s blocked: %s, by guard %s%s", action, c.Name, c.Held.Guard, formatUntil(c.Held.Until)),
+		Reason:  c.Held.Reason,
+		Change:  formatChange(c, c.Held.Wants),
+		Remedy:  GuardRemedy(c.Held.Guard),
+	}
+}
+
+func dryRunHeadline(action, modeField string, c *v1alpha1.ScaledComponent) *Headline {
+	return &Headline{
+		Summary: fmt.Sprintf("%s blocked: %s, because %s is DryRun", action, c.Name, modeField),
+		Change:  formatChange(c, c.Would.To),
+		Remedy:  "to apply such changes, set " + modeField + " to Auto in the ClusterScaler or a ScalingPolicy",
+	}
+}
+
+func formatChange(c *v1alpha1.ScaledComponent, desired v1alpha1.Size) string {
+	changes := SizeChanges(c.Size, desired)
+	if len(changes) == 0 {
+		return ""
+	}
+	return c.Name + " " + strings.Join(changes, ", ")
+}
+
+func formatUntil(until *metav1.Time) string {
+	if until == nil {
+		return ""
+	}
+	return ", until " + FormatTime(until.Time)
+}
+
+// GuardRemedy returns what a user can do about a change that a guard blocks.
+func GuardRemedy(guard string) string {
+	return cmp.Or(guardRemedies[guard], "see docs/reference/guards.md")
+}
+
+// guardRemedies has, for each guard of scaler/plan, what a user can do about a change that it blocks.
+var guardRemedies = map[string]string{
+	"mode":          "set mode.up and mode.down to Auto; metapilot explain policy shows where they are set",
+	"pause":         "wait for the pause to end, or remove spec.pause from the ClusterScaler or ScalingPolicy",
+	"freeze":        "wait for the freeze to end, or edit spec.freezes of the ScalingPolicy",
+	"owner":         "stop the other field manager from setting the size and remove its field; then use metapilot override",
+	"hpa":           "scale the HorizontalPodAutoscaler on another metric, or on an absolute value",
+	"probe":         "restore the tenant's API server, or the cluster-scaler's access to it; see metapilot status",
+	"missing-data":  "wait for more usage history; if none arrives, run metapilot doctor and metapilot explain profile WORKLOAD",
+	"fleet-health":  "find the failing tenants with metapilot report; scale-down resumes after they recover",
+	"cause":         "fix the root cause that is listed for the component below",
+	"tolerance":     "none needed; to apply smaller changes, lower tolerancePercent",
+	"cooldown":      "wait for the cooldown to end; to raise the size now, use metapilot override",
+	"step":          "change the step size in the ClusterScaler or a ScalingPolicy",
+	"bounds":        "change bounds.min or bounds.max; metapilot explain policy shows where they are set",
+	"health":        "wait until all pods of the component are ready; see metapilot status",
+	"under-way":     "wait for the previous resize; if it is stuck, check the pod's events and its node's free capacity",
+	"watch":         "wait until the previous scale-down has been monitored for scaleDown.watch",
+	"maintenance":   "wait for the next maintenance window, or add one to spec.maintenance",
+	"fleet-budget":  "wait for the disruption budget to free up, or raise it in spec.fleet of the fleet's ScalingPolicy",
+	"node-capacity": "add a larger node, or free up capacity on the pod's node",
+	"admission":     "raise the ResourceQuota or LimitRange, or change the webhook that rejects the size",
+	"fleet-downs":   "wait in the queue (metapilot scale-downs), or raise spec.fleet.downs in the fleet's ScalingPolicy",
+}

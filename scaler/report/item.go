@@ -1,0 +1,37 @@
+package report
+
+import (
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/plan"
+)
+
+// Item is one of the changes that a report sums up. Exactly one of Record and Status is set.
+type Item struct {
+	Namespace, Tenant, Scaler, Component string
+	// Groups has the name of the item's line for each grouping in Options.By.
+	Groups []string
+	// Record is set for an applied change.
+	Record *v1alpha1.ScalingRecord
+	// Status is set for a change that is pending, a dry run or blocked.
+	Status *v1alpha1.ScaledComponent
+	// Next describes the change of Status.
+	Next *v1alpha1.Rehearsal
+	// Saved is what the change frees over all pods. Worth converts it to cores, for ranking.
+	Saved v1alpha1.Size
+	Worth float64
+}
+
+// OnSaving makes the Builder call visit for each change that frees resources.
+func (b *Builder) OnSaving(visit func(Item)) { b.onSaving = visit }
+
+func (b *Builder) itemize(p *part, c change, item Item) {
+	if item.Worth = worth(c.saved); b.onSaving == nil || item.Worth == 0 {
+		return
+	}
+	item.Namespace, item.Tenant, item.Scaler = p.tenant.namespace, p.tenant.name.name, p.tenant.scaler
+	item.Component, item.Saved = p.component, plan.InAPI(c.saved)
+	for _, l := range p.lines[1:] {
+		item.Groups = append(item.Groups, short(l.name))
+	}
+	b.onSaving(item)
+}
