@@ -61,6 +61,10 @@ test-race: seed assets bin/gotestsum ## The concurrent packages under the race d
 test-discovery: bin/gotestsum ## kvass with every service discovery of Prometheus, against local fake servers
 	$(GOTESTSUM) -- -count=1 -tags= ./cmd/kvass
 
+.PHONY: test-console
+test-console: assets console/ui/node_modules chromium ## The console in headless Chromium; SCREENSHOTS=<absolute folder> saves every page
+	cd e2e && go test ./console -count=1 -v -run TestBrowser -browser 'npm test'
+
 .PHONY: compat
 compat: bin/gotestsum ## Check that the Go API, CRDs, flags, Helm values, metrics and stored data of the last release still work
 	$(GOTESTSUM) -- -count=1 -timeout 30m ./hack/compat
@@ -131,13 +135,17 @@ generate: bin/controller-gen bin/crd-ref-docs ## Regenerate CRDs, deep copies, t
 	git ls-files -z '*.go' | xargs -0 gofmt -w
 	cd e2e/components/kubernetes && go mod tidy -modfile=v1.35.mod
 
+.PHONY: console-assets
+console-assets: console/ui/node_modules ## Type-check and lint the console's UI, and rebuild the embedded files; needs Node.js
+	cd console/ui && npm run --silent check && npm run --silent build
+
 .PHONY: lint
 lint: bin/golangci-lint ## Run the linters
 	@set -e; for module in $(LINTED); do echo "lint $$module"; \
 		(cd $$module && "$(CURDIR)/bin/golangci-lint" run --config "$(CURDIR)/.golangci.yaml" ./...); done
 
 .PHONY: verify
-verify: generate lint ## Regenerate and lint; fail if that changes a file
+verify: generate console-assets lint ## Regenerate and lint; fail if that changes a file
 	@changed=$$(git status --porcelain); test -z "$$changed" || \
 		{ echo "$$changed"; echo "make verify: these files are not committed as they should be: run make generate and commit"; exit 1; }
 
@@ -202,6 +210,18 @@ bench-gitops: bin/metapilot bin/helm ## Time and memory of a pull request report
 .PHONY: bench-recommender
 bench-recommender: ## Accuracy of recommendations, compared with VPA; TRACES=<folder> holds nab/*.csv and crane/*.csv
 	cd e2e && go run ./bench/recommender -traces "$(abspath $(TRACES))" -out ../bench $(ARGS)
+
+.PHONY: bench-console
+bench-console: assets bin/metapilot console/ui/node_modules chromium ## First page, live updates and memory of the console with 10,000 tenants
+	cd e2e && go run ./bench/console -out ../bench $(ARGS)
+
+console/ui/node_modules: console/ui/package.json console/ui/package-lock.json
+	@command -v npm >/dev/null || hack/require-package npm
+	cd console/ui && npm ci && touch node_modules
+
+.PHONY: chromium
+chromium:
+	@test -n "$$CHROMIUM" || command -v chromium chromium-browser google-chrome >/dev/null || hack/require-package chromium
 
 .PHONY: bin/metacluster
 bin/metacluster:

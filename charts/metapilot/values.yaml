@@ -224,3 +224,35 @@ kvass:
   # Generate scrape configurations for all tenant control planes. `prometheus.yml` must set `scrape_config_files:
   # [/tenants/*.yml]`; with `operator`, kvass adds that.
   tenants: false
+
+# The read-only web UI. Viewers sign in with a Kubernetes token; see docs/guides/console.md.
+console:
+  # Install the console.
+  enabled: false
+  # Full image reference. Overrides `images.repository` and `images.tag`.
+  image: ""
+  # Each replica has a cache of its own.
+  replicas: 1
+  # Extra flags; see `console --help`.
+  args: []
+  # Memory usage grows with the fleet; see bench/README.md.
+  resources:
+    requests: {cpu: 50m, memory: 96Mi}
+    limits: {memory: 1Gi}
+  # Extra volumes of the pod.
+  volumes: []
+  # Extra volume mounts of the container.
+  volumeMounts: []
+  # Name of this meta cluster in the UI.
+  region: ""
+  # Secret with `tls.crt` and `tls.key`. If empty, the certificate is self-signed.
+  certSecret: ""
+  # Peers that may reach the console, such as an ingress controller. If empty, `networkPolicy.from` applies.
+  ingressFrom: []
+  # Let the console connect to every tenant's etcd, for the key browser. This gives its ServiceAccount full access to
+  # the tenants' data. Viewers also need the ClusterRole `metapilot:console-key-browser`.
+  tenantKeys: false
+  # URL of kvass's status page as browsers reach it, for a link.
+  kvassURL: ""
+  # Prometheus with container usage, for charts. It has the keys of `workloadRecommender.prometheus`.
+  prometheus: {}

@@ -54,7 +54,7 @@ binary is also a kubectl plugin.`,
 		hibernateCommand(&o), wakeCommand(&o),
 		joinCommand(&o), rotateCommand(&o), topCommand(&o))
 	addGroup(root, "Fleet Commands:", doctorCommand(&o), scaleDownsCommand(&o), reportCommand(&o), etcdCommand(&o),
-		upgradeCommand(&o), nodesCommand(&o))
+		upgradeCommand(&o), nodesCommand(&o), consoleCommand(&o))
 	addGroup(root, "Planning Commands:", snapshotCommand(&o), simulateCommand(&o), gitopsCommand())
 	root.AddCommand(aliasCommand("downs", scaleDownsCommand(&o)), versionCommand())
 	rejectUnknownSubcommands(root)

@@ -70,3 +70,20 @@ func TestLogLevelReachesEveryController(t *testing.T) {
 		}
 	}
 }
+
+func TestConsoleValuesBecomeFlagsAndPermissions(t *testing.T) {
+	for _, tc := range []struct{ given, want, unwanted string }{
+		{`region: eu-1`, "--region=eu-1\n", "pods/portforward]\n"},
+		{`tenantKeys: true`, "- etcd-events-4\n", "kind: ServiceMonitor"},
+		{`certSecret: tls`, "--cert-dir=/etc/metapilot/tls\n", "--prometheus"},
+		{`prometheus: {url: "http://p", tokenSecret: t}`, "--prometheus-token-file=", "--source"},
+		{`ingressFrom: [{podSelector: {matchLabels: {app: ingress}}}]`, "app: ingress", "--kvass-url"},
+	} {
+		text := fmt.Sprintf(`{images: {repository: a}, monitoring: {serviceMonitors: true}, console: {enabled: true, %s},
+			masterOperator: {enabled: false}, workloadRecommender: {enabled: false}, clusterScaler: {enabled: false}}`, tc.given)
+		made, err := Render(Metapilot, "metapilot-system", component.DefaultVersion, values(t, text))
+		if err != nil || !strings.Contains(made, tc.want) || strings.Contains(made, tc.unwanted) {
+			t.Errorf("%s: want manifests with %q and without %q; error: %v", tc.given, tc.want, tc.unwanted, err)
+		}
+	}
+}

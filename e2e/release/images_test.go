@@ -104,6 +104,7 @@ func TestImagesArePushedWithACredentialHelperAndRun(t *testing.T) {
 	}
 	for _, program := range []string{
 		"master-operator", "workload-recommender", "cluster-scaler", "kvass", "etcd-agent", "api-gateway", "etcd-gateway",
+		"console",
 	} {
 		tag := must(name.NewTag(host + "/team/" + program + ":v1.2.3-rc.1"))
 		auth := remote.WithAuthFromKeychain(authn.DefaultKeychain)

@@ -18,7 +18,7 @@ import (
 // servers are the programs that run in a cluster.
 var servers = []string{
 	component.MasterOperator, component.WorkloadRecommender, component.ClusterScaler, component.Kvass, component.EtcdAgent,
-	component.APIGateway, component.EtcdGateway,
+	component.APIGateway, component.EtcdGateway, component.Console,
 }
 
 // pushImages builds everything before the first push, so that a compile error does not publish half a release.

@@ -15,7 +15,7 @@ import (
 var repository = os.DirFS("../..")
 
 // skipped are directories with build output, or with files of the last release.
-var skipped = []string{".git", "bin", "dist", "e2e/artifacts", "hack/compat/testdata"}
+var skipped = []string{"console/ui/node_modules", ".git", "bin", "dist", "e2e/artifacts", "hack/compat/testdata"}
 
 // filesWith lists the repository's files that have one of the extensions.
 func filesWith(t *testing.T, extensions ...string) []string {

@@ -125,7 +125,7 @@ func TestEachRuleSaysWhatToDoInstead(t *testing.T) {
 		},
 		"folder outside the house": {
 			map[string]string{"pkg/cache/doc.go": "// Package cache.\n" + source("cache")},
-			[]string{"pkg/cache/doc.go:2: lies in no room of the house; move it to one of api, charts, cmd, e2e, etcdagent, forecast, gateway, gitops, hack, internal, kvass, operators, recommender, scaler"},
+			[]string{"pkg/cache/doc.go:2: lies in no room of the house; move it to one of api, charts, cmd, console, e2e, etcdagent, forecast, gateway, gitops, hack, internal, kvass, operators, recommender, scaler"},
 		},
 		"lean binary links controller code from afar": {
 			map[string]string{

@@ -51,8 +51,9 @@ var importable = map[string][]string{
 	"etcdagent":   {"internal", "api"},
 	"gateway":     {"internal", "api"},
 	"forecast":    append([]string{"internal", "api"}, components...),
-	"cmd":         append([]string{"charts", "forecast", "internal", "api"}, components...),
-	"e2e":         append([]string{"forecast", "internal", "api"}, components...),
+	"console":     append([]string{"internal", "api"}, components...),
+	"cmd":         append([]string{"charts", "console", "forecast", "internal", "api"}, components...),
+	"e2e":         append([]string{"console", "forecast", "internal", "api"}, components...),
 	"hack":        append([]string{"forecast", "internal", "api"}, components...),
 }
 

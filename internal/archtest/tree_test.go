@@ -55,7 +55,7 @@ func parseTree(root fs.FS) (tree, error) {
 		switch {
 		case err != nil:
 			return err
-		case d.IsDir() && slices.Contains([]string{".git", "bin", "testdata", "vendor"}, d.Name()):
+		case d.IsDir() && slices.Contains([]string{".git", "bin", "node_modules", "testdata", "vendor"}, d.Name()):
 			return fs.SkipDir
 		case d.IsDir() || path.Ext(name) != ".go" || strings.HasPrefix(d.Name(), "zz_"):
 			return nil

@@ -8,6 +8,7 @@ Templates shared by all components. They take a dictionary:
   port        name and number of the metrics port
   healthPort  name of the port for probes
   init, volumes, mounts (optional)  init containers, volumes and volume mounts
+  from, unmonitored (optional)  peers that replace networkPolicy.from; true if the component has no metrics
 */}}
 
 {{- define "metapilot.labels" -}}
@@ -256,12 +257,12 @@ spec:
   ingress:
   - ports:
     - port: {{ .port.name }}
-    {{- with .root.Values.networkPolicy.from }}
+    {{- with .from | default .root.Values.networkPolicy.from }}
     from:
       {{- toYaml . | nindent 6 }}
     {{- end }}
 {{- end }}
-{{- if .root.Values.monitoring.serviceMonitors }}
+{{- if and .root.Values.monitoring.serviceMonitors (not .unmonitored) }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor

@@ -1,23 +1,25 @@
 {{/*
-The args, volumes and mounts for workloadRecommender.prometheus, as a JSON object. Takes the workloadRecommender values.
+The args, volumes and mounts for a component's prometheus values, as a JSON object. Takes the component's values, with
+`section` set to their name unless it is workloadRecommender.
 Secrets are mounted without subPath, so that the kubelet updates the files when a Secret changes.
 */}}
 {{- define "metapilot.prometheus" }}
 {{- $p := .prometheus | default dict }}
+{{- $section := .section | default "workloadRecommender" }}
 {{- $extra := join " " .args }}
 {{- if and (compact (values $p)) (not $p.url) (not (contains "--prometheus-url" $extra)) }}
-{{- fail "workloadRecommender.prometheus.url is required when other workloadRecommender.prometheus values are set" }}
+{{- fail (printf "%s.prometheus.url is required when other %s.prometheus values are set" $section $section) }}
 {{- end }}
 {{- if ne (empty $p.username) (empty $p.passwordSecret) }}
-{{- fail "workloadRecommender.prometheus: username and passwordSecret must be set together" }}
+{{- fail (printf "%s.prometheus: username and passwordSecret must be set together" $section) }}
 {{- end }}
 {{- if and $p.username $p.tokenSecret }}
-{{- fail "workloadRecommender.prometheus: basic authentication and tokenSecret are mutually exclusive" }}
+{{- fail (printf "%s.prometheus: basic authentication and tokenSecret are mutually exclusive" $section) }}
 {{- end }}
 {{- $args := list }}
 {{- $volumes := list }}
 {{- $mounts := list }}
-{{- if and $p.url (not (contains "--source" $extra)) }}
+{{- if and $p.url (not .section) (not (contains "--source" $extra)) }}
 {{- $args = append $args "--source=metrics-server,prometheus" }}
 {{- end }}
 {{- range $name := list "url" "tenant" "timeout" "username" }}

@@ -44,6 +44,7 @@ const (
 	EtcdAgent           = "etcd-agent"
 	APIGateway          = "api-gateway"
 	EtcdGateway         = "etcd-gateway"
+	Console             = "console"
 	ClusterAPI          = "cluster-api"
 	Kwok                = "kwok"
 	NetworkPolicies     = "network-policies"
@@ -92,6 +93,7 @@ func All() []Component {
 		own(EtcdAgent, "etcdagent"),
 		own(APIGateway, "gateway"),
 		own(EtcdGateway, "gateway"),
+		own(Console, "console", "scaler"),
 		rival(VPARecommender, "recommender"),
 		rival(VPAUpdater, "updater"),
 		rival(VPAAdmission, "admission-controller"),

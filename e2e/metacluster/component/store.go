@@ -127,6 +127,9 @@ func (s Store) hash(c Component) (string, error) {
 // addSource adds the names and bytes of all files of a source.
 func addSource(sum io.Writer, folder, source string) error {
 	return fs.WalkDir(os.DirFS(folder), source, func(name string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.Name() == "node_modules" {
+			return fs.SkipDir
+		}
 		if err != nil || entry.IsDir() || strings.HasSuffix(name, "_test.go") {
 			return err
 		}

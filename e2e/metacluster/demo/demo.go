@@ -168,7 +168,7 @@ Try next:
   make e2e                                              run all end-to-end tests
   make down                                             remove the meta cluster`
 	}
-	return try
+	return try + "\n\nOr see it all in a browser:\n  bin/metapilot --kubeconfig " + d.c.Kubeconfig() + " console"
 }
 
 func (d *demonstration) inTenant(ctx context.Context, args ...string) *exec.Cmd {

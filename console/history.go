@@ -1,0 +1,175 @@
+package console
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/fleetreport"
+	"github.com/metapilot/metapilot/scaler/model"
+	"github.com/metapilot/metapilot/scaler/report"
+)
+
+// profileSlot is the length of each peak in a WorkloadProfile's recent usage.
+const profileSlot = 30 * time.Minute
+
+// historyView has times in Unix seconds.
+type historyView struct {
+	From       int64              `json:"from"`
+	To         int64              `json:"to"`
+	Components []componentHistory `json:"components"`
+}
+
+type componentHistory struct {
+	Name   string `json:"name"`
+	Source string `json:"source"` // Of the usage: prometheus, profile or records.
+	CPU    series `json:"cpu"`
+	Memory series `json:"memory"`
+}
+
+// series has pairs of a time and an amount, in millicores or bytes.
+type series struct {
+	Usage   [][2]int64 `json:"usage"`
+	Request [][2]int64 `json:"request"`
+	Limit   [][2]int64 `json:"limit"`
+	Sparse  bool       `json:"sparse"`
+}
+
+func history(r *request) (any, error) {
+	e, err := r.explainTenant()
+	if err != nil {
+		return nil, err
+	}
+	from, err := r.since(24 * time.Hour)
+	if err != nil {
+		return nil, err
+	}
+	view := historyView{From: from.Unix(), To: r.now.Unix(), Components: []componentHistory{}}
+	if e.Scaler == nil {
+		return view, nil
+	}
+	var period v1alpha1.FleetReport
+	period.Spec.From.Time, period.Spec.To.Time = from, r.now
+	usage := &usageReader{request: r, plain: len(e.Scaler.Spec.Workloads) > 0, sources: map[string]string{}}
+	all, created, err := fleetreport.Reader{Client: r.client()}.
+		Histories(r.ctx, client.ObjectKeyFromObject(e.Scaler), &period, usage)
+	if err != nil {
+		return nil, err
+	}
+	r.warnings = append(r.warnings, period.Status.Unknown...)
+	if created.After(from) {
+		from, view.From = created, min(created.Unix(), view.To-60)
+	}
+	for i := range all {
+		h := &all[i]
+		view.Components = append(view.Components, componentHistory{
+			Name: h.Component, Source: usage.sourceOf(h.Component),
+			CPU: seriesOf(h.Series(model.CPU, from, r.now)), Memory: seriesOf(h.Series(model.Memory, from, r.now)),
+		})
+	}
+	return view, nil
+}
+
+func seriesOf(s report.Series) series {
+	pairs := func(points []report.Point) [][2]int64 {
+		all := make([][2]int64, len(points))
+		for i, p := range points {
+			all[i] = [2]int64{p.At.Unix(), p.Value}
+		}
+		return all
+	}
+	return series{pairs(s.Usage), pairs(s.Request), pairs(s.Limit), s.Sparse}
+}
+
+// usageReader reads one tenant's usage from Prometheus, and from WorkloadProfiles where that has none.
+type usageReader struct {
+	*request
+	plain   bool              // The pods are plain workloads in the ClusterScaler's own namespace.
+	sources map[string]string // By component.
+}
+
+func (u *usageReader) sourceOf(component string) string {
+	if source, found := u.sources[component]; found {
+		return source
+	}
+	return "records"
+}
+
+// Measure implements fleetreport.Measured.
+func (u *usageReader) Measure(ctx context.Context, namespace string, spec *v1alpha1.FleetReportSpec, all []report.History) error {
+	if prometheus := u.region().Usage; prometheus != nil {
+		err := u.checkOwner(ctx, namespace)
+		if err == nil {
+			err = prometheus.Measure(ctx, namespace, spec, all)
+		}
+		if err != nil {
+			u.warn("Usage from Prometheus is missing or incomplete: %v", err)
+		}
+	}
+	for i := range all {
+		if len(all[i].Usage) > 0 {
+			u.sources[all[i].Component] = "prometheus"
+		}
+	}
+	if len(u.sources) == len(all) {
+		return nil
+	}
+	var profiles v1alpha1.WorkloadProfileList
+	if err := u.client().List(ctx, &profiles, client.InNamespace(namespace)); err != nil {
+		return err
+	}
+	for i := range all {
+		if h := &all[i]; len(h.Usage) == 0 && addProfileUsage(h, profiles.Items) {
+			u.sources[h.Component] = "profile"
+		}
+	}
+	return nil
+}
+
+// checkOwner makes sure that a namespace belongs to the requested tenant. Prometheus has no RBAC, and whoever may write
+// a TenantCluster's status could name any namespace there.
+func (u *usageReader) checkOwner(ctx context.Context, name string) error {
+	if u.viewer == nil || u.plain && name == u.key.Namespace {
+		return nil
+	}
+	var namespace corev1.Namespace
+	if err := u.region().client.Get(ctx, client.ObjectKey{Name: name}, &namespace); client.IgnoreNotFound(err) != nil {
+		return err
+	}
+	if l := namespace.Labels; l[v1alpha1.TenantLabel] != u.key.Name || l[v1alpha1.FleetLabel] != u.key.Namespace {
+		return fmt.Errorf("namespace %s does not belong to tenant %s", name, u.key)
+	}
+	return nil
+}
+
+// addProfileUsage adds the half-hourly peaks of the component's profile, and reports whether there are any.
+func addProfileUsage(h *report.History, profiles []v1alpha1.WorkloadProfile) bool {
+	i := slices.IndexFunc(profiles, func(p v1alpha1.WorkloadProfile) bool { return p.Spec.TargetRef.Name == h.Component })
+	if i < 0 || profiles[i].Status.LastSample == nil {
+		return false
+	}
+	status := &profiles[i].Status
+	for j := range status.Containers {
+		c := &status.Containers[j]
+		if c.Name == h.Container || h.Container == "" && len(status.Containers) == 1 {
+			cpu, memory := peaks(c.CPU.Recent, status.LastSample.Time, 1), peaks(c.Memory.Recent, status.LastSample.Time, 1<<20)
+			h.Usage = map[model.Resource][]report.Point{model.CPU: cpu, model.Memory: memory}
+			return len(cpu)+len(memory) > 0
+		}
+	}
+	return false
+}
+
+func peaks(recent []int64, last time.Time, unit int64) (points []report.Point) {
+	for i, peak := range recent {
+		if peak >= 0 {
+			points = append(points, report.Point{At: last.Add(time.Duration(i+1-len(recent)) * profileSlot), Value: peak * unit})
+		}
+	}
+	return points
+}

@@ -1,0 +1,80 @@
+package console
+
+import (
+	"errors"
+	"fmt"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/etcdaccess"
+	"github.com/metapilot/metapilot/internal/etcdkeys"
+	"github.com/metapilot/metapilot/internal/etcdops"
+)
+
+// connectEtcd uses the console's credentials, not the viewer's: a viewer who could connect could also read Secrets.
+func (r *request) connectEtcd() (*etcdops.Session, error) {
+	if err := r.authorizeKeys(); err != nil {
+		return nil, err
+	}
+	in, ec := r.region(), &v1alpha1.EtcdCluster{}
+	err := in.client.Get(r.ctx, r.key, ec)
+	var dial etcdaccess.Dialer
+	if err == nil && ec.Spec.Imported == nil {
+		dial, err = etcdops.PortForward(in.Config)
+	}
+	if err != nil {
+		return nil, err
+	}
+	session, err := etcdops.Connect(r.ctx, in.client, ec, dial, "")
+	if r.viewer != nil && apierrors.IsForbidden(err) {
+		return nil, unavailable("The console has no access to this etcd cluster. Set console.tenantKeys in the chart, or "+
+			"bind the ClusterRole metapilot:console-etcd-access in the namespace of a standalone cluster: %v", err)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("connecting to etcd: %w", err)
+	}
+	if session.Stale {
+		r.warn("%s serves no linearizable reads, so its data may be outdated.", session.Endpoint)
+	}
+	return session, nil
+}
+
+func etcdKeys(r *request) (any, error) {
+	prefix, prefixErr := etcdkeys.Unquote(r.query.Get("prefix"))
+	after, afterErr := etcdkeys.Unquote(r.query.Get("after"))
+	if err := errors.Join(prefixErr, afterErr); err != nil {
+		return nil, badRequest("%v", err)
+	}
+	session, err := r.connectEtcd()
+	if err != nil {
+		return nil, err
+	}
+	defer session.Close()
+	return etcdkeys.List(r.ctx, session.Client, etcdkeys.Range{Prefix: prefix, After: after}, pageSize)
+}
+
+type valueView struct {
+	Encoding string `json:"encoding"`
+	Note     string `json:"note,omitempty"`
+	// YAML is the output of metapilot etcd get, in which Secrets are hidden.
+	YAML string `json:"yaml"`
+}
+
+func etcdValue(r *request) (any, error) {
+	key, err := etcdkeys.Unquote(r.query.Get("key"))
+	if err != nil {
+		return nil, badRequest("%v", err)
+	}
+	session, err := r.connectEtcd()
+	if err != nil {
+		return nil, err
+	}
+	defer session.Close()
+	entry, err := etcdkeys.Get(r.ctx, session.Client, key, 0)
+	if err != nil {
+		return nil, err
+	}
+	text, err := entry.YAML()
+	return valueView{entry.Encoding, entry.Note, string(text)}, err
+}

@@ -1,0 +1,94 @@
+package console
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/explain"
+)
+
+// listed is an object with what its conditions report.
+type listed[T any] struct {
+	Region   string   `json:"region"`
+	Object   T        `json:"object"`
+	Headline headline `json:"headline"`
+}
+
+type conditioned interface {
+	client.Object
+	GetConditions() []metav1.Condition
+}
+
+func describe[T conditioned](in *region, object T) listed[T] {
+	return listed[T]{in.Name, object, conditionsHeadline(object.GetConditions())}
+}
+
+// conditionsHeadline reads the conditions that all kinds share.
+func conditionsHeadline(conditions []metav1.Condition) headline {
+	of := func(severity explain.Severity, c *metav1.Condition) headline {
+		return headline{Severity: severity, Summary: c.Reason, Reason: c.Message}
+	}
+	if c := explain.TrueCondition(conditions, v1alpha1.StalledCondition); c != nil {
+		return of(explain.Critical, c)
+	}
+	if c := explain.TrueCondition(conditions, v1alpha1.ReconcilingCondition); c != nil {
+		return of(explain.InProgress, c)
+	}
+	if abnormal := explain.AbnormalConditions(conditions); len(abnormal) > 0 {
+		if abnormal[0].Reason == v1alpha1.HibernatedReason {
+			return of(explain.Info, &abnormal[0])
+		}
+		return of(explain.Warning, &abnormal[0])
+	}
+	if len(conditions) == 0 {
+		return headline{Severity: explain.Info, Summary: "Not reconciled yet"}
+	}
+	return headline{Summary: "Ready"}
+}
+
+// list returns a page of the cached objects that the viewer may see and that match the search. The most urgent come
+// first, and order decides between equally urgent ones.
+func list[T conditioned](r *request, storeOf func(*region) *store, order func(a, b T) int) (page[listed[T]], error) {
+	var all []listed[T]
+	matches := r.matcher()
+	err := r.eachRegion(func(in *region) error {
+		s := storeOf(in)
+		if err := r.await(in, s); err != nil {
+			return err
+		}
+		visible, err := r.visibleNamespaces(s)
+		if err != nil {
+			return err
+		}
+		for o := range objects[T](s, visible) {
+			if matches(o.GetNamespace() + "/" + o.GetName()) {
+				all = append(all, describe(in, o))
+			}
+		}
+		return nil
+	})
+	slices.SortStableFunc(all, func(a, b listed[T]) int {
+		return cmp.Or(cmp.Compare(b.Headline.Severity, a.Headline.Severity), order(a.Object, b.Object))
+	})
+	return pageOf(r, all), err
+}
+
+func nameOrder[T client.Object](a, b T) int {
+	return cmp.Or(strings.Compare(a.GetNamespace(), b.GetNamespace()), strings.Compare(a.GetName(), b.GetName()))
+}
+
+func newestFirst[T client.Object](a, b T) int {
+	return cmp.Or(b.GetCreationTimestamp().Compare(a.GetCreationTimestamp().Time), nameOrder(a, b))
+}
+
+// get reads the object that the path names, with the viewer's credentials.
+func get[T conditioned](r *request, into T) (listed[T], error) {
+	err := r.client().Get(r.ctx, r.key, into)
+	trimMetadata(into)
+	return describe(r.region(), into), err
+}

@@ -1,0 +1,86 @@
+import { useApi } from "../api";
+import { RegionSelect, Search } from "../components/controls";
+import { Ago, Card, idOf, keyOf, Name, SeverityBadge, Summary, Title } from "../components/layout";
+import { Phase } from "../components/phases";
+import { Loaded } from "../components/states";
+import { type Column, Pager, Table } from "../components/table";
+import { pathOf, query, withQuery } from "../router";
+import type { Listed, Page, Resource } from "../types";
+import { Drained, type NodeOperation } from "./node-operation";
+
+type NodeGroup = Resource<
+  { minNodes?: number; maxNodes: number; paused?: boolean; template: { cpu: string; memory: string } },
+  { nodes: number; unhealthy: number; outdated: number; needed: number; removable: number }
+>;
+
+const counted = ["nodes", "unhealthy", "outdated", "needed", "removable"] as const;
+
+const groupColumns: Column<Listed<NodeGroup>>[] = [
+  { title: "Status", cell: (row) => <SeverityBadge of={row.headline} /> },
+  { title: "Group", cell: (row) => <Name id={idOf(row)} /> },
+  { title: "Summary", wide: true, cell: (row) => <Summary of={row.headline} /> },
+  { title: "Node size", cell: ({ object: { spec } }) => `${spec.template.cpu} CPU, ${spec.template.memory}` },
+  {
+    title: "Range",
+    cell: ({ object: { spec } }) => `${spec.minNodes ?? 0}–${spec.maxNodes}${spec.paused ? ", paused" : ""}`,
+  },
+  ...counted.map((name) => ({
+    title: name.charAt(0).toUpperCase() + name.slice(1),
+    numeric: true,
+    cell: (row: Listed<NodeGroup>) => row.object.status?.[name] ?? "–",
+  })),
+];
+
+const operationColumns: Column<Listed<NodeOperation>>[] = [
+  { title: "Phase", cell: (row) => <Phase of={row.object.status?.phase} /> },
+  { title: "Operation", cell: (row) => <Name id={idOf(row)} href={pathOf("nodeoperations", idOf(row))} /> },
+  { title: "Summary", wide: true, cell: (row) => <Summary of={row.headline} /> },
+  { title: "Drained", cell: (row) => <Drained of={row.object} /> },
+  { title: "Pods left", numeric: true, cell: (row) => row.object.status?.remainingPods },
+  { title: "Blocked", numeric: true, cell: (row) => row.object.status?.blockedPods },
+  { title: "Created", cell: (row) => <Ago time={row.object.metadata.creationTimestamp} /> },
+];
+
+export function NodesPage() {
+  const { q, region, page, groupPage } = query();
+  const groups = useApi<Page<Listed<NodeGroup>>>(withQuery("/nodegroups", { q, region, page: groupPage }), 2);
+  const operations = useApi<Page<Listed<NodeOperation>>>(withQuery("/nodeoperations", { q, region, page }), 1);
+  return (
+    <>
+      <Title text="Nodes">
+        <Search label="Search by name" />
+        <RegionSelect />
+      </Title>
+      <Card title="Node groups">
+        <Loaded result={groups}>
+          {(data) => (
+            <>
+              <Table
+                rows={data.items}
+                rowKey={(row) => keyOf(idOf(row))}
+                columns={groupColumns}
+                empty="No NodeGroups found"
+              />
+              <Pager of={data} param="groupPage" />
+            </>
+          )}
+        </Loaded>
+      </Card>
+      <Card title="Drains">
+        <Loaded result={operations}>
+          {(data) => (
+            <>
+              <Table
+                rows={data.items}
+                rowKey={(row) => keyOf(idOf(row))}
+                columns={operationColumns}
+                empty="No NodeOperations found"
+              />
+              <Pager of={data} />
+            </>
+          )}
+        </Loaded>
+      </Card>
+    </>
+  );
+}

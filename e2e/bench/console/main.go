@@ -1,0 +1,32 @@
+// Command console (bench) measures metapilot console with a large fleet, in a real browser and against a real API
+// server, beside kubectl get of the same objects.
+package main
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"os"
+	"os/signal"
+	"syscall"
+)
+
+type options struct {
+	out, metapilot string
+	tenants        int
+}
+
+func main() {
+	var o options
+	flag.StringVar(&o.out, "out", "bench", "folder for console.json")
+	flag.StringVar(&o.metapilot, "metapilot", "../bin/metapilot", "the program")
+	flag.IntVar(&o.tenants, "tenants", 10_000, "size of the fleet, from 100 to 99,999")
+	flag.Parse()
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	err := run(ctx, o)
+	stop()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "bench-console:", err)
+		os.Exit(1)
+	}
+}
