@@ -128,7 +128,9 @@ const (
 )
 
 // Roles returns all values of Role.
-func Roles() []Role { return []Role{PreflightRole, MigrateRole, RollbackRole, CleanupRole, DiscardRole} }
+func Roles() []Role {
+	return []Role{PreflightRole, MigrateRole, RollbackRole, CleanupRole, DiscardRole}
+}
 
 // Task is an agent pod.
 type Task struct {
