@@ -22,8 +22,9 @@ import (
 
 const (
 	parallelRequests = 16
-	// requestTimeout keeps the client from following a budget's Retry-After with an outdated decision.
-	requestTimeout = 5 * time.Second
+	// requestTimeout bounds how long the client follows a budget's Retry-After. It must not cut off a slow API server:
+	// an eviction that is aborted after it has spent the budget blocks that budget for two minutes.
+	requestTimeout = 30 * time.Second
 )
 
 type action struct {

@@ -12,6 +12,10 @@ import (
 	"syscall"
 	"time"
 
+	"go.uber.org/zap/zapcore"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/log/zap"
+
 	"github.com/metapilot/metapilot/e2e/bench"
 )
 
@@ -19,6 +23,7 @@ func main() {
 	out := flag.String("out", "../bench", "Folder for nodes.json.")
 	nodes := flag.Int("nodes", 1000, "Number of nodes, a multiple of 100. There are ten pods for each.")
 	flag.Parse()
+	ctrl.SetLogger(zap.New(zap.Level(zapcore.ErrorLevel)))
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	ctx, cancel := context.WithTimeout(ctx, 14*time.Minute)
 	err := run(ctx, *out, *nodes)

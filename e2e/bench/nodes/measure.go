@@ -11,14 +11,12 @@ import (
 	"syscall"
 	"time"
 
-	"go.uber.org/zap/zapcore"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
 	toolscache "k8s.io/client-go/tools/cache"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/log/zap"
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -87,7 +85,6 @@ func (p *plane) measureDrains(ctx context.Context, nodes int) ([]bench.Row, erro
 
 // startOperator runs the node controllers in this process, and counts the violations of budgets.
 func (p *plane) startOperator(ctx context.Context) (*atomic.Int64, error) {
-	ctrl.SetLogger(zap.New(zap.Level(zapcore.ErrorLevel)))
 	m, err := ctrl.NewManager(p.env.Config, ctrl.Options{Scheme: p.Scheme(), Metrics: metricsserver.Options{BindAddress: "0"}})
 	if err != nil {
 		return nil, err
