@@ -85,7 +85,7 @@ func (f *fixture) await(done func(agentapi.MigrateStatus) bool) (status agentapi
 	f.t.Helper()
 	etcdtest.Eventually(f.t, func(ctx context.Context) (err error) {
 		if status, err = f.MigrateStatus(ctx); err == nil && !done(status) {
-			err = fmt.Errorf("the status is %+v, with the refusal %v", status, status.Refusal)
+			err = fmt.Errorf("the status is %+v", status)
 		}
 		return err
 	})

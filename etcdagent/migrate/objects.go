@@ -29,14 +29,11 @@ func (a *agent) objects(ctx context.Context, prefix string) (set agentapi.Object
 	case !strings.HasSuffix(prefix, "/") || !strings.HasPrefix(prefix, a.Prefix):
 		return set, invalid("the prefix of a resource must end with a slash, and be within the migration's prefix")
 	}
-	add := func(kv *mvccpb.KeyValue) error {
-		set.Add(identify(strings.TrimPrefix(string(kv.Key), prefix), kv.Value))
-		return nil
-	}
+	add := func(kv *mvccpb.KeyValue) { set.Add(identify(strings.TrimPrefix(string(kv.Key), prefix), kv.Value)) }
 	if a.FromV2 { // The v2 store has no history, but it has no writers either.
 		store, err := connectV2(ctx, a.Source)
 		if err == nil {
-			_, err = store.walk(ctx, scope(prefix), func(n v2Node) error { return add(n.keyValue()) })
+			_, err = store.walk(ctx, scope(prefix), func(n v2Node) error { add(n.keyValue()); return nil })
 		}
 		return set, err
 	}
@@ -45,7 +42,7 @@ func (a *agent) objects(ctx context.Context, prefix string) (set agentapi.Object
 		return set, err
 	}
 	defer from.Close()
-	err = from.newCursor(scope(prefix), seal.SourceRevision).each(ctx, add)
+	err = from.newCursor(scope(prefix), seal.SourceRevision).each(ctx, func(kv *mvccpb.KeyValue) error { add(kv); return nil })
 	return set, err
 }
 

@@ -117,7 +117,7 @@ func (m *Migration) Await(done func(agentapi.MigrateStatus) bool) (status agenta
 				return err
 			}
 			if finished = done(status); !finished && status.ProcessedBytes>>26 == before {
-				return fmt.Errorf("the agent's status is %+v, with the refusal %v", status, status.Refusal)
+				return fmt.Errorf("the agent's status is %+v", status)
 			}
 			return nil
 		})
