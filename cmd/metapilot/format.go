@@ -27,7 +27,6 @@ var (
 	abnormalConditions = explain.AbnormalConditions
 	tenantMessage      = explain.TenantMessage
 	trueCondition      = explain.TrueCondition
-	findOverride       = explain.FindOverride
 	formatOverride     = explain.FormatOverride
 	targetName         = explain.TargetName
 	takesPrecedence    = explain.TakesPrecedence

@@ -88,7 +88,7 @@ func await(t *testing.T, r reporter, what string, holds func(agentapi.MirrorStat
 	t.Helper()
 	etcdtest.Eventually(t, func(context.Context) error {
 		if s = r.Status(); !holds(s) {
-			return fmt.Errorf("want %s, got %+v (refusal: %+v)", what, s, s.Refusal)
+			return fmt.Errorf("want %s, got %+v (refusal: %s)", what, s, fmt.Sprint(s.Refusal))
 		}
 		return nil
 	})

@@ -21,19 +21,7 @@ const (
 // checkBudget compares the budgets that cover a pod with the one that Metapilot keeps for its component.
 func (p *Planner) checkBudget(m *Move) {
 	ownName, minAvailable := p.ownBudget(m)
-	var own *policyv1.PodDisruptionBudget
-	var foreign []string
-	for _, budget := range p.budgets[m.Namespace] {
-		covers := selects(budget, m.Pod.Labels)
-		if covers {
-			m.DisruptionBudget, m.Budget = budget, budget.Name
-		}
-		if budget.Name == ownName {
-			own = budget
-		} else if covers {
-			foreign = append(foreign, budget.Name)
-		}
-	}
+	own, foreign := p.findBudgets(m, ownName)
 	// A single API server needs no guard if the user has given it a budget.
 	if m.Strategy == v1alpha1.SurgeStrategy && own == nil && len(foreign) > 0 {
 		ownName = ""
@@ -47,6 +35,22 @@ func (p *Planner) checkBudget(m *Move) {
 	default:
 		checkForeignBudget(m)
 	}
+}
+
+// findBudgets returns Metapilot's budget, and the names of the others that cover the pod.
+func (p *Planner) findBudgets(m *Move, ownName string) (own *policyv1.PodDisruptionBudget, foreign []string) {
+	for _, budget := range p.budgets[m.Namespace] {
+		covers := selects(budget, m.Pod.Labels)
+		if covers {
+			m.DisruptionBudget, m.Budget = budget, budget.Name
+		}
+		if budget.Name == ownName {
+			own = budget
+		} else if covers {
+			foreign = append(foreign, budget.Name)
+		}
+	}
+	return own, foreign
 }
 
 func blockForOverlap(m *Move, own string, foreign []string) {

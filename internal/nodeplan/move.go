@@ -54,7 +54,7 @@ func (p *Planner) move(spec v1alpha1.NodeOperationSpec, pod *corev1.Pod, node *c
 		m.Tenant = key.String()
 	}
 	switch {
-	case pod.DeletionTimestamp != nil && !(isMember(pod) && p.IsGone(pod)):
+	case pod.DeletionTimestamp != nil && (!isMember(pod) || !p.IsGone(pod)):
 		m.Leaving, m.Message = true, "it is terminating"
 		return m
 	case isMember(pod):

@@ -179,9 +179,9 @@ func (f *fixture) touchPods(ctx context.Context) {
 	}
 }
 
-func (f *fixture) await(name, reason, message string) v1alpha1.EtcdMirrorStatus {
+func (f *fixture) await(name, reason, message string) {
 	f.t.Helper()
-	return f.awaitStatus(name, reason+": "+message, func(s v1alpha1.EtcdMirrorStatus) bool {
+	f.awaitStatus(name, reason+": "+message, func(s v1alpha1.EtcdMirrorStatus) bool {
 		c := apimeta.FindStatusCondition(s.Conditions, v1alpha1.ReadyCondition)
 		return c != nil && c.Reason == reason && strings.Contains(c.Message, message)
 	})

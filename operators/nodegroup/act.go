@@ -17,7 +17,7 @@ func (r *Reconciler) act(ctx context.Context, g plan.Group, p *plan.GroupPlan) e
 	var problem error
 	// done records an outcome, and reports whether the write took place.
 	done := func(err error, what string) bool {
-		if err != nil && !apierrors.IsConflict(err) && !apierrors.IsNotFound(err) && !apierrors.IsAlreadyExists(err) && problem == nil {
+		if err != nil && !isStale(err) && problem == nil {
 			problem = fmt.Errorf("%s: %w", what, err)
 		}
 		return err == nil
@@ -44,6 +44,11 @@ func (r *Reconciler) act(ctx context.Context, g plan.Group, p *plan.GroupPlan) e
 		}
 	}
 	return errors.Join(problem, r.actOnMachines(ctx, g, p))
+}
+
+// isStale reports whether a write failed only because its object has changed since the scan.
+func isStale(err error) bool {
+	return apierrors.IsConflict(err) || apierrors.IsNotFound(err) || apierrors.IsAlreadyExists(err)
 }
 
 func (r *Reconciler) actOnMachines(ctx context.Context, g plan.Group, p *plan.GroupPlan) error {

@@ -21,7 +21,7 @@ func testTargetExceedance(t *testing.T, w *world) {
 		t.Errorf("the default target is %q", p.Status.TargetExceedance)
 	}
 	set := func(target string) error {
-		return w.edit("api", func(p *v1alpha1.WorkloadProfile) { p.Spec.TargetExceedance = target })
+		return w.edit(func(p *v1alpha1.WorkloadProfile) { p.Spec.TargetExceedance = target })
 	}
 	for _, invalid := range []string{"0.25", "0%", "6%"} {
 		if err := set(invalid); err == nil || !strings.Contains(err.Error(), "from 0.01% to 5%") {

@@ -55,7 +55,7 @@ func testKept(t *testing.T, w *world) {
 		t.Fatal(err)
 	}
 	w.profile("api", func(p *v1alpha1.WorkloadProfile) bool { return p.Annotations["metapilot.io/not-admitted-since"] != "" })
-	if err := w.edit("api", func(p *v1alpha1.WorkloadProfile) {
+	if err := w.edit(func(p *v1alpha1.WorkloadProfile) {
 		p.Annotations["metapilot.io/not-admitted-since"] = w.clock.Now().Add(-25 * time.Hour).Format(time.RFC3339)
 	}); err != nil {
 		t.Fatal(err)
@@ -64,11 +64,11 @@ func testKept(t *testing.T, w *world) {
 	w.gone("deployment-other")
 }
 
-// edit changes a profile, whatever is written to it at the same time.
-func (w *world) edit(name string, change func(*v1alpha1.WorkloadProfile)) error {
+// edit changes the profile of the Deployment api, whatever is written to it at the same time.
+func (w *world) edit(change func(*v1alpha1.WorkloadProfile)) error {
 	return retry.RetryOnConflict(retry.DefaultRetry, func() error {
 		p := &v1alpha1.WorkloadProfile{}
-		if err := w.Get(w.t.Context(), client.ObjectKey{Namespace: w.namespace, Name: "deployment-" + name}, p); err != nil {
+		if err := w.Get(w.t.Context(), client.ObjectKey{Namespace: w.namespace, Name: "deployment-api"}, p); err != nil {
 			return err
 		}
 		change(p)
@@ -399,7 +399,7 @@ func testUnknownAlgorithm(t *testing.T, w *world) {
 	if got := p.Status.Containers[0].CPU.Target; got.MilliValue() > 200 {
 		t.Errorf("nothing was decreased by one that is known, either: %v", got)
 	}
-	err := w.edit("api", func(p *v1alpha1.WorkloadProfile) { p.Spec.Algorithm = "best" })
+	err := w.edit(func(p *v1alpha1.WorkloadProfile) { p.Spec.Algorithm = "best" })
 	if err == nil || !strings.Contains(err.Error(), "must be auto, peak-trend") {
 		t.Errorf("an unknown algorithm in the spec: %v", err)
 	}
@@ -412,7 +412,7 @@ func testBounds(t *testing.T, w *world) {
 	w.start()
 	w.profile("api", ready)
 	cpu, memory := resource.MustParse("250m"), resource.MustParse("4Gi")
-	if err := w.edit("api", func(p *v1alpha1.WorkloadProfile) {
+	if err := w.edit(func(p *v1alpha1.WorkloadProfile) {
 		p.Spec.Containers = []v1alpha1.ContainerBounds{
 			{Name: "*", Bounds: v1alpha1.Bounds{Max: v1alpha1.BoundAmounts{CPU: &cpu}}, MemoryPerCore: v1alpha1.MemoryPerCore{Min: &memory}},
 		}
