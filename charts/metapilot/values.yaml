@@ -235,7 +235,7 @@ console:
   replicas: 1
   # Extra flags; see `console --help`.
   args: []
-  # Memory usage grows with the fleet; see bench/README.md.
+  # Memory usage grows with the fleet.
   resources:
     requests: {cpu: 50m, memory: 96Mi}
     limits: {memory: 1Gi}

@@ -50,14 +50,12 @@ func (u user) try(ctx context.Context, path string) (int, string, error) {
 }
 
 // await polls until the response has the status and all the texts.
-func (u user) await(t *testing.T, path string, status int, texts ...string) (body string) {
+func (u user) await(t *testing.T, path string, status int, texts ...string) {
 	t.Helper()
 	etcdtest.Eventually(t, func(ctx context.Context) error {
-		got, text, err := u.try(ctx, path)
-		body = text
+		got, body, err := u.try(ctx, path)
 		return errors.Join(err, mismatch(path, got, status, body, texts))
 	})
-	return body
 }
 
 // get checks the first response after the caches have loaded.
