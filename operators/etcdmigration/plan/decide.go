@@ -42,6 +42,7 @@ func Decide(o Observed) Plan {
 	now := metav1.NewTime(o.Now.Truncate(time.Second))
 	if phase.Finished(result.Phase) {
 		d.status.CompletionTime, d.status.Progress = &now, nil
+		d.releaseEarly()
 	}
 	if result.Conditions[0].Reason == RolledBackReason {
 		result.Phase = v1alpha1.MigrationRolledBack
@@ -111,6 +112,14 @@ func (d *decision) keepClaims() {
 	lost := func(c Cluster) bool { return c.Object != nil && !c.Claimed && c.Conflict == "" }
 	if !d.inPhase("", v1alpha1.MigrationPreflight) && (lost(d.Source) || lost(d.Target)) {
 		d.do(Claim)
+	}
+}
+
+// releaseEarly lets a user start the next operation as soon as this one reports its end, unless an agent may still write.
+func (d *decision) releaseEarly() {
+	copying := d.Pods[MigrateRole].Exists || d.Pods[RollbackRole].Exists && d.status.RollbackCutover == nil
+	if !copying && !d.Pods[DiscardRole].Running && !d.Pods[CleanupRole].Running {
+		d.do(Release)
 	}
 }
 

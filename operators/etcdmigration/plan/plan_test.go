@@ -45,6 +45,9 @@ func TestEachKindPassesAllPhases(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
 			kind(w)
+			if w.reach(v1alpha1.MigrationSucceeded); w.o.Source.Claimed {
+				t.Error("the next operation would be refused")
+			}
 			w.finish()
 			if got := strings.Join(w.phases, " "); got != forward+" CleaningUp Succeeded" {
 				t.Errorf("got the phases %s", got)
