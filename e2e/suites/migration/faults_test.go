@@ -21,7 +21,7 @@ func TestKilledInEveryPhase(t *testing.T) {
 	for _, victim := range []string{hosted.MasterOperator, "etcd-agent", "etcd-gateway"} {
 		t.Run(victim, func(t *testing.T) {
 			b := newBusyTenant(scenario.NewOwn(t), 20)
-			b.createTarget("next")
+			b.createTarget()
 			stop := b.killInEveryPhase(victim)
 			b.etcd("split", b.Name, "pods", "--wait=false")
 			b.awaitMigration("busy-pods", v1alpha1.MigrationSucceeded, "keys were deleted")

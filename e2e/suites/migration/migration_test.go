@@ -23,7 +23,7 @@ const patience = 10 * time.Minute
 
 func TestSplitAndHotMigration(t *testing.T) {
 	b := newBusyTenant(scenario.NewOwn(t), 20)
-	b.createTarget("next")
+	b.createTarget()
 	b.etcd("split", b.Name, "pods")
 	b.awaitMigration("busy-pods", "Succeeded", "keys were deleted")
 	b.etcd("migrate", b.Name, "next", "--soak=0s")
@@ -39,7 +39,7 @@ func TestLargeTenant(t *testing.T) {
 		t.Fatalf("NODES must be a positive number: %v", err)
 	}
 	b := newBusyTenant(scenario.NewOwn(t), nodes)
-	b.createTarget("next")
+	b.createTarget()
 	for _, resource := range []string{"leases", "pods"} {
 		b.etcd("split", b.Name, resource)
 		b.awaitMigration("busy-"+resource, "Succeeded", "keys were deleted")
@@ -55,7 +55,7 @@ func TestRollbacks(t *testing.T) {
 	s := scenario.NewOwn(t)
 	s.EnforceNetworkPolicies()
 	b := newBusyTenant(s, 20)
-	b.createTarget("next")
+	b.createTarget()
 	b.Apply(`
 apiVersion: v1
 kind: PersistentVolumeClaim
@@ -79,10 +79,11 @@ spec: {clusterRef: {name: busy}, storage: {volume: {claimName: backups}}}`)
 	b.mustBeIntact()
 }
 
-func (b *busyTenant) createTarget(name string) {
+// createTarget creates the EtcdCluster "next".
+func (b *busyTenant) createTarget() {
 	b.Helper()
-	b.Apply(fmt.Sprintf(`{"apiVersion": "metapilot.io/v1alpha1", "kind": "EtcdCluster", "metadata": {"name": %q},
-"spec": {"managed": {"version": "v3.6.14", "members": 1, "deletionPolicy": "Delete"}}}`, name))
+	b.Apply(`{"apiVersion": "metapilot.io/v1alpha1", "kind": "EtcdCluster", "metadata": {"name": "next"},
+"spec": {"managed": {"version": "v3.6.14", "members": 1, "deletionPolicy": "Delete"}}}`)
 }
 
 func (b *busyTenant) etcd(args ...string) {
