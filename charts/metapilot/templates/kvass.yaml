@@ -123,6 +123,11 @@ rules:
 - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [get, list, watch]}
 - {apiGroups: [networking.k8s.io], resources: [ingresses], verbs: [get, list, watch]}
 {{- end }}
+{{- if $operator }}
+# The coordinator scrapes new targets to count their series, so it needs the same access as the shards.
+- {apiGroups: [""], resources: [nodes/metrics], verbs: [get]}
+- {nonResourceURLs: [/metrics, /metrics/slis], verbs: [get]}
+{{- end }}
 ---
 {{- include "metapilot.binding" $program }}
 {{- end }}
