@@ -10,8 +10,7 @@ import (
 )
 
 // format is the first byte of a checkpoint. What a later version writes is refused by this one, and kept.
-// Format 3 is format 2 followed by the calibration state.
-const format, oldestFormat = 3, 2
+const format = 2
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
@@ -27,10 +26,9 @@ func (c *Container) Save() []byte {
 		w.usage(&c.use[r], r)
 		w.learned(&c.Learned[r])
 	}
-	w.replicas(c.replicas)
+	w.replicas(c.replicasWithCalibration())
 	w.floor(c.floor)
 	w.buffer = append(w.buffer, c.faults[:]...)
-	w.calibration(c)
 	return w.sealed()
 }
 
@@ -48,7 +46,7 @@ func Restore(state []byte) (*Container, error) {
 		return nil, errors.New("checkpoint checksum mismatch: the data is truncated or corrupt")
 	case state[0] > format:
 		return nil, ErrNewer
-	case state[0] < oldestFormat:
+	case state[0] < format:
 		return nil, fmt.Errorf("unknown checkpoint format %d", state[0])
 	}
 	c := &Container{}
@@ -60,9 +58,7 @@ func Restore(state []byte) (*Container, error) {
 	c.replicas = rd.replicas()
 	rd.floor(&c.floor)
 	copy(c.faults[:], rd.bytes(len(c.faults)))
-	if state[0] > oldestFormat {
-		rd.calibration(c)
-	}
+	rd.calibration(c)
 	if rd.err == nil && len(rd.buffer) > 0 {
 		rd.fail("%d trailing bytes", len(rd.buffer))
 	}
@@ -142,15 +138,6 @@ func (w *writer) floor(f Floor) {
 	w.number(uint64(f.At))
 	w.number(uint64(f.Slots))
 	w.buffer = append(w.buffer, f.Level, f.Kills)
-}
-
-func (w *writer) calibration(c *Container) {
-	w.single(c.use[CPU].Excess)
-	var dailyLow uint64
-	if c.DailyLow {
-		dailyLow = 1
-	}
-	w.number(dailyLow)
 }
 
 // reader takes values off; after the first fault it gives zeros.
@@ -293,15 +280,6 @@ func (r *reader) replicas() []replica {
 func (r *reader) peek() uint64 {
 	n, _ := binary.Uvarint(r.buffer)
 	return n
-}
-
-func (r *reader) calibration(c *Container) {
-	excess := math.Float32frombits(binary.BigEndian.Uint32(r.bytes(4)))
-	if math.IsNaN(float64(excess)) || math.IsInf(float64(excess), 0) {
-		r.fail("invalid value %v", excess)
-		return
-	}
-	c.use[CPU].Excess, c.DailyLow = excess, r.number(1) == 1
 }
 
 func (r *reader) floor(f *Floor) {

@@ -132,19 +132,6 @@ func TestDamageIsSeen(t *testing.T) {
 	}
 }
 
-func TestFormat2LoadsWithoutCalibration(t *testing.T) {
-	const calibrationAndChecksum = 5 + 4
-	c, _ := used(1, 2)
-	state := c.Save()
-	w := writer{buffer: append([]byte{2}, state[1:len(state)-calibrationAndChecksum]...)}
-	restored, err := Restore(w.sealed())
-	if err != nil {
-		t.Fatal(err)
-	}
-	c.use[CPU].Excess, c.DailyLow = 0, false
-	alike(t, c, restored)
-}
-
 func TestANewerCheckpointIsToldApart(t *testing.T) {
 	w := writer{buffer: []byte{format + 1, 1, 2, 3}}
 	if _, err := Restore(w.sealed()); !errors.Is(err, ErrNewer) {
