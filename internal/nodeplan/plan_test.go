@@ -166,6 +166,20 @@ func TestSelection(t *testing.T) {
 	}
 }
 
+func TestControlPlaneNodesAreNotTakenForEmpty(t *testing.T) {
+	c := nodetest.New("a1", "a2", "b1")
+	c.Node("a1").Labels["node-role.kubernetes.io/control-plane"] = ""
+	c.AddPod("p", "b1", "1Gi")
+	for _, s := range []selection{{Empty: true}, {Count: 1}, {UtilizationBelowPercent: 5}} {
+		if r := plan(c, s); len(r.Nodes) != 1 || r.Nodes[0].Name != "a2" {
+			t.Errorf("%+v selects %v, want a2", s, r.NodeStatuses())
+		}
+	}
+	if r := plan(c, selection{Names: []string{"a1"}, Empty: true}); len(r.Nodes) != 1 {
+		t.Errorf("a named node is not selected: %v", r.Problem)
+	}
+}
+
 func TestPlansOverfillNoNodeAndIgnoreTheOrderOfInput(t *testing.T) {
 	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	for range 100 {

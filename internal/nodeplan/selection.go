@@ -25,7 +25,7 @@ func (p *Planner) candidates(s v1alpha1.NodeSelection) ([]*corev1.Node, Problem)
 		}
 	}
 	nodes := slices.DeleteFunc(slices.Clone(p.nodes), func(n *corev1.Node) bool {
-		return !selector.Matches(labels.Set(n.Labels)) || !p.meets(s, n)
+		return !selector.Matches(labels.Set(n.Labels)) || !p.meets(s, n) || sparesControlPlane(s, n)
 	})
 	if len(nodes) == 0 {
 		return nil, Problem{v1alpha1.NoNodesSelectedReason,
@@ -37,6 +37,15 @@ func (p *Planner) candidates(s v1alpha1.NodeSelection) ([]*corev1.Node, Problem)
 	}
 	slices.SortStableFunc(nodes, func(a, b *corev1.Node) int { return cmp.Compare(ranks[a], ranks[b]) })
 	return nodes, Problem{}
+}
+
+// sparesControlPlane keeps the planner from choosing a node of the meta cluster's own control plane, whose static pods
+// make it look empty.
+func sparesControlPlane(s v1alpha1.NodeSelection, n *corev1.Node) bool {
+	_, controlPlane := n.Labels["node-role.kubernetes.io/control-plane"]
+	_, master := n.Labels["node-role.kubernetes.io/master"]
+	chooses := s.Empty || s.UtilizationBelowPercent > 0 || s.OlderThan != nil || s.Count > 0
+	return (controlPlane || master) && chooses && len(s.Names) == 0
 }
 
 func (p *Planner) meets(s v1alpha1.NodeSelection, n *corev1.Node) bool {

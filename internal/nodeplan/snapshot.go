@@ -113,8 +113,8 @@ func (p *Planner) IsGone(pod *corev1.Pod) bool {
 // addStrandedMember makes an etcd member that does not run a resident of the only node that can reach its volume. A
 // member without a pod is represented by one without a UID.
 func (p *Planner) addStrandedMember(claim *corev1.PersistentVolumeClaim) {
-	name, isData := strings.CutPrefix(claim.Name, etcdnames.DataVolume+"-")
-	if _, isMember := etcdClusterKey(claim); !isData || !isMember || claim.DeletionTimestamp != nil {
+	name, isMember := memberOfClaim(claim)
+	if !isMember || claim.DeletionTimestamp != nil {
 		return
 	}
 	pod := p.Pod(claim.Namespace, name)
@@ -127,6 +127,13 @@ func (p *Planner) addStrandedMember(claim *corev1.PersistentVolumeClaim) {
 	if node := p.onlyNodeOf(p.volumes[claim.Spec.VolumeName]); node != "" {
 		p.residents[node] = append(p.residents[node], pod)
 	}
+}
+
+// memberOfClaim returns the name of the etcd member whose data a claim holds.
+func memberOfClaim(claim *corev1.PersistentVolumeClaim) (name string, found bool) {
+	name, isData := strings.CutPrefix(claim.Name, etcdnames.DataVolume+"-")
+	_, labeled := etcdClusterKey(claim)
+	return name, isData && labeled
 }
 
 func (p *Planner) onlyNodeOf(volume *corev1.PersistentVolume) (name string) {

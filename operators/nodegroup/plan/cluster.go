@@ -74,10 +74,14 @@ func (d *decision) volumesAfterMove(pod *corev1.Pod) []*corev1.PersistentVolume 
 	return d.volumesOf(pod)
 }
 
-// planDrain returns what a NodeOperation would do with a node.
-func (d *decision) planDrain(node string) nodeplan.Result {
+func (d *decision) drainPlanner() *nodeplan.Planner {
 	if d.planner == nil {
 		d.planner = nodeplan.New(d.Cluster, d.Now)
 	}
-	return d.planner.Plan(v1alpha1.NodeOperationSpec{Nodes: v1alpha1.NodeSelection{Names: []string{node}}})
+	return d.planner
+}
+
+// planDrain returns what a NodeOperation would do with a node.
+func (d *decision) planDrain(node string) nodeplan.Result {
+	return d.drainPlanner().Plan(v1alpha1.NodeOperationSpec{Nodes: v1alpha1.NodeSelection{Names: []string{node}}})
 }

@@ -64,6 +64,8 @@ type decision struct {
 	targets []target
 	planner *nodeplan.Planner
 
+	localClaims map[string][]string // by node; nil until it is needed
+
 	demand    []*demand
 	homeless  []string // demand that fits no template
 	shrinking bool     // this decision has started a scale-in

@@ -94,6 +94,9 @@ func (d *decision) removeNode(g *group, p purpose, op *v1alpha1.NodeOperation, n
 			d.retire(g, op, "it was uncordoned or has received pods after its drain, so it was not removed")
 		}
 		return
+	case d.dataLostWith(node.Name) != "":
+		d.retire(g, op, d.dataLostWith(node.Name))
+		return
 	case machine != nil && !machine.Deleting && g.mayRemove(p, machine):
 		g.removeMachine(p, machine)
 	}

@@ -156,11 +156,14 @@ func (d *decision) nextToReplace(g *group, p purpose) *corev1.Node {
 		return nil
 	}
 	g.progress(p.reason(), fmt.Sprintf("preparing to %s %s", p, names(candidates)))
-	i := slices.IndexFunc(candidates, func(node *corev1.Node) bool { return !g.backingOff(node.Name, "") })
-	if i < 0 {
-		return nil
+	for _, node := range candidates {
+		if lost := d.dataLostWith(node.Name); lost != "" {
+			g.stall(ReasonDrainBlocked, fmt.Sprintf("cannot %s node %s: %s", p, node.Name, lost))
+		} else if !g.backingOff(node.Name, "") {
+			return node
+		}
 	}
-	return candidates[i]
+	return nil
 }
 
 func (d *decision) dueForReplacement(g *group, p purpose) []*corev1.Node {

@@ -89,7 +89,7 @@ func (c *consolidation) candidates(g *group, since map[string]metav1.Time) []*co
 
 // remove takes a node out of the simulation if its pods, and all demand that fits today, fit on the others.
 func (c *consolidation) remove(node *corev1.Node) bool {
-	if c.received[node.Name] {
+	if c.received[node.Name] || c.dataLostWith(node.Name) != "" {
 		return false
 	}
 	mark := c.cluster.Mark()
