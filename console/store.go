@@ -2,6 +2,7 @@ package console
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 	"strings"
@@ -22,6 +23,10 @@ import (
 
 const listPageSize = 500
 
+// errListExpired makes the reflector start again. After the API server's own error it would send one request without a
+// limit, and take the page that it gets for the whole list.
+var errListExpired = errors.New("the list expired before its last page; retrying")
+
 // store is a cache of one kind, shared by all viewers. Its objects are trimmed and must not be modified.
 type store struct {
 	kind, resource string
@@ -39,6 +44,9 @@ func newStore(ctx context.Context, c client.WithWatch, namespace, kind string, i
 		ListWithContextFunc: func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) {
 			list := newObject(kind + "List").(client.ObjectList)
 			err := c.List(ctx, list, client.InNamespace(namespace), client.Limit(listPageSize), client.Continue(o.Continue))
+			if apierrors.IsResourceExpired(err) {
+				err = errListExpired
+			}
 			if s.observe(err); err != nil {
 				return nil, err
 			}
