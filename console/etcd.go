@@ -8,10 +8,23 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcdops"
+	"github.com/metapilot/metapilot/scaler/explain"
 )
 
 func etcdClusters(r *request) (any, error) {
 	return list(r, func(in *region) *store { return in.etcdClusters }, nameOrder[*v1alpha1.EtcdCluster])
+}
+
+func isFailing(f v1alpha1.EtcdFeature) bool { return f.State == "Failing" }
+
+// withFailingFeature raises a headline for a failing backup or inspection, which a cluster's conditions do not report.
+func withFailingFeature(h headline, cluster *v1alpha1.EtcdCluster) headline {
+	i := slices.IndexFunc(cluster.Status.Features, isFailing)
+	if i < 0 || h.Severity >= explain.Warning {
+		return h
+	}
+	feature := cluster.Status.Features[i]
+	return headline{Severity: explain.Warning, Summary: feature.Name + " failing", Reason: feature.Message}
 }
 
 // etcdView has a null list for a kind that could not be read.

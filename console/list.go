@@ -25,7 +25,11 @@ type conditioned interface {
 }
 
 func describe[T conditioned](in *region, object T) listed[T] {
-	return listed[T]{in.Name, object, conditionsHeadline(object.GetConditions())}
+	h := conditionsHeadline(object.GetConditions())
+	if cluster, ok := any(object).(*v1alpha1.EtcdCluster); ok {
+		h = withFailingFeature(h, cluster)
+	}
+	return listed[T]{in.Name, object, h}
 }
 
 // conditionsHeadline reads the conditions that all kinds share.

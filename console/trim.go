@@ -29,7 +29,8 @@ func trim(object any) {
 		s.Guards = filter(s.Guards, func(g v1alpha1.GuardVerdict) bool { return g.Held })
 		o.Status = v1alpha1.ScalingRecordStatus{Phase: o.Status.Phase, Message: o.Status.Message}
 	case *v1alpha1.EtcdCluster:
-		o.Status.Endpoints, o.Status.Features, o.Status.Gateway = nil, nil, nil
+		o.Status.Endpoints, o.Status.Gateway = nil, nil
+		o.Status.Features = filter(o.Status.Features, isFailing)
 	case *v1alpha1.EtcdInspection:
 		o.Status.Resources = nil
 		o.Status.Checks = filter(o.Status.Checks, func(c v1alpha1.EtcdCheck) bool { return c.Result == v1alpha1.CheckUnknown })
