@@ -170,3 +170,17 @@ func FuzzRestore(f *testing.F) {
 		}
 	})
 }
+
+// Release 0.1.0 refuses any later format, so a rollback would lose all history.
+func TestCalibrationIsStoredInFormat2(t *testing.T) {
+	c := NewContainer()
+	c.Usage(CPU).Excess, c.DailyLow = 1.5, true
+	state := c.Save()
+	restored, err := Restore(state)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if state[0] != 2 || restored.Usage(CPU).Excess != 1.5 || !restored.DailyLow {
+		t.Errorf("format %d restores an excess of %v and a daily low of %t", state[0], restored.Usage(CPU).Excess, restored.DailyLow)
+	}
+}

@@ -4,7 +4,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -15,8 +14,6 @@ import (
 	"go.uber.org/zap/zapcore"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/log/zap"
-
-	"github.com/metapilot/metapilot/e2e/bench"
 )
 
 func main() {
@@ -34,31 +31,3 @@ func main() {
 		os.Exit(1)
 	}
 }
-
-func run(ctx context.Context, out string, nodes int) (err error) {
-	if nodes < 100 || nodes%100 != 0 {
-		return fmt.Errorf("invalid -nodes %d: use a multiple of 100", nodes)
-	}
-	p, err := newPlane(ctx)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, p.stop()) }()
-	if err := p.start(); err != nil {
-		return err
-	}
-	if err := p.populate(ctx, nodes); err != nil {
-		return err
-	}
-	planRows, err := p.measurePlan(ctx, nodes)
-	if err != nil {
-		return err
-	}
-	drainRows, err := p.measureDrains(ctx, nodes)
-	if err != nil {
-		return err
-	}
-	return bench.Write(os.Stdout, out, "nodes", append(planRows, drainRows...))
-}
-
-func progress(what string) { fmt.Fprintln(os.Stderr, time.Now().Format(time.TimeOnly), what) }

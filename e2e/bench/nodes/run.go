@@ -1,0 +1,39 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/metapilot/metapilot/e2e/bench"
+)
+
+func run(ctx context.Context, out string, nodes int) (err error) {
+	if nodes < 100 || nodes%100 != 0 {
+		return fmt.Errorf("invalid -nodes %d: use a multiple of 100", nodes)
+	}
+	p, err := newPlane(ctx)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, p.stop()) }()
+	if err := p.start(); err != nil {
+		return err
+	}
+	if err := p.populate(ctx, nodes); err != nil {
+		return err
+	}
+	planRows, err := p.measurePlan(ctx, nodes)
+	if err != nil {
+		return err
+	}
+	drainRows, err := p.measureDrains(ctx, nodes)
+	if err != nil {
+		return err
+	}
+	return bench.Write(os.Stdout, out, "nodes", append(planRows, drainRows...))
+}
+
+func progress(what string) { fmt.Fprintln(os.Stderr, time.Now().Format(time.TimeOnly), what) }
