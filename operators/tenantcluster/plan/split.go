@@ -86,8 +86,19 @@ func advanceSplit(o Observed, s v1alpha1.DedicatedEtcdStatus) v1alpha1.Dedicated
 	}
 	// API servers that start without the gateway, as in a rebuilt tenant, must not look in the main etcd.
 	s.Routed = s.Routed || s.Moved && !usesEtcdGateway(o)
-	s.Removing = !s.Routed && !s.Moved && isDropped(o.Tenant, s.Resource) && isSettled(m)
+	s.Removing = !s.Routed && !s.Moved && mayRemove(o, s.Resource)
 	return s
+}
+
+// mayRemove waits until the gateway reports that it does not connect to the etcd. The lack of a route is not enough,
+// because routes are reported after they take effect, and not at all by an EtcdCluster that has just been recreated.
+func mayRemove(o Observed, resource v1alpha1.DedicatedResource) bool {
+	gateway := etcdGatewayStatusOf(o)
+	unreported := usesEtcdGateway(o) && gateway.ConfigVersion == 0
+	connected := slices.ContainsFunc(gateway.Backends, func(b v1alpha1.EtcdGatewayBackend) bool {
+		return b.Cluster == resource.ClusterName(o.Tenant.Name)
+	})
+	return isDropped(o.Tenant, resource) && isSettled(o.Split.Migrations[resource]) && !unreported && !connected
 }
 
 // isDropped is false without spec.etcd.dedicated, which keeps the etcds that the tenant has.

@@ -81,6 +81,15 @@ func TestSplit(t *testing.T) {
 		"a committed rollback clears the record": {"RollbackVerifying", true, func(o *Observed) {
 			o.Split.Migrations["pods"].Status.RollbackCutover, o.EtcdCluster.Status.Gateway = &v1alpha1.EtcdMigrationCutover{}, nil
 		}, "etcd-pods"},
+		"a backend of the gateway is not removed": {given: func(o *Observed) {
+			drop(o)
+			o.EtcdCluster.Status.Gateway.Backends = []v1alpha1.EtcdGatewayBackend{{Cluster: "demo-pods"}}
+		}, want: "etcd-pods"},
+		"nor any etcd before the gateway has reported": {given: func(o *Observed) {
+			drop(o)
+			o.EtcdCluster.Status.Gateway = nil
+			o.EtcdGateway.Gateways = map[string]ObservedEtcdGateway{Etcd: {Deployed: true, InTemplate: true}}
+		}, want: "etcd-pods"},
 		"the removal is recorded first": {"RolledBack", false, drop, "etcd-pods removing"},
 		"and then carried out":          {"RolledBack", false, removing, "etcd-pods removing remove"},
 		"until nothing is left": {given: func(o *Observed) {
