@@ -232,7 +232,7 @@ func (a *agent) sourceID(ctx context.Context) (string, error) {
 		}
 		return store.id, nil
 	}
-	c, err := connect(ctx, "source", a.Source)
+	c, err := a.connectSource(ctx)
 	if err != nil {
 		return "", err
 	}

@@ -213,6 +213,22 @@ func TestRollbackOfASplit(t *testing.T) {
 	wantReason(t, err, agentapi.ReasonSourceWritten)
 }
 
+func TestRollbackFromAnEmptiedCluster(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.fill(pods, 10)
+	f.start()
+	f.mustSeal("a")
+	f.reverse()
+	f.done(f.source.Delete(t.Context(), "", clientv3.WithPrefix()))
+	f.start()
+	status := f.await(func(s agentapi.MigrateStatus) bool { return s.Refusal != nil || s.Phase == agentapi.MigrateReady })
+	if left := len(f.content(f.target, pods, false)); left != 10 {
+		t.Fatalf("the rollback has left %d of 10 keys", left)
+	}
+	wantReason(t, status.Refusal, agentapi.ReasonNotSealed)
+}
+
 func TestDiscard(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

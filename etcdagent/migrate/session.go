@@ -44,7 +44,7 @@ type session struct {
 }
 
 func (a *agent) replicate(ctx context.Context, t *target) error {
-	from, err := connect(ctx, "source", a.Source)
+	from, err := a.connectSource(ctx)
 	if err != nil {
 		return err
 	}
