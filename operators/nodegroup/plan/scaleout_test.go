@@ -122,7 +122,7 @@ func TestBlockedScaleUpGetsANodeAndMoves(t *testing.T) {
 	g := w.machines("a", 1, "scaleIn: {mode: Auto, after: 1s}")
 	w.pod("neighbor", "a-1", "5Gi")
 	w.pod("x", "a-1", "2Gi")
-	scaler := w.block("4Gi")
+	scaler := w.block()
 	scaler.Status.Mode.Up = v1alpha1.ModeDryRun
 	w.step(0)
 	scaler.Status.Mode.Up = v1alpha1.ModeAuto
@@ -149,7 +149,7 @@ func TestMovesOfAComponentAreBounded(t *testing.T) {
 		w.pod("neighbor-"+node, node, "5Gi")
 	}
 	w.pod("x", "a-1", "2Gi")
-	w.block("4Gi")
+	w.block()
 	for _, hop := range [][2]string{{"a-1", "a-2"}, {"a-2", "a-3"}} {
 		w.step(0, "a.move "+hop[0])
 		w.drain(hop[1])
@@ -184,7 +184,7 @@ func TestPlaceholdersPublishDemand(t *testing.T) {
 	w.pod("neighbor", "a-1", "5Gi")
 	w.pod("x", "a-1", "2Gi")
 	w.pod("pending", "", "2Gi")
-	w.block("4Gi")
+	w.block()
 	w.step(0, "publish demand 4Gi")
 	w.step(15 * time.Minute)
 	w.expect(g, stalled, ReasonProviderNoCapacity, "cluster-autoscaler")
@@ -200,7 +200,7 @@ func TestHeadroomYieldsToAResizeInPlace(t *testing.T) {
 	w.step(0, "publish headroom 5Gi")
 	w.Cluster.Pods[1].Spec.NodeName = "a-1"
 	w.step(0)
-	w.block("4Gi")
+	w.block()
 	w.step(0, "withdraw headroom")
 	w.step(0)
 	w.Scalers = nil

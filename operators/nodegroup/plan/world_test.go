@@ -132,15 +132,15 @@ func (w *world) pod(tenant, node, memory string) *corev1.Pod {
 	return pod
 }
 
-// block has the scaler want more than 2Gi of memory for a tenant's pod than its node has free.
-func (w *world) block(to string) *v1alpha1.ClusterScaler {
+// block has the scaler want 4Gi instead of 2Gi for a tenant's pod, which is more than its node has free.
+func (w *world) block() *v1alpha1.ClusterScaler {
 	size := func(memory string) v1alpha1.Size {
 		return v1alpha1.Size{Requests: v1alpha1.Quantities{Memory: new(resource.MustParse(memory))}}
 	}
 	scaler := v1alpha1.ClusterScaler{ObjectMeta: metav1.ObjectMeta{Namespace: "fleet", Name: "x"}}
 	scaler.Status.Mode.Up = v1alpha1.ModeAuto
 	scaler.Status.Components = []v1alpha1.ScaledComponent{
-		{Name: "kcm", Replicas: 1, Size: size("2Gi"), Held: &v1alpha1.HeldChange{Guard: "node-capacity", Wants: size(to)}},
+		{Name: "kcm", Replicas: 1, Size: size("2Gi"), Held: &v1alpha1.HeldChange{Guard: "node-capacity", Wants: size("4Gi")}},
 	}
 	w.Scalers = append(w.Scalers, scaler)
 	return &w.Scalers[len(w.Scalers)-1]
