@@ -61,13 +61,13 @@ func (c *Coordinator) store() Store {
 
 // saveLastGood logs a failure instead of returning it, because scraping does not depend on it.
 func (c *Coordinator) saveLastGood(f *config.File) bool {
-	ctx, cancel := context.WithTimeout(context.Background(), storeTimeout)
-	defer cancel()
 	save := func(saved savedConfig) error {
 		data, err := json.Marshal(saved)
 		if err != nil {
 			return err
 		}
+		ctx, cancel := context.WithTimeout(context.Background(), storeTimeout)
+		defer cancel()
 		return c.store().Save(ctx, data)
 	}
 	err := save(savedConfig{Raw: f.Raw, Parts: f.Parts})
