@@ -92,7 +92,7 @@ func (o *Observed) Remember(d Decided) {
 	if d.From, d.To = d.From.As(o.Size), d.To.As(o.Size); d.Decision == Down {
 		o.LastDown = d
 	} else {
-		o.Last = d
+		o.Last = d.including(&o.Last)
 	}
 	if d.DryRun {
 		return

@@ -10,7 +10,7 @@ import (
 // How long the same hold or dry run is no news. Nearly every component could be a little smaller, and a step down that is only rehearsed waits for nothing: by the
 // hour, those of ten thousand tenants would be ten records a second.
 const (
-	sameAgain = time.Hour
+	sameAgain = model.RecordInterval
 	DownAgain = 20 * time.Hour // of a step down; so that there is always one of the last day, by which the fleet's order knows it (scaler/ledger.go)
 )
 
