@@ -3,8 +3,12 @@ package workload
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
@@ -15,7 +19,10 @@ import (
 // finalizer is only on clusters whose data is to be deleted. Garbage collection removes the rest of any cluster.
 const finalizer = "metapilot.io/delete-etcd-data"
 
-const deletionInterval = 2 * time.Second
+// InUseReason is the reason of WorkloadReady while the data of a migration's target is kept from deletion.
+const InUseReason = "InUse"
+
+const deletionInterval, inUseInterval = 2 * time.Second, 5 * time.Second
 
 func deletesData(ec *v1alpha1.EtcdCluster) bool {
 	return ec.Spec.Managed.DeletionPolicy == v1alpha1.DeletionPolicyDelete
@@ -38,6 +45,13 @@ func (r *Reconciler) setFinalizer(ctx context.Context, ec *v1alpha1.EtcdCluster,
 // finds nothing to adopt.
 func (r *Reconciler) finalize(ctx context.Context, ec *v1alpha1.EtcdCluster) (reconcile.Result, error) {
 	if deletesData(ec) && controllerutil.ContainsFinalizer(ec, finalizer) {
+		user, err := r.gatewayUsing(ctx, ec)
+		if err != nil {
+			return reconcile.Result{}, err
+		}
+		if user != "" {
+			return reconcile.Result{RequeueAfter: inUseInterval}, r.reportInUse(ctx, ec, user)
+		}
 		s, err := r.readObjects(ctx, ec)
 		if err != nil {
 			return reconcile.Result{}, err
@@ -50,6 +64,34 @@ func (r *Reconciler) finalize(ctx context.Context, ec *v1alpha1.EtcdCluster) (re
 		}
 	}
 	return reconcile.Result{}, client.IgnoreNotFound(r.setFinalizer(ctx, ec, false))
+}
+
+// gatewayUsing names an EtcdCluster whose gateway a migration has connected to ec, which may have the only current data.
+func (r *Reconciler) gatewayUsing(ctx context.Context, ec *v1alpha1.EtcdCluster) (string, error) {
+	var list v1alpha1.EtcdClusterList
+	if err := r.Client.List(ctx, &list, client.InNamespace(ec.Namespace), client.UnsafeDisableDeepCopy); err != nil {
+		return "", fmt.Errorf("listing EtcdClusters: %w", err)
+	}
+	isThis := func(b v1alpha1.EtcdGatewayBackend) bool { return b.Cluster == ec.Name }
+	for i := range list.Items {
+		other := &list.Items[i]
+		if g := other.Status.Gateway; g != nil && other.DeletionTimestamp.IsZero() && slices.ContainsFunc(g.Backends, isThis) {
+			return other.Name, nil
+		}
+	}
+	return "", nil
+}
+
+func (r *Reconciler) reportInUse(ctx context.Context, ec *v1alpha1.EtcdCluster, user string) error {
+	c := metav1.Condition{
+		Type: v1alpha1.WorkloadReadyCondition, Status: metav1.ConditionFalse, Reason: InUseReason,
+		Message: fmt.Sprintf("deletion is blocked, because the gateway of EtcdCluster %s uses this cluster; roll the migration "+
+			"back or delete %[1]s, or set deletionPolicy to Retain and create this EtcdCluster again", user),
+	}
+	if old := apimeta.FindStatusCondition(ec.Status.Conditions, c.Type); old == nil || old.Reason != c.Reason {
+		r.Recorder.Eventf(ec, nil, corev1.EventTypeWarning, c.Reason, "Delete", "%s", c.Message)
+	}
+	return r.report(ctx, ec, c)
 }
 
 func (r *Reconciler) deleteAll(ctx context.Context, objects []client.Object) error {

@@ -219,6 +219,7 @@ func TestWorkload(t *testing.T) {
 	t.Run("concurrent", func(t *testing.T) {
 		for name, test := range map[string]func(*testing.T, *cluster){
 			"rollout": testRollout, "deletion": testDeletion, "conflict": testConflict, "validation": testValidation,
+			"target": testDeletionOfATarget,
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()

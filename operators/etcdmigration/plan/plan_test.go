@@ -197,6 +197,20 @@ func TestTheCutoverWaitsForTheTargetsBackup(t *testing.T) {
 	w.expect("RolledBack Ready/RolledBack", "the copy was deleted")
 }
 
+func TestNoClientMovesToATargetThatIsBeingDeleted(t *testing.T) {
+	w := newWorld(t)
+	w.reach(v1alpha1.MigrationCopying)
+	w.o.Target.Object.DeletionTimestamp = &metav1.Time{}
+	w.reach(v1alpha1.MigrationFencing)
+	w.pass(time.Hour)
+	w.stall()
+	w.expect("Fencing Stalled/ClusterUnavailable", "new is being deleted")
+	w.o.Migration.Spec.Rollback = true
+	if w.finish(); w.backends["new"] || w.home != "old" {
+		t.Errorf("got the actions %v", w.actions)
+	}
+}
+
 func TestDifferentObjectsPreventTheCleanup(t *testing.T) {
 	w := newWorld(t)
 	w.asSplit()

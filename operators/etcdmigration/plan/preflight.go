@@ -146,6 +146,9 @@ func (d *decision) checkServing() phase.Outcome {
 }
 
 func (d *decision) awaitServing(c *v1alpha1.EtcdCluster) phase.Outcome {
+	if c.DeletionTimestamp != nil {
+		return d.awaitOthers(ClusterUnavailableReason, "EtcdCluster %s is being deleted; roll this EtcdMigration back", c.Name)
+	}
 	ready := cmp.Or(apimeta.FindStatusCondition(c.Status.Conditions, v1alpha1.ReadyCondition),
 		&metav1.Condition{Message: "it has no status yet"})
 	if ready.Status != metav1.ConditionTrue || c.Status.Hibernated || c.Status.Identity == nil {
