@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/klog/v2"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcdaccess"
@@ -13,9 +14,13 @@ import (
 )
 
 // connectEtcd uses the console's credentials, not the viewer's: a viewer who could connect could also read Secrets.
-func (r *request) connectEtcd() (*etcdops.Session, error) {
+// It logs what a viewer is about to read, because the tenant's audit log does not see reads from etcd.
+func (r *request) connectEtcd(field, value string) (*etcdops.Session, error) {
 	if err := r.authorizeKeys(); err != nil {
 		return nil, err
+	}
+	if r.viewer != nil {
+		klog.InfoS("Browsing etcd", "user", r.viewer.name, "cluster", r.key.String(), field, []byte(value))
 	}
 	in, ec := r.region(), &v1alpha1.EtcdCluster{}
 	err := in.client.Get(r.ctx, r.key, ec)
@@ -46,7 +51,7 @@ func etcdKeys(r *request) (any, error) {
 	if err := errors.Join(prefixErr, afterErr); err != nil {
 		return nil, badRequest("%v", err)
 	}
-	session, err := r.connectEtcd()
+	session, err := r.connectEtcd("prefix", prefix)
 	if err != nil {
 		return nil, err
 	}
@@ -66,7 +71,7 @@ func etcdValue(r *request) (any, error) {
 	if err != nil {
 		return nil, badRequest("%v", err)
 	}
-	session, err := r.connectEtcd()
+	session, err := r.connectEtcd("key", key)
 	if err != nil {
 		return nil, err
 	}

@@ -102,6 +102,10 @@ func TestConsoleInTheCluster(t *testing.T) {
 			return err == nil && strings.Contains(body, want), fmt.Sprint(body, err)
 		})
 	}
+	logged := fmt.Sprintf(`user="system:serviceaccount:%s:viewer" cluster=%q key="/registry/secrets/default/database"`, s.Namespace, object)
+	if log := s.Kubectl("logs", "deployment/console"); !strings.Contains(log, logged) || strings.Contains(log, password) {
+		t.Errorf("the log must have %s and no value, and is:\n%s", logged, log)
+	}
 }
 
 func get(ctx context.Context, c *http.Client, path, token string) (string, error) {

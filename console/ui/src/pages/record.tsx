@@ -6,7 +6,7 @@ import { Table } from "../components/table";
 import { quantity, utc } from "../format";
 import { pathOf } from "../router";
 import type { Kill, Ref, Resource } from "../types";
-import { describeKill } from "./tenant";
+import { describeKill, killLabel } from "./tenant";
 
 interface Size {
   requests?: { cpu?: string; memory?: string };
@@ -62,7 +62,7 @@ const Decision = ({ record: { spec, status } }: { record: ScalingRecord }) => (
           ["Signal to decision", duration(status?.signalToDecisionMilliseconds)],
           ["Decision to effect", duration(status?.decisionToEffectMilliseconds)],
           ...(spec.kills ?? []).map((kill): [string, string] => [
-            "OOM kill",
+            killLabel(kill),
             `${describeKill(kill)}, ${utc(kill.time)}`,
           ]),
           ...(spec.causes ?? []).map((cause): [string, string] => [

@@ -15,15 +15,22 @@ const seconds = (time: string) => new Date(time).getTime() / 1000;
 
 const recordPath = (tenant: Tenant, name: string) => pathOf("records", { ...tenant, name });
 
-export const describeKill = (kill: Kill) =>
-  `${kill.pod} at a limit of ${bytes(kill.limit)}${kill.cause ? ` (${kill.cause})` : ""}`;
+const killLabels: Record<string, string> = {
+  ExitAtLimit: "Exit near the memory limit",
+  Evicted: "Eviction",
+  NodeOOM: "Node OOM kill",
+};
+
+export const killLabel = (kill: Kill) => (kill.cause ? (killLabels[kill.cause] ?? kill.cause) : "OOM kill");
+
+export const describeKill = (kill: Kill) => `${kill.pod} at a limit of ${bytes(kill.limit)}`;
 
 function marksOf(tenant: Tenant, component: Component): Mark[] {
   const kills = (component.kills ?? []).map(
     (kill): Mark => ({
       time: seconds(kill.time),
       kind: "kill",
-      title: `OOM kill of ${describeKill(kill)}`,
+      title: `${killLabel(kill)} of ${describeKill(kill)}`,
       href: kill.record && recordPath(tenant, kill.record),
     }),
   );
@@ -79,7 +86,7 @@ function Timeline({ tenant, component }: { tenant: Tenant; component: Component 
 
 function Why({ tenant, component }: { tenant: Tenant; component: Component }) {
   const kills = (component.kills ?? []).map((kill): [string, ComponentChildren] => [
-    "OOM kill",
+    killLabel(kill),
     <>
       <Ago time={kill.time} />, {describeKill(kill)}.{" "}
       {kill.record && <a href={recordPath(tenant, kill.record)}>See the decision</a>}
