@@ -1,13 +1,18 @@
 package main
 
 import (
+	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -63,9 +68,52 @@ func TestMigrateAndSplit(t *testing.T) {
 	expect("restore demo --all --yes --wait=false", "demo-events")
 	backUp("demo-events")
 	expect("restore demo --all --revision 5", "cannot be combined")
-	expect("restore demo --all --yes --wait=false", "default/demo-events-")
-	var restores v1alpha1.EtcdRestoreList
-	if must(t, c.List(t.Context(), &restores)); len(restores.Items) != 2 {
-		t.Errorf("got %d EtcdRestores, want one for each etcd and none from the refused command", len(restores.Items))
+	answerDryRuns(t, c, "demo-events")
+	expect("restore demo --all --yes --wait=false", "verifying the backup of demo-events")
+	if got := restoredClusters(t, c); len(got) > 0 {
+		t.Fatalf("refused commands have restored %v", got)
 	}
+
+	must(t, c.Create(t.Context(), &v1alpha1.EtcdCluster{ObjectMeta: named("next"), Spec: v1alpha1.EtcdClusterSpec{
+		Managed: &v1alpha1.ManagedEtcd{Version: "v3.6.14"},
+	}}))
+	must(t, c.Status().Patch(t.Context(), &v1alpha1.EtcdCluster{ObjectMeta: named("demo-events")}, client.RawPatch(types.MergePatchType,
+		[]byte(`{"status": {"gateway": {"routes": [{"cluster": "next"}]}}}`))))
+	backUp("next")
+	expect("restore demo --all --yes --wait=false", "default/next-")
+	if got := restoredClusters(t, c); !slices.Equal(got, []string{"demo", "next"}) {
+		t.Errorf("got restores of %v, want the main etcd and the migration's target", got)
+	}
+}
+
+// answerDryRuns stands in for the operator: every dry run succeeds, except that of one cluster.
+func answerDryRuns(t *testing.T, c client.Client, failing string) {
+	var running sync.WaitGroup
+	t.Cleanup(running.Wait)
+	running.Go(func() {
+		wait.UntilWithContext(t.Context(), func(ctx context.Context) {
+			var list v1alpha1.EtcdRestoreList
+			_ = c.List(ctx, &list) // The next round repeats what fails.
+			for _, er := range list.Items {
+				if er.Spec.DryRun && er.Status.Phase == "" {
+					if er.Status.Phase = v1alpha1.RestoreSucceeded; er.Spec.ClusterRef.Name == failing {
+						er.Status.Phase = v1alpha1.RestoreFailed
+					}
+					_ = c.Status().Update(ctx, &er)
+				}
+			}
+		}, 50*time.Millisecond)
+	})
+}
+
+func restoredClusters(t *testing.T, c client.Client) (names []string) {
+	t.Helper()
+	var list v1alpha1.EtcdRestoreList
+	must(t, c.List(t.Context(), &list))
+	for _, er := range list.Items {
+		if !er.Spec.DryRun {
+			names = append(names, er.Spec.ClusterRef.Name)
+		}
+	}
+	return names
 }

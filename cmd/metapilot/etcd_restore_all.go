@@ -62,12 +62,12 @@ func newTenantRestores(
 		}
 	}
 	for _, name := range names {
-		if slices.ContainsFunc(done, func(er v1alpha1.EtcdRestore) bool { return er.Spec.ClusterRef.Name == name }) {
-			continue
-		}
-		ec, err := etcdops.GetCluster(ctx, c, client.ObjectKey{Namespace: key.Namespace, Name: name})
+		ec, err := servingCluster(ctx, c, client.ObjectKey{Namespace: key.Namespace, Name: name})
 		if err != nil {
 			return nil, err
+		}
+		if slices.ContainsFunc(done, func(er v1alpha1.EtcdRestore) bool { return er.Spec.ClusterRef.Name == ec.Name }) {
+			continue
 		}
 		er, err := etcdops.NewRestore(ctx, c, ec, spec)
 		if err != nil {
@@ -78,15 +78,56 @@ func newTenantRestores(
 	return restores, nil
 }
 
-// runTogether creates all restores before it waits, so that the tenant serves a mix of old and new data only briefly.
-func (r *etcdRestoreOptions) runTogether(ctx context.Context, cmd *cobra.Command, c client.Client, restores []v1alpha1.EtcdRestore) error {
-	if len(restores) > 0 && !r.dryRun && !r.yes {
+// servingCluster returns an EtcdCluster, or the one to which a migration has moved its data.
+func servingCluster(ctx context.Context, c client.Client, key client.ObjectKey) (*v1alpha1.EtcdCluster, error) {
+	ec, err := etcdops.GetCluster(ctx, c, key)
+	if err != nil || ec.RoutedTo("") == "" {
+		return ec, err
+	}
+	return etcdops.GetCluster(ctx, c, client.ObjectKey{Namespace: key.Namespace, Name: ec.RoutedTo("")})
+}
+
+// confirmAndVerify makes a dry run of each of several restores, so that a bad backup does not leave some etcds restored.
+func (r *etcdRestoreOptions) confirmAndVerify(
+	ctx context.Context, cmd *cobra.Command, c client.Client, restores []v1alpha1.EtcdRestore,
+) error {
+	if len(restores) == 0 || r.dryRun {
+		return nil
+	}
+	if !r.yes {
 		for i := range restores[1:] {
 			etcdProgress(cmd)(etcdops.Consequence(&restores[i+1]))
 		}
 		if err := confirmEtcdRestore(cmd, &restores[0]); err != nil {
 			return err
 		}
+	}
+	for i := 0; len(restores) > 1 && i < len(restores); i++ {
+		if err := verifyRestore(ctx, c, restores[i].DeepCopy(), etcdProgress(cmd)); err != nil {
+			return fmt.Errorf("verifying the backup of %s, before any of these %d etcds is changed: %w",
+				restores[i].Spec.ClusterRef.Name, len(restores), err)
+		}
+	}
+	return nil
+}
+
+// verifyRestore keeps the EtcdRestore of a dry run that fails, for its conditions.
+func verifyRestore(ctx context.Context, c client.Client, er *v1alpha1.EtcdRestore, progress etcdops.Progress) error {
+	er.Spec.DryRun = true
+	if err := c.Create(ctx, er); err != nil {
+		return err
+	}
+	progress("Created EtcdRestore " + er.Name + " as a dry run.")
+	if _, err := etcdops.AwaitRestore(ctx, c, er, progress); err != nil {
+		return err
+	}
+	return client.IgnoreNotFound(c.Delete(ctx, er))
+}
+
+// runTogether creates all restores before it waits, so that the tenant serves a mix of old and new data only briefly.
+func (r *etcdRestoreOptions) runTogether(ctx context.Context, cmd *cobra.Command, c client.Client, restores []v1alpha1.EtcdRestore) error {
+	if err := r.confirmAndVerify(ctx, cmd, c, restores); err != nil {
+		return err
 	}
 	for i := range restores {
 		if err := c.Create(ctx, &restores[i]); err != nil {

@@ -56,16 +56,7 @@ func TestRollbacks(t *testing.T) {
 	s.EnforceNetworkPolicies()
 	b := newBusyTenant(s, 20)
 	b.createTarget()
-	b.Apply(`
-apiVersion: v1
-kind: PersistentVolumeClaim
-metadata: {name: backups}
-spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
----
-apiVersion: metapilot.io/v1alpha1
-kind: EtcdBackup
-metadata: {name: busy}
-spec: {clusterRef: {name: busy}, storage: {volume: {claimName: backups}}}`)
+	b.backUp()
 	b.etcd("split", b.Name, "pods", "--soak=1h")
 	b.etcd("restore", b.Name, "--all", "--dry-run")
 	b.etcd("split", b.Name, "pods", "--rollback")

@@ -1,0 +1,93 @@
+package migration
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/e2e/scenario"
+	"github.com/metapilot/metapilot/e2e/scenario/hosted"
+)
+
+// Both etcds of a split tenant go back to one time. A time before the split is refused, and changes neither.
+func TestSplitTenantIsRestored(t *testing.T) {
+	b := &busyTenant{Tenant: hosted.New(scenario.NewOwn(t), "busy", "  etcd: {splitSoak: 0s}")}
+	b.backUp()
+	b.etcd("backup", b.Name)
+	beforeSplit := quietMoment()
+	b.createPodAndConfigMap("before-split")
+	b.etcd("split", b.Name, "pods")
+	b.awaitMigration("busy-pods", "Succeeded", "keys were deleted")
+	b.createPodAndConfigMap("early")
+	afterSplit := quietMoment()
+	b.createPodAndConfigMap("late")
+	b.etcd("backup", "busy")
+	b.etcd("backup", "busy-pods")
+
+	identities := b.Identities()
+	out, err := hosted.Metapilot(b.Context(), b.Scenario, "etcd", "restore", b.Name, "--all", "--yes", "--time="+beforeSplit)
+	if err == nil || !strings.Contains(out+err.Error(), "verifying the backup of busy-pods") {
+		t.Fatalf("a restore to a time before the split returned %v:\n%s", err, out)
+	}
+	if now := b.Identities(); now != identities {
+		t.Errorf("the refused restore has changed the pods from %s to %s", identities, now)
+	}
+	b.mustHavePodsAndConfigMaps("before-split early late")
+
+	b.etcd("restore", b.Name, "--all", "--yes", "--time="+afterSplit)
+	b.mustHavePodsAndConfigMaps("before-split early")
+}
+
+// quietMoment returns a time that is some seconds away from the test's writes.
+func quietMoment() string {
+	time.Sleep(6 * time.Second)
+	return time.Now().Add(-3 * time.Second).UTC().Format(time.RFC3339)
+}
+
+func (b *busyTenant) backUp() {
+	b.Helper()
+	b.Apply(`
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: backups}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
+---
+apiVersion: metapilot.io/v1alpha1
+kind: EtcdBackup
+metadata: {name: busy}
+spec: {clusterRef: {name: busy}, storage: {volume: {claimName: backups}}}`)
+}
+
+func (b *busyTenant) createPodAndConfigMap(name string) {
+	b.Helper()
+	meta := metav1.ObjectMeta{Name: name, Labels: map[string]string{"test": "restore"}}
+	_, err := b.API.CoreV1().ConfigMaps("default").Create(b.Context(), &corev1.ConfigMap{ObjectMeta: meta}, metav1.CreateOptions{})
+	noError(b.Tenant, err)
+	pod := &corev1.Pod{ObjectMeta: meta, Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: "simulated"}}}}
+	_, err = b.API.CoreV1().Pods("default").Create(b.Context(), pod, metav1.CreateOptions{})
+	noError(b.Tenant, err)
+}
+
+func (b *busyTenant) mustHavePodsAndConfigMaps(want string) {
+	b.Helper()
+	for _, resource := range []string{"pods", "configmaps"} {
+		b.Eventually("the "+resource+" are "+want, patience, func(ctx context.Context) (bool, string) {
+			var list metav1.PartialObjectMetadataList
+			raw, err := b.API.CoreV1().RESTClient().Get().Namespace("default").Resource(resource).
+				Param("labelSelector", "test=restore").SetHeader("Accept", "application/json").DoRaw(ctx)
+			err = errors.Join(err, json.Unmarshal(raw, &list))
+			var names []string
+			for _, o := range list.Items {
+				names = append(names, o.Name)
+			}
+			return err == nil && strings.Join(names, " ") == want, fmt.Sprint(names, err)
+		})
+	}
+}
