@@ -64,6 +64,9 @@ func (r *Reconciler) actOnMachines(ctx context.Context, g plan.Group, p *plan.Gr
 	if m := p.MarkMachine; m != nil {
 		report(markMachine(ctx, r.Client, name.Namespace, m), "MarkMachine", "marking Machine "+m.Name+" for deletion")
 	}
+	if m := p.UnmarkMachine; m != nil {
+		report(unmarkMachine(ctx, r.Client, name.Namespace, m), "UnmarkMachine", "keeping Machine "+m.Name+" after an aborted scale-in")
+	}
 	if m := p.DeleteMachine; m != nil {
 		report(deleteMachine(ctx, r.Client, name.Namespace, m), "DeleteMachine", "deleting Machine "+m.Name+" to replace it")
 	}

@@ -29,6 +29,9 @@ const (
 	notUpToDateReason = "NotUpToDate"
 )
 
+// markValue tells our deleteMachineAnnotation from that of others. Cluster API ignores the value.
+const markValue = "metapilot"
+
 var clusterAPI = schema.GroupVersion{Group: "cluster.x-k8s.io", Version: "v1beta2"}
 
 // reconcilingManagers would reset the replicas, and Cluster API would then delete Machines of its own choice.
@@ -144,6 +147,7 @@ func (m *machine) observed() plan.Machine {
 	result := plan.Machine{
 		Name: m.Name, UID: m.UID, ProviderID: m.Spec.ProviderID, HasNode: m.Status.NodeRef.Name != "",
 		Deleting: m.DeletionTimestamp != nil, Marked: metav1.HasAnnotation(m.ObjectMeta, deleteMachineAnnotation),
+		MarkedByUs: m.Annotations[deleteMachineAnnotation] == markValue,
 	}
 	if c := apimeta.FindStatusCondition(m.Status.Conditions, upToDateCondition); c != nil {
 		result.Outdated = c.Reason == notUpToDateReason
@@ -178,7 +182,12 @@ func scaleDeployment(ctx context.Context, c client.Client, name client.ObjectKey
 }
 
 func markMachine(ctx context.Context, c client.Client, namespace string, m *plan.Machine) error {
-	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"annotations":{%q:"metapilot"}}}`, m.UID, deleteMachineAnnotation)
+	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"annotations":{%q:%q}}}`, m.UID, deleteMachineAnnotation, markValue)
+	return c.Patch(ctx, clusterAPIObject("Machine", namespace, m.Name), client.RawPatch(types.MergePatchType, patch))
+}
+
+func unmarkMachine(ctx context.Context, c client.Client, namespace string, m *plan.Machine) error {
+	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"annotations":{%q:null}}}`, m.UID, deleteMachineAnnotation)
 	return c.Patch(ctx, clusterAPIObject("Machine", namespace, m.Name), client.RawPatch(types.MergePatchType, patch))
 }
 

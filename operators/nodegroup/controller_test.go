@@ -266,6 +266,9 @@ func testClusterAPI(f fixture) {
 	nodes := []*unstructured.Unstructured{f.node("capi", "capi-1"), f.node("capi", "capi-2"), f.node("capi", "capi-3")}
 	f.reconcile(0, g, plan.ReasonReady, "3 nodes")
 
+	f.patch(second, "metadata: {annotations: {"+deleteMachineAnnotation+": metapilot}}") // as after an aborted scale-in
+	f.reconcile(0, g, plan.ReasonReady, "3 nodes")
+
 	f.patch(g, "spec: {minNodes: 2}")
 	f.reconcile(0, g, plan.ReasonReady, "dry run: would remove capi-1")
 	f.patch(g, "spec: {scaleIn: {mode: Auto}}")

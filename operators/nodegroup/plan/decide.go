@@ -45,6 +45,8 @@ type GroupPlan struct {
 	Replicas *int32
 	// MarkMachine is to be deleted by the next scale-down. DeleteMachine is deleted, and so replaced.
 	MarkMachine, DeleteMachine *Machine
+	// UnmarkMachine has the mark of a scale-in that was aborted.
+	UnmarkMachine *Machine
 
 	CreateOperations, DeleteOperations     []*v1alpha1.NodeOperation
 	CreatePlaceholders, DeletePlaceholders []*corev1.Pod

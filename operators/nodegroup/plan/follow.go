@@ -30,10 +30,24 @@ func (d *decision) followOperations(g *group) {
 			d.follow(g, p, op)
 		}
 	}
+	g.unmarkAborted()
 	for _, b := range g.out.Status.Backoffs {
 		if b.Message != "" && d.nodes[b.Node] != nil {
 			g.stall(ReasonDrainBlocked, fmt.Sprintf("node %s: %s; the next attempt is at %s, or on a reconcile request",
 				b.Node, b.Message, b.Until.UTC().Format(time.RFC3339)))
+		}
+	}
+}
+
+// unmarkAborted keeps the mark once the replicas are lowered, because Cluster API would then delete another Machine.
+func (g *group) unmarkAborted() {
+	deployment := g.Deployment
+	if !g.usable || deployment == nil || g.operations[scaleIn] != nil || int(deployment.Replicas) < len(deployment.Machines) {
+		return
+	}
+	for i := range deployment.Machines {
+		if m := &deployment.Machines[i]; m.MarkedByUs && !m.Deleting {
+			g.out.UnmarkMachine = m
 		}
 	}
 }

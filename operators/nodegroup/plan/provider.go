@@ -35,6 +35,8 @@ type Machine struct {
 	Deleting bool
 	// Marked is true if the next scale-down deletes it.
 	Marked bool
+	// MarkedByUs is true if a scale-in has set that mark, and not a user or another tool.
+	MarkedByUs bool
 	// Problem is what its infrastructure or bootstrap provider reports.
 	Problem string
 }

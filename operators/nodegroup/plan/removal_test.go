@@ -97,6 +97,22 @@ func TestScaleInIsCancelledByDemand(t *testing.T) {
 	w.step(0, "drop a.scale-in")
 }
 
+func TestAbortedScaleInRemovesItsMarkUnlessTheReplicasAreLowered(t *testing.T) {
+	for lowered, want := range map[bool][]string{false: {"unmark a-2"}, true: nil} {
+		w, _ := underused(t)
+		w.step(0, "a.scale-in a-2")
+		w.drain("a-1")
+		if w.step(0, "mark a-2"); lowered {
+			w.step(0, "scale a to 1")
+		}
+		w.pod("late", "a-2", "1Gi")
+		w.step(cacheGrace)
+		w.step(0, "drop a.scale-in")
+		w.step(0, want...)
+		w.step(0)
+	}
+}
+
 func TestNodeThatIsUsedAgainIsNotRemoved(t *testing.T) {
 	w, g := underused(t)
 	w.step(0, "a.scale-in a-2")

@@ -212,8 +212,12 @@ func applyToMachines(g *Group, p *GroupPlan) (actions []string) {
 		actions = append(actions, fmt.Sprintf("scale %s to %d", g.Name, *p.Replicas))
 	}
 	if m := p.MarkMachine; m != nil {
-		m.Marked = true
+		m.Marked, m.MarkedByUs = true, true
 		actions = append(actions, "mark "+m.Name)
+	}
+	if m := p.UnmarkMachine; m != nil {
+		m.Marked, m.MarkedByUs = false, false
+		actions = append(actions, "unmark "+m.Name)
 	}
 	if m := p.DeleteMachine; m != nil {
 		m.Deleting = true
