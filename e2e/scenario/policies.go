@@ -42,7 +42,7 @@ func (s *Scenario) EnforceNetworkPolicies() {
 		if err := os.WriteFile(filepath.Join(lib, "policies.kubeconfig"), kubeconfig, 0o600); err != nil {
 			s.Fatal(err)
 		}
-		s.startInNode(node.Name, engine, "--kubeconfig=/var/lib/policies.kubeconfig")
+		s.StartInNode(node.Name, engine, "--kubeconfig=/var/lib/policies.kubeconfig")
 		s.Eventually("the policy engine receives packets on "+node.Name, policyEngineTimeout, func(ctx context.Context) (bool, string) {
 			cmd, err := s.Cluster.InNode(ctx, node.Name, "/bin/cat", "/proc/net/netfilter/nfnetlink_queue")
 			if err != nil {
@@ -56,8 +56,8 @@ func (s *Scenario) EnforceNetworkPolicies() {
 
 const policyEngineTimeout = time.Minute
 
-// startInNode runs a program until the test ends, with its log beside those of the parts.
-func (s *Scenario) startInNode(node string, argv ...string) {
+// StartInNode runs a program until the test ends, with its log beside those of the parts.
+func (s *Scenario) StartInNode(node string, argv ...string) {
 	s.Helper()
 	log, err := os.Create(s.Cluster.Log(node + "/" + filepath.Base(argv[0])))
 	if err != nil {

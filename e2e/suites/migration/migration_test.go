@@ -79,11 +79,22 @@ func (b *busyTenant) createTarget() {
 
 func (b *busyTenant) etcd(args ...string) {
 	b.Helper()
-	start := time.Now()
-	out, err := hosted.Metapilot(b.Context(), b.Scenario, slices.Concat([]string{"etcd"}, args, []string{"--timeout=" + patience.String()})...)
-	if b.Logf("metapilot etcd %s took %s:\n%s", strings.Join(args, " "), time.Since(start), out); err != nil {
-		b.Fatal(err)
+	mustRunEtcd(b.Scenario, args...)
+}
+
+func mustRunEtcd(s *scenario.Scenario, args ...string) {
+	s.Helper()
+	if _, err := runEtcd(s, args...); err != nil {
+		s.Fatal(err)
 	}
+}
+
+func runEtcd(s *scenario.Scenario, args ...string) (string, error) {
+	s.Helper()
+	start := time.Now()
+	out, err := hosted.Metapilot(s.Context(), s, slices.Concat([]string{"etcd"}, args, []string{"--timeout=" + patience.String()})...)
+	s.Logf("metapilot etcd %s took %s:\n%s", strings.Join(args, " "), time.Since(start), out)
+	return out, err
 }
 
 // awaitMigration waits for a phase in which the message of Ready has a text.

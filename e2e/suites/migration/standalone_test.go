@@ -1,0 +1,138 @@
+package migration
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/metapilot/metapilot/e2e/metacluster/component"
+	"github.com/metapilot/metapilot/e2e/scenario"
+	"github.com/metapilot/metapilot/e2e/scenario/etcdwriter"
+	"github.com/metapilot/metapilot/e2e/scenario/hosted"
+)
+
+func TestColdMigration(t *testing.T) {
+	for name, gateway := range map[string]string{"stopped clients": "", "gateway": ", gateway: {}"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := scenario.NewOwn(t)
+			from, to := newStandalone(s, "old", gateway), newStandalone(s, "new", "")
+			want := sampleKeys()
+			for key, value := range want {
+				_, err := from.Put(t.Context(), key, value)
+				must(s, err)
+			}
+			_, err := to.Put(t.Context(), "/app/stray", "")
+			must(s, err)
+			if out, err := runEtcd(s, "migrate", "old", "new", "--mode=cold"); err == nil || !strings.Contains(out, "TargetNotEmpty") {
+				t.Fatalf("a target with a key was not refused: %v", err)
+			}
+			mustHaveKeys(s, to, map[string]string{"/app/stray": ""})
+			_, err = to.Delete(t.Context(), "/app/stray")
+			must(s, err)
+
+			mustRunEtcd(s, "migrate", "old", "new", "--mode=cold", "--dry-run")
+			mustHaveKeys(s, to, map[string]string{})
+			mustRunEtcd(s, "migrate", "old", "new", "--mode=cold")
+			if before, after := mustHaveKeys(s, from, want), mustHaveKeys(s, to, want); after < before {
+				t.Errorf("the revision went from %d to %d", before, after)
+			}
+		})
+	}
+}
+
+// The source is an etcd 3.4 process in a node's network namespace.
+func TestMigrationFromV2(t *testing.T) {
+	t.Parallel()
+	s := scenario.NewOwn(t)
+	checkout, err := component.Checkout()
+	must(s, err)
+	endpoint := "http://" + hosted.NodeAddress(s) + ":23790"
+	s.StartInNode(s.Cluster.Nodes[0].Name, filepath.Join(checkout, "bin", "etcd-3.4"), "--enable-v2", "--data-dir=/var/lib/"+s.Namespace,
+		"--listen-client-urls="+endpoint, "--advertise-client-urls="+endpoint, "--listen-peer-urls=http://127.0.0.1:23800")
+	to, want := newStandalone(s, "new", ""), sampleKeys()
+	for key, value := range want {
+		s.Eventually("the v2 store has "+key, patience, func(ctx context.Context) (bool, string) {
+			err := putV2(ctx, endpoint, key, value)
+			return err == nil, fmt.Sprint(err)
+		})
+	}
+	s.Apply(fmt.Sprintf(`{"apiVersion": "metapilot.io/v1alpha1", "kind": "EtcdCluster", "metadata": {"name": "old"},
+"spec": {"imported": {"endpoints": [%q]}}}`, endpoint))
+	mustRunEtcd(s, "migrate", "old", "new", "--mode=v2-to-v3")
+	mustHaveKeys(s, to, want)
+}
+
+func putV2(ctx context.Context, endpoint, key, value string) error {
+	address := endpoint + "/v2/keys" + key + "?" + url.Values{"value": {value}}.Encode()
+	request, err := http.NewRequestWithContext(ctx, http.MethodPut, address, nil)
+	if err != nil {
+		return err
+	}
+	response, err := (&http.Client{Transport: &http.Transport{DisableKeepAlives: true}}).Do(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	if response.StatusCode/100 != 2 {
+		return fmt.Errorf("PUT %s: %s", key, response.Status)
+	}
+	return nil
+}
+
+func sampleKeys() map[string]string {
+	keys := map[string]string{}
+	for i := range 100 {
+		keys[fmt.Sprintf("/app/%d/key", i)] = strings.Repeat("é", i)
+	}
+	return keys
+}
+
+func newStandalone(s *scenario.Scenario, name, moreSpec string) *clientv3.Client {
+	s.Helper()
+	s.Apply(fmt.Sprintf(`
+apiVersion: metapilot.io/v1alpha1
+kind: EtcdCluster
+metadata: {name: %s}
+spec: {managed: {version: v3.6.14, members: 1}%s}`, name, moreSpec))
+	s.Kubectl("wait", "etcdcluster/"+name, "--for=condition=Ready", "--timeout="+patience.String())
+	clients, err := etcdwriter.Connect(s.Context(), s.Client, s.Namespace, name, 1)
+	must(s, err)
+	s.Cleanup(func() { _ = clients[0].Close() })
+	return clients[0]
+}
+
+// mustHaveKeys returns the cluster's revision.
+func mustHaveKeys(s *scenario.Scenario, etcd *clientv3.Client, want map[string]string) (revision int64) {
+	s.Helper()
+	got := map[string]string{}
+	s.Eventually("etcd responds", patience, func(ctx context.Context) (bool, string) {
+		response, err := etcd.Get(ctx, "/app/", clientv3.WithPrefix())
+		if err != nil {
+			return false, err.Error()
+		}
+		for _, kv := range response.Kvs {
+			got[string(kv.Key)] = string(kv.Value)
+		}
+		revision = response.Header.Revision
+		return true, ""
+	})
+	if !maps.Equal(got, want) {
+		s.Fatalf("got the keys %v, want %v", got, want)
+	}
+	return revision
+}
+
+func must(s *scenario.Scenario, err error) {
+	s.Helper()
+	if err != nil {
+		s.Fatal(err)
+	}
+}
