@@ -129,19 +129,22 @@ func etcdMigrationResult(m *v1alpha1.EtcdMigration) result {
 		if s.Keys > 0 {
 			size = fmt.Sprintf("%d keys, %s", s.Keys, check.FormatBytes(s.SizeBytes))
 		}
-		out.Fields("", field("EtcdMigration", m.Namespace+"/"+m.Name), field("Phase", s.Phase),
-			field("Result", etcdReadyMessage(s.Conditions)), field("Data", size))
+		fields := []render.Field{
+			field("EtcdMigration", m.Namespace+"/"+m.Name), field("Phase", s.Phase),
+			field("Result", etcdReadyMessage(s.Conditions)), field("Data", size),
+		}
 		if s.RollbackCutover != nil {
 			cutover = s.RollbackCutover
 		}
-		if cutover == nil {
-			return
+		if cutover != nil {
+			pause := ""
+			if cutover.Pause != nil {
+				pause = cutover.Pause.Duration.String()
+			}
+			fields = append(fields, field("Pause", pause),
+				field("Revision", fmt.Sprintf("%d to %d", cutover.FromRevision, cutover.ToRevision)),
+				field("Hash", cutover.Hash), field("Objects", cutover.Objects))
 		}
-		pause := ""
-		if cutover.Pause != nil {
-			pause = cutover.Pause.Duration.String()
-		}
-		out.Fields("", field("Pause", pause), field("Revision", fmt.Sprintf("%d to %d", cutover.FromRevision, cutover.ToRevision)),
-			field("Hash", cutover.Hash), field("Objects", cutover.Objects))
+		out.Fields("", fields...)
 	}}
 }

@@ -262,6 +262,7 @@ func testDeletion(t *testing.T, c *cluster) {
 	c.expectKeys(1)
 
 	c.deleteCluster()
+	c.awaitStatefulSetController()
 	claim := &corev1.PersistentVolumeClaim{ObjectMeta: c.meta("data-db-0")}
 	c.remove(claim)
 	c.create(1)
