@@ -104,6 +104,9 @@ func writeFleet(cmd *cobra.Command, f *gitops.Fleet, filter *objectFilter, only 
 			}
 		}
 	}
+	if len(objects) == 0 && filter.namespace != "" {
+		fmt.Fprintf(cmd.ErrOrStderr(), "Warning: no object is selected in namespace %q; add -A for all namespaces\n", filter.namespace)
+	}
 	if err := renderFormats[filter.format](cmd.OutOrStdout(), objects); err != nil {
 		return err
 	}

@@ -181,7 +181,7 @@ func TestReportOnOverlaysWithTheSameTenants(t *testing.T) {
 	expectGitops(t, folder, 3, reportArgs, "1 API server of 1 tenant will restart (prod: 1)", "of 4 ClusterScalers")
 	expectGitops(t, folder, 0, []string{"diff", "-A", "-o", "json"}, `"cell": "prod/eu-1-general"`)
 	expectGitops(t, folder, 0, []string{"render", "test/eu-1-general", "-l", "tier=gold", "-o", "wide"}, "ClusterScaler eu-1-general first base/all.yaml:1")
-	expectGitops(t, folder, 0, []string{"render", "-n", "other", "-o", "json"}, `"items": []`)
+	expectGitops(t, folder, 0, []string{"render", "-n", "other", "-o", "json"}, `"items": []`, `no object is selected in namespace "other"`)
 	expectGitops(t, folder, 3, []string{"report", "--fail-on", "risk", "-o", "yaml"}, "cellsRendered: 2")
 	edit(t, folder, "overlays/prod/kustomization.yaml", "v1.36.4", "v1.35.4")
 	expectGitops(t, folder, 2, reportArgs, "overlays/prod/kustomization.yaml:1: the API server would reject")
