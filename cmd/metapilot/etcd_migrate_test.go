@@ -68,6 +68,13 @@ func TestMigrateAndSplit(t *testing.T) {
 	expect("restore demo --all --yes --wait=false", "demo-events")
 	backUp("demo-events")
 	expect("restore demo --all --revision 5", "cannot be combined")
+	setOperations := func(claims string) {
+		must(t, c.Status().Patch(t.Context(), &v1alpha1.EtcdCluster{ObjectMeta: named("demo")},
+			client.RawPatch(types.MergePatchType, []byte(`{"status": {"operations": `+claims+`}}`))))
+	}
+	setOperations(`[{"kind": "EtcdMigration", "name": "move", "uid": "1"}]`)
+	expect("restore demo --all --yes --wait=false", "EtcdMigration move is using EtcdCluster demo")
+	setOperations("null")
 	answerDryRuns(t, c, "demo-events")
 	expect("restore demo --all --yes --wait=false", "verifying the backup of demo-events")
 	if got := restoredClusters(t, c); len(got) > 0 {

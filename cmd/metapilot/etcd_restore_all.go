@@ -69,13 +69,26 @@ func newTenantRestores(
 		if slices.ContainsFunc(done, func(er v1alpha1.EtcdRestore) bool { return er.Spec.ClusterRef.Name == ec.Name }) {
 			continue
 		}
-		er, err := etcdops.NewRestore(ctx, c, ec, spec)
+		er, err := newUncontestedRestore(ctx, c, ec, spec)
 		if err != nil {
 			return nil, err
 		}
 		restores = append(restores, *er)
 	}
 	return restores, nil
+}
+
+// newUncontestedRestore refuses a cluster that a migration or a mirror writes to, which a dry run does not check.
+func newUncontestedRestore(
+	ctx context.Context, c client.Client, ec *v1alpha1.EtcdCluster, spec *v1alpha1.EtcdRestoreSpec,
+) (*v1alpha1.EtcdRestore, error) {
+	for _, claim := range ec.Status.Operations {
+		if !claim.ReadOnly && !spec.DryRun {
+			return nil, fmt.Errorf("%s %s is using EtcdCluster %s; wait for it or delete it, then restore again",
+				claim.Kind, claim.Name, ec.Name)
+		}
+	}
+	return etcdops.NewRestore(ctx, c, ec, spec)
 }
 
 // servingCluster returns an EtcdCluster, or the one to which a migration has moved its data.
@@ -121,7 +134,10 @@ func verifyRestore(ctx context.Context, c client.Client, er *v1alpha1.EtcdRestor
 	if _, err := etcdops.AwaitRestore(ctx, c, er, progress); err != nil {
 		return err
 	}
-	return client.IgnoreNotFound(c.Delete(ctx, er))
+	if err := c.Delete(ctx, er); client.IgnoreNotFound(err) != nil {
+		progress(fmt.Sprintf("The dry run has succeeded, but its EtcdRestore was not deleted: %v", err))
+	}
+	return nil
 }
 
 // runTogether creates all restores before it waits, so that the tenant serves a mix of old and new data only briefly.

@@ -85,8 +85,9 @@ func (r *Reconciler) gatewayUsing(ctx context.Context, ec *v1alpha1.EtcdCluster)
 func (r *Reconciler) reportInUse(ctx context.Context, ec *v1alpha1.EtcdCluster, user string) error {
 	c := metav1.Condition{
 		Type: v1alpha1.WorkloadReadyCondition, Status: metav1.ConditionFalse, Reason: InUseReason,
-		Message: fmt.Sprintf("deletion is blocked, because the gateway of EtcdCluster %s uses this cluster; roll the migration "+
-			"back or delete %[1]s, or set deletionPolicy to Retain and create this EtcdCluster again", user),
+		Message: fmt.Sprintf("deletion is blocked, because the gateway of EtcdCluster %s uses this cluster. To keep the data, "+
+			"set deletionPolicy to Retain and create this EtcdCluster again, or roll back a migration whose soak has not ended. "+
+			"Deleting %[1]s lets the deletion go on, and this cluster's data is lost", user),
 	}
 	if old := apimeta.FindStatusCondition(ec.Status.Conditions, c.Type); old == nil || old.Reason != c.Reason {
 		r.Recorder.Eventf(ec, nil, corev1.EventTypeWarning, c.Reason, "Delete", "%s", c.Message)
