@@ -32,12 +32,14 @@ func (f *objectFilter) addFlags(cmd *cobra.Command, format, usage string) {
 
 func (f *objectFilter) addSelectionFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVarP(&f.selector, "selector", "l", "", "Label selector for the objects, such as tier=gold.")
-	cmd.Flags().BoolVarP(&f.allNamespaces, "all-namespaces", "A", false, allNamespacesByDefault)
+	cmd.Flags().BoolVarP(&f.allNamespaces, "all-namespaces", "A", true, "Include all namespaces. Set it to false to select that of -n.")
 }
 
 func (f *objectFilter) parse(cmd *cobra.Command) (err error) {
 	if flag := cmd.Flag("namespace"); flag != nil && !f.allNamespaces {
 		f.namespace = flag.Value.String()
+	} else if flag != nil && flag.Changed && !cmd.Flags().Changed("all-namespaces") {
+		fmt.Fprintln(cmd.ErrOrStderr(), "Warning: all namespaces are included; add -A=false to select only that of -n")
 	}
 	if f.labels, err = labels.Parse(f.selector); err != nil {
 		return fmt.Errorf("invalid --selector %q: %w", f.selector, err)
@@ -105,7 +107,7 @@ func writeFleet(cmd *cobra.Command, f *gitops.Fleet, filter *objectFilter, only 
 		}
 	}
 	if len(objects) == 0 && filter.namespace != "" {
-		fmt.Fprintf(cmd.ErrOrStderr(), "Warning: no object is selected in namespace %q; add -A for all namespaces\n", filter.namespace)
+		fmt.Fprintf(cmd.ErrOrStderr(), "Warning: no object is selected in namespace %q\n", filter.namespace)
 	}
 	if err := renderFormats[filter.format](cmd.OutOrStdout(), objects); err != nil {
 		return err

@@ -255,7 +255,8 @@ func TestReportListsTheSelectedObjects(t *testing.T) {
 	folder := provider(t)
 	edit(t, folder, "base/environments/production.yaml", "down: DryRun", "down: Auto")
 	for flags, listed := range map[string]bool{
-		"-n eu-1-general": true, "-n us-1-general": false, "-n us-1-general -A": true, "-l no=such": false, "-l !no": true,
+		"-n eu-1-general -A=false": true, "-n us-1-general -A=false": false, "-n us-1-general": true, "-n us-1-general -A": true,
+		"-l no=such": false, "-l !no": true,
 	} {
 		printed, _, err := metapilot(t, append([]string{"gitops", "report", "-C", folder}, strings.Fields(flags)...)...)
 		if err != nil || strings.Contains(printed, "eu-1-general/first") != listed {

@@ -59,7 +59,7 @@ func TestPackagedReleaseRescuesAWorkload(t *testing.T) {
 	metapilot.expect(s, "metapilot version "+version, "--version")
 	rescueAndExplain(s, metapilot)
 	run(t, dist, "tar", "-xzf", "fleet_"+version+".tar.gz")
-	metapilot.expect(s, registry+"/cluster-scaler:"+version, "gitops", "--repository", "fleet", "render", "-A")
+	metapilot.expect(s, registry+"/cluster-scaler:"+version, "gitops", "--repository", "fleet", "render")
 }
 
 // The CLI is built from the checkout's last commit, and uses the cluster's normal installation.
