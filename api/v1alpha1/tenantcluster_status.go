@@ -181,6 +181,10 @@ type ComponentSize struct {
 	Replicas int32 `json:"replicas"`
 	// Size is the size of each pod's main container.
 	Size Size `json:"size"`
+	// Initial is the size without spec.sizing.
+	//
+	// +optional
+	Initial Size `json:"initial,omitzero"`
 }
 
 // CertificateStatus is the expiry of a certificate.

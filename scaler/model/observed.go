@@ -16,6 +16,7 @@ type Observed struct {
 	Asked      int    // how many the user asks for at least, where their number is decided
 	Extra      bool   // it has more than anybody asks for, of which one may go
 	Size       Size   // that was decided for its containers
+	Initial    Size   // without any decision of the scaler; zero if unknown, as for a plain workload
 	Pods       []Pod
 	Profile    Profile
 	Idle       Spells // as they were at the last look

@@ -65,13 +65,16 @@ func softLimit(s Size) string {
 // sizes are what the status says of them.
 func sizes(t *v1alpha1.TenantCluster) (all []v1alpha1.ComponentSize) {
 	for _, component := range ComponentsOf(t) {
-		size := EffectiveSize(t, component)
 		all = append(all, v1alpha1.ComponentSize{
 			Name: component, Replicas: PodCount(t, component),
-			Size: v1alpha1.Size{Requests: size.Requests.api(), Limits: size.Limits.api()},
+			Size: EffectiveSize(t, component).api(), Initial: InitialSize(t, presetComponent(component)).api(),
 		})
 	}
 	return all
+}
+
+func (s Size) api() v1alpha1.Size {
+	return v1alpha1.Size{Requests: s.Requests.api(), Limits: s.Limits.api()}
 }
 
 func (a Amounts) api() (out v1alpha1.Quantities) {

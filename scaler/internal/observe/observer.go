@@ -105,7 +105,7 @@ func newObservation(cs *v1alpha1.ClusterScaler, t *target.Target, c *target.Comp
 		Previous:  previous,
 		Observed: model.Observed{
 			Now: now, Component: c.Name, Target: string(c.UID), Born: c.Created,
-			Quorum: c.Quorum, Size: c.Size, Replicas: c.Replicas, Replaced: c.Workload != nil,
+			Quorum: c.Quorum, Size: c.Size, Initial: c.Initial, Replicas: c.Replicas, Replaced: c.Workload != nil,
 			Foreign: c.ForeignManager, Restarted: c.RestartedAt, Restarting: c.Restarting(now),
 			Stuck: t.Immutable, Windows: t.Maintenance, Freeze: t.Freeze,
 			Override: convert.OverrideFromAPI(cs, c.Name, now),

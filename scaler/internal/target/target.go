@@ -71,8 +71,9 @@ type Component struct {
 	Selector labels.Selector
 
 	// These are set only for a component of a tenant.
-	ForeignManager string    // another field manager that owns its spec.sizing
-	RestartedAt    time.Time // when a restart was last requested
+	Initial        model.Size // without spec.sizing; zero until the master-operator has reported it
+	ForeignManager string     // another field manager that owns its spec.sizing
+	RestartedAt    time.Time  // when a restart was last requested
 
 	// These are set only for a plain workload.
 	Workload     client.Object

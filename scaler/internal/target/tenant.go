@@ -78,6 +78,7 @@ func (r *Resolver) tenantComponents(ctx context.Context, tc *v1alpha1.TenantClus
 			UID: tc.UID, Created: tc.CreationTimestamp.Time, Quorum: isTenantEtcd(name),
 			// The status may lag behind spec.sizing, so the spec takes precedence.
 			Size:           overlay(convert.SizeFromAPI(reported.Size), convert.ResourcesFromAPI(actuator.Resources(tc, name))),
+			Initial:        convert.SizeFromAPI(reported.Initial),
 			Replicas:       int(reported.Replicas),
 			Pods:           livePods(pods.Items, selector),
 			Selector:       selector,
