@@ -191,9 +191,13 @@ bench-migration: assets ## Pause and memory of etcd migrations, splits and mirro
 bench-fleet: assets ## cluster-scaler footprint and latency with 100, 1,000 and 10,000 tenants (an hour); SIZES=100,1000 picks some
 	cd e2e && go run ./bench/fleet -out ../bench $(if $(SIZES),-sizes $(SIZES)) $(ARGS)
 
+.PHONY: bench-savings
+bench-savings: ## Requests that reach the pods, compared with the recommendation and VPA; TRACES=<folder> holds the usage traces
+	cd e2e && go run ./bench/savings -traces "$(abspath $(TRACES))" -out ../bench $(ARGS)
+
 .PHONY: bench-year
-bench-year: ## Cost and shortfall of 12 tenants over a year, with and without follow, compared with VPA, a size table and an oracle; ARGS="-tenants 1000" takes about an hour
-	cd e2e && nice -n 19 go run ./bench/year -out ../bench $(ARGS)
+bench-year: ## bench-savings on a year of 12 synthetic tenants; needs no traces
+	cd e2e && go run ./bench/savings -sets synthetic -days 365 -out ../bench $(ARGS)
 
 .PHONY: bench-nodes
 bench-nodes: assets bin/metapilot ## Planning for 1,000 simulated nodes, and draining a zone, compared with kubectl drain

@@ -8,6 +8,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/metapilot/metapilot/e2e/bench/chart"
+	"github.com/metapilot/metapilot/e2e/bench/trace"
 	"github.com/metapilot/metapilot/recommender/estimator"
 )
 
@@ -23,11 +24,11 @@ func drawFrontier(o options, d *dataset) error {
 	for _, percent := range frontierPercents {
 		settings := estimator.DefaultSettings()
 		settings.TargetExceedance = percent / 100
-		r := d.replay(func() recommender { return newAuto(settings) }).total(noSeries)
-		setting, tuned := d.tuned(r.exceed, noSeries)
-		ours.Points = append(ours.Points, chart.Point{X: r.slack(), Y: r.exceed})
-		theirs.Points = append(theirs.Points, chart.Point{X: tuned.slack(), Y: tuned.exceed})
-		fmt.Fprintf(w, "%g\t%.2f\t%.1f\t%.2f\t%s\t%.2f\t%.1f\n", percent, r.exceed, r.slack(), r.changes, setting, tuned.exceed, tuned.slack())
+		r := d.replay(func() recommender { return newAuto(settings) }).Total()
+		setting, tuned := d.vpa.Tuned(r.Exceed, trace.NoSeries)
+		ours.Points = append(ours.Points, chart.Point{X: r.Slack(), Y: r.Exceed})
+		theirs.Points = append(theirs.Points, chart.Point{X: tuned.Slack(), Y: tuned.Exceed})
+		fmt.Fprintf(w, "%g\t%.2f\t%.1f\t%.2f\t%s\t%.2f\t%.1f\n", percent, r.Exceed, r.Slack(), r.Changes, setting, tuned.Exceed, tuned.Slack())
 	}
 	if err := w.Flush(); err != nil {
 		return err

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"github.com/metapilot/metapilot/e2e/bench/trace"
+	"github.com/metapilot/metapilot/e2e/bench/vpa"
 	"github.com/metapilot/metapilot/recommender/estimator"
 )
 
@@ -13,7 +15,7 @@ const (
 // candidate is a choice of auto's settings, with its results by dataset.
 type candidate struct {
 	settings estimator.Settings
-	results  []results
+	results  []trace.Results
 }
 
 // candidateSettings is the grid from which settings are selected.
@@ -49,17 +51,17 @@ func selectCandidate(sets []*dataset, candidates []candidate, leftOutSet, leftOu
 	for n, c := range candidates {
 		var miss, cost float64
 		for i, d := range sets {
-			skip := noSeries
+			skip := trace.NoSeries
 			if i == leftOutSet {
 				skip = leftOut
 			}
-			ours := c.results[i].total(skip)
-			if ours.requested == 0 {
+			ours := c.results[i].Without(skip).Total()
+			if ours.Requested == 0 {
 				continue // The set has no other series.
 			}
-			_, tuned := d.tuned(ours.exceed, skip)
-			miss += max(0, ours.exceed-maxExceedPercent) + max(0, ours.changes-d.vpa[defaultVPA].total(skip).changes)
-			cost += ours.requested / tuned.requested
+			_, tuned := d.vpa.Tuned(ours.Exceed, skip)
+			miss += max(0, ours.Exceed-maxExceedPercent) + max(0, ours.Changes-d.vpa.Results(vpa.Default).Without(skip).Total().Changes)
+			cost += ours.Requested / tuned.Requested
 		}
 		if n == 0 || miss < bestMiss || miss == bestMiss && cost < bestCost {
 			best, bestMiss, bestCost = c, miss, cost
@@ -69,8 +71,8 @@ func selectCandidate(sets []*dataset, candidates []candidate, leftOutSet, leftOu
 }
 
 // heldOut returns, for each series of one set, its result under the settings that all other series select.
-func heldOut(sets []*dataset, candidates []candidate, set int) results {
-	all := make(results, len(sets[set].series))
+func heldOut(sets []*dataset, candidates []candidate, set int) trace.Results {
+	all := make(trace.Results, len(sets[set].series))
 	for i := range all {
 		all[i] = selectCandidate(sets, candidates, set, i).results[set][i]
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/metapilot/metapilot/e2e/bench"
 	"github.com/metapilot/metapilot/e2e/bench/trace"
+	"github.com/metapilot/metapilot/e2e/bench/vpa"
 	"github.com/metapilot/metapilot/recommender/estimator"
 )
 
@@ -43,7 +44,7 @@ func measure(o options) error {
 	rows = append(rows, autoRows(newDataset("shifts", trace.LevelShifts(o.seed, generatedSeries)), o.each)...)
 	rows = append(rows, syntheticRows(o.seed)...)
 	fmt.Printf("default settings:       %+v\n", estimator.DefaultSettings())
-	fmt.Printf("selected on all traces: %+v\n", selectCandidate(traces, candidates, noSeries, noSeries).settings)
+	fmt.Printf("selected on all traces: %+v\n", selectCandidate(traces, candidates, trace.NoSeries, trace.NoSeries).settings)
 	fmt.Printf("seed %d\n", o.seed)
 	return bench.Write(os.Stdout, o.out, "recommender", rows)
 }
@@ -58,7 +59,7 @@ func readTraces(folder string) (sets []*dataset, err error) {
 			return nil, err
 		}
 		for _, s := range all {
-			if span := s.Points[len(s.Points)-1].At.Sub(s.Points[0].At); span <= warmUp {
+			if span := s.Span(); span <= warmUp {
 				return nil, fmt.Errorf("%s/%s covers %s, which is not longer than the warm-up of %s", name, s.Name, span, warmUp)
 			}
 		}
@@ -72,37 +73,37 @@ func autoRows(d *dataset, printEach bool) []bench.Row {
 	all := d.replay(auto)
 	if printEach {
 		for i, r := range all {
-			fmt.Printf("%-34s slack %5.1f%%  exceed %5.2f%%  changes %5.2f a day\n", d.series[i].Name, r.slack(), r.exceed, r.changes)
+			fmt.Printf("%-34s slack %5.1f%%  exceed %5.2f%%  changes %5.2f a day\n", d.series[i].Name, r.Slack(), r.Exceed, r.Changes)
 		}
 	}
 	return accuracyRows(d.name, d, all)
 }
 
 // accuracyRows compares results with default and tuned VPA. The rows are exceedance, slack, changes and cost.
-func accuracyRows(prefix string, d *dataset, all results) []bench.Row {
-	ours, standard := all.total(noSeries), d.vpa[defaultVPA].total(noSeries)
-	setting, tuned := d.tuned(ours.exceed, noSeries)
+func accuracyRows(prefix string, d *dataset, all trace.Results) []bench.Row {
+	ours, standard := all.Total(), d.vpa.Results(vpa.Default).Total()
+	setting, tuned := d.vpa.Tuned(ours.Exceed, trace.NoSeries)
 	how := fmt.Sprintf("requested core-hours over those of VPA at %s, its cheapest setting with no more exceedance", setting)
-	if tuned.exceed > ours.exceed {
+	if tuned.Exceed > ours.Exceed {
 		how = fmt.Sprintf("requested core-hours over those of VPA at %s; no setting of it has as little exceedance", setting)
 	}
 	return []bench.Row{
-		bench.AtMost(prefix+"_exceed_percent", "%", ours.exceed, maxExceedPercent, "samples above the request; mean of the series").
-			Beside(vpaItself, standard.exceed).Beside(vpaTuned, tuned.exceed),
-		bench.Plain(prefix+"_slack_percent", "%", ours.slack(), "1 - used core-hours / requested core-hours").
-			Beside(vpaItself, standard.slack()).Beside(vpaTuned, tuned.slack()),
-		bench.AtMost(prefix+"_changes_per_day", "1/d", ours.changes, standard.changes, "applied when above 10 %").
-			Beside(vpaItself, standard.changes).Beside(vpaTuned, tuned.changes),
-		bench.AtMost(prefix+"_cost_vs_tuned_vpa", "", ours.requested/tuned.requested, maxCostRatio, how).
-			Beside(vpaItself, standard.requested/tuned.requested).Beside(vpaTuned, 1),
+		bench.AtMost(prefix+"_exceed_percent", "%", ours.Exceed, maxExceedPercent, "samples above the request; mean of the series").
+			Beside(vpaItself, standard.Exceed).Beside(vpaTuned, tuned.Exceed),
+		bench.Plain(prefix+"_slack_percent", "%", ours.Slack(), "1 - used core-hours / requested core-hours").
+			Beside(vpaItself, standard.Slack()).Beside(vpaTuned, tuned.Slack()),
+		bench.AtMost(prefix+"_changes_per_day", "1/d", ours.Changes, standard.Changes, "applied when above 10 %").
+			Beside(vpaItself, standard.Changes).Beside(vpaTuned, tuned.Changes),
+		bench.AtMost(prefix+"_cost_vs_tuned_vpa", "", ours.Requested/tuned.Requested, maxCostRatio, how).
+			Beside(vpaItself, standard.Requested/tuned.Requested).Beside(vpaTuned, 1),
 	}
 }
 
 // withOtherAlgorithms adds the exceedance, slack and changes of the fixed algorithms to the rows of accuracyRows.
 func withOtherAlgorithms(d *dataset, rows []bench.Row) []bench.Row {
 	for _, a := range estimator.All {
-		r := d.replay(func() recommender { return newOurs(a.Name) }).total(noSeries)
-		for i, value := range []float64{r.exceed, r.slack(), r.changes} {
+		r := d.replay(func() recommender { return newOurs(a.Name) }).Total()
+		for i, value := range []float64{r.Exceed, r.Slack(), r.Changes} {
 			rows[i] = rows[i].Beside("our-"+a.Name, value)
 		}
 	}

@@ -129,7 +129,7 @@ func grow(random *rand.Rand, by recommender) (kept bool, slack float64) {
 		}
 		limit = next
 		target := by.see(only, model.Memory, trace.Point{At: epoch.Add(time.Duration(minute) * time.Minute), Amount: use})
-		if minute < 60 || math.Abs(target-limit) > applied*limit {
+		if minute < 60 || math.Abs(target-limit) > trace.ChangeThreshold*limit {
 			next = target
 		}
 	}

@@ -11,7 +11,7 @@ import (
 // theirs is VPA as a contestant.
 type theirs struct{ *vpa.Recommender }
 
-func newVPA() theirs { return theirs{vpa.New()} }
+func newVPA() theirs { return theirs{vpa.New(vpa.Default)} }
 
 func (v theirs) see(replica string, r model.Resource, p trace.Point) float64 {
 	v.See(replica, r, p.At, p.Amount)

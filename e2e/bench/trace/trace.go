@@ -1,18 +1,12 @@
-// Package trace reads what programs have used over time, from files: `timestamp,value` or unix seconds and a value.
+// Package trace reads and generates series of resource usage, and scores requests against them.
 package trace
 
 import (
-	"bufio"
-	"errors"
-	"fmt"
-	"os"
-	"path/filepath"
-	"strconv"
-	"strings"
+	"slices"
 	"time"
 )
 
-// Series is usage over time. What is missing is missing.
+// Series is usage over time, in ascending order. It may have gaps.
 type Series struct {
 	Name   string
 	Points []Point
@@ -21,76 +15,48 @@ type Series struct {
 // Point is one sample.
 type Point struct {
 	At     time.Time
-	Amount float64 // thousandths of a core or bytes
+	Amount float64 // millicores or bytes
 }
 
-// PeakCPU is what every trace is scaled to, in thousandths of a core, so that floors play no part.
+// PeakCPU is the highest sample, in millicores, of every series that this package returns.
 const PeakCPU = 8000
 
-// Read all series of a folder.
-func Read(folder string) ([]Series, error) {
-	files, err := filepath.Glob(filepath.Join(folder, "*.csv"))
-	if err != nil {
-		return nil, err
+// Span returns the time from the first sample to the last.
+func (s Series) Span() time.Duration { return s.Points[len(s.Points)-1].At.Sub(s.Points[0].At) }
+
+// Interval returns the median time between two samples. The series must have at least two.
+func (s Series) Interval() time.Duration {
+	intervals := make([]time.Duration, len(s.Points)-1)
+	for i := range intervals {
+		intervals[i] = s.Points[i+1].At.Sub(s.Points[i].At)
 	}
-	if len(files) == 0 {
-		return nil, fmt.Errorf("%s holds no .csv file", folder)
-	}
-	var all []Series
-	for _, file := range files {
-		s, err := readTrace(file)
-		if err != nil {
-			return nil, fmt.Errorf("reading %s: %w", file, err)
-		}
-		all = append(all, s)
-	}
-	return all, nil
+	slices.Sort(intervals)
+	return intervals[(len(intervals)-1)/2]
 }
 
-func readTrace(file string) (Series, error) {
-	f, err := os.Open(file)
-	if err != nil {
-		return Series{}, err
-	}
-	defer f.Close()
-	s := Series{Name: filepath.Base(file)}
-	lines := bufio.NewScanner(f)
-	lines.Scan() // the head
-	for lines.Scan() {
-		p, err := parsePoint(lines.Text())
-		if err != nil {
-			return Series{}, err
-		}
-		if n := len(s.Points); n == 0 || p.At.After(s.Points[n-1].At) { // traces repeat an hour when a clock was put back
-			s.Points = append(s.Points, p)
-		}
-	}
-	if len(s.Points) == 0 {
-		return Series{}, errors.New("it has no samples")
-	}
-	return s.scaled(), lines.Err()
-}
-
-func parsePoint(line string) (Point, error) {
-	stamp, value, _ := strings.Cut(line, ",")
-	amount, err := strconv.ParseFloat(strings.TrimSpace(value), 64)
-	if err != nil {
-		return Point{}, err
-	}
-	if unix, err := strconv.ParseInt(stamp, 10, 64); err == nil {
-		return Point{time.Unix(unix, 0).UTC(), amount}, nil
-	}
-	at, err := time.Parse(time.DateTime, stamp)
-	return Point{at, amount}, err
-}
-
-func (s Series) scaled() Series {
-	highest := 0.0
+// Peak returns the highest sample.
+func (s Series) Peak() (peak float64) {
 	for _, p := range s.Points {
-		highest = max(highest, p.Amount)
+		peak = max(peak, p.Amount)
 	}
+	return peak
+}
+
+// Mean returns the mean of the samples.
+func (s Series) Mean() (sum float64) {
+	for _, p := range s.Points {
+		sum += p.Amount
+	}
+	return sum / float64(len(s.Points))
+}
+
+// Times returns a copy in which every sample is multiplied by factor.
+func (s Series) Times(factor float64) Series {
+	s.Points = slices.Clone(s.Points)
 	for i := range s.Points {
-		s.Points[i].Amount *= PeakCPU / highest
+		s.Points[i].Amount *= factor
 	}
 	return s
 }
+
+func (s Series) scaled() Series { return s.Times(PeakCPU / s.Peak()) }

@@ -1,17 +1,42 @@
-// Package vpa drives the own packages of the Vertical Pod Autoscaler, v1.7.3, with its defaults: what its recommender recommends, and what its updater
-// does about it. It has no API server, no clock and no loop; whoever uses it calls it as often as VPA's loops would.
+// Package vpa drives the packages of the Vertical Pod Autoscaler v1.7.3 without an API server or a clock. The caller
+// feeds the recommender and consults the updater's rule as often as VPA's loops would.
 package vpa
 
 import (
+	"fmt"
 	"time"
 
 	vpalogic "k8s.io/autoscaler/vertical-pod-autoscaler/pkg/recommender/logic"
 	vpamodel "k8s.io/autoscaler/vertical-pod-autoscaler/pkg/recommender/model"
+	vpautil "k8s.io/autoscaler/vertical-pod-autoscaler/pkg/recommender/util"
 
 	"github.com/metapilot/metapilot/recommender/model"
 )
 
-// Recommender knows one container of a workload, over all its pods. It has VPA's defaults, but for the floors of a pod.
+const day = 24 * time.Hour
+
+// Settings are flags of VPA's recommender.
+type Settings struct {
+	CPUPercentile float64       // --target-cpu-percentile
+	Margin        float64       // --recommendation-margin-fraction
+	CPUHalfLife   time.Duration // --cpu-histogram-decay-half-life
+}
+
+var (
+	// Default are VPA's defaults.
+	Default = Settings{CPUPercentile: 0.9, Margin: 0.15, CPUHalfLife: day}
+	// Gardener are the settings for Gardener's hosted control planes. bench/README.md has the sources.
+	Gardener = Settings{CPUPercentile: 0.9, Margin: 0.05, CPUHalfLife: 15 * time.Minute}
+)
+
+func (s Settings) String() string {
+	return fmt.Sprintf("p%.4g + %.4g%%, half-life %gh", 100*s.CPUPercentile, 100*s.Margin, s.CPUHalfLife.Hours())
+}
+
+// cpuBuckets is read at startup, because VPA initializes its global configuration lazily and without a lock.
+var cpuBuckets = vpamodel.GetAggregationsConfig().CPUHistogramOptions
+
+// Recommender models one container of a workload, across its pods. VPA's minimum size for a pod is not applied.
 type Recommender struct {
 	total *vpamodel.AggregateContainerState
 	all   vpamodel.ContainerNameToAggregateStateMap
@@ -19,17 +44,19 @@ type Recommender struct {
 	logic vpalogic.PodResourceRecommender
 }
 
-// New knows nothing.
-func New() *Recommender { return NewAt(0.9) }
-
-// NewAt recommends another percentile of CPU than VPA's default of 0.9.
-func NewAt(percentile float64) *Recommender {
-	day, total := 24*time.Hour, vpamodel.NewAggregateContainerState()
+// New returns a recommender without history.
+func New(s Settings) *Recommender {
+	total := vpamodel.NewAggregateContainerState()
+	total.AggregateCPUUsage = vpautil.NewDecayingHistogram(cpuBuckets, s.CPUHalfLife)
 	return &Recommender{
-		total: total, all: vpamodel.ContainerNameToAggregateStateMap{"c": total}, pods: map[string]*vpamodel.ContainerState{},
+		total: total,
+		all:   vpamodel.ContainerNameToAggregateStateMap{"c": total},
+		pods:  map[string]*vpamodel.ContainerState{},
 		logic: vpalogic.CreatePodResourceRecommender(vpalogic.RecommendationConfig{
-			SafetyMarginFraction: 0.15, TargetCPUPercentile: percentile, LowerBoundCPUPercentile: 0.5, UpperBoundCPUPercentile: 0.95, ConfidenceIntervalCPU: day,
-			TargetMemoryPercentile: 0.9, LowerBoundMemoryPercentile: 0.5, UpperBoundMemoryPercentile: 0.95, ConfidenceIntervalMemory: day,
+			SafetyMarginFraction: s.Margin,
+			TargetCPUPercentile:  s.CPUPercentile, LowerBoundCPUPercentile: 0.5, UpperBoundCPUPercentile: 0.95,
+			TargetMemoryPercentile: 0.9, LowerBoundMemoryPercentile: 0.5, UpperBoundMemoryPercentile: 0.95,
+			ConfidenceIntervalCPU: day, ConfidenceIntervalMemory: day,
 		}),
 	}
 }
@@ -43,35 +70,32 @@ func (v *Recommender) pod(name string) *vpamodel.ContainerState {
 	return v.pods[name]
 }
 
-// See what a pod uses, in thousandths of a core or bytes.
+// See records a pod's usage, in millicores or bytes.
 func (v *Recommender) See(pod string, r model.Resource, at time.Time, amount float64) {
 	v.pod(pod).AddSample(&vpamodel.ContainerUsageSample{MeasureStart: at, Usage: vpamodel.ResourceAmount(amount), Resource: names[r]})
 }
 
-// SeeFor is a sample of CPU that stands for so many, one a minute. VPA's bounds close in with their number; their weights are all the same, so that one
-// says as much of the distribution as all.
-func (v *Recommender) SeeFor(minutes int, pod string, at time.Time, cpu float64) {
+// SeeFor records CPU usage that lasted for an interval. VPA expects a sample every minute, and its bounds narrow with
+// their number, so this one counts once for each minute.
+func (v *Recommender) SeeFor(interval time.Duration, pod string, at time.Time, cpu float64) {
 	v.See(pod, model.CPU, at, cpu)
-	v.total.TotalSamplesCount += minutes - 1
+	v.total.TotalSamplesCount += max(0, int(interval/time.Minute)-1)
 }
 
-// Killed for want of memory, of which it requested so much. VPA takes no kill that it thinks old, and then its target stays.
+// Killed records an OOM kill of a pod with the given memory request. VPA ignores a kill that it considers too old.
 func (v *Recommender) Killed(pod string, at time.Time, requested float64) {
 	_ = v.pod(pod).RecordOOM(at, vpamodel.ResourceAmount(requested))
 }
 
-// Gone is a pod that another one has taken the place of. What it used goes on to count.
-func (v *Recommender) Gone(pod string) { delete(v.pods, pod) }
-
-// CPUPercentile returns VPA's estimate of CPU at a percentile, in millicores and without a margin.
-func (v *Recommender) CPUPercentile(percentile float64) float64 {
+// cpuPercentile returns VPA's estimate of CPU at a percentile, in millicores and without a margin.
+func (v *Recommender) cpuPercentile(percentile float64) float64 {
 	return float64(vpalogic.NewPercentileCPUEstimator(percentile).GetCPUEstimation(v.total))
 }
 
-// Amounts are a recommendation for one resource, in thousandths of a core or bytes.
+// Amounts are a recommendation for one resource, in millicores or bytes.
 type Amounts struct{ Target, Lower, Upper float64 }
 
-// Recommended is what VPA's recommender would write into its status now.
+// Recommended returns what VPA's recommender would write to its status now.
 func (v *Recommender) Recommended() (all [model.Resources]Amounts) {
 	got := v.logic.GetRecommendedPodResources(v.all)["c"]
 	for r, name := range names {

@@ -7,36 +7,28 @@ import (
 	"github.com/metapilot/metapilot/recommender/model"
 )
 
-// VPA's defaults: pkg/updater/config/config.go of v1.7.3.
+// The defaults of VPA's updater.
 const (
-	lifetime  = 12 * time.Hour   // --in-recommendation-bounds-eviction-lifetime-threshold
-	least     = 0.1              // --pod-update-threshold
-	quickKill = 10 * time.Minute // --evict-after-oom-threshold
+	lifetimeThreshold = 12 * time.Hour // --in-recommendation-bounds-eviction-lifetime-threshold
+	updateThreshold   = 0.1            // --pod-update-threshold
 )
 
-// Pod is what the updater knows of a pod with one container.
+// Pod is the updater's view of a pod with one container that was never OOM-killed.
 type Pod struct {
 	Requests [model.Resources]float64
-	Started  time.Time     // the pod
-	Killed   time.Time     // its container for want of memory, last; zero if it was not
-	Ran      time.Duration // for so long until then
+	Started  time.Time // An in-place resize does not change it.
 }
 
-// Evicts tells whether the updater replaces the pod, so that it gets what is recommended: outside of the bounds at once, and within them if it is old or
-// was killed soon after its start, and the change is worth it. The rule is VPA's to the letter, which a test compares with VPA's own.
-func (p *Pod) Evicts(now time.Time, recommended *[model.Resources]Amounts) bool {
-	change, outside := 0.0, false
+// NeedsUpdate reports whether the updater applies the recommendation: at once if a request is outside its bounds, and
+// otherwise if the pod is old enough and the change large enough. A test compares this with VPA's own calculator.
+func (p *Pod) NeedsUpdate(now time.Time, recommended *[model.Resources]Amounts) bool {
+	change := 0.0
 	for r, request := range p.Requests {
 		a := &recommended[r]
-		outside = outside || request < a.Lower || request > a.Upper
+		if request < a.Lower || request > a.Upper {
+			return true
+		}
 		change += math.Abs(request-a.Target) / max(request, 1)
 	}
-	quick := !p.Killed.IsZero() && p.Ran < quickKill && now.Sub(p.Killed) < quickKill
-	switch {
-	case quick:
-		return change > 0
-	case outside:
-		return true
-	}
-	return now.Sub(p.Started) >= lifetime && change >= least
+	return now.Sub(p.Started) >= lifetimeThreshold && change >= updateThreshold
 }

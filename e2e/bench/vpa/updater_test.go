@@ -25,7 +25,7 @@ func (a *asItIs) Apply(*vpav1.VerticalPodAutoscaler, *corev1.Pod) (*vpav1.Recomm
 // The rule is that of VPA's own updater, for pods of all ages and sizes.
 func TestUpdaterIsVPAsOwn(t *testing.T) {
 	random, now := rand.New(rand.NewPCG(5, 7)), time.Date(2026, 3, 2, 0, 0, 0, 0, time.UTC)
-	evicted := map[bool]int{}
+	updated := map[bool]int{}
 	for range 20_000 {
 		var all [model.Resources]Amounts
 		pod := &Pod{Started: now.Add(-time.Duration(random.Int64N(int64(30 * time.Hour)))).Truncate(time.Second)}
@@ -34,18 +34,14 @@ func TestUpdaterIsVPAsOwn(t *testing.T) {
 			all[r] = Amounts{Target: target, Lower: float64(int(target * (0.3 + 0.7*random.Float64()))), Upper: float64(int(target * (1 + 2*random.Float64())))}
 			pod.Requests[r] = float64(int(target * []float64{1, 0.96, 1.04, 0.5 + random.Float64(), 3 * random.Float64()}[random.IntN(5)]))
 		}
-		if random.IntN(3) == 0 {
-			pod.Killed = now.Add(-time.Duration(random.IntN(20)) * time.Minute)
-			pod.Ran = time.Duration(random.IntN(20)) * time.Minute
-		}
 		want := theirRule(pod, now, &all)
-		if got := pod.Evicts(now, &all); got != want {
+		if got := pod.NeedsUpdate(now, &all); got != want {
 			t.Fatalf("%+v with %+v: got %v, VPA says %v", pod, all, got, want)
 		}
-		evicted[want]++
+		updated[want]++
 	}
-	if evicted[true] < 1000 || evicted[false] < 1000 {
-		t.Errorf("the cases are too much alike: %v", evicted)
+	if updated[true] < 1000 || updated[false] < 1000 {
+		t.Errorf("the cases are too much alike: %v", updated)
 	}
 }
 
@@ -57,11 +53,6 @@ func theirRule(p *Pod, now time.Time, all *[model.Resources]Amounts) bool {
 		}
 	}
 	status := corev1.ContainerStatus{Name: "c"}
-	if !p.Killed.IsZero() {
-		status.LastTerminationState.Terminated = &corev1.ContainerStateTerminated{
-			Reason: "OOMKilled", StartedAt: metav1.NewTime(p.Killed.Add(-p.Ran)), FinishedAt: metav1.NewTime(p.Killed),
-		}
-	}
 	started := metav1.NewTime(p.Started)
 	pod := &corev1.Pod{
 		Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "c", Resources: corev1.ResourceRequirements{

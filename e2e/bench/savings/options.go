@@ -1,0 +1,71 @@
+package main
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+)
+
+type options struct {
+	traces, out string // folders
+	sets        []string
+	series      int
+	warmUp      time.Duration
+	peakCPU     int
+	rivals      bool
+	verbose     bool
+	decisions   string
+
+	seed          uint64
+	tenants, days int
+}
+
+func parseOptions(args []string) (*options, error) {
+	o, f := &options{}, flag.NewFlagSet("bench-savings", flag.ContinueOnError)
+	f.StringVar(&o.traces, "traces", "", "folder with google-cpu/, google-memory/, azure-cpu/, nab/ and crane/")
+	f.StringVar(&o.out, "out", "bench", "folder for savings.json")
+	sets := f.String("sets", strings.Join(setNames, ","), "comma-separated sets to replay")
+	f.IntVar(&o.series, "series", 0, "replay only this many series of each set; 0 for all")
+	f.DurationVar(&o.warmUp, "warmup", 24*time.Hour, "time at the start of each series that is not scored")
+	f.IntVar(&o.peakCPU, "peak-cpu", 2000, "millicores that the highest sample of each trace is scaled to")
+	f.BoolVar(&o.rivals, "rivals", true, "also replay VPA")
+	f.BoolVar(&o.verbose, "v", false, "print a line for each series")
+	f.StringVar(&o.decisions, "decisions", "", "only print the decisions for this series, named as -v prints it")
+	f.Uint64Var(&o.seed, "seed", 1, "seed of the synthetic set")
+	f.IntVar(&o.tenants, "tenants", 12, "tenants in the synthetic set, with four series each")
+	f.IntVar(&o.days, "days", 42, "length of the synthetic series, including the warm-up")
+	if err := f.Parse(args); err != nil {
+		return nil, err
+	}
+	if f.NArg() > 0 {
+		return nil, fmt.Errorf("unexpected argument %q; write boolean flags like -rivals=false", f.Arg(0))
+	}
+	for name := range strings.SplitSeq(*sets, ",") {
+		if name = strings.TrimSpace(name); !slices.Contains(setNames, name) {
+			return nil, fmt.Errorf("-sets: unknown set %q; use %s", name, strings.Join(setNames, ", "))
+		}
+		if !slices.Contains(o.sets, name) {
+			o.sets = append(o.sets, name)
+		}
+	}
+	return o, o.validate()
+}
+
+func (o *options) validate() error {
+	switch {
+	case o.series < 0 || o.warmUp < 0:
+		return errors.New("-series and -warmup must not be negative")
+	case o.peakCPU < 1 || o.tenants < 1 || o.days < 1:
+		return errors.New("-peak-cpu, -tenants and -days must be at least 1")
+	case o.traces == "":
+		return nil
+	}
+	if _, err := os.ReadDir(o.traces); err != nil {
+		return fmt.Errorf("-traces: %w", err)
+	}
+	return nil
+}

@@ -1,0 +1,76 @@
+package main
+
+import (
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/calendar"
+	"github.com/metapilot/metapilot/scaler/model"
+	"github.com/metapilot/metapilot/scaler/plan"
+	"github.com/metapilot/metapilot/scaler/policy"
+	"github.com/metapilot/metapilot/scaler/replay"
+)
+
+// sample is what happened to a workload during one sample of its series.
+type sample struct {
+	requests                 model.Amounts // in force when the sample began
+	changes, kills, restarts int
+	recommendedCPU           int64 // after the sample; only for Metapilot
+}
+
+// observer is told of each decision that would get a ScalingRecord, and of the demand and the profile at that time.
+type observer func(now time.Time, p *model.Plan, need replay.Need, profile *model.Profile)
+
+// policyLayers returns the default policy with the given mode.down and a weekly maintenance window.
+func policyLayers(down v1alpha1.ModeType) *policy.Layers {
+	cs := &v1alpha1.ClusterScaler{}
+	cs.Spec.Mode.Down = down
+	cs.Spec.Maintenance = []v1alpha1.MaintenanceWindow{{Schedule: "0 3 * * 0", Duration: metav1.Duration{Duration: 2 * time.Hour}}}
+	return policy.For(plan.Defaults(), cs, nil)
+}
+
+// replayOurs runs a workload through the recommender and plan.Decide. A sample is the demand during the interval that
+// ends at its timestamp. observe may be nil.
+func replayOurs(w *workload, down v1alpha1.ModeType, observe observer) []sample {
+	var current sample
+	var need replay.Need
+	interval, layers, windows, recommender := w.cpu.Interval(), policyLayers(down), calendar.New(), newProfile()
+	now := w.cpu.Points[0].At.Add(-interval)
+	run := replay.New(w.component, replay.Config{
+		From:    now,
+		Policy:  replay.Always(layers.Of(w.component.Name).Policy),
+		Profile: recommender,
+		Windows: func(at time.Time) model.Maintenance {
+			maintenance, _ := windows.Maintenance(layers, at)
+			return maintenance
+		},
+		Tell: func(at time.Time, p *model.Plan) {
+			if p.Acts() && p.To != p.From {
+				current.changes++
+			}
+			if observe != nil {
+				observe(at, p, need, &recommender.status)
+			}
+		},
+	})
+	advance := func(until time.Time) {
+		step := run.Go(until.Sub(now), need)
+		now, current.kills, current.restarts = until, current.kills+step.Kills, current.restarts+step.Restarts
+	}
+	samples := make([]sample, len(w.cpu.Points))
+	for i, p := range w.cpu.Points {
+		current = sample{}
+		if p.At.Sub(now) >= 2*interval { // At least one sample is missing.
+			need = replay.Need{Unknown: true}
+			advance(p.At.Add(-interval))
+		}
+		current.requests = run.Size().Requests
+		need = replay.Need{CPU: roundUp(p.Amount, 1), Memory: roundUp(w.memory.Points[i].Amount, 1)}
+		advance(p.At)
+		current.recommendedCPU = recommender.status.CPU.Target
+		samples[i] = current
+	}
+	return samples
+}

@@ -1,0 +1,37 @@
+package main
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/metapilot/metapilot/e2e/bench"
+)
+
+// run reads all sets first, so that a bad file is reported before the replays start.
+func run(out io.Writer, o *options) error {
+	var sets []*set
+	for _, name := range o.sets {
+		s, err := loadSet(name, o)
+		if err != nil {
+			return err
+		}
+		sets = append(sets, s)
+	}
+	if o.decisions != "" {
+		return printDecisions(out, sets, o.decisions)
+	}
+	fmt.Fprintf(out, "warm-up %s, traces scaled to a peak of %dm, seed %d\n\n", o.warmUp, o.peakCPU, o.seed)
+	var all []*measurement
+	for _, s := range sets {
+		m := measure(s, o)
+		all = append(all, m)
+		if s.missing != "" {
+			continue
+		}
+		if o.verbose {
+			printSeries(out, m)
+		}
+		printSummary(out, m)
+	}
+	return bench.Write(out, o.out, "savings", allRows(all))
+}
