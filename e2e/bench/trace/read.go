@@ -59,7 +59,8 @@ func parse(text []byte) (points []Point, err error) {
 	if bytes.IndexByte(text, 0) >= 0 {
 		return nil, errors.New("the file is binary or UTF-16; save it as UTF-8")
 	}
-	rows := csv.NewReader(bytes.NewReader(bytes.TrimPrefix(text, []byte("\uFEFF"))))
+	text = bytes.ReplaceAll(bytes.TrimPrefix(text, []byte("\uFEFF")), []byte("\r\n"), []byte("\n"))
+	rows := csv.NewReader(bytes.NewReader(bytes.ReplaceAll(text, []byte("\r"), []byte("\n"))))
 	rows.FieldsPerRecord, rows.TrimLeadingSpace = -1, true
 	for first := true; ; first = false {
 		row, err := rows.Read()
@@ -119,7 +120,7 @@ func parseTime(text string) (time.Time, error) {
 	if unix, err := strconv.ParseInt(text, 10, 64); err == nil && unix > 0 && unix < maxUnixSeconds {
 		return time.Unix(unix, 0).UTC(), nil
 	}
-	for _, layout := range []string{time.DateTime, time.RFC3339} {
+	for _, layout := range []string{time.DateTime, "2006-01-02T15:04:05", time.RFC3339} {
 		if at, err := time.Parse(layout, text); err == nil {
 			return at.UTC(), nil
 		}

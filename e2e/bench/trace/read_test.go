@@ -27,6 +27,8 @@ func TestReadAcceptsCommonSpellings(t *testing.T) {
 		"unix seconds":      "ts,value\n1772409600,0.5\n1772409900,2\n",
 		"date and time":     "timestamp,value\n2026-03-02 00:00:00,0.5\n2026-03-02 00:05:00,2\n",
 		"RFC 3339":          "timestamp,value\n2026-03-02T01:00:00+01:00,0.5\n2026-03-02T00:05:00Z,2\n",
+		"no time zone":      "timestamp,value\n2026-03-02T00:00:00,0.5\n2026-03-02T00:05:00,2\n",
+		"CR":                "ts,value\r1772409600,0.5\r1772409900,2\r",
 		"no header":         "1772409600,0.5\n1772409900,2",
 		"BOM and CRLF":      "\uFEFF1772409600,0.5\r\n1772409900,2\r\n",
 		"quotes and blanks": "\"ts\",\"value\"\n\n\"1772409600\", \"0.5\"\n,\n1772409900 ,2 \n",

@@ -33,7 +33,9 @@ func NewGrid(series []trace.Series, warmUp time.Duration, halfLives ...time.Dura
 	for _, halfLife := range halfLives {
 		for _, percentile := range gridPercentiles {
 			for _, margin := range gridMargins {
-				g = append(g, Trial{Settings{percentile, margin, halfLife}, make(trace.Results, len(series))})
+				s := Default
+				s.CPUPercentile, s.Margin, s.CPUHalfLife = percentile, margin, halfLife
+				g = append(g, Trial{s, make(trace.Results, len(series))})
 			}
 		}
 	}

@@ -10,7 +10,9 @@ import (
 func TestGridMatchesVPAsOwnRecommender(t *testing.T) {
 	series := trace.Bursty(1, 1)
 	grid := NewGrid(series, day, Default.CPUHalfLife, Gardener.CPUHalfLife)
-	for _, settings := range []Settings{Default, Gardener} {
+	fast := Default
+	fast.Margin, fast.CPUHalfLife = Gardener.Margin, Gardener.CPUHalfLife
+	for _, settings := range []Settings{Default, fast} {
 		recommender, s := New(settings), series[0]
 		want := trace.Score(s, day, trace.Follow(func(sample int) float64 {
 			recommender.See("pod", model.CPU, s.Points[sample].At, s.Points[sample].Amount)

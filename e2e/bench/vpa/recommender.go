@@ -17,16 +17,17 @@ const day = 24 * time.Hour
 
 // Settings are flags of VPA's recommender.
 type Settings struct {
-	CPUPercentile float64       // --target-cpu-percentile
-	Margin        float64       // --recommendation-margin-fraction
-	CPUHalfLife   time.Duration // --cpu-histogram-decay-half-life
+	CPUPercentile      float64       // --target-cpu-percentile
+	LowerCPUPercentile float64       // --recommendation-lower-bound-cpu-percentile
+	Margin             float64       // --recommendation-margin-fraction
+	CPUHalfLife        time.Duration // --cpu-histogram-decay-half-life
 }
 
 var (
 	// Default are VPA's defaults.
-	Default = Settings{CPUPercentile: 0.9, Margin: 0.15, CPUHalfLife: day}
+	Default = Settings{CPUPercentile: 0.9, LowerCPUPercentile: 0.5, Margin: 0.15, CPUHalfLife: day}
 	// Gardener are the settings for Gardener's hosted control planes. bench/README.md has the sources.
-	Gardener = Settings{CPUPercentile: 0.9, Margin: 0.05, CPUHalfLife: 15 * time.Minute}
+	Gardener = Settings{CPUPercentile: 0.9, LowerCPUPercentile: 0.7, Margin: 0.05, CPUHalfLife: 15 * time.Minute}
 )
 
 func (s Settings) String() string {
@@ -54,7 +55,7 @@ func New(s Settings) *Recommender {
 		pods:  map[string]*vpamodel.ContainerState{},
 		logic: vpalogic.CreatePodResourceRecommender(vpalogic.RecommendationConfig{
 			SafetyMarginFraction: s.Margin,
-			TargetCPUPercentile:  s.CPUPercentile, LowerBoundCPUPercentile: 0.5, UpperBoundCPUPercentile: 0.95,
+			TargetCPUPercentile:  s.CPUPercentile, LowerBoundCPUPercentile: s.LowerCPUPercentile, UpperBoundCPUPercentile: 0.95,
 			TargetMemoryPercentile: 0.9, LowerBoundMemoryPercentile: 0.5, UpperBoundMemoryPercentile: 0.95,
 			ConfidenceIntervalCPU: day, ConfidenceIntervalMemory: day,
 		}),
