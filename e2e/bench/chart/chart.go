@@ -34,7 +34,6 @@ type Style int
 const (
 	Line Style = iota
 	LinePoints
-	Points
 	Dashed
 )
 
@@ -123,16 +122,13 @@ func (panel *Panel) draw(canvas draw.Canvas) {
 }
 
 func (s *Series) addTo(p *plot.Plot, xys plotter.XYs) {
-	var thumbnails []plot.Thumbnailer
-	if s.Style != Points {
-		line := &plotter.Line{XYs: xys, LineStyle: draw.LineStyle{Color: s.Color, Width: 1}}
-		if s.Style == Dashed {
-			line.Dashes = []vg.Length{4, 3}
-		}
-		p.Add(line)
-		thumbnails = append(thumbnails, line)
+	line := &plotter.Line{XYs: xys, LineStyle: draw.LineStyle{Color: s.Color, Width: 1}}
+	if s.Style == Dashed {
+		line.Dashes = []vg.Length{4, 3}
 	}
-	if s.Style == Points || s.Style == LinePoints {
+	p.Add(line)
+	thumbnails := []plot.Thumbnailer{line}
+	if s.Style == LinePoints {
 		glyph := draw.GlyphStyle{Color: s.Color, Radius: 2.5, Shape: draw.CircleGlyph{}}
 		points := &plotter.Scatter{XYs: xys, GlyphStyle: glyph}
 		p.Add(points)

@@ -63,7 +63,7 @@ func TestPointsOutsideTheScaleAreLeftOut(t *testing.T) {
 	invalid := []Point{{0, 1, "zero"}, {1, -1, "negative"}, {1, math.NaN(), "undefined"}, {math.Inf(1), 1, "endless"}}
 	got := texts(t, SVG(2,
 		Panel{X: log, Y: log, Series: []Series{{Color: Red, Points: invalid}}},
-		Panel{X: log, Y: log, Series: []Series{{Color: Red, Style: Points, Points: []Point{{1, 1, "single"}}}}},
+		Panel{X: log, Y: log, Series: []Series{{Color: Red, Style: LinePoints, Points: []Point{{1, 1, "single"}}}}},
 		Panel{Series: []Series{{Color: Red, Points: []Point{{0, 0, "origin"}}}}},
 		Panel{},
 	))
@@ -80,7 +80,7 @@ func TestPointsOutsideTheScaleAreLeftOut(t *testing.T) {
 }
 
 func TestLabelsDoNotCoverEachOther(t *testing.T) {
-	series := Series{Color: Blue, Style: Points, Points: []Point{{1, 1, "first"}, {1, 1, "second"}, {5, 5, ""}}}
+	series := Series{Color: Blue, Style: LinePoints, Points: []Point{{1, 1, "first"}, {1, 1, "second"}, {5, 5, ""}}}
 	got := texts(t, SVG(1, Panel{Series: []Series{series}}))
 	if distance := math.Abs(got["first"].Y - got["second"].Y); distance < 9 {
 		t.Errorf("labels in a 9 pt font are %.1f pt apart", distance)
