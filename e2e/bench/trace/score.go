@@ -81,7 +81,7 @@ func (all Results) Total() (total Result) {
 	return total
 }
 
-// NoSeries, as the index of a series to leave out, leaves out none.
+// NoSeries is the index that makes Without leave out nothing.
 const NoSeries = -1
 
 // Without returns the results of all series but one.
