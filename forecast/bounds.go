@@ -12,7 +12,6 @@ import (
 	"github.com/metapilot/metapilot/gitops"
 	"github.com/metapilot/metapilot/gitops/proposal"
 	"github.com/metapilot/metapilot/scaler/simulate"
-	"github.com/metapilot/metapilot/scaler/snapshot"
 )
 
 // BlockingBounds returns, by cell, the policy bounds that keep components from their desired sizes. Skipped explains
@@ -30,7 +29,7 @@ func BlockingBounds(ctx context.Context, cells []gitops.Cell, c *Config) (bounds
 	bounds, matches := map[string][]proposal.Bound{}, snapshotMatches{}
 	for _, group := range groupRegions(nil, cells) {
 		some := group.cells(cells)
-		current, _, _, invalid := buildInventories(some, some)
+		current, invalid := inventoryOf(some)
 		if invalid != nil {
 			return nil, nil, invalid
 		}
@@ -90,7 +89,7 @@ func (s *boundSearch) replay(ctx context.Context, file *snapshotFile) error {
 		return err
 	}
 	defer in.Close()
-	r, err := snapshot.NewReader(in)
+	r, err := readSnapshot(in)
 	if err != nil {
 		return err
 	}

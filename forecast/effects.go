@@ -7,6 +7,8 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/gitops/report"
+	"github.com/metapilot/metapilot/internal/effect"
+	"github.com/metapilot/metapilot/internal/private"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
 	scalerreport "github.com/metapilot/metapilot/scaler/report"
@@ -21,18 +23,21 @@ const toleratedCPUShortage = 6000
 
 // scalerEffects converts the replay of one ClusterScaler to effects on its components.
 func scalerEffects(replayed *simulate.Revised, sizes map[string]componentSize) (effects []report.Effect) {
-	if replayed.Abandoned {
-		effects = append(effects, report.Effect{Kind: report.Abandoned, Says: "its ClusterScaler is removed"})
-	}
 	for i := range replayed.Ruled {
 		d := &replayed.Ruled[i]
 		blocked := ""
 		if !replayed.Abandoned {
 			blocked = newlyBlocked(d)
 		}
-		if effect, affected := componentEffect(d, sizes[d.Component].pods, blocked); affected {
-			effects = append(effects, effect)
+		if e, affected := componentEffect(d, sizes[d.Component].pods, blocked); affected {
+			effects = append(effects, e)
 		}
+	}
+	if len(effects) == 0 && len(replayed.Ruled) > len(replayed.Unknown) && !replayed.Abandoned {
+		effects = append(effects, report.Effect{Kind: effect.Unaffected})
+	}
+	for i := range effects {
+		private.Of(&effects[i]).Replayed = true
 	}
 	return effects
 }

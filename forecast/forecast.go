@@ -13,7 +13,9 @@ import (
 	"github.com/metapilot/metapilot/gitops"
 	"github.com/metapilot/metapilot/gitops/proposal"
 	"github.com/metapilot/metapilot/gitops/report"
+	"github.com/metapilot/metapilot/internal/private"
 	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/rendered"
 	"github.com/metapilot/metapilot/scaler/simulate"
 )
 
@@ -29,7 +31,11 @@ type Config struct {
 	// Stale is how long before At a snapshot may end without being reported as stale.
 	Stale      time.Duration
 	Simulation simulate.Simulation
+
+	reviewField
 }
+
+type reviewField = private.Field[rendered.Review]
 
 // Compare adds the effects of changing the old cells to the next ones to the report.
 func Compare(ctx context.Context, old, next []gitops.Cell, c *Config, r *report.Report) error {
@@ -37,55 +43,70 @@ func Compare(ctx context.Context, old, next []gitops.Cell, c *Config, r *report.
 	if err != nil {
 		return err
 	}
-	failed := regionNames(slices.DeleteFunc(slices.Concat(old, next), func(c gitops.Cell) bool { return c.Err == nil }))
-	old, next = comparableCells(old, next, r)
-	matches := snapshotMatches{}
+	all := &forecast{
+		Config: c, report: r, owners: rendered.Compare(describeAll(old), describeAll(next)),
+		matches: snapshotMatches{}, tenants: tenantKeys(slices.Concat(old, next)), unrendered: map[string]string{},
+	}
 	moves := gitops.Moves(old, next)
 	r.Warnings = append(r.Warnings, moveWarnings(moves)...)
 	for _, group := range groupRegions(moves, old, next) {
 		f := &comparison{
-			Config: c, report: r, files: filesFor(files, group), matches: matches,
+			forecast: all, files: filesFor(files, group),
 			sizes: map[objectKey]map[string]componentSize{}, inSnapshot: map[objectKey]bool{},
 		}
 		if err := f.compare(ctx, group.cells(old), group.cells(next)); err != nil {
 			return err
 		}
 	}
-	for _, file := range files {
-		// The tenants of a region that fails to render are unknown, so its snapshot cannot be expected to match.
-		if err := matches[file.name]; err != nil && !slices.ContainsFunc(failed, file.covers) {
-			r.Red = append(r.Red, fmt.Sprintf("%s: %v", path.Join(c.Folder, file.name), err))
-		}
-	}
+	all.reportMismatches(files, slices.Concat(old, next))
+	addFindings(r, private.Of(c).Findings, all.unrendered)
 	return nil
 }
 
+// forecast is the state for all regions.
+type forecast struct {
+	*Config
+	report     *report.Report
+	owners     *rendered.Comparison
+	matches    snapshotMatches
+	tenants    map[objectKey]bool // Those of either revision.
+	unrendered map[string]string  // By namespace, another tenant that a snapshot has.
+}
+
+// reportMismatches names the snapshots that fit no region. They cannot be expected to if tenants may be unrendered.
+func (f *forecast) reportMismatches(files []snapshotFile, cells []gitops.Cell) {
+	failed := regionNames(slices.DeleteFunc(cells, func(c gitops.Cell) bool { return c.Err == nil }))
+	for _, file := range files {
+		name, incomplete := path.Join(f.Folder, file.name), private.Of(f.Config).Incomplete
+		switch err := f.matches[file.name]; {
+		case err == nil || slices.ContainsFunc(failed, file.covers):
+		case incomplete != nil && incomplete():
+			f.report.Unknown = append(f.report.Unknown, name+" is not replayed, because none of its ClusterScalers is rendered")
+		default:
+			f.report.Red = append(f.report.Red, fmt.Sprintf("%s: %v", name, err))
+		}
+	}
+}
+
 func (f *comparison) compare(ctx context.Context, old, next []gitops.Cell) error {
-	r := f.report
-	before, after, retained, rejected := buildInventories(old, next)
-	if before == nil {
-		return rejected
+	if err := f.buildInventories(old, next); err != nil {
+		return err
 	}
-	r.Red = append(r.Red, errorMessages(rejected)...)
-	if len(retained) > 0 {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("%s removed from Git will keep running until deleted with kubectl: %s",
-			render.Count(len(retained), "tenant"), abbreviate(retained)))
-	}
-	r.Warnings = append(r.Warnings, expiredProposals(after, f.At)...)
-	f.before, f.after, f.regions = before, after, regionsByNamespace(old, next)
+	f.report.Warnings = append(f.report.Warnings, expiredProposals(f.after, f.At)...)
+	f.regions, f.cells = regionsByNamespace(old, next), [2][]gitops.Cell{old, next}
 	if err := f.replaySnapshots(ctx); err != nil {
 		return err
 	}
-	f.compareTenants()
+	f.compareObjects()
 	return nil
 }
 
 // comparison is the state for one group of regions.
 type comparison struct {
-	*Config
-	report        *report.Report
+	*forecast
 	files         []snapshotFile
-	matches       snapshotMatches
+	cells         [2][]gitops.Cell
+	transitions   []*transition
 	before, after *inventory
 	regions       map[string]string                      // By namespace.
 	sizes         map[objectKey]map[string]componentSize // From snapshots, by tenant and component.
@@ -108,32 +129,6 @@ func expiredProposals(in *inventory, now time.Time) (warnings []string) {
 		}
 	}
 	return warnings
-}
-
-// comparableCells treats a cell that fails to render in either revision as unchanged, because its effects are unknown.
-func comparableCells(old, next []gitops.Cell, r *report.Report) (before, after []gitops.Cell) {
-	unknown, rendered := gitops.UnknownCells(old, next), map[string]bool{}
-	oldErrors := gitops.UnknownCells(old, slices.DeleteFunc(slices.Clone(next), func(c gitops.Cell) bool { return c.Err != nil }))
-	for _, c := range old {
-		if c.Err == nil && oldErrors[c.Name] == nil {
-			before, rendered[c.Name] = append(before, c), true
-			if unknown[c.Name] != nil {
-				after = append(after, c)
-			}
-		}
-	}
-	for _, c := range next {
-		if c.Err != nil || unknown[c.Name] != nil && rendered[c.Name] {
-			continue
-		}
-		after = append(after, c)
-		if err := oldErrors[c.Name]; err != nil {
-			before = append(before, c)
-			r.Unknown = append(r.Unknown, fmt.Sprintf("changes in cell %s are unknown, because its old revision fails to render: %s",
-				c.Name, errorMessages(err)[0]))
-		}
-	}
-	return before, after
 }
 
 // errorMessages returns one message for each of the joined errors.

@@ -14,6 +14,8 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/gitops"
 	"github.com/metapilot/metapilot/internal/manifest"
+	"github.com/metapilot/metapilot/internal/private"
+	"github.com/metapilot/metapilot/internal/rendered"
 	"github.com/metapilot/metapilot/scaler/simulate"
 )
 
@@ -33,33 +35,113 @@ type inventory struct {
 	objects map[string]*unstructured.Unstructured // By kind, namespace and name, with defaults applied.
 }
 
-// buildInventories returns what the cluster holds before and after the change. An object stays as it was if it
-// is retained after its removal from Git, or if the API server would reject the update. Retained lists the tenants of
-// the first case, and rejected the errors of the second. The inventories are nil if the CRDs cannot be loaded.
-func buildInventories(old, next []gitops.Cell) (before, after *inventory, retained []string, rejected error) {
-	before, after = newInventory(), newInventory()
+const tenantKind = "TenantCluster"
+
+// transition is what becomes of one of Metapilot's objects. The objects have their defaults.
+type transition struct {
+	kind      string
+	key       objectKey
+	old, next *unstructured.Unstructured // Nil if the revision lacks it.
+	deletion  string                     // Why it is deleted from the cluster, even if the new revision has it.
+	kept      bool                       // It leaves Git, but stays in the cluster.
+}
+
+// buildInventories finds what the cluster holds before and after the change.
+func (f *comparison) buildInventories(old, next []gitops.Cell) error {
+	f.before, f.after = newInventory(), newInventory()
 	oldObjects, newObjects := metapilotObjects(old), metapilotObjects(next)
-	for _, key := range sortedKeys(oldObjects) {
-		o := oldObjects[key]
-		if err := manifest.Default(o); err != nil {
-			return nil, nil, nil, err
+	all := maps.Clone(oldObjects)
+	maps.Copy(all, newObjects)
+	for _, key := range sortedKeys(all) {
+		t := &transition{kind: all[key][0].GetKind(), key: objectKey{all[key][0].Namespace, all[key][0].GetName()}}
+		var oldErr, nextErr error
+		t.old, oldErr = withDefaults(oldObjects[key])
+		t.next, nextErr = withDefaults(newObjects[key])
+		if err := cmp.Or(oldErr, nextErr); err != nil {
+			return err
 		}
-		if newObjects[key] == nil && gitops.Retained(o) {
-			newObjects[key] = o
-			if o.GetKind() == "TenantCluster" {
-				retained = append(retained, o.GetNamespace()+"/"+o.GetName())
-			}
+		for _, o := range oldObjects[key] {
+			t.deletion = cmp.Or(t.deletion, f.owners.Deletion(o))
 		}
-		rejected = errors.Join(rejected, before.add(key, o))
+		before, after := f.resolve(t, first(oldObjects[key]), first(newObjects[key]))
+		if before != nil && after != nil && before != after && t.deletion == "" && manifest.Change(before, after) != nil {
+			f.report.Red = append(f.report.Red, errorMessages(updateErrors(next, key, before, after))...)
+			after, t.next = before, before
+		}
+		f.report.Red = append(f.report.Red, errorMessages(errors.Join(f.before.add(key, before), f.after.add(key, after)))...)
+		if t.old != nil || t.next != nil {
+			f.transitions = append(f.transitions, t)
+		}
 	}
-	for _, key := range sortedKeys(newObjects) {
-		o := newObjects[key]
-		if old := oldObjects[key]; o != old && manifest.Change(old, o) != nil {
-			rejected, o = errors.Join(rejected, updateErrors(next, key, old, o)), old
-		}
-		rejected = errors.Join(rejected, after.add(key, o))
+	return nil
+}
+
+// resolve returns the object in the cluster before and after, and corrects the transition to match. An object that is
+// not deleted stays as it was if it is missing or invalid.
+func (f *comparison) resolve(t *transition, old, next *rendered.Object) (before, after *unstructured.Unstructured) {
+	if next != nil && next.Invalid {
+		t.next = nil
 	}
-	return before, after, retained, rejected
+	unknownBefore := f.isUnknown(old, next)
+	switch {
+	case t.deletion != "" && unknownBefore:
+		return nil, t.next
+	case t.deletion != "":
+	case unknownBefore:
+		return f.resolveUnknown(t), t.next
+	case t.next == nil && old != nil:
+		t.next, t.kept = t.old, f.owners.Successor(old) == nil && f.owners.HiddenBy(old) == nil
+	}
+	return t.old, t.next
+}
+
+func (f *comparison) isUnknown(old, next *rendered.Object) bool {
+	if old == nil {
+		return f.owners.RevealedBy(next) != nil
+	}
+	return old.Invalid
+}
+
+// resolveUnknown is for an object whose old revision fails to render. A tenant and its scaling are taken to be
+// unchanged. Anything else counts as created, because it may start an operation.
+func (f *comparison) resolveUnknown(t *transition) *unstructured.Unstructured {
+	if t.old = nil; t.next != nil && slices.Contains([]string{tenantKind, "ClusterScaler", "ScalingPolicy"}, t.kind) {
+		t.old = t.next
+		f.report.Unknown = append(f.report.Unknown, fmt.Sprintf("changes in namespace %s may be missing, because the old revision fails to render there", t.key.namespace))
+	}
+	return t.old
+}
+
+func first(definitions []*rendered.Object) *rendered.Object {
+	if len(definitions) == 0 {
+		return nil
+	}
+	return definitions[0]
+}
+
+// withDefaults returns a copy of an object as the API server would store it, or nil.
+func withDefaults(definitions []*rendered.Object) (*unstructured.Unstructured, error) {
+	if len(definitions) == 0 {
+		return nil, nil
+	}
+	o := definitions[0].DeepCopy()
+	o.SetNamespace(definitions[0].Namespace)
+	return o, manifest.Default(o)
+}
+
+// inventoryOf returns the valid objects of one revision.
+func inventoryOf(cells []gitops.Cell) (*inventory, error) {
+	in, objects := newInventory(), metapilotObjects(cells)
+	for _, key := range sortedKeys(objects) {
+		o, err := withDefaults(objects[key])
+		if err == nil && !objects[key][0].Invalid {
+			err = in.add(key, o)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return in, nil
 }
 
 // updateErrors returns the reasons for which the API server would reject an update, each with its file and line.
@@ -82,23 +164,45 @@ func newInventory() *inventory {
 	return &inventory{tenants: map[objectKey]*v1alpha1.TenantCluster{}, objects: map[string]*unstructured.Unstructured{}}
 }
 
-// metapilotObjects returns copies, because defaults are written into them.
-func metapilotObjects(cells []gitops.Cell) map[string]*unstructured.Unstructured {
-	all := map[string]*unstructured.Unstructured{}
+// describeAll returns the owners and gaps of cells.
+func describeAll(cells []gitops.Cell) []*rendered.Cell {
+	all := make([]*rendered.Cell, len(cells))
 	for i := range cells {
-		for _, o := range cells[i].Objects {
-			if o.GroupVersionKind().Group != v1alpha1.GroupVersion.Group {
-				continue
-			}
-			object := o.DeepCopy()
-			object.SetNamespace(cmp.Or(o.GetNamespace(), cells[i].Namespace))
-			all[object.GetKind()+" "+object.GetNamespace()+"/"+object.GetName()] = object
+		c := &cells[i]
+		if all[i] = *private.Of(c); all[i] == nil {
+			all[i] = rendered.Plain(c.Name, c.Region, c.Namespace, c.Objects, c.Err)
 		}
 	}
 	return all
 }
 
+// metapilotObjects returns the definitions of each object. There are several if meta clusters share a cell.
+func metapilotObjects(cells []gitops.Cell) map[string][]*rendered.Object {
+	all := map[string][]*rendered.Object{}
+	for _, c := range describeAll(cells) {
+		for _, o := range c.Objects {
+			if o.IsMetapilot() {
+				all[o.String()] = append(all[o.String()], o)
+			}
+		}
+	}
+	return all
+}
+
+func tenantKeys(cells []gitops.Cell) map[objectKey]bool {
+	keys := map[objectKey]bool{}
+	for _, definitions := range metapilotObjects(cells) {
+		if o := definitions[0]; o.GetKind() == tenantKind {
+			keys[objectKey{o.Namespace, o.GetName()}] = true
+		}
+	}
+	return keys
+}
+
 func (in *inventory) add(key string, o *unstructured.Unstructured) error {
+	if o == nil {
+		return nil
+	}
 	in.objects[key] = o
 	var err error
 	switch o.GetKind() {
@@ -108,7 +212,7 @@ func (in *inventory) add(key string, o *unstructured.Unstructured) error {
 	case "ClusterScaler":
 		in.Scalers = append(in.Scalers, v1alpha1.ClusterScaler{})
 		err = runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, &in.Scalers[len(in.Scalers)-1])
-	case "TenantCluster":
+	case tenantKind:
 		tenant := &v1alpha1.TenantCluster{}
 		err = runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, tenant)
 		in.tenants[objectKey{o.GetNamespace(), o.GetName()}] = tenant
@@ -126,7 +230,7 @@ func namespacesWithPolicyChanges(before, after *inventory) map[string]bool {
 	for _, pair := range [...]struct{ in, other *inventory }{{before, after}, {after, before}} {
 		for key, o := range pair.in.objects {
 			other := pair.other.objects[key]
-			if o.GetKind() == "TenantCluster" || other != nil && reflect.DeepEqual(o.Object, other.Object) {
+			if o.GetKind() != "ScalingPolicy" && o.GetKind() != "ClusterScaler" || other != nil && reflect.DeepEqual(o.Object, other.Object) {
 				continue
 			}
 			changed[o.GetNamespace()] = true

@@ -1,10 +1,12 @@
 package forecast
 
 import (
+	"bufio"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"path"
 	"slices"
@@ -128,7 +130,7 @@ func (p *snapshotReplay) run(ctx context.Context) error {
 		return err
 	}
 	defer in.Close()
-	r, err := snapshot.NewReader(in)
+	r, err := readSnapshot(in)
 	if err != nil {
 		return err
 	}
@@ -152,8 +154,20 @@ func (p *snapshotReplay) run(ctx context.Context) error {
 	return nil
 }
 
+func readSnapshot(in io.Reader) (*snapshot.Reader, error) {
+	const lfsPointer = "version https://git-lfs"
+	buffered := bufio.NewReader(in)
+	if start, _ := buffered.Peek(len(lfsPointer)); string(start) == lfsPointer {
+		return nil, errors.New("the file is a Git LFS pointer; run git lfs pull, and name its directory with --snapshots")
+	}
+	return snapshot.NewReader(buffered)
+}
+
 func (p *snapshotReplay) addScaler(replayed *simulate.Revised) {
 	key := objectKey{replayed.Of.Namespace, replayed.Of.Name}
+	if tenant := replayed.Of.Tenant; tenant != "" && !p.tenants[objectKey{key.namespace, tenant}] {
+		p.unrendered[key.namespace] = tenant
+	}
 	region, inGit := p.regions[key.namespace]
 	switch {
 	case !inGit:
@@ -204,9 +218,7 @@ func (p *snapshotReplay) addToReport(h *snapshot.Header, findings *simulate.Find
 	for _, problem := range findings.Wrong {
 		r.Warnings = append(r.Warnings, "new policy problem: "+problem)
 	}
-	if h.Usage == SampleUsage {
-		r.Warnings = append(r.Warnings, p.path+": "+sampleWarning)
-	} else if err := p.checkAge(h); err != nil {
+	if err := p.checkAge(h); err != nil && h.Usage != SampleUsage {
 		r.Warnings = append(r.Warnings, fmt.Sprintf("%s: %v", p.path, err))
 	}
 	if p.partial > 0 {
@@ -216,7 +228,11 @@ func (p *snapshotReplay) addToReport(h *snapshot.Header, findings *simulate.Find
 	for reason, n := range p.noUsage {
 		r.Unknown = append(r.Unknown, fmt.Sprintf("no forecast for %s in %s: %s", render.Count(n, "component"), p.path, reason))
 	}
-	if p.At.IsZero() {
+	switch {
+	case len(p.effects) == 0:
+	case h.Usage == SampleUsage:
+		r.Unknown = append(r.Unknown, p.path+": "+sampleWarning)
+	case p.At.IsZero():
 		r.Unknown = append(r.Unknown, "the age of snapshots was not checked, because the change is not committed")
 	}
 }

@@ -2,28 +2,49 @@ package forecast
 
 import (
 	"fmt"
-	"maps"
-	"reflect"
-	"slices"
+	"strings"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/gitops/report"
+	"github.com/metapilot/metapilot/internal/effect"
+	"github.com/metapilot/metapilot/internal/private"
 	"github.com/metapilot/metapilot/internal/render"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// compareTenants reports the tenants that are created or deleted, and the effects of changed specs.
-func (f *comparison) compareTenants() {
-	both := maps.Clone(f.before.tenants)
-	maps.Copy(both, f.after.tenants)
-	for _, key := range slices.SortedFunc(maps.Keys(both), compareKeys) {
-		old, next := f.before.tenants[key], f.after.tenants[key]
-		switch {
-		case old == nil:
-			f.addEffect(key, f.tenantEffect(key, next, report.Created, 1))
-		case next == nil:
-			f.addEffect(key, f.tenantEffect(key, old, report.Deleted, -1))
-		case !reflect.DeepEqual(old.Spec, next.Spec):
+func (f *comparison) addTenantDeletion(t *transition) {
+	e := report.Effect{Kind: report.Deleted}
+	if old := f.before.tenants[t.key]; old != nil {
+		e = f.tenantEffect(t.key, old, report.Deleted, -1)
+	}
+	data, again := "its data is deleted", ", and it is created again without data"
+	switch policy, _ := specOf(t.old)["deletionPolicy"].(string); v1alpha1.DeletionPolicy(policy) {
+	case v1alpha1.DeletionPolicyRetain:
+		data, again, private.Of(&e).DataKept = "its data is kept (deletionPolicy: Retain)", ", and adopted when it is created again", true
+	case v1alpha1.DeletionPolicyBackupAndDelete:
+		data, private.Of(&e).DataKept = "its data is kept only in a final backup (deletionPolicy: BackupAndDelete)", true
+	default:
+	}
+	if e.Says = t.deletion + "; " + data; t.next != nil {
+		e.Says, e.Adds = e.Says+again, report.Amounts{}
+	}
+	f.addEffect(t.key, e)
+}
+
+// addTenantUpdate reports the pods that stop, start or are replaced.
+func (f *comparison) addTenantUpdate(key objectKey, specChanged bool) {
+	switch old, next := f.before.tenants[key], f.after.tenants[key]; {
+	case next.Spec.Hibernate && !old.Spec.Hibernate:
+		e := f.tenantEffect(key, old, effect.Disrupted, -1)
+		e.Says = "TenantCluster hibernates: all its pods stop, and its API is unavailable; its data is kept"
+		f.addEffect(key, e)
+	case old.Spec.Hibernate && !next.Spec.Hibernate:
+		e := f.tenantEffect(key, next, report.Grown, 1)
+		e.Says = "TenantCluster wakes from hibernation"
+		f.addEffect(key, e)
+	case !next.Spec.Hibernate:
+		f.addFileChanges(key, old)
+		if specChanged {
 			f.addRestarts(key, old, next)
 			f.addReplicaChanges(key, old, next)
 		}
@@ -38,6 +59,9 @@ func (f *comparison) addEffect(tenant objectKey, e report.Effect) {
 // tenantEffect adds (sign 1) or removes (sign -1) the requests of a whole tenant.
 func (f *comparison) tenantEffect(key objectKey, t *v1alpha1.TenantCluster, kind report.Kind, sign int64) report.Effect {
 	e := report.Effect{Kind: kind, Says: "Kubernetes " + t.Spec.Version}
+	if t.Spec.Hibernate {
+		return e
+	}
 	for _, component := range tenantplan.ComponentsOf(t) {
 		size := f.currentSize(key, t, component)
 		e.Pods += size.pods
@@ -61,7 +85,11 @@ func (f *comparison) currentSize(key objectKey, t *v1alpha1.TenantCluster, compo
 func (f *comparison) addRestarts(key objectKey, old, next *v1alpha1.TenantCluster) {
 	replacements, err := tenantplan.Replacements(old, next)
 	for _, message := range errorMessages(err) {
-		f.report.Red = append(f.report.Red, fmt.Sprintf("the master-operator would not apply TenantCluster %s: %s", key, message))
+		format := "the master-operator would not apply TenantCluster %s: %s"
+		if strings.Contains(message, "${") {
+			format = "not assessed: TenantCluster %s has a variable whose value is unknown: %s"
+		}
+		f.report.Red = append(f.report.Red, fmt.Sprintf(format, key, message))
 	}
 	for _, r := range replacements {
 		pods := max(int(r.Pods), f.sizes[key][r.Component].pods)

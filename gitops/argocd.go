@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/gobwas/glob"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/kustomize/api/types"
 
 	"github.com/metapilot/metapilot/internal/manifest"
@@ -41,6 +42,7 @@ type argoSource struct {
 	Directory      *argoDirectory `json:"directory"`
 
 	field []string // Its path in the Application.
+	files *source  // Its repository.
 }
 
 type argoDirectory struct {
@@ -131,8 +133,8 @@ func (r *repository) applyArgo(o *object) (built result, destination string, err
 		return built, "", o.errorAt("spec", "Application %s has neither source nor sources", o.GetName())
 	}
 	for i := range sources {
-		objects, failed := b.build(&sources[i])
-		err = errors.Join(err, failed)
+		own := b.buildSource(&sources[i])
+		objects := own.objects
 		b.setNamespace(objects)
 		// An object of a later source replaces the same object of an earlier one.
 		later := map[string]bool{}
@@ -140,9 +142,52 @@ func (r *repository) applyArgo(o *object) (built result, destination string, err
 			later[identity(objects[j].Unstructured, "")] = true
 		}
 		built.objects = slices.DeleteFunc(built.objects, func(earlier object) bool { return later[identity(earlier.Unstructured, "")] })
-		built.objects = append(built.objects, objects...)
+		built.merge(own)
 	}
-	return built, b.spec.cluster(), err
+	return built, b.spec.cluster(), nil
+}
+
+// buildSource gives each failure the inputs of its own source.
+func (b *argoBuild) buildSource(s *argoSource) result {
+	built, err := b.build(s)
+	if err != nil {
+		f := newFailure(err)
+		f.Paths = b.localFiles(s)
+		built = result{failures: []failure{f}}
+	}
+	written, _, _ := unstructured.NestedFieldNoCopy(b.owner.Object, s.field[:2]...)
+	if all, isList := written.([]any); isList {
+		index, _ := strconv.Atoi(s.field[2])
+		written = all[index]
+	}
+	for i := range built.failures {
+		f := &built.failures[i]
+		if f.Key += " " + strings.Join(s.field, "."); f.Inputs == "" && f.entry == "" {
+			f.Evidence = append([]string{}, f.Paths...)
+			if s.Chart == "" && s.files == nil && path.Clean(s.Path) != "." {
+				f.Evidence = append(f.Evidence, b.fromRoot(s.Path))
+			}
+			f.setInputs(map[string]any{"name": b.owner.GetName(), "source": written, "destination": b.spec.Destination})
+		}
+		if s.Chart != "" {
+			f.Namespace = b.spec.Destination.Namespace
+		}
+	}
+	return built
+}
+
+// localFiles returns the files of this repository that a source which is not rendered would read.
+func (b *argoBuild) localFiles(s *argoSource) (names []string) {
+	if s.files != nil && s.Path != "" {
+		names = append(names, s.files.fromRoot(s.Path))
+	}
+	for _, reference := range cmp.Or(s.Helm, &argoHelm{}).ValueFiles {
+		if name, err := b.valueFile(s, "", reference); err == nil && strings.HasPrefix(reference, "$") {
+			names = append(names, name)
+			b.use(name)
+		}
+	}
+	return names
 }
 
 func (b *argoBuild) setNamespace(objects []object) {
@@ -161,34 +206,55 @@ func (b *argoBuild) errorAt(s *argoSource, field, format string, args ...any) er
 // pinnedRevision matches commit hashes, versions and version ranges, but not branch names.
 var pinnedRevision = regexp.MustCompile(`^([0-9a-f]{7,40}$|refs/tags/|[v<>=~^ ]*\d+\.[\d*x])`)
 
-// checkLocal returns an error unless the source is the revision that is rendered, and needs no other program.
-func (b *argoBuild) checkLocal(s *argoSource) error {
-	var field, reason string
-	switch {
-	case s.Chart != "":
-		field, reason = "chart", "the chart "+s.Chart+" is in a remote repository"
-	case !slices.Contains(b.ownURLs, normalURL(s.RepoURL)) && (len(b.ownURLs) > 0 || len(b.remotes) > 0):
-		field, reason = "repoURL", "its source is another repository, "+withoutCredentials(s.RepoURL)
-	case pinnedRevision.MatchString(s.TargetRevision):
-		field, reason = "targetRevision", "it is pinned to revision "+s.TargetRevision
-	case s.Plugin != nil:
-		field, reason = "plugin", "it uses a plugin, and rendering executes no programs"
-	default:
-		return nil
-	}
-	return b.errorAt(s, field, "cannot be rendered, because %s; commit its manifests to this repository, %s", reason, skipRemedy)
+func (b *argoBuild) opaqueAt(s *argoSource, field, format string, args ...any) error {
+	return b.owner.opaqueAt(strings.Join(s.field, ".")+"."+field, format, args...)
 }
 
-func (b *argoBuild) build(s *argoSource) ([]object, error) {
-	if err := b.checkLocal(s); err != nil || s.Ref != "" && s.Path == "" {
-		return nil, err
+func (r *repository) isOwnURL(url string) bool {
+	return slices.Contains(r.ownURLs, normalURL(url)) || len(r.ownURLs)+len(r.remotes) == 0
+}
+
+// repositoryOf returns the files of a Git source.
+func (b *argoBuild) repositoryOf(s *argoSource) (*source, error) {
+	field, reason := "targetRevision", "it is pinned to revision "+s.TargetRevision
+	if !b.isOwnURL(s.RepoURL) {
+		field, reason = "repoURL", "its source is another repository, "+withoutCredentials(s.RepoURL)
+	} else if !pinnedRevision.MatchString(s.TargetRevision) {
+		return &b.source, nil
 	}
-	folder := b.fromRoot(s.Path)
+	files, err := b.remoteRepository(s.RepoURL, s.TargetRevision)
+	if err != nil {
+		return nil, b.opaqueAt(s, field, "%s%s", reason, remoteNote(err))
+	}
+	return files, nil
+}
+
+func (b *argoBuild) build(s *argoSource) (built result, err error) {
+	if s.Chart != "" {
+		return b.buildRemoteChart(s)
+	}
+	if s.Ref != "" && s.Path == "" {
+		return built, nil
+	}
+	if s.files, err = b.repositoryOf(s); err != nil {
+		return built, err
+	}
+	folder, branch := s.files.fromRoot(s.Path), otherBranch(s.TargetRevision)
 	if !b.isDir(folder) {
-		return nil, b.errorAt(s, "path", "%s is not a directory in this repository", s.Path)
+		return built, b.owner.missingFolder(strings.Join(s.field, ".")+".path", s.Path, branch)
 	}
 	if err := b.applyOverrides(s, folder); err != nil {
-		return nil, err
+		return built, err
+	}
+	built, err = b.buildLocal(s, folder)
+	built.setSource(folder, branch)
+	return built, err
+}
+
+// buildLocal chooses the tool for a folder as Argo CD does.
+func (b *argoBuild) buildLocal(s *argoSource, folder string) (result, error) {
+	if s.Plugin != nil {
+		return result{}, b.opaqueAt(s, "plugin", "it uses a plugin, and rendering executes no programs")
 	}
 	b.use(folder)
 	switch {
@@ -196,9 +262,9 @@ func (b *argoBuild) build(s *argoSource) ([]object, error) {
 	case s.Helm != nil || s.Kustomize == nil && b.exists(path.Join(folder, "Chart.yaml")):
 		return b.buildChart(s, folder)
 	case b.kustomizationFile(folder) != "":
-		return b.kustomize(&b.source, folder, s.Kustomize.overlay(&b.source, folder, b.owner.file))
+		return b.kustomize(&b.source, folder, s.Kustomize.overlay(&b.source, folder, b.owner.file)), nil
 	case s.Kustomize != nil:
-		return nil, b.errorAt(s, "path", "%s has no kustomization.yaml", s.Path)
+		return result{}, b.errorAt(s, "path", "%s has no kustomization.yaml", s.Path)
 	}
 	return b.buildDirectory(s, folder)
 }
@@ -218,30 +284,30 @@ func (b *argoBuild) applyOverrides(s *argoSource, folder string) error {
 			return fmt.Errorf("%s: %w", name, err)
 		}
 	}
-	return b.checkLocal(s)
+	return nil
 }
 
-func (b *argoBuild) buildDirectory(s *argoSource, folder string) ([]object, error) {
+func (b *argoBuild) buildDirectory(s *argoSource, folder string) (built result, err error) {
 	options := cmp.Or(s.Directory, &argoDirectory{})
 	include, includeErr := glob.Compile(cmp.Or(options.Include, "*"))
 	exclude, excludeErr := glob.Compile(options.Exclude)
 	if err := errors.Join(includeErr, excludeErr); err != nil {
-		return nil, b.errorAt(s, "directory", "invalid include or exclude pattern: %w", err)
+		return built, b.errorAt(s, "directory", "invalid include or exclude pattern: %w", err)
 	}
-	var built result
-	err := b.walk(folder, func(name string, isDir bool) bool {
+	err = b.walk(folder, func(name string, isDir bool) bool {
 		if inside := strings.TrimPrefix(name, folder+"/"); !isDir && include.Match(inside) && !exclude.Match(inside) {
 			b.addDirectoryFile(name, folder, &built)
 		}
 		return options.Recurse
 	})
-	return built.objects, errors.Join(err, built.err())
+	return built, err
 }
 
 func (b *argoBuild) addDirectoryFile(name, folder string, built *result) {
 	switch {
 	case path.Ext(name) == ".jsonnet":
-		built.add(name, nil, fmt.Errorf("%s: Jsonnet is not rendered; commit its output, or exclude the file", name))
+		built.add(name, nil, opaque(fmt.Errorf("%s: Jsonnet is not rendered", name)))
+		b.use(name)
 	case !manifest.IsManifest(name) || b.skipsRendering(name):
 	case isKustomizationFile(name) && len(b.file(name).objects) > 0:
 		built.add(name, nil, fmt.Errorf("%s: Application %s would apply this kustomization as an object; "+

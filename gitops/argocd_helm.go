@@ -9,12 +9,24 @@ import (
 	"helm.sh/helm/v4/pkg/strvals"
 )
 
+func (b *argoBuild) buildRemoteChart(s *argoSource) (result, error) {
+	repository := s.RepoURL
+	if !strings.Contains(repository, "://") {
+		repository = "oci://" + repository
+	}
+	name, err := b.remoteChart(repository, s.Chart, s.TargetRevision)
+	if err != nil {
+		return result{}, b.opaqueAt(s, "chart", "the chart %s is in a remote repository%s", s.Chart, remoteNote(err))
+	}
+	return b.buildChart(s, name)
+}
+
 // buildChart renders a source as Argo CD's call of helm template does.
-func (b *argoBuild) buildChart(s *argoSource, folder string) ([]object, error) {
+func (b *argoBuild) buildChart(s *argoSource, folder string) (built result, err error) {
 	h := cmp.Or(s.Helm, &argoHelm{})
 	c, err := b.chart(folder)
 	if err != nil {
-		return nil, b.errorAt(s, "path", "%w", err)
+		return built, b.errorAt(s, "path", "%w", err)
 	}
 	in := &installation{
 		owner: b.owner, chart: c, name: cmp.Or(h.ReleaseName, b.owner.GetName()),
@@ -23,32 +35,42 @@ func (b *argoBuild) buildChart(s *argoSource, folder string) ([]object, error) {
 	}
 	for _, reference := range h.ValueFiles {
 		if err := b.addValueFile(in, s, folder, reference); err != nil {
-			return nil, err
+			return built, err
 		}
 	}
 	if err := b.addInlineValues(in, s, h); err != nil {
-		return nil, err
+		return built, err
 	}
 	if err := b.addParameters(in, s, h, folder); err != nil {
-		return nil, b.errorAt(s, "helm.parameters", "%w", err)
+		return built, b.errorAt(s, "helm.parameters", "%w", err)
 	}
-	return in.render()
+	return in.build(), nil
 }
 
 // valueFile resolves a file that is relative to the chart, to the repository (/file), or to another source ($ref/file).
-func (b *argoBuild) valueFile(folder, reference string) string {
+func (b *argoBuild) valueFile(s *argoSource, folder, reference string) (string, error) {
 	first, rest, _ := strings.Cut(reference, "/")
-	if first == "" || slices.ContainsFunc(b.spec.Sources, func(s argoSource) bool { return s.Ref != "" && "$"+s.Ref == first }) {
-		return b.fromRoot(rest)
+	if i := slices.IndexFunc(b.spec.Sources, func(s argoSource) bool { return s.Ref != "" && "$"+s.Ref == first }); i >= 0 {
+		files, err := b.repositoryOf(&b.spec.Sources[i])
+		if err != nil {
+			return "", err
+		}
+		return files.fromRoot(rest), nil
 	}
-	return b.join(folder, reference)
+	switch {
+	case s.files == nil || isRemote(reference) || strings.ContainsAny(reference, "*?["):
+		return "", b.opaqueAt(s, "helm.valueFiles", "%s is not the name of a file in this repository", withoutCredentials(reference))
+	case first == "":
+		return s.files.fromRoot(rest), nil
+	}
+	return b.join(folder, reference), nil
 }
 
 func (b *argoBuild) addValueFile(in *installation, s *argoSource, folder, reference string) error {
-	name := b.valueFile(folder, reference)
+	name, err := b.valueFile(s, folder, reference)
 	switch {
-	case isRemote(reference) || strings.ContainsAny(reference, "*?["):
-		return b.errorAt(s, "helm.valueFiles", "%s is not supported; list files of this repository by name", withoutCredentials(reference))
+	case err != nil:
+		return err
 	case !b.exists(name) && s.Helm.IgnoreMissingValueFiles:
 		return nil
 	case !b.exists(name):
@@ -93,7 +115,12 @@ func (b *argoBuild) addParameters(in *installation, s *argoSource, h *argoHelm, 
 	}
 	for _, p := range h.FileParameters {
 		err := strvals.ParseIntoFile(p.Name+"="+path.Clean(p.Path), in.values, func(reference []rune) (any, error) {
-			text, err := b.readBytes(b.valueFile(folder, string(reference)))
+			name, err := b.valueFile(s, folder, string(reference))
+			if err != nil {
+				return nil, err
+			}
+			b.use(name)
+			text, err := b.readBytes(name)
 			return string(text), err
 		})
 		if err != nil {

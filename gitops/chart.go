@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -17,10 +18,15 @@ import (
 	"helm.sh/helm/v4/pkg/chart/loader/archive"
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 	"helm.sh/helm/v4/pkg/ignore"
+	"k8s.io/apimachinery/pkg/runtime"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
 // chartFolder is a chart as it lies in the repository.
 type chartFolder struct {
+	folder   string
 	files    []*archive.BufferedFile
 	defaults layer
 	schema   *jsonschema.Schema // nil if it has none
@@ -31,7 +37,7 @@ type chartFolder struct {
 func (r *repository) chart(name string) (*chartFolder, error) {
 	once, _ := r.charts.LoadOrStore(name, sync.OnceValues(func() (*chartFolder, error) {
 		files, err := r.chartFiles(name, nil)
-		c := &chartFolder{files: files, defaults: layer{place: place{file: name + "/values.yaml", root: &yamlv3.Node{}}}}
+		c := &chartFolder{folder: name, files: files, defaults: layer{place: place{file: name + "/values.yaml", root: &yamlv3.Node{}}}}
 		for _, f := range files {
 			err = errors.Join(err, c.know(f.Name, f.Data))
 		}
@@ -60,7 +66,20 @@ func (r *repository) chartFiles(folder string, parents []string) (files []*archi
 	if files, err = r.readChartFolder(folder); err != nil {
 		return nil, err
 	}
+	r.useChartFiles(folder, files)
 	return r.addDependencies(files, folder, parents)
+}
+
+var chartFile = regexp.MustCompile(`^(Chart\.(yaml|lock)|requirements\..*|values\.(yaml|schema\.json)|(templates|charts|crds)/.*)$`)
+
+// useChartFiles leaves out the files that Helm loads but that have no effect, such as the values of an environment.
+func (r *repository) useChartFiles(folder string, files []*archive.BufferedFile) {
+	readsFiles := slices.ContainsFunc(files, func(f *archive.BufferedFile) bool { return bytes.Contains(f.Data, []byte(".Files")) })
+	for _, f := range files {
+		if chartFile.MatchString(f.Name) || readsFiles && !strings.HasPrefix(f.Name, "values") {
+			r.use(path.Join(folder, f.Name))
+		}
+	}
 }
 
 func (r *repository) readChartFolder(folder string) (files []*archive.BufferedFile, err error) {
@@ -87,7 +106,7 @@ func (r *repository) readChartFolder(folder string) (files []*archive.BufferedFi
 	return files, errors.Join(err, walkErr)
 }
 
-// addDependencies adds those with a file:// repository, as helm dependency build does, unless they are there already.
+// addDependencies adds the missing ones, as helm dependency build does. A remote one may stay missing.
 func (r *repository) addDependencies(files []*archive.BufferedFile, folder string, parents []string) ([]*archive.BufferedFile, error) {
 	c, err := loader.LoadFiles(files)
 	if err != nil {
@@ -99,11 +118,17 @@ func (r *repository) addDependencies(files []*archive.BufferedFile, folder strin
 	}
 	for _, d := range c.Metadata.Dependencies {
 		reference, local := strings.CutPrefix(d.Repository, "file://")
-		if !local || present[d.Name] {
+		if present[d.Name] {
 			continue
 		}
 		present[d.Name] = true
-		inner, err := r.chartFiles(r.join(folder, reference), append(slices.Clip(parents), folder))
+		name := r.join(folder, reference)
+		if !local {
+			if name, err = r.remoteChart(d.Repository, d.Name, d.Version); err != nil {
+				continue
+			}
+		}
+		inner, err := r.chartFiles(name, append(slices.Clip(parents), folder))
 		if err != nil {
 			return nil, err
 		}
@@ -139,12 +164,20 @@ func (c *chartFolder) know(file string, text []byte) (err error) {
 	return nil
 }
 
-// able is what clusters can do that things are rendered for: Kubernetes 1.36, the first version that Metapilot uses fully.
-var able = func() *common.Capabilities {
+// capabilities are what charts see: Kubernetes 1.36, the first version that Metapilot uses fully, with its CRDs.
+var capabilities = func() *common.Capabilities {
 	c := common.DefaultCapabilities.Copy()
 	c.KubeVersion = common.KubeVersion{Version: "v1.36.0", Major: "1", Minor: "36"}
+	scheme := runtime.NewScheme()
+	utilruntime.Must(v1alpha1.AddToScheme(scheme))
+	c.APIVersions = append(slices.Clone(c.APIVersions), v1alpha1.GroupVersion.String())
+	for kind := range scheme.KnownTypes(v1alpha1.GroupVersion) {
+		c.APIVersions = append(c.APIVersions, v1alpha1.GroupVersion.String()+"/"+kind)
+	}
 	return c
 }()
+
+const notDeterministic = "is not deterministic, so its output cannot be reviewed"
 
 // steady functions take the place of those that give something else each time. lookup and getHostByName find nothing without being told to.
 var steady = func() template.FuncMap {
@@ -154,7 +187,7 @@ var steady = func() template.FuncMap {
 		"genPrivateKey", "genCA", "genCAWithKey", "genSelfSignedCert", "genSelfSignedCertWithKey", "genSignedCert", "genSignedCertWithKey",
 	} {
 		f[name] = func(...any) (string, error) {
-			return "", fmt.Errorf("%s is not deterministic, so its output cannot be reviewed; store the value in a Secret instead", name)
+			return "", fmt.Errorf("%s %s; store the value in a Secret instead", name, notDeterministic)
 		}
 	}
 	return f

@@ -7,6 +7,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/metapilot/metapilot/internal/rendered"
 )
 
 // skipAnnotation, set to "true", leaves out what a Kustomization, HelmRelease or Application applies.
@@ -20,17 +22,22 @@ type cluster struct {
 	result
 	name      string
 	placement placement
-	configs   map[string]object // ConfigMaps, Secrets and GitRepositories, by kind, namespace and name.
+	configs   map[string]object // ConfigMaps, Secrets and Flux sources, by kind, namespace and name.
 	fallback  *cluster          // Has the configs of the parts of a repository whose cluster is unknown.
 	settled   bool              // No further configs are expected.
+
+	bootstrapped bool // Flux applies its root folder.
 }
 
 func newCluster(name string) *cluster { return &cluster{name: name, configs: map[string]object{}} }
 
 func (c *cluster) index(objects []object) {
 	for _, o := range objects {
-		if kind := o.GetKind(); kind == "ConfigMap" || kind == "Secret" || isGitRepository(&o) {
+		if kind := o.GetKind(); kind == "ConfigMap" || kind == "Secret" || o.is("source.toolkit.fluxcd.io", kind) {
 			c.configs[kind+" "+o.GetNamespace()+"/"+o.GetName()] = o
+		}
+		for _, name := range artifactNames(&o) {
+			c.configs[externalArtifact+" "+o.GetNamespace()+"/"+name] = o
 		}
 	}
 }
@@ -61,35 +68,60 @@ func (c *cluster) alternatives(kind, namespace, name string) string {
 		}
 	}
 	if len(all) == 0 {
-		return "add it to this repository, " + skipRemedy
+		return "add it to this repository"
 	}
 	return "available: " + cmp.Or(strings.Join(similar, ", "), strings.Join(all, ", "))
 }
 
 // isDeployer reports whether an object makes Flux or Argo CD apply files. HelmReleases are rendered later, by cell.
 func isDeployer(o *object) bool {
-	return isFluxKustomization(o) || isApplication(o) || o.is("argoproj.io", "ApplicationSet") ||
-		o.is("fluxcd.controlplane.io", "ResourceSet")
+	return isFluxKustomization(o) || isApplication(o) || isApplicationSet(o) || o.is("fluxcd.controlplane.io", "ResourceSet")
 }
 
-// skipNote returns a warning if the object has the skip annotation.
-func skipNote(o *object) string {
+// skipError returns an error if the object has the skip annotation.
+func skipError(o *object) error {
 	if stringAt(o, "metadata", "annotations", skipAnnotation) != "true" {
-		return ""
+		return nil
 	}
-	return o.errorAt("", "%s %s is not rendered, because it has the annotation %s", o.GetKind(), o.GetName(), skipAnnotation).Error()
+	return unrendered{o.errorAt("", "%s %s is not rendered, because it has the annotation %s", o.GetKind(), o.GetName(), skipAnnotation), rendered.Skipped}
+}
+
+// describe returns an object of the cluster with what is known about it. The namespace is for an object that has none.
+func (c *cluster) describe(o *object, namespace string) *rendered.Object {
+	described := &rendered.Object{
+		Unstructured: o.Unstructured, Origin: o.origin, Key: identity(o.Unstructured, namespace), File: o.file,
+		Scope: o.scope(), Scopes: o.inner(),
+		Cluster: rendered.Cluster{Name: c.name, Shared: c.placement == anyCluster, Named: c.placement == namedCluster},
+	}
+	if !unnamespaced[o.GetKind()] {
+		described.Namespace = cmp.Or(o.GetNamespace(), namespace)
+	}
+	switch described.Tools = rendered.Flux | rendered.ArgoCD; {
+	case c.bootstrapped:
+		described.Tools = rendered.Flux
+	case o.origin.Chart != "":
+		described.Tools |= rendered.Helm
+	}
+	return described
+}
+
+// adopt records that an owner in the cluster applies what has been built.
+func (c *cluster) adopt(owner *object, objects []object) {
+	described := c.describe(owner, defaultNamespace)
+	for i := range objects {
+		objects[i].origin.Owner = described
+	}
 }
 
 // deployment is everything that one root folder leads to.
 type deployment struct {
 	repo     *repository
 	folder   string
-	files    []string // The manifests of the root.
+	files    []string // See entryFiles.
 	clusters map[string]*cluster
 	pending  []pendingDeployer
 	seen     map[string]bool
 	local    bool // A deployer applies files of this repository.
-	warnings []string
 }
 
 type pendingDeployer struct {
@@ -134,6 +166,7 @@ func (d *deployment) selfManaged(home *cluster, built result) result {
 		home.settled = true
 		if own, _, err := d.repo.applyFlux(home, &o); err == nil {
 			d.seen[deployerKey(home, &o)], d.local = true, true
+			home.adopt(&o, own.objects)
 			return own
 		}
 	}
@@ -159,7 +192,8 @@ func deployerKey(c *cluster, o *object) string {
 // add gives a cluster what the last scope of via applies. The name is for the cell of its failures.
 func (d *deployment) add(c *cluster, built result, via []string, name string) {
 	for i := range built.failures {
-		built.failures[i].scope, built.failures[i].name = via[len(via)-1], name
+		built.failures[i].assign(via[len(via)-1])
+		built.failures[i].name = name
 	}
 	applied := map[place]bool{}
 	for i := range built.objects {
@@ -177,37 +211,36 @@ func (d *deployment) add(c *cluster, built result, via []string, name string) {
 
 // apply returns false if the deployer has to wait for others.
 func (d *deployment) apply(c *cluster, o *object) bool {
-	if note := skipNote(o); note != "" {
-		d.warnings = append(d.warnings, note)
-		return true
-	}
 	built, destination, err := d.build(c, o)
 	if errors.Is(err, errNotAppliedYet) && !c.settled {
 		return false
 	}
 	if err != nil {
-		built = result{failures: []failure{{err: err}}}
+		built = result{failures: []failure{newFailure(err)}}
 	}
-	d.local = d.local || err == nil
+	d.local = d.local || built.local
 	if destination != "" {
 		d.cluster(destination).placement = namedCluster
 	}
-	via := append(slices.Clip(o.via), d.folder+" "+identity(o.Unstructured, ""))
-	d.add(d.cluster(cmp.Or(destination, c.name)), built, via, strings.ToLower(o.GetKind())+"/"+o.GetName())
+	c.adopt(o, built.objects)
+	d.repo.attribute(c, o, built.failures)
+	d.add(d.cluster(cmp.Or(destination, c.name)), built, o.inner(), strings.ToLower(o.GetKind())+"/"+o.GetName())
 	return true
 }
 
 func (d *deployment) build(c *cluster, o *object) (built result, destination string, err error) {
-	switch {
+	switch err = skipError(o); {
+	case err != nil:
 	case len(o.via) > maxNesting:
 		err = o.errorAt("", "%s %s is nested more than %d levels deep; check whether it applies itself", o.GetKind(), o.GetName(), maxNesting)
 	case isFluxKustomization(o):
 		return d.repo.applyFlux(c, o)
 	case isApplication(o):
 		return d.repo.applyArgo(o)
+	case isApplicationSet(o):
+		return d.repo.applySet(o), "", nil
 	default:
-		err = o.errorAt("", "%s %s cannot be rendered, because its templates are not expanded; commit what it generates, %s",
-			o.GetKind(), o.GetName(), skipRemedy)
+		err = o.opaqueAt("", "its templates are not expanded")
 	}
 	return built, "", err
 }

@@ -11,17 +11,24 @@ import (
 	"github.com/pmezard/go-difflib/difflib"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
+
+	"github.com/metapilot/metapilot/gitops/internal/redact"
+	"github.com/metapilot/metapilot/internal/rendered"
 )
 
 // Change of an object between two fleets.
 type Change struct {
 	Cell, Region, Kind, Namespace, Name string
 	Old, New                            *unstructured.Unstructured // nil if it is not there; Secrets are masked
+
+	kept bool // It leaves Git, but stays in the cluster.
 }
 
-// Diff of two fleets by cells, kinds and names. Of a cell that is not rendered in one of them nothing is known, and nothing said: its Err has to be told.
+// Diff compares two fleets by cell, kind and name. It omits an object that may be missing from one of them only because
+// something fails to render there.
 func Diff(before, after *Fleet) (all []Change) {
-	pairs, unknown := map[string]*[2]Cell{}, UnknownCells(before.Cells, after.Cells)
+	comparison := rendered.Compare(describeAll(before.Cells), describeAll(after.Cells))
+	pairs := map[string]*[2]Cell{}
 	for i, f := range []*Fleet{before, after} {
 		for _, c := range f.Cells {
 			if pairs[c.Name] == nil {
@@ -31,15 +38,62 @@ func Diff(before, after *Fleet) (all []Change) {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(pairs)) {
-		if unknown[name] == nil {
-			all = append(all, changes(pairs[name][0], pairs[name][1])...)
-		}
+		all = append(all, knownChanges(comparison, &pairs[name][0], &pairs[name][1])...)
 	}
 	all = withoutMoves(all, compareRegions(before.Cells, after.Cells))
+	mask := redact.New(before.secrets(false), after.secrets(false))
 	for i := range all {
-		all[i].Old, all[i].New = mask(all[i].Old, all[i].New)
+		all[i].Old, all[i].New = mask.Objects(all[i].Old, all[i].New)
 	}
 	return all
+}
+
+// knownChanges returns those of a cell that no gap explains.
+func knownChanges(comparison *rendered.Comparison, before, after *Cell) (known []Change) {
+	old, next := byManifest(before), byManifest(after)
+	for _, c := range changes(*before, *after) {
+		unknown := false
+		if o := old[c.Old]; c.New == nil && o != nil {
+			successor := comparison.Successor(o)
+			unknown = comparison.HiddenBy(o) != nil || successor != nil && successor.Invalid
+			c.kept = successor == nil && comparison.Deletion(o) == ""
+		} else if o := next[c.New]; c.Old == nil && o != nil {
+			unknown = comparison.RevealedBy(o) != nil
+		}
+		if !unknown {
+			known = append(known, c)
+		}
+	}
+	return known
+}
+
+func byManifest(c *Cell) map[*unstructured.Unstructured]*rendered.Object {
+	objects := map[*unstructured.Unstructured]*rendered.Object{}
+	for _, o := range c.described().Objects {
+		objects[o.Unstructured] = o
+	}
+	return objects
+}
+
+// secrets returns the values of all Secrets, or only of those that rendering has copied values from.
+func (f *Fleet) secrets(onlyUsed bool) redact.Secrets {
+	secrets := redact.Secrets{}
+	for i := range f.Cells {
+		for _, o := range f.Cells[i].described().Objects {
+			if o.GetKind() == "Secret" && !onlyUsed {
+				secrets.Add(o.Unstructured, false)
+			}
+		}
+	}
+	if f.repo != nil {
+		f.repo.usedSecrets.Range(func(key, _ any) bool {
+			if o := key.(*unstructured.Unstructured); o.GetKind() == "Secret" {
+				secrets.Add(o, true)
+			}
+			return true
+		})
+	}
+	return secrets
 }
 
 // withoutMoves drops the objects that only move to another cell of their meta cluster, as when a folder is renamed.
@@ -105,39 +159,6 @@ func text(o *unstructured.Unstructured) string {
 	return string(raw)
 }
 
-// mask what is secret, and leave to be seen whether it changes.
-func mask(before, after *unstructured.Unstructured) (a, b *unstructured.Unstructured) {
-	if before != nil && before.GetKind() != "Secret" || after != nil && after.GetKind() != "Secret" {
-		return before, after
-	}
-	a, b = before.DeepCopy(), after.DeepCopy()
-	for _, field := range []string{"data", "stringData"} {
-		was, is := secrets(a, field), secrets(b, field)
-		for key, value := range was {
-			if now, still := is[key]; still && now == value {
-				was[key], is[key] = "(secret)", "(secret)"
-			} else {
-				was[key] = "(secret before)"
-			}
-		}
-		for key, value := range is {
-			if value != "(secret)" {
-				is[key] = "(secret after)"
-			}
-		}
-	}
-	return a, b
-}
-
-// secrets of a field, to be written over.
-func secrets(o *unstructured.Unstructured, field string) map[string]any {
-	if o == nil {
-		return nil
-	}
-	m, _ := o.Object[field].(map[string]any)
-	return m
-}
-
 // String is the change as a unified diff.
 func (c *Change) String() string {
 	name := fmt.Sprintf("%s %s/%s", c.Kind, c.Namespace, c.Name)
@@ -147,7 +168,7 @@ func (c *Change) String() string {
 	}
 	if c.New == nil {
 		to = "/dev/null"
-		if Retained(c.Old) {
+		if c.kept {
 			to += " (kept in the cluster until deleted manually)"
 		}
 	}
@@ -164,7 +185,8 @@ func lines(text string) []string {
 	return slices.Collect(strings.Lines(text))
 }
 
-// Retained reports whether an object is marked to stay in the cluster when it is removed from Git.
+// Retained reports whether an object is marked to stay in the cluster when it is removed from Git. Only the tool that
+// a mark belongs to honours it.
 func Retained(o *unstructured.Unstructured) bool {
 	const fluxPrune = "kustomize.toolkit.fluxcd.io/prune"
 	annotations := o.GetAnnotations()

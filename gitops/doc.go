@@ -1,8 +1,8 @@
 // Package gitops renders a GitOps repository: the objects that Flux, Argo CD or kubectl would apply from its files.
 //
 // It reads folders of manifests, kustomizations, Flux Kustomizations and HelmReleases, and Argo CD Applications.
-// Rendering uses no cluster, network, clock or other program, so the same files give the same bytes. Anything that
-// cannot be rendered is an error.
+// Rendering uses no cluster, network or clock, so the same files give the same bytes. A mistake is an error of its cell.
+// What needs more than the repository, such as a remote chart, is left out with a warning.
 //
 // A repository with the fleet layout gets cells that are named after its folders:
 //

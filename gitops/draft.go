@@ -5,9 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"regexp"
 	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/metapilot/metapilot/internal/rendered"
 )
 
 // defaultNamespace is where kubectl puts an object that has none.
@@ -20,13 +24,28 @@ type draft struct {
 	layered  bool // It follows the fleet layout's rules for layers of values.
 	written  []object
 	releases []*release
-	warnings []string
+	details  rendered.Cell
+	invalid  map[int]bool // Indexes of the origins that the cluster would reject.
 }
 
+// fail records a mistake in the cell as a whole.
 func (d *draft) fail(err error) {
-	if err != nil {
-		d.Err = errors.Join(d.Err, err)
+	f := newFailure(err)
+	f.Key, f.Subject, f.Suspect = d.Name+" "+lineNumber.ReplaceAllString(err.Error(), ""), "cell "+d.Name, true
+	f.Scopes = []string{rendered.CellScope(d.Name)}
+	for i := range d.written {
+		f.Paths = append(f.Paths, d.written[i].file)
 	}
+	d.addGap(f)
+}
+
+var lineNumber = regexp.MustCompile(`:\d+`)
+
+func (d *draft) addGap(f failure) {
+	if f.isMistake() {
+		f.Cell, d.Err = d.Name, errors.Join(d.Err, f.Err)
+	}
+	d.details.Gaps = append(d.details.Gaps, &f.Gap)
 }
 
 // draftsOf groups a cluster's objects and failures by cell.
@@ -35,7 +54,7 @@ func (r *repository) draftsOf(c *cluster) (all []*draft) {
 	draftOf := func(cell Cell) *draft {
 		if byName[cell.Name] == nil {
 			cell.files = &r.source
-			byName[cell.Name] = &draft{Cell: cell, cluster: c}
+			byName[cell.Name] = &draft{Cell: cell, cluster: c, invalid: map[int]bool{}}
 			all = append(all, byName[cell.Name])
 		}
 		return byName[cell.Name]
@@ -53,11 +72,12 @@ func (r *repository) draftsOf(c *cluster) (all []*draft) {
 	for _, f := range c.failures {
 		for _, cell := range r.failedCells(c, f) {
 			d := draftOf(cell)
-			d.failedScopes = append(d.failedScopes, cell.failedScopes...)
-			d.fail(f.err)
+			if d.addGap(f); f.isMistake() {
+				d.failedScopes = append(d.failedScopes, cell.failedScopes...)
+			}
 		}
 	}
-	if byName[baseFolder] != nil && r.fleetLayout {
+	if base := byName[baseFolder]; base != nil && base.Err != nil && r.fleetLayout {
 		withoutBase(all)
 	}
 	return all
@@ -85,7 +105,7 @@ func (r *repository) failedCells(c *cluster, f failure) []Cell {
 			return cells
 		}
 	}
-	cell := Cell{Name: c.name, Region: c.name, failedScopes: []string{f.scope}}
+	cell := Cell{Name: c.name, Region: c.name, failedScopes: f.Scopes}
 	if f.name != "" {
 		cell.Name += "/" + f.name
 	}
@@ -106,34 +126,78 @@ func (d *draft) render(r *repository) {
 		}
 	}
 	for i := range d.origins {
-		d.fail(r.validate(&d.origins[i]))
+		d.check(r, i)
 	}
 }
 
-// install adds a release and its objects. The release is shown without its values, which show in those objects.
-func (d *draft) install(r *repository, o *object) {
-	shown := *o
-	shown.Unstructured = o.DeepCopy()
-	if note := skipNote(o); note != "" {
-		d.warnings, d.origins = append(d.warnings, note), append(d.origins, shown)
+// check validates an object. One with unknown values is not at fault, but may be impossible to assess.
+func (d *draft) check(r *repository, index int) {
+	o := &d.origins[index]
+	err := r.validate(o)
+	o.unknown = cmp.Or(o.unknown, unknownAsWritten(o, err))
+	if err == nil && (o.unknown == nil || !isOurs(o)) {
 		return
 	}
-	unstructured.RemoveNestedField(shown.Object, "spec", "values")
-	hr, err := decode(*o)
-	if err != nil {
-		d.fail(err)
-		return
-	}
-	d.releases = append(d.releases, &release{hr, o})
-	objects, err := r.install(d.cluster, &release{hr, o})
-	d.fail(err)
-	for i := range objects {
-		if inner := &objects[i]; (isDeployer(inner) || isRelease(inner)) && skipNote(inner) == "" {
-			d.fail(o.errorAt("", "the chart of HelmRelease %s contains the %s %s, which is not rendered; move it into a file, %s",
-				o.GetName(), inner.GetKind(), inner.GetName(), skipRemedy))
+	f := objectFailure(o, err)
+	if o.unknown != nil {
+		f.Err, f.Class, f.Partial = o.opaqueAt("", "%s", o.unknown.reason), rendered.Opaque, err == nil
+		if f.Inputs += o.unknown.inputs; f.Partial {
+			f.Inputs = o.unknown.inputs
 		}
 	}
-	d.origins = append(append(d.origins, shown), objects...)
+	f.assign(o.scope())
+	d.invalid[index] = err != nil
+	d.addGap(f)
+}
+
+// unknownAsWritten is for an object that a tool outside the repository decrypts or fills in.
+func unknownAsWritten(o *object, invalid error) *unknownValues {
+	switch {
+	case isEncrypted(o):
+		return &unknownValues{reason: "it is encrypted"}
+	case invalid != nil && o.origin.Owner == nil && strings.Contains(invalid.Error(), "${"):
+		return &unknownValues{reason: "nothing in this repository substitutes its variables"}
+	}
+	return nil
+}
+
+// install adds a release and its objects. A release that is rendered is shown without its values, which show in those.
+func (d *draft) install(r *repository, o *object) {
+	built, err := d.buildRelease(r, o)
+	if err != nil {
+		built = result{failures: []failure{newFailure(err)}}
+	}
+	for i := range built.objects {
+		if inner := &built.objects[i]; isDeployer(inner) || isRelease(inner) {
+			f := objectFailure(inner, cmp.Or(skipError(inner), inner.opaqueAt("", "it is part of the chart of HelmRelease %s", o.GetName())))
+			f.Evidence = r.evidenceOf(inner)
+			built.failures = append(built.failures, f)
+		}
+	}
+	d.cluster.adopt(o, built.objects)
+	r.attribute(d.cluster, o, built.failures)
+	for _, f := range built.failures {
+		f.assign(o.scope())
+		d.addGap(f)
+	}
+	shown := *o
+	if !slices.ContainsFunc(built.failures, func(f failure) bool { return !f.isMistake() }) {
+		shown.Unstructured = o.DeepCopy()
+		unstructured.RemoveNestedField(shown.Object, "spec", "values")
+	}
+	d.origins = append(append(d.origins, shown), built.objects...)
+}
+
+func (d *draft) buildRelease(r *repository, o *object) (result, error) {
+	if err := skipError(o); err != nil {
+		return result{}, err
+	}
+	hr, err := decode(*o)
+	if err != nil {
+		return result{}, err
+	}
+	d.releases = append(d.releases, &release{hr, o})
+	return r.install(d.cluster, &release{hr, o})
 }
 
 // identity distinguishes the objects of one cluster. The namespace is for an object that has none.
@@ -156,26 +220,30 @@ func claimObjects(drafts []*draft) {
 	}
 	claims := map[string]claim{}
 	for _, d := range drafts {
-		if d.Err != nil {
-			continue
-		}
 		for i := range d.origins {
 			o := &d.origins[i]
 			key := identity(o.Unstructured, d.Namespace)
 			first, taken := claims[key]
 			switch {
+			case d.invalid[i] && o.unknown == nil:
 			case !taken:
 				claims[key], d.Objects = claim{o, d.Name}, append(d.Objects, o.Unstructured)
 			case isOurs(o) || !reflect.DeepEqual(first.Object, o.Object):
 				where, _ := first.at()
-				d.fail(o.errorAt("", "%s %s/%s is also defined at %s, in cell %s; remove one definition",
+				f := objectFailure(o, o.errorAt("", "%s %s/%s is also defined at %s, in cell %s; remove one definition",
 					o.GetKind(), cmp.Or(o.GetNamespace(), d.Namespace), o.GetName(), where, first.cell))
+				f.assign(o.scope())
+				d.addGap(f)
 			}
-		}
-		if d.Err != nil {
-			d.Objects = nil
+			d.describe(i)
 		}
 	}
+}
+
+func (d *draft) describe(index int) {
+	described := d.cluster.describe(&d.origins[index], d.Namespace)
+	described.Scopes, described.Invalid = append(described.Scopes, rendered.CellScopes(d.Name)...), d.invalid[index]
+	d.details.Objects = append(d.details.Objects, described)
 }
 
 // claimReleases requires a Helm release for each HelmRelease of one cluster. Two that share one would take turns in

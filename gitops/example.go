@@ -5,7 +5,7 @@ import (
 	"io/fs"
 )
 
-//go:embed fleet/README.md fleet/.gitignore fleet/.github fleet/argocd fleet/base fleet/ci fleet/clusters fleet/nodes fleet/regions
+//go:embed fleet/README.md fleet/.gitignore fleet/.metapilotignore fleet/.github fleet/argocd fleet/base fleet/ci fleet/clusters fleet/nodes fleet/regions
 var exampleFiles embed.FS
 
 // Example returns the files of the example repository, except for its charts.

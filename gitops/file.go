@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -12,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/json"
 
 	"github.com/metapilot/metapilot/internal/manifest"
+	"github.com/metapilot/metapilot/internal/rendered"
 )
 
 // unfinished merges parse as YAML where a text spans lines.
@@ -87,7 +89,20 @@ type object struct {
 	generated map[string]string // For a generated ConfigMap or Secret, the file of each key.
 	layers    []layer           // For the output of a chart, its values.
 	homes     []Home
+	origin    rendered.Origin
+	unknown   *unknownValues // Nil unless some of its values are encrypted or not in the repository.
 }
+
+// scope is that of the object itself, and of what it applies.
+func (o *object) scope() string {
+	if len(o.via) == 0 {
+		return identity(o.Unstructured, "")
+	}
+	return o.via[0] + " " + identity(o.Unstructured, "")
+}
+
+// inner returns the scopes of what the object applies.
+func (o *object) inner() []string { return append(slices.Clip(o.via), o.scope()) }
 
 // parse returns the objects of a file.
 func parse(name string, text []byte) ([]object, error) {

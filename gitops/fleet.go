@@ -2,14 +2,20 @@ package gitops
 
 import (
 	"cmp"
+	"context"
 	"errors"
+	"fmt"
 	"io/fs"
+	"maps"
 	"runtime"
 	"slices"
 	"strings"
 	"sync"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/metapilot/metapilot/internal/private"
+	"github.com/metapilot/metapilot/internal/rendered"
 )
 
 // Cell is what one region puts into one namespace. In the fleet layout that is a product. In other repositories a
@@ -22,9 +28,10 @@ type Cell struct {
 	// Region is empty for what all regions share. The others are set only in the fleet layout.
 	Region, Product, Environment, Version string
 	Namespace                             string
-	// Objects in the order in which Helm makes them, and the HelmReleases that bring them, without their values.
+	// Objects in the order in which Helm makes them, and the HelmReleases that bring them. Those that are rendered
+	// have no values.
 	Objects []*unstructured.Unstructured
-	// Err is all that is wrong with the cell. It has no objects then.
+	// Err joins the mistakes in the cell. Objects lacks those that they affect.
 	Err error
 
 	placement    placement
@@ -32,18 +39,42 @@ type Cell struct {
 	files        *source
 	scopes       []string // The root folders, Kustomizations and Applications that apply its objects.
 	failedScopes []string // Those whose failure it stands for.
+	cellField
+}
+
+// cellField has the owners and gaps of a cell. It is nil for a cell that was not rendered from a repository.
+type cellField = private.Field[*rendered.Cell]
+
+func (c *Cell) described() *rendered.Cell {
+	if described := *private.Of(c); described != nil {
+		return described
+	}
+	return rendered.Plain(c.Name, c.Region, c.Namespace, c.Objects, c.Err)
+}
+
+func describeAll(cells []Cell) []*rendered.Cell {
+	all := make([]*rendered.Cell, len(cells))
+	for i := range cells {
+		all[i] = cells[i].described()
+	}
+	return all
 }
 
 // Fleet is all cells of a repository, ordered by name.
 type Fleet struct {
 	Cells []Cell
-	// Warnings name what is deliberately not rendered.
+	// Warnings name what is not rendered although it has no mistake, such as remote charts.
 	Warnings []string
 	// OtherFiles are the YAML and JSON files that are no manifests, and that nothing refers to.
 	OtherFiles []string
 
 	used, roots map[string]bool
+	repo        *repository
+	fleetField
 }
+
+// fleetField reviews the change from an earlier revision.
+type fleetField = private.Field[func(ctx context.Context, before *Fleet) (*review, error)]
 
 // Rendered is how many cells have nothing wrong with them.
 func (f *Fleet) Rendered() (n int) {
@@ -97,13 +128,22 @@ func RenderAfter(tree fs.FS, previous *Fleet) (*Fleet, error) {
 	return renderSource(newSource(tree), previous)
 }
 
+func newRepository(s source) *repository {
+	r := &repository{
+		source: s, files: map[string]*parsedFile{}, used: &sync.Map{},
+		builds: map[string][]object{}, referred: map[string]bool{}, excludes: s.exclusions(),
+	}
+	r.unaccounted = sync.OnceValue(r.findUnaccounted)
+	return r
+}
+
 func renderSource(s source, previous *Fleet) (*Fleet, error) {
-	r := &repository{source: s, files: map[string]*parsedFile{}, used: &sync.Map{}}
+	r := newRepository(s)
+	if previous.repo != nil {
+		r.builds = maps.Clone(previous.repo.builds)
+	}
 	if err := r.scan(); err != nil {
 		return nil, err
-	}
-	if len(r.manifests)+len(r.kustomizations)+len(r.chartFolders) == 0 {
-		return &Fleet{}, ErrNoManifests
 	}
 	r.findOwnURLs()
 	roots := r.findRoots(previous)
@@ -113,9 +153,13 @@ func renderSource(s source, previous *Fleet) (*Fleet, error) {
 	} else {
 		deployments = r.deployAll(roots)
 	}
-	f := r.finish(r.clustersOf(deployments))
+	f := r.finish(append(r.clustersOf(deployments), r.newlyExcluded(previous)))
 	for _, d := range deployments {
 		f.roots[d.folder] = true
+	}
+	*private.Of(f) = f.review
+	if len(r.manifests)+len(r.kustomizations)+len(r.chartFolders) == 0 {
+		return f, ErrNoManifests
 	}
 	return f, nil
 }
@@ -124,6 +168,7 @@ func renderSource(s source, previous *Fleet) (*Fleet, error) {
 func (r *repository) finish(clusters []*cluster) *Fleet {
 	var drafts [][]*draft
 	for _, c := range clusters {
+		c.settled, c.bootstrapped = true, c.bootstrapped || r.fleetLayout
 		drafts = append(drafts, r.draftsOf(c))
 	}
 	if r.fleetLayout {
@@ -161,21 +206,54 @@ func (r *repository) renderDrafts(drafts []*draft) {
 }
 
 func (r *repository) fleetOf(drafts []*draft) *Fleet {
-	f := &Fleet{Warnings: r.warnings, used: map[string]bool{}, roots: map[string]bool{}}
+	f := &Fleet{Warnings: append(r.warnings, r.unsetWarning()...), used: map[string]bool{}, roots: map[string]bool{}, repo: r}
+	hasContent := func(d *draft) bool { return len(d.Objects) > 0 || d.Err != nil }
+	first := max(0, slices.IndexFunc(drafts, hasContent))
+	for i, d := range drafts {
+		for _, g := range d.details.Gaps {
+			if g.Class != rendered.Mistake {
+				f.Warnings = append(f.Warnings, messages(g.Err)...)
+			}
+		}
+		if !hasContent(d) && i != first { // Gaps or layers of values alone are no cell, unless there is no other.
+			drafts[first].details.Gaps = append(drafts[first].details.Gaps, d.details.Gaps...)
+			d.details.Gaps = nil
+		}
+	}
 	for _, d := range drafts {
-		f.Warnings = append(f.Warnings, d.warnings...)
-		if len(d.Objects) > 0 || d.Err != nil { // Layers of values alone are no cell.
+		if hasContent(d) || len(d.details.Gaps) > 0 {
+			d.details.Exists, d.details.MayHold, *private.Of(&d.Cell) = r.exists, r.mayHold, &d.details
 			f.Cells = append(f.Cells, d.Cell)
 		}
 	}
 	slices.SortFunc(f.Cells, func(a, b Cell) int { return cmp.Compare(a.Name, b.Name) })
 	slices.Sort(f.Warnings)
-	f.Warnings, f.OtherFiles = slices.Compact(f.Warnings), slices.DeleteFunc(r.otherFiles, r.isUsed)
+	f.Warnings, f.OtherFiles = slices.Compact(f.Warnings), slices.DeleteFunc(slices.Clone(r.otherFiles), r.isUsed)
 	r.used.Range(func(name, _ any) bool {
 		f.used[name.(string)] = true
 		return true
 	})
 	return f
+}
+
+func (r *repository) unsetWarning() []string {
+	if len(r.unsetVariables) == 0 {
+		return nil
+	}
+	slices.Sort(r.unsetVariables)
+	all := slices.Compact(slices.Clone(r.unsetVariables))
+	warning := all[0] + "; Flux substitutes an empty string before 2.9, and fails since"
+	if len(all) > 1 {
+		warning += fmt.Sprintf(" (and %d more)", len(all)-1)
+	}
+	return []string{warning}
+}
+
+func messages(err error) (all []string) {
+	for _, one := range split(err) {
+		all = append(all, one.Error())
+	}
+	return all
 }
 
 // UnknownCells returns the names of the cells that cannot be compared, because they, or something that applies objects

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"maps"
 	"path"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -126,6 +127,11 @@ func outcome(before *Fleet, tree fs.FS) string {
 	fmt.Fprintf(&out, "%d of %d cells\n", after.Rendered(), len(after.Cells))
 	if err := after.Err(); err != nil {
 		fmt.Fprintln(&out, err)
+	}
+	for _, warning := range after.Warnings {
+		if !slices.Contains(before.Warnings, warning) {
+			fmt.Fprintln(&out, "warning:", warning)
+		}
 	}
 	for _, c := range Diff(before, after) {
 		out.WriteString(c.String())

@@ -22,3 +22,19 @@ func checkFluxFields(o *object) error {
 	}
 	return nil
 }
+
+// deployerKinds are the kinds that apply objects, by API group. Argo has other kinds in its group too.
+var deployerKinds = map[string][]string{
+	"kustomize.toolkit.fluxcd.io": {"Kustomization"}, "helm.toolkit.fluxcd.io": {"HelmRelease"}, "argoproj.io": {"Application", "ApplicationSet"},
+}
+
+// checkDeployerKind refuses a misspelt kind of Flux or Argo CD, which would otherwise pass as a foreign object.
+func checkDeployerKind(o *object) error {
+	group := o.GroupVersionKind().Group
+	kinds := deployerKinds[group]
+	spec, _ := o.Object["spec"].(map[string]any)
+	if kinds == nil || slices.Contains(kinds, o.GetKind()) || group == "argoproj.io" && spec["destination"] == nil && spec["generators"] == nil {
+		return nil
+	}
+	return o.errorAt("kind", "%s has no kind %s; write %s", group, o.GetKind(), strings.Join(kinds, " or "))
+}

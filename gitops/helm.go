@@ -1,6 +1,7 @@
 package gitops
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -29,7 +30,9 @@ type installation struct {
 	skipCRDs, skipSchema bool
 	defaults             map[string]any // If not nil, they replace the chart's values.yaml.
 	layers               []layer
-	values               map[string]any // The layers, merged.
+	values               map[string]any      // The layers, merged.
+	unknown              *unknownValues      // Those in the sources of its values.
+	missing              []*chart.Dependency // Remote dependencies, which are left out.
 }
 
 // add merges a copy of the layer's values, because Helm modifies them.
@@ -39,6 +42,40 @@ func (in *installation) add(l layer) {
 
 func (in *installation) errorf(err error) error {
 	return in.owner.errorAt("", "%s %s: %w", in.owner.GetKind(), in.owner.GetName(), err)
+}
+
+// build renders the chart. Each missing dependency is a gap beside its objects.
+func (in *installation) build() (built result) {
+	objects, err := in.render()
+	if err != nil {
+		if len(in.missing) > 0 || in.unknown != nil || strings.Contains(err.Error(), notDeterministic) {
+			err = opaque(err)
+		}
+		f := newFailure(err)
+		f.Paths = []string{in.chart.folder}
+		for _, l := range in.layers {
+			if l.file != in.owner.file {
+				f.Paths = append(f.Paths, l.file)
+			}
+		}
+		return result{failures: []failure{f}}
+	}
+	built.objects = objects
+	for _, d := range in.missing {
+		name := cmp.Or(d.Alias, d.Name)
+		f := newFailure(in.owner.opaqueAt("", "the dependency %s of its chart is not in this repository", d.Name))
+		f.Key, f.Namespace = "dependency "+name, in.namespace
+		f.setInputs(map[string]any{"chart": d.Name, "url": d.Repository, "version": d.Version, "values": []any{
+			in.chart.defaultValues()[name], in.values[name], in.values["global"],
+		}})
+		built.failures = append(built.failures, f)
+	}
+	return built
+}
+
+func (c *chartFolder) defaultValues() (values map[string]any) {
+	_ = c.defaults.root.Decode(&values) // Helm has reported invalid values already.
+	return values
 }
 
 // render returns the objects that Helm would install, in its order.
@@ -67,7 +104,8 @@ func (in *installation) render() ([]object, error) {
 	homes := in.homes()
 	for i := range objects {
 		o := &objects[i]
-		o.place, o.entry, o.via, o.layers, o.homes = in.owner.place, in.owner.entry, in.owner.via, layers, homes
+		o.place, o.entry, o.via, o.layers, o.homes = in.owner.place, in.owner.entry, in.owner.inner(), layers, homes
+		o.unknown, o.origin.Chart = cmp.Or(in.owner.unknown, in.unknown), installed.Name()
 	}
 	return objects, nil
 }
@@ -84,28 +122,29 @@ func (in *installation) prepare() (*chart.Chart, common.Values, error) {
 	if in.defaults != nil {
 		installed.Values = in.defaults
 	}
-	if err := checkChart(installed); err != nil {
+	if err := in.checkChart(installed); err != nil {
 		return nil, nil, err
 	}
 	if err := chartutil.ProcessDependencies(installed, in.values); err != nil {
 		return nil, nil, err
 	}
 	options := common.ReleaseOptions{Name: in.name, Namespace: in.namespace, Revision: 1, IsInstall: true}
-	values, err := util.ToRenderValuesWithSchemaValidation(installed, in.values, options, able, true)
+	values, err := util.ToRenderValuesWithSchemaValidation(installed, in.values, options, capabilities, true)
 	return installed, values, err
 }
 
-// checkChart rejects what helm install rejects before it renders.
-func checkChart(c *chart.Chart) error {
+// checkChart rejects what helm install rejects before it renders, but leaves out the dependencies that are missing.
+func (in *installation) checkChart(c *chart.Chart) error {
 	if c.Metadata.Type == "library" {
 		return fmt.Errorf("%s is a library chart, which cannot be installed", c.Name())
 	}
-	for _, d := range c.Metadata.Dependencies {
-		if !slices.ContainsFunc(c.Dependencies(), func(sub *chart.Chart) bool { return sub.Name() == d.Name }) {
-			return fmt.Errorf("the dependency %s of chart %s is not in this repository; run helm dependency build and commit the result",
-				d.Name, c.Name())
+	c.Metadata.Dependencies = slices.DeleteFunc(c.Metadata.Dependencies, func(d *chart.Dependency) bool {
+		missing := !slices.ContainsFunc(c.Dependencies(), func(sub *chart.Chart) bool { return sub.Name() == d.Name })
+		if missing {
+			in.missing = append(in.missing, d)
 		}
-	}
+		return missing
+	})
 	return nil
 }
 
@@ -124,8 +163,11 @@ func (in *installation) objects(installed *chart.Chart, files map[string]string)
 	for _, h := range hooks {
 		manifests = append(manifests, releaseutil.Manifest{Name: h.Path, Content: h.Manifest})
 	}
-	for _, m := range append(crds, manifests...) {
+	for i, m := range append(crds, manifests...) {
 		objects, failed := parseOutput(m)
+		for j := range objects {
+			objects[j].origin.Untracked = i < len(crds) || i >= len(crds)+len(manifests)-len(hooks)
+		}
 		all, err = append(all, objects...), errors.Join(err, failed)
 	}
 	return all, err

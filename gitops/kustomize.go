@@ -2,6 +2,7 @@ package gitops
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -19,6 +20,8 @@ import (
 	"sigs.k8s.io/kustomize/api/types"
 	"sigs.k8s.io/kustomize/kyaml/filesys"
 	"sigs.k8s.io/kustomize/kyaml/openapi"
+
+	"github.com/metapilot/metapilot/gitops/internal/redact"
 )
 
 // overlay changes a kustomization before it is built, as Flux and Argo CD do.
@@ -27,39 +30,82 @@ type overlay struct {
 	apply func(*types.Kustomization)
 }
 
-// kustomize builds the kustomization of a folder. The overlay may be nil.
-func (r *repository) kustomize(s *source, folder string, change *overlay) ([]object, error) {
+// kustomize builds the kustomization of a folder, without the parts that cannot be rendered. The overlay may be nil.
+func (r *repository) kustomize(s *source, folder string, change *overlay) (built result) {
 	file := s.kustomizationFile(s.resolve(folder))
+	r.use(file)
 	k, err := s.readKustomization(file)
 	if err != nil {
-		return nil, err
+		built.add(folder, nil, err)
+		return built
 	}
 	if change != nil {
 		change.apply(k)
 	}
 	refs := s.references(file, k)
 	r.use(refs.names...)
+	if change != nil {
+		refs.patches = append(refs.patches, change.file)
+	}
+	objects, err := r.runChecked(refs, file, k)
+	if err != nil {
+		if refs.err == nil && len(refs.dropped) > 0 { // The kustomization may need what was dropped.
+			err = opaque(fmt.Errorf("%w; without it: %w", refs.dropped[0].Err, err))
+		}
+		built.add(folder, nil, err)
+		built.failures[0].Paths = refs.files()
+		return built
+	}
+	for i := range objects {
+		objects[i].entry = folder
+	}
+	return result{objects: objects, failures: refs.gaps(folder, objects)}
+}
+
+// runChecked builds a kustomization unless its references have errors.
+func (r *repository) runChecked(refs *references, file string, k *types.Kustomization) ([]object, error) {
 	for _, name := range refs.resources { // Kustomize's own messages about syntax have no line.
 		refs.err = errors.Join(refs.err, r.file(name).err)
 	}
 	if refs.err != nil {
 		return nil, refs.err
 	}
-	if change != nil {
-		refs.patches = append(refs.patches, change.file)
+	refs.targetPatches()
+	key := refs.digest(k)
+	if r.builds[key] == nil {
+		objects, err := r.run(refs, file, k)
+		if err != nil {
+			return nil, err
+		}
+		r.builds[key] = objects
 	}
+	return slices.Clone(r.builds[key]), nil
+}
+
+// digest identifies a build by all that it reads, so that it runs once for all clusters and both revisions.
+func (c *references) digest(k *types.Kustomization) string {
+	hash := sha256.New()
+	top, _ := json.Marshal(k) // It was decoded from YAML.
+	fmt.Fprintf(hash, "%q %q", top, c.patches)
+	for _, name := range c.names {
+		text, _ := c.readBytes(name) // A folder has none.
+		fmt.Fprintf(hash, "%q %q %d %s", name, c.original(name), len(text), text)
+	}
+	return string(hash.Sum(nil))
+}
+
+func (r *repository) run(refs *references, file string, k *types.Kustomization) ([]object, error) {
+	keepOrigin := slices.Contains(k.BuildMetadata, types.OriginAnnotations)
 	k.BuildMetadata = append(k.BuildMetadata, types.OriginAnnotations)
 	resources, err := runKustomize(refs, file, k)
 	if err != nil {
 		return nil, cmp.Or(r.nameErrors(refs.resources), err)
 	}
-	keepOrigin := slices.Index(k.BuildMetadata, types.OriginAnnotations) < len(k.BuildMetadata)-1
 	objects := make([]object, len(resources))
 	for i, res := range resources {
 		if objects[i], err = r.built(res, refs, file, keepOrigin); err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
-		objects[i].entry = folder
 	}
 	return objects, nil
 }
@@ -78,8 +124,11 @@ func (r *repository) nameErrors(files []string) (err error) {
 }
 
 func (s *source) references(file string, k *types.Kustomization) *references {
-	refs := &references{source: s, names: []string{file}, generated: map[string]string{}}
+	refs := &references{source: s, names: []string{file}, generated: map[string]string{}, all: map[string]*types.Kustomization{}}
 	refs.collect(file, k)
+	for i := range refs.patches {
+		refs.patches[i] = s.original(refs.patches[i])
+	}
 	return refs
 }
 
@@ -92,7 +141,8 @@ func (r *repository) built(res *resource.Resource, refs *references, file string
 	if err != nil {
 		return o, err
 	}
-	o = object{place: place{file: file}, patches: refs.patches, homes: []Home{{Folder: path.Dir(file), Kustomization: file}}}
+	written := r.original(file)
+	o = object{place: place{file: written}, patches: refs.patches, homes: []Home{{Folder: path.Dir(written), Kustomization: written}}}
 	if o.Unstructured, err = fromResource(res); err != nil {
 		return o, err
 	}
@@ -101,9 +151,9 @@ func (r *repository) built(res *resource.Resource, refs *references, file string
 		o.place = cmp.Or(r.placeOf(&o, refs.resources), o.place)
 	case origin.Path != "":
 		name := r.join(path.Dir(file), origin.Path)
-		o.place = cmp.Or(r.placeOf(&o, []string{name}), place{file: name})
+		o.place = cmp.Or(r.placeOf(&o, []string{name}), place{file: r.original(name)})
 	default:
-		o.file, o.generated = r.join(path.Dir(file), origin.ConfiguredIn), generatedFiles(refs.generated, o.GetName())
+		o.file, o.generated = r.original(r.join(path.Dir(file), origin.ConfiguredIn)), generatedFiles(refs.generated, o.GetName())
 	}
 	return o, nil
 }
@@ -172,6 +222,9 @@ func (r *repository) transform(s *source, folder string, objects []object, chang
 	change.apply(k)
 	file := path.Join(folder, "kustomization.yaml")
 	refs := edited.references(file, k)
+	for _, f := range refs.dropped {
+		refs.err = errors.Join(refs.err, f.Err)
+	}
 	if r.use(refs.names...); refs.err != nil {
 		return nil, fmt.Errorf("%s: %w", change.file, refs.err)
 	}
@@ -232,12 +285,10 @@ var kustomizeLock sync.Mutex
 
 // runKustomize builds a kustomization as if it were the content of the file. Its references must have been checked.
 func runKustomize(refs *references, file string, k *types.Kustomization) (resources []*resource.Resource, err error) {
-	text, err := json.Marshal(k)
+	edited, err := refs.edited(file)
 	if err != nil {
 		return nil, err
 	}
-	edited := *refs.source
-	edited.edits = merged(edited.edits, map[string][]byte{file: text})
 	kustomizeLock.Lock()
 	defer kustomizeLock.Unlock()
 	defer func() {
@@ -253,10 +304,10 @@ func runKustomize(refs *references, file string, k *types.Kustomization) (resour
 	if k.SortOptions != nil {                             // Any other order logs a warning.
 		options.Reorder = krusty.ReorderOptionUnspecified
 	}
-	files := kustomizeFS{FileSystem: filesys.MakeFsInMemory(), source: &edited}
+	files := kustomizeFS{FileSystem: filesys.MakeFsInMemory(), source: edited}
 	built, err := krusty.MakeKustomizer(options).Run(files, files.absolute(path.Dir(file)))
 	if err != nil {
-		return nil, fmt.Errorf("%s: %s", file, strings.ReplaceAll(err.Error(), files.absolute(".")+"/", ""))
+		return nil, fmt.Errorf("%s: %s", file, redact.Patches(strings.ReplaceAll(err.Error(), files.absolute(".")+"/", "")))
 	}
 	return built.Resources(), nil
 }

@@ -14,12 +14,13 @@ type layer struct {
 	values map[string]any
 }
 
-func (s *source) fileLayer(name string) (layer, error) {
-	text, err := s.readText(name)
+func (r *repository) fileLayer(name string) (layer, error) {
+	r.use(name)
+	text, err := r.readText(name)
 	if err != nil {
 		return layer{}, err
 	}
-	return textLayer(place{file: name}, string(text))
+	return textLayer(place{file: r.original(name)}, string(text))
 }
 
 // inlineLayer is for values that are a field of an object.

@@ -68,7 +68,7 @@ func (r *repository) deployFleet() (deployments []*deployment) {
 	built := r.buildFolder(s, baseFolder, nil)
 	if r.isDir(regionsFolder) {
 		regions := r.buildFolder(s, regionsFolder, nil)
-		built = result{append(built.objects, regions.objects...), append(built.failures, regions.failures...)}
+		built.merge(regions)
 	}
 	return append(deployments, r.deploy(".", built))
 }
@@ -84,7 +84,7 @@ func (r *repository) unappliedParts(clusters []*cluster) (rest *cluster, pruned 
 		for i := range c.objects {
 			applied[path.Join(partOfObject(&c.objects[i]))] = true
 		}
-		for _, f := range c.failures {
+		for _, f := range slices.DeleteFunc(slices.Clone(c.failures), failure.isRemote) {
 			folder, part := partOf(f.entry)
 			applied[cmp.Or(path.Join(folder, part), f.entry)] = true
 			pruned = pruned && (folder == baseFolder || folder == regionsFolder)
@@ -169,8 +169,8 @@ func withoutBase(drafts []*draft) {
 		if d.Region == "" || !slices.ContainsFunc(d.written, func(o object) bool { return isRelease(&o) || isLayer(&o) }) {
 			continue
 		}
-		if !d.bare() {
-			d.Err = cmp.Or(d.Err, errNoBase)
+		if !d.bare() && d.Err == nil {
+			d.fail(errNoBase)
 		}
 		d.written = nil
 	}
@@ -228,6 +228,7 @@ func mergeCopies(drafts []*draft) (kept []*draft) {
 		case other == nil:
 			first[d.Name] = d
 		case fmt.Sprint(other.Err) == fmt.Sprint(d.Err) && reflect.DeepEqual(other.Objects, d.Objects):
+			other.details.Objects, other.details.Gaps = append(other.details.Objects, d.details.Objects...), append(other.details.Gaps, d.details.Gaps...)
 			other.scopes, other.failedScopes = append(other.scopes, d.scopes...), append(other.failedScopes, d.failedScopes...)
 			continue
 		default:

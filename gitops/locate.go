@@ -20,6 +20,7 @@ func (s *source) validate(o *object) error {
 	for _, p := range problems {
 		err = errors.Join(err, fmt.Errorf("%s: %s %s: %s", s.locate(o, p.Field), o.GetKind(), o.GetName(), p))
 	}
+	err = errors.Join(err, checkDeployerKind(o))
 	if size := dataSize(o); size > 1<<20 {
 		err = errors.Join(err, fmt.Errorf("%s: %s %s: its data is %.1f MiB, over the limit of 1 MiB; split or shorten it",
 			s.locate(o, "data"), o.GetKind(), o.GetName(), float64(size)/(1<<20)))

@@ -51,7 +51,7 @@ func (s *source) readKustomization(file string) (*types.Kustomization, error) {
 }
 
 // references collects what a kustomization refers to, directly or not, and checks that all of it is in the repository.
-// Kustomize has no option that keeps it off the network, so this check must pass before it runs.
+// Kustomize has no option that keeps it off the network, so remote references are replaced or dropped before it runs.
 type references struct {
 	*source
 	names      []string          // Files and folders.
@@ -60,13 +60,17 @@ type references struct {
 	generated  map[string]string // Generators' files, by generator name and key.
 	ownOpenAPI bool
 	err        error
+
+	all        map[string]*types.Kustomization // By file.
+	rewritten  bool                            // Some of them differ from their files.
+	dropped    []failure                       // What they leave out, because it cannot be rendered.
+	ownPatches []ownPatch
 }
 
 func (c *references) collect(file string, k *types.Kustomization) {
-	if len(k.HelmCharts) > 0 {
-		c.fail(file, "helmCharts", "helmCharts is not supported, because kustomize would run helm; "+
-			"use a Flux HelmRelease or an Argo CD Application with a chart in this repository")
-	}
+	c.all[file] = k
+	c.dropCharts(file, k)
+	k.Resources, k.Components = c.localize(file, k.Resources), c.localize(file, k.Components)
 	for _, reference := range slices.Concat(k.Resources, k.Components) {
 		c.addResource(file, reference)
 	}
@@ -86,8 +90,8 @@ func (c *references) collect(file string, k *types.Kustomization) {
 	for i := range k.SecretGenerator {
 		c.addGenerator(file, &k.SecretGenerator[i].GeneratorArgs)
 	}
-	for _, reference := range slices.Concat(k.Generators, k.Transformers, k.Validators) {
-		c.addPlugin(file, reference)
+	for _, plugins := range []*[]string{&k.Generators, &k.Transformers, &k.Validators} {
+		*plugins = slices.DeleteFunc(*plugins, func(reference string) bool { return !c.addPlugin(file, reference) })
 	}
 }
 
@@ -111,12 +115,16 @@ func isInline(reference string) bool {
 	return strings.ContainsAny(reference, "\n{") && !isRemote(reference)
 }
 
-func (c *references) fail(file, near, format string, args ...any) {
-	where := file
+func (c *references) errorAt(file, near, format string, args ...any) error {
+	where := c.original(file)
 	if line := c.lineWith(file, near); line > 0 {
-		where = fmt.Sprintf("%s:%d", file, line)
+		where = fmt.Sprintf("%s:%d", where, line)
 	}
-	c.err = errors.Join(c.err, fmt.Errorf("%s: %s", where, fmt.Sprintf(format, args...)))
+	return fmt.Errorf("%s: %s", where, fmt.Sprintf(format, args...))
+}
+
+func (c *references) fail(file, near, format string, args ...any) {
+	c.err = errors.Join(c.err, c.errorAt(file, near, format, args...))
 }
 
 // add returns the name of the file or folder, or the empty string if it cannot be used.
@@ -126,7 +134,7 @@ func (c *references) add(file, reference string) string {
 	case reference == "":
 		return ""
 	case isRemote(reference):
-		c.fail(file, reference, "%s is remote, and rendering does not use the network; copy it into this repository", reference)
+		c.err = errors.Join(c.err, opaque(c.errorAt(file, reference, "%s is not rendered, because it is remote", withoutCredentials(reference))))
 		return ""
 	case path.IsAbs(reference) || !c.exists(name):
 		c.fail(file, reference, "%s is not a file or directory in this repository%s", reference, c.exclusionNote(name))
@@ -187,13 +195,14 @@ func (c *references) addGenerator(file string, g *types.GeneratorArgs) {
 	}
 }
 
-// addPlugin accepts the configuration of kustomize's built-in generators and transformers, inline or in a file.
-func (c *references) addPlugin(file, reference string) {
+// addPlugin accepts the configuration of kustomize's built-in generators and transformers, inline or in a file. It
+// reports whether the plugin can run.
+func (c *references) addPlugin(file, reference string) bool {
 	text := []byte(reference)
 	if !isInline(reference) {
 		name := c.add(file, reference)
 		if name == "" {
-			return
+			return false
 		}
 		c.patches = append(c.patches, name)
 		text, _ = c.readBytes(name) // A folder has no text, and is reported below.
@@ -204,11 +213,13 @@ func (c *references) addPlugin(file, reference string) {
 	}
 	for _, config := range configs {
 		if config.GetAPIVersion() != konfig.BuiltinPluginApiVersion || config.GetKind() == "HelmChartInflationGenerator" {
-			c.fail(file, reference, "the plugin %s is not supported, because rendering executes no programs", config.GetKind())
-			continue
+			c.drop(file, c.errorAt(file, reference, "the plugin %s is not rendered, because rendering executes no programs", config.GetKind()),
+				config.Object)
+			return false
 		}
 		c.addPluginFiles(file, config)
 	}
+	return true
 }
 
 func (c *references) addPluginFiles(file string, config object) {

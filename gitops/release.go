@@ -2,9 +2,9 @@ package gitops
 
 import (
 	"cmp"
-	"embed"
 	"errors"
 	"fmt"
+	"path"
 	"regexp"
 	"strings"
 
@@ -12,6 +12,8 @@ import (
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 	"helm.sh/helm/v4/pkg/strvals"
 	"sigs.k8s.io/json"
+
+	"github.com/metapilot/metapilot/gitops/internal/vfs"
 )
 
 // release is a Flux HelmRelease.
@@ -46,35 +48,81 @@ func decode(o object) (*helmv2.HelmRelease, error) {
 }
 
 // install returns what helm-controller would install.
-func (r *repository) install(c *cluster, hr *release) ([]object, error) {
+func (r *repository) install(c *cluster, hr *release) (built result, err error) {
 	in, err := r.newInstallation(c, hr)
 	if err != nil {
-		return nil, err
+		return built, err
 	}
-	for i := range hr.Spec.ValuesFrom {
-		if err := hr.addValuesFrom(c, in, i); err != nil {
-			return nil, err
-		}
+	for i := 0; err == nil && i < len(hr.Spec.ValuesFrom); i++ {
+		err = r.addValuesFrom(c, hr, in, i)
+	}
+	if err != nil {
+		f := newFailure(err)
+		f.Paths = []string{in.chart.folder}
+		return result{failures: []failure{f}}, nil
 	}
 	if hr.Spec.Values != nil {
 		in.add(inlineLayer(hr.origin, hr.GetValues(), "spec", "values"))
 	}
-	objects, err := in.render()
-	if err != nil {
-		return nil, err
+	if built = in.build(); len(built.objects) > 0 {
+		built.objects, err = r.postRender(hr, built.objects)
 	}
-	return r.postRender(hr, objects)
+	if hr.Spec.Chart != nil {
+		built.setSource("", r.fluxBranch(c, hr.origin, chartSource(hr.HelmRelease)))
+	}
+	return built, err
+}
+
+// chartSource returns the source of a release's chart.
+func chartSource(hr *helmv2.HelmRelease) sourceRef {
+	switch {
+	case hr.Spec.Chart != nil:
+		ref := hr.Spec.Chart.Spec.SourceRef
+		return sourceRef{Kind: ref.Kind, Name: ref.Name, Namespace: ref.Namespace}
+	case hr.Spec.ChartRef != nil:
+		return sourceRef{Kind: hr.Spec.ChartRef.Kind, Name: hr.Spec.ChartRef.Name, Namespace: hr.Spec.ChartRef.Namespace}
+	}
+	return sourceRef{}
+}
+
+// findChart returns the source of a release's chart, and the chart's folder or archive.
+func (r *repository) findChart(c *cluster, hr *release, spec *helmv2.HelmChartTemplateSpec) (*source, string, error) {
+	ref, field := chartSource(hr.HelmRelease), "spec.chart.spec.sourceRef"
+	if hr.Spec.Chart == nil {
+		field = "spec.chartRef"
+	}
+	if ref.Kind != "HelmRepository" && ref.Kind != "OCIRepository" {
+		s, err := r.fluxSource(c, hr.origin, field, ref)
+		if err != nil {
+			return nil, "", err
+		}
+		return s, s.fromRoot(spec.Chart), nil
+	}
+	name, err := "", errOffline
+	if from, defined := r.sourceOf(c, hr.origin, ref); defined {
+		url, chart, version := stringAt(&from, "spec", "url"), spec.Chart, spec.Version
+		if ref.Kind == "OCIRepository" {
+			url, chart = path.Split(url)
+			version = cmp.Or(stringAt(&from, "spec", "ref", "digest"), pinOf(&from), "latest")
+		}
+		name, err = r.remoteChart(url, chart, version)
+	}
+	if err != nil {
+		return nil, "", hr.origin.opaqueAt(field, "its chart is in the %s %s%s", ref.Kind, ref.Name, remoteNote(err))
+	}
+	if len(spec.ValuesFiles) > 0 {
+		return nil, "", hr.origin.opaqueAt("spec.chart.spec.valuesFiles", "its valuesFiles are in a remote chart")
+	}
+	return &r.source, name, nil
 }
 
 func (r *repository) newInstallation(c *cluster, hr *release) (*installation, error) {
 	o := hr.origin
-	if hr.Spec.Chart == nil {
-		return nil, o.errorAt("spec.chartRef", "HelmRelease %s cannot be rendered, because its chart is not in this repository; "+
-			"copy it here and refer to it in spec.chart, %s", hr.Name, skipRemedy)
+	if hr.Spec.Chart == nil && hr.Spec.ChartRef == nil {
+		return nil, o.errorAt("spec", "HelmRelease %s has neither chart nor chartRef", hr.Name)
 	}
-	spec := &hr.Spec.Chart.Spec
-	ref := sourceRef{Kind: spec.SourceRef.Kind, Name: spec.SourceRef.Name, Namespace: spec.SourceRef.Namespace}
-	s, err := r.fluxSource(c, o, "spec.chart.spec.sourceRef", ref)
+	spec := &cmp.Or(hr.Spec.Chart, &helmv2.HelmChartTemplate{}).Spec
+	s, folder, err := r.findChart(c, hr, spec)
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +131,7 @@ func (r *repository) newInstallation(c *cluster, hr *release) (*installation, er
 		skipCRDs:   hr.GetInstall().CRDs == helmv2.Skip,
 		skipSchema: hr.GetInstall().DisableSchemaValidation && hr.GetUpgrade().DisableSchemaValidation,
 	}
-	if in.chart, err = r.chart(s.fromRoot(spec.Chart)); err != nil {
+	if in.chart, err = r.chart(folder); err != nil {
 		return nil, o.errorAt("spec.chart.spec.chart", "%w", err)
 	}
 	for _, reference := range spec.ValuesFiles { // Together they replace the chart's values.yaml.
@@ -91,7 +139,7 @@ func (r *repository) newInstallation(c *cluster, hr *release) (*installation, er
 		if spec.IgnoreMissingValuesFiles && !s.exists(name) {
 			continue
 		}
-		l, err := s.fileLayer(name)
+		l, err := r.fileLayer(name)
 		if err != nil {
 			return nil, o.errorAt("spec.chart.spec.valuesFiles", "%w", err)
 		}
@@ -100,15 +148,14 @@ func (r *repository) newInstallation(c *cluster, hr *release) (*installation, er
 	return in, nil
 }
 
-func (hr *release) addValuesFrom(c *cluster, in *installation, index int) error {
+func (r *repository) addValuesFrom(c *cluster, hr *release, in *installation, index int) error {
 	ref, field := &hr.Spec.ValuesFrom[index], fmt.Sprintf("spec.valuesFrom[%d]", index)
 	config, found := c.config(ref.Kind, hr.Namespace, ref.Name)
-	if !found {
-		if ref.Optional {
-			return nil
-		}
-		return hr.origin.errorAt(field, "%s %s not found; %s", ref.Kind, ref.Name, c.alternatives(ref.Kind, hr.Namespace, ref.Name))
+	if !found || isEncrypted(&config) {
+		return r.unknownValues(c, hr, ref, field)
 	}
+	r.usedSecrets.Store(config.Unstructured, true)
+	in.unknown = cmp.Or(in.unknown, config.unknown)
 	data, err := dataOf(&config)
 	if err != nil {
 		return hr.origin.errorAt(field, "%w", err)
@@ -132,6 +179,19 @@ func (hr *release) addValuesFrom(c *cluster, in *installation, index int) error 
 	return err
 }
 
+// unknownValues returns the error for values that are missing or encrypted. The fleet layout has all its ConfigMaps in Git.
+func (r *repository) unknownValues(c *cluster, hr *release, ref *helmv2.ValuesReference, field string) error {
+	switch _, found := c.config(ref.Kind, hr.Namespace, ref.Name); {
+	case found:
+		return hr.origin.opaqueAt(field, "%s %s is encrypted", ref.Kind, ref.Name)
+	case ref.Optional:
+		return nil
+	case r.fleetLayout && ref.Kind == "ConfigMap":
+		return hr.origin.errorAt(field, "%s %s not found; %s", ref.Kind, ref.Name, c.alternatives(ref.Kind, hr.Namespace, ref.Name))
+	}
+	return hr.origin.opaqueAt(field, "%s %s is not in this repository", ref.Kind, ref.Name)
+}
+
 func valuesPlace(config *object, key string) place {
 	if file := config.generated[key]; file != "" {
 		return place{file: file}
@@ -153,9 +213,6 @@ func setValue(values map[string]any, path, value string, literal bool) error {
 	return strvals.ParseInto(path+"="+value, values)
 }
 
-// noFiles is an empty file system.
-var noFiles embed.FS
-
 // postRender applies the release's postRenderers and commonMetadata.
 func (r *repository) postRender(hr *release, objects []object) ([]object, error) {
 	var spec struct {
@@ -167,7 +224,7 @@ func (r *repository) postRender(hr *release, objects []object) ([]object, error)
 	err := hr.origin.decodeSpec(&spec)
 	for i := 0; err == nil && i < len(spec.PostRenderers); i++ {
 		if change := spec.PostRenderers[i].Kustomize.overlay(hr.origin.file); change != nil {
-			objects, err = r.transform(&source{top: noFiles, prefix: "."}, ".", objects, change)
+			objects, err = r.transform(new(newSource(vfs.NewIndex())), ".", objects, change)
 		}
 	}
 	spec.CommonMetadata.apply(objects, hr.origin.file)

@@ -2,6 +2,7 @@ package gitops
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"path"
@@ -10,13 +11,12 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/metapilot/metapilot/gitops/internal/vfs"
 )
 
 // bootstrapSource is the GitRepository that flux bootstrap creates for the repository itself.
 const bootstrapSource = "flux-system"
-
-// skipRemedy ends the messages about what is out of reach.
-const skipRemedy = "or annotate it with " + skipAnnotation + `: "true" to leave it out`
 
 var urlPrefix = regexp.MustCompile(`^([a-z+]+://)?([^@/]+@)?([^:/]+)(:\d+)?[:/]`)
 
@@ -108,31 +108,123 @@ func sourcePaths(o *object, gitRepositories map[string]string) (paths []sourcePa
 	return paths
 }
 
-// fluxSource returns the files of a Flux source, which has to be this repository. A GitRepository that is not defined
-// in the repository is taken for the one that it was bootstrapped with.
+// sourceOf finds the object that a Flux reference names.
+func (r *repository) sourceOf(c *cluster, o *object, ref sourceRef) (object, bool) {
+	kind := cmp.Or(ref.Kind, "GitRepository")
+	found, defined := c.config(kind, cmp.Or(ref.Namespace, o.GetNamespace()), ref.Name)
+	if !defined && kind == "GitRepository" {
+		return r.findGitRepository(ref.Name)
+	}
+	return found, defined
+}
+
+// fluxSource returns the files of a Flux source. A GitRepository that is not defined in the repository is taken for the
+// one that it was bootstrapped with.
 func (r *repository) fluxSource(c *cluster, o *object, field string, ref sourceRef) (*source, error) {
-	remote := func(what string) error {
-		return o.errorAt(field, "%s %s cannot be rendered, because %s; copy its files into this repository, %s",
-			o.GetKind(), o.GetName(), what, skipRemedy)
+	repo, defined := r.sourceOf(c, o, ref)
+	switch {
+	case ref.Kind == externalArtifact && defined && len(artifactNames(&repo)) > 0:
+		return r.generateArtifact(c, &repo, ref.Name)
+	case ref.Kind == externalArtifact && !c.settled:
+		return nil, errNotAppliedYet
+	case ref.Kind != "GitRepository" && ref.Kind != "":
+		return nil, o.opaqueAt(field, "its source is the %s %s", ref.Kind, ref.Name)
+	case !defined:
+		return r.withSourceIgnore(""), nil
 	}
-	if ref.Kind != "GitRepository" && ref.Kind != "" {
-		return nil, remote("its source is the " + ref.Kind + " " + ref.Name)
+	return r.gitSource(o, field, &repo)
+}
+
+// gitSource returns the files of a GitRepository that an owner refers to.
+func (r *repository) gitSource(o *object, field string, repo *object) (*source, error) {
+	url, pin := stringAt(repo, "spec", "url"), pinOf(repo)
+	reason := fmt.Sprintf("GitRepository %s is pinned to %s", repo.GetName(), pin)
+	switch {
+	case repo.GetName() != bootstrapSource && !slices.Contains(r.ownURLs, normalURL(url)):
+		reason = "its source is another repository, " + withoutCredentials(url)
+	case pin == "":
+		return r.withSourceIgnore(stringAt(repo, "spec", "ignore")), nil
 	}
-	repo, defined := c.config("GitRepository", cmp.Or(ref.Namespace, o.GetNamespace()), ref.Name)
+	s, err := r.remoteRepository(url, cmp.Or(pin, stringAt(repo, "spec", "ref", "name"), stringAt(repo, "spec", "ref", "branch")))
+	if err != nil {
+		return nil, o.opaqueAt(field, "%s%s", reason, remoteNote(err))
+	}
+	return s, nil
+}
+
+// pinOf returns the commit, version range or tag of a GitRepository.
+func pinOf(repo *object) string {
+	ref := func(field string) string { return stringAt(repo, "spec", "ref", field) }
+	tag, isTag := strings.CutPrefix(ref("name"), "refs/tags/")
+	if !isTag {
+		tag = ref("tag")
+	}
+	return cmp.Or(ref("commit"), ref("semver"), tag)
+}
+
+// fluxBranch returns the branch of a source, unless it is the default one.
+func (r *repository) fluxBranch(c *cluster, o *object, ref sourceRef) string {
+	repo, defined := r.sourceOf(c, o, ref)
 	if !defined {
-		if repo, defined = r.findGitRepository(ref.Name); !defined {
-			return r.withSourceIgnore(""), nil
-		}
+		return ""
 	}
-	if url := stringAt(&repo, "spec", "url"); ref.Name != bootstrapSource && !slices.Contains(r.ownURLs, normalURL(url)) {
-		return nil, remote("its source is another repository, " + withoutCredentials(url))
+	return otherBranch(cmp.Or(stringAt(&repo, "spec", "ref", "name"), stringAt(&repo, "spec", "ref", "branch")))
+}
+
+func otherBranch(name string) string {
+	if name = strings.TrimPrefix(name, "refs/heads/"); name == "HEAD" || name == "main" || name == "master" {
+		return ""
 	}
-	for _, pin := range []string{"tag", "semver", "commit"} {
-		if revision := stringAt(&repo, "spec", "ref", pin); revision != "" {
-			return nil, remote(fmt.Sprintf("GitRepository %s is pinned to %s %s", ref.Name, pin, revision))
-		}
+	return name
+}
+
+// missingFolder returns the error of an owner whose path does not exist.
+func (o *object) missingFolder(field, folder, branch string) error {
+	if branch != "" {
+		return o.opaqueAt(field, "its path %s is on the branch %s, and not in this revision", folder, branch)
 	}
-	return r.withSourceIgnore(stringAt(&repo, "spec", "ignore")), nil
+	return o.errorAt(field, "%s %s: %s is not a directory in this repository", o.GetKind(), o.GetName(), folder)
+}
+
+var errOffline = errors.New("remote sources are not enabled")
+
+// remoteNote continues the reason for which a remote source is not rendered.
+func remoteNote(err error) string {
+	if errors.Is(err, errOffline) {
+		return ""
+	}
+	return ": " + withoutCredentials(err.Error())
+}
+
+// remoteRepository mounts another Git repository, or another revision of this one.
+func (s *source) remoteRepository(url, ref string) (*source, error) {
+	if s.remote == nil {
+		return nil, errOffline
+	}
+	files, err := s.remote.Repository(url, ref)
+	if err != nil {
+		return nil, err
+	}
+	return s.mount(withoutCredentials(url)+"@"+ref, files), nil
+}
+
+// remoteFile mounts what a function downloads, and returns its name.
+func (s *source) remoteFile(url, base string, download func() ([]byte, error)) (string, error) {
+	if s.remote == nil {
+		return "", errOffline
+	}
+	text, err := download()
+	if err != nil {
+		return "", err
+	}
+	files := vfs.NewIndex()
+	files.Add(base, 0, vfs.Bytes(text))
+	return path.Join(s.mount(withoutCredentials(url), files).root, base), nil
+}
+
+// remoteChart mounts the archive of a chart, and returns its name.
+func (s *source) remoteChart(repository, name, version string) (string, error) {
+	return s.remoteFile(repository+"/"+name+"@"+version, "chart.tgz", func() ([]byte, error) { return s.remote.Chart(repository, name, version) })
 }
 
 // findGitRepository finds a source that has not been applied yet.

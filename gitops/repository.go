@@ -1,7 +1,6 @@
 package gitops
 
 import (
-	"errors"
 	"path"
 	"regexp"
 	"slices"
@@ -11,13 +10,21 @@ import (
 	"github.com/metapilot/metapilot/internal/manifest"
 )
 
-// repository is the state of one rendering. Only charts and used may be changed concurrently.
+// repository is the state of one rendering. Only its sync.Maps may be changed concurrently.
 type repository struct {
 	source
 	fleetLayout bool
 	files       map[string]*parsedFile
-	charts      sync.Map  // Functions that load a chart once, by folder.
-	used        *sync.Map // Files and folders that a kustomization, Flux or Argo CD refers to.
+	builds      map[string][]object // The results of kustomize, by digest. A revision starts with those of the one before.
+	charts      sync.Map            // Functions that load a chart once, by folder.
+	used        *sync.Map           // Files and folders that a kustomization, Flux or Argo CD refers to.
+	read        sync.Map            // Those of them that rendering has built.
+	inputs      sync.Map            // Functions that describe what each owner is rendered from, by scope.
+	usedSecrets sync.Map            // The Secrets that values or variables come from.
+	referred    map[string]bool     // Files and folders that any kustomization refers to, whether or not it is applied.
+	excludes    func(name string, isDir bool) bool
+	unaccounted func() []string // See findUnaccounted. It must not be called before rendering has ended.
+	guessed     []string        // Charts that are rendered with their default values, because nothing installs them.
 
 	// The results of scan.
 	manifests, kustomizations, chartFolders, otherFiles []string
@@ -25,6 +32,7 @@ type repository struct {
 	ownURLs         []string // The repository URLs in manifests that mean this repository.
 	gitRepositories []object
 	warnings        []string
+	unsetVariables  []string
 }
 
 // parsedFile is a file that may hold manifests.
@@ -42,6 +50,7 @@ var (
 
 // file parses a file once. Callers must not modify the objects.
 func (r *repository) file(name string) *parsedFile {
+	name = r.original(name)
 	if f := r.files[name]; f != nil {
 		return f
 	}
@@ -82,7 +91,7 @@ func isChartFile(name string) bool { return path.Base(name) == "Chart.yaml" }
 func (r *repository) scan() error {
 	visit := func(name string, isDir bool) bool {
 		switch {
-		case isHidden(name), r.gitIgnored[r.full(name)]:
+		case isHidden(name), r.gitIgnored[r.full(name)], r.excludes(name, isDir):
 			return false
 		case isDir:
 			return r.scanFolder(name)
@@ -115,12 +124,19 @@ func (r *repository) scanFolder(folder string) bool {
 	return true
 }
 
-// use records that files or folders are referred to, so they are not applied by themselves.
+// use records that files or folders are built, so they are not applied by themselves.
 func (r *repository) use(names ...string) {
 	for _, name := range names {
-		r.used.Store(name, true)
-		r.used.Store(r.resolve(name), true)
+		for _, alias := range []string{name, r.resolve(name), r.original(name)} {
+			r.used.Store(alias, true)
+			r.read.Store(alias, true)
+		}
 	}
+}
+
+func (r *repository) isRead(name string) bool {
+	_, read := r.read.Load(name)
+	return read
 }
 
 func (r *repository) isUsed(name string) bool {
@@ -128,43 +144,17 @@ func (r *repository) isUsed(name string) bool {
 	return used
 }
 
-// failure is a part of a repository whose objects are unknown.
-type failure struct {
-	entry string // The file or folder that cannot be built, if that is the cause.
-	scope string // What cannot be applied as a result. It is empty if the entry's name identifies the cells.
-	name  string // Distinguishes the failure's cell from the others of its region.
-	err   error
-}
-
-// result is the outcome of building files or folders.
-type result struct {
-	objects  []object
-	failures []failure
-}
-
-func (b *result) add(entry string, objects []object, err error) {
-	if err != nil {
-		b.failures = append(b.failures, failure{entry: entry, err: err})
-		return
-	}
-	b.objects = append(b.objects, objects...)
-}
-
-func (b *result) err() (err error) {
-	for _, f := range b.failures {
-		err = errors.Join(err, f.err)
-	}
-	return err
-}
-
 // addFile adds the objects of a file, for which new files belong in the given folder.
 func (b *result) addFile(r *repository, name, folder string) {
 	f := r.file(name)
 	objects := slices.Clone(f.objects)
+	if original := r.original(name); original != name {
+		folder = path.Dir(original)
+	}
 	for i := range objects {
 		objects[i].homes = []Home{{Folder: folder}}
 	}
-	b.add(name, objects, f.err)
+	b.add(r.original(name), objects, f.err)
 }
 
 // containers are folder names that group environments and so do not identify one.

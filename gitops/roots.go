@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -20,6 +21,7 @@ type root struct {
 	folder     string
 	files      []string // Its manifests, or the resources of its kustomization.
 	kustomized bool
+	chart      bool // It is rendered with its default values.
 }
 
 // findRoots returns the candidates. Those that the previous revision applied only as a part of something else are
@@ -49,8 +51,13 @@ func (r *repository) kustomizationRoots() (roots []root) {
 	for _, folder := range r.kustomizations {
 		file, found := r.kustomizationFile(folder), root{folder: folder, kustomized: true}
 		if k, err := r.readKustomization(file); err == nil { // Building it reports the error.
-			refs := r.references(file, k)
-			r.use(refs.names...)
+			refs := r.offline().references(file, k)
+			for _, name := range refs.names {
+				for _, alias := range []string{name, r.resolve(name)} {
+					r.used.Store(alias, true)
+					r.referred[alias] = true
+				}
+			}
 			if found.files = refs.resources; k.Kind == types.ComponentKind {
 				continue
 			}
@@ -67,12 +74,15 @@ func (r *repository) anyObject(files []string, matches func(*object) bool) bool 
 }
 
 func (r *repository) buildRoot(k root) (built result) {
-	if k.kustomized {
-		objects, err := r.kustomize(&r.source, k.folder, nil)
-		built.add(k.folder, objects, err)
-		return built
+	switch {
+	case k.kustomized:
+		return r.kustomize(&r.source, k.folder, nil)
+	case k.chart:
+		return r.buildWithDefaults(k.folder)
 	}
+	defer built.tolerateTemplates(r)
 	for _, name := range k.files {
+		r.read.Store(name, true)
 		built.addFile(r, name, k.folder)
 	}
 	return built
@@ -103,14 +113,24 @@ func (r *repository) deployRoots(roots []root) (deployments []*deployment) {
 		var d *deployment
 		if bootstrap != "" {
 			d = r.deploy(bootstrap, r.buildFolder(r.withSourceIgnore(""), bootstrap, nil))
+			d.cluster(regionName(bootstrap)).bootstrapped = true
 		} else {
 			d = r.deploy(k.folder, r.buildRoot(k))
 		}
-		d.files, deployments, reaches[d] = k.files, append(deployments, d), r.used
+		d.files, deployments, reaches[d] = r.entryFiles(k), append(deployments, d), r.used
 		r.used.Range(func(name, _ any) bool { all.Store(name, true); return true })
 	}
 	r.used = all
 	return outermost(deployments, reaches)
+}
+
+// entryFiles returns the files by which another deployment would apply a root. The resources of a kustomization are
+// not among them, because the overlays of several clusters share those.
+func (r *repository) entryFiles(k root) []string {
+	if k.kustomized {
+		return []string{r.kustomizationFile(k.folder)}
+	}
+	return slices.DeleteFunc(slices.Clone(k.files), func(name string) bool { return !r.anyObject([]string{name}, isDeployer) })
 }
 
 // outermost returns the deployments that no other one applies. Of two that apply each other, the first stays.
@@ -118,7 +138,7 @@ func outermost(deployments []*deployment, reaches map[*deployment]*sync.Map) (ke
 	applies := func(outer, inner *deployment) bool {
 		return slices.ContainsFunc(inner.files, func(name string) bool {
 			_, used := reaches[outer].Load(name)
-			return used && outer.repo.anyObject([]string{name}, isDeployer)
+			return used
 		})
 	}
 	for i, inner := range deployments {
@@ -145,53 +165,77 @@ func (r *repository) deployAll(roots []root) []*deployment {
 		}
 	}
 	deployments := r.deployRoots(deployers)
-	if slices.ContainsFunc(deployments, func(d *deployment) bool { return d.local }) {
+	isLocal := func(d *deployment) bool { return d.local }
+	if !slices.ContainsFunc(deployments, isLocal) {
+		deployments = append(deployments, r.deployEach(r.chartRoots(r.makesApplications))...)
+	}
+	if slices.ContainsFunc(deployments, isLocal) {
 		return deployments
 	}
+	if deployments = append(deployments, r.deployEach(others)...); len(deployments) > 0 {
+		return deployments
+	}
+	return r.deployEach(r.chartRoots(func(string) bool { return true }))
+}
+
+// deployEach follows roots that no deployer is known to apply.
+func (r *repository) deployEach(roots []root) (deployments []*deployment) {
 	shared := newCluster("") // Separate folders may well be applied to the same cluster.
-	for _, k := range others {
-		if r.isUsed(k.folder) {
+	for _, k := range roots {
+		if r.isUsed(k.folder) && !k.chart {
 			continue
 		}
 		d := r.deploy(k.folder, r.buildRoot(k))
 		for _, c := range d.clusters {
 			shared.index(c.objects)
 			c.fallback = shared
-			if !k.kustomized {
+			if !k.kustomized && !k.chart && c.placement != namedCluster {
 				c.placement = anyCluster
 			}
 		}
 		deployments = append(deployments, d)
 	}
-	if len(deployments) == 0 {
-		return r.deployCharts()
-	}
 	return deployments
 }
 
-// deployCharts renders a repository that has only charts, with their default values.
-func (r *repository) deployCharts() (deployments []*deployment) {
+// chartRoots returns the selected charts that nothing installs.
+func (r *repository) chartRoots(selected func(folder string) bool) (roots []root) {
 	for _, folder := range r.chartFolders {
-		var objects []object
-		c, err := r.chart(folder)
-		if err == nil {
-			owner := &object{Unstructured: &unstructured.Unstructured{}, place: place{file: path.Join(folder, "Chart.yaml")}, entry: folder}
-			owner.SetKind("chart")
-			owner.SetName(folder)
-			objects, err = (&installation{owner: owner, chart: c, name: "release-name", namespace: defaultNamespace}).render()
+		if !r.isRead(folder) && selected(folder) {
+			roots = append(roots, root{folder: folder, chart: true})
 		}
-		var built result
-		built.add(folder, objects, err)
-		deployments = append(deployments, r.deploy(folder, built))
 	}
-	return deployments
+	return roots
+}
+
+var applicationKind = regexp.MustCompile(`(?m)^kind: "?Application(Set)?"?\s*$`)
+
+// makesApplications reports whether a chart is an app of apps.
+func (r *repository) makesApplications(chart string) bool {
+	return r.anyText(path.Join(chart, "templates"), applicationKind.Match)
+}
+
+func (r *repository) buildWithDefaults(folder string) (built result) {
+	r.guessed = append(r.guessed, folder)
+	c, err := r.chart(folder)
+	if err != nil {
+		built.add(folder, nil, err)
+		return built
+	}
+	owner := &object{Unstructured: &unstructured.Unstructured{}, place: place{file: path.Join(folder, "Chart.yaml")}, entry: folder}
+	owner.SetKind("chart")
+	owner.SetName(folder)
+	built = (&installation{owner: owner, chart: c, name: "release-name", namespace: defaultNamespace}).build()
+	for i := range built.failures {
+		built.failures[i].entry = folder
+	}
+	return built
 }
 
 // clustersOf merges the deployments' clusters that have the same name.
 func (r *repository) clustersOf(deployments []*deployment) (all []*cluster) {
 	byName := map[string]*cluster{}
 	for _, d := range deployments {
-		r.warnings = append(r.warnings, d.warnings...)
 		for _, name := range slices.Sorted(maps.Keys(d.clusters)) {
 			if c := d.clusters[name]; byName[name] == nil {
 				all, byName[name] = append(all, c), c
@@ -225,7 +269,7 @@ func (r *repository) appliedFiles(clusters []*cluster) map[string]bool {
 
 // warnOfUnapplied names the manifests and charts that may matter to tenants but are in no cell.
 func (r *repository) warnOfUnapplied(clusters []*cluster) {
-	if slices.ContainsFunc(clusters, func(c *cluster) bool { return len(c.failures) > 0 }) {
+	if slices.ContainsFunc(clusters, func(c *cluster) bool { return slices.ContainsFunc(c.failures, failure.isMistake) }) {
 		return // What the failed parts would apply is unknown.
 	}
 	applied := r.appliedFiles(clusters)
@@ -241,12 +285,12 @@ func (r *repository) warnOfUnapplied(clusters []*cluster) {
 	}
 	if len(names) > 0 {
 		r.warnings = append(r.warnings, fmt.Sprintf(
-			"not rendered, because no kustomization, Flux object or Argo CD Application applies them: %s", abbreviate(names)))
+			"not rendered, because no kustomization, Flux object or Argo CD Application applies them: %s", abbreviateTo(names, 10)))
 	}
 }
 
-func abbreviate(names []string) string {
-	const shown = 10
+// abbreviateTo lists the first names and counts the rest.
+func abbreviateTo(names []string, shown int) string {
 	if len(names) > shown {
 		return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
 	}

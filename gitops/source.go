@@ -9,30 +9,55 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
+	"github.com/metapilot/metapilot/gitops/internal/vfs"
 	"github.com/metapilot/metapilot/internal/manifest"
+	"github.com/metapilot/metapilot/internal/private"
+	"github.com/metapilot/metapilot/internal/rendered"
 )
 
 // source gives access to the files of a repository. Names are relative to the folder that is rendered, and start with
 // ".." for the rest of its Git repository. Nothing outside that can be read.
 type source struct {
-	top     fs.FS
+	top     *vfs.Mounts
 	prefix  string
+	root    string // The mounted folder at which paths of Flux and Argo CD start, if the source is not this repository.
 	remotes []string
 	edits   map[string][]byte                  // Files that are added or replaced.
 	ignored func(name string, isDir bool) bool // Files that are treated as missing. It may be nil.
 
 	gitIgnored map[string]bool // Paths from the top that will not be committed. They are not searched for manifests.
+	git        *subtree        // Nil for files that are not from Open.
+	remote     rendered.Remote // Nil unless remote charts and bases are rendered.
+	copies     *sync.Map       // For each file of a generated artifact, the file that it is a copy of.
 }
 
 func newSource(tree fs.FS) source {
+	s := source{prefix: ".", copies: &sync.Map{}}
 	if t, ok := tree.(*Tree); ok {
-		tree = t.FS
+		tree, s.remote = t.FS, *private.Of(t)
 	}
 	if sub, ok := tree.(*subtree); ok {
-		return source{top: sub.top, prefix: sub.prefix, remotes: sub.remotes, gitIgnored: sub.gitIgnored}
+		tree, s.prefix, s.remotes, s.gitIgnored, s.git = sub.top, sub.prefix, sub.remotes, sub.gitIgnored, sub
 	}
-	return source{top: tree, prefix: "."}
+	s.top = &vfs.Mounts{Base: tree}
+	return s
+}
+
+// mount returns a source whose root is another file system.
+func (s *source) mount(name string, files fs.FS) *source {
+	mounted := *s
+	mounted.root, mounted.ignored = s.relative(s.top.Mount(name, files)), nil
+	return &mounted
+}
+
+// original returns the file that a file of a generated artifact is a copy of. Other names stay as they are.
+func (s *source) original(name string) string {
+	if original, copied := s.copies.Load(name); copied {
+		return original.(string)
+	}
+	return name
 }
 
 // full returns the path from the top of the Git repository.
@@ -56,6 +81,9 @@ func (s *source) join(folder, reference string) string {
 // complete repository that is kept inside another one.
 func (s *source) fromRoot(reference string) string {
 	clean := path.Join(".", path.Clean("/"+reference))
+	if s.root != "" {
+		return s.join(s.root, clean)
+	}
 	fromTop := s.relative(clean)
 	if within(clean, s.prefix) || !s.exists(clean) && s.exists(fromTop) {
 		return fromTop
@@ -83,8 +111,9 @@ func (s *source) stat(name string) (fs.FileInfo, error) {
 }
 
 func (s *source) exists(name string) bool {
+	_, edited := s.edits[name]
 	_, err := s.stat(name)
-	return err == nil || s.edits[name] != nil
+	return err == nil || edited
 }
 
 func (s *source) isDir(name string) bool {

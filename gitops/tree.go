@@ -1,18 +1,22 @@
 package gitops
 
 import (
-	"archive/zip"
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
-	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
+
+	"github.com/metapilot/metapilot/gitops/internal/vfs"
+	"github.com/metapilot/metapilot/internal/private"
+	"github.com/metapilot/metapilot/internal/rendered"
 )
 
 // Tree is the files of a provider's repository.
@@ -21,10 +25,16 @@ type Tree struct {
 	// Commit and Time of a revision; empty for a folder as it is.
 	Commit string
 	Time   time.Time
+
+	remoteField
 }
 
-// Open a folder as it was at a revision of its Git repository, or as it is if that is empty. What links lead out of the Git repository to is not read: whoever
-// proposes a change could show files of the machine that reviews it.
+// remoteField supplies remote charts and bases. Without it they are not rendered.
+type remoteField = private.Field[rendered.Remote]
+
+// Open returns a folder as it was at a revision of its Git repository, or as it is if that is empty. The revision
+// A...B is the merge base of A and B. Links are not followed out of the Git repository, because the author of a change
+// could otherwise read files of the machine that reviews it.
 func Open(ctx context.Context, folder, revision string) (*Tree, error) {
 	folder, err := filepath.Abs(folder)
 	if err != nil {
@@ -42,12 +52,12 @@ func Open(ctx context.Context, folder, revision string) (*Tree, error) {
 	if revision == "" {
 		t.FS, err = rooted(top)
 	} else {
-		err = t.archived(ctx, top, revision)
+		err = t.readCommit(ctx, top, revision)
 	}
 	if err != nil {
 		return t, err
 	}
-	sub := &subtree{top: t.FS, prefix: filepath.ToSlash(inside), remotes: remoteURLs(ctx, top)}
+	sub := &subtree{top: t.FS, checkout: top, commit: t.Commit, prefix: filepath.ToSlash(inside), remotes: remoteURLs(ctx, top)}
 	if revision == "" {
 		sub.gitIgnored = ignoredPaths(ctx, top)
 	}
@@ -60,6 +70,8 @@ func Open(ctx context.Context, folder, revision string) (*Tree, error) {
 type subtree struct {
 	fs.FS
 	top        fs.FS
+	checkout   string // The folder of the Git repository.
+	commit     string // Empty for the working tree.
 	prefix     string
 	remotes    []string
 	gitIgnored map[string]bool
@@ -116,27 +128,58 @@ func rooted(folder string) (fs.FS, error) {
 	return root.FS(), nil
 }
 
-// archived files of a revision, in memory.
-func (t *Tree) archived(ctx context.Context, top, revision string) error {
-	said, err := git(ctx, top, "show", "--no-patch", "--format=%H %cI", "--end-of-options", revision+"^{commit}")
+func (t *Tree) readCommit(ctx context.Context, top, revision string) (err error) {
+	if from, to, isRange := strings.Cut(revision, "..."); isRange {
+		if revision, err = mergeBase(ctx, top, cmp.Or(from, "HEAD"), cmp.Or(to, "HEAD")); err != nil {
+			return err
+		}
+	}
+	out, err := git(ctx, top, "show", "--no-patch", "--no-show-signature", "--format=%H %cI", "--end-of-options", revision+"^{commit}")
 	if err != nil {
 		return err
 	}
-	commit, date, _ := strings.Cut(strings.TrimSpace(string(said)), " ")
+	commit, date, _ := strings.Cut(strings.TrimSpace(string(out)), " ")
 	if t.Time, err = time.Parse(time.RFC3339, date); err != nil {
-		return fmt.Errorf("parsing the commit time of %s: %w", revision, err)
+		return fmt.Errorf("%s is not a single commit", revision)
 	}
-	t.Commit = commit
-	packed, err := pack(ctx, top, commit)
-	if err != nil {
-		return err
-	}
-	files, err := zip.NewReader(bytes.NewReader(packed), int64(len(packed)))
-	if err != nil {
-		return fmt.Errorf("reading the files of %s: %w", revision, err)
-	}
-	t.FS, err = linked(files)
+	listing, err := git(ctx, top, "ls-tree", "-r", "-z", commit)
+	t.Commit, t.FS = commit, vfs.Git(ctx, top, listing)
 	return err
+}
+
+func mergeBase(ctx context.Context, top, from, to string) (string, error) {
+	for _, revision := range []string{from, to} {
+		if _, err := git(ctx, top, "rev-parse", "--verify", "--end-of-options", revision+"^{commit}"); err != nil {
+			return "", fmt.Errorf("unknown revision %s: %w", revision, err)
+		}
+	}
+	base, err := git(ctx, top, "merge-base", "--end-of-options", from, to)
+	if err != nil {
+		return "", fmt.Errorf("%s and %s have no merge base; in a shallow clone, run git fetch --unshallow", from, to)
+	}
+	return strings.TrimSpace(string(base)), nil
+}
+
+// changedSince returns the files that differ from those of a commit, from the top. Without a commit, all do.
+func (t *subtree) changedSince(ctx context.Context, commit string) (names []string, err error) {
+	diff := []string{"diff", "--name-only", "--no-renames", "--no-relative", "--no-ext-diff", "-z"}
+	untracked := []string{"ls-files", "-z", "--others", "--exclude-standard"}
+	commands := [][]string{slices.Concat(diff, []string{commit, t.commit, "--"})}
+	switch {
+	case commit == "":
+		commands = [][]string{append(untracked, "--cached")}
+	case t.commit == "":
+		commands = [][]string{append(diff, commit, "--"), untracked}
+	}
+	for _, args := range commands {
+		out, err := git(ctx, t.checkout, args...)
+		if err != nil {
+			return nil, err
+		}
+		names = append(names, strings.FieldsFunc(string(out), func(r rune) bool { return r == 0 })...)
+	}
+	slices.Sort(names)
+	return slices.Compact(names), nil
 }
 
 func git(ctx context.Context, folder string, args ...string) ([]byte, error) {
@@ -150,58 +193,3 @@ func git(ctx context.Context, folder string, args ...string) ([]byte, error) {
 	}
 	return out, nil
 }
-
-// links of an archive, which has them as files with the names of others.
-type links struct {
-	fs.FS
-	to map[string]string
-}
-
-func linked(files *zip.Reader) (fs.FS, error) {
-	l := links{files, map[string]string{}}
-	for _, f := range files.File {
-		if f.Mode()&fs.ModeSymlink != 0 {
-			target, err := fs.ReadFile(files, f.Name)
-			if err != nil {
-				return nil, err
-			}
-			l.to[f.Name] = string(target)
-		}
-	}
-	return l, nil
-}
-
-// Open follows links inside the archive, as many as a kernel would.
-func (l links) Open(name string) (fs.File, error) {
-	for range 40 {
-		next, linked := l.follow(name)
-		if !linked {
-			return l.FS.Open(name)
-		}
-		name = next
-	}
-	return nil, &fs.PathError{Op: "open", Path: name, Err: errors.New("too many levels of symbolic links")}
-}
-
-func (l links) follow(name string) (next string, linked bool) {
-	for at := name; at != "." && at != "/"; at = path.Dir(at) {
-		if to, is := l.to[at]; is {
-			if !path.IsAbs(to) {
-				to = path.Join(path.Dir(at), to)
-			}
-			return path.Join(to, strings.TrimPrefix(name, at)), true
-		}
-	}
-	return name, false
-}
-
-// ReadLink returns the target of a link whose path contains no other link.
-func (l links) ReadLink(name string) (string, error) {
-	if to, is := l.to[name]; is {
-		return to, nil
-	}
-	return "", &fs.PathError{Op: "readlink", Path: name, Err: fs.ErrInvalid}
-}
-
-// Lstat describes a file whose path contains no other link.
-func (l links) Lstat(name string) (fs.FileInfo, error) { return fs.Stat(l.FS, name) }

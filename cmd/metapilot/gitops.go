@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,11 +12,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/metapilot/metapilot/gitops"
-	"github.com/metapilot/metapilot/gitops/report"
+	"github.com/metapilot/metapilot/internal/remote"
 )
 
 // repositoryOptions are the flags of all commands about a provider's repository.
-type repositoryOptions struct{ folder string }
+type repositoryOptions struct {
+	folder, cacheFolder string
+	fetch               bool
+	cache               *remote.Cache
+}
 
 func gitopsCommand() *cobra.Command {
 	var ro repositoryOptions
@@ -27,56 +30,18 @@ func gitopsCommand() *cobra.Command {
 		Long: `Preview and review changes to a GitOps repository before they are applied.
 
 The repository may have folders of manifests, kustomize bases and overlays, Flux Kustomizations and
-HelmReleases, and Argo CD Applications. These commands need no cluster or network, and their output
-is deterministic. A cell is what one region, overlay or cluster puts into one namespace, such as
+HelmReleases, and Argo CD Applications. These commands need no cluster, and no network without
+--fetch-remote. A cell is what one region, overlay or cluster puts into one namespace, such as
 eu-1/general or prod/fleet.`,
 		Example: `  metapilot gitops diff
   metapilot gitops report origin/main HEAD`,
 	}
 	cmd.PersistentFlags().StringVarP(&ro.folder, "repository", "C", ".", "Directory of the repository, or a directory in it.")
+	cmd.PersistentFlags().StringVar(&ro.cacheFolder, "remote-cache", "", "Directory from which remote charts and bases are rendered.")
+	cmd.PersistentFlags().BoolVar(&ro.fetch, "fetch-remote", false,
+		"Download remote charts and bases into --remote-cache, or into the user's cache directory.")
 	cmd.AddCommand(initCommand(&ro), initRegionCommand(&ro), renderCommand(&ro), diffCommand(&ro), impactReportCommand(&ro), proposeCommand(&ro))
 	return cmd
-}
-
-// revision is a rendered revision of the repository.
-type revision struct {
-	*gitops.Fleet
-	name string // Empty for the working tree.
-	tree *gitops.Tree
-}
-
-func (r *revision) describe() report.Revision {
-	return report.Revision{Name: cmp.Or(r.name, "working tree"), Commit: r.tree.Commit, Time: r.tree.Time}
-}
-
-// render returns an empty fleet together with gitops.ErrNoManifests.
-func (ro *repositoryOptions) render(ctx context.Context, name string, previous *gitops.Fleet) (*revision, error) {
-	tree, err := gitops.Open(ctx, ro.folder, name)
-	if err != nil {
-		return nil, err
-	}
-	r := &revision{name: name, tree: tree}
-	r.Fleet, err = gitops.RenderAfter(tree, previous)
-	if err != nil && name != "" {
-		err = fmt.Errorf("revision %s: %w", name, err)
-	}
-	return r, err
-}
-
-// renderBoth renders the revisions of "[FROM [TO]]". One of them may be empty, as before the first commit.
-func (ro *repositoryOptions) renderBoth(ctx context.Context, args []string) (before, after *revision, err error) {
-	names := []string{"HEAD", ""}
-	copy(names, args)
-	if len(args) == 0 && gitops.Unborn(ctx, ro.folder) {
-		before = &revision{Fleet: &gitops.Fleet{}, name: "no commit yet", tree: &gitops.Tree{}}
-	} else if before, err = ro.render(ctx, names[0], &gitops.Fleet{}); err != nil && !errors.Is(err, gitops.ErrNoManifests) {
-		return nil, nil, err
-	}
-	after, err = ro.render(ctx, names[1], before.Fleet)
-	if errors.Is(err, gitops.ErrNoManifests) && len(before.Cells) > 0 {
-		err = nil
-	}
-	return before, after, err
 }
 
 func initRegionCommand(ro *repositoryOptions) *cobra.Command {

@@ -14,7 +14,9 @@ import (
 	"github.com/metapilot/metapilot/forecast"
 	"github.com/metapilot/metapilot/gitops"
 	"github.com/metapilot/metapilot/gitops/proposal"
+	"github.com/metapilot/metapilot/internal/private"
 	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/rendered"
 )
 
 // proposalOptions are the flags of propose.
@@ -109,7 +111,7 @@ func (po *proposalOptions) run(cmd *cobra.Command) error {
 	if err := po.check(); err != nil {
 		return err
 	}
-	tree, err := gitops.Open(cmd.Context(), po.repository.folder, po.revision)
+	tree, err := po.repository.open(cmd.Context(), po.revision)
 	if err != nil {
 		return err
 	}
@@ -123,7 +125,7 @@ func (po *proposalOptions) run(cmd *cobra.Command) error {
 	}
 	config.Stale = po.stale
 	blocking, skipped, err := forecast.BlockingBounds(cmd.Context(), fleet.Cells, config)
-	err = errors.Join(fleet.Err(), err) // the rest is proposed all the same
+	err = errors.Join(tenantErrors(fleet), err) // The rest is proposed all the same.
 	for _, message := range slices.Compact(skipped) {
 		fmt.Fprintln(cmd.ErrOrStderr(), render.Sanitize(message))
 	}
@@ -143,6 +145,16 @@ func (po *proposalOptions) run(cmd *cobra.Command) error {
 		fmt.Fprintln(cmd.ErrOrStderr(), "Nothing to propose.")
 	}
 	return errors.Join(err, proposalFormats[po.format](cmd.OutOrStdout(), po.created))
+}
+
+// tenantErrors returns the mistakes in the cells that may have tenants. Others do not affect proposals.
+func tenantErrors(fleet *gitops.Fleet) error {
+	relevant := &gitops.Fleet{Cells: slices.DeleteFunc(slices.Clone(fleet.Cells), func(c gitops.Cell) bool {
+		described := *private.Of(&c)
+		return c.Product == "" && !slices.ContainsFunc(described.Objects, (*rendered.Object).IsMetapilot) &&
+			!slices.ContainsFunc(described.Gaps, described.MayHold)
+	})}
+	return relevant.Err()
 }
 
 // propose a change of one cell.

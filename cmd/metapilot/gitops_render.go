@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/metapilot/metapilot/gitops"
+	"github.com/metapilot/metapilot/internal/private"
 	"github.com/metapilot/metapilot/internal/render"
 )
 
@@ -161,8 +162,8 @@ func writeObjectTable(out io.Writer, all []renderedObject, wide bool) error {
 }
 
 // writeNotes names what is not rendered without being an error.
-func writeNotes(info io.Writer, f *gitops.Fleet) {
-	for _, warning := range f.Warnings {
+func writeNotes(info io.Writer, f *gitops.Fleet, more ...string) {
+	for _, warning := range slices.Concat(more, f.Warnings) {
 		fmt.Fprintln(info, "Warning:", render.Sanitize(warning))
 	}
 	if n := len(f.OtherFiles); n > 0 {
@@ -211,15 +212,16 @@ func diffCommand(ro *repositoryOptions) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "diff [FROM [TO]]",
 		Short: "Show the difference in rendered manifests between two Git revisions",
-		Long: `Show the difference in rendered manifests between two Git revisions. FROM defaults to HEAD, and TO
-to the working tree. Secret values are masked.`,
+		Long: `Show the difference in rendered manifests between two Git revisions. Secret values are masked.
+
+` + rangeHelp,
 		Example: "  metapilot gitops diff\n  metapilot gitops diff origin/main HEAD",
 		Args:    cobra.MaximumNArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := cmp.Or(checkFormat(filter.format, diffFormats), filter.parse(cmd)); err != nil {
 				return err
 			}
-			before, after, err := ro.renderBoth(cmd.Context(), args)
+			before, after, warnings, err := ro.renderBoth(cmd, args)
 			if err != nil {
 				return err
 			}
@@ -231,8 +233,15 @@ to the working tree. Secret values are masked.`,
 			}
 			info := cmd.ErrOrStderr()
 			err = diffFormats[filter.format](cmd.OutOrStdout(), changes)
-			writeNotes(info, after.Fleet)
-			return errors.Join(err, complete(info, before.Fleet, " before"), complete(info, after.Fleet, " after"))
+			writeNotes(info, after.Fleet, warnings...)
+			if err = errors.Join(err, complete(info, before.Fleet, " before"), complete(info, after.Fleet, " after")); err == nil {
+				return nil
+			}
+			review, reviewErr := (*private.Of(after.Fleet))(cmd.Context(), before.Fleet)
+			if reviewErr != nil {
+				return reviewErr
+			}
+			return errors.New(review.Mask(err.Error()))
 		},
 	}
 	filter.addFlags(cmd, "diff", "Output format: diff, wide to name each object's cell, json or yaml.")

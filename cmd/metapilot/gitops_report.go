@@ -19,6 +19,9 @@ import (
 	"github.com/metapilot/metapilot/forecast"
 	"github.com/metapilot/metapilot/gitops"
 	"github.com/metapilot/metapilot/gitops/report"
+	"github.com/metapilot/metapilot/internal/effect"
+	"github.com/metapilot/metapilot/internal/private"
+	"github.com/metapilot/metapilot/internal/render"
 	"github.com/metapilot/metapilot/scaler/simulate"
 )
 
@@ -45,14 +48,16 @@ func impactReportCommand(ro *repositoryOptions) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "report [FROM [TO]]",
 		Short: "Report how a change affects tenants: restarts, sizes and nodes",
-		Long: `Report how the change between two Git revisions affects tenants, highest risk first. FROM defaults
-to HEAD, and TO to the working tree.
+		Long: `Report how the change between two Git revisions affects tenants, highest risk first.
+
+` + rangeHelp + `
 
 Sizes are forecast by replaying the snapshots in the repository's snapshots directory. The file
 REGION.snapshot covers that region; one with any other name covers all regions that have none.
 
-Exit codes: 2 if the report has errors, such as a cell that fails to render; 3 with --fail-on risk
-if pods would restart, components would be under-provisioned, or tenants would be deleted.`,
+Exit codes: 2 if the change makes a mistake, or touches something that is not assessed and may hold
+Metapilot's objects; 3 with --fail-on risk if it deletes or disrupts tenants, restarts pods, or
+under-provisions components.`,
 		Example: `  # Review uncommitted changes
   metapilot gitops report
 
@@ -120,11 +125,19 @@ func (co *changeOptions) run(cmd *cobra.Command, args []string) error {
 	}
 	switch {
 	case len(r.Red) > 0:
-		return exitError{2, fmt.Errorf("the report has errors: %s", strings.Join(r.Red, "; "))}
+		return exitError{2, co.summarize(r.Red)}
 	case co.failOn == "risk" && r.Risky():
-		return exitError{3, errors.New("the change is risky: it restarts pods, under-provisions components or deletes tenants")}
+		return exitError{3, errors.New("the change is risky: it deletes or disrupts tenants, restarts pods or under-provisions components")}
 	}
 	return nil
+}
+
+// summarize repeats the errors only if the report is not on the standard output.
+func (co *changeOptions) summarize(messages []string) error {
+	if slices.ContainsFunc(co.outputs, func(o string) bool { return !strings.Contains(o, "=") || strings.HasSuffix(o, "=-") }) {
+		return fmt.Errorf("the report has %s", render.Count(len(messages), "error"))
+	}
+	return fmt.Errorf("the report has errors: %s", render.Sanitize(strings.Join(messages, "; ")))
 }
 
 // writeReport writes one --output, which is FORMAT or FORMAT=FILE.
@@ -139,19 +152,19 @@ func writeReport(stdout io.Writer, output string, r *report.Report, l report.Lim
 // compare two revisions.
 func (co *changeOptions) compare(cmd *cobra.Command, args []string) (*report.Report, error) {
 	ctx := cmd.Context()
-	old, next, err := co.repository.renderBoth(ctx, args)
+	old, next, warnings, err := co.repository.renderBoth(cmd, args)
 	if err != nil {
 		return nil, err
 	}
-	before, after := old.Fleet, next.Fleet
-	r := &report.Report{
-		Old: old.describe(), New: next.describe(), Expected: len(after.Cells), Rendered: after.Rendered(),
-		Warnings: after.Warnings, Effects: []report.Effect{}, Manifests: []report.Manifest{},
+	review, err := (*private.Of(next.Fleet))(ctx, old.Fleet)
+	if err != nil {
+		return nil, err
 	}
-	for _, c := range after.Cells {
-		if c.Err != nil {
-			r.Red = append(r.Red, fmt.Sprintf("cell %s fails to render: %v", c.Name, c.Err))
-		}
+	before, after := review.Before, review.After
+	r := &report.Report{
+		Old: old.describe(), New: next.describe(), Expected: len(next.Cells), Rendered: next.Rendered(),
+		Red: review.Errors, Warnings: append(warnings, review.Warnings...), Unknown: review.Caveats,
+		Effects: []report.Effect{}, Manifests: []report.Manifest{},
 	}
 	for _, c := range gitops.Diff(before, after) {
 		if !co.filter.matches(c.Old, c.Namespace) && !co.filter.matches(c.New, c.Namespace) {
@@ -163,13 +176,26 @@ func (co *changeOptions) compare(cmd *cobra.Command, args []string) (*report.Rep
 	if err != nil {
 		return nil, err
 	}
-	config.Stale = co.stale
+	config.Stale, *private.Of(config) = co.stale, review.Review
 	if err := forecast.Compare(ctx, before.Cells, after.Cells, config, r); err != nil {
 		return nil, err
 	}
 	co.filter.narrowEffects(r, slices.Concat(before.Cells, after.Cells))
+	maskMessages(r, review.Mask)
 	r.Sort()
 	return r, nil
+}
+
+// maskMessages hides secret values outside the manifests, which are masked already.
+func maskMessages(r *report.Report, mask func(string) string) {
+	for _, messages := range [][]string{r.Red, r.Warnings, r.Unknown} {
+		for i := range messages {
+			messages[i] = mask(messages[i])
+		}
+	}
+	for i := range r.Effects {
+		r.Effects[i].Says = mask(r.Effects[i].Says)
+	}
 }
 
 // narrowEffects keeps the effects on objects that the filter selects. The forecast itself covers the whole repository,
@@ -187,7 +213,7 @@ func (f *objectFilter) narrowEffects(r *report.Report, cells []gitops.Cell) {
 		}
 	}
 	r.Effects = slices.DeleteFunc(r.Effects, func(e report.Effect) bool {
-		return !selected[[2]string{e.Namespace, e.Name}] && (!f.labels.Empty() || e.Namespace != f.namespace)
+		return e.Kind != effect.Unassessed && !selected[[2]string{e.Namespace, e.Name}] && (!f.labels.Empty() || e.Namespace != f.namespace)
 	})
 	r.Warnings = append(r.Warnings, "only the selected objects are listed; errors and node counts cover the whole repository")
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/metapilot/metapilot/internal/private"
 	"github.com/metapilot/metapilot/internal/render"
 )
 
@@ -69,25 +70,46 @@ func (r *Report) Adds() (sum Amounts) {
 	return sum
 }
 
-// Risky tells whether anything restarts, starves or is deleted.
+// Risky reports whether anything is deleted, disrupted, restarted or under-provisioned.
 func (r *Report) Risky() bool {
-	return slices.ContainsFunc(r.Effects, func(e Effect) bool { return e.Kind <= Starved })
+	return slices.ContainsFunc(r.Effects, func(e Effect) bool { return e.Kind <= Starved || e.Kind == disrupted })
 }
 
 // flags are what a reviewer has to know, if there is time for nothing else.
 func (r *Report) flags() (all []string) {
-	if deleted := r.of(Deleted); len(deleted) > 0 {
-		all = append(all, render.Count(len(deleted), "tenant")+" will be deleted with "+render.Plural(len(deleted), "its", "their")+" data"+where(deleted))
+	var lost, kept []Effect
+	for _, e := range r.of(atMerge, Deleted) {
+		if private.Of(&e).DataKept {
+			kept = append(kept, e)
+		} else {
+			lost = append(lost, e)
+		}
 	}
-	restarted := r.of(Restarted)
+	if n := len(lost); n > 0 {
+		all = append(all, render.Count(n, "tenant")+" will be deleted with "+render.Plural(n, "its", "their")+" data"+where(lost))
+	}
+	if n := len(kept); n > 0 {
+		all = append(all, render.Count(n, "tenant")+" will be deleted; "+render.Plural(n, "its", "their")+" data is kept"+where(kept))
+	}
+	if some := r.of(atMerge, disrupted); len(some) == 1 {
+		all = append(all, objectName(&some[0])+": "+some[0].Says)
+	} else if len(some) > 1 {
+		all = append(all, render.Count(len(some), "change")+" will disrupt tenants or put their data at risk"+where(some))
+	}
+	all = append(all, restartFlags(r.of(atMerge, Restarted), "")...)
+	all = append(all, restartFlags(r.of(inReplay, Restarted), " as sizes change in the replayed week, not at the merge")...)
+	if starved := r.of(inReplay, Starved); len(starved) > 0 {
+		all = append(all, render.Count(len(starved), "component")+" would be under-provisioned"+where(starved)+" in the replayed week")
+	}
+	return all
+}
+
+func restartFlags(restarted []Effect, suffix string) (all []string) {
 	for _, c := range [...]struct{ component, pod string }{{"kube-apiserver", "API server"}, {"etcd", "etcd member"}} {
 		some := slices.DeleteFunc(slices.Clone(restarted), func(e Effect) bool { return e.Component != c.component })
 		if pods := podsOf(some); pods > 0 {
-			all = append(all, fmt.Sprintf("%s of %s will restart%s", render.Count(pods, c.pod), render.Count(len(some), "tenant"), where(some)))
+			all = append(all, fmt.Sprintf("%s of %s will restart%s%s", render.Count(pods, c.pod), render.Count(len(some), "tenant"), where(some), suffix))
 		}
-	}
-	if starved := r.of(Starved); len(starved) > 0 {
-		all = append(all, render.Count(len(starved), "component")+" would be under-provisioned"+where(starved))
 	}
 	return all
 }
@@ -134,9 +156,15 @@ func (r *Report) summary() []render.Field {
 	fields := []render.Field{
 		{Name: "Revisions", Value: r.Old.words() + " -> " + r.New.words()},
 		{Name: "Cells", Value: fmt.Sprintf("%d of %d rendered, %s changed", r.Rendered, r.Expected, render.Count(len(r.Manifests), "object"))},
-		{Name: "Components", Value: r.counts()},
-		{Name: "Requests", Value: signed(adds.MilliCPU, 1000) + " cores, " + signed(adds.Bytes, 1<<30) + " GiB"},
+		{Name: timingNames[atMerge], Value: r.counts(atMerge)},
 	}
+	replay := &Report{Effects: slices.DeleteFunc(slices.Clone(r.Effects), func(e Effect) bool { return e.timing() != inReplay })}
+	requests := adds.signed()
+	if len(replay.Effects) > 0 {
+		fields = append(fields, render.Field{Name: timingNames[inReplay], Value: r.counts(inReplay)})
+		requests = adds.Plus(replay.Adds().Times(-1)).signed() + " at the merge; " + requests + " after the replayed week"
+	}
+	fields = append(fields, render.Field{Name: "Requests", Value: requests})
 	if f := &r.Fleet; f.Scalers > 0 && f.nodes(f.Requested) > 0 {
 		fields = append(fields, render.Field{Name: "Nodes", Value: fmt.Sprintf("at least %s -> %s (%s cores, %s GiB each) for %s of %s",
 			render.Thousands(f.nodes(f.Requested)), render.Thousands(f.nodes(f.Requested.Plus(adds))),
@@ -144,6 +172,10 @@ func (r *Report) summary() []render.Field {
 			render.Count(f.Pods, "pod"), render.Count(f.Scalers, "ClusterScaler"))})
 	}
 	return fields
+}
+
+func (a Amounts) signed() string {
+	return signed(a.MilliCPU, 1000) + " cores, " + signed(a.Bytes, 1<<30) + " GiB"
 }
 
 func (r Revision) words() string {
@@ -157,19 +189,19 @@ func (r Revision) words() string {
 	return r.Name + " (" + short + ")"
 }
 
-// counts of effects, by kind.
-func (r *Report) counts() string {
+// counts summarizes the effects by kind. A report with errors cannot say that there are none.
+func (r *Report) counts(when timing) string {
 	var parts []string
-	for _, k := range [...]struct {
-		kind Kind
-		what string
-	}{{Restarted, "restarted"}, {Starved, "under-provisioned"}, {Held, "blocked"}, {Grown, "scaled up"}, {Shrunk, "scaled down"}} {
-		if n := len(r.of(k.kind)); n > 0 {
-			parts = append(parts, render.Thousands(n)+" "+k.what)
+	for _, kind := range byRisk {
+		if n := len(r.of(when, kind)); n > 0 {
+			parts = append(parts, render.Thousands(n)+" "+headings[kind].count)
 		}
 	}
-	if len(parts) == 0 {
-		return "no known impact"
+	switch {
+	case len(parts) > 0:
+		return strings.Join(parts, ", ")
+	case len(r.Red) > 0:
+		return "not assessed"
 	}
-	return strings.Join(parts, ", ")
+	return "no known impact"
 }

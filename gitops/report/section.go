@@ -2,28 +2,40 @@ package report
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/metapilot/metapilot/internal/render"
 )
 
-// headings has the title and description of the table for each kind of effect.
-var headings = [kinds]struct{ title, description string }{
-	Deleted:   {"Deleted tenants", "Their control planes and data are deleted."},
-	Restarted: {"Restarted", "Pods are replaced one at a time, and clients reconnect."},
-	Starved:   {"Under-provisioned", "On recorded usage, the change causes more OOM kills, rollbacks or CPU shortage."},
-	Held:      {"Blocked", "The cluster-scaler wants a different size, but a guard blocks the change."},
-	Abandoned: {"No longer autoscaled", "Their sizes stay fixed, even after an OOM kill."},
-	Grown:     {"Scaled up", ""},
-	Shrunk:    {"Scaled down", ""},
-	Created:   {"New tenants", "Shown at their initial size."},
+var timingNames = [...]string{atMerge: "At the merge", inReplay: "Replayed week"}
+
+// headings has the words for each kind of effect: in the summary, and above its table.
+var headings = [kinds]struct{ count, title, description string }{
+	Deleted:    {"deleted", "Deleted tenants", "Their control planes are deleted."},
+	disrupted:  {"disrupted", "Disrupted", "Clients are interrupted, or data is put at risk."},
+	Restarted:  {"restarted", "Restarted", "Pods are replaced one at a time, and clients reconnect."},
+	Starved:    {"under-provisioned", "Under-provisioned", "The change causes more OOM kills, rollbacks or CPU shortage."},
+	unassessed: {"not assessed", "Not assessed", "The change touches these, but their effect is unknown."},
+	Held:       {"blocked", "Blocked", "The cluster-scaler wants a different size, but a guard blocks the change."},
+	Abandoned:  {"no longer autoscaled", "No longer autoscaled", "Their sizes stay fixed, even after an OOM kill."},
+	Grown:      {"scaled up", "Scaled up", ""},
+	Shrunk:     {"scaled down", "Scaled down", ""},
+	Created:    {"created", "New tenants", "Shown at their initial size."},
+	changed:    {"changed without disruption", "Other changes", ""},
+	unaffected: {"unaffected", "Unaffected", "Their settings change, but their sizes and restarts do not."},
 }
+
+// replayNote starts the description of each table of a replay.
+const replayNote = "Totals over the recorded usage, compared with the old revision. "
+
+func objectName(e *Effect) string { return strings.TrimPrefix(e.Namespace+"/", "/") + e.Name }
 
 // columns are shared by all tables. A table omits those that are empty in all of its rows.
 var columns = [...]struct {
 	render.Column
 	cell func(*Effect) string
 }{
-	{render.Column{Name: "Tenant"}, func(e *Effect) string { return e.Namespace + "/" + e.Name }},
+	{render.Column{Name: "Tenant"}, objectName},
 	{render.Column{Name: "Component"}, func(e *Effect) string { return e.Component }},
 	{render.Column{Name: "Pods", Numeric: true}, func(e *Effect) string {
 		return unlessZero(int64(e.Pods), render.Thousands(e.Pods))
@@ -53,22 +65,28 @@ func (r *Report) tables() (tables []render.Table) {
 		region, seen := regions[e.Namespace]
 		regions[e.Namespace], ambiguous = e.Region, ambiguous || seen && region != e.Region
 	}
-	for kind := range kinds {
-		if effects := r.of(kind); len(effects) > 0 {
-			for i := 0; ambiguous && i < len(effects); i++ { // Several regions use the same namespace.
+	for when := range timingNames {
+		for _, kind := range byRisk {
+			effects := r.of(timing(when), kind)
+			for i := 0; ambiguous && kind != unassessed && i < len(effects); i++ { // Several regions use the same namespace.
 				effects[i].Name += " (" + effects[i].Region + ")"
 			}
-			tables = append(tables, effectTable(kind, effects))
+			if len(effects) > 0 {
+				tables = append(tables, effectTable(timing(when), kind, effects))
+			}
 		}
 	}
 	return tables
 }
 
-func effectTable(kind Kind, effects []Effect) render.Table {
+func effectTable(when timing, kind Kind, effects []Effect) render.Table {
 	t := render.Table{
-		Title:       headings[kind].title + ": " + render.Thousands(len(effects)),
+		Title:       timingNames[when] + " / " + headings[kind].title + ": " + render.Thousands(len(effects)),
 		Description: headings[kind].description,
 		Rows:        make([][]string, len(effects)),
+	}
+	if when == inReplay {
+		t.Description = strings.TrimSpace(replayNote + t.Description)
 	}
 	for _, c := range columns {
 		if !slices.ContainsFunc(effects, func(e Effect) bool { return c.cell(&e) != "" }) {
@@ -78,6 +96,9 @@ func effectTable(kind Kind, effects []Effect) render.Table {
 		for i := range effects {
 			t.Rows[i] = append(t.Rows[i], truncate(c.cell(&effects[i])))
 		}
+	}
+	if kind == disrupted || kind == changed || kind == unassessed {
+		t.Columns[0].Name = "Object"
 	}
 	return t
 }

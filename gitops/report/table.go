@@ -3,6 +3,8 @@ package report
 import (
 	"io"
 
+	"github.com/metapilot/metapilot/internal/effect"
+	"github.com/metapilot/metapilot/internal/private"
 	"github.com/metapilot/metapilot/internal/render"
 )
 
@@ -11,10 +13,26 @@ var Renderers = map[string]func(io.Writer, *Report, Limits) error{
 	"markdown": Markdown, "html": HTML, "json": JSON, "table": Table, "wide": wideTable, "yaml": writeYAML,
 }
 
-func writeYAML(out io.Writer, r *Report, _ Limits) error { return render.YAML(out, r) }
+func writeYAML(out io.Writer, r *Report, _ Limits) error { return render.YAML(out, r.withDetails()) }
 
 // JSON writes the complete report, regardless of limits.
-func JSON(out io.Writer, r *Report, _ Limits) error { return render.JSON(out, r) }
+func JSON(out io.Writer, r *Report, _ Limits) error { return render.JSON(out, r.withDetails()) }
+
+// withDetails returns the report for encoding, with the details of its effects.
+func (r *Report) withDetails() any {
+	type detailed struct {
+		Effect
+		effect.Details
+	}
+	effects := make([]detailed, len(r.Effects))
+	for i := range r.Effects {
+		effects[i] = detailed{r.Effects[i], *private.Of(&r.Effects[i])}
+	}
+	return struct {
+		*Report
+		Effects []detailed `json:"effects"`
+	}{r, effects}
+}
 
 // Table writes text that fits a terminal. It omits manifests, which metapilot gitops diff shows.
 func Table(out io.Writer, r *Report, l Limits) error {

@@ -20,7 +20,7 @@ type Replacement struct {
 
 // Replacements are what another spec comes to in a tenant that runs. The error says what of it would not be carried out.
 func Replacements(before, after *v1alpha1.TenantCluster) (all []Replacement, err error) {
-	c := Config{Images: Images{Repository: "any"}}
+	c := Config{Images: Images{Repository: "any"}, APIGatewayImage: "any"}
 	old := withEtcdVersion(Observed{Tenant: before, Address: "any"}, c)
 	next := withEtcdVersion(Observed{Tenant: after, Address: "any", Etcd: StatefulSet{Version: old.Tenant.Spec.Etcd.Version}}, c)
 	for _, component := range Components {

@@ -1,0 +1,216 @@
+package forecast
+
+import (
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/metapilot/metapilot/gitops/report"
+	"github.com/metapilot/metapilot/internal/effect"
+)
+
+// kindEffects declares what a change to the objects of a kind does. A change without a declaration is not assessed.
+type kindEffects struct {
+	created, deleted rule
+	// fields are by their path below spec. One covers all that is below it, unless that has declarations of its own; it
+	// then applies only if the field is added or removed.
+	fields map[string]rule
+}
+
+// change is what a rule decides about.
+type change struct {
+	spec      map[string]any // The object's new spec, or the old one if it is deleted.
+	old, next any            // The field.
+}
+
+type outcome struct {
+	kind report.Kind
+	says string // Empty if another part of the forecast reports the effect.
+}
+
+type rule func(change) outcome
+
+func always(kind report.Kind, says string) rule {
+	return func(change) outcome { return outcome{kind, says} }
+}
+func harmless(says string) rule { return always(effect.Changed, says) }
+func disrupts(says string) rule { return always(effect.Disrupted, says) }
+
+func either(condition func(change) bool, then, otherwise rule) rule {
+	return func(c change) outcome {
+		if condition(c) {
+			return then(c)
+		}
+		return otherwise(c)
+	}
+}
+
+// specHas is true if a field of the spec has a value.
+func specHas(value any, path ...string) func(change) bool {
+	return func(c change) bool {
+		actual, _, _ := unstructured.NestedFieldNoCopy(c.spec, path...)
+		return actual == value
+	}
+}
+
+func isRemoved(c change) bool { return c.next == nil }
+
+func isTurnedOff(c change) bool {
+	fields, _ := c.next.(map[string]any)
+	return fields["disabled"] == true
+}
+
+// losesItems is true if the new list lacks an item of the old one.
+func losesItems(c change) bool { return addsItems(change{old: c.next, next: c.old}) }
+
+func addsItems(c change) bool {
+	old, _ := c.old.([]any)
+	next, _ := c.next.([]any)
+	return slices.ContainsFunc(next, func(item any) bool {
+		return !slices.ContainsFunc(old, func(other any) bool { return reflect.DeepEqual(item, other) })
+	})
+}
+
+// each gives several fields the same rule.
+func each(r rule, fields string, more ...map[string]rule) map[string]rule {
+	rules := map[string]rule{}
+	for field := range strings.FieldsSeq(fields) {
+		rules[field] = r
+	}
+	for _, m := range more {
+		maps.Copy(rules, m)
+	}
+	return rules
+}
+
+var (
+	// planned effects come from the master-operator's plan: the pods that it replaces, adds or removes.
+	planned = always(effect.Changed, "")
+	// replayed effects come from snapshots.
+	replayed  = harmless("the cluster-scaler applies it over time")
+	immutable = always(effect.Unassessed, "the field is not meant to change")
+	output    = harmless("Metapilot writes this kind; it does not belong in Git")
+
+	restore = either(specHas(true, "dryRun"), harmless("it only verifies its source"),
+		disrupts("the etcd cluster stops, and its data is replaced"))
+	migration = either(specHas(true, "dryRun"), harmless("it only runs the preflight checks"),
+		disrupts("the data moves to another etcd cluster, and clients pause at the cutover"))
+	promotion = either(specHas(true, "promote"), disrupts("the standby is promoted, which ends the mirror and cannot be undone"),
+		harmless("the source is copied to the target"))
+	drain = either(specHas(true, "dryRun"), harmless("it only plans a drain"),
+		disrupts("nodes are drained, which moves the pods of tenants"))
+	templates = either(func(c change) bool { return c.next == "Latest" },
+		disrupts("pods whose template has changed with Metapilot are replaced"), harmless("pods keep their template"))
+	replacesNodes = disrupts("nodes may be drained, which moves the pods of tenants")
+	addon         = either(isTurnedOff, disrupts("the add-on is removed from the workers"), harmless("the add-on is updated on the workers"))
+)
+
+var declared = map[string]kindEffects{
+	"TenantCluster": {planned, planned, each(planned, `apiGateway apiServer audit authentication controllerManager hibernate
+		imagePullSecrets imageRepository placement preset replicas scheduler version
+		etcd.extraArgs etcd.files etcd.image etcd.members etcd.version`, tenantFields)},
+	"EtcdCluster": {
+		harmless("it is created or imported"), deletesEtcd,
+		each(disrupts("its members restart one at a time"), "managed.extraArgs managed.image managed.imagePullSecrets managed.resources managed.version",
+			each(harmless("its members keep running"), "maintenance monitoring managed.deletionPolicy managed.initialData managed.members managed.storage imported"),
+			each(harmless("the gateway applies it without a restart"), "gateway.classes gateway.observeOnly gateway.presets gateway.quota gateway.replicas gateway.rules"),
+			each(disrupts("its clients, including a tenant's API servers, are restarted or must reconnect"), "gateway gateway.tlsSecretRef"),
+			each(immutable, "managed tenant")),
+	},
+	"EtcdBackup": {
+		harmless("backups start"), disrupts("backups stop; those that are stored stay"),
+		each(harmless("backups continue"), "deltaInterval drillSchedule memoryLimit retention schedule", map[string]rule{
+			"clusterRef": immutable,
+			"storage":    disrupts("backups go to another storage, which may lack the earlier ones"),
+			"suspend":    either(specHas(true, "suspend"), disrupts("backups stop"), harmless("backups resume")),
+		}),
+	},
+	"EtcdRestore": {restore, harmless("a finished restore is not undone"),
+		each(restore, "agent backup clusterRef dryRun empty minRevision replaceClusterID survivor", each(harmless("it applies to new pods"), "memoryLimit"))},
+	"EtcdMigration": {migration, harmless("clients stay where they are, and a rollback is no longer possible"),
+		each(migration, "dryRun mode resource source target", each(harmless("it paces the migration"), "maxPause memoryLimit soak"), map[string]rule{
+			"rollback": either(specHas(true, "rollback"), disrupts("clients return to the source, with a second cutover"), migration),
+		})},
+	"EtcdMirror": {promotion, either(specHas(true, "promote"), harmless("it has been promoted"), disrupts("the standby is no longer updated")),
+		each(harmless("the mirror continues"), "consistencyCheck maxLag memoryLimit replicas workers",
+			each(immutable, "learner prefixes source target"), each(promotion, "promote"))},
+	"EtcdInspection": {harmless("it only reads"), harmless("inspections stop"),
+		each(harmless("it only reads"), "checks clusterRef interval keyPrefix suspend thresholds")},
+	"NodeOperation": {drain, harmless("an unfinished drain is cancelled"),
+		each(drain, "deleteEmptyDirData dryRun evictUnmanagedPods mode nodes pods", each(harmless("it paces the drain"), "limits moveTimeout"), map[string]rule{
+			"cancel": either(specHas(true, "cancel"), harmless("the drain is cancelled"), drain),
+			"paused": either(specHas(true, "paused"), harmless("the drain is paused"), drain),
+		})},
+	"NodeGroup": {
+		either(drainsNodes, replacesNodes, harmless("it only reports the nodes that it needs or could free")), harmless("its nodes stay, and are no longer managed"),
+		each(either(drainsNodes, replacesNodes, harmless("no node is drained")), "paused provider repair scaleIn selector upgrade",
+			each(harmless("it changes how many nodes the group has, or how fast"), "headroom maxNodes minNodes rollout scaleOut"),
+			each(harmless("it describes or labels the nodes"), "template.architecture template.cpu template.gpu template.labels template.memory"),
+			each(either(addsItems, disrupts("a new taint may evict the pods of tenants"), harmless("taints are removed")), "template.taints")),
+	},
+	"UpgradePolicy": {
+		either(specHas("Latest", "podTemplates"), disrupts("pods whose template has changed with Metapilot are replaced"), harmless("it paces upgrades")),
+		harmless("upgrades are no longer paced"),
+		each(harmless("it paces upgrades"), "canaries maxConcurrent maxFailures paused selector timeout", each(templates, "podTemplates")),
+	},
+	"ClusterScaler": {replayed, always(report.Abandoned, "sizes stay as they are"),
+		each(replayed, "components defaults maintenance mode overrides pause records tenantCluster workloads")},
+	"ScalingPolicy": {replayed, replayed, each(replayed, "components defaults fleet freezes maintenance mode pause priority selector")},
+	"WorkloadProfile": {harmless("it only recommends"), harmless("its usage history is lost"),
+		each(harmless("recommendations follow it over time"), "algorithm containers targetExceedance targetRef")},
+	"FleetReport":               {harmless("it only reports"), harmless("it only reports"), each(harmless("it only reports"), "by from namespace to top")},
+	"WorkloadProfileCheckpoint": {output, output, each(output, "containers samples saved")},
+	"ScalingRecord": {output, output, each(output, `causes component decidedAt decision disruptive dryRun evidence from guards kills
+		pods proposals reason rule saving scaler seenAt signalAt source targetUID to unserved`)},
+}
+
+// tenantFields are those whose effect the plan of pod templates does not show, or not all of it.
+var tenantFields = map[string]rule{
+	"certificates":         harmless("it applies to certificates at their renewal"),
+	"controlPlaneEndpoint": immutable,
+	"deletionPolicy":       harmless("it decides what a later deletion does to the data"),
+	"encryption":           disrupts("the API servers are replaced, and stored objects are rewritten"),
+	"etcd.dedicated":       disrupts("resources move between etcd clusters, and the API servers are replaced"),
+	"etcd.splitSoak":       harmless("it applies to later splits"),
+	"etcd.storage":         harmless("volumes are expanded"),
+	"expose":               harmless("its Services, routes and certificates are updated"),
+	"identity":             always(effect.Unassessed, "the master-operator writes it, and stops the tenant if it does not match the data"),
+	"initialData":          harmless("it has no effect on an initialized tenant"),
+	"network":              immutable,
+	"networkPolicy": either(isRemoved, harmless("traffic is no longer denied"),
+		disrupts("clients and webhooks that it does not list lose their connection")),
+	"rotation.requests": either(addsItems, disrupts("a rotation replaces pods and cannot be aborted; "+
+		"that of the cluster CA also needs a script on every node"), harmless("no rotation starts")),
+	"rotation.serviceAccountKeyOverlap": harmless("it applies to later rotations"),
+	"sizing":                            disrupts("pods are resized or replaced, and a component that is sized in Git is not autoscaled"),
+	"upgrade.paused":                    harmless("it holds or continues an upgrade"),
+	"upgrade.podTemplates":              templates,
+	"upgrade.requireBackup":             harmless("it applies to the checks before an upgrade"),
+	"upgrade.skipChecks":                harmless("it applies to the checks before an upgrade"),
+	"workers":                           either(isRemoved, disrupts("the tunnel to the workers and the add-ons are no longer run"), harmless("add-ons are installed")),
+	"workers.addons":                    either(losesItems, disrupts("an add-on is removed from the tenant"), harmless("an add-on is applied in the tenant")),
+	"workers.coreDNS":                   addon,
+	"workers.konnectivity":              addon,
+	"workers.kubeProxy":                 addon,
+	"workers.kubeletConfiguration":      harmless("it applies to nodes that join later"),
+}
+
+// drainsNodes is true if a NodeGroup may remove or replace nodes by itself.
+func drainsNodes(c change) bool {
+	return c.spec["paused"] != true && (c.spec["provider"] != nil || specHas("Auto", "scaleIn", "mode")(c))
+}
+
+func deletesEtcd(c change) outcome {
+	switch {
+	case specHas("Delete", "managed", "deletionPolicy")(c):
+		return outcome{effect.Disrupted, "its members stop, and its data is deleted"}
+	case c.spec["managed"] != nil:
+		return outcome{effect.Disrupted, "its members stop; its volumes are retained"}
+	case c.spec["gateway"] != nil:
+		return outcome{effect.Disrupted, "its gateway stops"}
+	}
+	return outcome{effect.Changed, "its members keep running"}
+}

@@ -1,0 +1,69 @@
+package forecast
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	"sigs.k8s.io/yaml"
+
+	"github.com/metapilot/metapilot/internal/effect"
+)
+
+const ruleChoices = "planned (the operator's plan shows it), replayed (sizing settings), harmless(\"what happens\") or disrupts(\"what happens\")"
+
+func TestEveryKindAndSpecFieldHasADeclaredEffect(t *testing.T) {
+	files, err := filepath.Glob("../internal/manifest/kinds/*.yaml")
+	must(t, err)
+	if len(files) < len(declared) {
+		t.Errorf("there are %d CRDs for %d kinds; remove the obsolete kinds from declared in forecast/declared.go", len(files), len(declared))
+	}
+	for _, file := range files {
+		var crd apiextensionsv1.CustomResourceDefinition
+		text, err := os.ReadFile(file)
+		must(t, err)
+		must(t, yaml.Unmarshal(text, &crd))
+		kind := crd.Spec.Names.Kind
+		effects := declared[kind]
+		if effects.created == nil || effects.deleted == nil {
+			t.Errorf("add the kind %q to declared in forecast/declared.go, with rules for its creation, its deletion and its fields: %s", kind, ruleChoices)
+		}
+		fields := declarableFields(effects.fields, "", crd.Spec.Versions[0].Schema.OpenAPIV3Schema.Properties["spec"])
+		for _, field := range fields {
+			if effects.fields[field] == nil && !hasChildren(effects.fields, field) {
+				t.Errorf("add the field %q to declared[%q] in forecast/declared.go, with one of the rules %s", field, kind, ruleChoices)
+			}
+		}
+		for field := range effects.fields {
+			if !slices.Contains(fields, field) {
+				t.Errorf("remove the field %q from declared[%q] in forecast/declared.go: the CRD does not have it", field, kind)
+			}
+		}
+	}
+}
+
+// declarableFields returns the fields of a schema, and those below the ones that are declared field by field.
+func declarableFields(rules map[string]rule, prefix string, schema apiextensionsv1.JSONSchemaProps) (fields []string) {
+	for _, name := range sortedKeys(schema.Properties) {
+		if fields = append(fields, prefix+name); hasChildren(rules, prefix+name) {
+			fields = append(fields, declarableFields(rules, prefix+name+".", schema.Properties[name])...)
+		}
+	}
+	return fields
+}
+
+func TestUndeclaredFieldIsNotAssessed(t *testing.T) {
+	var got []string
+	next := map[string]any{"future": true, "etcd": map[string]any{"future": 1, "members": 3}}
+	compareFields(declared[tenantKind].fields, "", change{spec: next, next: next}, func(field string, o outcome) {
+		if o.kind == effect.Unassessed {
+			got = append(got, field)
+		}
+	})
+	if strings.Join(got, " ") != "etcd.future future" {
+		t.Errorf("the fields that are not assessed are %q", got)
+	}
+}

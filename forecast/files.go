@@ -1,0 +1,76 @@
+package forecast
+
+import (
+	"fmt"
+	"reflect"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/gitops"
+	"github.com/metapilot/metapilot/gitops/report"
+	"github.com/metapilot/metapilot/internal/effect"
+	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
+)
+
+// componentsByField are the fields of a tenant's spec that mount keys of ConfigMaps and Secrets into a component.
+var componentsByField = map[string]string{
+	"apiServer": tenantplan.APIServer, "audit": tenantplan.APIServer, "authentication": tenantplan.APIServer,
+	"controllerManager": tenantplan.ControllerManager, "scheduler": tenantplan.Scheduler, "etcd": tenantplan.Etcd,
+}
+
+// fileRef is a key of a ConfigMap or Secret.
+type fileRef struct{ kind, name, key string }
+
+func fileRefs(value any) (refs []fileRef) {
+	switch v := value.(type) {
+	case []any:
+		for _, item := range v {
+			refs = append(refs, fileRefs(item)...)
+		}
+	case map[string]any:
+		for _, field := range sortedKeys(v) {
+			selector, _ := v[field].(map[string]any)
+			if kind := map[string]string{"configMap": "ConfigMap", "secret": "Secret"}[field]; kind != "" && selector != nil {
+				refs = append(refs, fileRef{kind, fmt.Sprint(selector["name"]), fmt.Sprint(selector["key"])})
+			} else {
+				refs = append(refs, fileRefs(v[field])...)
+			}
+		}
+	}
+	return refs
+}
+
+// content returns the file in a revision, or nil if that does not render it.
+func (r fileRef) content(cells []gitops.Cell, namespace string) any {
+	for i := range cells {
+		for j := 0; cells[i].Namespace == namespace && j < len(cells[i].Objects); j++ {
+			o := cells[i].Objects[j]
+			for _, field := range []string{"stringData", "data", "binaryData"} {
+				if data, _ := o.Object[field].(map[string]any); data[r.key] != nil && o.GetKind() == r.kind && o.GetName() == r.name {
+					return data[r.key]
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// addFileChanges reports the pods that are replaced because the content of a file that they mount changes.
+func (f *comparison) addFileChanges(key objectKey, t *v1alpha1.TenantCluster) {
+	spec := specOf(f.after.objects[tenantKind+" "+key.String()])
+	for field, component := range componentsByField {
+		for _, ref := range fileRefs(spec[field]) {
+			old, next := ref.content(f.cells[0], key.namespace), ref.content(f.cells[1], key.namespace)
+			if old == nil || reflect.DeepEqual(old, next) {
+				continue
+			}
+			e := report.Effect{
+				Kind: report.Restarted, Component: component, Pods: f.currentSize(key, t, component).pods,
+				Says: fmt.Sprintf("key %s of %s %s changes", ref.key, ref.kind, ref.name),
+			}
+			if next == nil {
+				e = report.Effect{Kind: effect.Disrupted, Says: fmt.Sprintf("TenantCluster needs key %s of %s %s, which leaves Git", ref.key, ref.kind, ref.name)}
+			}
+			f.addEffect(key, e)
+		}
+	}
+}

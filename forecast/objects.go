@@ -1,0 +1,142 @@
+package forecast
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/metapilot/metapilot/gitops/report"
+	"github.com/metapilot/metapilot/internal/effect"
+	"github.com/metapilot/metapilot/internal/render"
+)
+
+// compareObjects reports what happens to Metapilot's objects at the merge.
+func (f *comparison) compareObjects() {
+	for _, t := range f.transitions {
+		switch {
+		case t.deletion != "":
+			f.addDeletion(t)
+		case t.kept:
+			f.addKept(t)
+		case t.old == nil:
+			f.addCreation(t)
+		default:
+			f.addUpdate(t)
+		}
+	}
+	f.warnOfKeptTenants()
+}
+
+func specOf(o *unstructured.Unstructured) map[string]any {
+	spec, _ := o.Object["spec"].(map[string]any)
+	return spec
+}
+
+// undeclared is the rule for what has none.
+var undeclared = always(effect.Unassessed, "its effect is not known")
+
+// decide applies a rule, which may be nil.
+func decide(r rule, c change) outcome {
+	if r == nil {
+		r = undeclared
+	}
+	return r(c)
+}
+
+// addOutcome reports what happens to an object. A change to one of Metapilot's objects that is not assessed is an error.
+func (f *comparison) addOutcome(t *transition, what string, o outcome) {
+	if o.kind == effect.Unassessed {
+		f.report.Red = append(f.report.Red, fmt.Sprintf("not assessed: %s %s: %s: %s", t.kind, t.key, what, o.says))
+	}
+	f.addEffect(t.key, report.Effect{Kind: o.kind, Says: fmt.Sprintf("%s %s: %s", t.kind, what, o.says)})
+}
+
+func (f *comparison) addCreation(t *transition) {
+	if t.kind == tenantKind {
+		f.addEffect(t.key, f.tenantEffect(t.key, f.after.tenants[t.key], report.Created, 1))
+		return
+	}
+	f.addOutcome(t, "is created", decide(declared[t.kind].created, change{spec: specOf(t.next)}))
+}
+
+// addDeletion also reports the creation of an object that comes back, because a restore or a drain then runs again.
+func (f *comparison) addDeletion(t *transition) {
+	switch o := decide(declared[t.kind].deleted, change{spec: specOf(t.old)}); {
+	case t.kind == tenantKind:
+		f.addTenantDeletion(t)
+	case t.next != nil:
+		if created := decide(declared[t.kind].created, change{spec: specOf(t.next)}); created.kind == effect.Disrupted || t.kind != "EtcdCluster" {
+			o = created
+		}
+		f.addOutcome(t, "is deleted ("+t.deletion+") and created again", o)
+	case o.kind != report.Abandoned || f.before.tenants[t.key] == nil || f.after.tenants[t.key] != nil:
+		f.addOutcome(t, "is deleted ("+t.deletion+")", o)
+	}
+}
+
+func (f *comparison) addKept(t *transition) {
+	f.addOutcome(t, "leaves Git", outcome{effect.Changed, "it stays in the cluster until it is deleted by hand"})
+}
+
+func (f *comparison) warnOfKeptTenants() {
+	var names []string
+	for _, t := range f.transitions {
+		if t.kept && t.kind == tenantKind {
+			names = append(names, t.key.String())
+		}
+	}
+	if len(names) > 0 {
+		f.report.Warnings = append(f.report.Warnings, fmt.Sprintf("%s removed from Git will keep running until deleted with kubectl: %s",
+			render.Count(len(names), "tenant"), abbreviate(names)))
+	}
+}
+
+// addUpdate reports the changed fields of an object, one row for each outcome.
+func (f *comparison) addUpdate(t *transition) {
+	fields, reported := map[outcome][]string{}, len(f.report.Effects)+len(f.report.Red)
+	compareFields(declared[t.kind].fields, "", change{specOf(t.next), specOf(t.old), specOf(t.next)}, func(field string, o outcome) {
+		fields[o] = append(fields[o], "spec."+field)
+	})
+	if t.kind == tenantKind {
+		f.addTenantUpdate(t.key, len(fields) > 0)
+	}
+	explained := len(f.report.Effects)+len(f.report.Red) > reported
+	for o, names := range fields {
+		if o.says == "" && !explained {
+			o.says = "no pod is replaced"
+		}
+		if o.says != "" {
+			f.addOutcome(t, "changes "+strings.Join(names, ", "), o)
+		}
+	}
+}
+
+// compareFields visits the fields below a prefix that differ.
+func compareFields(rules map[string]rule, prefix string, c change, visit func(field string, o outcome)) {
+	old, _ := c.old.(map[string]any)
+	next, _ := c.next.(map[string]any)
+	names := slices.Concat(sortedKeys(old), sortedKeys(next))
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		field, inner := prefix+name, change{c.spec, old[name], next[name]}
+		switch {
+		case reflect.DeepEqual(inner.old, inner.next):
+		case hasChildren(rules, field) && (rules[field] == nil || inner.old != nil && inner.next != nil):
+			compareFields(rules, field+".", inner, visit)
+		default:
+			visit(field, decide(rules[field], inner))
+		}
+	}
+}
+
+func hasChildren(rules map[string]rule, field string) bool {
+	for other := range rules {
+		if strings.HasPrefix(other, field+".") {
+			return true
+		}
+	}
+	return false
+}

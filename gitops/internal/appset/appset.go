@@ -1,0 +1,207 @@
+// Package appset expands Argo CD ApplicationSets whose generators need only a Git repository.
+package appset
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/yaml"
+
+	"github.com/metapilot/metapilot/internal/rendered"
+)
+
+// ErrUnsupported marks a generator that needs more than the repository.
+var ErrUnsupported = errors.New("only list, git and matrix generators are expanded")
+
+// Repository gives a Git generator its files. Names start at the top of the repository.
+type Repository interface {
+	// List returns the sorted names of all files, or of all folders that are not hidden.
+	List(url, revision string, folders bool) ([]string, error)
+	Read(name string) ([]byte, error)
+}
+
+type spec struct {
+	GoTemplate        bool             `json:"goTemplate"`
+	GoTemplateOptions []string         `json:"goTemplateOptions"`
+	Generators        []map[string]any `json:"generators"`
+	Template          map[string]any   `json:"template"`
+	TemplatePatch     string           `json:"templatePatch"`
+	SyncPolicy        struct {
+		PreserveResourcesOnDeletion bool `json:"preserveResourcesOnDeletion"`
+	} `json:"syncPolicy"`
+}
+
+type params = map[string]any
+
+type expansion struct {
+	spec
+	repository Repository
+}
+
+// Expand returns the Applications of a set. If some generators fail, it returns those of the others with the error.
+func Expand(set *unstructured.Unstructured, repository Repository) (applications []*unstructured.Unstructured, err error) {
+	e := &expansion{repository: repository}
+	if err := decode(set.Object["spec"], &e.spec); err != nil {
+		return nil, err
+	}
+	for _, generator := range e.Generators {
+		all, failed := e.generate(generator)
+		own, _, _ := unstructured.NestedMap(generator, typeOf(generator), "template")
+		for i := 0; failed == nil && i < len(all); i++ {
+			var application *unstructured.Unstructured
+			if application, failed = e.application(overlay(e.Template, own), all[i]); failed == nil {
+				application.SetNamespace(set.GetNamespace())
+				applications = append(applications, application)
+			}
+		}
+		err = errors.Join(err, failed)
+	}
+	return applications, err
+}
+
+func decode(value, into any) error {
+	text, err := yaml.Marshal(value)
+	if err != nil {
+		return err
+	}
+	return yaml.Unmarshal(text, into)
+}
+
+func typeOf(generator map[string]any) string {
+	for _, key := range slices.Sorted(maps.Keys(generator)) {
+		if key != "selector" {
+			return key
+		}
+	}
+	return "empty"
+}
+
+// generate returns the parameters of a generator that its selector accepts.
+func (e *expansion) generate(generator map[string]any) (all []params, err error) {
+	switch kind := typeOf(generator); kind {
+	case "list":
+		all, err = e.list(generator[kind])
+	case "git":
+		all, err = e.git(generator[kind])
+	case "matrix":
+		all, err = e.matrix(generator[kind])
+	default:
+		err = fmt.Errorf("it has a %s generator, and %w", kind, ErrUnsupported)
+	}
+	var given metav1.LabelSelector
+	if err = errors.Join(err, decode(generator["selector"], &given)); err != nil {
+		return nil, err
+	}
+	selector, err := metav1.LabelSelectorAsSelector(&given)
+	if err != nil {
+		return nil, fmt.Errorf("invalid selector: %w", err)
+	}
+	return slices.DeleteFunc(all, func(p params) bool { return !selector.Matches(labels.Set(flatten(p))) }), nil
+}
+
+func (e *expansion) list(config any) ([]params, error) {
+	var list struct {
+		Elements     []params `json:"elements"`
+		ElementsYAML string   `json:"elementsYaml"`
+	}
+	var more []params
+	if err := decode(config, &list); err != nil {
+		return nil, fmt.Errorf("list generator: %w", err)
+	}
+	if err := yaml.Unmarshal([]byte(list.ElementsYAML), &more); err != nil {
+		return nil, fmt.Errorf("elementsYaml: %w", err)
+	}
+	return append(list.Elements, more...), nil
+}
+
+// matrix combines two generators. The second may use the parameters of the first, which also take precedence.
+func (e *expansion) matrix(config any) (all []params, err error) {
+	var matrix struct {
+		Generators []map[string]any `json:"generators"`
+	}
+	if err := decode(config, &matrix); err != nil || len(matrix.Generators) != 2 {
+		return nil, errors.New("a matrix generator must have exactly two generators")
+	}
+	firsts, err := e.generate(matrix.Generators[0])
+	if err != nil {
+		return nil, err
+	}
+	for _, first := range firsts {
+		generator, err := e.interpolate(matrix.Generators[1], first)
+		if err != nil {
+			return nil, err
+		}
+		seconds, err := e.generate(generator)
+		if err != nil {
+			return nil, err
+		}
+		for _, second := range seconds {
+			all = append(all, overlay(second, first))
+		}
+	}
+	return all, nil
+}
+
+// interpolate renders a generator. The values of a Git generator wait for its own parameters.
+func (e *expansion) interpolate(generator map[string]any, p params) (map[string]any, error) {
+	generator = runtime.DeepCopyJSON(generator)
+	git, _ := generator["git"].(map[string]any)
+	values := git["values"]
+	delete(git, "values")
+	result, err := e.renderFields(generator, p)
+	if git, _ = result["git"].(map[string]any); git != nil {
+		git["values"], git["inherited"] = values, p
+	}
+	return result, err
+}
+
+func (e *expansion) application(template map[string]any, p params) (*unstructured.Unstructured, error) {
+	fields, err := e.renderFields(template, p)
+	if err != nil {
+		return nil, err
+	}
+	application := &unstructured.Unstructured{Object: fields}
+	if len(application.GetFinalizers()) == 0 && !e.SyncPolicy.PreserveResourcesOnDeletion {
+		application.SetFinalizers([]string{rendered.ArgoFinalizer})
+	}
+	var patch map[string]any
+	text, err := e.render(e.TemplatePatch, p)
+	if err == nil {
+		err = yaml.Unmarshal([]byte(text), &patch)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("templatePatch: %w", err)
+	}
+	application.Object = overlay(application.Object, patch)
+	application.SetAPIVersion("argoproj.io/v1alpha1")
+	application.SetKind("Application")
+	return application, nil
+}
+
+// overlay merges maps recursively into a new one. As in a merge patch, null removes a key.
+func overlay(base, top map[string]any) map[string]any {
+	all := make(map[string]any, len(base))
+	maps.Copy(all, base)
+	for key, value := range top {
+		below, _ := all[key].(map[string]any)
+		switch v := value.(type) {
+		case nil:
+			delete(all, key)
+		case map[string]any:
+			if len(v) > 0 || below == nil {
+				all[key] = overlay(below, v)
+			}
+		default:
+			if _, set := all[key]; !set || value != "" {
+				all[key] = value
+			}
+		}
+	}
+	return all
+}

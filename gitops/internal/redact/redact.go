@@ -1,0 +1,202 @@
+// Package redact masks the data of Secrets in the objects and messages of a change, and shows whether it has changed.
+package redact
+
+import (
+	"cmp"
+	"encoding/base64"
+	"fmt"
+	"maps"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/yaml"
+)
+
+// The marks of a value that is in both revisions, only in the old one, and only in the new one.
+const (
+	unchanged = "(secret)"
+	before    = "(secret before)"
+	after     = "(secret after)"
+)
+
+// Shorter values are not searched for outside their Secret, because they would match ordinary text.
+const (
+	minLength     = 8
+	minLengthUsed = 4 // For a Secret that rendering has copied values from.
+)
+
+// Secrets collects the secret values of one revision.
+type Secrets map[string]bool
+
+// Add collects the values of a Secret. Used is true if rendering has copied them into other objects.
+func (s Secrets) Add(secret *unstructured.Unstructured, used bool) {
+	least := minLength
+	if used {
+		least = minLengthUsed
+	}
+	for _, field := range []string{"data", "stringData"} {
+		data, _ := secret.Object[field].(map[string]any)
+		for _, value := range data {
+			text := fmt.Sprint(value)
+			if decoded, err := base64.StdEncoding.DecodeString(text); err == nil && field == "data" {
+				text = string(decoded)
+			}
+			s.addValue(text, least)
+			var values map[string]any
+			if used && yaml.Unmarshal([]byte(text), &values) == nil {
+				s.addValue(values, least)
+			}
+		}
+	}
+}
+
+func (s Secrets) addValue(value any, least int) {
+	switch v := value.(type) {
+	case map[string]any:
+		for _, inner := range v {
+			s.addValue(inner, least)
+		}
+	case []any:
+		for _, inner := range v {
+			s.addValue(inner, least)
+		}
+	case string:
+		if len(strings.TrimSpace(v)) >= least && v != "true" && v != "false" {
+			s[strings.TrimSpace(v)], s[strings.ReplaceAll(v, "\n", "")] = true, true // Flux drops a variable's line ends.
+			s[base64.StdEncoding.EncodeToString([]byte(v))] = true
+		}
+	}
+}
+
+// Mask hides the secrets of two revisions.
+type Mask struct{ replacer *strings.Replacer }
+
+// New returns the mask for two revisions.
+func New(old, next Secrets) Mask {
+	all := slices.Concat(slices.Collect(maps.Keys(old)), slices.Collect(maps.Keys(next)))
+	slices.SortFunc(all, func(a, b string) int { return cmp.Or(len(b)-len(a), cmp.Compare(a, b)) })
+	var pairs []string
+	for _, value := range slices.Compact(all) {
+		switch {
+		case !next[value]:
+			pairs = append(pairs, value, before)
+		case !old[value]:
+			pairs = append(pairs, value, after)
+		default:
+			pairs = append(pairs, value, unchanged)
+		}
+	}
+	return Mask{strings.NewReplacer(pairs...)}
+}
+
+// Text masks the known values in a message.
+func (m Mask) Text(text string) string { return m.replacer.Replace(text) }
+
+var (
+	quotedPatch = regexp.MustCompile("(?s)with config: `.*`|\\[patch: \".*\"\\]")
+	aboutSecret = regexp.MustCompile(`Secret|stringData|/data/`)
+)
+
+// Patches removes the patches that an error of kustomize quotes, if they may be those of a Secret.
+func Patches(message string) string {
+	if !aboutSecret.MatchString(message) {
+		return message
+	}
+	return quotedPatch.ReplaceAllString(message, unchanged)
+}
+
+// Objects returns masked copies of an object's two revisions. Either may be nil.
+func (m Mask) Objects(old, next *unstructured.Unstructured) (a, b *unstructured.Unstructured) {
+	return m.object(old, next, before), m.object(next, old, after)
+}
+
+func (m Mask) object(o, other *unstructured.Unstructured, changed string) *unstructured.Unstructured {
+	if o == nil {
+		return nil
+	}
+	var counterpart any
+	if other != nil {
+		counterpart = other.Object
+	}
+	masked := &unstructured.Unstructured{Object: walker{m, changed}.fields(o.Object, counterpart, plain)}
+	masked.SetGroupVersionKind(o.GroupVersionKind())
+	return masked
+}
+
+// context is what a value is part of.
+type context int
+
+const (
+	plain      context = iota
+	helmValues         // Keys that name a credential are masked.
+	annotation         // Of a Secret. Tools store copies of the object there.
+	secretData         // Everything is masked.
+)
+
+var (
+	// embeddedSecret matches a manifest or a patch of a Secret inside a string.
+	embeddedSecret = regexp.MustCompile(`(?s)stringData|kind[\\"']*\s*:\s*[\\"']*Secret\b.*\bdata[\\"']*\s*:|\bdata[\\"']*\s*:.*kind[\\"']*\s*:\s*[\\"']*Secret\b`)
+	credentialKey  = regexp.MustCompile(`(?i)(password|passwd|token|api_?key|secret_?(access_?)?key|private_?key|client_?secret)$`)
+)
+
+type walker struct {
+	Mask
+	changed string
+}
+
+// value masks a value. Other is what the other revision has in its place.
+func (w walker) value(value, other any, in context) any {
+	switch v := value.(type) {
+	case nil:
+		return nil
+	case map[string]any:
+		return w.fields(v, other, in)
+	case []any:
+		others, _ := other.([]any)
+		others = append(slices.Clone(others), make([]any, len(v))...)
+		masked := make([]any, len(v))
+		for i := range v {
+			masked[i] = w.value(v[i], others[i], in)
+		}
+		return masked
+	case string:
+		if in != secretData && !embeddedSecret.MatchString(v) && (in != annotation || !strings.ContainsAny(v, "{\n")) {
+			return w.Text(v)
+		}
+	default:
+		if in != secretData {
+			return v
+		}
+	}
+	if reflect.DeepEqual(value, other) {
+		return unchanged
+	}
+	return w.changed
+}
+
+func (w walker) fields(fields map[string]any, other any, in context) map[string]any {
+	others, _ := other.(map[string]any)
+	masked := make(map[string]any, len(fields))
+	for key, value := range fields {
+		masked[key] = w.value(value, others[key], contextOf(fields, key, in))
+	}
+	return masked
+}
+
+func contextOf(fields map[string]any, key string, in context) context {
+	target, _ := fields["target"].(map[string]any)
+	_, isText := fields[key].(string)
+	switch isSecret := fields["kind"] == "Secret"; {
+	case in == secretData, key == "stringData", isSecret && key == "data", key == "patch" && target["kind"] == "Secret",
+		in == helmValues && isText && credentialKey.MatchString(key):
+		return secretData
+	case isSecret && key == "metadata":
+		return annotation
+	case key == "values" || key == "valuesObject":
+		return helmValues
+	}
+	return in
+}

@@ -1,0 +1,173 @@
+// Package rendered describes a rendered revision of a GitOps repository beyond its manifests: who applies each object,
+// and which parts are unknown. From two revisions it derives what Flux, Helm and Argo CD delete.
+package rendered
+
+import (
+	"cmp"
+	"io/fs"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// Cell has all objects of a cell, including the invalid ones, and its gaps.
+type Cell struct {
+	Objects []*Object
+	Gaps    []*Gap
+	// Exists reports whether the revision has a file or folder. It may be nil.
+	Exists func(name string) bool
+	// MayHold reports whether one of its gaps may hold Metapilot's objects. It is nil if Exists is.
+	MayHold func(*Gap) bool
+}
+
+// Cluster is a meta cluster as far as the repository shows it.
+type Cluster struct {
+	Name string
+	// Shared is true for a folder whose objects may go to any cluster.
+	Shared bool
+	// Named is true for a destination. Any other name is that of a folder, which may be renamed.
+	Named bool
+}
+
+// Object is a rendered object.
+type Object struct {
+	*unstructured.Unstructured
+	Origin
+	// Key identifies it within its cluster.
+	Key       string
+	Namespace string
+	Cluster   Cluster
+	File      string
+	// Scope is that of the object itself and of what it applies.
+	Scope string
+	// Scopes are the folders, owners and cells that it belongs to. A gap in one of them may hide it.
+	Scopes []string
+	// Invalid is true if it fails validation, so that its spec cannot be assessed.
+	Invalid bool
+}
+
+// Origin is what applies an object.
+type Origin struct {
+	// Owner is a Flux Kustomization, a HelmRelease, an Application or an ApplicationSet. It is nil if what applies the
+	// object is not in the repository; Tools then has the candidates.
+	Owner *Object
+	Tools Tools
+	// Folder and Branch are the owner's source. Branch is empty for the default branch.
+	Folder, Branch string
+	// Chart is the name of the chart that has produced the object.
+	Chart string
+	// Untracked is true for a chart's hooks and for the files in its crds folder, which are not part of a Helm release.
+	Untracked bool
+}
+
+// Tools is a set of deployment tools.
+type Tools int
+
+// The members of Tools.
+const (
+	Flux Tools = 1 << iota
+	Helm
+	ArgoCD
+)
+
+// String returns the kind, namespace and name.
+func (o *Object) String() string {
+	return o.GetKind() + " " + strings.TrimPrefix(o.Namespace+"/", "/") + o.GetName()
+}
+
+// IsMetapilot reports whether the object has one of Metapilot's kinds.
+func (o *Object) IsMetapilot() bool {
+	return strings.HasPrefix(o.GetAPIVersion(), v1alpha1.GroupVersion.Group+"/")
+}
+
+// Class is the reason for a gap.
+type Class int
+
+// The values of Class.
+const (
+	Mistake Class = iota // The files are wrong.
+	Opaque               // It needs something that is not in the repository, such as a remote chart.
+	Skipped              // The user has left it out.
+)
+
+// Gap is a part of a revision that is not rendered.
+type Gap struct {
+	// Key is the same for the same gap in another revision.
+	Key   string
+	Class Class
+	Err   error
+	// Subject is the object or file that cannot be rendered, and File is where it is written.
+	Subject, File string
+	// Cell is the cell that fails because of a mistake.
+	Cell string
+	// Scopes are those whose objects it may hold.
+	Scopes []string
+	// Namespace is where its objects go, if that is known.
+	Namespace string
+
+	// Inputs and the content of Paths determine its objects.
+	Inputs string
+	Paths  []string
+	// Evidence are the files and folders that show what it may hold.
+	Evidence []string
+	// Suspect is true if its manifest shows that it may hold Metapilot's objects.
+	Suspect bool
+	// Partial is true if its object is assessed, and only the values of some fields are unknown.
+	Partial bool
+}
+
+// CellScope is the scope of a cell, or of all cells of a region.
+func CellScope(name string) string { return "cell " + name }
+
+// CellScopes returns the scopes of the objects in a cell.
+func CellScopes(name string) []string {
+	region, _, _ := strings.Cut(name, "/")
+	return []string{CellScope(name), CellScope(region)}
+}
+
+// Plain describes a cell that was not rendered from a repository, so that nothing is known about its owners.
+func Plain(name, region, namespace string, objects []*unstructured.Unstructured, err error) *Cell {
+	c := &Cell{}
+	for _, u := range objects {
+		o := &Object{
+			Unstructured: u, Origin: Origin{Tools: Flux | Helm | ArgoCD}, Namespace: cmp.Or(u.GetNamespace(), namespace),
+			Cluster: Cluster{Name: region, Shared: true}, Scopes: CellScopes(name),
+		}
+		o.Key = u.GroupVersionKind().GroupKind().String() + " " + o.Namespace + "/" + u.GetName()
+		c.Objects = append(c.Objects, o)
+	}
+	if err != nil {
+		c.Gaps = []*Gap{{Key: name, Err: err, Subject: CellScope(name), Scopes: []string{CellScope(name)}}}
+	}
+	return c
+}
+
+// Finding is a part of a change that is not assessed.
+type Finding struct {
+	Subject, Reason string
+	// Suspect is true if it may hold Metapilot's objects.
+	Suspect bool
+	// Inert is true if it is known to define no tenant, whatever else is missing from the repository.
+	Inert bool
+	// Namespace is where its objects go, if that is known.
+	Namespace string
+}
+
+// Review is what a forecast needs to know about the parts of a change that are not rendered.
+type Review struct {
+	Findings []Finding
+	// Incomplete reports whether the repository may have tenants that are not rendered. It may be nil.
+	Incomplete func() bool
+}
+
+// Remote supplies what is outside the repository. Its methods must be safe for concurrent use.
+type Remote interface {
+	// Chart returns the archive of a chart in an HTTP or OCI repository. The version may be a range.
+	Chart(repository, name, version string) ([]byte, error)
+	// Repository returns the files of a Git repository. An empty ref means its default branch.
+	Repository(url, ref string) (fs.FS, error)
+	// File returns the content of an HTTP URL.
+	File(url string) ([]byte, error)
+}

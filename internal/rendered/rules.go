@@ -1,0 +1,138 @@
+package rendered
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+)
+
+// rules are a tool's conditions for deleting an object that it has applied. A deletion that is only deferred, until an
+// owner is resumed or a prune is confirmed, counts: no later change would show it.
+type rules struct {
+	prunes   func(owner, o *Object) bool // When the owner no longer renders it.
+	cascades func(owner, o *Object) bool // When the owner is deleted.
+}
+
+func rulesOf(owner *Object) rules {
+	switch owner.GetKind() {
+	case "Kustomization":
+		return rules{fluxPrunes, fluxCascades}
+	case "HelmRelease":
+		return rules{helmPrunes, helmCascades}
+	case "ApplicationSet":
+		return rules{setPrunes, setCascades}
+	}
+	return rules{argoPrunes, argoCascades}
+}
+
+// protectedFrom reports whether one of the tools would not prune the object.
+func (o *Object) protectedFrom(tools Tools) bool {
+	return tools&Flux != 0 && fluxExcludes(o) || tools&Helm != 0 && !helmPrunes(nil, o) ||
+		tools&ArgoCD != 0 && syncOption(nil, o, "Prune") == "false"
+}
+
+func (o *Object) spec(path ...string) any {
+	value, _, _ := unstructured.NestedFieldNoCopy(o.Object, append([]string{"spec"}, path...)...)
+	return value
+}
+
+func (o *Object) specString(path ...string) string {
+	value, _ := o.spec(path...).(string)
+	return value
+}
+
+// fluxExcludes follows the exclusions of kustomize-controller's garbage collection.
+func fluxExcludes(o *Object) bool {
+	const prefix = "kustomize.toolkit.fluxcd.io/"
+	labels, annotations := o.GetLabels(), o.GetAnnotations()
+	for key, value := range map[string]string{"prune": "disabled", "reconcile": "disabled", "ssa": "ignore"} {
+		if strings.EqualFold(labels[prefix+key], value) || strings.EqualFold(annotations[prefix+key], value) {
+			return true
+		}
+	}
+	return false
+}
+
+// fluxPrunes takes a missing spec.prune, which the CRD requires, for true.
+func fluxPrunes(owner, o *Object) bool { return owner.spec("prune") != false && !fluxExcludes(o) }
+
+func fluxCascades(owner, o *Object) bool {
+	switch policy := owner.specString("deletionPolicy"); {
+	case owner.spec("suspend") == true, policy == "Orphan":
+		return false
+	case policy == "Delete", policy == "WaitForTermination":
+		return !fluxExcludes(o)
+	}
+	return fluxPrunes(owner, o)
+}
+
+const helmPolicy = "helm.sh/resource-policy"
+
+func helmPrunes(_, o *Object) bool { return !o.Untracked && o.GetAnnotations()[helmPolicy] != "keep" }
+
+// helmCascades is more lenient about the annotation than an upgrade is, as helm uninstall is.
+func helmCascades(owner, o *Object) bool {
+	keep := strings.EqualFold(strings.TrimSpace(o.GetAnnotations()[helmPolicy]), "keep")
+	return owner.spec("suspend") != true && !o.Untracked && !keep
+}
+
+// reinstalls reports whether helm-controller uninstalls a release before it installs its new spec.
+func reinstalls(old, next *Object, oldChart, nextChart string) bool {
+	if old.GetKind() != "HelmRelease" {
+		return false
+	}
+	return releaseTarget(old) != releaseTarget(next) ||
+		oldChart != nextChart && next.specString("upgrade", "chartNameChangeStrategy") != "InPlaceUpdate"
+}
+
+// releaseTarget returns the name, namespace and storage namespace of a HelmRelease's release.
+func releaseTarget(o *Object) [3]string {
+	target := o.specString("targetNamespace")
+	return [3]string{
+		cmp.Or(o.specString("releaseName"), strings.TrimPrefix(target+"-"+o.GetName(), "-")),
+		cmp.Or(target, o.Namespace), cmp.Or(o.specString("storageNamespace"), o.Namespace),
+	}
+}
+
+// syncOption returns an option of the object, or else of its Application, which may be nil.
+func syncOption(application, o *Object, name string) string {
+	options := strings.Split(o.GetAnnotations()["argocd.argoproj.io/sync-options"], ",")
+	if application != nil {
+		defaults, _, _ := unstructured.NestedStringSlice(application.Object, "spec", "syncPolicy", "syncOptions")
+		options = append(options, defaults...)
+	}
+	for _, option := range options {
+		if value, found := strings.CutPrefix(strings.TrimSpace(option), name+"="); found {
+			return value
+		}
+	}
+	return ""
+}
+
+// argoPrunes ignores allowEmpty: without it, the last objects of an Application are pruned when it next has one.
+func argoPrunes(owner, o *Object) bool {
+	return owner.spec("syncPolicy", "automated", "prune") == true && owner.spec("syncPolicy", "automated", "enabled") != false &&
+		syncOption(owner, o, "Prune") != "false"
+}
+
+// ArgoFinalizer makes Argo CD delete the objects of an Application with it. It may have a propagation policy as a suffix.
+const ArgoFinalizer = "resources-finalizer.argocd.argoproj.io"
+
+func hasArgoFinalizer(o *Object) bool {
+	return slices.ContainsFunc(o.GetFinalizers(), func(name string) bool { return strings.HasPrefix(name, ArgoFinalizer) })
+}
+
+func argoCascades(owner, o *Object) bool {
+	return hasArgoFinalizer(owner) && o.GetKind() != "CustomResourceDefinition" &&
+		syncOption(owner, o, "Delete") != "false" && o.GetAnnotations()[helmPolicy] != "keep"
+}
+
+func setPrunes(owner, _ *Object) bool {
+	policy := owner.specString("syncPolicy", "applicationsSync")
+	return policy != "create-only" && policy != "create-update"
+}
+
+// setCascades: Kubernetes collects the Applications, unless a finalizer lets the controller release them first.
+func setCascades(owner, o *Object) bool { return setPrunes(owner, o) || !hasArgoFinalizer(owner) }
