@@ -13,7 +13,6 @@ import (
 
 	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
-	"github.com/metapilot/metapilot/e2e/metacluster/install"
 	"github.com/metapilot/metapilot/e2e/metacluster/progress"
 	"github.com/metapilot/metapilot/e2e/scenario"
 )
@@ -21,10 +20,12 @@ import (
 // home is the namespace of Flux, and of all that it is told to do.
 const home = "flux-system"
 
+const ownerKinds = "kustomizations.kustomize.toolkit.fluxcd.io,helmreleases.helm.toolkit.fluxcd.io"
+
 //go:embed testdata/controllers.yaml
 var manifests string
 
-// installFlux runs Flux's own controllers, with the kinds that their modules hold, and brings them the images that they are to install.
+// installFlux runs Flux's own controllers, with the kinds that their modules hold.
 func installFlux(s *scenario.Scenario) {
 	s.Helper()
 	store, err := component.NewStore()
@@ -35,9 +36,6 @@ func installFlux(s *scenario.Scenario) {
 	controllers := []string{component.KustomizeController, component.HelmController}
 	built, err := cluster.Build(s.Context(), store, r, controllers...)
 	if err != nil {
-		s.Fatal(err)
-	}
-	if err := install.Load(s.Context(), s.Cluster, r); err != nil {
 		s.Fatal(err)
 	}
 	sources := filepath.Join(store.Source, component.Flux)
@@ -93,8 +91,7 @@ func run(s *scenario.Scenario, folder, program string, args ...string) string {
 func removeFlux(ctx context.Context, s *scenario.Scenario) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
-	const kinds = "kustomizations.kustomize.toolkit.fluxcd.io,helmreleases.helm.toolkit.fluxcd.io"
-	all, err := s.TryKubectl(ctx, "--namespace", home, "get", kinds, "-o", "name")
+	all, err := s.TryKubectl(ctx, "--namespace", home, "get", ownerKinds, "-o", "name")
 	if err != nil {
 		return err
 	}
@@ -104,7 +101,7 @@ func removeFlux(ctx context.Context, s *scenario.Scenario) error {
 		}
 	}
 	for _, args := range [][]string{
-		{"--namespace", home, "delete", kinds, "--all"},
+		{"--namespace", home, "delete", ownerKinds, "--all"},
 		{"delete", "namespace", home},
 		{"delete", "clusterrolebinding", "flux"},
 	} {

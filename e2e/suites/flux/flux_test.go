@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,6 +13,8 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
+	"github.com/metapilot/metapilot/e2e/metacluster/install"
+	"github.com/metapilot/metapilot/e2e/metacluster/progress"
 	"github.com/metapilot/metapilot/e2e/scenario"
 	"github.com/metapilot/metapilot/e2e/scenario/hosted"
 )
@@ -30,11 +33,14 @@ func TestFluxBringsUpRegions(t *testing.T) {
 	s := scenario.NewOwn(t)
 	t.Cleanup(func() { restore(s) })
 	installFlux(s)
+	if err := install.Load(s.Context(), s.Cluster, progress.New(os.Stderr)); err != nil {
+		t.Fatal(err)
+	}
 	checkout, err := component.Checkout()
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := newRepository(s, filepath.Join(checkout, "gitops", "fleet"))
+	r := newRepository(s, filepath.Join(checkout, "gitops", "fleet"), "metapilot-crds", "metapilot", "region")
 	r.git("rm", "-r", "--force", "--quiet", "regions/eu-1") // its tenants are large
 	r.push("The example")
 	s.ApplyIn(home, root(s))

@@ -22,19 +22,25 @@ func root(s *scenario.Scenario) string {
 		fromArtifact("metapilot-crds", "metapilot-crds"),
 		fromArtifact("metapilot", "metapilot", object{"op": "replace", "path": "/spec/values", "value": install.Values(s.Cluster.Images)}),
 	}
-	source := object{"op": "replace", "path": "/spec/sourceRef/kind", "value": "ExternalArtifact"}
+	return rootWith(
+		patch("Kustomization", "base", artifactSource, object{"op": "add", "path": "/spec/patches", "value": base}),
+		patch("Kustomization", "regions", artifactSource, object{"op": "add", "path": "/spec/patches", "value": []any{fromArtifact(".*", "region")}}),
+	)
+}
+
+var artifactSource = object{"op": "replace", "path": "/spec/sourceRef/kind", "value": "ExternalArtifact"}
+
+// rootWith returns the Kustomization of clusters/main.
+func rootWith(patches ...any) string {
 	raw, err := json.Marshal(object{
 		"apiVersion": "kustomize.toolkit.fluxcd.io/v1", "kind": "Kustomization", "metadata": object{"name": home},
 		"spec": object{
 			"sourceRef": object{"kind": "ExternalArtifact", "name": home}, "path": "./clusters/main", "interval": "1m", "prune": true,
-			"patches": []any{
-				patch("Kustomization", "base", source, object{"op": "add", "path": "/spec/patches", "value": base}),
-				patch("Kustomization", "regions", source, object{"op": "add", "path": "/spec/patches", "value": []any{fromArtifact(".*", "region")}}),
-			},
+			"patches": patches,
 		},
 	})
 	if err != nil {
-		s.Fatal(err)
+		panic(err) // They are literals.
 	}
 	return string(raw)
 }

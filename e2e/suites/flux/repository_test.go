@@ -15,9 +15,6 @@ import (
 	"github.com/metapilot/metapilot/e2e/scenario"
 )
 
-// charts are published each by itself, as Helm packages them.
-var charts = []string{"metapilot-crds", "metapilot", "region"}
-
 // repository is a Git repository on this machine. What Flux's source-controller does with one is done here: each commit is packed, served, and told of in
 // ExternalArtifacts.
 type repository struct {
@@ -25,13 +22,14 @@ type repository struct {
 	folder    string
 	served    string // folder
 	url       string
+	charts    []string          // They are published each by itself, as Helm packages them.
 	published map[string]string // name of an ExternalArtifact -> hash of the tree that it holds
 }
 
 // newRepository copies a folder into a repository; nothing is committed yet.
-func newRepository(s *scenario.Scenario, from string) *repository {
+func newRepository(s *scenario.Scenario, from string, charts ...string) *repository {
 	s.Helper()
-	r := &repository{Scenario: s, folder: filepath.Join(s.TempDir(), "fleet"), served: s.TempDir(), published: map[string]string{}}
+	r := &repository{Scenario: s, folder: filepath.Join(s.TempDir(), "fleet"), served: s.TempDir(), charts: charts, published: map[string]string{}}
 	run(s, "", "cp", "--recursive", "--dereference", from, r.folder)
 	r.git("init", "--quiet", "--initial-branch=main")
 	r.git("add", "--all")
@@ -79,7 +77,7 @@ func (r *repository) push(message string) {
 func (r *repository) publishAll() {
 	r.Helper()
 	r.publish(home, "HEAD:", "main@sha1:"+strings.TrimSpace(r.git("rev-parse", "HEAD")))
-	for _, chart := range charts {
+	for _, chart := range r.charts {
 		tree := "HEAD:charts/" + chart
 		r.publish(chart, tree, "0.1.0@sha1:"+strings.TrimSpace(r.git("rev-parse", tree)), "--prefix="+chart+"/")
 	}
