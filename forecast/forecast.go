@@ -32,10 +32,10 @@ type Config struct {
 	Stale      time.Duration
 	Simulation simulate.Simulation
 
-	reviewField
+	reviewField //nolint:unused // private.Of reads it.
 }
 
-type reviewField = private.Field[rendered.Review]
+type reviewField = private.Field[rendered.Review] //nolint:unused // private.Of reads it.
 
 // Compare adds the effects of changing the old cells to the next ones to the report.
 func Compare(ctx context.Context, old, next []gitops.Cell, c *Config, r *report.Report) error {

@@ -24,10 +24,6 @@ type objectKey struct{ namespace, name string }
 
 func (k objectKey) String() string { return k.namespace + "/" + k.name }
 
-func compareKeys(a, b objectKey) int {
-	return cmp.Or(cmp.Compare(a.namespace, b.namespace), cmp.Compare(a.name, b.name))
-}
-
 // inventory holds the Metapilot objects of one revision.
 type inventory struct {
 	simulate.Revision

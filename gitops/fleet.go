@@ -39,11 +39,11 @@ type Cell struct {
 	files        *source
 	scopes       []string // The root folders, Kustomizations and Applications that apply its objects.
 	failedScopes []string // Those whose failure it stands for.
-	cellField
+	cellField             //nolint:unused // private.Of reads it.
 }
 
 // cellField has the owners and gaps of a cell. It is nil for a cell that was not rendered from a repository.
-type cellField = private.Field[*rendered.Cell]
+type cellField = private.Field[*rendered.Cell] //nolint:unused // private.Of reads it.
 
 func (c *Cell) described() *rendered.Cell {
 	if described := *private.Of(c); described != nil {
@@ -70,11 +70,11 @@ type Fleet struct {
 
 	used, roots map[string]bool
 	repo        *repository
-	fleetField
+	fleetField  //nolint:unused // private.Of reads it.
 }
 
 // fleetField reviews the change from an earlier revision.
-type fleetField = private.Field[func(ctx context.Context, before *Fleet) (*review, error)]
+type fleetField = private.Field[func(ctx context.Context, before *Fleet) (*review, error)] //nolint:unused // private.Of reads it.
 
 // Rendered is how many cells have nothing wrong with them.
 func (f *Fleet) Rendered() (n int) {

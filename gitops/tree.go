@@ -26,11 +26,11 @@ type Tree struct {
 	Commit string
 	Time   time.Time
 
-	remoteField
+	remoteField //nolint:unused // private.Of reads it.
 }
 
 // remoteField supplies remote charts and bases. Without it they are not rendered.
-type remoteField = private.Field[rendered.Remote]
+type remoteField = private.Field[rendered.Remote] //nolint:unused // private.Of reads it.
 
 // Open returns a folder as it was at a revision of its Git repository, or as it is if that is empty. The revision
 // A...B is the merge base of A and B. Links are not followed out of the Git repository, because the author of a change

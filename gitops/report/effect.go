@@ -72,10 +72,10 @@ type Effect struct {
 	Adds      Amounts `json:"adds"` // negative for what is saved
 	Says      string  `json:"says,omitempty"`
 
-	detailsField
+	detailsField //nolint:unused // private.Of reads it.
 }
 
-type detailsField = private.Field[effect.Details]
+type detailsField = private.Field[effect.Details] //nolint:unused // private.Of reads it.
 
 // timing separates what happens at the merge from the results of a replay.
 type timing int
