@@ -2,7 +2,6 @@ package scaler_test
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -486,15 +485,12 @@ func (w *world) kill(t *testing.T, pod *corev1.Pod) {
 	})
 }
 
-// killLater kills when the last resize is so long ago that the kernel's limit is the new one, whatever the kubelet's seconds say.
+// killLater kills a container that the kubelet has reported as running with its new size.
 func (w *world) killLater(t *testing.T, pod *corev1.Pod) {
 	t.Helper()
 	w.get(t, pod)
-	if raw := pod.Annotations[podresize.Annotation]; raw != "" {
-		var note struct{ At time.Time }
-		must(t, json.Unmarshal([]byte(raw), &note))
-		<-time.After(time.Until(note.At.Add(4 * time.Second)))
-	}
+	must(t, podresize.Remembered(t.Context(), w, pod, pod.Spec.Containers[0].Name))
+	<-time.After(time.Second) // exit times are whole seconds
 	w.kill(t, pod)
 }
 

@@ -49,7 +49,7 @@ func (f *fixture) mustRefuseResize(memory, cause string) {
 	if p := f.advance(memory, noon); p.Step != InPlace || !strings.Contains(p.Refusal, cause) {
 		f.Fatalf("the first attempt gives %+v, want a refusal with %q", p, cause)
 	}
-	if got := Refused(f.pod, withLimit(memory)); !strings.Contains(got, cause) {
+	if got := Refused(f.pod, "etcd", withLimit(memory)); !strings.Contains(got, cause) {
 		f.Errorf("Refused is %q, want %q in it", got, cause)
 	}
 	version := f.pod.ResourceVersion
@@ -63,7 +63,7 @@ func (f *fixture) mustRefuseReplacement(memory, cause string) {
 	deleted, err := Replace(f.Context(), f.c, f.pod, f.replacement(memory), noon)
 	f.must(err)
 	f.reload()
-	if got := Refused(f.pod, withLimit(memory)); deleted || f.pod.DeletionTimestamp != nil || !strings.Contains(got, cause) {
+	if got := Refused(f.pod, "etcd", withLimit(memory)); deleted || f.pod.DeletionTimestamp != nil || !strings.Contains(got, cause) {
 		f.Errorf("deleted: %v, refusal %q; want the pod kept because of %q", deleted, got, cause)
 	}
 }
@@ -87,7 +87,7 @@ func quotaRefusesResizeUntilRaised(f *fixture) {
 	})
 	f.advance("768Mi", noon.Add(RetryRefusedAfter))
 	f.mustHaveLimit(768)
-	if got := Refused(f.pod, withLimit("768Mi")); got != "" {
+	if got := Refused(f.pod, "etcd", withLimit("768Mi")); got != "" {
 		f.Errorf("the refusal %q outlives the resize", got)
 	}
 }
@@ -139,7 +139,7 @@ func (f *fixture) mustBeUnknown(c client.Client, cause string) {
 			f.Errorf("the error is %v, want %q in it", err, cause)
 		}
 	}
-	if f.reload(); f.pod.DeletionTimestamp != nil || Refused(f.pod, withLimit("768Mi")) != "" {
+	if f.reload(); f.pod.DeletionTimestamp != nil || Refused(f.pod, "etcd", withLimit("768Mi")) != "" {
 		f.Errorf("the pod was deleted or marked: %+v", f.pod.ObjectMeta)
 	}
 }
@@ -160,7 +160,7 @@ spec: {limits: [{type: Container, default: {cpu: 500m}, max: {memory: 1Gi}}]}}`)
 	f.mustRefuseResize("2Gi", "maximum memory usage per Container is 1Gi")
 	f.mustRefuseReplacement("2Gi", "maximum memory usage per Container is 1Gi")
 	f.advance("768Mi", noon.Add(time.Minute))
-	if got := Refused(f.pod, withLimit("2Gi")); got != "" {
+	if got := Refused(f.pod, "etcd", withLimit("2Gi")); got != "" {
 		f.Errorf("the refusal %q does not expire after a revert", got)
 	}
 }

@@ -42,7 +42,7 @@ func next(pod *corev1.Pod, container string, want corev1.ResourceRequirements) (
 	}
 	want = Complete(want, pod, container)
 	differs := !same(c.Resources, want)
-	if why := hopeless(pod, status, belowLimit(pod, container, want), differs); why != "" {
+	if why := hopeless(pod, container, belowLimit(pod, container, want), differs); why != "" {
 		return Recreate, why
 	}
 	if why := killedInBackOff(pod, container, want); why != "" {
@@ -51,23 +51,27 @@ func next(pod *corev1.Pod, container string, want corev1.ResourceRequirements) (
 	if differs {
 		return resizable(pod, c, status, want)
 	}
-	if last := remembered(pod); last != nil && !last.Settled && last.To == limit(pod, container) && got(status, want) {
+	if last := remembered(pod, container); last != nil && !last.Settled && last.To == limit(pod, container) && got(status, want) {
 		return Settle, ""
 	}
-	return pending(pod)
+	if step, why := pending(pod); step == Held && !ResizesOthers(pod, container) {
+		return step, why
+	}
+	return Done, ""
 }
 
 // hopeless is why a pod cannot get its size where it is: it waits in back-off, or was killed in a way that leaves its cgroup in doubt.
-func hopeless(pod *corev1.Pod, status *corev1.ContainerStatus, kill *Kill, differs bool) string {
+func hopeless(pod *corev1.Pod, container string, kill *Kill, differs bool) string {
+	status := Status(pod, container)
 	waits := status != nil && status.State.Waiting != nil && status.State.Waiting.Reason == backOff
 	switch {
 	case kill != nil && waits:
 		return fmt.Sprintf("it was OOM-killed at %d MiB and is in CrashLoopBackOff", kill.Limit>>20)
 	case differs && waits:
 		return "it is in CrashLoopBackOff with its old size"
-	case kill != nil && doubtful(pod, kill):
+	case kill != nil && doubtful(pod, container, kill):
 		return "it was OOM-killed again during the resize, so its cgroup may never get the new limit"
-	case missed(pod, status):
+	case missed(pod, container):
 		return "it restarted during the resize, so its cgroup may never get the new limit"
 	}
 	return ""
@@ -109,15 +113,15 @@ func belowLimit(pod *corev1.Pod, container string, want corev1.ResourceRequireme
 }
 
 // doubtful: the kill came after the last resize of memory, at the limit from before it, and was not what the resize was made for.
-func doubtful(pod *corev1.Pod, kill *Kill) bool {
-	last := remembered(pod)
+func doubtful(pod *corev1.Pod, container string, kill *Kill) bool {
+	last := remembered(pod, container)
 	return last != nil && !last.Settled && last.From != last.To && kill.Container != last.Ended && kill.At.After(last.At.Add(-2*time.Second))
 }
 
 // missed: the kubelet has looked at the pod with its new size and found the container not running, so that it starts it with that
 // (kubernetes/kubernetes#138760). Kubelets from 1.34 on say up to which generation they have looked.
-func missed(pod *corev1.Pod, status *corev1.ContainerStatus) bool {
-	last := remembered(pod)
+func missed(pod *corev1.Pod, container string) bool {
+	last, status := remembered(pod, container), Status(pod, container)
 	step, _ := pending(pod)
 	return last != nil && !last.Settled && last.Asked > 0 && pod.Status.ObservedGeneration >= last.Asked && step != Held &&
 		status != nil && status.State.Running == nil
@@ -151,7 +155,7 @@ func startsAsItWas(pod *corev1.Pod, status *corev1.ContainerStatus) bool {
 	if before == nil {
 		return status.RestartCount == 0
 	}
-	last := remembered(pod)
+	last := remembered(pod, status.Name)
 	return end.FinishedAt.Sub(before.FinishedAt.Time) > forgiven || last != nil && last.Ended == before.ContainerID
 }
 

@@ -108,7 +108,7 @@ func TestNextStepOfAPod(t *testing.T) {
 			running(wasRefused(large)), size("50m", "96Mi", "", "600Mi"), InPlace, "",
 		},
 		"it was killed at its new size, long after it was resized": {
-			running(state(started(), killed("a", noon)), resized(noon.Add(time.Second), large), state(started(), killed("b", noon.Add(time.Minute)))),
+			running(state(started(), killed("a", noon)), resized(noon.Add(time.Second), large), hasSettled, state(started(), killed("b", noon.Add(time.Minute)))),
 			large, Done, "",
 		},
 		"it was killed while it was resized, and a larger one is decided by now": {

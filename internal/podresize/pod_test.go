@@ -53,6 +53,12 @@ func started() corev1.ContainerState {
 	return corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(noon.Add(-time.Hour))}}
 }
 
+func startedAt(at time.Time) corev1.ContainerState {
+	return corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: metav1.NewTime(at)}}
+}
+
+func hasID(id string) change { return func(p *corev1.Pod) { Status(p, "etcd").ContainerID = id } }
+
 func killed(id string, at time.Time) corev1.ContainerState { return ended("OOMKilled", id, at) }
 
 func ended(reason, id string, at time.Time) corev1.ContainerState {
@@ -81,7 +87,7 @@ func has(r corev1.ResourceRequirements) change {
 // resized is what Resize notes before it resizes a pod as the others have made it, and the new size.
 func resized(at time.Time, to corev1.ResourceRequirements) change {
 	return func(p *corev1.Pod) {
-		p.Annotations[Annotation] = remember(p, "etcd", to.Limits.Memory().Value(), at).String()
+		p.Annotations[Annotation+".etcd"] = remember(p, "etcd", to.Limits.Memory().Value(), at).String()
 		has(to)(p)
 	}
 }
@@ -89,9 +95,9 @@ func resized(at time.Time, to corev1.ResourceRequirements) change {
 // seen: the kubelet has looked at the pod up to a generation; the resize asked for the seventh.
 func seen(observed int64) change {
 	return func(p *corev1.Pod) {
-		n := remembered(p)
+		n := remembered(p, "etcd")
 		n.Asked, p.Status.ObservedGeneration = 7, observed
-		p.Annotations[Annotation] = n.String()
+		p.Annotations[Annotation+".etcd"] = n.String()
 	}
 }
 
@@ -102,9 +108,9 @@ func runsWith(r corev1.ResourceRequirements) change {
 
 // hasSettled is what Remembered notes.
 func hasSettled(p *corev1.Pod) {
-	n := remembered(p)
-	n.Settled = true
-	p.Annotations[Annotation] = n.String()
+	n := remembered(p, "etcd")
+	n.settle(Status(p, "etcd"))
+	p.Annotations[Annotation+".etcd"] = n.String()
 }
 
 // wasRefused is what Resize notes when the API server says that the node can never have the size.

@@ -6,6 +6,8 @@ package podresize
 
 import (
 	"encoding/json"
+	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -15,9 +17,19 @@ import (
 // to a second, for the kubelet then looks at the pod for the annotation, and does not look again for the resize before its next look at all pods.
 const Annotation = "metapilot.io/resized"
 
-// settling is how long after a resize a kill may still have been at the old limit: the kubelet took up to 0.7 s to tell the cgroup, and the
-// time of a kill is given in whole seconds.
-const settling = 2 * time.Second
+// annotationOf is Annotation in a pod with one container. In other pods each container has its own.
+func annotationOf(pod *corev1.Pod, container string) string {
+	if len(resizableContainers(pod)) <= 1 {
+		return Annotation
+	}
+	return containerKey(Annotation+".", container)
+}
+
+// containerKey keeps an annotation's name within 63 characters, which a container's name alone may have.
+func containerKey(prefix, container string) string {
+	_, name, _ := strings.Cut(prefix, "/")
+	return prefix + container[max(0, len(container)+len(name)-63):]
+}
 
 const oomKilled, backOff = "OOMKilled", "CrashLoopBackOff"
 
@@ -43,8 +55,13 @@ func Kills(pod *corev1.Pod, container string) (kills []Kill) {
 }
 
 // LimitAt is the memory limit that a container had when it ended.
+//
+// A resize counts only once a running container was seen with it. Nothing else is evidence: for a container that does
+// not run, the kubelet reports the allocated resources and ends the resize (convertToAPIContainerStatuses,
+// computePodResizeAction), a busy node reports an exit seconds late, and a container that starts during a resize may
+// run in a pod cgroup with the old limit. In doubt, the lower of the two limits is returned.
 func LimitAt(pod *corev1.Pod, container string, end *corev1.ContainerStateTerminated) int64 {
-	last := remembered(pod)
+	last := remembered(pod, container)
 	switch {
 	case last == nil:
 		return actual(pod, container)
@@ -52,12 +69,20 @@ func LimitAt(pod *corev1.Pod, container string, end *corev1.ContainerStateTermin
 		return last.EndedAt
 	case end.FinishedAt.Time.Before(last.At.Truncate(time.Second)):
 		return last.From
+	case !last.appliesTo(end):
+		return lowerLimit(last.From, last.To)
 	case last.To != limit(pod, container):
 		return actual(pod, container) // it was resized a moment ago, or by somebody else
-	case !last.Settled && (!end.FinishedAt.After(later(last.At, end.StartedAt.Time).Add(settling)) || waiting(pod, container, last.From)):
-		return last.From
 	}
-	return limit(pod, container)
+	return last.To
+}
+
+// lowerLimit treats zero as no limit.
+func lowerLimit(a, b int64) int64 {
+	if a == 0 || b == 0 {
+		return max(a, b)
+	}
+	return min(a, b)
 }
 
 func later(a, b time.Time) time.Time {
@@ -65,14 +90,6 @@ func later(a, b time.Time) time.Time {
 		return b
 	}
 	return a
-}
-
-// waiting: the kubelet has not taken the resize yet, and says so.
-func waiting(pod *corev1.Pod, container string, from int64) bool {
-	if step, _ := pending(pod); step == Held {
-		return true
-	}
-	return actual(pod, container) == from
 }
 
 // actual is the memory limit that the kubelet tells of, or else the one that the pod asks for.
@@ -111,6 +128,27 @@ func sidecar(pod *corev1.Pod, name string) *corev1.Container {
 	return nil
 }
 
+// resizableContainers names the pod's containers and native sidecars.
+func resizableContainers(pod *corev1.Pod) (names []string) {
+	for _, list := range [...][]corev1.Container{pod.Spec.Containers, pod.Spec.InitContainers} {
+		for i := range list {
+			if Container(pod, list[i].Name) != nil {
+				names = append(names, list[i].Name)
+			}
+		}
+	}
+	return names
+}
+
+// ResizesOthers reports whether the pod's resize conditions are about other containers than this one.
+func ResizesOthers(pod *corev1.Pod, container string) bool {
+	behind := func(name string) bool {
+		c, status := Container(pod, name), Status(pod, name)
+		return c != nil && status != nil && status.Resources != nil && !same(*status.Resources, c.Resources)
+	}
+	return !behind(container) && slices.ContainsFunc(resizableContainers(pod), behind)
+}
+
 // Finished reports whether the pod has ended for good, for example by eviction. It serves nothing and holds no quota.
 func Finished(pod *corev1.Pod) bool {
 	return pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
@@ -139,12 +177,40 @@ type note struct {
 	Ended   string    `json:"ended,omitempty"`   // id of the container that had ended last by then
 	EndedAt int64     `json:"endedAt,omitempty"` // bytes of the memory limit that it had
 	Settled bool      `json:"settled,omitempty"` // the kubelet has said of a running container that it has the new size
+
+	// Running and Started are the ID and the start time of that container. Notes of earlier releases lack them.
+	Running string    `json:"running,omitempty"`
+	Started time.Time `json:"started,omitzero"`
 }
 
-// remembered is the pod's note; nil if it has none, or one that nobody can read.
-func remembered(pod *corev1.Pod) *note {
+// appliesTo reports whether a container that has ended is the one that was seen with the new size, or a later one.
+func (n *note) appliesTo(end *corev1.ContainerStateTerminated) bool {
+	return n.Settled && (end.ContainerID == n.Running || end.FinishedAt.After(n.Started))
+}
+
+// settle records that the running container has the new size.
+func (n *note) settle(status *corev1.ContainerStatus) {
+	n.Settled = true
+	if status != nil && status.State.Running != nil {
+		n.Running, n.Started = status.ContainerID, status.State.Running.StartedAt.UTC()
+	}
+}
+
+// remembered is the container's note; nil if it has none, or one that nobody can read. Earlier releases wrote one note
+// for the whole pod, which belongs to the container that has its limit.
+func remembered(pod *corev1.Pod, container string) *note {
+	if raw, found := pod.Annotations[annotationOf(pod, container)]; found {
+		return parseNote(raw)
+	}
+	if n := parseNote(pod.Annotations[Annotation]); n != nil && (n.To == 0 || n.To == limit(pod, container)) {
+		return n
+	}
+	return nil
+}
+
+func parseNote(raw string) *note {
 	var n note
-	if json.Unmarshal([]byte(pod.Annotations[Annotation]), &n) != nil || n.At.IsZero() {
+	if raw == "" || json.Unmarshal([]byte(raw), &n) != nil || n.At.IsZero() {
 		return nil
 	}
 	return &n
@@ -162,7 +228,7 @@ func (n note) String() string {
 // doubt.
 func remember(pod *corev1.Pod, container string, to int64, now time.Time) note {
 	n := note{At: now.UTC(), From: limit(pod, container), To: to}
-	switch last := remembered(pod); {
+	switch last := remembered(pod, container); {
 	case last == nil:
 	case !last.Settled:
 		n.From = last.From

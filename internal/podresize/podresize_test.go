@@ -33,8 +33,25 @@ func TestKillsAreToldWithTheLimitAtWhichTheyHappened(t *testing.T) {
 		"so soon after the resize that the cgroup may not have had it": {
 			running(resized(noon, larger), state(started(), killed("a", noon.Add(2*time.Second)))), []Kill{{"a", noon.Add(2 * time.Second), 512 * mi}},
 		},
-		"after the resize": {
-			running(resized(noon, larger), state(started(), killed("a", noon.Add(3*time.Second)))), []Kill{{"a", noon.Add(3 * time.Second), 768 * mi}},
+		"reported late, after a resize that failed: of a dead container the kubelet reports the allocated size": {
+			running(resized(noon, larger), runsWith(larger), state(killed("a", noon.Add(5*time.Second)), none)),
+			[]Kill{{"a", noon.Add(5 * time.Second), 512 * mi}},
+		},
+		"during a resize that only its successor has got": {
+			running(resized(noon, larger), runsWith(larger), state(startedAt(noon.Add(6*time.Second)), killed("a", noon.Add(5*time.Second))), hasSettled),
+			[]Kill{{"a", noon.Add(5 * time.Second), 512 * mi}},
+		},
+		"in the second in which it was started, after it was seen with the new limit": {
+			running(resized(noon, larger), state(startedAt(noon), none), hasID("a"), hasSettled, state(killed("a", noon), none)),
+			[]Kill{{"a", noon, 768 * mi}},
+		},
+		"while its limit is lowered": {
+			running(resized(noon, size("50m", "96Mi", "", "256Mi")), state(killed("a", noon.Add(time.Second)), none)),
+			[]Kill{{"a", noon.Add(time.Second), 256 * mi}},
+		},
+		"during a resize, and before the note of the next one": {
+			running(resized(noon, larger), has(size("50m", "96Mi", "", "2Gi")), state(killed("a", noon.Add(time.Minute)), none)),
+			[]Kill{{"a", noon.Add(time.Minute), 512 * mi}},
 		},
 		"long after a resize that the kubelet has put off": {
 			running(resized(noon, larger), waitsFor("Deferred", "node is full"), state(started(), killed("a", noon.Add(time.Minute)))),
@@ -45,7 +62,8 @@ func TestKillsAreToldWithTheLimitAtWhichTheyHappened(t *testing.T) {
 			[]Kill{{"a", noon.Add(3 * time.Second), 512 * mi}},
 		},
 		"one before the resize, one after it": {
-			running(state(none, killed("a", noon)), resized(noon.Add(time.Second), larger), state(killed("b", noon.Add(time.Minute)), killed("a", noon))),
+			running(state(none, killed("a", noon)), resized(noon.Add(time.Second), larger), state(started(), killed("a", noon)), hasSettled,
+				state(killed("b", noon.Add(time.Minute)), killed("a", noon))),
 			[]Kill{{"a", noon, 512 * mi}, {"b", noon.Add(time.Minute), 768 * mi}},
 		},
 		"before the resize, of a container that the note does not name, because the cache was behind": {
@@ -100,6 +118,28 @@ func TestKillsAreToldWithTheLimitAtWhichTheyHappened(t *testing.T) {
 	}
 }
 
+func TestContainersOfOnePodAreResizedIndependently(t *testing.T) {
+	larger := size("50m", "96Mi", "", "768Mi")
+	for name, pod := range map[string]*corev1.Pod{
+		"note of the container": running(resized(noon.Add(time.Minute), larger)),
+		"note of an earlier release": running(has(larger),
+			noted(`{"at":"2026-11-23T12:01:00Z","from":536870912,"to":805306368}`)),
+	} {
+		state(started(), killed("a", noon))(pod)
+		if own, other := Kills(pod, "etcd")[0].Limit, Kills(pod, "neighbour")[0].Limit; own != 512*mi || other != 16*mi {
+			t.Errorf("%s: got kills at %d and %d MiB, want 512 and 16", name, own/mi, other/mi)
+		}
+	}
+
+	pod := running(resized(noon, larger), runsWith(size("50m", "96Mi", "", "512Mi")), waitsFor("Deferred", "node is full"))
+	if step, _ := Next(pod, "etcd", larger); step != Held {
+		t.Errorf("the deferred container's step is %q, want Held", step)
+	}
+	if step, why := Next(pod, "neighbour", Container(pod, "neighbour").Resources); step != Done {
+		t.Errorf("the container that has its size is %s: %s", step, why)
+	}
+}
+
 func TestKillOfAnotherContainerIsNotTold(t *testing.T) {
 	pod := running(state(started(), killed("a", noon)))
 	if kills := Kills(pod, "neighbour"); len(kills) != 1 || kills[0].Container != "other" || kills[0].Limit != 16*mi {
@@ -151,8 +191,8 @@ func TestNoteGoesOnFromTheOneBefore(t *testing.T) {
 func TestNoteIsReadAsItWasWritten(t *testing.T) {
 	pod := running(state(started(), killed("containerd://0123", noon)))
 	at := time.Date(2026, 11, 23, 13, 0, 0, 123456789, time.FixedZone("elsewhere", 3600))
-	pod.Annotations[Annotation] = remember(pod, "etcd", 768*mi, at).String()
-	if got := remembered(pod); got.Ended != "containerd://0123" || !got.At.Equal(at) || got.From != 512*mi {
-		t.Errorf("%q is read as %+v", pod.Annotations[Annotation], got)
+	pod.Annotations[Annotation+".etcd"] = remember(pod, "etcd", 768*mi, at).String()
+	if got := remembered(pod, "etcd"); got.Ended != "containerd://0123" || !got.At.Equal(at) || got.From != 512*mi {
+		t.Errorf("%q is read as %+v", pod.Annotations[Annotation+".etcd"], got)
 	}
 }

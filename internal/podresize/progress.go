@@ -75,7 +75,7 @@ func starvedFor(
 	if has := actual(pod, container); has == 0 || has >= want.Limits.Memory().Value() {
 		return 0, false
 	}
-	if last := remembered(pod); last != nil {
+	if last := remembered(pod, container); last != nil {
 		since = later(since, last.At)
 	}
 	return since.Add(stuckAfter).Sub(now), true
@@ -108,7 +108,7 @@ func Advance(
 			p.RequeueAfter = RetryRefusedAfter
 		}
 	case Settle:
-		err = Remembered(ctx, c, pod)
+		err = Remembered(ctx, c, pod, container)
 	case Done:
 		err = dropRefusal(ctx, c, pod, container, &p, now)
 	case Held, Recreate:

@@ -73,19 +73,13 @@ func (r *refusal) retryIn(now time.Time) time.Duration {
 	return r.At.Add(RetryRefusedAfter).Sub(now)
 }
 
-// Refused is why admission does not let the pod, or its replacement, have the size; empty if that is not known.
-func Refused(pod *corev1.Pod, size corev1.ResourceRequirements) string {
+// Refused is why admission does not let the container, or that of a replacement, have the size; empty if that is not
+// known.
+func Refused(pod *corev1.Pod, container string, size corev1.ResourceRequirements) string {
 	if len(pod.Annotations) == 0 {
 		return ""
 	}
-	for _, containers := range [][]corev1.Container{pod.Spec.Containers, pod.Spec.InitContainers} {
-		for i := range containers {
-			if message := refusalOf(pod, containers[i].Name, size).reported(); message != "" {
-				return message
-			}
-		}
-	}
-	return ""
+	return refusalOf(pod, container, size).reported()
 }
 
 // RefuseReplacement records on the pod that admission would refuse a replacement of the size. It writes nothing while
@@ -139,8 +133,4 @@ func record(ctx context.Context, c client.Client, pod *corev1.Pod, container str
 	return annotate(ctx, c, pod, target, refusalKey(container), string(raw))
 }
 
-// refusalKey keeps the annotation's name within 63 characters, which a container's name alone may have.
-func refusalKey(container string) string {
-	const room = 63 - len("resize-refused.")
-	return refusalPrefix + container[max(0, len(container)-room):]
-}
+func refusalKey(container string) string { return containerKey(refusalPrefix, container) }

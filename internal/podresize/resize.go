@@ -46,7 +46,7 @@ func resize(
 	if generation == 0 || generation != pod.Generation {
 		n := remember(pod, container, granted.Limits.Memory().Value(), now)
 		n.Asked = generation
-		err = keep(ctx, c, pod, target, n)
+		err = keep(ctx, c, pod, target, annotationOf(pod, container), n)
 	}
 	r := overridden(limit(pod, container), size, granted, now)
 	return generation, r, errors.Join(err, record(ctx, c, pod, container, r))
@@ -77,26 +77,26 @@ func overridden(limitBefore int64, size, granted corev1.ResourceRequirements, no
 }
 
 // keep writes the note of a resize that was made, also when the caller is being ended: nobody could make up for it.
-func keep(ctx context.Context, c client.Client, pod, target *corev1.Pod, n note) error {
+func keep(ctx context.Context, c client.Client, pod, target *corev1.Pod, key string, n note) error {
 	bounded, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 	defer cancel()
 	var err error
 	end := wait.ExponentialBackoffWithContext(bounded, retry.DefaultBackoff, func(ctx context.Context) (bool, error) {
-		err = annotate(ctx, c, pod, target, Annotation, n.String())
+		err = annotate(ctx, c, pod, target, key, n.String())
 		return client.IgnoreNotFound(err) == nil, nil
 	})
 	return cmp.Or(err, end) // retry.OnError takes the end of a context for success
 }
 
 // Remembered notes that a running container has the size: whatever is killed from now on is killed at the new limit.
-func Remembered(ctx context.Context, c client.Client, pod *corev1.Pod) error {
-	last := remembered(pod)
+func Remembered(ctx context.Context, c client.Client, pod *corev1.Pod, container string) error {
+	last := remembered(pod, container)
 	if last == nil {
 		return nil
 	}
-	last.Settled = true
+	last.settle(Status(pod, container))
 	target := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name}}
-	return annotate(ctx, c, pod, target, Annotation, last.String())
+	return annotate(ctx, c, pod, target, annotationOf(pod, container), last.String())
 }
 
 // annotate writes an annotation of the pod that was seen, not of one that has come in its place.

@@ -81,7 +81,7 @@ func TestResizeIsNotedAfterIt(t *testing.T) {
 	want := []sent{
 		{"resize", types.StrategicMergePatchType,
 			`{"metadata":{"uid":"u-1"},"spec":{"containers":[{"name":"etcd","resources":{"limits":{"memory":"768Mi"},"requests":{"cpu":"50m","memory":"512Mi"}}}]}}`},
-		{"pod", types.MergePatchType, `{"metadata":{"annotations":{"metapilot.io/resized":"{\"at\":\"2026-11-23T12:00:00Z\",\"from\":536870912,\"to\":805306368,\"asked\":1,\"ended\":\"a\",\"endedAt\":536870912}"},"uid":"u-1"}}`},
+		{"pod", types.MergePatchType, `{"metadata":{"annotations":{"metapilot.io/resized.etcd":"{\"at\":\"2026-11-23T12:00:00Z\",\"from\":536870912,\"to\":805306368,\"asked\":1,\"ended\":\"a\",\"endedAt\":536870912}"},"uid":"u-1"}}`},
 	}
 	for i := range want {
 		if i >= len(a.sent) || a.sent[i].to != want[i].to || a.sent[i].kind != want[i].kind || !sameJSON(t, a.sent[i].body, want[i].body) {
@@ -158,20 +158,20 @@ func TestSizeThatTheNodeCanNeverHaveIsRemembered(t *testing.T) {
 		t.Fatal(err)
 	}
 	pod.Annotations = note.Metadata.Annotations
-	if why := Refused(pod, huge); why != "node didn't have enough allocatable resources: memory" {
+	if why := Refused(pod, "etcd", huge); why != "node didn't have enough allocatable resources: memory" {
 		t.Errorf("it is said to be refused because %q, by %v", why, note)
 	}
-	if why := Refused(pod, size("50m", "900Gi", "", "901Gi")); why != "" {
+	if why := Refused(pod, "etcd", size("50m", "900Gi", "", "901Gi")); why != "" {
 		t.Errorf("another size is refused as well: %s", why)
 	}
 }
 
 func TestResizeThatAContainerHasGotIsNoted(t *testing.T) {
 	pod, a := running(resized(noon, size("50m", "96Mi", "", "768Mi"))), &api{}
-	if err := Remembered(t.Context(), a, pod); err != nil {
+	if err := Remembered(t.Context(), a, pod, "etcd"); err != nil {
 		t.Fatal(err)
 	}
-	want := `{"metadata":{"annotations":{"metapilot.io/resized":"{\"at\":\"2026-11-23T12:00:00Z\",\"from\":536870912,\"to\":805306368,\"settled\":true}"},"uid":"u-1"}}`
+	want := `{"metadata":{"annotations":{"metapilot.io/resized.etcd":"{\"at\":\"2026-11-23T12:00:00Z\",\"from\":536870912,\"to\":805306368,\"settled\":true,\"started\":\"2026-11-23T11:00:00Z\"}"},"uid":"u-1"}}`
 	if len(a.sent) != 1 || !sameJSON(t, a.sent[0].body, want) {
 		t.Errorf("what was sent is\n%+v, want\n%s", a.sent, want)
 	}

@@ -131,7 +131,7 @@ func sizeBeyondQuotaIsNotStored(f *sizerFixture) {
 	f.crashLoop()
 	f.decide("200Mi", "2304Mi")
 	f.mustKeep(pod)
-	if refusal := podresize.Refused(f.pod(), plan.EffectiveSize(f.tc, plan.Etcd).Requirements()); !strings.Contains(refusal, "exceeded quota: q") {
+	if refusal := podresize.Refused(f.pod(), plan.Etcd, plan.EffectiveSize(f.tc, plan.Etcd).Requirements()); !strings.Contains(refusal, "exceeded quota: q") {
 		f.Errorf("the scaler would read the refusal %q", refusal)
 	}
 	f.lose(pod)
@@ -246,7 +246,7 @@ func templateGetsOnlyAdmittedSizes(f *sizerFixture) {
 	f.quota("1Gi")
 	f.decide("200Mi", "2Gi")
 	f.mustKeep(pod)
-	refusal := podresize.Refused(f.pod(), plan.EffectiveSize(f.tc, plan.Etcd).Requirements())
+	refusal := podresize.Refused(f.pod(), plan.Etcd, plan.EffectiveSize(f.tc, plan.Etcd).Requirements())
 	if stored := f.state().Stored[plan.Etcd].Size; !stored.Equal(plan.PresetSize(plan.Etcd)) || !strings.Contains(refusal, "exceeded quota") {
 		f.Errorf("stored is %+v, the pod's refusal %q", stored, refusal)
 	}

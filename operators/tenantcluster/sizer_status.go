@@ -40,7 +40,7 @@ func sizingState(ctx context.Context, c client.Reader, tc *v1alpha1.TenantCluste
 }
 
 func addPodRefusal(state *plan.SizingState, pod *corev1.Pod, component string, decided plan.Size) {
-	switch refusal := podresize.Refused(pod, decided.Requirements()); {
+	switch refusal := podresize.Refused(pod, component, decided.Requirements()); {
 	case refusal == "" || !pod.DeletionTimestamp.IsZero():
 	case hasSize(pod, component, decided):
 		state.Blocked = append(state.Blocked, pod.Name+": "+refusal)

@@ -215,6 +215,17 @@ func TestKillBeforeResizeHasTheOldLimit(t *testing.T) {
 	}
 }
 
+// The floor that is learned from a kill must not rest on a limit that the container never had.
+func TestKillDuringAFailedResizeHasTheOldLimit(t *testing.T) {
+	p := pod(state(running(), ended("OOMKilled", 137)), limited("1536Mi"), func(p *corev1.Pod) {
+		p.Annotations[podresize.Annotation] = fmt.Sprintf(`{"at":%q,"from":%d,"to":%d}`,
+			noon.Add(-5*time.Second).Format(time.RFC3339), 768*mi, 1536*mi)
+	})
+	if got, want := text(OfPod(p, seesNothing, nil)), "OOMKilled tc-one/etcd-0/etcd 768 at 0"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
 // By its time the same kill is known: while it is the present state, when it is the last one, and when its limit was raised since.
 func TestAKillThatIsToldAgainHasTheSameTime(t *testing.T) {
 	first, none := ended("OOMKilled", 137), corev1.ContainerState{}

@@ -67,7 +67,10 @@ func Pod(p *corev1.Pod, container string, desired model.Size, now time.Time) mod
 		}
 	}
 	addConditions(&pod, p, now)
-	if why := podresize.Refused(p, convert.Requirements(convert.ResourcesToAPI(desired))); why != "" {
+	if pod.Pending != "" && podresize.ResizesOthers(p, container) {
+		pod.Pending, pod.Says = "", ""
+	}
+	if why := podresize.Refused(p, container, convert.Requirements(convert.ResourcesToAPI(desired))); why != "" {
 		pod.Pending, pod.Says, pod.Refused = corev1.PodReasonInfeasible, why, !podresize.ExceedsNode(why)
 	}
 	return pod
