@@ -98,7 +98,9 @@ var commands = map[string]func(*line) string{
 		}
 		return ""
 	},
-	"off": func(l *line) string { l.w.p.Causes = false; return "" },
+	// storm-recorded AGO: the API gateway's accounting has shown a list storm.
+	"storm-recorded": func(l *line) string { l.w.o.StormRecorded = noon.Add(-l.parse(l.CmdArgs[0].Key)); return "" },
+	"off":            func(l *line) string { l.w.p.Causes = false; return "" },
 	"follows": func(l *line) string {
 		l.w.p.Follow, l.w.p.Profile, l.w.p.Estimate, l.w.p.CPU.Enabled = true, true, true, true
 		return ""

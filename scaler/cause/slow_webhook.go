@@ -14,12 +14,17 @@ const (
 	slowMean  = slowCall / 2
 	fewCalls  = 10
 	mostSeats = 50 // percent of the taken seats, above which it is the webhook that takes them. Ours
+
+	// A webhook that hangs blocks its callers, so it gets fewer calls still. It counts by the time that they lose.
+	blockedCalls = 1.5 // at least two; the count is computed from a rate
+	blockedFor   = fewCalls * slowMean
 )
 
 // slowWebhook: an admission webhook takes long to answer, and every request that it is asked about with it.
 func slowWebhook(s *sight) model.Cause {
-	c := model.Cause{CPU: model.CannotHelp, Memory: model.CannotHelp}
+	var c model.Cause
 	var slow []string
+	frequent := false // a few slow calls do not explain the API server's CPU or memory
 	s.servers(func(pod *model.Pod, r *model.Reading) {
 		holds, seats := 0.0, 0.0
 		for i := range r.APIServer.Webhooks {
@@ -27,13 +32,19 @@ func slowWebhook(s *sight) model.Cause {
 			calls := times(r, max(w.Calls, w.Latency.Count))
 			byMean := calls >= fewCalls && s.over(w.Latency.Mean.Seconds(), slowMean.Seconds())
 			byTail := calls >= enough && s.over(w.Latency.P99.Seconds(), slowCall.Seconds())
-			if !byMean && !byTail {
+			blocking := calls >= blockedCalls && calls < fewCalls && s.over(calls*w.Latency.Mean.Seconds(), blockedFor.Seconds())
+			switch {
+			case byMean:
+				c.Confidence = max(c.Confidence, likely+5)
+			case blocking:
+				c.Confidence = max(c.Confidence, likely)
+			case byTail:
+				c.Confidence = max(c.Confidence, maybe+5)
+			default:
 				continue
 			}
-			if slow, holds = append(slow, short(w.Name)), holds+w.Calls*w.Latency.Mean.Seconds(); byMean {
-				c.Confidence = max(c.Confidence, likely+5)
-			}
-			c.Confidence = max(c.Confidence, maybe+5)
+			slow, holds = append(slow, short(w.Name)), holds+w.Calls*w.Latency.Mean.Seconds()
+			frequent = frequent || !blocking
 			c.Evidence = append(c.Evidence, fmt.Sprintf("%s calls %s %.1f times/s: mean %s, p99 %s, %.1f/s failed or denied",
 				pod.Name, short(w.Name), w.Calls, ms(w.Latency.Mean), ms(w.Latency.P99), w.Rejected))
 		}
@@ -48,8 +59,13 @@ func slowWebhook(s *sight) model.Cause {
 		return none
 	}
 	c.Says = "writes are slowed down by admission webhook " + named(slow)
-	c.Helps = "fix the webhook or its backend, lower its timeoutSeconds, or narrow its rules and selectors; " +
-		"scaling the API server will not help"
+	c.Helps = "fix the webhook or its backend, lower its timeoutSeconds, or narrow its rules and selectors; "
+	if frequent {
+		c.CPU, c.Memory = model.CannotHelp, model.CannotHelp
+		c.Helps += "scaling the API server will not help"
+	} else {
+		c.Helps += "it must not match Leases in kube-system, which leader election needs"
+	}
 	c.Evidence = lines(c.Evidence)
 	return c
 }

@@ -2,15 +2,22 @@ package cause
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// young is for how long a component counts as just born. Ours: the hour in which its clients come, and its caches fill.
-const young = time.Hour
+const (
+	// young is how long a component counts as new: the hour in which its clients connect and its caches fill.
+	young = time.Hour
+	// beforeKill is the period in which usage shows whether a kill came from the steady state or from a burst.
+	beforeKill = 5 * time.Minute
+	// farBelow is the percentage of the limit under which a container had ample memory.
+	farBelow = 50
+)
 
-// tooSmallFromBirth: it was killed or held back in its first hour, and had never been larger. That is no load that came: its first size was wrong.
+// tooSmallFromBirth: it was killed or throttled in its first hour, had never been larger, and no load explains that.
 func tooSmallFromBirth(s *sight) model.Cause {
 	o := s.o
 	if o.Born.IsZero() || !o.Lowered.At.IsZero() || !o.Shrunk.IsZero() {
@@ -21,7 +28,10 @@ func tooSmallFromBirth(s *sight) model.Cause {
 		Helps: "use a larger preset or bounds.min for similar tenants; the autoscaler scales this one up",
 	}
 	if k := o.Kills; killedYoung(o, s.p) {
-		c.Confidence, c.Memory = sure, model.Helps
+		c.Confidence = s.killedWithoutLoad(&k[0])
+	}
+	if k := o.Kills; c.Confidence > 0 {
+		c.Memory = model.Helps
 		c.Evidence = append(c.Evidence, fmt.Sprintf("%s was killed at %s, %s after creation",
 			k[0].Pod, model.Short(model.Memory, k[0].Limit), model.ShortDuration(k[0].At.Sub(o.Born).Round(time.Second))))
 	}
@@ -31,7 +41,7 @@ func tooSmallFromBirth(s *sight) model.Cause {
 			c.Evidence = append(c.Evidence, fmt.Sprintf("%s is throttled in %d%% of CFS periods", pod.Name, pod.Throttled))
 		}
 	}
-	if c.Confidence == 0 {
+	if c.Confidence == 0 || s.stormSeen() {
 		return none
 	}
 	c.Evidence = lines(c.Evidence)
@@ -45,6 +55,45 @@ func killedYoung(o *model.Observed, p *model.Policy) bool {
 	}
 	first, last := o.Kills[0].At, o.Kills[len(o.Kills)-1].At
 	return !first.Before(o.Born) && first.Sub(o.Born) <= young && (o.Grown.IsZero() || !o.Grown.Before(first)) && o.Now.Sub(last) <= p.RepeatWithin
+}
+
+// killedWithoutLoad returns the confidence that the container's ordinary usage has caused a kill. The samples decide
+// before the scale-up, which may replace the pod and lose them; afterwards that finding stands.
+func (s *sight) killedWithoutLoad(kill *model.Kill) int64 {
+	samples := samplesBefore(s.o, kill)
+	switch {
+	case slices.ContainsFunc(samples, func(u model.Sample) bool { return u.Memory*100 < kill.Limit*farBelow }):
+		return 0
+	case !s.o.Grown.IsZero() && !s.told:
+		return 0
+	case len(samples) > 0:
+		return sure
+	case s.told, kill.At.Sub(s.o.Born) <= beforeKill:
+		return likely
+	}
+	return 0
+}
+
+func samplesBefore(o *model.Observed, kill *model.Kill) (samples []model.Sample) {
+	for i := range o.Pods {
+		if pod := &o.Pods[i]; pod.Name == kill.Pod {
+			samples = slices.Concat(pod.EarlierUsage, pod.Usage)
+		}
+	}
+	return slices.DeleteFunc(samples, func(u model.Sample) bool {
+		return u.At.After(kill.At) || kill.At.Sub(u.At) > beforeKill
+	})
+}
+
+// stormSeen reports whether the tenant has a list storm by its API servers' metrics, or has had one in the last hour
+// by its API gateway.
+func (s *sight) stormSeen() bool {
+	if at := s.o.StormRecorded; !at.Before(s.o.Born) && s.o.Now.Sub(at) <= young || s.o.Told("ListStorm") {
+		return true
+	}
+	servers := *s.o
+	servers.Pods = slices.Concat(s.o.Pods, s.o.Beside["kube-apiserver"])
+	return listStorm(&sight{o: &servers, p: s.p}).Confidence > 0
 }
 
 func throttledYoung(o *model.Observed, pod *model.Pod) bool {

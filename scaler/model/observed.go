@@ -57,6 +57,8 @@ type Observed struct {
 	Beside     map[string][]Pod     // pods of the target's other components, by component
 	Causes     map[string]time.Time // types of those that were told at the last look, and since when
 
+	StormRecorded time.Time // of the tenant's newest list storm, by its API gateway; zero if there was none
+
 	PressureRescues []time.Time // of the last MaxPressureRescues scale-ups for memory pressure, oldest first
 }
 

@@ -15,14 +15,25 @@ import (
 // at once would start a fight; deferring forever would stop autoscaling because of a single upgrade.
 const yieldPeriod = time.Hour
 
-// recordsOf returns the records of a component, without those of an earlier one with the same name.
+// recordsOf returns the records of a component, without those of an earlier one with the same name, and without
+// the API gateway's rules.
 func recordsOf(records []*v1alpha1.ScalingRecord, c *target.Component) (matching []*v1alpha1.ScalingRecord) {
 	for _, r := range records {
-		if r.Spec.Component == c.Name && r.Spec.TargetUID == c.UID {
+		if r.Spec.Component == c.Name && r.Spec.TargetUID == c.UID && r.Spec.Rule == nil {
 			matching = append(matching, r)
 		}
 	}
 	return matching
+}
+
+// lastStorm returns when a list storm was last recorded for a tenant. The records are sorted newest first.
+func lastStorm(records []*v1alpha1.ScalingRecord, c *target.Component) time.Time {
+	for _, r := range records {
+		if r.Spec.Rule != nil && r.Spec.TargetUID == c.UID {
+			return r.Spec.DecidedAt.Time
+		}
+	}
+	return time.Time{}
 }
 
 // addHistory replays the component's records: the decisions that did not fail, and the OOM kills known at the time.

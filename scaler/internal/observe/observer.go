@@ -79,6 +79,7 @@ func (r *Observer) Observe(
 		obs.Observed.Admission.Refusals = r.refusals.Of(c.UID)
 		obs.addReplicas(t.Tenant)
 		obs.addHistory(recordsOf(records, c))
+		obs.Observed.StormRecorded = lastStorm(records, c)
 		obs.addPods()
 		obs.addSources(r.sources, t.TenantKey)
 	}
