@@ -145,21 +145,29 @@ func (e *Explanation) probeDuration() string {
 // recordsOf returns the records of a component's current target, newest first.
 func (e *Explanation) recordsOf(c *v1alpha1.ScaledComponent) []v1alpha1.ScalingRecord {
 	return slices.DeleteFunc(slices.Clone(e.Records), func(r v1alpha1.ScalingRecord) bool {
-		return r.Spec.Component != c.Name || r.Spec.TargetUID != c.TargetUID
+		return r.Spec.Component != c.Name || r.Spec.TargetUID != c.TargetUID || r.Spec.Rule != nil
 	})
 }
 
-// formatLastChange describes the newest resize that was applied.
-func (e *Explanation) formatLastChange(c *v1alpha1.ScaledComponent) string {
+// lastChange returns the newest resize that was applied, or nil.
+func (e *Explanation) lastChange(c *v1alpha1.ScaledComponent) *v1alpha1.ScalingRecord {
 	resizes := []v1alpha1.Decision{v1alpha1.DecisionUp, v1alpha1.DecisionDown, v1alpha1.DecisionFollow, v1alpha1.DecisionRevert}
 	for _, r := range e.recordsOf(c) {
 		applied := !r.Spec.DryRun && r.Status.Phase != v1alpha1.PhaseFailed && r.Status.Phase != ""
 		if applied && slices.Contains(resizes, r.Spec.Decision) {
-			return fmt.Sprintf("%s (%s ago; %s: %s; record %s)",
-				r.Spec.Reason, FormatAge(r.Spec.DecidedAt.Time, e.Now), r.Status.Phase, r.Status.Message, r.Name)
+			return &r
 		}
 	}
-	return "none recorded"
+	return nil
+}
+
+func (e *Explanation) formatLastChange(c *v1alpha1.ScaledComponent) string {
+	r := e.lastChange(c)
+	if r == nil {
+		return "none recorded"
+	}
+	return fmt.Sprintf("%s (%s ago; %s: %s; record %s)",
+		r.Spec.Reason, FormatAge(r.Spec.DecidedAt.Time, e.Now), r.Status.Phase, r.Status.Message, r.Name)
 }
 
 // dryRunValidity is how long a dry run counts as current. The cluster-scaler records it again every hour.

@@ -3,6 +3,7 @@ package explain
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -72,6 +73,7 @@ func (e *Explanation) checks() []check {
 		{Warning, e.scalerStalled}, {Warning, e.scalerFailing}, {Warning, e.eachComponent(e.scaleUpBlocked)},
 		{InProgress, e.inProgress}, {InProgress, e.eachComponent(resizePending)},
 		{Warning, e.listStorm}, {Warning, e.degraded}, {Warning, e.eachComponent(needsManualFix)},
+		{Warning, e.eachComponent(e.scaleUpCapped)},
 		{Info, e.eachComponent(e.overrideActive)}, {Info, e.paused},
 		{Info, e.eachComponent(e.scaleDownBlocked)}, {Info, e.eachComponent(e.restartBlocked)},
 	}
@@ -267,6 +269,27 @@ func (e *Explanation) scaleUpBlocked(c *v1alpha1.ScaledComponent) *Headline {
 	}
 	if c.Would != nil && c.Would.Decision == v1alpha1.DecisionUp && e.Mode(c.Name).Up == v1alpha1.ModeDryRun {
 		return dryRunHeadline("Scale-up", "mode.up", c)
+	}
+	return nil
+}
+
+// cappedValidity is how long a capped scale-up is reported. A size that has lasted a day is evidently enough.
+const cappedValidity = 24 * time.Hour
+
+// scaleUpCapped finds a component whose last resize was a scale-up that a quota, a LimitRange or a node cut short.
+func (e *Explanation) scaleUpCapped(c *v1alpha1.ScaledComponent) *Headline {
+	r := e.lastChange(c)
+	if r == nil || r.Spec.Decision != v1alpha1.DecisionUp || e.Now.Sub(r.Spec.DecidedAt.Time) > cappedValidity {
+		return nil
+	}
+	for _, v := range slices.Backward(r.Spec.Guards) {
+		if !v.Held && v.Says != "" && (v.Guard == "admission" || v.Guard == "node-capacity") {
+			return &Headline{
+				Summary: fmt.Sprintf("Scale-up limited %s ago: %s, by guard %s", FormatAge(r.Spec.DecidedAt.Time, e.Now), c.Name, v.Guard),
+				Reason:  v.Says,
+				Remedy:  "before it needs more, " + GuardRemedy(v.Guard),
+			}
+		}
 	}
 	return nil
 }

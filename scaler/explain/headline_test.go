@@ -111,3 +111,29 @@ func TestExplainNamesTheClientUntilTheRuleExpires(t *testing.T) {
 		t.Error("an expired rule is still reported")
 	}
 }
+
+func TestScaleUpThatAQuotaCutShortNeedsAttention(t *testing.T) {
+	const quota = "memory capped from 288Mi to 200Mi: ResourceQuota shop/compute sets limits.memory to 200Mi"
+	cs := &v1alpha1.ClusterScaler{Status: v1alpha1.ClusterScalerStatus{
+		Conditions: []metav1.Condition{{Type: v1alpha1.ReadyCondition, Status: metav1.ConditionTrue}},
+		Components: []v1alpha1.ScaledComponent{{Name: "web"}},
+	}}
+	scaleUp := func(says string) v1alpha1.ScalingRecord {
+		r := v1alpha1.ScalingRecord{Status: v1alpha1.ScalingRecordStatus{Phase: v1alpha1.PhaseEffective}}
+		r.Spec.Component, r.Spec.Decision, r.Spec.DecidedAt = "web", v1alpha1.DecisionUp, metav1.NewMicroTime(monday)
+		r.Spec.Guards = append(r.Spec.Guards, v1alpha1.GuardVerdict{Guard: "admission", Says: says})
+		return r
+	}
+	e := &Explanation{Scaler: cs, Records: []v1alpha1.ScalingRecord{scaleUp(quota)}, Now: monday.Add(5 * time.Minute)}
+	if h := e.Headline(); h.Severity != Warning || h.Reason != quota || !strings.Contains(h.Remedy, "raise the ResourceQuota") {
+		t.Errorf("got %+v, want a warning that names the quota", h)
+	}
+	e.Now = monday.Add(25 * time.Hour)
+	if h := e.Headline(); h.Severity != Healthy {
+		t.Errorf("a day later: got %+v, want no finding", h)
+	}
+	e.Now, e.Records = monday, []v1alpha1.ScalingRecord{scaleUp(""), scaleUp(quota)}
+	if h := e.Headline(); h.Severity != Healthy {
+		t.Errorf("after a full scale-up: got %+v, want no finding", h)
+	}
+}

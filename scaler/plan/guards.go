@@ -53,7 +53,7 @@ func (d *draft) pass(said []model.Verdict) []model.Verdict {
 		said = make([]model.Verdict, 0, len(guards))
 	}
 	for _, g := range guards {
-		v := g.judge(d)
+		v := d.judged(g)
 		v.Guard, v.Resource = g.name, d.resource
 		said = append(said, v)
 		if v.Held {
