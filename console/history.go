@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/auxiliary"
 	"github.com/metapilot/metapilot/scaler/fleetreport"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/report"
@@ -149,7 +150,13 @@ func (u *usageReader) checkOwner(ctx context.Context, name string) error {
 
 // addProfileUsage adds the half-hourly peaks of the component's profile, and reports whether there are any.
 func addProfileUsage(h *report.History, profiles []v1alpha1.WorkloadProfile) bool {
-	i := slices.IndexFunc(profiles, func(p v1alpha1.WorkloadProfile) bool { return p.Spec.TargetRef.Name == h.Component })
+	profileOf := func(workload string) int {
+		return slices.IndexFunc(profiles, func(p v1alpha1.WorkloadProfile) bool { return p.Spec.TargetRef.Name == workload })
+	}
+	i := profileOf(h.Component)
+	if i < 0 { // A sidecar is part of kube-apiserver's profile.
+		i = profileOf(auxiliary.WorkloadOf(h.Component))
+	}
 	if i < 0 || profiles[i].Status.LastSample == nil {
 		return false
 	}

@@ -30,6 +30,7 @@ func TestBesideOtherControllers(t *testing.T) {
 		"a refused template is not written":       refusedByPolicy,
 		"a refused request leaves the limit":      requestRefusedByPolicy,
 		"a rewritten template is no loop":         rewrittenByPolicy,
+		"gateways and backup agents are rescued":  rescuesAuxiliaryComponents,
 		"a native sidecar is rescued":             rescuesSidecar,
 		"a rescued container can be renamed":      renamesContainer,
 		"an earlier release's container, too":     renamesContainerOfEarlierRelease,

@@ -28,7 +28,7 @@ type Fleet struct {
 
 // Part holds the static properties of a component, for tools that evaluate decisions outside the controller.
 type Part struct {
-	Kind      string // kind of the workload, which has the component's name
+	Kind      string // kind of the workload
 	Container string // the scaled container; empty means the first one
 	Quorum    bool   // its pods form a quorum
 	Replaced  bool   // changing its size replaces its pods

@@ -83,6 +83,7 @@ type EtcdBackupSpec struct {
 	// +optional
 	Suspend bool `json:"suspend,omitempty"`
 	// MemoryLimit is the memory limit of the agent and of drills. Defaults to 256Mi for the agent and 1Gi for drills.
+	// The ClusterScaler of a tenant may raise the agent's.
 	//
 	// +optional
 	MemoryLimit *resource.Quantity `json:"memoryLimit,omitempty"`

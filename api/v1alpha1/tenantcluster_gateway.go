@@ -41,7 +41,8 @@ type APIGateway struct {
 	// +kubebuilder:validation:XValidation:rule="quantity(string(self)).compareTo(quantity('0')) >= 0",message="must not be negative"
 	ListBudget *resource.Quantity `json:"listBudget,omitempty"`
 
-	// MemoryLimit is the memory limit of each gateway container, at least 64Mi. Defaults to 256Mi.
+	// MemoryLimit is the memory limit of each gateway container, at least 64Mi. Defaults to 256Mi. A ClusterScaler
+	// may raise it.
 	//
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="quantity(string(self)).compareTo(quantity('64Mi')) >= 0",message="must be at least 64Mi"

@@ -35,6 +35,33 @@ type Sizing struct {
 	//
 	// +optional
 	Scheduler *ComponentSizing `json:"scheduler,omitempty"`
+	// Auxiliary holds the sizes of the tenant's other containers, by their names in status.sizes: api-gateway,
+	// konnectivity-server, etcd-gateway (or etcd-events-gateway and so on), and NAME-backup for the agent of an
+	// EtcdBackup. Their memory limits are never below the initial ones.
+	//
+	// +optional
+	Auxiliary map[string]AuxiliarySizing `json:"auxiliary,omitempty"`
+}
+
+// AuxiliarySizing is the size of a gateway, a tunnel server or a backup agent.
+type AuxiliarySizing struct {
+	// Resources are the requests and limits of the container.
+	//
+	// +optional
+	Resources AuxiliaryResources `json:"resources,omitempty"`
+}
+
+// AuxiliaryResources are the requests and limits of one container. An amount that is unset or not positive comes from
+// the initial size, and a request above its limit is lowered to it.
+type AuxiliaryResources struct {
+	// Requests are the resource requests.
+	//
+	// +optional
+	Requests Quantities `json:"requests,omitempty"`
+	// Limits are the resource limits.
+	//
+	// +optional
+	Limits Quantities `json:"limits,omitempty"`
 }
 
 // EtcdFor returns the sizing of a resource's dedicated etcd, or else that of the main etcd. It may be nil.

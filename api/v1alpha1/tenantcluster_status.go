@@ -179,7 +179,7 @@ type ComponentSize struct {
 	Name string `json:"name"`
 	// Replicas is the number of pods.
 	Replicas int32 `json:"replicas"`
-	// Size is the size of each pod's main container.
+	// Size is the size of the component's container in each pod.
 	Size Size `json:"size"`
 	// Initial is the size without spec.sizing.
 	//

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/metapilot/metapilot/gateway/apiserver"
+	"github.com/metapilot/metapilot/internal/softlimit"
 	"github.com/metapilot/metapilot/internal/version"
 )
 
@@ -39,6 +40,7 @@ TKE_SKIP_LIMIT_RULE, and the ConfigMap kube-system/tke-request-match-config.`,
 			if err != nil {
 				return err
 			}
+			go softlimit.Rule{}.Follow(cmd.Context())
 			return gateway.Run(cmd.Context())
 		},
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/metapilot/metapilot/etcdagent/prepare"
 	"github.com/metapilot/metapilot/etcdagent/seed"
 	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/internal/softlimit"
 	"github.com/metapilot/metapilot/internal/version"
 )
 
@@ -24,6 +25,8 @@ const (
 	maxMessageBytes = 1500
 	// backupMemoryLimit makes the garbage collector work harder before the agent passes 128 MiB.
 	backupMemoryLimit = 80 << 20
+	// backupInitialLimit is the container's default memory limit.
+	backupInitialLimit = 256 << 20
 )
 
 func rootCommand() *cobra.Command {
@@ -48,6 +51,7 @@ func backupCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if os.Getenv("GOMEMLIMIT") == "" {
 				debug.SetMemoryLimit(backupMemoryLimit)
+				go softlimit.Rule{Base: backupMemoryLimit, At: backupInitialLimit}.Follow(cmd.Context())
 			}
 			agent, err := backup.New(o, logger(cmd))
 			if err == nil {

@@ -40,6 +40,7 @@ func run(ctx context.Context, o options) error {
 			Images: o.images, PullSecrets: o.pullSecrets, OmitUserIDs: !o.fixedUserIDs, GuardSinglePods: o.followDrains,
 		},
 		AgentImage: o.agentImage, GatewayImage: o.etcdGatewayImage, Workers: o.Workers,
+		Sizer: &tenantcluster.Sizer{Client: m.GetClient(), Clock: clock.RealClock{}, Workers: o.Workers, StoreOnly: !o.policy},
 	}), nodefleet.SetupWithManager(m, tenantcluster.Owner, nodefleet.Options{
 		Namespace: o.network.SystemNamespace, FollowDrains: o.followDrains,
 	}))
@@ -61,7 +62,6 @@ func setupTenantControllers(m ctrl.Manager, o options) (err error) {
 			Client: cached, Direct: direct, Recorder: recorder, Clock: now, Config: config, Network: o.network,
 			Workers: o.Workers, StartQueue: &tenantcluster.StartQueue{Limit: o.maxStarting},
 		},
-		&tenantcluster.Sizer{Client: cached, Clock: now, Workers: o.Workers, StoreOnly: config.SizeInTemplate},
 		&tenantworkers.Reconciler{Client: cached, Direct: direct, Clock: now, Images: o.images, Workers: o.Workers},
 		&upgradepolicy.Reconciler{Client: cached, Direct: direct, Recorder: recorder, Clock: now},
 		&tenantrotation.Reconciler{Client: cached, Direct: direct, Workers: o.Workers},

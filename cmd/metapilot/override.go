@@ -196,7 +196,7 @@ func replaceOverride(
 func componentNames(cs *v1alpha1.ClusterScaler) (names []string) {
 	if scaler.TenantOf(cs) != "" {
 		names = slices.Clone(scaler.Components)
-		for _, c := range cs.Status.Components { // A tenant may have dedicated etcds.
+		for _, c := range cs.Status.Components { // A tenant may have dedicated etcds, gateways and backup agents.
 			if !slices.Contains(names, c.Name) {
 				names = append(names, c.Name)
 			}

@@ -14,7 +14,7 @@ var pureRooms = []string{
 	"scaler/model", "scaler/plan", "scaler/estimator", "scaler/cause", "scaler/fleet", "scaler/report", "scaler/sizetable", "scaler/fit", "scaler/replay", "scaler/policy", "scaler/record",
 	"scaler/internal/convert",
 	"kvass/assign", "gitops/report", "internal/render", "internal/effect", "internal/private",
-	"internal/rollout", "internal/units", "internal/etcdnames", "internal/etcdinspect/check",
+	"internal/auxiliary", "internal/rollout", "internal/units", "internal/etcdnames", "internal/etcdinspect/check",
 	"internal/drainapi", "internal/nodefit", "internal/nodeplan",
 	"e2e/metacluster/supervisor/plan",
 }

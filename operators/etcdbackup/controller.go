@@ -28,6 +28,7 @@ import (
 	"github.com/metapilot/metapilot/operators/etcdbackup/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
+	"github.com/metapilot/metapilot/operators/internal/templatesize"
 )
 
 const (
@@ -64,18 +65,21 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	b := ctrl.NewControllerManagedBy(m).Named("etcdbackup").
 		For(&v1alpha1.EtcdBackup{}, builder.WithPredicates(
 			predicate.Or(predicate.GenerationChangedPredicate{}, predicates.ReconcileRequestedPredicate{}))).
-		Watches(&v1alpha1.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(r.backupsOf)).
+		Watches(&v1alpha1.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(
+			func(ctx context.Context, cluster client.Object) []reconcile.Request {
+				return r.backupsOf(ctx, client.ObjectKeyFromObject(cluster))
+			})).
 		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers})
 	for _, kind := range []client.Object{&corev1.Pod{}, &corev1.Secret{}, &appsv1.Deployment{}} {
 		b = b.WatchesRawSource(r.Cache.Source(kind, handler.EnqueueRequestsFromMapFunc(backupOf)))
 	}
-	return b.Complete(r)
+	return templatesize.Watch(b, r.Client, r.backupsOf).Complete(r)
 }
 
-func (r *Reconciler) backupsOf(ctx context.Context, cluster client.Object) (requests []reconcile.Request) {
+func (r *Reconciler) backupsOf(ctx context.Context, cluster client.ObjectKey) (requests []reconcile.Request) {
 	var backups v1alpha1.EtcdBackupList
-	err := r.Client.List(ctx, &backups, client.InNamespace(cluster.GetNamespace()),
-		client.MatchingFields{clusterIndex: cluster.GetName()})
+	err := r.Client.List(ctx, &backups, client.InNamespace(cluster.Namespace),
+		client.MatchingFields{clusterIndex: cluster.Name})
 	if err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "Failed to list the EtcdBackups of a cluster")
 	}

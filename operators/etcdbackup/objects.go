@@ -10,16 +10,17 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/internal/auxiliary"
 	"github.com/metapilot/metapilot/internal/etcdaccess"
 	"github.com/metapilot/metapilot/operators/etcdbackup/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/templatesize"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -34,7 +35,7 @@ const (
 	retryPeriod        = 30 * time.Second
 )
 
-func agentName(b *v1alpha1.EtcdBackup) string  { return b.Name + "-backup" }
+func agentName(b *v1alpha1.EtcdBackup) string  { return auxiliary.BackupAgent(b.Name).Deployment }
 func secretName(b *v1alpha1.EtcdBackup) string { return b.Name + "-backup-agent" }
 func drillName(b *v1alpha1.EtcdBackup) string  { return b.Name + "-drill" }
 
@@ -80,14 +81,19 @@ func (r *Reconciler) render(ctx context.Context, s *state) (err error) {
 	for _, secret := range copies {
 		s.desired = append(s.desired, secret)
 	}
-	d := deployment(s, r.Config, data)
+	agent := auxiliary.BackupAgent(b.Name)
+	size, err := templatesize.Of(ctx, r.Client, s.target.Tenant, agent, agent.InitialSize(b.Spec.MemoryLimit))
+	if err != nil {
+		return err
+	}
+	d := deployment(s, r.Config, size, data)
 	s.desired = append(s.desired, &corev1.Secret{ObjectMeta: secretMeta(b), Data: data}, d)
 	s.template = d.Spec.Template.Annotations[templateAnnotation]
 	return nil
 }
 
-func deployment(s *state, c Config, secret map[string][]byte) *appsv1.Deployment {
-	b, spec := s.Backup, agentSpec(s, c)
+func deployment(s *state, c Config, size corev1.ResourceRequirements, secret map[string][]byte) *appsv1.Deployment {
+	b, spec := s.Backup, agentSpec(s, c, size)
 	// The agent reloads its renewed certificate and the bundle. Any other change of a Secret restarts it.
 	fixed := maps.Clone(secret)
 	if !s.target.Imported {
@@ -107,15 +113,19 @@ func deployment(s *state, c Config, secret map[string][]byte) *appsv1.Deployment
 			}},
 		},
 	}
+	if t := s.target.Tenant; t != nil { // These make it a component of the tenant, with a WorkloadProfile.
+		d.Labels[v1alpha1.TenantLabel], d.Labels[v1alpha1.FleetLabel] = t.Name, t.Namespace
+	}
 	if s.CreateProblem.Reason != "" { // A change ends the ReplicaSet's back-off, which grows to over 16 minutes.
 		d.Annotations = map[string]string{retryAnnotation: s.Now.UTC().Truncate(retryPeriod).Format(time.RFC3339)}
 	}
 	return d
 }
 
-func agentSpec(s *state, c Config) corev1.PodSpec {
+func agentSpec(s *state, c Config, size corev1.ResourceRequirements) corev1.PodSpec {
 	b, identity := s.Backup, s.Cluster.Status.Identity
-	pod := agentrun.NewPod(c, cmp.Or(b.Spec.MemoryLimit, new(resource.MustParse("256Mi"))))
+	pod := agentrun.NewPod(c, nil)
+	templatesize.Set(pod.Container(), size)
 	pod.RestartPolicy = corev1.RestartPolicyAlways
 	tenantplan.Place(s.target.Tenant, &pod.PodSpec)
 	_, pod.ImagePullSecrets = s.inputs.PullSecrets(secretMeta(b), s.target.Tenant)

@@ -17,6 +17,7 @@ import (
 	"github.com/metapilot/metapilot/operators/etcdmirror"
 	"github.com/metapilot/metapilot/operators/etcdrestore"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
+	"github.com/metapilot/metapilot/operators/tenantcluster"
 )
 
 // Options configure the controllers.
@@ -29,6 +30,8 @@ type Options struct {
 	GatewayImage string
 	// Workers is the number of objects that each controller reconciles at the same time.
 	Workers int
+	// Sizer, if set, is registered too. It finds the pods of backup agents in the shared cache.
+	Sizer *tenantcluster.Sizer
 }
 
 // SetupWithManager registers the controllers. The name is the source of their events.
@@ -68,6 +71,10 @@ func SetupWithManager(m ctrl.Manager, name string, o Options) error {
 		&etcdinspection.Reconciler{Client: cached, Direct: direct, Recorder: recorder, Clock: now, Workers: o.Workers},
 	} {
 		err = errors.Join(err, controller.SetupWithManager(m))
+	}
+	if o.Sizer != nil {
+		o.Sizer.Agents = cache
+		err = errors.Join(err, o.Sizer.SetupWithManager(m))
 	}
 	return err
 }

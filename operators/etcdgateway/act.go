@@ -14,9 +14,12 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/apply"
+	"github.com/metapilot/metapilot/internal/auxiliary"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/templatesize"
 )
 
 // act stores the configuration before it pushes it, so that a new pod never starts with an earlier one.
@@ -66,7 +69,14 @@ func (r *Reconciler) applyObjects(ctx context.Context, g *gateway) error {
 	if err != nil {
 		return err
 	}
-	objects = append(append(objects, copies...), g.service(), g.disruptionBudget(), g.newDeployment(r.Config, pullSecrets))
+	dedicated, _ := v1alpha1.EtcdComponent(g.target.Name)
+	component := auxiliary.EtcdGateway(dedicated)
+	size, err := templatesize.Of(ctx, r.Client, g.target.Tenant, component, component.InitialSize(nil))
+	if err != nil {
+		return err
+	}
+	objects = append(objects, copies...)
+	objects = append(objects, g.service(), g.disruptionBudget(), g.newDeployment(r.Config, size, pullSecrets))
 	applier := apply.Applier{Client: r.Cache, Owner: agentrun.FieldManager, History: &r.writes}
 	for _, object := range objects {
 		if err := r.checkNameIsFree(ctx, g, object); err != nil {

@@ -34,6 +34,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
+	"github.com/metapilot/metapilot/operators/internal/templatesize"
 )
 
 // conflictRetry follows a write from a stale cache.
@@ -72,7 +73,9 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	} {
 		b = b.WatchesRawSource(r.Cache.Source(kind, handler.EnqueueRequestsFromMapFunc(clusterOf)))
 	}
-	return b.Complete(r)
+	return templatesize.Watch(b, r.Client, func(_ context.Context, cluster client.ObjectKey) []reconcile.Request {
+		return []reconcile.Request{{NamespacedName: cluster}}
+	}).Complete(r)
 }
 
 var membersChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {

@@ -9,7 +9,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
-	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
@@ -85,8 +84,10 @@ func (g *gateway) disruptionBudget() *policyv1.PodDisruptionBudget {
 	}}
 }
 
-func (g *gateway) newDeployment(c Config, pullSecrets []corev1.LocalObjectReference) *appsv1.Deployment {
-	replicas, pod := g.replicas(), g.podSpec(c)
+func (g *gateway) newDeployment(
+	c Config, size corev1.ResourceRequirements, pullSecrets []corev1.LocalObjectReference,
+) *appsv1.Deployment {
+	replicas, pod := g.replicas(), g.podSpec(c, size)
 	if pod.ImagePullSecrets = pullSecrets; g.Cluster.Status.Hibernated {
 		replicas = 0
 	}
@@ -105,8 +106,8 @@ func (g *gateway) newDeployment(c Config, pullSecrets []corev1.LocalObjectRefere
 	}}
 }
 
-func (g *gateway) podSpec(c Config) corev1.PodSpec {
-	pod := agentrun.NewPod(c, new(resource.MustParse("128Mi")))
+func (g *gateway) podSpec(c Config, size corev1.ResourceRequirements) corev1.PodSpec {
+	pod := agentrun.NewPod(c, nil)
 	pod.RestartPolicy, pod.TerminationGracePeriodSeconds = corev1.RestartPolicyAlways, new(int64(gracePeriodSeconds))
 	args := append([]string{
 		fmt.Sprintf("--listen=:%d", etcdnames.ClientPort), fmt.Sprintf("--metrics-listen=:%d", etcdnames.MetricsPort),
@@ -115,8 +116,7 @@ func (g *gateway) podSpec(c Config) corev1.PodSpec {
 	}, g.mount(pod)...)
 	container := pod.Container()
 	container.Name, container.Args = appName, args
-	container.Resources.Requests[corev1.ResourceCPU] = resource.MustParse("50m")
-	delete(container.Resources.Limits, corev1.ResourceCPU) // Throttling would delay every request.
+	container.Resources = size // It has no CPU limit: throttling would delay every request.
 	container.Ports = []corev1.ContainerPort{
 		{Name: "client", ContainerPort: etcdnames.ClientPort, Protocol: corev1.ProtocolTCP},
 		{Name: "metrics", ContainerPort: etcdnames.MetricsPort, Protocol: corev1.ProtocolTCP},

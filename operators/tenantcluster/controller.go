@@ -49,15 +49,19 @@ type Reconciler struct {
 	// StartQueue limits how many new tenants start at the same time. It may be nil.
 	StartQueue *StartQueue
 
-	admitted sync.Map // key of a TenantCluster -> letIn
-	writes   apply.History
+	admitted   sync.Map // key of a TenantCluster -> letIn
+	writes     apply.History
+	agentIndex agentIndex
 
 	pullSecretsOnce sync.Once
 	pullSecretCache *utilcache.Expiring
 }
 
 // SetupWithManager registers the controller.
-func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
+func (r *Reconciler) SetupWithManager(m ctrl.Manager) (err error) {
+	if r.agentIndex, err = newAgentIndex(m, "tenantcluster"); err != nil {
+		return err
+	}
 	b := ctrl.NewControllerManagedBy(m).Named("tenantcluster").
 		For(&v1alpha1.TenantCluster{}, builder.WithPredicates(
 			predicate.Or(predicate.GenerationChangedPredicate{}, predicate.AnnotationChangedPredicate{}))).

@@ -58,7 +58,10 @@ func (r *Reconciler) observeSizing(ctx context.Context, obs *plan.Observed) erro
 		return err
 	}
 	obs.Sized = sizing.Name != ""
-	obs.Sizing, err = sizingState(ctx, r.Client, obs.Tenant)
+	obs.Sizing, err = sizingState(ctx, r.Client, r.agentIndex, obs.Tenant)
+	if r.Config.SizeInTemplate { // A resize is a rollout, which has its own condition.
+		obs.Sizing.Resizing = nil
+	}
 	return err
 }
 
@@ -120,7 +123,7 @@ func (r *Reconciler) observePods(ctx context.Context, obs *plan.Observed) error 
 		if component := list.Items[i].Labels[v1alpha1.ComponentLabel]; component != "" {
 			pod := podOf(&list.Items[i], component)
 			if !r.Config.SizeInTemplate {
-				pod.Unsized = unsized(&list.Items[i], obs.Tenant, component)
+				pod.Unsized = unsized(&list.Items[i], component, plan.EffectiveSize(obs.Tenant, component).Requirements())
 			}
 			if component == plan.Etcd {
 				member := etcdpod.ReadPod(&list.Items[i])
@@ -133,8 +136,8 @@ func (r *Reconciler) observePods(ctx context.Context, obs *plan.Observed) error 
 }
 
 // unsized is why a pod has not got its size; empty if it has.
-func unsized(p *corev1.Pod, tc *v1alpha1.TenantCluster, component string) string {
-	switch step, why := podresize.Next(p, component, plan.EffectiveSize(tc, component).Requirements()); step {
+func unsized(p *corev1.Pod, container string, size corev1.ResourceRequirements) string {
+	switch step, why := podresize.Next(p, container, size); step {
 	case podresize.Done, podresize.Settle:
 		return ""
 	case podresize.InPlace:

@@ -33,18 +33,26 @@ func podOf(p *corev1.Pod, component string) plan.Pod {
 			pod.Waiting, detail = c.Reason, c.Message
 		}
 	}
-	if status := relevantContainer(p, component); status != nil {
+	status := relevantContainer(p, component)
+	if status != nil {
 		detail = cmp.Or(readContainer(&pod, status), detail)
 	}
-	if own := podresize.Status(p, component); own != nil {
+	own := podresize.Status(p, component)
+	if own != nil {
 		pod.Running = own.State.Running != nil
 		pod.Completed = own.State.Terminated != nil && own.State.Terminated.ExitCode == 0
 	}
-	pod.Why = whyNotReady(pod, etcdpod.Truncate(detail))
+	if status == nil || own == nil || status.Name == own.Name {
+		pod.Why = whyNotReady(pod, etcdpod.Truncate(detail))
+		return pod
+	}
+	sidecar := pod
+	sidecar.Running = status.State.Running != nil
+	pod.Why = "container " + status.Name + ": " + whyNotReady(sidecar, etcdpod.Truncate(detail))
 	return pod
 }
 
-// relevantContainer is the component's container, unless an injected one keeps the pod from starting.
+// relevantContainer is the component's container, unless another one keeps the pod from starting or from being ready.
 func relevantContainer(p *corev1.Pod, component string) *corev1.ContainerStatus {
 	own := podresize.Status(p, component)
 	if own != nil && own.RestartCount > 0 && !own.Ready { // Its sidecars may only be failing for want of it.
@@ -53,6 +61,13 @@ func relevantContainer(p *corev1.Pod, component string) *corev1.ContainerStatus 
 	for _, c := range slices.Concat(p.Status.InitContainerStatuses, p.Status.ContainerStatuses) {
 		if w := c.State.Waiting; w != nil && w.Reason != "PodInitializing" && w.Reason != "ContainerCreating" {
 			return &c
+		}
+	}
+	if own != nil && own.Ready {
+		for _, c := range slices.Concat(p.Status.ContainerStatuses, p.Status.InitContainerStatuses) {
+			if !c.Ready {
+				return &c
+			}
 		}
 	}
 	return own

@@ -16,7 +16,13 @@ conditions: [{type: PodScheduled, status: "False", reason: Unschedulable, messag
 		"ErrImagePull: not found": `
 containerStatuses:
 - {name: etcd, state: {waiting: {reason: ErrImagePull, message: not found}}, lastState: {terminated: {reason: Error, exitCode: 1}}}`,
-		"ImagePullBackOff: proxy image": `
+		"container api-gateway: running, but its probes do not pass yet": `
+containerStatuses: [{name: etcd, ready: true, state: {running: {}}}, {name: api-gateway, state: {running: {}}}]`,
+		"container api-gateway: restarting after OOMKilled (exit code 137)": `
+containerStatuses:
+- {name: etcd, ready: true, state: {running: {}}}
+- {name: api-gateway, state: {terminated: {reason: OOMKilled, exitCode: 137}}}`,
+		"container injected: ImagePullBackOff: proxy image": `
 initContainerStatuses: [{name: injected, state: {waiting: {reason: ImagePullBackOff, message: proxy image}}}]
 containerStatuses: [{name: etcd, state: {waiting: {reason: PodInitializing}}}]`,
 		"CrashLoopBackOff after Error (exit code 2): invalid value 4Gi": `

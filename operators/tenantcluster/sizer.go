@@ -8,6 +8,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/workqueue"
 	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -19,7 +20,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/auxiliary"
 	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/operators/internal/etcdcache"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -31,17 +34,23 @@ type Sizer struct {
 	Workers int
 	// StoreOnly is set where sizes reach pods through their templates: the Sizer then only checks and stores them.
 	StoreOnly bool
+	// Agents holds the pods of backup agents, which have no tenant label. If it is nil, Client is used.
+	Agents *etcdcache.Cache
 
-	direct  client.Reader // for claims, which are not cached; Client is used if it is nil
-	resized sync.Map      // UID of a pod -> its generation since it was resized last
+	agentIndex agentIndex
+	direct     client.Reader // for claims, which are not cached; Client is used if it is nil
+	resized    sync.Map      // UID of a pod -> its generation since it was resized last
 }
 
 // maxSizerBackoff keeps an error with one component from delaying the rescue of another.
 const maxSizerBackoff = 10 * time.Second
 
 // SetupWithManager registers the controller.
-func (s *Sizer) SetupWithManager(m ctrl.Manager) error {
+func (s *Sizer) SetupWithManager(m ctrl.Manager) (err error) {
 	s.direct = m.GetAPIReader()
+	if s.agentIndex, err = newAgentIndex(m, "tenantcluster-size"); err != nil {
+		return err
+	}
 	specChanged := builder.WithPredicates(predicate.GenerationChangedPredicate{})
 	b := ctrl.NewControllerManagedBy(m).Named("tenantcluster-size").
 		For(&v1alpha1.TenantCluster{}, specChanged).
@@ -56,7 +65,17 @@ func (s *Sizer) SetupWithManager(m ctrl.Manager) error {
 	for _, object := range []client.Object{&appsv1.Deployment{}, &appsv1.StatefulSet{}} {
 		b = b.Watches(object, handler.EnqueueRequestsFromMapFunc(tenantOf), specChanged)
 	}
+	if s.Agents != nil {
+		b = b.WatchesRawSource(s.Agents.Source(&corev1.Pod{}, handler.EnqueueRequestsFromMapFunc(tenantOfAgent)))
+	}
 	return b.Complete(s)
+}
+
+func tenantOfAgent(_ context.Context, pod client.Object) (requests []reconcile.Request) {
+	for _, name := range auxiliary.TenantsOf(pod.GetLabels()) {
+		requests = append(requests, reconcile.Request{NamespacedName: client.ObjectKey{Namespace: pod.GetNamespace(), Name: name}})
+	}
+	return requests
 }
 
 // Reconcile gives the sizes of one tenant to the pods that can have them in place, then stores them for pods to come, and then has pods made anew.
@@ -83,14 +102,15 @@ func (s *Sizer) Reconcile(ctx context.Context, request reconcile.Request) (recon
 		problem = errors.Join(problem, s.resize(ctx, c))
 	}
 	for _, c := range components {
-		problem = errors.Join(problem, s.admit(ctx, c), s.checkOverride(ctx, c))
+		problem = errors.Join(problem, s.admit(ctx, tc, c), s.checkOverride(ctx, c))
 	}
 	if err := s.store(ctx, tc, &ns, components); err != nil {
 		return reconcile.Result{}, errors.Join(problem, ignoreConflict(err)) // the newer namespace wakes us
 	}
 	var result reconcile.Result
+	disrupted := map[types.UID]bool{} // workloads of which a pod is being replaced
 	for _, c := range components {
-		problem = errors.Join(problem, s.replace(ctx, tc, c))
+		problem = errors.Join(problem, s.replace(ctx, tc, c, disrupted))
 		result.RequeueAfter = podresize.Sooner(result.RequeueAfter, c.requeueAfter)
 	}
 	if problem != nil {
@@ -114,13 +134,14 @@ func (s *Sizer) resize(ctx context.Context, c *sizedComponent) (problem error) {
 			continue // the cache has not seen the last resize yet
 		}
 		s.resized.Delete(pod.UID)
-		p, err := podresize.Advance(ctx, s.Client, pod, c.name, want, s.Clock.Now())
+		p, err := podresize.Advance(ctx, s.Client, pod, c.container, want, s.Clock.Now())
 		if p.Generation > pod.Generation {
 			s.resized.Store(pod.UID, p.Generation)
 		}
 		if p.Step == podresize.InPlace && err == nil {
 			ctrl.LoggerFrom(ctx).Info("Resizing pod in place",
-				"pod", client.ObjectKeyFromObject(pod), "requests", want.Requests, "limits", want.Limits, "refusal", p.Refusal)
+				"pod", client.ObjectKeyFromObject(pod), "container", c.container,
+				"requests", want.Requests, "limits", want.Limits, "refusal", p.Refusal)
 		}
 		c.progress[pod.Name], problem = p, errors.Join(problem, err)
 		c.requeue(p.RequeueAfter)

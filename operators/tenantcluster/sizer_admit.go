@@ -6,12 +6,13 @@ import (
 	"slices"
 	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/podresize"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
@@ -22,13 +23,18 @@ const quotaLag = 5 * time.Second
 
 // admit chooses the size for a component's new pods: the decided one if admission accepts it, or else an earlier one.
 // If admission gives no answer, the stored size stays.
-func (s *Sizer) admit(ctx context.Context, c *sizedComponent) error {
+func (s *Sizer) admit(ctx context.Context, tc *v1alpha1.TenantCluster, c *sizedComponent) error {
 	now := s.Clock.Now()
 	if !c.stored.RefusedSize.Equal(c.decided) {
 		c.stored = c.stored.WithoutRefusal()
 	}
-	if c.owner == nil { // there is no template to try yet
+	_, hasDecision := tc.Spec.Sizing.Auxiliary[c.name]
+	if c.owner == nil || c.ownTemplate && !hasDecision { // no template yet, or it has the initial size in any case
 		c.stored = c.stored.With(c.decided, now).WithoutRefusal()
+		return nil
+	}
+	if c.ownTemplate && !s.StoreOnly && !c.needsNewPods() { // Storing the size would replace pods that work.
+		c.stored = c.stored.WithoutRefusal()
 		return nil
 	}
 	defer func() { c.requeue(c.checkPeriod(now)) }()
@@ -48,6 +54,16 @@ func (s *Sizer) admit(ctx context.Context, c *sizedComponent) error {
 	}
 	c.stored.Refusal, c.stored.RefusedSize = &plan.SizeProblem{Message: refusal, Checked: now}, c.decided
 	return s.fallBack(ctx, c, now)
+}
+
+// needsNewPods reports whether the component has no pod, or one that cannot get the decided size in place.
+func (c *sizedComponent) needsNewPods() bool {
+	for _, p := range c.progress {
+		if p.Step == podresize.Recreate {
+			return true
+		}
+	}
+	return c.active() == 0
 }
 
 // needsCheck avoids dry runs for a component that is at rest.
@@ -115,14 +131,10 @@ func (s *Sizer) fallBack(ctx context.Context, c *sizedComponent, now time.Time) 
 // earlierSizes are the candidates for a fallback, best first: what pods have, the previously stored size, the preset.
 func (c *sizedComponent) earlierSizes() (all []plan.Size) {
 	for i := range c.pods {
-		if container := podresize.Container(&c.pods[i], c.name); container != nil {
-			r := container.Resources
-			size := plan.Size{
-				Requests: plan.Amounts{CPU: *r.Requests.Cpu(), Memory: *r.Requests.Memory()},
-				Limits:   plan.Amounts{Memory: *r.Limits.Memory()},
-			}
-			if !c.stored.Size.Limits.CPU.IsZero() { // or else it is a default that admission adds
-				size.Limits.CPU = *r.Limits.Cpu()
+		if container := podresize.Container(&c.pods[i], c.container); container != nil {
+			size := sizeOf(container.Resources)
+			if c.stored.Size.Limits.CPU.IsZero() { // It is a default that admission adds.
+				size.Limits.CPU = resource.Quantity{}
 			}
 			all = append(all, size)
 		}
@@ -130,7 +142,7 @@ func (c *sizedComponent) earlierSizes() (all []plan.Size) {
 	if c.stored.Previous != nil {
 		all = append(all, *c.stored.Previous)
 	}
-	return slices.DeleteFunc(append(all, plan.PresetSize(c.name)), func(size plan.Size) bool {
+	return slices.DeleteFunc(append(all, c.preset), func(size plan.Size) bool {
 		return size.Equal(c.stored.Size) || size.Equal(c.decided)
 	})
 }
@@ -151,7 +163,7 @@ func (s *Sizer) check(ctx context.Context, c *sizedComponent, size plan.Size) (s
 			pods = pods[1:] // a rolling update keeps one old pod until all new ones run
 		}
 	}
-	r := podresize.Replacement{Owner: candidateOwner(c.owner, c.name), Container: c.name, Size: size.Requirements()}
+	r := podresize.Replacement{Owner: c.candidateOwner(), Container: c.container, Size: size.Requirements()}
 	return podresize.CheckSize(ctx, s.Client, pods, replicas, r)
 }
 
@@ -159,7 +171,7 @@ func (s *Sizer) check(ctx context.Context, c *sizedComponent, size plan.Size) (s
 // is remembered until a pod has the size.
 func (c *sizedComponent) exceedsNode() string {
 	known := c.podRefusals()
-	applied := slices.ContainsFunc(c.pods, func(pod corev1.Pod) bool { return hasSize(&pod, c.name, c.decided) })
+	applied := slices.ContainsFunc(c.pods, func(pod corev1.Pod) bool { return hasSize(&pod, c.container, c.decided) })
 	if c.stored.Refusal != nil && !applied {
 		known = append(known, c.stored.Refusal.Message)
 	}
@@ -174,22 +186,12 @@ func hasSize(pod *corev1.Pod, component string, size plan.Size) bool {
 	return container == nil || podresize.Matches(container.Resources, size.Requirements())
 }
 
-// candidateOwner returns a copy of a workload for trying a size: the admission policy leaves its dry runs alone.
-func candidateOwner(owner client.Object, component string) client.Object {
-	var template *corev1.PodTemplateSpec
-	switch w := owner.DeepCopyObject().(type) {
-	case *appsv1.StatefulSet:
-		owner, template = w, &w.Spec.Template
-	case *appsv1.Deployment:
-		owner, template = w, &w.Spec.Template
-	default:
-		return owner
-	}
-	metav1.SetMetaDataAnnotation(&template.ObjectMeta, plan.SizeCheckAnnotation, "true")
-	for i := range template.Spec.Containers {
-		if container := &template.Spec.Containers[i]; container.Name == component {
-			delete(container.Resources.Limits, corev1.ResourceCPU) // the only amount that a size may leave unset
-		}
+// candidateOwner returns a copy of the workload for trying a size: the admission policy leaves its dry runs alone.
+func (c *sizedComponent) candidateOwner() client.Object {
+	owner := c.owner.DeepCopyObject().(client.Object)
+	metav1.SetMetaDataAnnotation(&templateOf(owner).ObjectMeta, plan.SizeCheckAnnotation, "true")
+	if container := templateContainer(owner, c.container); container != nil && !c.ownTemplate {
+		delete(container.Resources.Limits, corev1.ResourceCPU) // the only amount that a size may leave unset
 	}
 	return owner
 }
@@ -197,14 +199,14 @@ func candidateOwner(owner client.Object, component string) client.Object {
 // checkOverride notices pods that were created with another size than the stored one, and finds out by dry runs when
 // that has ended.
 func (s *Sizer) checkOverride(ctx context.Context, c *sizedComponent) error {
-	if s.StoreOnly || c.owner == nil {
+	if s.StoreOnly || c.ownTemplate || c.owner == nil {
 		c.stored.Override = nil
 		return nil
 	}
 	now, last := s.Clock.Now(), c.stored.Override
 	if last == nil {
 		if pod := c.createdWithOtherSize(); pod != nil {
-			c.setOverride(podresize.Container(pod, c.name).Resources, now)
+			c.setOverride(podresize.Container(pod, c.container).Resources, now)
 		}
 		return nil
 	}
@@ -228,7 +230,7 @@ func (c *sizedComponent) createdWithOtherSize() *corev1.Pod {
 	r := c.replacement()
 	for i := range c.pods {
 		pod := &c.pods[i]
-		if untouched := pod.Generation <= 1; untouched && r.Covers(pod) && !hasSize(pod, c.name, c.stored.Size) {
+		if untouched := pod.Generation <= 1; untouched && r.Covers(pod) && !hasSize(pod, c.container, c.stored.Size) {
 			return pod
 		}
 	}

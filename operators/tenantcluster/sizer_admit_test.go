@@ -63,7 +63,7 @@ func upgradeLeavesNoGap(f *sizerFixture, config *rest.Config) {
 	pod := f.run(f.awaitPod(nil))
 
 	f.installPolicy(config)
-	exempt := podresize.Replacement{Owner: candidateOwner(f.statefulSet(), plan.Etcd), Container: plan.Etcd}
+	exempt := podresize.Replacement{Owner: (&sizedComponent{owner: f.statefulSet(), container: plan.Etcd}).candidateOwner(), Container: plan.Etcd}
 	regular := podresize.Replacement{Owner: f.statefulSet(), Container: plan.Etcd}
 	f.eventually("the new policy is in effect", func() bool {
 		size, err := podresize.AdmittedSize(f.Context(), f.c, exempt)

@@ -19,14 +19,18 @@ import (
 
 // sizedComponent is one component of a tenant during one reconcile of the Sizer.
 type sizedComponent struct {
-	name     string
-	replicas int
-	decided  plan.Size
-	stored   plan.StoredSize
-	owner    client.Object // nil before the workload exists
-	pods     []corev1.Pod  // shared with the cache; without finished pods
+	name      string
+	container string
+	replicas  int
+	preset    plan.Size // the last resort if admission refuses all other sizes
+	decided   plan.Size
+	stored    plan.StoredSize
+	owner     client.Object // nil before the workload exists
+	pods      []corev1.Pod  // shared with the cache; without finished pods
 	// etcdCluster is set for etcd, if the tenant has one.
 	etcdCluster *v1alpha1.EtcdCluster
+	// ownTemplate is set for etcd gateways and backup agents. Their controllers put the stored size into the template.
+	ownTemplate bool
 
 	progress     map[string]podresize.Progress // by pod
 	requeueAfter time.Duration
@@ -49,7 +53,7 @@ func (c *sizedComponent) active() (n int) {
 // replacement describes the pods that the component's workload creates now.
 func (c *sizedComponent) replacement() podresize.Replacement {
 	return podresize.Replacement{
-		Owner: c.owner, Container: c.name, Size: c.stored.Size.Requirements(), Since: c.stored.Since, SizedByAdmission: true,
+		Owner: c.owner, Container: c.container, Size: c.stored.Size.Requirements(), Since: c.stored.Since, SizedByAdmission: true,
 	}
 }
 
@@ -59,12 +63,11 @@ func (s *Sizer) load(ctx context.Context, tc *v1alpha1.TenantCluster, ns *corev1
 	if err != nil {
 		return nil, err
 	}
-	stored := plan.ReadStoredSizes(ns.Annotations)
 	var all []*sizedComponent
 	for _, name := range plan.ComponentsOf(tc) {
 		c := &sizedComponent{
-			name: name, replicas: int(plan.PodCount(tc, name)), decided: plan.EffectiveSize(tc, name), stored: stored[name],
-			pods: pods[name], progress: map[string]podresize.Progress{},
+			name: name, container: name, replicas: int(plan.PodCount(tc, name)), pods: pods[name],
+			preset: plan.PresetSize(name), decided: plan.EffectiveSize(tc, name),
 		}
 		if c.owner, err = workloadOf(ctx, s.Client, ns.Name, name); err != nil {
 			return nil, err
@@ -76,17 +79,85 @@ func (s *Sizer) load(ctx context.Context, tc *v1alpha1.TenantCluster, ns *corev1
 				return nil, err
 			}
 		}
+		all = append(all, c)
+	}
+	others, err := s.loadAuxiliary(ctx, tc)
+	if err != nil {
+		return nil, err
+	}
+	all = append(all, others...)
+	stored := plan.ReadStoredSizes(ns.Annotations)
+	for _, c := range all {
 		if d, isDeployment := c.owner.(*appsv1.Deployment); isDeployment && *d.Spec.Replicas == 0 {
 			c.replicas = 0 // A hibernated component lacks no pod.
 		}
-		if _, found := stored[name]; !found {
+		var found bool
+		if c.stored, found = stored[c.name]; !found {
 			if c.stored, err = s.initialSize(ctx, ns.Name, c); err != nil {
 				return nil, err
 			}
 		}
+		c.progress = map[string]podresize.Progress{}
+	}
+	addSiblingSizes(all)
+	return all, nil
+}
+
+func (s *Sizer) loadAuxiliary(ctx context.Context, tc *v1alpha1.TenantCluster) (all []*sizedComponent, err error) {
+	components, err := auxiliaryComponents(ctx, s.Client, s.agentIndex, tc)
+	if err != nil {
+		return nil, err
+	}
+	for i := range components {
+		a := &components[i]
+		c := &sizedComponent{
+			name: a.Name, container: a.Container, replicas: int(a.replicas), ownTemplate: !a.Sidecar,
+			preset: sizeOf(a.initial), decided: sizeOf(a.decided),
+		}
+		var reader client.Reader = s.Client
+		if a.Backup != "" && s.Agents != nil {
+			reader = s.Agents
+		}
+		if c.pods, err = a.pods(ctx, reader, tc.Name); err != nil {
+			return nil, err
+		}
+		if c.owner, err = workloadOf(ctx, s.Client, a.namespace, a.Deployment); err != nil {
+			return nil, err
+		}
+		if templateContainer(c.owner, c.container) == nil { // A sidecar that was just enabled has no template yet.
+			c.owner = nil
+		}
 		all = append(all, c)
 	}
 	return all, nil
+}
+
+// addSiblingSizes puts into each component's copy of its workload the sizes that the pod's other containers get, so
+// that dry runs and quota checks see the whole pod.
+func addSiblingSizes(all []*sizedComponent) {
+	for _, c := range all {
+		for _, sibling := range all {
+			if container := templateContainer(c.owner, sibling.container); container != nil && sibling.container != c.container {
+				container.Resources = sibling.stored.Size.Requirements()
+			}
+		}
+	}
+}
+
+// templateOf returns the pod template of a Deployment or StatefulSet; an empty one for nil.
+func templateOf(workload client.Object) *corev1.PodTemplateSpec {
+	switch w := workload.(type) {
+	case *appsv1.StatefulSet:
+		return &w.Spec.Template
+	case *appsv1.Deployment:
+		return &w.Spec.Template
+	}
+	return &corev1.PodTemplateSpec{}
+}
+
+// templateContainer points into the workload's template; nil if that has no such container.
+func templateContainer(workload client.Object, name string) *corev1.Container {
+	return podresize.Container(&corev1.Pod{Spec: templateOf(workload).Spec}, name)
 }
 
 // initialSize is what new pods have been getting in a namespace without annotations: what the ConfigMap of an earlier

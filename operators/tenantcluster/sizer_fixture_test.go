@@ -168,7 +168,7 @@ func (f *sizerFixture) reconcileUntil(what string, done func() bool) {
 
 func (f *sizerFixture) state() plan.SizingState {
 	f.Helper()
-	state, err := sizingState(f.Context(), f.c, f.tc)
+	state, err := sizingState(f.Context(), f.c, "", f.tc)
 	f.must(err)
 	return state
 }

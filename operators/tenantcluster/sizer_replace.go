@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -19,8 +20,11 @@ import (
 // atOnce, in seconds: a container that is killed again and again has nobody to say farewell to.
 const atOnce = client.GracePeriodSeconds(1)
 
-// replace deletes the pods that cannot get the decided size in place, once new pods are known to get it.
-func (s *Sizer) replace(ctx context.Context, tc *v1alpha1.TenantCluster, c *sizedComponent) (problem error) {
+// replace deletes the pods that cannot get the decided size in place, once new pods are known to get it. Of the
+// components that share pods, only the first with such a pod may delete one that still runs.
+func (s *Sizer) replace(
+	ctx context.Context, tc *v1alpha1.TenantCluster, c *sizedComponent, disrupted map[types.UID]bool,
+) (problem error) {
 	if c.owner == nil {
 		return nil
 	}
@@ -28,10 +32,14 @@ func (s *Sizer) replace(ctx context.Context, tc *v1alpha1.TenantCluster, c *size
 	for i := range c.pods {
 		problem = errors.Join(problem, podresize.Expedite(ctx, s.Client, &c.pods[i], r, now))
 	}
-	if s.StoreOnly || !c.stored.Size.Equal(c.decided) {
+	if s.StoreOnly || c.ownTemplate || !c.stored.Size.Equal(c.decided) {
 		return errors.Join(problem, s.reportRefusal(ctx, c))
 	}
+	wait := disrupted[c.owner.GetUID()]
 	for _, pod := range c.toReplace(tc) {
+		if disrupted[c.owner.GetUID()] = true; wait && isRunning(pod, c.container) {
+			continue
+		}
 		if keep, err := s.mustKeep(ctx, c, pod); keep || err != nil {
 			problem = errors.Join(problem, err)
 			continue
@@ -60,10 +68,10 @@ func (s *Sizer) reportRefusal(ctx context.Context, c *sizedComponent) (problem e
 	if refusal == "" {
 		return nil
 	}
-	r := podresize.Replacement{Container: c.name, Size: c.decided.Requirements()}
+	r := podresize.Replacement{Container: c.container, Size: c.decided.Requirements()}
 	for i := range c.pods {
 		pod := &c.pods[i]
-		if c.progress[pod.Name].Step == podresize.Recreate || s.StoreOnly && !hasSize(pod, c.name, c.decided) {
+		if c.progress[pod.Name].Step == podresize.Recreate || s.StoreOnly && !hasSize(pod, c.container, c.decided) {
 			problem = errors.Join(problem, podresize.RefuseReplacement(ctx, s.Client, pod, r, refusal, s.Clock.Now()))
 		}
 	}
@@ -77,7 +85,7 @@ func (c *sizedComponent) toReplace(tc *v1alpha1.TenantCluster) (all []*corev1.Po
 	doubtful, r := map[string]bool{}, c.replacement()
 	for i := range c.pods {
 		pod, p := &c.pods[i], c.progress[c.pods[i].Name]
-		running := isRunning(pod, c.name)
+		running := isRunning(pod, c.container)
 		switch {
 		case p.Step != podresize.Recreate || r.Covers(pod):
 		case !plan.MayRestartMember(tc, c.etcdCluster, !running):

@@ -26,7 +26,7 @@ func TestMembersAreNotReplacedAgainstTheMembershipController(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := &sizedComponent{
-				name: plan.Etcd, replicas: 3, progress: map[string]podresize.Progress{"a": {Step: podresize.Recreate}},
+				name: plan.Etcd, container: plan.Etcd, replicas: 3, progress: map[string]podresize.Progress{"a": {Step: podresize.Recreate}},
 				pods:        []corev1.Pod{podIn("a", ""), podIn("b", ""), podIn("c", "")},
 				etcdCluster: &v1alpha1.EtcdCluster{Spec: v1alpha1.EtcdClusterSpec{Tenant: &v1alpha1.TenantEtcd{}}, Status: test.status},
 			}
@@ -53,7 +53,7 @@ func TestStuckPodsAreReplacedWithoutCostingQuorum(t *testing.T) {
 		"API servers do not have quorum": {plan.APIServer, "a stuck, b stuck, c unready", "ab"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := &sizedComponent{name: test.component, replicas: 3, progress: map[string]podresize.Progress{}}
+			c := &sizedComponent{name: test.component, container: test.component, replicas: 3, progress: map[string]podresize.Progress{}}
 			for one := range strings.SplitSeq(test.pods, ", ") {
 				name, state, _ := strings.Cut(one, " ")
 				if state == "stuck" {

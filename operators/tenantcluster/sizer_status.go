@@ -14,35 +14,60 @@ import (
 )
 
 // sizingState reads what the Sizer has recorded on a tenant's namespace and pods.
-func sizingState(ctx context.Context, c client.Reader, tc *v1alpha1.TenantCluster) (plan.SizingState, error) {
+func sizingState(ctx context.Context, c client.Reader, index agentIndex, tc *v1alpha1.TenantCluster) (plan.SizingState, error) {
 	var ns corev1.Namespace
 	if err := c.Get(ctx, client.ObjectKey{Name: plan.Namespace(tc)}, &ns); err != nil {
 		return plan.SizingState{}, client.IgnoreNotFound(err)
 	}
-	pods, err := componentPods(ctx, c, ns.Name)
 	state := plan.SizingState{Stored: plan.ReadStoredSizes(ns.Annotations)}
+	pods, err := componentPods(ctx, c, ns.Name)
+	if err != nil {
+		return state, err
+	}
 	for _, component := range plan.ComponentsOf(tc) {
-		stored, decided := state.Stored[component], plan.EffectiveSize(tc, component)
-		if stored.Override != nil {
-			state.Overrides = append(state.Overrides, component+": "+stored.Override.Message)
+		addProblems(&state, component, component, plan.EffectiveSize(tc, component), pods[component])
+	}
+	others, err := auxiliaryComponents(ctx, c, index, tc)
+	for i := range others {
+		a := &others[i]
+		if state.Auxiliary = append(state.Auxiliary, a.status()); a.Backup != "" {
+			continue // The control plane does not depend on it. The ClusterScaler reports its resizes.
 		}
-		if refusal := stored.RefusalOf(decided); refusal != "" {
-			state.Refused = append(state.Refused, fmt.Sprintf(
-				"%s: %s (new pods get limits.memory=%s, requests.cpu=%s)",
-				component, describeRefusal(refusal), &stored.Size.Limits.Memory, &stored.Size.Requests.CPU))
-			continue
+		pods, err := a.pods(ctx, c, tc.Name)
+		if err != nil {
+			return state, err
 		}
-		for i := range pods[component] {
-			addPodRefusal(&state, &pods[component][i], component, decided)
+		addProblems(&state, a.Name, a.Container, sizeOf(a.decided), pods)
+		for j := range pods {
+			if why := unsized(&pods[j], a.Container, a.decided); why != "" {
+				state.Resizing = append(state.Resizing, pods[j].Name+": container "+a.Container+": "+why)
+			}
 		}
 	}
 	return state, err
 }
 
-func addPodRefusal(state *plan.SizingState, pod *corev1.Pod, component string, decided plan.Size) {
-	switch refusal := podresize.Refused(pod, component, decided.Requirements()); {
+// addProblems adds what admission has done to a component's decided size.
+func addProblems(state *plan.SizingState, component, container string, decided plan.Size, pods []corev1.Pod) {
+	stored := state.Stored[component]
+	if stored.Override != nil {
+		state.Overrides = append(state.Overrides, component+": "+stored.Override.Message)
+	}
+	if refusal := stored.RefusalOf(decided); refusal != "" {
+		state.Refused = append(state.Refused, fmt.Sprintf(
+			"%s: %s (new pods get limits.memory=%s, requests.cpu=%s)",
+			component, describeRefusal(refusal), &stored.Size.Limits.Memory, &stored.Size.Requests.CPU))
+		return
+	}
+	for i := range pods {
+		addPodRefusal(state, &pods[i], container, decided)
+	}
+}
+
+func addPodRefusal(state *plan.SizingState, pod *corev1.Pod, container string, decided plan.Size) {
+	switch refusal := podresize.Refused(pod, container, decided.Requirements()); {
 	case refusal == "" || !pod.DeletionTimestamp.IsZero():
-	case hasSize(pod, component, decided):
+	case hasSize(pod, container, decided):
 		state.Blocked = append(state.Blocked, pod.Name+": "+refusal)
 	default:
 		state.Refused = append(state.Refused, pod.Name+": "+describeRefusal(refusal))
@@ -73,7 +98,7 @@ func (r *Reconciler) replacementAdmitted(ctx context.Context, tc *v1alpha1.Tenan
 	if owner == nil || err != nil {
 		return false, err
 	}
-	c := sizedComponent{name: component, owner: owner, stored: plan.ReadStoredSizes(ns.Annotations)[component]}
+	c := sizedComponent{container: component, owner: owner, stored: plan.ReadStoredSizes(ns.Annotations)[component]}
 	refusal, err := podresize.CheckSize(ctx, r.Client, []*corev1.Pod{&pod}, 1, c.replacement())
 	if err != nil || refusal == "" {
 		return err == nil, err

@@ -16,6 +16,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	ctrlconfig "sigs.k8s.io/controller-runtime/pkg/config"
 	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 	"sigs.k8s.io/yaml"
 
@@ -60,7 +61,7 @@ func TestOnAPIServer(t *testing.T) {
 }
 
 // startOperator runs the operator until the test ends, and returns a client without a cache.
-func startOperator(t *testing.T, config *rest.Config) client.Client {
+func startOperator(t *testing.T, config *rest.Config, more ...func(ctrl.Manager, *tenantcluster.Sizer) error) client.Client {
 	t.Helper()
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{clientgoscheme.AddToScheme, v1alpha1.AddToScheme} {
@@ -70,19 +71,25 @@ func startOperator(t *testing.T, config *rest.Config) client.Client {
 	}
 	m, err := ctrl.NewManager(config, ctrl.Options{
 		Scheme: scheme, Metrics: metricsserver.Options{BindAddress: "0"}, Cache: cache.Options{ByObject: tenantcluster.Cached()},
-		GracefulShutdownTimeout: new(5 * time.Second),
+		GracefulShutdownTimeout: new(5 * time.Second), Controller: ctrlconfig.Controller{SkipNameValidation: new(true)},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	r := &tenantcluster.Reconciler{
 		Client: m.GetClient(), Direct: m.GetAPIReader(), Recorder: m.GetEventRecorder(tenantcluster.Owner), Clock: clock.RealClock{},
-		Config: plan.Config{Images: plan.Images{Repository: "registry.k8s.io"}}, Workers: 4,
+		Config: plan.Config{Images: plan.Images{Repository: "registry.k8s.io"}, APIGatewayImage: "example.org/api-gateway"}, Workers: 4,
 	}
 	if err := r.SetupWithManager(m); err != nil {
 		t.Fatal(err)
 	}
-	if err := (&tenantcluster.Sizer{Client: m.GetClient(), Clock: clock.RealClock{}, Workers: 4}).SetupWithManager(m); err != nil {
+	sizer := &tenantcluster.Sizer{Client: m.GetClient(), Clock: clock.RealClock{}, Workers: 4}
+	for _, setUp := range more {
+		if err := setUp(m, sizer); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := sizer.SetupWithManager(m); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())

@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/auxiliary"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 )
 
@@ -39,6 +40,14 @@ func (e *ForeignError) Error() string { return e.Manager + " owns this component
 var fields = map[string]string{
 	"etcd": "etcd", "kube-apiserver": "apiServer", "kube-controller-manager": "controllerManager", "kube-scheduler": "scheduler",
 	"etcd-events": "etcdEvents", "etcd-leases": "etcdLeases", "etcd-pods": "etcdPods",
+}
+
+// fieldOf returns the path of a component below spec.sizing.
+func fieldOf(component string) []string {
+	if _, found := auxiliary.Parse(component); found {
+		return []string{"auxiliary", component}
+	}
+	return []string{fields[component]}
 }
 
 // Change is what is written about one component; what is nil stays.
@@ -93,11 +102,14 @@ func (a Tenant) read(ctx context.Context, key client.ObjectKey) (*unstructured.U
 // write the change into what was read. What the scaler owns of the other components is written again as it is, for an apply that leaves out what it
 // owned before would remove it.
 func (a Tenant) write(ctx context.Context, tc *unstructured.Unstructured, component string, change Change) (generation int64, err error) {
+	if change.RestartedAt != nil { // A sidecar restarts with its pods.
+		component = auxiliary.WorkloadOf(component)
+	}
 	if other := Foreign(tc, component); other != "" {
 		return 0, &ForeignError{other}
 	}
 	own := owned(tc)
-	if err := change.into(own, fields[component]); err != nil {
+	if err := change.into(own, fieldOf(component)); err != nil {
 		return 0, err
 	}
 	u := &unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{"sizing": own}}}
@@ -177,8 +189,8 @@ func pick(value any, set map[string]any, path ...string) any {
 	return picked
 }
 
-func (c Change) into(sizing map[string]any, field string) error {
-	part, _ := sizing[field].(map[string]any)
+func (c Change) into(sizing map[string]any, path []string) error {
+	part, _, _ := unstructured.NestedMap(sizing, path...)
 	if part == nil {
 		part = map[string]any{}
 	}
@@ -195,8 +207,7 @@ func (c Change) into(sizing map[string]any, field string) error {
 	if c.RestartedAt != nil {
 		part["restartedAt"] = c.RestartedAt.ToUnstructured()
 	}
-	sizing[field] = part
-	return nil
+	return unstructured.SetNestedField(sizing, part, path...)
 }
 
 // Foreign is another manager that writes the component's sizing; empty if there is none.
@@ -214,10 +225,13 @@ func covers(entry metav1.ManagedFieldsEntry, component string) bool {
 	if entry.FieldsV1 == nil || !bytes.Contains(entry.FieldsV1.GetRawBytes(), []byte(`"f:sizing"`)) {
 		return false // most entries, and telling them is cheap
 	}
-	spec, _ := fieldsOf(entry)["f:spec"].(map[string]any)
-	sizing, _ := spec["f:sizing"].(map[string]any)
-	_, found := sizing["f:"+fields[component]]
-	return found
+	set := fieldsOf(entry)
+	for _, name := range append([]string{"spec", "sizing"}, fieldOf(component)...) {
+		if set, _ = set["f:"+name].(map[string]any); set == nil {
+			return false
+		}
+	}
+	return true
 }
 
 // Resources that spec.sizing gives a component; empty if it gives none.
@@ -229,12 +243,13 @@ func Resources(tc *v1alpha1.TenantCluster, component string) v1alpha1.Resources 
 	if s := sizing(tc, component); s != nil {
 		return s.Resources
 	}
-	return v1alpha1.Resources{}
+	aux := tc.Spec.Sizing.Auxiliary[component].Resources
+	return v1alpha1.Resources{Requests: v1alpha1.Amounts(aux.Requests), Limits: v1alpha1.Amounts(aux.Limits)}
 }
 
 // RestartedAt is when spec.sizing asked for the component's pods to be replaced last; zero if it never did.
 func RestartedAt(tc *v1alpha1.TenantCluster, component string) time.Time {
-	if s := sizing(tc, component); s != nil && s.RestartedAt != nil {
+	if s := sizing(tc, auxiliary.WorkloadOf(component)); s != nil && s.RestartedAt != nil {
 		return s.RestartedAt.Time
 	}
 	return time.Time{}

@@ -18,13 +18,22 @@ func (e *Explanation) Write(out *render.Text) {
 	out.Fields("  ", field("Reason", h.Reason), field("Change", h.Change), field("Remedy", h.Remedy))
 	out.Blank()
 	out.Fields("", e.scalerFields()...)
+	gateway := e.gatewayFields()
 	for i := range e.Scaler.Status.Components {
 		c := &e.Scaler.Status.Components[i]
 		out.Blank()
 		out.Linef("%s", c.Name)
-		out.Fields("  ", e.ComponentFields(c)...)
+		fields := e.ComponentFields(c)
+		if c.Name == v1alpha1.APIGatewayComponent {
+			fields, gateway = append(fields, gateway...), nil
+		}
+		out.Fields("  ", fields...)
 	}
-	e.writeGateway(out)
+	if gateway != nil {
+		out.Blank()
+		out.Linef("%s", v1alpha1.APIGatewayComponent)
+		out.Fields("  ", gateway...)
+	}
 }
 
 func (e *Explanation) scalerFields() []render.Field {

@@ -56,12 +56,12 @@ func (e *Explanation) listStorm() *Headline {
 	return h
 }
 
-func (e *Explanation) writeGateway(out *render.Text) {
+// gatewayFields describes the API gateway's rules.
+func (e *Explanation) gatewayFields() (fields []render.Field) {
 	spec := e.gateway()
 	if spec == nil {
-		return
+		return nil
 	}
-	var fields []render.Field
 	if s := e.Tenant.Status.APIGateway; s != nil {
 		fields = append(fields, field("Gateways", fmt.Sprintf("%d of %d use the current rules", s.UpdatedGateways, s.Gateways)))
 		for _, problem := range s.Errors {
@@ -80,7 +80,5 @@ func (e *Explanation) writeGateway(out *render.Text) {
 		}
 		fields = append(fields, field("Outcome", r.Status.Message))
 	}
-	out.Blank()
-	out.Linef("%s", v1alpha1.APIGatewayComponent)
-	out.Fields("  ", fields...)
+	return fields
 }

@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/internal/target"
 	"github.com/metapilot/metapilot/scaler/plan"
 	"github.com/metapilot/metapilot/scaler/record"
 	"github.com/metapilot/metapilot/scaler/report"
@@ -75,7 +76,7 @@ func (r Reader) Histories(
 	for i := range cs.Status.Components {
 		c := &cs.Status.Components[i]
 		all = append(all, report.History{
-			Namespace: key.Namespace, Tenant: tenant, Scaler: key.Name, Component: c.Name, Container: containerOf(&cs, c.Name), Size: plan.SizeOf(c.Size), Records: records[c.Name],
+			Namespace: key.Namespace, Tenant: tenant, Scaler: key.Name, Component: c.Name, Container: target.PartOf(&cs, c.Name).Container, Size: plan.SizeOf(c.Size), Records: records[c.Name],
 		})
 	}
 	if m != nil && len(all) > 0 && home != "" {
@@ -97,14 +98,4 @@ func (r Reader) home(ctx context.Context, cs *v1alpha1.ClusterScaler) (string, t
 		err = nil
 	}
 	return tc.Status.Namespace, tc.CreationTimestamp.Time, client.IgnoreNotFound(err)
-}
-
-// containerOf a component: it has the name of a tenant's component, and of a workload's the one that is named, if one is.
-func containerOf(cs *v1alpha1.ClusterScaler, component string) string {
-	for _, w := range cs.Spec.Workloads {
-		if w.Name == component {
-			return w.Container
-		}
-	}
-	return component
 }

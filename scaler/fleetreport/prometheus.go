@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/auxiliary"
 	"github.com/metapilot/metapilot/internal/promclient"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/report"
@@ -197,6 +198,9 @@ func owner(all []report.History, pod, container string) int {
 	for i := range all {
 		h := &all[i]
 		suffix, named := strings.CutPrefix(pod, h.Component+"-")
+		if !named && h.Container == h.Component { // A sidecar's pods are named after kube-apiserver.
+			suffix, named = strings.CutPrefix(pod, auxiliary.WorkloadOf(h.Component)+"-")
+		}
 		fits := named && podSuffix.MatchString(suffix) && (h.Container == "" || h.Container == container)
 		if fits && (best < 0 || len(h.Component) > len(all[best].Component)) {
 			best = i

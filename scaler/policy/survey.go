@@ -58,6 +58,9 @@ func with(have map[string]bool, cs *v1alpha1.ClusterScaler, components []string)
 		for _, name := range components {
 			have[name] = true
 		}
+		for i := range cs.Status.Components { // such as a gateway
+			have[cs.Status.Components[i].Name] = true
+		}
 	}
 	return have
 }

@@ -165,7 +165,9 @@ func (g *Gatherer) scaler(ctx context.Context, h *Header, in *place, at *home, c
 		}
 	}
 	for i := range s.Components {
-		g.measure(h, s.Created, &s.Components[i], profiles[workload{target.PartOf(cs, s.Components[i].Name).Kind, s.Components[i].Name}], &asked[i])
+		name := s.Components[i].Name
+		of := workload{target.PartOf(cs, name).Kind, target.WorkloadName(cs, name)}
+		g.measure(h, s.Created, &s.Components[i], profiles[of], &asked[i])
 	}
 	return s, ctx.Err()
 }

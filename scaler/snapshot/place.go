@@ -126,7 +126,7 @@ func (g *Gatherer) homes(ctx context.Context, known map[string]*place, all []v1a
 		homes[i] = named[namespace]
 		for j := range cs.Status.Components {
 			name := cs.Status.Components[j].Name
-			homes[i].wanted[workload{target.PartOf(cs, name).Kind, name}] = true
+			homes[i].wanted[workload{target.PartOf(cs, name).Kind, target.WorkloadName(cs, name)}] = true
 		}
 	}
 	return homes

@@ -230,8 +230,9 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: MemoryLimit is the memory limit of each gateway container,
-                      at least 64Mi. Defaults to 256Mi.
+                    description: |-
+                      MemoryLimit is the memory limit of each gateway container, at least 64Mi. Defaults to 256Mi. A ClusterScaler
+                      may raise it.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -2006,6 +2007,58 @@ spec:
                         - message: must be an RFC 3339 timestamp, such as 2026-12-01T08:00:00Z
                           rule: self > timestamp('1970-01-01T00:00:00Z')
                     type: object
+                  auxiliary:
+                    additionalProperties:
+                      description: AuxiliarySizing is the size of a gateway, a tunnel
+                        server or a backup agent.
+                      properties:
+                        resources:
+                          description: Resources are the requests and limits of the
+                            container.
+                          properties:
+                            limits:
+                              description: Limits are the resource limits.
+                              properties:
+                                cpu:
+                                  anyOf:
+                                  - type: integer
+                                  - type: string
+                                  description: CPU is in cores, such as 500m.
+                                  pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                  x-kubernetes-int-or-string: true
+                                memory:
+                                  anyOf:
+                                  - type: integer
+                                  - type: string
+                                  description: Memory is in bytes, such as 512Mi.
+                                  pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                  x-kubernetes-int-or-string: true
+                              type: object
+                            requests:
+                              description: Requests are the resource requests.
+                              properties:
+                                cpu:
+                                  anyOf:
+                                  - type: integer
+                                  - type: string
+                                  description: CPU is in cores, such as 500m.
+                                  pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                  x-kubernetes-int-or-string: true
+                                memory:
+                                  anyOf:
+                                  - type: integer
+                                  - type: string
+                                  description: Memory is in bytes, such as 512Mi.
+                                  pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                  x-kubernetes-int-or-string: true
+                              type: object
+                          type: object
+                      type: object
+                    description: |-
+                      Auxiliary holds the sizes of the tenant's other containers, by their names in status.sizes: api-gateway,
+                      konnectivity-server, etcd-gateway (or etcd-events-gateway and so on), and NAME-backup for the agent of an
+                      EtcdBackup. Their memory limits are never below the initial ones.
+                    type: object
                   controllerManager:
                     description: ControllerManager is the size of kube-controller-manager.
                     properties:
@@ -3211,7 +3264,8 @@ spec:
                       format: int32
                       type: integer
                     size:
-                      description: Size is the size of each pod's main container.
+                      description: Size is the size of the component's container in
+                        each pod.
                       properties:
                         limits:
                           description: Limits are the resource limits.

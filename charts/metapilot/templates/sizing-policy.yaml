@@ -52,38 +52,40 @@ spec:
   {{- if $fallback }}
   - {name: annotated, expression: "params == null || 'sizing.metapilot.io/state' in variables.annotations"}
   - {name: sizes, expression: "variables.annotated ? variables.annotations : params.data"}
-  - {name: key, expression: "(variables.annotated ? 'sizing.metapilot.io/' : '') + variables.component"}
+  - {name: prefix, expression: "variables.annotated ? 'sizing.metapilot.io/' : ''"}
   {{- else }}
   - {name: sizes, expression: "variables.annotations"}
-  - {name: key, expression: "'sizing.metapilot.io/' + variables.component"}
+  - {name: prefix, expression: "'sizing.metapilot.io/'"}
   {{- end }}
-  - {name: cpu, expression: "variables.key + '.limits.cpu'"}
-  - {name: memory, expression: "variables.key + '.limits.memory'"}
-  - {name: softLimit, expression: "variables.key + '.gomemlimit'"}
   mutations:
+  # The component's own container and the sidecars of kube-apiserver each have a size under their name.
+  {{- range $list, $sized := dict "containers" "c.name == variables.component || c.name == 'api-gateway'" "initContainers" "c.name == 'konnectivity-server'" }}
+  {{- $containers := printf "(has(object.spec.%s) ? object.spec.%s : []).filter(c, %s)" $list $list $sized }}
+  {{- $key := "variables.prefix + c.name + " }}
   - patchType: ApplyConfiguration
     # Every size has both requests and a memory limit (plan/size.go). No optional entries in the maps: kube-apiserver 1.36.3 panics when
     # it validates a map literal whose entries are all optional (cel-go v0.26.0, homogeneousAggregateLiteralValidator).
     applyConfiguration:
       expression: >-
-        Object{spec: Object.spec{containers: object.spec.containers.filter(c, c.name == variables.component && variables.memory in variables.sizes).map(c,
-          Object.spec.containers{name: c.name, resources: Object.spec.containers.resources{
+        Object{spec: Object.spec{ {{- $list }}: {{ $containers }}.filter(c, ({{ $key }}".limits.memory") in variables.sizes).map(c,
+          Object.spec.{{ $list }}{name: c.name, resources: Object.spec.{{ $list }}.resources{
             requests: {
-              "cpu": variables.sizes[variables.key + ".requests.cpu"],
-              "memory": variables.sizes[variables.key + ".requests.memory"]
+              "cpu": variables.sizes[{{ $key }}".requests.cpu"],
+              "memory": variables.sizes[{{ $key }}".requests.memory"]
             },
-            limits: variables.cpu in variables.sizes
-              ? {"cpu": variables.sizes[variables.cpu], "memory": variables.sizes[variables.memory]}
-              : {"memory": variables.sizes[variables.memory]}
+            limits: ({{ $key }}".limits.cpu") in variables.sizes
+              ? {"cpu": variables.sizes[{{ $key }}".limits.cpu"], "memory": variables.sizes[{{ $key }}".limits.memory"]}
+              : {"memory": variables.sizes[{{ $key }}".limits.memory"]}
           }}
         )}}
   - patchType: ApplyConfiguration
     # GOMEMLIMIT is read at startup, so it is set together with the size.
     applyConfiguration:
       expression: >-
-        Object{spec: Object.spec{containers: object.spec.containers.filter(c, c.name == variables.component && variables.softLimit in variables.sizes).map(c,
-          Object.spec.containers{name: c.name, env: [Object.spec.containers.env{name: "GOMEMLIMIT", value: variables.sizes[variables.softLimit]}]}
+        Object{spec: Object.spec{ {{- $list }}: {{ $containers }}.filter(c, ({{ $key }}".gomemlimit") in variables.sizes).map(c,
+          Object.spec.{{ $list }}{name: c.name, env: [Object.spec.{{ $list }}.env{name: "GOMEMLIMIT", value: variables.sizes[{{ $key }}".gomemlimit"]}]}
         )}}
+  {{- end }}
 {{- if $fallback }}
 ---
 # Comes before the next binding, which loses its parameters in the same upgrade.

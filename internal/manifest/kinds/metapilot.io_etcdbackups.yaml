@@ -102,8 +102,9 @@ spec:
                 anyOf:
                 - type: integer
                 - type: string
-                description: MemoryLimit is the memory limit of the agent and of drills.
-                  Defaults to 256Mi for the agent and 1Gi for drills.
+                description: |-
+                  MemoryLimit is the memory limit of the agent and of drills. Defaults to 256Mi for the agent and 1Gi for drills.
+                  The ClusterScaler of a tenant may raise the agent's.
                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                 x-kubernetes-int-or-string: true
               retention:

@@ -9,8 +9,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/auxiliary"
 	"github.com/metapilot/metapilot/internal/drainapi"
 	"github.com/metapilot/metapilot/internal/nodefit"
 )
@@ -68,8 +70,12 @@ func (t *target) owns(pod *corev1.Pod) bool {
 		if ref := t.scaler.Spec.TenantCluster; ref != nil {
 			tenant = ref.Name
 		}
-		return pod.Labels[v1alpha1.TenantLabel] == tenant && pod.Labels[v1alpha1.FleetLabel] == t.scaler.Namespace &&
-			pod.Labels[v1alpha1.ComponentLabel] == t.component.Name
+		ofTenant := pod.Labels[v1alpha1.TenantLabel] == tenant && pod.Labels[v1alpha1.FleetLabel] == t.scaler.Namespace
+		if aux, found := auxiliary.Parse(t.component.Name); found {
+			return (ofTenant || aux.Backup != "" && pod.Namespace == t.scaler.Namespace) &&
+				labels.SelectorFromValidatedSet(aux.Selector(tenant)).Matches(labels.Set(pod.Labels))
+		}
+		return ofTenant && pod.Labels[v1alpha1.ComponentLabel] == t.component.Name
 	}
 	if pod.Namespace != t.scaler.Namespace {
 		return false

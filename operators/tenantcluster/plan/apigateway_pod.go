@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
@@ -40,7 +39,9 @@ func addAPIGateway(o Observed, c Config, component string, _ revision, t *corev1
 		}
 	}
 	args := apiGatewayArgs(server.Args, *t.Spec.TerminationGracePeriodSeconds)
-	t.Spec.Containers = append(t.Spec.Containers, apiGatewayContainer(spec, c.APIGatewayImage, args))
+	sidecar := apiGatewayContainer(c.APIGatewayImage, args)
+	sizeSidecar(o, c, &sidecar, spec.MemoryLimit)
+	t.Spec.Containers = append(t.Spec.Containers, sidecar)
 	t.Spec.Volumes = append(t.Spec.Volumes, apiGatewayVolumes()...)
 	return nil
 }
@@ -55,18 +56,12 @@ func GatewayImage(spec corev1.PodSpec) string {
 	return ""
 }
 
-func apiGatewayContainer(spec *v1alpha1.APIGateway, image string, args []string) corev1.Container {
-	limit := resource.MustParse("256Mi")
-	if spec.MemoryLimit != nil {
-		limit = *spec.MemoryLimit
-	}
-	size := Size{Amounts{resource.MustParse("10m"), resource.MustParse("32Mi")}, Amounts{Memory: limit}}
+func apiGatewayContainer(image string, args []string) corev1.Container {
 	health := probes{port: apiGatewayPort, scheme: corev1.URISchemeHTTPS}
 	container := corev1.Container{
 		Name: v1alpha1.APIGatewayComponent, Image: image, ImagePullPolicy: corev1.PullIfNotPresent, Args: args,
-		Env:       []corev1.EnvVar{{Name: goMemLimit, Value: fmt.Sprint(limit.Value() / 4 * 3)}},
-		Ports:     []corev1.ContainerPort{{Name: "api", ContainerPort: apiGatewayPort, Protocol: corev1.ProtocolTCP}},
-		Resources: size.requirements(), SecurityContext: confined(),
+		Ports:           []corev1.ContainerPort{{Name: "api", ContainerPort: apiGatewayPort, Protocol: corev1.ProtocolTCP}},
+		SecurityContext: confined(),
 		VolumeMounts: []corev1.VolumeMount{
 			{Name: apiServerServing, MountPath: path.Join(pkiFolder, apiServerServing), ReadOnly: true},
 			{Name: frontProxyClient, MountPath: path.Join(pkiFolder, frontProxyClient), ReadOnly: true},

@@ -7,6 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/auxiliary"
 	"github.com/metapilot/metapilot/internal/units"
 )
 
@@ -35,6 +36,10 @@ func (s StoredSizes) ConfigMap(t *v1alpha1.TenantCluster) *corev1.ConfigMap {
 func (s StoredSizes) data() map[string]string {
 	data := map[string]string{}
 	for component, stored := range s {
+		aux, isAuxiliary := auxiliary.Parse(component)
+		if isAuxiliary && !aux.Sidecar { // The policy does not size its pods.
+			continue
+		}
 		for name, quantity := range stored.Size.fields() {
 			if !quantity.IsZero() {
 				data[component+"."+name] = quantity.String()
@@ -42,6 +47,8 @@ func (s StoredSizes) data() map[string]string {
 		}
 		if component == APIServer {
 			data[component+".gomemlimit"] = softLimit(stored.Size)
+		} else if aux.Sidecar {
+			data[component+".gomemlimit"] = aux.GoMemLimit(stored.Size.Limits.Memory.Value())
 		}
 	}
 	return data

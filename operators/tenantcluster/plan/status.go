@@ -23,8 +23,9 @@ func status(o Observed, p Plan, wrong fault) v1alpha1.TenantClusterStatus {
 		Replicas: o.Deployments[APIServer].Total, ReadyReplicas: o.Deployments[APIServer].Ready,
 		Selector: metav1.FormatLabelSelector(&metav1.LabelSelector{MatchLabels: selector(APIServer)}),
 		Etcd:     etcdStatus(o), Initialization: t.Status.Initialization, ExternalManagedControlPlane: true,
-		KubeconfigSecretRef: t.Status.KubeconfigSecretRef, Sizes: sizes(t), Certificates: certificateStatus(o),
-		Conditions: slices.Clone(t.Status.Conditions), Identity: identity(o),
+		KubeconfigSecretRef: t.Status.KubeconfigSecretRef, Sizes: append(sizes(t), o.Sizing.Auxiliary...),
+		Certificates: certificateStatus(o),
+		Conditions:   slices.Clone(t.Status.Conditions), Identity: identity(o),
 	}
 	if d := o.Deployments[APIServer]; d.rolled() {
 		s.Version = d.Version
@@ -184,7 +185,7 @@ func sizeApplied(o Observed) metav1.Condition {
 	if f := o.Sizing.refusal(); f.reason != "" {
 		return conditionFalse(v1alpha1.SizeAppliedCondition, f.reason, f.message)
 	}
-	var missing []string
+	missing := slices.Clone(o.Sizing.Resizing)
 	for _, pod := range o.Pods {
 		if pod.Unsized != "" {
 			missing = append(missing, pod.Name+": "+pod.Unsized)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/auxiliary"
 )
 
 const (
@@ -76,7 +77,8 @@ func ReadStoredSizes(annotations map[string]string) StoredSizes {
 		return StoredSizes{}
 	}
 	maps.DeleteFunc(stored, func(component string, s StoredSize) bool {
-		return !IsComponent(component) || !s.Size.complete()
+		_, isAuxiliary := auxiliary.Parse(component)
+		return !IsComponent(component) && !isAuxiliary || !s.Size.complete()
 	})
 	return stored
 }
@@ -105,6 +107,9 @@ type SizingState struct {
 	Refused   []string // decided sizes that pods do not get
 	Blocked   []string // pods that have their size and cannot be replaced
 	Overrides []string // components whose new pods get another size than the stored one
+
+	Auxiliary []v1alpha1.ComponentSize // sizes of gateways, the tunnel server and backup agents
+	Resizing  []string                 // their containers that do not have their size yet
 }
 
 // templateSize is the size for a pod template, where no admission policy sets it.

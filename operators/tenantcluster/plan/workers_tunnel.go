@@ -6,11 +6,11 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/auxiliary"
 )
 
 // Names of the konnectivity tunnel.
@@ -18,7 +18,7 @@ const (
 	// TunnelService is the Service to which agents connect, and the ConfigMap of the tunnel.
 	TunnelService = "konnectivity"
 	// TunnelServer is the sidecar, its image and the Secret with its certificate.
-	TunnelServer = "konnectivity-server"
+	TunnelServer = auxiliary.TunnelServer
 	// TunnelAgent is the agents' image, and their Deployment and ServiceAccount in the tenant's kube-system.
 	TunnelAgent = "konnectivity-agent"
 	// TunnelUser is the sidecar's user in the tenant, and the audience of the agents' tokens.
@@ -202,6 +202,7 @@ func addTunnel(o Observed, c Config, t *corev1.PodTemplateSpec) error {
 	api := &t.Spec.Containers[0]
 	api.VolumeMounts = append(api.VolumeMounts, shared...)
 	sidecar := tunnelSidecar(image, api.ReadinessProbe)
+	sizeSidecar(o, c, &sidecar, nil)
 	sidecar.VolumeMounts = append(sidecar.VolumeMounts, shared...)
 	t.Spec.InitContainers = append(t.Spec.InitContainers, sidecar)
 	t.Annotations[tunnelCertificateAnnotation] = o.Credentials[TunnelServer].Digest
@@ -215,16 +216,11 @@ func tunnelSidecar(image string, apiReady *corev1.Probe) corev1.Container {
 		Name: TunnelServer, Image: image, ImagePullPolicy: corev1.PullIfNotPresent, RestartPolicy: &always,
 		Args: tunnelServerFlags().args(),
 		Env: []corev1.EnvVar{
-			{Name: goMemLimit, Value: "200MiB"},
 			{Name: "POD_NAME", ValueFrom: &corev1.EnvVarSource{
 				FieldRef: &corev1.ObjectFieldSelector{APIVersion: "v1", FieldPath: "metadata.name"},
 			}},
 		},
-		Ports: []corev1.ContainerPort{{Name: tunnelPortName, ContainerPort: tunnelPort, Protocol: corev1.ProtocolTCP}},
-		Resources: Size{
-			Requests: Amounts{CPU: resource.MustParse("10m"), Memory: resource.MustParse("32Mi")},
-			Limits:   Amounts{Memory: resource.MustParse("256Mi")},
-		}.requirements(),
+		Ports:           []corev1.ContainerPort{{Name: tunnelPortName, ContainerPort: tunnelPort, Protocol: corev1.ProtocolTCP}},
 		VolumeMounts:    []corev1.VolumeMount{{Name: TunnelServer, MountPath: path.Join(pkiFolder, TunnelServer), ReadOnly: true}},
 		SecurityContext: confined(), TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
 		LivenessProbe: health.get("/healthz", 10, 60), ReadinessProbe: agentHeadStart(apiReady),

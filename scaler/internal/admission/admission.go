@@ -20,6 +20,7 @@ type Namespace struct {
 
 // Component is a container that the scaler sizes.
 type Component struct {
+	Workload  string // components with the same name here share their pods; may be empty
 	Container string
 	Size      model.Size // decided, whether or not the pods have it
 	Replicas  int

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	resourcehelper "k8s.io/component-helpers/resource"
 
+	"github.com/metapilot/metapilot/internal/podresize"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -47,9 +48,15 @@ func (n *Namespace) quota(quota *corev1.ResourceQuota, components []Component, i
 		rule.Others, rule.Init = beside(spec, c.Container)
 		rule.Others.Requests = sum(rule.Others.Requests, amounts(spec.Overhead))
 		rule.Others.Limits = sum(rule.Others.Limits, amounts(spec.Overhead))
+		counted := map[string]bool{c.Workload: true} // workloads whose pods are accounted for
 		for j := range components {
-			if other := &components[j]; j != i && inScope(quota, other.spec()) {
+			switch other := &components[j]; {
+			case j == i || !inScope(quota, other.spec()):
+			case other.Workload != "" && counted[other.Workload]:
+				rule.Used += d.growth(other)
+			default:
 				n.reserve(&rule, d, other)
+				counted[other.Workload] = true
 			}
 		}
 		all = append(all, rule)
@@ -96,6 +103,18 @@ func (d dimension) usage(pod *corev1.Pod) int64 {
 		return d.value(resourcehelper.PodLimits(pod, options)[corev1.ResourceName(d.resource)])
 	}
 	return d.value(resourcehelper.PodRequests(pod, options)[corev1.ResourceName(d.resource)])
+}
+
+// growth is what a component's decided size adds to its container in all replicas.
+func (d dimension) growth(c *Component) int64 {
+	have := podresize.Container(&corev1.Pod{Spec: *c.spec()}, c.Container).Resources
+	var each int64
+	if r := d.resource; d.kind == model.MaxLimit {
+		each = c.Size.Limits.Of(r) - amounts(have.Limits).Of(r)
+	} else if d.kind == model.MaxRequest {
+		each = c.Size.Requests.Of(r) - amounts(have.Requests).Of(r)
+	}
+	return max(each, 0) * cmp.Or(c.Size.Replicas, int64(c.Replicas))
 }
 
 // reserve adds what another component will use beyond its present pods: its decided size in all replicas, and, in a

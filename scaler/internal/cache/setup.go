@@ -17,11 +17,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/auxiliary"
 )
 
 const (
 	indexByNode   = "spec.nodeName"
 	indexByScaler = "spec.scaler"
+	indexByBackup = "metapilot.io/backup"
+	indexByTarget = "spec.targetRef.name"
 	// readinessTimeout is half of the time that a kubelet waits for a probe by default.
 	readinessTimeout = 500 * time.Millisecond
 )
@@ -31,6 +34,14 @@ func PodsOn(node string) client.ListOption { return client.MatchingFields{indexB
 
 // RecordsOf selects the cached ScalingRecords of a ClusterScaler.
 func RecordsOf(scaler string) client.ListOption { return client.MatchingFields{indexByScaler: scaler} }
+
+// AgentsOf selects the cached pods of an EtcdBackup's agent.
+func AgentsOf(backup string) client.ListOption { return client.MatchingFields{indexByBackup: backup} }
+
+// ProfilesOf selects the cached WorkloadProfiles of the workloads with a name.
+func ProfilesOf(workload string) client.ListOption {
+	return client.MatchingFields{indexByTarget: workload}
+}
 
 // Installed says which optional CRDs the cluster had at startup.
 type Installed struct{ WorkloadProfile, ScalingPolicy bool }
@@ -65,7 +76,12 @@ func Setup(ctx context.Context, m ctrl.Manager, installed Installed) (toolscache
 		&corev1.ResourceQuota{}, &corev1.LimitRange{}, &autoscalingv2.HorizontalPodAutoscaler{},
 	}
 	if installed.WorkloadProfile {
-		kinds = append(kinds, &v1alpha1.WorkloadProfile{})
+		err := m.GetFieldIndexer().IndexField(ctx, &v1alpha1.WorkloadProfile{}, indexByTarget, func(o client.Object) []string {
+			return []string{o.(*v1alpha1.WorkloadProfile).Spec.TargetRef.Name}
+		})
+		if err != nil {
+			return nil, err
+		}
 	}
 	if installed.ScalingPolicy {
 		kinds = append(kinds, &v1alpha1.ScalingPolicy{})
@@ -86,6 +102,12 @@ func addIndexes(ctx context.Context, indexer client.FieldIndexer) error {
 		indexer.IndexField(ctx, &corev1.Pod{}, indexByNode, func(o client.Object) []string {
 			if node := o.(*corev1.Pod).Spec.NodeName; node != "" {
 				return []string{node}
+			}
+			return nil
+		}),
+		indexer.IndexField(ctx, &corev1.Pod{}, indexByBackup, func(o client.Object) []string {
+			if backup := auxiliary.BackupOf(o.GetLabels()); backup != "" {
+				return []string{backup}
 			}
 			return nil
 		}),

@@ -50,17 +50,20 @@ func trimPodSpec(spec *corev1.PodSpec) corev1.PodSpec {
 	}
 	for i := range spec.Containers {
 		c := &spec.Containers[i]
-		env := filter(c.Env, func(e corev1.EnvVar) bool { return e.Name == GoMemLimitEnv })
-		trimmed.Containers[i] = corev1.Container{Name: c.Name, Resources: c.Resources, Env: env}
+		trimmed.Containers[i] = corev1.Container{Name: c.Name, Resources: c.Resources, Env: trimEnv(c.Env)}
 	}
 	for i := range spec.InitContainers {
 		// Init containers with requests count against the node, and sidecars can be scaled.
 		if c := &spec.InitContainers[i]; len(c.Resources.Requests) > 0 || admission.IsSidecar(c) {
-			kept := corev1.Container{Name: c.Name, Resources: c.Resources, RestartPolicy: c.RestartPolicy}
+			kept := corev1.Container{Name: c.Name, Resources: c.Resources, RestartPolicy: c.RestartPolicy, Env: trimEnv(c.Env)}
 			trimmed.InitContainers = append(trimmed.InitContainers, kept)
 		}
 	}
 	return trimmed
+}
+
+func trimEnv(env []corev1.EnvVar) []corev1.EnvVar {
+	return filter(env, func(e corev1.EnvVar) bool { return e.Name == GoMemLimitEnv })
 }
 
 // trimAnnotations keeps the annotations about restarts, and those of internal/podresize.

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/auxiliary"
 	"github.com/metapilot/metapilot/internal/podresize"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/internal/target"
@@ -47,13 +48,18 @@ func (m *Mapper) ForWorkload(_ context.Context, o client.Object) []reconcile.Req
 	return requestsFor(m.index.ForWorkloads(o.GetNamespace()))
 }
 
-// ForLabels maps a pod or WorkloadProfile by its tenant labels. Without them it belongs to a plain workload.
+// ForLabels maps a pod or WorkloadProfile by its tenant labels. Without them it belongs to a plain workload, or
+// is a backup agent.
 func (m *Mapper) ForLabels(ctx context.Context, o client.Object) []reconcile.Request {
 	tenant := types.NamespacedName{Namespace: o.GetLabels()[v1alpha1.FleetLabel], Name: o.GetLabels()[v1alpha1.TenantLabel]}
-	if tenant.Name == "" {
-		return m.ForWorkload(ctx, o)
+	if tenant.Name != "" {
+		return requestsFor(m.index.ForTenant(tenant))
 	}
-	return requestsFor(m.index.ForTenant(tenant))
+	requests := m.ForWorkload(ctx, o)
+	for _, name := range auxiliary.TenantsOf(o.GetLabels()) {
+		requests = append(requests, requestsFor(m.index.ForTenant(types.NamespacedName{Namespace: o.GetNamespace(), Name: name}))...)
+	}
+	return requests
 }
 
 // ForNamespace maps an object to the ClusterScalers of the plain workloads and of the tenant in its namespace.

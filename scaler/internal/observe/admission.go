@@ -19,18 +19,23 @@ func (r *Observer) Admission(ctx context.Context, all []Observation, sizes []mod
 	if err != nil {
 		return model.Admission{}, err
 	}
-	components := make([]admission.Component, len(all))
+	components := []admission.Component{admissionComponent(&all[i], sizes[i])}
 	for j := range all {
-		components[j] = admissionComponent(&all[j], sizes[j])
+		if j != i && all[j].Component.Namespace == all[i].Component.Namespace {
+			components = append(components, admissionComponent(&all[j], sizes[j]))
+		}
 	}
-	return namespace.For(components, i), nil
+	return namespace.For(components, 0), nil
 }
 
 func admissionComponent(obs *Observation, size model.Size) admission.Component {
 	c := obs.Component
-	a := admission.Component{Container: c.Container, Size: size, Replicas: obs.Observed.Replicas, Pods: c.Pods}
+	a := admission.Component{
+		Workload: c.WorkloadName, Container: c.Container, Size: size, Replicas: obs.Observed.Replicas, Pods: c.Pods,
+	}
 	if c.Workload == nil {
-		a.Surge = c.Kind == "Deployment" // the master-operator rolls with maxSurge 1 and maxUnavailable 0
+		// The master-operator rolls with maxSurge 1 and maxUnavailable 0, but recreates a backup agent.
+		a.Surge = c.Kind == "Deployment" && (c.Auxiliary == nil || c.Auxiliary.Backup == "")
 		return a
 	}
 	a.Template = &actuator.Template(c.Workload).Spec

@@ -13,6 +13,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/scaler/estimator"
 	"github.com/metapilot/metapilot/scaler/internal/admission"
+	"github.com/metapilot/metapilot/scaler/internal/cache"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/internal/hpa"
 	"github.com/metapilot/metapilot/scaler/internal/target"
@@ -66,7 +67,7 @@ func (r *Observer) Observe(
 	if len(t.Components) == 0 {
 		return nil, nil
 	}
-	profiles, err := r.profiles.List(ctx, t.Components[0].Namespace) // all components share a namespace
+	profiles, err := r.profiles.List(ctx, t.Components[0].Namespace)
 	if err != nil {
 		return nil, err
 	}
@@ -75,7 +76,13 @@ func (r *Observer) Observe(
 	for i := range all {
 		c, obs := &t.Components[i], &all[i]
 		*obs = newObservation(cs, t, c, now)
-		obs.Observed.Profile = r.profiles.Select(profiles, c.Kind, c.Name, c.Container)
+		candidates := profiles
+		if c.Namespace != t.Components[0].Namespace { // a backup agent
+			if candidates, err = r.profiles.List(ctx, c.Namespace, cache.ProfilesOf(c.WorkloadName)); err != nil {
+				return nil, err
+			}
+		}
+		obs.Observed.Profile = r.profiles.Select(candidates, c.Kind, c.WorkloadName, c.Container)
 		obs.Observed.Admission.Refusals = r.refusals.Of(c.UID)
 		obs.addReplicas(t.Tenant)
 		obs.addHistory(recordsOf(records, c))

@@ -11,6 +11,7 @@ import (
 	"github.com/metapilot/metapilot/internal/podresize"
 	"github.com/metapilot/metapilot/scaler/internal/cache"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
+	"github.com/metapilot/metapilot/scaler/internal/target"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -27,11 +28,20 @@ func (obs *Observation) addPods() {
 	for _, p := range c.Pods {
 		pod := Pod(p, c.Container, c.Size, o.Now)
 		pod.Size, pod.Actual = maskUnset(pod.Size, c.Size), maskUnset(pod.Actual, c.Size)
-		if c.Workload != nil {
-			pod.GoMemLimit = 0 // the user sets it, so it says nothing about the limit
+		if !goMemLimitFollowsSize(c, &pod) {
+			pod.GoMemLimit = 0
 		}
 		o.Pods = append(o.Pods, pod)
 	}
+}
+
+// goMemLimitFollowsSize reports whether a restart would set GOMEMLIMIT by the usual rule. A plain workload has the user's
+// value, and the tunnel server one of its own at its initial limit.
+func goMemLimitFollowsSize(c *target.Component, pod *model.Pod) bool {
+	if aux, limit := c.Auxiliary, pod.Size.Limits.Memory; aux != nil {
+		return aux.NeedsRestart() && (limit != c.Initial.Limits.Memory || pod.GoMemLimit > limit)
+	}
+	return c.Workload == nil
 }
 
 // maskUnset clears the amounts that the template does not set, such as defaults from a LimitRange.
@@ -114,7 +124,7 @@ func goMemLimit(c *corev1.Container) int64 {
 	if i < 0 {
 		return 0
 	}
-	limit, err := resource.ParseQuantity(c.Env[i].Value)
+	limit, err := resource.ParseQuantity(strings.TrimSuffix(c.Env[i].Value, "B"))
 	if err != nil {
 		return 0
 	}

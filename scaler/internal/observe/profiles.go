@@ -25,12 +25,12 @@ func NewProfiles(cache client.Reader, installed bool) Profiles {
 }
 
 // List returns the profiles in a namespace. Callers must not modify them.
-func (p Profiles) List(ctx context.Context, namespace string) ([]v1alpha1.WorkloadProfile, error) {
+func (p Profiles) List(ctx context.Context, namespace string, filters ...client.ListOption) ([]v1alpha1.WorkloadProfile, error) {
 	if !p.installed {
 		return nil, nil
 	}
 	var list v1alpha1.WorkloadProfileList
-	err := p.cache.List(ctx, &list, client.InNamespace(namespace), client.UnsafeDisableDeepCopy)
+	err := p.cache.List(ctx, &list, append(filters, client.InNamespace(namespace), client.UnsafeDisableDeepCopy)...)
 	return list.Items, err
 }
 

@@ -135,7 +135,8 @@ func (e *Estimator) addSamples(ctx context.Context, cs *v1alpha1.ClusterScaler, 
 	}
 	now, minHistory, scale := e.clock.Now(), plan.Defaults().History, convert.ScaleFromAPI(cs.Status.Scale)
 	for _, name := range target.ComponentsOf(tc) {
-		profile := e.profiles.Select(profiles, target.WorkloadKind(name), name, name)
+		part := target.PartOf(cs, name)
+		profile := e.profiles.Select(profiles, part.Kind, target.WorkloadName(cs, name), part.Container)
 		for _, r := range resources {
 			if profile.Doubt(now) == "" && profile.Thin(r, now, minHistory) == "" {
 				key := modelKey{name, r}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/auxiliary"
 )
 
 // Names of the tenant components that get special treatment.
@@ -21,12 +22,18 @@ const (
 // Components lists the components of a tenant in display order.
 var Components = []string{Etcd, APIServer, "kube-controller-manager", "kube-scheduler"}
 
-// ComponentsOf returns Components, followed by the tenant's dedicated etcds that have a size of their own.
+// ComponentsOf returns Components, followed by the tenant's dedicated etcds that have a size of their own, and by its
+// gateways, tunnel server and backup agents.
 func ComponentsOf(tc *v1alpha1.TenantCluster) []string {
 	all := slices.Clip(Components)
 	for _, dedicated := range tc.Status.DedicatedEtcds {
 		if dedicated.Resource.HasOwnSizing() {
 			all = append(all, dedicated.Name)
+		}
+	}
+	for i := range tc.Status.Sizes {
+		if c, found := auxiliary.Parse(tc.Status.Sizes[i].Name); found {
+			all = append(all, c.Name)
 		}
 	}
 	return all
@@ -59,7 +66,7 @@ func Older(a, b *v1alpha1.ClusterScaler) bool {
 
 // Part holds the static properties of a component, for tools that evaluate decisions outside the controller.
 type Part struct {
-	Kind      string // kind of the workload, which has the component's name
+	Kind      string // kind of the workload
 	Container string // the scaled container; empty means the first one
 	Quorum    bool   // its pods form a quorum
 	Replaced  bool   // changing its size replaces its pods
@@ -68,6 +75,9 @@ type Part struct {
 
 // PartOf returns the static properties of one component of a ClusterScaler.
 func PartOf(cs *v1alpha1.ClusterScaler, component string) Part {
+	if aux, found := auxiliary.Parse(component); found && TenantOf(cs) != "" {
+		return Part{Kind: kindDeployment, Container: aux.Container, Told: aux.NeedsRestart()}
+	}
 	if TenantOf(cs) != "" {
 		return Part{
 			Kind: WorkloadKind(component), Container: component, Quorum: isTenantEtcd(component),
@@ -81,6 +91,14 @@ func PartOf(cs *v1alpha1.ClusterScaler, component string) Part {
 	}
 	part.Quorum = part.Kind == kindStatefulSet && isEtcd(component, part.Container)
 	return part
+}
+
+// WorkloadName returns the name of the workload that runs one component of a ClusterScaler.
+func WorkloadName(cs *v1alpha1.ClusterScaler, component string) string {
+	if TenantOf(cs) == "" {
+		return component
+	}
+	return auxiliary.WorkloadOf(component)
 }
 
 // WorkloadKind returns the kind of workload that the master-operator creates for a tenant component.

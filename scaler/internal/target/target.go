@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/auxiliary"
 	"github.com/metapilot/metapilot/scaler/actuator"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/policy"
@@ -56,10 +57,11 @@ func (t *Target) ComponentNames() []string {
 
 // Component is one scaled container, in all pods of a workload.
 type Component struct {
-	Name      string // also the name of its workload
-	Namespace string
-	Kind      string // of its workload
-	Container string
+	Name         string
+	WorkloadName string // the same as Name, except for a sidecar
+	Namespace    string
+	Kind         string // of its workload
+	Container    string
 	// UID identifies the TenantCluster, or the workload and container. History under another UID does not apply.
 	UID     types.UID
 	Created time.Time // of the TenantCluster or workload
@@ -71,9 +73,10 @@ type Component struct {
 	Selector labels.Selector
 
 	// These are set only for a component of a tenant.
-	Initial        model.Size // without spec.sizing; zero until the master-operator has reported it
-	ForeignManager string     // another field manager that owns its spec.sizing
-	RestartedAt    time.Time  // when a restart was last requested
+	Initial        model.Size           // without spec.sizing; zero until the master-operator has reported it
+	Auxiliary      *auxiliary.Component // nil for etcd and Kubernetes
+	ForeignManager string               // another field manager that owns its spec.sizing
+	RestartedAt    time.Time            // when a restart was last requested
 
 	// These are set only for a plain workload.
 	Workload     client.Object

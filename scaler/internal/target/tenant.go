@@ -13,7 +13,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/auxiliary"
+	"github.com/metapilot/metapilot/internal/podresize"
 	"github.com/metapilot/metapilot/scaler/actuator"
+	"github.com/metapilot/metapilot/scaler/internal/cache"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/model"
 )
@@ -34,7 +37,7 @@ func (r *Resolver) findTenant(ctx context.Context, cs *v1alpha1.ClusterScaler, n
 	if r.writes.CacheIsStale(t.Tenant) {
 		return &Target{CacheStale: true}, nil
 	}
-	t.Fault = unknownComponent(cs, possibleComponents(t.Tenant), now)
+	t.Fault = unknownComponent(cs, possibleComponents(cs, t.Tenant), now)
 	if !t.Tenant.DeletionTimestamp.IsZero() {
 		t.Immutable = "the TenantCluster is being deleted"
 	}
@@ -45,8 +48,20 @@ func (r *Resolver) findTenant(ctx context.Context, cs *v1alpha1.ClusterScaler, n
 }
 
 // possibleComponents includes every dedicated etcd until the master-operator has reported which ones the tenant has.
-func possibleComponents(tc *v1alpha1.TenantCluster) []string {
+// It also includes the auxiliary components that the ClusterScaler names: a suspended backup has no agent.
+func possibleComponents(cs *v1alpha1.ClusterScaler, tc *v1alpha1.TenantCluster) []string {
 	all := ComponentsOf(tc)
+	addAuxiliary := func(name string) {
+		if _, found := auxiliary.Parse(name); found && !slices.Contains(all, name) {
+			all = append(all, name)
+		}
+	}
+	for i := range cs.Spec.Components {
+		addAuxiliary(cs.Spec.Components[i].Name)
+	}
+	for i := range cs.Spec.Overrides {
+		addAuxiliary(cs.Spec.Overrides[i].Name)
+	}
 	for _, resource := range v1alpha1.DedicatedResources() {
 		if len(tc.Status.Sizes) == 0 && resource.HasOwnSizing() {
 			all = append(all, resource.Component())
@@ -73,8 +88,8 @@ func (r *Resolver) tenantComponents(ctx context.Context, tc *v1alpha1.TenantClus
 		}
 		reported := &tc.Status.Sizes[i]
 		selector := labels.SelectorFromValidatedSet(labels.Set{v1alpha1.ComponentLabel: name})
-		components = append(components, Component{
-			Name: name, Namespace: namespace, Kind: WorkloadKind(name), Container: name,
+		c := Component{
+			Name: name, WorkloadName: name, Namespace: namespace, Kind: WorkloadKind(name), Container: name,
 			UID: tc.UID, Created: tc.CreationTimestamp.Time, Quorum: isTenantEtcd(name),
 			// The status may lag behind spec.sizing, so the spec takes precedence.
 			Size:           overlay(convert.SizeFromAPI(reported.Size), convert.ResourcesFromAPI(actuator.Resources(tc, name))),
@@ -84,9 +99,38 @@ func (r *Resolver) tenantComponents(ctx context.Context, tc *v1alpha1.TenantClus
 			Selector:       selector,
 			ForeignManager: actuator.Foreign(tc, name),
 			RestartedAt:    actuator.RestartedAt(tc, name),
-		})
+		}
+		if aux, found := auxiliary.Parse(name); found {
+			if err := r.locateAuxiliary(ctx, &c, aux, tc, pods.Items); err != nil {
+				return nil, err
+			}
+		}
+		components = append(components, c)
 	}
 	return components, nil
+}
+
+// locateAuxiliary fills in what differs for a gateway, a tunnel server or a backup agent. pods are those of the tenant's
+// namespace.
+func (r *Resolver) locateAuxiliary(
+	ctx context.Context, c *Component, aux auxiliary.Component, tc *v1alpha1.TenantCluster, pods []corev1.Pod,
+) error {
+	c.Auxiliary, c.WorkloadName, c.Container = &aux, aux.Deployment, aux.Container
+	c.Namespace = aux.Namespace(tc.Namespace, tc.Status.Namespace)
+	c.Selector = labels.SelectorFromValidatedSet(aux.Selector(tc.Name))
+	c.Size = convert.SizeFromRequirements(new(aux.Size(tc, convert.Requirements(convert.ResourcesToAPI(c.Initial)))))
+	if aux.Backup != "" {
+		var agents corev1.PodList
+		err := r.cache.List(ctx, &agents, client.InNamespace(c.Namespace), cache.AgentsOf(aux.Backup), client.UnsafeDisableDeepCopy)
+		if err != nil {
+			return err
+		}
+		pods = agents.Items
+	}
+	c.Pods = slices.DeleteFunc(livePods(pods, c.Selector), func(pod *corev1.Pod) bool {
+		return podresize.Container(pod, c.Container) == nil // it predates the sidecar
+	})
+	return nil
 }
 
 // overlay replaces the amounts of base with those that are set in top.

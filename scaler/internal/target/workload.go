@@ -91,7 +91,7 @@ func (r *Resolver) findWorkload(ctx context.Context, namespace string, ref v1alp
 	}
 	size := convert.SizeFromRequirements(&container.Resources)
 	return Component{
-		Name: ref.Name, Namespace: namespace, Kind: ref.Kind, Container: container.Name,
+		Name: ref.Name, WorkloadName: ref.Name, Namespace: namespace, Kind: ref.Kind, Container: container.Name,
 		UID:          workload.GetUID() + "/" + types.UID(container.Name),
 		Created:      workload.GetCreationTimestamp().Time,
 		Quorum:       ref.Kind == kindStatefulSet && isEtcd(ref.Name, container.Name),

@@ -1,0 +1,94 @@
+package auxiliary
+
+import (
+	"strconv"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/units"
+)
+
+const (
+	defaultLimit     = 256 << 20
+	etcdGatewayLimit = 128 << 20
+)
+
+// InitialSize is the size without spec.sizing. memoryLimit is the user's setting, and may be nil.
+func (c Component) InitialSize(memoryLimit *resource.Quantity) corev1.ResourceRequirements {
+	cpu, request, limit := "50m", "64Mi", resource.NewQuantity(defaultLimit, resource.BinarySI)
+	switch {
+	case c.Sidecar:
+		cpu, request = "10m", "32Mi"
+	case c.Backup != "":
+		cpu = "20m"
+	default:
+		limit.Set(etcdGatewayLimit)
+	}
+	if memoryLimit != nil {
+		limit = memoryLimit
+	}
+	return capRequests(corev1.ResourceRequirements{
+		Requests: corev1.ResourceList{
+			corev1.ResourceCPU: resource.MustParse(cpu), corev1.ResourceMemory: resource.MustParse(request),
+		},
+		Limits: corev1.ResourceList{corev1.ResourceMemory: limit.DeepCopy()},
+	})
+}
+
+// Size is the initial size with the tenant's spec.sizing on top.
+func (c Component) Size(t *v1alpha1.TenantCluster, initial corev1.ResourceRequirements) corev1.ResourceRequirements {
+	decided, size := t.Spec.Sizing.Auxiliary[c.Name].Resources, *initial.DeepCopy()
+	size.Requests, size.Limits = overlay(size.Requests, decided.Requests), overlay(size.Limits, decided.Limits)
+	if decided.Limits.Memory == nil && size.Requests.Memory().Cmp(*size.Limits.Memory()) > 0 {
+		size.Limits[corev1.ResourceMemory] = *size.Requests.Memory()
+	}
+	return capRequests(KeepInitialLimit(size, initial))
+}
+
+// KeepInitialLimit raises a size's memory limit to the initial one. A user who raises that must not be overruled by an
+// earlier decision.
+func KeepInitialLimit(size, initial corev1.ResourceRequirements) corev1.ResourceRequirements {
+	if least := initial.Limits.Memory(); size.Limits.Memory().Cmp(*least) < 0 {
+		size.Limits[corev1.ResourceMemory] = *least
+	}
+	return size
+}
+
+func overlay(list corev1.ResourceList, decided v1alpha1.Quantities) corev1.ResourceList {
+	if list == nil {
+		list = corev1.ResourceList{}
+	}
+	if decided.CPU != nil && decided.CPU.Sign() > 0 {
+		list[corev1.ResourceCPU] = decided.CPU.DeepCopy()
+	}
+	if decided.Memory != nil && decided.Memory.Sign() > 0 {
+		list[corev1.ResourceMemory] = decided.Memory.DeepCopy()
+	}
+	return list
+}
+
+func capRequests(size corev1.ResourceRequirements) corev1.ResourceRequirements {
+	for name, limit := range size.Limits {
+		if request := size.Requests[name]; request.Cmp(limit) > 0 {
+			size.Requests[name] = limit
+		}
+	}
+	return size
+}
+
+// GoMemLimit is a sidecar's GOMEMLIMIT at a memory limit.
+func (c Component) GoMemLimit(limit int64) string {
+	switch {
+	case c.Name == APIGateway:
+		return strconv.FormatInt(limit/4*3, 10)
+	case limit == defaultLimit:
+		return "200MiB" // part of the pod template's hash
+	}
+	return strconv.FormatInt(units.GoMemLimit(limit), 10)
+}
+
+// NeedsRestart reports whether the process learns of a new memory limit only when it starts. Metapilot's own binaries
+// follow their cgroup.
+func (c Component) NeedsRestart() bool { return c.Name == TunnelServer }

@@ -1,0 +1,124 @@
+package tenantcluster
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/resource"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/auxiliary"
+	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
+)
+
+// auxiliaryComponent is a gateway, tunnel server or backup agent that a tenant has.
+type auxiliaryComponent struct {
+	auxiliary.Component
+	namespace        string
+	replicas         int32
+	initial, decided corev1.ResourceRequirements
+}
+
+// agentIndex names a cache index of backup agents' Deployments by tenant. A fleet namespace has thousands of them.
+// Without one, they are selected by label.
+type agentIndex string
+
+func newAgentIndex(m ctrl.Manager, controller string) (agentIndex, error) {
+	name := controller + "/backup-agents"
+	return agentIndex(name), m.GetFieldIndexer().IndexField(context.Background(), &appsv1.Deployment{}, name,
+		func(o client.Object) []string {
+			if auxiliary.BackupOf(o.GetLabels()) == "" {
+				return nil
+			}
+			return []string{o.GetLabels()[v1alpha1.TenantLabel]}
+		})
+}
+
+func (i agentIndex) of(tenant string) client.ListOption {
+	if i == "" {
+		return client.MatchingLabels{v1alpha1.TenantLabel: tenant}
+	}
+	return client.MatchingFields{string(i): tenant}
+}
+
+// auxiliaryComponents returns the sidecars that the tenant's spec asks for, and its etcd gateways and backup agents
+// that have a Deployment.
+func auxiliaryComponents(
+	ctx context.Context, c client.Reader, index agentIndex, tc *v1alpha1.TenantCluster,
+) (all []auxiliaryComponent, err error) {
+	add := func(component auxiliary.Component, replicas int32, memoryLimit *resource.Quantity) {
+		initial := component.InitialSize(memoryLimit)
+		all = append(all, auxiliaryComponent{
+			Component: component, namespace: component.Namespace(tc.Namespace, plan.Namespace(tc)), replicas: replicas,
+			initial: initial, decided: component.Size(tc, initial),
+		})
+	}
+	if gateway := tc.Spec.APIGateway; gateway != nil {
+		add(auxiliary.Sidecar(auxiliary.APIGateway), tc.APIServers(), gateway.MemoryLimit)
+	}
+	if plan.HasTunnel(tc) {
+		add(auxiliary.Sidecar(auxiliary.TunnelServer), tc.APIServers(), nil)
+	}
+	var own, agents appsv1.DeploymentList
+	if err := c.List(ctx, &own, client.InNamespace(plan.Namespace(tc)), client.UnsafeDisableDeepCopy); err != nil {
+		return nil, err
+	}
+	if err := c.List(ctx, &agents, client.InNamespace(tc.Namespace), index.of(tc.Name), client.UnsafeDisableDeepCopy); err != nil {
+		return nil, err
+	}
+	deployments := slices.Concat(own.Items, agents.Items)
+	slices.SortFunc(deployments, func(a, b appsv1.Deployment) int { return strings.Compare(a.Name, b.Name) })
+	for i := range deployments {
+		d := &deployments[i]
+		component, found := auxiliary.Parse(d.Name)
+		if !found || component.Sidecar || d.Namespace != component.Namespace(tc.Namespace, plan.Namespace(tc)) {
+			continue
+		}
+		var backup v1alpha1.EtcdBackup
+		if component.Backup != "" {
+			err := c.Get(ctx, client.ObjectKey{Namespace: tc.Namespace, Name: component.Backup}, &backup)
+			if apierrors.IsNotFound(err) { // The garbage collector is about to delete the Deployment.
+				continue
+			} else if err != nil {
+				return nil, err
+			}
+		}
+		add(component, *d.Spec.Replicas, backup.Spec.MemoryLimit)
+	}
+	return all, nil
+}
+
+// pods lists the component's unfinished pods. They are shared with the cache and must not be changed.
+func (a *auxiliaryComponent) pods(ctx context.Context, c client.Reader, tenant string) ([]corev1.Pod, error) {
+	var list corev1.PodList
+	err := c.List(ctx, &list, client.InNamespace(a.namespace), client.MatchingLabels(a.Selector(tenant)), client.UnsafeDisableDeepCopy)
+	return slices.DeleteFunc(list.Items, func(pod corev1.Pod) bool { return podresize.Finished(&pod) }), err
+}
+
+func (a *auxiliaryComponent) status() v1alpha1.ComponentSize {
+	amounts := func(list corev1.ResourceList) (q v1alpha1.Quantities) {
+		if cpu, set := list[corev1.ResourceCPU]; set {
+			q.CPU = &cpu
+		}
+		q.Memory = list.Memory()
+		return q
+	}
+	size := func(r corev1.ResourceRequirements) v1alpha1.Size {
+		return v1alpha1.Size{Requests: amounts(r.Requests), Limits: amounts(r.Limits)}
+	}
+	return v1alpha1.ComponentSize{Name: a.Name, Replicas: a.replicas, Size: size(a.decided), Initial: size(a.initial)}
+}
+
+func sizeOf(r corev1.ResourceRequirements) plan.Size {
+	return plan.Size{
+		Requests: plan.Amounts{CPU: *r.Requests.Cpu(), Memory: *r.Requests.Memory()},
+		Limits:   plan.Amounts{CPU: *r.Limits.Cpu(), Memory: *r.Limits.Memory()},
+	}
+}
