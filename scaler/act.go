@@ -45,7 +45,7 @@ func (r *Reconciler) act(ctx context.Context, cs *v1alpha1.ClusterScaler, e *eva
 			res.recheck, resizeErr = r.resizePods(ctx, c, &res.state)
 			err = errors.Join(err, resizeErr)
 		}
-		if err != nil {
+		if err = errors.Join(err, r.publishTargetExceedance(ctx, d.observation)); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", d.input.Component, err))
 		}
 	}

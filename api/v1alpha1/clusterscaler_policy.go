@@ -84,8 +84,8 @@ type EstimatorsPolicy struct {
 }
 
 // SizeEstimator proposes a size from the scale of the tenant's cluster (nodes, pods, objects, database size, request
-// rate). A size table sets a minimum, and a model fitted to the other tenants sizes components that have no
-// WorkloadProfile yet. It never lowers a size.
+// rate). A size table sets a minimum until the WorkloadProfile has a week of history, and a model fitted to the
+// other tenants sizes components that have no WorkloadProfile yet. It never lowers a size.
 type SizeEstimator struct {
 	// Enabled turns this estimator on. Defaults to true.
 	//
@@ -141,18 +141,28 @@ type ProfileEstimator struct {
 	//
 	// +optional
 	Enabled *bool `json:"enabled,omitempty"`
+	// TargetExceedance is the share of time in which CPU usage may exceed the CPU request, from 0.01% to 5%. A lower
+	// value requests more CPU. A WorkloadProfile's own spec.targetExceedance takes precedence. Defaults to the
+	// workload-recommender's --target-exceedance flag, which defaults to 0.25%.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=5
+	// +kubebuilder:validation:XValidation:rule="self.matches('^(5([.]00?)?|[1-4]([.][0-9]{1,2})?|0[.](0[1-9]|[1-9][0-9]?))%$')",message="must be a percentage from 0.01% to 5% with at most two decimals, such as 0.25%"
+	TargetExceedance string `json:"targetExceedance,omitempty"`
 }
 
 // ScaleDownPolicy configures when and by how much an oversized component is scaled down.
 type ScaleDownPolicy struct {
 	// BelowPercent is the percentage of the current size that both recommendation and usage must stay below for the
-	// whole window. Must be below 100; defaults to 40.
+	// whole window. Must be below 100. If unset, a request is lowered as soon as the change exceeds tolerancePercent,
+	// and a change that lowers a limit or replaces pods waits for 40.
 	//
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="self < 100",message="must be less than 100, because a fully used component is not oversized"
 	BelowPercent *Percent `json:"belowPercent,omitempty"`
 	// Window is the stabilization window: how long a resource must be oversized before a scale-down. The highest
-	// recommendation in the window is used. Defaults to 12h.
+	// recommendation in the window is used. Defaults to 12h, and to 2h for a CPU request that changes in place if
+	// belowPercent is unset.
 	//
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="must be a duration between 0s and 8760h, such as 90s, 15m or 6h"
@@ -176,8 +186,8 @@ type ScaleDownPolicy struct {
 	Watch *metav1.Duration `json:"watch,omitempty"`
 }
 
-// FollowPolicy adjusts requests in place to the daily load pattern: they are lowered while load is low, and raised
-// before or as it returns. Limits are not lowered.
+// FollowPolicy adjusts the CPU request in place to the daily load pattern: it is lowered while load is low, and raised
+// before or as it returns. The memory request still covers the week's peak.
 type FollowPolicy struct {
 	// Enabled turns the adjustment on. It changes sizes only where mode.down is Auto. Defaults to false.
 	//
@@ -195,8 +205,9 @@ type FollowPolicy struct {
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="must be a duration between 0s and 8760h, such as 90s, 15m or 6h"
 	Window *metav1.Duration `json:"window,omitempty"`
-	// ListRoomPercent is the minimum memory limit of etcd and kube-apiserver, as a percentage of the recommendation. It
-	// leaves headroom for bursts of LIST requests. At least 100; defaults to 400.
+	// ListRoomPercent is the headroom for bursts of LIST requests, as a percentage of the memory recommendation. The
+	// limit of etcd and kube-apiserver is never lowered below it, and is raised to it if follow is enabled. At least
+	// 100; defaults to 400.
 	//
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="self >= 100",message="must be at least 100, because a limit below the recommendation causes OOM kills"
@@ -251,6 +262,12 @@ type Cooldown struct {
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="must be a duration between 0s and 8760h, such as 90s, 15m or 6h"
 	Down *metav1.Duration `json:"down,omitempty"`
+	// Boost is the time until a CPU boost that is no longer needed is halved, and between further such steps. Defaults
+	// to 15m.
+	//
+	// +optional
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="must be a duration between 0s and 8760h, such as 90s, 15m or 6h"
+	Boost *metav1.Duration `json:"boost,omitempty"`
 }
 
 // OutcomePolicy configures when the result of a change is checked. Results appear in the status of the ScalingRecord.

@@ -8,7 +8,7 @@ type SourcesPolicy struct {
 	//
 	// +optional
 	OOM OOMSource `json:"oom,omitempty"`
-	// CPU triggers a scale-up on high CPU usage relative to the request.
+	// CPU triggers a temporary boost of the CPU request for a component that runs short of CPU, or starts on a busy node.
 	//
 	// +optional
 	CPU UtilizationSource `json:"cpu,omitempty"`
@@ -73,8 +73,9 @@ type UtilizationSource struct {
 	//
 	// +optional
 	Enabled *bool `json:"enabled,omitempty"`
-	// AbovePercent is the usage, as a percentage of the CPU request, above which a scale-up is triggered. Defaults to
-	// 80.
+	// AbovePercent is the usage, as a percentage of the CPU request, above which a boost is triggered whether or not
+	// the component is short of CPU. If unset, the threshold is 80 for a container that shows symptoms or has a CPU limit,
+	// and 100 on a node that is busy or whose usage is unknown; there is no boost on a node with idle CPU.
 	//
 	// +optional
 	AbovePercent *Percent `json:"abovePercent,omitempty"`

@@ -122,6 +122,11 @@ type ScaledComponent struct {
 	//
 	// +optional
 	Size Size `json:"size,omitempty"`
+	// BoostedFrom is the CPU request that the component returns to when its current boost ends, unless more is
+	// recommended by then. Unset if there is no boost.
+	//
+	// +optional
+	BoostedFrom *resource.Quantity `json:"boostedFrom,omitempty"`
 	// Replicas is the desired number of pods. Unset if unknown.
 	//
 	// +optional
@@ -257,6 +262,10 @@ type Idle struct {
 	//
 	// +optional
 	Memory *IdleResource `json:"memory,omitempty"`
+	// MemoryRequest tracks the memory request.
+	//
+	// +optional
+	MemoryRequest *IdleResource `json:"memoryRequest,omitempty"`
 	// Replicas tracks surplus API servers. Its field highest is the number of API servers that would have been enough.
 	//
 	// +optional
@@ -273,7 +282,7 @@ type IdleResource struct {
 	//
 	// +optional
 	Unknown *metav1.Time `json:"unknown,omitempty"`
-	// Highest is the highest need during the period: the greater of the recommendation and 120% of a week's usage.
+	// Highest is the highest need during the period. No scale-down goes below it.
 	Highest resource.Quantity `json:"highest"`
 }
 

@@ -53,6 +53,11 @@ type FleetBudgets struct {
 	//
 	// +optional
 	Servers *FleetBudget `json:"servers,omitempty"`
+	// Requests limits increases of memory requests to the week's peak. Emergency scale-ups are exempt. The fleet-wide
+	// default is 100 within 10m.
+	//
+	// +optional
+	Requests *FleetBudget `json:"requests,omitempty"`
 	// Downs limits scale-downs, which are admitted lowest risk first. The fleet-wide default is 240 within 1h.
 	//
 	// +optional

@@ -51,7 +51,7 @@ const (
 	DecisionUp Decision = "Up"
 	// DecisionDown is a scale-down.
 	DecisionDown Decision = "Down"
-	// DecisionFollow adjusts requests in place to the daily load pattern.
+	// DecisionFollow lowers requests in place when a CPU boost ends, or with the daily load pattern.
 	DecisionFollow Decision = "Follow"
 	// DecisionRevert undoes a size that the pods cannot get, or removes an added API server that did not help.
 	DecisionRevert Decision = "Revert"
@@ -74,8 +74,9 @@ type ScalingRecordSpec struct {
 	TargetUID types.UID `json:"targetUID,omitempty"`
 	// Component is the name of the component.
 	Component string `json:"component"`
-	// Decision is Up (scale-up), Down (scale-down), Follow (requests adjusted to the daily load), Revert (an
-	// ineffective change undone), Restart (rolling restart), Hold (blocked by a guard) or Protect (an API gateway rule).
+	// Decision is Up (scale-up), Down (scale-down), Follow (requests lowered after a boost, or with the daily
+	// load), Revert (an ineffective change undone), Restart (rolling restart), Hold (blocked by a guard) or Protect (an
+	// API gateway rule).
 	Decision Decision `json:"decision"`
 	// DryRun is true if the decision was not applied because the mode is DryRun.
 	//
@@ -88,7 +89,8 @@ type ScalingRecordSpec struct {
 	// Reason explains the decision.
 	Reason string `json:"reason"`
 	// Source is the signal that triggered the decision, such as oom, pressure, cpu, memory, throttling, seats, size,
-	// profile, probe, override, or ready for an unready pod. Empty for restarts and some reverts.
+	// profile, probe, override, startup, boost for the end of one, peer for a rescue of the tenant's etcd or API server,
+	// or ready for an unready pod. Empty for restarts and some reverts.
 	//
 	// +optional
 	Source string `json:"source,omitempty"`
@@ -104,6 +106,11 @@ type ScalingRecordSpec struct {
 	From Size `json:"from"`
 	// To is the new size, or for a Hold the size that was blocked.
 	To Size `json:"to"`
+	// BoostedFrom is the CPU request to return to when the boost that the new size includes has ended. Unset if the
+	// size includes no boost.
+	//
+	// +optional
+	BoostedFrom *resource.Quantity `json:"boostedFrom,omitempty"`
 	// Pods is the number of pods at the time. Unset if zero or unknown.
 	//
 	// +optional

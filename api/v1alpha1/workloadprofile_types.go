@@ -59,6 +59,13 @@ type WorkloadProfileSpec struct {
 	// +kubebuilder:validation:MaxLength=5
 	// +kubebuilder:validation:XValidation:rule="self.matches('^(5([.]00?)?|[1-4]([.][0-9]{1,2})?|0[.](0[1-9]|[1-9][0-9]?))%$')",message="must be a percentage from 0.01% to 5% with at most two decimals, such as 0.25%"
 	TargetExceedance string `json:"targetExceedance,omitempty"`
+	// PolicyTargetExceedance applies if targetExceedance is unset. The cluster-scaler copies it from
+	// estimators.profile.targetExceedance of the component's policy; do not set it.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxLength=5
+	// +kubebuilder:validation:XValidation:rule="self.matches('^(5([.]00?)?|[1-4]([.][0-9]{1,2})?|0[.](0[1-9]|[1-9][0-9]?))%$')",message="must be a percentage from 0.01% to 5% with at most two decimals, such as 0.25%"
+	PolicyTargetExceedance string `json:"policyTargetExceedance,omitempty"`
 	// Containers sets bounds on the recommendations per container. The name "*" matches all containers without their
 	// own entry.
 	//

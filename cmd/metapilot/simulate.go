@@ -143,7 +143,8 @@ func (so *simulateOptions) replay(ctx context.Context, from io.Reader, change *s
 		return nil, err
 	}
 	s := simulate.Simulation{
-		Lessons: forecast.NewOOMFloor, Workers: runtime.GOMAXPROCS(0), Top: so.limit, Progress: progress,
+		Lessons: forecast.NewOOMFloor, Recommender: forecast.Recommender{},
+		Workers: runtime.GOMAXPROCS(0), Top: so.limit, Progress: progress,
 	}
 	return s.Run(ctx, r, change)
 }

@@ -1,6 +1,7 @@
 package estimator
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"strconv"
@@ -38,10 +39,11 @@ func DefaultSettings() Settings {
 // SettingsFor returns the default settings with the spec's target exceedance, if it has a valid one.
 func SettingsFor(spec *v1alpha1.WorkloadProfileSpec) Settings {
 	s := DefaultSettings()
-	if spec.TargetExceedance == "" {
+	text := cmp.Or(spec.TargetExceedance, spec.PolicyTargetExceedance)
+	if text == "" {
 		return s
 	}
-	if target, err := ParseTargetExceedance(spec.TargetExceedance); err == nil {
+	if target, err := ParseTargetExceedance(text); err == nil {
 		s.TargetExceedance = target
 	}
 	return s

@@ -73,7 +73,7 @@ type choice struct {
 }
 
 func (r *Recommender) targetExceedance(p *v1alpha1.WorkloadProfile) string {
-	return cmp.Or(p.Spec.TargetExceedance, r.Options.TargetExceedance, estimator.DefaultTargetExceedance)
+	return cmp.Or(p.Spec.TargetExceedance, p.Spec.PolicyTargetExceedance, r.Options.TargetExceedance, estimator.DefaultTargetExceedance)
 }
 
 func settingsFor(targetExceedance string) *estimator.Settings {

@@ -3,6 +3,7 @@ package cause
 import (
 	"fmt"
 
+	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -15,7 +16,9 @@ func cpuBound(s *sight) model.Cause {
 	for i := range s.o.Pods {
 		pod := &s.o.Pods[i]
 		used, held := s.cpu(pod), s.over(float64(pod.Throttled), throttled-1)
-		busy := s.strains(used)
+		trigger, _ := boost.Trigger(s.o, s.p, pod)
+		onIdleNode := s.p.CPU.Enabled && !trigger.Enabled // its request does not hold it back
+		busy := s.strains(used) && !onIdleNode
 		if !busy && !held || pod.Terminating {
 			continue
 		}

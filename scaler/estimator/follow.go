@@ -1,11 +1,10 @@
 package estimator
 
 import (
-	"fmt"
 	"math"
 	"slices"
-	"time"
 
+	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -14,14 +13,6 @@ import (
 // for free.
 func Follows(o *model.Observed, p *model.Policy) bool {
 	return p.Follow && p.Profile && p.Estimate && p.CPU.Enabled && !o.Replaced && o.Size.Limits.CPU == 0
-}
-
-// followDisabled names the field that disables an estimator which needs both follow and the profile.
-func followDisabled(p *model.Policy) string {
-	if !p.Follow {
-		return disabled("follow")
-	}
-	return disabled("estimators.profile")
 }
 
 // followTarget is what share of a CPU request that follows is used after it was too little, in percent.
@@ -33,7 +24,7 @@ func CPUSource(o *model.Observed, p *model.Policy) (source model.Utilization, ta
 	if Follows(o, p) {
 		return model.Utilization{Enabled: true, Above: 100}, followTarget
 	}
-	return p.CPU, p.CPUTarget
+	return boost.UsageTrigger(o, p), p.CPUTarget
 }
 
 const (
@@ -71,68 +62,4 @@ func alike(recent, into []int64) []int64 {
 		into = append(into, recent[:likely]...)
 	}
 	return slices.DeleteFunc(into, func(peak int64) bool { return peak < 0 })
-}
-
-// Shrinking is when a resource of a component is too large, and what for.
-type Shrinking struct {
-	Below  int64         // percent of its size
-	Window time.Duration // in which it has to be
-	Step   int64         // percent of its size that is taken at once
-	Needs  int64         // the most that may be needed
-	Worth  int64         // what a size has to be
-}
-
-// wanted is what a profile raises a resource to.
-func wanted(o *model.Observed, p *model.Policy, r model.Resource) int64 {
-	if r == model.CPU && Follows(o, p) {
-		return Shrinks(o, p, r).Worth
-	}
-	return o.Profile.Of(r).Target
-}
-
-// Asks tells whether a profile calls for more of a resource than there is.
-func Asks(o *model.Observed, p *model.Policy, r model.Resource) bool {
-	return p.Profile && wanted(o, p, r) > o.Size.Steered(r) || r == model.Memory && ListRoom(o, p).Value > o.Size.Steered(r)
-}
-
-// Shrinks says that of a resource. Of CPU that follows only what the next hours need counts, and not what the last week did;
-// all of the rest is given back at once.
-func Shrinks(o *model.Observed, p *model.Policy, r model.Resource) Shrinking {
-	known := o.Profile.Of(r)
-	if r == model.CPU && Follows(o, p) {
-		need := comingCPU(known)
-		return Shrinking{p.FollowBelow, p.FollowWindow, 100, need, need}
-	}
-	return Shrinking{p.Below, p.DownWindow, p.DownStep, known.Needs(), known.Worth()}
-}
-
-// MemoryRequest follows what is recommended, up and down. That there is more in the limit keeps the program alive; what is requested keeps others from taking
-// it, and is what costs. So what was used is enough, without what is spare in a recommendation: nothing is killed by it.
-func MemoryRequest(o *model.Observed, p *model.Policy) model.Proposal {
-	have, need := o.Size.Steered(model.MemoryRequest), o.Profile.Memory.Target*100/model.Spare
-	if have > 0 && need > 0 {
-		need = o.Size.With(model.MemoryRequest, need, 0).Requests.Memory
-	}
-	switch {
-	case !p.Follow || !p.Profile:
-		return abstain(model.MemoryRequest, followDisabled(p))
-	case o.Replaced:
-		return abstain(model.MemoryRequest, "changing the request would replace the pods")
-	case have == 0:
-		return abstain(model.MemoryRequest, "the container has no memory request below its limit")
-	case need == 0 || o.Profile.Doubt(o.Now) != "":
-		return abstain(model.MemoryRequest, nothing(o, model.Memory))
-	case need*100 >= have*p.FollowBelow && need*100 < have*(100+p.Tolerance):
-		return abstain(model.MemoryRequest, fmt.Sprintf("%d%% of the request is needed; "+
-			"it is adjusted below %d%% (follow.belowPercent) or from %d%%", need*100/have, p.FollowBelow, 100+p.Tolerance))
-	}
-	proposal := model.Proposal{
-		Resource: model.MemoryRequest, Value: need, Less: need < have, Source: "profile",
-		Says: fmt.Sprintf("at least %s is needed according to WorkloadProfile %s; the request is %s",
-			model.Short(model.Memory, need), o.Profile.Name, model.Short(model.Memory, have)),
-	}
-	if need > have {
-		proposal.Signal = o.Profile.LastSample
-	}
-	return proposal
 }

@@ -1,6 +1,7 @@
 package estimator
 
 import (
+	"cmp"
 	"fmt"
 	"hash/crc32"
 	"time"
@@ -20,7 +21,7 @@ func NextIdle(o *model.Observed, p *model.Policy, r model.Resource) model.Idle {
 		return model.Idle{}
 	case blank(o, p):
 		return unseen(was, o.Now, s.Window)
-	case inUse(o, r, s):
+	case inUse(o, p, r, s):
 		return model.Idle{}
 	case contradicted(o, &was, r) || was.Highest*100 >= o.Size.Steered(r)*s.Below:
 		was = model.Idle{}
@@ -70,7 +71,7 @@ func broken(was *model.Idle, now time.Time, window time.Duration) bool {
 
 // noted is how often it is noted that a spell goes on, of those that have to last so long: each time is a write of status for each tenant.
 func noted(window time.Duration) time.Duration {
-	return min(max((window/24).Truncate(time.Minute), 3*time.Minute), 30*time.Minute)
+	return min(max((window/4).Truncate(time.Minute), 3*time.Minute), 30*time.Minute)
 }
 
 const (
@@ -88,11 +89,14 @@ func blank(o *model.Observed, p *model.Policy) bool {
 // contradicted: since the spell began, a kill or a step that was taken back has shown that it rests on too little.
 func contradicted(o *model.Observed, was *model.Idle, r model.Resource) bool {
 	n := len(o.Kills)
-	return o.Regretted.After(was.Since) || r == model.Memory && n > 0 && o.Kills[n-1].At.After(was.Since)
+	return o.Regretted.After(was.Since) || r != model.CPU && n > 0 && o.Kills[n-1].At.After(was.Since)
 }
 
 // Blind is why nobody knows what all pods use and need now; empty if that is known.
-func Blind(o *model.Observed) string {
+func Blind(o *model.Observed) string { return cmp.Or(unmeasuredPods(o), o.Profile.Doubt(o.Now)) }
+
+// unmeasuredPods is why the current usage of some pod is unknown; empty if all of it is known.
+func unmeasuredPods(o *model.Observed) string {
 	if o.Metrics != "" {
 		return "usage metrics are unavailable: " + o.Metrics
 	}
@@ -109,13 +113,14 @@ func Blind(o *model.Observed) string {
 	if live == 0 {
 		return "the component has no pods"
 	}
-	return o.Profile.Doubt(o.Now)
+	return ""
 }
 
 // inUse reports whether a resource is too busy to scale down. busy gives the reason.
-func inUse(o *model.Observed, r model.Resource, s Shrinking) bool {
+func inUse(o *model.Observed, p *model.Policy, r model.Resource, s Shrinking) bool {
 	have := o.Size.Steered(r)
-	return have == 0 || o.Profile.Of(r).Target == 0 || max(s.Needs, peak(o.Pods, r))*100 >= have*s.Below
+	return have == 0 || o.Profile.Of(r).Target == 0 || s.Needs*100 >= have*s.Below ||
+		!spikesAllowed(o, p, r) && peak(o.Pods, r)*100 >= have*s.Below
 }
 
 // busy is why a resource is not too large; empty if it is.

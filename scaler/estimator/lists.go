@@ -6,14 +6,14 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// ListRoom keeps room for clients that list everything at once: an API server holds each answer in memory until it is sent, and etcd does for a moment. Such
-// a storm needs several times the memory within seconds, and nobody sees it come; so the limit is that much above what is recommended, where it costs no
-// reservation.
+// ListRoom keeps headroom for clients that list everything at once: an API server holds each response in memory until it
+// is sent, and etcd does for a moment. Such a storm needs several times the memory within seconds, so no limit is lowered
+// below a multiple of the recommendation. With follow, the limit is also raised to that.
 func ListRoom(o *model.Observed, p *model.Policy) model.Proposal {
 	target, limit := o.Profile.Memory.Target, o.Size.Limits.Memory
 	switch {
-	case !p.Follow || !p.Profile:
-		return abstain(model.Memory, followDisabled(p))
+	case !p.Profile:
+		return abstain(model.Memory, disabled("estimators.profile"))
 	case !answersLists[o.Component]:
 		return abstain(model.Memory, o.Component+" does not serve LIST requests")
 	case limit == 0 || limit <= o.Size.Requests.Memory:
@@ -25,7 +25,7 @@ func ListRoom(o *model.Observed, p *model.Policy) model.Proposal {
 	room := target * p.ListRoom / 100
 	says := fmt.Sprintf("headroom for LIST requests: %d%% of the %s that WorkloadProfile %s recommends",
 		p.ListRoom, model.Short(model.Memory, target), o.Profile.Name)
-	if limit*100 >= room*nearly {
+	if !p.Follow || limit*100 >= room*nearly {
 		return model.Proposal{Resource: model.Memory, Value: min(room, limit), Floor: true, Says: says, Source: "profile"}
 	}
 	return model.Proposal{Resource: model.Memory, Value: room, Says: says, Source: "profile", Signal: o.Profile.LastSample}

@@ -4,11 +4,12 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// CPUProfile proposes the request that the component's WorkloadProfile recommends. It alone, and its like for memory, proposes less than there is: the
-// highest recommendation of a whole window, in which never more than a small share of the size was needed.
+// CPUProfile sets the CPU request to the recommendation of the component's WorkloadProfile: at once if that is higher,
+// and otherwise to the highest recommendation of a whole stabilization window.
 func CPUProfile(o *model.Observed, p *model.Policy) model.Proposal {
 	return byProfile(o, p, model.CPU)
 }
@@ -32,8 +33,12 @@ func byProfile(o *model.Observed, p *model.Policy, r model.Resource) model.Propo
 	case target > have && premature(o, r) != "":
 		return abstain(r, premature(o, r))
 	case target > have && o.Profile.Doubt(o.Now) == "":
+		value := target
+		if requestOnly(o, r) && peak(o.Pods, r) > have { // otherwise the tolerance could keep it below usage for good
+			value = max(value, up(have*(100+p.Tolerance), 100))
+		}
 		return model.Proposal{
-			Resource: r, Value: target, Proven: peak(o.Pods, r), Source: "profile", Signal: o.Profile.LastSample,
+			Resource: r, Value: value, Proven: peak(o.Pods, r), Source: "profile", Signal: o.Profile.LastSample,
 			Says: fmt.Sprintf("WorkloadProfile %s %s %s; the current size is %s",
 				o.Profile.Name, calls(o, p, r), model.Short(r, target), model.Short(r, have)),
 		}
@@ -94,7 +99,7 @@ func less(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal {
 
 // windowField names the policy field that sets the stabilization window of a resource.
 func windowField(o *model.Observed, p *model.Policy, r model.Resource) string {
-	if r == model.CPU && Follows(o, p) {
+	if followed(o, p, r) {
 		return "follow.window"
 	}
 	return "scaleDown.window"
@@ -103,12 +108,15 @@ func windowField(o *model.Observed, p *model.Policy, r model.Resource) string {
 // Enough is what a resource is lowered to after a spell in which it was too large: no less than was recommended in it, and than is used now.
 func Enough(o *model.Observed, p *model.Policy, r model.Resource, spell *model.Idle) int64 {
 	switch {
-	case r != model.CPU:
-		return max(spell.Highest, roomy(o, p, r, p.Memory, p.MemoryTarget))
-	case Follows(o, p):
+	case r == model.Memory:
+		aboveRequest := o.Size.Steered(model.MemoryRequest) * model.Spare / 100 // the request has a rule of its own
+		return max(spell.Highest, aboveRequest, roomy(o, p, r, p.Memory, p.MemoryTarget))
+	case r == model.MemoryRequest:
+		return spell.Highest
+	case Follows(o, p), p.CPU.Above == 0 && o.Size.Limits.CPU == 0:
 		return max(spell.Highest, peak(o.Pods, r))
 	}
-	return max(spell.Highest, roomy(o, p, r, p.CPU, p.CPUTarget))
+	return max(spell.Highest, roomy(o, p, r, boost.UsageTrigger(o, p), p.CPUTarget))
 }
 
 // roomy is the least size for what is used and will be soon, and was not killed a moment ago: with less, the sources would call for more, and what was

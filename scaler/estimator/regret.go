@@ -8,6 +8,9 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
+// steered lists the resources that a scale-down can lower.
+var steered = [...]model.Resource{model.CPU, model.Memory, model.MemoryRequest, model.Replicas}
+
 // Regret proposes what a component had before it was made smaller, of all that was taken, at the first sign that it was wrong: an OOM kill, use above a
 // source's threshold, a pod that is not ready. It says nothing otherwise, so it is not one of All.
 func Regret(o *model.Observed, p *model.Policy, now *model.Spells) (all []model.Proposal) {
@@ -19,7 +22,7 @@ func Regret(o *model.Observed, p *model.Policy, now *model.Spells) (all []model.
 		return nil
 	}
 	before := &o.Lowered.From
-	for _, r := range [...]model.Resource{model.CPU, model.Memory, model.Replicas} {
+	for _, r := range steered {
 		if value := before.Steered(r); o.Lowered.Took(r, o.Size) {
 			all = append(all, model.Proposal{
 				Estimator: "regret", Resource: r, Value: value, Proven: before.Requests.Of(r), Urgent: true, Back: true,
@@ -36,7 +39,7 @@ func Watched(o *model.Observed, p *model.Policy) (until time.Time, watched bool)
 	down := &o.Lowered
 	since := down.Had
 	switch {
-	case down.At.IsZero() || !down.Took(model.CPU, o.Size) && !down.Took(model.Memory, o.Size) && !down.Took(model.Replicas, o.Size):
+	case down.At.IsZero() || !slices.ContainsFunc(steered[:], func(r model.Resource) bool { return down.Took(r, o.Size) }):
 		return time.Time{}, false
 	case since.IsZero() && down.To != o.Size: // something else has come since, for other reasons
 		since = o.Carried.At
@@ -57,10 +60,10 @@ func signOf(o *model.Observed, p *model.Policy, now *model.Spells) sign {
 	if s := killed(o); s.says != "" {
 		return s
 	}
-	if s := strained(o, model.Memory, p.Memory); s.says != "" && shared(o, model.Memory) {
+	if s := strained(o, p, model.Memory, p.Memory); s.says != "" && shared(o, model.Memory) {
 		return s
 	}
-	if s := strained(o, model.CPU, p.CPU); s.says != "" && !Follows(o, p) { // or much of the request is used every day
+	if s := strained(o, p, model.CPU, p.CPU); s.says != "" && !Follows(o, p) { // or much of the request is used every day
 		return s
 	}
 	if s := choked(o, p); s.says != "" && shared(o, model.CPU) {
@@ -101,12 +104,12 @@ func unseated(o *model.Observed, p *model.Policy, now *model.Spells) sign {
 
 // strained: a pod has begun to use so much that the source calls for more. CPU counts after a step of memory, too: a collector of garbage with less
 // memory takes more of it. Memory does not after a step of CPU: nothing needs more of it for that.
-func strained(o *model.Observed, r model.Resource, source model.Utilization) sign {
+func strained(o *model.Observed, p *model.Policy, r model.Resource, source model.Utilization) sign {
 	have := o.Size.Steered(r)
 	if !source.Enabled || have == 0 || o.Metrics != "" {
 		return sign{}
 	}
-	pod, need := hungriest(o, r, source, have)
+	pod, need := hungriest(o, p, r)
 	if need.used == 0 {
 		return sign{}
 	}
@@ -116,8 +119,8 @@ func strained(o *model.Observed, r model.Resource, source model.Utilization) sig
 	if pod.Usage[len(pod.Usage)-1].At.Sub(need.since) < source.For && need.projected == 0 {
 		return sign{}
 	}
-	return sign{fmt.Sprintf("%s %s with a size of %s", pod.Name, need.says(r), model.Short(r, have)), string(r),
-		pod.Name, need.since}
+	return sign{fmt.Sprintf("%s %s with a size of %s%s", pod.Name, need.says(r), model.Short(r, have), need.evidence),
+		string(r), pod.Name, need.since}
 }
 
 // choked: a pod is throttled by its smaller limit so that the source calls for more.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -33,7 +34,7 @@ func byNeed(o *model.Observed, p *model.Policy, now *model.Spells, others []mode
 		return byCPU(o, p, calls, others)
 	}
 	for i := range others {
-		if one := &others[i]; one.Value > o.Size.Steered(one.Resource) {
+		if one := &others[i]; one.Value > o.Size.Steered(one.Resource) && one.Resource != model.MemoryRequest {
 			return abstain(model.Replicas, "a "+string(one.Resource)+" scale-up is proposed, so no replica is removed")
 		}
 	}
@@ -88,7 +89,8 @@ func cramped(o *model.Observed, others []model.Proposal) (calls *model.Proposal)
 	most := o.Size.Requests.CPU
 	for i := range others {
 		one := &others[i]
-		if one.Resource == model.CPU && one.Value > most && !one.Floor && !one.Back && one.Source != "size" {
+		if one.Resource == model.CPU && one.Value > most && !one.Floor && !one.Back && one.Source != "size" &&
+			one.Source != boost.SourceStartup {
 			calls, most = one, one.Value
 		}
 	}
@@ -276,7 +278,7 @@ func enough(o *model.Observed, p *model.Policy) int64 {
 	}
 	n, known := o.Size.Replicas, o.Profile.CPU.Needs()*o.Size.Replicas
 	for ; n > 1; n-- {
-		each := max(ample(up(used, n-1), p.CPU, p.CPUTarget), up(known, n-1))
+		each := max(ample(up(used, n-1), boost.UsageTrigger(o, p), p.CPUTarget), up(known, n-1))
 		if each > o.Size.Requests.CPU || !carries(o, p, n-1) || !seated(o, n-1) {
 			break
 		}

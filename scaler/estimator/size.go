@@ -17,8 +17,8 @@ func MemoryBySize(o *model.Observed, p *model.Policy) model.Proposal {
 // trusted is the error in percent up to which the fleet's model counts: with more, one tenant says little about another.
 const trusted = 50
 
-// bySize raises what nobody knows yet to what others of its scale need, so that a large cluster is not found out kill by kill. What is known by its
-// profile is only kept from going below the floor: nodes and objects tell less than what was measured.
+// bySize raises a component without a profile to what others of its scale need, so that a large cluster is not found out
+// kill by kill. With a young profile it only sets a floor, and after a week of history it abstains.
 func bySize(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal {
 	have, floor := o.Size.Steered(r), o.BySize.Floor.Of(r)
 	switch {
@@ -30,6 +30,8 @@ func bySize(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal
 		return abstain(r, o.BySize.Unknown)
 	case floor == 0:
 		return abstain(r, "the size table has no entry for this component and resource")
+	case p.Profile && o.Profile.Doubt(o.Now) == "" && o.Profile.Thin(r, o.Now, max(week, p.History)) == "":
+		return abstain(r, "WorkloadProfile "+o.Profile.Name+" has a week of history, which replaces the size table")
 	}
 	says := fmt.Sprintf("a cluster with %s needs at least %s (size table, %s)",
 		o.Scale.Says(), model.Short(r, floor), o.BySize.Row)

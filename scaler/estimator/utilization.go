@@ -5,13 +5,26 @@ import (
 	"math"
 	"time"
 
+	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// CPU proposes the request that brings the hungriest pod back to its target.
+// CPU proposes a boost that brings the busiest pod back to its target, if it suffers or soon will (see boost.Trigger).
 func CPU(o *model.Observed, p *model.Policy) model.Proposal {
 	source, target := CPUSource(o, p)
 	return byUtilization(o, p, model.CPU, source, target)
+}
+
+// triggerOf returns when a pod's usage of a resource calls for more, and what else speaks for that.
+func triggerOf(o *model.Observed, p *model.Policy, r model.Resource, pod *model.Pod) (model.Utilization, string) {
+	switch {
+	case r != model.CPU:
+		return p.Memory, ""
+	case Follows(o, p):
+		source, _ := CPUSource(o, p)
+		return source, ""
+	}
+	return boost.Trigger(o, p, pod)
 }
 
 // Memory does so for the memory limit, and also when memory grows so that it would reach the limit soon.
@@ -43,14 +56,18 @@ func byUtilization(o *model.Observed, p *model.Policy, r model.Resource, source 
 	case o.Metrics != "":
 		return abstain(r, "usage metrics are unavailable")
 	}
-	pod, need := hungriest(o, r, source, have)
-	if need.used == 0 {
+	pod, need := hungriest(o, p, r)
+	switch {
+	case need.used > 0:
+	case r == model.CPU && p.CPU.Above == 0 && peak(o.Pods, r) > have:
+		return abstain(r, "no pod is above its request for long enough while it waits for CPU or its node is busy")
+	default:
 		return abstain(r, "no pod is above the utilization threshold for long enough")
 	}
 	return model.Proposal{
 		Resource: r, Value: need.used * 100 / target, Proven: need.now, Source: string(r), Signal: need.since, Pod: pod.Name,
-		Says: fmt.Sprintf("%s %s, %d%% of %s: scaling to %d%% utilization", pod.Name, need.says(r), need.used*100/have,
-			model.Short(r, have), target),
+		Says: fmt.Sprintf("%s %s, %d%% of %s%s: scaling to %d%% utilization", pod.Name, need.says(r), need.used*100/have,
+			model.Short(r, have), need.evidence, target),
 	}
 }
 
@@ -60,6 +77,7 @@ type demand struct {
 	now       int64 // what is used
 	since     time.Time
 	projected time.Duration // in which time it will be used; zero if it is now
+	evidence  string        // of contention, as a clause that starts with a comma; may be empty
 }
 
 func (d demand) says(r model.Resource) string {
@@ -72,12 +90,15 @@ func (d demand) says(r model.Resource) string {
 }
 
 // hungriest is the pod with the largest demand: a size that suits the mean is too small for the one that all clients found.
-func hungriest(o *model.Observed, r model.Resource, source model.Utilization, have int64) (*model.Pod, demand) {
+func hungriest(o *model.Observed, p *model.Policy, r model.Resource) (*model.Pod, demand) {
 	var most demand
 	var who *model.Pod
 	for i := range o.Pods {
-		d := pressing(&o.Pods[i], r, source, have)
-		if d.used > most.used {
+		trigger, evidence := triggerOf(o, p, r, &o.Pods[i])
+		if d := pressing(&o.Pods[i], r, trigger, o.Size.Steered(r)); d.used > most.used {
+			if evidence != "" {
+				d.evidence = ", and " + evidence
+			}
 			most, who = d, &o.Pods[i]
 		}
 	}
@@ -86,7 +107,7 @@ func hungriest(o *model.Observed, r model.Resource, source model.Utilization, ha
 
 // pressing is the demand of one pod, if it is above the threshold all the time or will be at its limit soon.
 func pressing(pod *model.Pod, r model.Resource, source model.Utilization, have int64) demand {
-	if len(pod.Usage) == 0 {
+	if len(pod.Usage) == 0 || !source.Enabled {
 		return demand{}
 	}
 	last := pod.Usage[len(pod.Usage)-1]

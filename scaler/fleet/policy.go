@@ -19,7 +19,7 @@ type Policy struct {
 }
 
 // Budgets are how much may happen to some tenants.
-type Budgets struct{ Moves, Servers, Downs, Regrets Budget }
+type Budgets struct{ Moves, Servers, Downs, Regrets, Requests Budget }
 
 // Budget is how often something may happen within a time.
 type Budget struct {
@@ -35,6 +35,7 @@ func (b Budget) String() string {
 func Defaults() Policy {
 	fleet := Budgets{
 		Moves: Budget{5, 10 * time.Minute}, Servers: Budget{10, 10 * time.Minute}, Downs: Budget{240, time.Hour}, Regrets: Budget{10, 6 * time.Hour},
+		Requests: Budget{100, 10 * time.Minute},
 	}
 	return Policy{Fleet: fleet, PerGroup: perGroup(fleet)}
 }
@@ -72,7 +73,9 @@ func Chosen(all []*v1alpha1.ScalingPolicy) (chosen *v1alpha1.ScalingPolicy) {
 }
 
 func (b Budgets) with(says *v1alpha1.FleetBudgets) Budgets {
-	for into, from := range map[*Budget]*v1alpha1.FleetBudget{&b.Moves: says.Moves, &b.Servers: says.Servers, &b.Downs: says.Downs, &b.Regrets: says.Regrets} {
+	for into, from := range map[*Budget]*v1alpha1.FleetBudget{
+		&b.Moves: says.Moves, &b.Servers: says.Servers, &b.Downs: says.Downs, &b.Regrets: says.Regrets, &b.Requests: says.Requests,
+	} {
 		if from != nil {
 			*into = Budget{int(from.Count), from.Within.Duration}
 		}

@@ -98,7 +98,7 @@ func single(s *Step) int64 {
 
 // young: nothing is known of its week.
 func young(s *Step) (points int64) {
-	for _, r := range [...]model.Resource{model.CPU, model.Memory, model.Replicas} {
+	for _, r := range [...]model.Resource{model.CPU, model.Memory, model.MemoryRequest, model.Replicas} {
 		if known := s.Observed.Profile.Of(r).Since; s.takes(r) && s.Observed.Now.Sub(known) < week {
 			points = 2
 		}

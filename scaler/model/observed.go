@@ -58,8 +58,21 @@ type Observed struct {
 	Causes     map[string]time.Time // types of those that were told at the last look, and since when
 
 	StormRecorded time.Time // of the tenant's newest list storm, by its API gateway; zero if there was none
+	Boosted       time.Time // when a CPU boost last began or grew
+	Released      time.Time // when one was last reduced
+	Rescued       time.Time // when the memory limit was last raised after an OOM kill or for memory pressure
+	Peer          Peer
+	RequestsWait  string // why the fleet's budget allows no larger memory request now; empty if it does
 
 	PressureRescues []time.Time // of the last MaxPressureRescues scale-ups for memory pressure, oldest first
+}
+
+// Peer is the component at the other end of a component's lists: the most enlarged etcd for an API server, and the API
+// server for the main etcd. It is zero unless that component was rescued.
+type Peer struct {
+	Name         string
+	Rescued      time.Time
+	LimitPercent int64 // its memory limit in percent of its initial one
 }
 
 // Live is how many pods the component has, without those that are ending.
@@ -88,6 +101,8 @@ type Decided struct {
 	Good     bool      // and that was good
 	Unserved int64     // of another API server for requests without a seat: how many there were in a second, in thousandths
 	Regret   time.Time // when it was taken back; zero if that is not known
+
+	BoostedFrom int64 // the CPU request that To returns to when its boost ends; zero without a boost
 }
 
 // Remember takes a decision that is newer than those before.
@@ -112,10 +127,19 @@ func (o *Observed) Remember(d Decided) {
 		if d.Source == PressureSource {
 			o.PressureRescues = append(slices.Clip(o.PressureRescues[max(0, len(o.PressureRescues)-MaxPressureRescues+1):]), d.At)
 		}
+		if IsRescue(d.Source) && d.To.Limits.Memory > d.From.Limits.Memory {
+			o.Rescued = d.At
+		}
+		if d.BoostedFrom > 0 && d.To.Requests.CPU > d.From.Requests.CPU {
+			o.Boosted = d.At
+		}
 		if o.Carried = d; d.AddsPod() {
 			o.Added = d
 		}
 	case Follow:
+		if d.Source == "boost" {
+			o.Released = d.At
+		}
 		o.Carried = d
 	case Restart, Stay, Hold:
 	}
@@ -142,7 +166,12 @@ func (d *Decided) Undoes(down *Decided) bool {
 	if d.Source == SourcePageCache { // the step down was not wrong, and its requests stay
 		return false
 	}
-	for _, r := range [...]Resource{CPU, Memory, Replicas} {
+	// A request that rises with its recommendation, or for a start, shows no harm.
+	routine := d.Source == "profile" || d.Source == "startup"
+	for _, r := range [...]Resource{CPU, Memory, MemoryRequest, Replicas} {
+		if routine && (r == CPU || r == MemoryRequest) {
+			continue
+		}
 		if down.Took(r, d.From) && d.To.Steered(r) >= down.From.Steered(r) {
 			return d.Decision == Up || d.Decision == Revert
 		}
@@ -197,7 +226,14 @@ type Pod struct {
 
 	EarlierUsage []Sample // of the pod's containers before the running one
 	Reclaim      Reclaim
+
+	Started time.Time // of the running container; zero if it is not known
+	CPUWait int64     // percent of the time in which a task waited for a CPU (PSI); zero if that is not known
+	NodeCPU NodeCPU
 }
+
+// NodeCPU is the CPU of a pod's node in millicores. Each amount is zero if it is not known.
+type NodeCPU struct{ Used, Allocatable int64 }
 
 // Throttle is how much a container was throttled for a while. They are ordered by time.
 type Throttle struct {

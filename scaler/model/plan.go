@@ -23,6 +23,8 @@ type Plan struct {
 	Verdicts  []Verdict // of the guards, for each resource up to the one that held
 	News      bool      // nobody was told of it within the hour
 	Recheck   time.Duration
+
+	BoostedFrom int64 // the CPU request that To returns to when its boost ends; zero without a boost
 }
 
 // Acts tells whether something is to be done.
@@ -33,7 +35,7 @@ func (p *Plan) Record() bool { return p.News || p.Acts() }
 
 // Decided is the plan as a record remembers it.
 func (p *Plan) Decided(at time.Time) Decided {
-	d := Decided{Decision: p.Decision, DryRun: p.DryRun, From: p.From, To: p.To, At: at, Source: p.Source}
+	d := Decided{Decision: p.Decision, DryRun: p.DryRun, From: p.From, To: p.To, At: at, Source: p.Source, BoostedFrom: p.BoostedFrom}
 	if p.Decision == Revert {
 		d.Reason = p.Reason
 	}
@@ -51,7 +53,7 @@ const (
 	Stay    Decision = "" // nothing calls for another size
 	Up      Decision = "Up"
 	Down    Decision = "Down"
-	Follow  Decision = "Follow"  // of CPU that the next hours do not need, in place
+	Follow  Decision = "Follow"  // of requests that the next hours do not need, or of a CPU boost; in place
 	Revert  Decision = "Revert"  // to a size that its pods can have, for they cannot get the decided one, or from a pod that has not helped
 	Restart Decision = "Restart" // of its pods, one after the other, so that they profit from their size
 	Hold    Decision = "Hold"    // something is called for, and a guard holds it

@@ -30,10 +30,13 @@ type Policy struct {
 	Factors      []int64 // in percent, for the first kill, the second, and so on
 	RepeatWithin time.Duration
 
+	TargetExceedance string // for the CPU recommendation, such as 0.25%; empty leaves it to the workload-recommender
+
 	BySize     bool  // whether the scale of the cluster counts
 	Profile    bool  // whether its recommendation counts
-	Below      int64 // percent of the size: what needs less is too large
+	Below      int64 // percent of the size: what needs less is too large; zero leaves it to estimator.Shrinks
 	DownWindow time.Duration
+	CPUWindow  time.Duration // replaces a longer DownWindow for a CPU request that changes in place; zero if it does not
 	History    time.Duration // that a profile has to have before anything is taken
 	DownStep   int64         // percent of the size that one step takes
 	Watch      time.Duration
@@ -51,6 +54,7 @@ type Policy struct {
 	Replicas         Count
 	UpCooldown       time.Duration
 	DownCooldown     time.Duration
+	BoostCooldown    time.Duration
 	Tolerance        int64 // percent
 	EarlyCheck       time.Duration
 	LateCheck        time.Duration
@@ -73,7 +77,7 @@ type Count struct{ Min, Max int64 }
 // Utilization is when a source calls for more.
 type Utilization struct {
 	Enabled    bool
-	Above      int64 // percent
+	Above      int64 // percent; zero for CPU makes it depend on evidence of contention
 	For        time.Duration
 	Projection time.Duration // growth that reaches the limit within this counts, too; zero for none
 }

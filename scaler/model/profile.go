@@ -89,6 +89,7 @@ type Idle struct {
 // Spells are those of all that is decided.
 type Spells struct {
 	CPU, Memory, Replicas Idle
+	MemoryRequest         Idle
 	Crowded               time.Time // since when more requests come than all API servers take at once, without a break; zero if that is not so
 	Needed                time.Time // when as many API servers as there are were needed last, to some hours; zero if nobody has seen that
 }
@@ -100,7 +101,9 @@ func (s *Spells) Of(r Resource) *Idle {
 		return &s.CPU
 	case Replicas:
 		return &s.Replicas
-	case Memory, MemoryRequest:
+	case MemoryRequest:
+		return &s.MemoryRequest
+	case Memory:
 	}
 	return &s.Memory
 }

@@ -24,7 +24,8 @@ func TestEveryGuardAndEstimatorHasAScenario(t *testing.T) {
 		all.Write(text)
 	}
 	for _, g := range guards {
-		if !strings.Contains(all.String(), "\nheld by "+g.name+",") && !strings.Contains(all.String(), "\nheld by "+g.name+" until") {
+		trims := g.name == "step" && strings.Contains(all.String(), "\nstep: ") // it never holds
+		if !trims && !strings.Contains(all.String(), "\nheld by "+g.name+",") && !strings.Contains(all.String(), "\nheld by "+g.name+" until") {
 			t.Errorf("guard %s holds in no file of testdata/scenarios", g.name)
 		}
 	}

@@ -1,12 +1,12 @@
 package plan
 
 import (
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/metapilot/metapilot/scaler/cause"
 	"github.com/metapilot/metapilot/scaler/estimator"
+	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -18,14 +18,15 @@ func Decide(o *model.Observed, p *model.Policy) model.Plan {
 	causes := cause.Find(o, p)
 	spells := idle(o, p, causes)
 	all := propose(o, p, &spells)
-	c := conclusion{plan: model.Plan{From: o.Size, To: o.Size, Wants: o.Size, Debt: Debt(o, p), Idle: spells, Proposals: all, Causes: causes}, o: o, p: p}
+	c := conclusion{plan: model.Plan{From: o.Size, To: o.Size, Wants: o.Size, Debt: Debt(o, p), Idle: spells, Proposals: all, Causes: causes, BoostedFrom: boost.Base(o)}, o: o, p: p}
 	for _, drafts := range [...][]*draft{
 		{wayBack(o, p, causes, all)},
 		{restore(o)},
 		{override(o, model.Memory), override(o, model.CPU)},
-		{grow(o, p, model.Memory, all), growRequest(o, p, all), grow(o, p, model.CPU, all), grow(o, p, model.Replicas, all)},
+		{grow(o, p, model.Memory, all), grow(o, p, model.CPU, all), grow(o, p, model.MemoryRequest, all), grow(o, p, model.Replicas, all)},
 		{restart(c.plan.Debt)},
-		{shrink(o, p, model.Memory, all), shrink(o, p, model.CPU, all)},
+		{release(all)},
+		{shrink(o, p, model.Memory, all), shrink(o, p, model.MemoryRequest, all), shrink(o, p, model.CPU, all)},
 	} {
 		for _, d := range drafts {
 			c.take(d)
@@ -48,12 +49,21 @@ func Decide(o *model.Observed, p *model.Policy) model.Plan {
 
 // idle is for how long each resource has been too large, and for how long there have been too many API servers, or too few.
 func idle(o *model.Observed, p *model.Policy, causes []model.Cause) model.Spells {
-	s := model.Spells{CPU: estimator.NextIdle(o, p, model.CPU), Memory: estimator.NextIdle(o, p, model.Memory)}
+	var s model.Spells
+	for _, r := range containerResources {
+		*s.Of(r) = estimator.NextIdle(o, p, r)
+	}
 	if o.Size.Replicas > 0 {
 		estimator.NextServers(o, p, causes, &s)
 	}
 	return s
 }
+
+// The resources of a container, and all that a decision can change.
+var (
+	containerResources = [...]model.Resource{model.Memory, model.MemoryRequest, model.CPU}
+	resources          = [...]model.Resource{model.Memory, model.MemoryRequest, model.CPU, model.Replicas}
+)
 
 // conclusion gathers what drafts come to.
 type conclusion struct {
@@ -66,7 +76,7 @@ type conclusion struct {
 
 // take asks the guards about a draft, if there is one.
 func (c *conclusion) take(d *draft) {
-	if d == nil {
+	if d == nil || c.superfluous(d) {
 		return
 	}
 	d.o, d.p, d.causes, d.on = c.o, c.p, c.plan.Causes, c.plan.To
@@ -93,12 +103,27 @@ func (c *conclusion) take(d *draft) {
 	c.plan.To, c.plan.Wants = d.size(c.plan.To), d.size(c.plan.Wants)
 	c.plan.Decision, c.plan.Reason = d.decision, joined(c.plan.Reason, d.reason)
 	c.plan.DryRun = d.mode() == model.DryRun
+	if d.resource == model.CPU {
+		c.plan.BoostedFrom = d.boostedFrom
+	}
+}
+
+// superfluous reports whether a larger memory request needs no decision of its own: a larger limit has brought it, or it
+// would be the only reason to replace the pods.
+func (c *conclusion) superfluous(d *draft) bool {
+	if d.resource != model.MemoryRequest || d.decision != model.Up {
+		return false
+	}
+	return d.value <= c.plan.To.Requests.Memory || c.o.Replaced && !d.urgent && c.done == nil
 }
 
 // end says what it comes to when nothing is to be done, and whether that is news.
 func (c *conclusion) end() {
 	p := &c.plan
 	p.Smaller = c.smaller()
+	if p.BoostedFrom >= p.To.Requests.CPU {
+		p.BoostedFrom = 0
+	}
 	if p.Held != nil {
 		p.Recheck, p.Source, p.Signal = until(c.o.Now, p.Held.Until), c.held.source, c.held.signal
 	}
@@ -116,64 +141,9 @@ func (c *conclusion) end() {
 	p.News = (p.Decision != model.Hold || !c.queued()) && news(c.o, p)
 }
 
-// queued: what is held waits for its turn among many, and nobody waits for it: less, or an API server that nothing calls for.
+// queued: what is held waits for its turn among many, and nobody waits for it: less, a memory request, or an API server that nothing calls for.
 func (c *conclusion) queued() bool {
-	return c.held.lowers() || c.held.alone() && c.plan.Held.Guard == fleetBudget
-}
-
-// draft is a decision about one resource, or about all pods, on its way through the guards, which may trim it.
-type draft struct {
-	o        *model.Observed
-	p        *model.Policy
-	causes   []model.Cause
-	decision model.Decision
-	resource model.Resource
-	value    int64 // steered amount
-	proven   int64 // what was seen to be needed
-	most     int64 // that a memory request may be; 0 for no bound
-	least    int64 // that a memory request has to be
-	back     model.Size
-	on       model.Size // what the drafts before this one made of the size
-	manual   bool       // it carries out or reverts an override
-	urgent   bool       // it rests on a kill
-	step     int64      // percent of the present size that it may reach
-	reason   string
-	source   string // that calls for it
-	signal   time.Time
-}
-
-// size is what the draft makes of a size.
-func (d *draft) size(on model.Size) model.Size {
-	switch d.decision {
-	case model.Revert:
-		return d.back
-	case model.Restart:
-		return on
-	case model.Up, model.Down, model.Follow, model.Stay, model.Hold:
-	}
-	next := on.With(d.resource, d.value, d.proven)
-	if d.most > 0 && d.resource == model.Memory {
-		next.Requests.Memory = min(next.Requests.Memory, max(d.most, on.Requests.Memory))
-	}
-	next.Requests.Memory = max(next.Requests.Memory, d.least)
-	return next
-}
-
-// lowers tells whether there is less of something then.
-func (d *draft) lowers() bool { return d.decision == model.Down || d.decision == model.Follow }
-
-// mode is what is done with the drafted decision. Restarts, regrets and reverts belong to growing; and what may not grow again does not shrink, so of
-// the two modes the stricter one counts.
-func (d *draft) mode() model.Mode {
-	switch {
-	case d.manual:
-		return model.Auto
-	case !d.lowers() || d.p.Up == model.Off || d.p.Down == model.Auto:
-		return d.p.Up
-	case d.p.Down == model.Off || d.p.Up == model.Auto:
-		return d.p.Down
-	}
-	return model.DryRun
+	return c.held.lowers() || (c.held.alone() || c.held.raisesRequest()) && c.plan.Held.Guard == fleetBudget
 }
 
 func propose(o *model.Observed, p *model.Policy, now *model.Spells) []model.Proposal {
@@ -190,109 +160,6 @@ func propose(o *model.Observed, p *model.Policy, now *model.Spells) []model.Prop
 	}
 	all = append(all, estimator.Regret(o, p, now)...)
 	return append(append(all, regrow(o, all)...), floors(o)...)
-}
-
-// grow drafts the largest proposal for a resource. One that rests on a kill makes it urgent, also where another one wants more.
-func grow(o *model.Observed, p *model.Policy, r model.Resource, proposals []model.Proposal) *draft {
-	d := &draft{decision: model.Up, resource: r}
-	regret := ""
-	for i := range proposals {
-		one := &proposals[i]
-		if !grows(o, one, r) {
-			continue
-		}
-		if one.Back {
-			regret = one.Says
-		}
-		if one.Value > d.value {
-			d.value, d.reason = one.Value, one.Says
-		}
-		if d.source == "" || one.Urgent {
-			d.source, d.signal = one.Source, one.Signal
-		}
-		d.proven, d.urgent, d.step = max(d.proven, one.Proven), d.urgent || one.Urgent, max(d.step, stepOf(o, p, one))
-	}
-	if d.value == 0 {
-		return nil
-	}
-	if regret != "" && regret != d.reason {
-		d.reason = joined(regret, d.reason)
-	}
-	d.value, d.proven = round(r, d.value), round(r, d.proven)
-	return d
-}
-
-// grows: it is about the resource, and proposes more of it than there is.
-func grows(o *model.Observed, one *model.Proposal, r model.Resource) bool {
-	return one.Resource == r && !one.Floor && one.Value > o.Size.Steered(r)
-}
-
-// stepOf is the largest step that the estimator's policy allows, in percent.
-func stepOf(o *model.Observed, p *model.Policy, one *model.Proposal) int64 {
-	switch have := o.Size.Steered(one.Resource); {
-	case one.Back:
-		return one.Value/max(have, 1)*100 + 200 // whatever it is: that much it had a while ago
-	case one.Urgent:
-		return max(slices.Max(p.Factors), p.Pressure.Factor)
-	}
-	return p.MaxStep
-}
-
-// shrink drafts what is proposed below the present amount, if nobody proposes more.
-func shrink(o *model.Observed, p *model.Policy, r model.Resource, proposals []model.Proposal) *draft {
-	if r == model.CPU && estimator.Follows(o, p) {
-		return nil
-	}
-	return reduce(&draft{decision: model.Down, resource: r}, o, p, proposals)
-}
-
-// follow drafts requests that are as the next hours need them.
-func follow(o *model.Observed, p *model.Policy, proposals []model.Proposal) (all [2]*draft) {
-	if estimator.Follows(o, p) {
-		all[0] = reduce(&draft{decision: model.Follow, resource: model.CPU}, o, p, proposals)
-	}
-	for i := range proposals {
-		if one := &proposals[i]; one.Resource == model.MemoryRequest && one.Value > 0 && !one.Urgent {
-			all[1] = &draft{decision: model.Follow, resource: one.Resource, value: round(one.Resource, one.Value), reason: one.Says, source: one.Source, signal: one.Signal}
-		}
-	}
-	return all
-}
-
-// reduce drafts the highest amount that is proposed below the present one; nil if there is none.
-func reduce(d *draft, o *model.Observed, p *model.Policy, proposals []model.Proposal) *draft {
-	r := d.resource
-	d.step = estimator.Shrinks(o, p, r).Step
-	for i := range proposals {
-		switch one := &proposals[i]; {
-		case one.Resource != r:
-		case one.Value > o.Size.Steered(r):
-			return nil
-		case one.Less && one.Value > d.value:
-			d.value, d.proven, d.reason, d.source = one.Value, one.Proven, one.Says, one.Source
-		}
-	}
-	if d.value == 0 {
-		return nil
-	}
-	if d.raise(o.Size.Steered(r), proposals); d.value >= o.Size.Steered(r) {
-		return nil
-	}
-	d.value, d.proven = round(r, d.value), round(r, d.proven)
-	return d
-}
-
-// raise it to what nothing is made smaller than, and say so if the step would come to it.
-func (d *draft) raise(from int64, proposals []model.Proposal) {
-	for i := range proposals {
-		one := &proposals[i]
-		if one.Resource != d.resource || !one.Floor || one.Value <= d.value {
-			continue
-		}
-		if d.value = one.Value; one.Value > from-from*d.step/100 {
-			d.reason = joined(d.reason, one.Says)
-		}
-	}
 }
 
 // Sizes are rounded up to what people read and schedulers like.
@@ -345,8 +212,9 @@ func Explain(p *model.Plan) string {
 		next = p.Wants
 	}
 	var b strings.Builder
-	for _, r := range [...]model.Resource{model.Memory, model.CPU, model.Replicas, model.MemoryRequest} {
-		if from, to := p.From.Steered(r), next.Steered(r); from != to && (r != model.MemoryRequest || p.Decision == model.Follow || p.Source == model.PressureSource && requestAlone(p.From, next)) {
+	for _, r := range resources {
+		withLimit := r == model.MemoryRequest && p.Decision != model.Down && p.From.Limits.Memory != next.Limits.Memory
+		if from, to := p.From.Steered(r), next.Steered(r); from != to && !withLimit {
 			b.WriteString(string(r) + " " + model.Short(r, from) + " -> " + model.Short(r, to) + ": ")
 		}
 	}

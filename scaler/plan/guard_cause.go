@@ -10,7 +10,7 @@ import (
 // comes only if none speaks against it, for where a disk is slow it makes that worse. Memory is never
 // held, for too little of it kills, and what is urgent neither; nor are as many API servers as replicas.min asks for.
 func guardCause(d *draft) model.Verdict {
-	if d.urgent || d.decision != model.Up || d.resource == model.Memory || d.owed() {
+	if d.prompt() || d.decision != model.Up || d.resource == model.Memory || d.raisesRequest() || d.owed() {
 		return passed
 	}
 	more := "more CPU"

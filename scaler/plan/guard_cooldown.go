@@ -10,7 +10,7 @@ import (
 
 // guardCooldown: a change shows only after a while, so the next one waits for it. A kill does not wait.
 func guardCooldown(d *draft) model.Verdict {
-	if d.urgent {
+	if d.prompt() || d.releases() { // the release of a boost has waited for cooldown.boost
 		return passed
 	}
 	if v := d.added(); v.Held {
@@ -47,7 +47,21 @@ func (d *draft) since() time.Time {
 		return latest(d.o.Grown, d.o.Reverted.At, lastKill(d.o))
 	case model.Up, model.Revert, model.Stay, model.Hold:
 	}
+	if d.unrelatedToLastScaleUp() {
+		return time.Time{}
+	}
 	return d.o.Grown
+}
+
+// unrelatedToLastScaleUp reports whether the last scale-up can have no effect on what the draft answers: a memory request
+// changes no usage, and CPU does nothing for a memory limit that is running out.
+func (d *draft) unrelatedToLastScaleUp() bool {
+	last := &d.o.Carried
+	if last.Decision != model.Up || d.o.Grown.After(last.At) || d.resource == model.MemoryRequest {
+		return false
+	}
+	sameLimit := last.From.Limits.Memory == last.To.Limits.Memory && last.From.Replicas == last.To.Replicas
+	return requestAlone(last.From, last.To) || d.resource == model.Memory && sameLimit
 }
 
 // followed is when the same request has followed, if that was the last change: its effect on what is used has to be seen first.

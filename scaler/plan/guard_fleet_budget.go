@@ -18,6 +18,9 @@ func guardFleetBudget(d *draft) model.Verdict {
 	if !d.urgent && d.decision == model.Up && d.alone() && d.o.Owed != "" {
 		return hold(d.o.Owed)
 	}
+	if d.raisesRequest() && d.o.RequestsWait != "" {
+		return hold(d.o.RequestsWait)
+	}
 	if d.urgent || d.decision != model.Restart && !d.o.Replaced {
 		return passed
 	}

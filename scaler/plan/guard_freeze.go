@@ -10,8 +10,9 @@ import (
 // that nobody can read holds what only disturbs, and no growth: that would cost more than it.
 func guardFreeze(d *draft) model.Verdict {
 	f, wait := &d.o.Freeze, d.o.Freeze.Choices
-	inPlace := d.resource == model.Memory && !d.o.Replaced || d.resource == model.CPU && estimator.Follows(d.o, d.p)
-	if d.urgent || d.decision == model.Up && inPlace {
+	memory := d.resource == model.Memory || d.resource == model.MemoryRequest
+	inPlace := memory && !d.o.Replaced || d.resource == model.CPU && estimator.Follows(d.o, d.p)
+	if d.prompt() || d.decision == model.Up && inPlace {
 		wait = f.Rescues
 	}
 	switch {

@@ -11,7 +11,7 @@ import (
 // with it; its request stays, so that the missing one is no harder to place. Another API server waits for those that are there: one that does not come
 // up is no reason for one more.
 func guardHealth(d *draft) model.Verdict {
-	if d.urgent || d.decision == model.Up && !d.o.Quorum && d.resource != model.Replicas {
+	if d.prompt() || d.decision == model.Up && !d.o.Quorum && d.resource != model.Replicas {
 		return passed
 	}
 	why := d.unwell()

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -62,6 +63,18 @@ func (d *draft) settles(most int64) bool {
 	return true
 }
 
+// takesWhatIsFree trims a boost or a memory request to the room on the node, if that is still worth a change.
+func (d *draft) takesWhatIsFree(room int64) bool {
+	from := d.o.Size.Steered(d.resource)
+	room = room / grain(d.resource) * grain(d.resource)
+	boosts := d.resource == model.CPU && boost.IsTemporary(d.source)
+	if !boosts && d.resource != model.MemoryRequest || room <= from || (room-from)*100 < from*d.p.Tolerance {
+		return false
+	}
+	d.value = min(d.value, room)
+	return true
+}
+
 // wasInfeasible: as much was tried within the last hour, and taken back.
 func (d *draft) wasInfeasible() (says string, end time.Time) {
 	tried, next := &d.o.Reverted, d.size(d.o.Size)
@@ -104,7 +117,7 @@ func (d *draft) fit(pod *model.Pod, node *model.Node, v *model.Verdict) {
 		}
 		v.Says = joined(v.Says, fmt.Sprintf("the limit is raised, but the request is capped at %s by the free capacity "+
 			"of node %s", model.Short(d.resource, d.most), node.Name))
-	case d.settles(room):
+	case d.settles(room), d.takesWhatIsFree(room):
 		v.Says = joined(v.Says, fmt.Sprintf("capped from %s to the free capacity of node %s",
 			model.Short(d.resource, want), node.Name))
 	default:

@@ -8,7 +8,7 @@ import (
 
 // guardStep trims a step that is too large: what is still missing comes with the next one, when the effect of this one was seen. Pods come and go one by one.
 func guardStep(d *draft) model.Verdict {
-	if d.resource == model.Replicas || d.resource == model.MemoryRequest {
+	if d.resource == model.Replicas || d.resource == model.MemoryRequest && !d.lowers() {
 		return passed
 	}
 	from, wanted := d.o.Size.Steered(d.resource), d.value
@@ -16,14 +16,11 @@ func guardStep(d *draft) model.Verdict {
 	case model.Up:
 		d.value = min(d.value, round(d.resource, from*d.step/100))
 	case model.Down, model.Follow:
-		d.value = max(d.value, round(d.resource, from-from*d.step/100))
+		// A step is at least one unit of rounding, or a small request could never fall.
+		d.value = max(d.value, round(d.resource, from-max(from*d.step/100, grain(d.resource))))
 	case model.Restart, model.Revert, model.Stay, model.Hold:
 	}
-	switch {
-	case d.lowers() && d.value >= from:
-		return hold(fmt.Sprintf("a step of %d%% of %s is lost in rounding; raise scaleDown.maxStepPercent",
-			d.step, model.Short(d.resource, from)))
-	case d.value == wanted:
+	if d.value == wanted {
 		return passed
 	}
 	return model.Verdict{Says: fmt.Sprintf("%s change limited from %s to %s by the maximum step of %d%%",

@@ -9,7 +9,8 @@ import (
 // guardTolerance: a small change is not worth it, unless something dies without. A pod more or less is no small one.
 func guardTolerance(d *draft) model.Verdict {
 	from := d.o.Size.Steered(d.resource)
-	if d.urgent || d.decision == model.Restart || d.resource == model.Replicas || max(d.value-from, from-d.value)*100 >= from*d.p.Tolerance {
+	exempt := d.urgent || d.raisesRequest() || d.releases() // their estimators apply the tolerance
+	if exempt || d.decision == model.Restart || d.resource == model.Replicas || max(d.value-from, from-d.value)*100 >= from*d.p.Tolerance {
 		return passed
 	}
 	return hold(fmt.Sprintf("the %s change is smaller than %d%% (tolerancePercent)", d.resource, d.p.Tolerance))

@@ -7,11 +7,12 @@ import (
 
 // guardWatch: the next step down waits until the one before it was watched for long enough.
 func guardWatch(d *draft) model.Verdict {
-	if !d.lowers() {
+	if !d.lowers() || d.releases() {
 		return passed
 	}
 	until, watched := estimator.Watched(d.o, d.p)
-	if end := d.o.Shrunk.Add(d.p.Watch); !watched && !d.o.Shrunk.IsZero() && d.o.Now.Before(end) { // its record is gone, or was not seen yet
+	last := latest(d.o.Shrunk, d.o.Released) // its record is gone or was not seen yet, or it was the end of a boost
+	if end := last.Add(d.p.Watch); !watched && !last.IsZero() && d.o.Now.Before(end) {
 		until, watched = end, true
 	}
 	if !watched {

@@ -34,14 +34,24 @@ func news(o *model.Observed, plan *model.Plan) bool {
 		again = DownAgain
 	case model.Up, model.Restart, model.Revert, model.Stay:
 	}
+	if requestAlone(plan.From, to) { // most components of a fleet in a dry run would get one
+		again = DownAgain
+	}
 	same := last.Decision == plan.Decision && last.DryRun == plan.DryRun && last.Guard == guard && told(last.To, to, plan.From)
 	return !same || o.Now.Sub(last.At) >= again
+}
+
+// requestAlone reports whether only the memory request grows.
+func requestAlone(from, to model.Size) bool {
+	grows := from.Requests.Memory < to.Requests.Memory
+	from.Requests.Memory = to.Requests.Memory
+	return grows && from == to
 }
 
 // told: what is wanted was wanted before. That less of it is left is no news, for noise takes a wish away and brings it back. A restart wants no other
 // size, and is told anew for another one.
 func told(before, wanted, have model.Size) bool {
-	for _, r := range [...]model.Resource{model.CPU, model.Memory, model.Replicas} {
+	for _, r := range resources {
 		was, is, has := before.Steered(r), wanted.Steered(r), have.Steered(r)
 		left := is == has && wanted != have || has < is && is <= was
 		if !left && (was == has && is != has || !near(was, is, r)) {
@@ -53,7 +63,7 @@ func told(before, wanted, have model.Size) bool {
 
 // SameWish tells whether two sizes that were wanted one after the other differ by noise alone: neither wants more of something that the other leaves as it is.
 func SameWish(before, now, have model.Size) bool {
-	for _, r := range [...]model.Resource{model.CPU, model.Memory, model.Replicas} {
+	for _, r := range resources {
 		was, is, has := before.Steered(r), now.Steered(r), have.Steered(r)
 		if cmp.Compare(was, has) != cmp.Compare(is, has) || !near(was, is, r) {
 			return false

@@ -48,7 +48,25 @@ func randomCase(seed uint64) (*model.Observed, *model.Policy) {
 	d.readings(o, p)
 	o.Turn.Open = !d.one(8)
 	d.count(o, p)
+	d.contention(o)
 	return o, p
+}
+
+// contention adds busy nodes, starting pods, a rescued peer and a boost that is under way.
+func (d dice) contention(o *model.Observed) {
+	o.Initial = o.Size.With(model.Memory, max(o.Size.Steered(model.Memory)/(1+d.Int64N(4)), 2<<20), 0)
+	for i := range o.Pods {
+		pod := &o.Pods[i]
+		pod.NodeCPU = model.NodeCPU{Used: d.Int64N(3) * 950, Allocatable: 2000}
+		pod.Started, pod.CPUWait = start.Add(-d.span(time.Hour)), d.Int64N(12)
+	}
+	if d.one(8) {
+		o.Peer = model.Peer{Name: "peer", Rescued: start.Add(-d.span(time.Hour)), LimitPercent: 100 + d.Int64N(500)}
+	}
+	if from := o.Size.With(model.CPU, o.Size.Requests.CPU/3, 0); d.one(8) && o.Carried.At.IsZero() {
+		at := start.Add(-d.span(time.Hour))
+		o.Remember(model.Decided{Decision: model.Up, From: from, To: o.Size, At: at, BoostedFrom: from.Requests.CPU})
+	}
 }
 
 // profile is what a recommender may say, and what was known of it before.
@@ -72,6 +90,7 @@ func (d dice) profile(o *model.Observed, p *model.Policy) {
 			*o.Idle.Of(r) = model.Idle{Since: start.Add(-d.span(30 * time.Hour)), Seen: start.Add(-d.span(15 * time.Minute)), Highest: target}
 		}
 	}
+	o.Idle.MemoryRequest = o.Idle.Memory
 }
 
 // oversize makes a component that may shrink, but for a blemish now and then.
@@ -90,6 +109,7 @@ func (d dice) oversize(o *model.Observed) {
 		*o.Profile.Of(r) = model.Recommendation{Target: target, Upper: target, Since: start.Add(-20*time.Hour - d.span(72*time.Hour))}
 		*o.Idle.Of(r) = model.Idle{Since: start.Add(-11*time.Hour - d.span(20*time.Hour)), Seen: start.Add(-d.span(4 * time.Minute)), Highest: target}
 	}
+	o.Idle.MemoryRequest = o.Idle.Memory
 	if before := o.Size.With(model.Memory, o.Size.Steered(model.Memory)*4/3, 0); d.one(3) {
 		down := model.Decided{Decision: model.Down, From: before, To: o.Size, At: start.Add(-d.span(3 * time.Hour)), Stored: true}
 		down.Had = down.At.Add(time.Minute)
@@ -315,7 +335,10 @@ func checkChanges(t *testing.T, plan *model.Plan) {
 
 // Shrinking raises nothing, goes no further than a step, the bounds and what is recommended and used, and rests on knowing all that.
 func checkLess(t *testing.T, o *model.Observed, p *model.Policy, plan *model.Plan) {
-	if plan.Decision == model.Follow {
+	switch {
+	case plan.Decision == model.Follow && plan.Source == "boost":
+		checkRelease(t, o, plan)
+	case plan.Decision == model.Follow:
 		checkFollows(t, o, p, plan)
 	}
 	if plan.Decision != model.Down {
@@ -332,6 +355,34 @@ func checkLess(t *testing.T, o *model.Observed, p *model.Policy, plan *model.Pla
 		if plan.To.Steered(r) != plan.From.Steered(r) {
 			checkStepDown(t, o, p, plan, r)
 			checkReason(t, o, p, r)
+		}
+	}
+	checkMemoryIsCovered(t, o, plan)
+}
+
+// A scale-down leaves the memory request above usage, and the limit at or above its initial value.
+func checkMemoryIsCovered(t *testing.T, o *model.Observed, plan *model.Plan) {
+	from, to := plan.From, plan.To
+	if to.Limits.Memory < min(from.Limits.Memory, o.Initial.Limits.Memory) {
+		t.Errorf("the limit falls below the initial %s: %s", words(o.Initial), words(to))
+	}
+	for i := range o.Pods {
+		if used := estimator.Peak(&o.Pods[i], model.Memory); to.Requests.Memory < min(used, from.Requests.Memory) {
+			t.Errorf("%s uses %d bytes, and gets %s", o.Pods[i].Name, used, words(to))
+		}
+	}
+}
+
+// The end of a boost lowers only CPU, by at most half, and never below the request from before it or known usage.
+func checkRelease(t *testing.T, o *model.Observed, plan *model.Plan) {
+	from, to := plan.From, plan.To
+	if from.Requests.Memory != to.Requests.Memory || from.Limits.Memory != to.Limits.Memory || o.Carried.BoostedFrom == 0 ||
+		to.Requests.CPU >= from.Requests.CPU || to.Requests.CPU < max(from.Requests.CPU/2, o.Carried.BoostedFrom) {
+		t.Errorf("a boost from %dm goes from %s to %s", o.Carried.BoostedFrom, words(from), words(to))
+	}
+	for i := range o.Pods {
+		if pod := &o.Pods[i]; !pod.Ready || len(pod.Usage) == 0 {
+			t.Errorf("a boost is reduced, although %s is not ready or has no usage", pod.Name)
 		}
 	}
 }
@@ -362,7 +413,7 @@ func checkPodsAreWell(t *testing.T, o *model.Observed) {
 
 func checkStepDown(t *testing.T, o *model.Observed, p *model.Policy, plan *model.Plan, r model.Resource) {
 	from, to := plan.From.Steered(r), plan.To.Steered(r)
-	least := max(o.Profile.Of(r).Target, min(p.Min.Of(r), from), from-from*p.DownStep/100)
+	least := max(o.Profile.Of(r).Target, min(p.Min.Of(r), from), from-max(from*p.DownStep/100, grain(r)))
 	if to > from || to < least || plan.To.Requests.Of(r) > plan.From.Requests.Of(r) || plan.To.Limits.Of(r) > plan.From.Limits.Of(r) {
 		t.Errorf("%s goes from %d to %d, and at least %d is right", r, from, to, least)
 	}
@@ -370,7 +421,11 @@ func checkStepDown(t *testing.T, o *model.Observed, p *model.Policy, plan *model
 
 func checkReason(t *testing.T, o *model.Observed, p *model.Policy, r model.Resource) {
 	known, spell := o.Profile.Of(r), o.Idle.Of(r)
-	if p.DownWindow > 0 && o.Now.Sub(spell.Since) < p.DownWindow || o.Now.Sub(known.Since) < 24*time.Hour || known.Gaps > 20 {
+	window := p.DownWindow
+	if r == model.CPU && p.Below == 0 && o.Size.Limits.CPU == 0 {
+		window = min(window, p.CPUWindow)
+	}
+	if window > 0 && o.Now.Sub(spell.Since) < window || o.Now.Sub(known.Since) < 24*time.Hour || known.Gaps > 20 {
 		t.Errorf("%s shrinks after %s of %s, known since %s with %d%% of gaps", r, o.Now.Sub(spell.Since), p.DownWindow, known.Since, known.Gaps)
 	}
 	if r == model.Memory && o.Quorum && !o.Windows.Open {
@@ -432,7 +487,8 @@ func checkComesToRest(t *testing.T, o *model.Observed, p *model.Policy) {
 			pod := &o.Pods[i]
 			pod.Actual, pod.Pending, pod.Says = pod.Size, "", ""
 		}
-		if next := Decide(o, p); acts(&plan) && acts(&next) && !less(&next, &plan) {
+		freesLimit := plan.Decision == model.Follow && plan.To.Requests.Memory < plan.From.Requests.Memory
+		if next := Decide(o, p); acts(&plan) && acts(&next) && !less(&next, &plan) && !freesLimit {
 			t.Errorf("%s, and at once %s: %s", told[len(told)-1], verb(&next), Explain(&next))
 		}
 	}

@@ -18,7 +18,7 @@ func restart(debt string) *draft {
 func Debt(o *model.Observed, p *model.Policy) string {
 	for i := range o.Pods {
 		pod := &o.Pods[i]
-		if pod.GoMemLimit > 0 && pod.Running && !pod.Terminating && pod.Size.Limits.Memory > 0 && misled(pod, p) {
+		if pod.GoMemLimit > 0 && pod.Running && !pod.Terminating && pod.Size.Limits.Memory > 0 && misled(o, p, pod) {
 			return pod.Name + " still runs with GOMEMLIMIT " + model.Short(model.Memory, pod.GoMemLimit) +
 				" from its old memory limit; a restart updates it"
 		}
@@ -26,14 +26,14 @@ func Debt(o *model.Observed, p *model.Policy) string {
 	return ""
 }
 
-// misled: the program was told of more memory than there is, or of less. Where limits have room to spare, less matters only to a program that uses much of
-// what it was told: it collects garbage for want of memory that it has.
-func misled(pod *model.Pod, p *model.Policy) bool {
-	right := units.GoMemLimit(pod.Size.Limits.Memory)
-	if p.Follow && pod.GoMemLimit < right && len(pod.Usage) > 0 {
-		return estimator.Peak(pod, model.Memory)*100 > pod.GoMemLimit*hardUp
+// misled reports whether a process runs with a GOMEMLIMIT that is too low for its limit, and has a use for more. One
+// that is too high is left alone: a lower limit is a saving, which is worth no restart.
+func misled(o *model.Observed, p *model.Policy, pod *model.Pod) bool {
+	if pod.GoMemLimit >= units.GoMemLimit(pod.Size.Limits.Memory) {
+		return false
 	}
-	return pod.GoMemLimit != right
+	needed := o.Now.Sub(o.Rescued) < dayLater || o.Override.Of(model.Memory) > 0
+	return needed && !p.Follow || len(pod.Usage) == 0 || estimator.Peak(pod, model.Memory)*100 > pod.GoMemLimit*hardUp
 }
 
 // hardUp is from how much use of what it was told, in percent, a Go program collects garbage more often than otherwise: with GOGC at 100 its heap doubles

@@ -118,7 +118,7 @@ func memoryWaits(o *model.Observed, p *model.Policy, causes []model.Cause, propo
 		return true
 	case o.Now.Sub(last.At) < roomSoon:
 		return false
-	case slices.ContainsFunc(o.Pods, limitWaits), last.Decision == model.Follow && last.From.Requests.Memory < last.To.Requests.Memory:
+	case slices.ContainsFunc(o.Pods, limitWaits), last.From.Limits == last.To.Limits && last.From.Requests.Memory < last.To.Requests.Memory:
 		return true
 	}
 	d := grow(o, p, model.Memory, proposals)

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -30,11 +31,14 @@ func TestScenarios(t *testing.T) {
 
 // commands of the scenario files. Amounts are written request/limit.
 var commands = map[string]func(*testing.T, *world, *datadriven.TestData) string{
-	// component NAME [pods=N] [quorum] cpu=50m memory=96Mi/512Mi: what it is all about, with all its pods well.
+	// component NAME [pods=N] [quorum] [replaced] cpu=50m memory=96Mi/512Mi [initial=512Mi]: what it is all about, with all its pods well.
+	// Without initial, its memory limit counts as an emergency size.
 	"component": func(t *testing.T, w *world, d *datadriven.TestData) string {
 		pods := 1
 		d.MaybeScanArgs(t, "pods", &pods)
 		w.build(d.CmdArgs[0].Key, pods, d.HasArg("quorum"), size(t, d))
+		w.o.Initial.Limits.Memory = amount(t, d, model.Memory, cmp.Or(value(d, "initial"), "32Mi"))
+		w.o.Replaced = d.HasArg("replaced")
 		return ""
 	},
 	// size cpu= memory= [pods]: decided by somebody else; with pods, carried out as well.
@@ -51,6 +55,15 @@ var commands = map[string]func(*testing.T, *world, *datadriven.TestData) string{
 	"new-policy": func(t *testing.T, w *world, d *datadriven.TestData) string {
 		w.spec = v1alpha1.ClusterScalerSpec{}
 		return merge(t, w, d)
+	},
+	// fixed-thresholds: a ScalingPolicy of the fleet sets sources.cpu.abovePercent to 80 and scaleDown.belowPercent to 40.
+	"fixed-thresholds": func(_ *testing.T, w *world, _ *datadriven.TestData) string {
+		fleet := v1alpha1.ScalingPolicy{}
+		fleet.Namespace, fleet.Name = v1alpha1.SystemNamespace, "fleet"
+		fleet.Spec.Defaults.Sources.CPU.AbovePercent = new(v1alpha1.Percent(80))
+		fleet.Spec.Defaults.ScaleDown.BelowPercent = new(v1alpha1.Percent(40))
+		w.policies = []v1alpha1.ScalingPolicy{fleet}
+		return ""
 	},
 	// after: time passes.
 	"after": func(t *testing.T, w *world, d *datadriven.TestData) string {
@@ -96,11 +109,30 @@ var commands = map[string]func(*testing.T, *world, *datadriven.TestData) string{
 		podOf(t, w, d).Actual = size(t, d)
 		return ""
 	},
+	// contention POD [node=PERCENT] [wait=PERCENT] [started]: CPU usage of its node, its own wait for CPU, and a start now.
+	"contention": func(t *testing.T, w *world, d *datadriven.TestData) string {
+		pod := podOf(t, w, d)
+		pod.NodeCPU, pod.CPUWait = model.NodeCPU{Allocatable: 100}, 0
+		d.MaybeScanArgs(t, "node", &pod.NodeCPU.Used)
+		d.MaybeScanArgs(t, "wait", &pod.CPUWait)
+		if d.HasArg("started") {
+			pod.Started = w.o.Now
+		}
+		return ""
+	},
+	// peer NAME percent=300: that component was rescued now, and has so much of its initial limit.
+	"peer": func(t *testing.T, w *world, d *datadriven.TestData) string {
+		w.o.Peer = model.Peer{Name: d.CmdArgs[0].Key, Rescued: w.o.Now}
+		d.ScanArgs(t, "percent", &w.o.Peer.LimitPercent)
+		return ""
+	},
+	// requests-wait, and why: the fleet's budget for larger memory requests is used up. Without words it is not.
+	"requests-wait": func(_ *testing.T, w *world, d *datadriven.TestData) string { w.o.RequestsWait = d.Input; return "" },
 	// throttled POD percent=40 over=30s: a kubelet tells so now.
 	"throttled": throttled,
 	// metrics [FAULT]: the metrics API fails, or answers again.
 	"metrics": func(_ *testing.T, w *world, d *datadriven.TestData) string { w.fault = d.Input; return "" },
-	// profile [age=72h] [gaps=3] [silent=11m] [frozen] [cpu=TARGET/UPPER] [memory=TARGET/UPPER]: of the workload, by the algorithm peak-trend.
+	// profile [age=72h] [gaps=3] [silent=11m] [frozen] [cpu=TARGET/UPPER] [memory=TARGET/UPPER] [peak=MEMORY]: of the workload, by the algorithm peak-trend.
 	"profile": profile,
 	// reading POD: what its program says from now on, as YAML of a model.Reading; nothing for nothing.
 	"reading": func(t *testing.T, w *world, d *datadriven.TestData) string {
@@ -209,6 +241,8 @@ func probe(t *testing.T, w *world, d *datadriven.TestData) string {
 	w.o.Probe = model.Probe{Asked: true, At: w.o.Now, Since: since}
 	switch d.CmdArgs[0].Key {
 	case "answers":
+	case "slow":
+		w.o.Probe.Slow = true
 	case "failing":
 		w.o.Probe.Failing, w.o.Probe.Says = true, d.Input
 	case "unknown":
@@ -294,7 +328,7 @@ func profile(t *testing.T, w *world, d *datadriven.TestData) string {
 			Target: amount(t, d, r, target), Upper: amount(t, d, r, upper), Since: w.o.Now.Add(-duration(t, d, age)), Gaps: gaps,
 		}
 	}
-	p.CPU.Recent = recent
+	p.CPU.Recent, p.Memory.Peak = recent, amount(t, d, model.Memory, value(d, "peak"))
 	w.o.Profile = p
 	return ""
 }
@@ -472,6 +506,9 @@ func describe(p *model.Plan) string {
 	if p.To != p.From {
 		fmt.Fprintf(&out, "size %s -> %s\n", words(p.From), words(p.To))
 	}
+	if p.BoostedFrom > 0 && p.To != p.From {
+		fmt.Fprintf(&out, "boosted from %dm\n", p.BoostedFrom)
+	}
 	if p.Wants != p.To {
 		fmt.Fprintf(&out, "wants %s\n", words(p.Wants))
 	}
@@ -501,9 +538,15 @@ func verb(p *model.Plan) string {
 	return string(p.Decision)
 }
 
+// quiet estimators are left out when they abstain.
+var quiet = map[string]bool{"memory-peer": true, "cpu-startup": true, "cpu-boost": true}
+
 func explain(p *model.Plan) string {
 	var out strings.Builder
 	for _, one := range p.Proposals {
+		if one.Value == 0 && quiet[one.Estimator] {
+			continue
+		}
 		if one.Value == 0 {
 			fmt.Fprintf(&out, "%s abstains: %s\n", one.Estimator, one.Says)
 			continue

@@ -4,14 +4,12 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
 // lessens notes what became of a step down.
 func (c *conclusion) lessens(d *draft, last *model.Verdict) {
-	if d.resource == model.MemoryRequest {
-		return
-	}
 	c.queues(d, last)
 	if c.less == nil {
 		c.less = map[model.Resource]string{}
@@ -35,14 +33,20 @@ func (c *conclusion) smaller() string {
 	if c.p.Down == model.Off {
 		return "mode.down is Off"
 	}
-	memory, cpu, fewer := c.whyNot(model.Memory), c.whyNot(model.CPU), ""
-	if c.o.Size.Replicas > 0 {
-		fewer = "; replicas: " + c.whyNot(model.Replicas)
+	memory, cpu, others := c.whyNot(model.Memory), c.whyNot(model.CPU), ""
+	if c.o.Size.Steered(model.MemoryRequest) > 0 {
+		if initial := c.o.Initial.Limits.Memory; initial > 0 && c.o.Size.Limits.Memory > initial {
+			others = "; memory limit: " + memory
+		}
+		memory = c.whyNot(model.MemoryRequest)
 	}
-	if memory == cpu && fewer == "" {
+	if c.o.Size.Replicas > 0 {
+		others += "; replicas: " + c.whyNot(model.Replicas)
+	}
+	if memory == cpu && others == "" {
 		return memory
 	}
-	return "memory: " + memory + "; cpu: " + cpu + fewer
+	return "memory: " + memory + "; cpu: " + cpu + others
 }
 
 // whyNot is what keeps one resource from shrinking, or what became of its step down.
@@ -56,11 +60,14 @@ func (c *conclusion) whyNot(r model.Resource) string {
 		case one.Resource != r:
 		case one.Floor && one.Value >= c.o.Size.Steered(r):
 			return one.Says
+		case one.Value > c.o.Size.Steered(r) && r == model.MemoryRequest && c.o.Replaced:
+			return "the request is below the week's peak, and is raised with the next scale-up that replaces the pods"
 		case one.Value > c.o.Size.Steered(r):
 			return "a scale-up is proposed"
 		case one.Less:
 			says = "another change takes priority"
-		case strings.HasSuffix(one.Estimator, "-profile"), r == model.Replicas:
+		case strings.HasSuffix(one.Estimator, "-profile"), one.Estimator == "memory-request", r == model.Replicas,
+			one.Estimator == "cpu-boost" && boost.Base(c.o) > 0:
 			says = one.Says
 		}
 	}

@@ -33,6 +33,7 @@ type world struct {
 	says    map[string]*model.Reading // by pod, as of now
 	plan    model.Plan                // the last one
 
+	policies    []v1alpha1.ScalingPolicy
 	replicas    int // that it should have, where their number is not decided
 	groupMoves  int // of its group within groupWithin
 	groupWithin time.Duration
@@ -90,7 +91,7 @@ func (w *world) look() *model.Observed {
 
 // policy that the ClusterScaler has for the component.
 func (w *world) policy() model.Policy {
-	return policy.For(Defaults(), &v1alpha1.ClusterScaler{Spec: w.spec}, nil).Of(w.o.Component).Policy
+	return policy.For(Defaults(), &v1alpha1.ClusterScaler{Spec: w.spec}, w.policies).Of(w.o.Component).Policy
 }
 
 func (w *world) decide() *model.Plan {

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -43,6 +44,7 @@ func (e *Effective) loops(r model.Resource) (all []Conflict) {
 	if r == model.Memory {
 		source, target, aboveField, targetField = e.Memory, e.MemoryTarget, memoryAbove, memoryTarget
 	}
+	source.Above = cmp.Or(source.Above, 100) // an unset threshold is never higher
 	if grows := source.Enabled && e.Estimate; grows && target > source.Above {
 		all = e.conflict(fmt.Sprintf("%%s is above %%s, so every scale-up would trigger another; "+
 			"set the target to at most %d", source.Above), targetField, aboveField)

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -55,6 +56,7 @@ var fields = []field{
 	percent(memoryTarget, func(s *said) *v1alpha1.Percent { return s.Estimators.Utilization.MemoryTargetPercent }, func(p *model.Policy) *int64 { return &p.MemoryTarget }),
 	percent("estimators.utilization.maxStepPercent", func(s *said) *v1alpha1.Percent { return s.Estimators.Utilization.MaxStepPercent }, func(p *model.Policy) *int64 { return &p.MaxStep }),
 	flag("estimators.profile.enabled", func(s *said) *bool { return s.Estimators.Profile.Enabled }, func(p *model.Policy) *bool { return &p.Profile }),
+	{"estimators.profile.targetExceedance", takeTargetExceedance, func(p *model.Policy) string { return cmp.Or(p.TargetExceedance, unset) }},
 	flag("estimators.size.enabled", func(s *said) *bool { return s.Estimators.Size.Enabled }, func(p *model.Policy) *bool { return &p.BySize }),
 
 	bound(minCPU, model.CPU, func(s *said) v1alpha1.Quantities { return v1alpha1.Quantities(s.Bounds.Min) }, func(p *model.Policy) *model.Amounts { return &p.Min }),
@@ -70,8 +72,9 @@ var fields = []field{
 	}},
 	span("cooldown.up", func(s *said) *metav1.Duration { return s.Cooldown.Up }, func(p *model.Policy) *time.Duration { return &p.UpCooldown }),
 	span("cooldown.down", func(s *said) *metav1.Duration { return s.Cooldown.Down }, func(p *model.Policy) *time.Duration { return &p.DownCooldown }),
+	span("cooldown.boost", func(s *said) *metav1.Duration { return s.Cooldown.Boost }, func(p *model.Policy) *time.Duration { return &p.BoostCooldown }),
 	percent(below, func(s *said) *v1alpha1.Percent { return s.ScaleDown.BelowPercent }, func(p *model.Policy) *int64 { return &p.Below }),
-	span("scaleDown.window", func(s *said) *metav1.Duration { return s.ScaleDown.Window }, func(p *model.Policy) *time.Duration { return &p.DownWindow }),
+	{"scaleDown.window", takeWindow, showWindow},
 	percent(downStep, func(s *said) *v1alpha1.Percent { return s.ScaleDown.MaxStepPercent }, func(p *model.Policy) *int64 { return &p.DownStep }),
 	span("scaleDown.history", func(s *said) *metav1.Duration { return s.ScaleDown.History }, func(p *model.Policy) *time.Duration { return &p.History }),
 	span("scaleDown.watch", func(s *said) *metav1.Duration { return s.ScaleDown.Watch }, func(p *model.Policy) *time.Duration { return &p.Watch }),
@@ -96,6 +99,9 @@ const (
 	maxCPU, maxMemory       = "bounds.max.cpu", "bounds.max.memory"
 	below, downStep         = "scaleDown.belowPercent", "scaleDown.maxStepPercent"
 )
+
+// unset is shown for a field whose default is not a single value.
+const unset = "unset"
 
 // indexOf a field by its name.
 func indexOf(name string) int {
@@ -129,7 +135,12 @@ func percent(name string, from func(*said) *v1alpha1.Percent, into func(*model.P
 			*into(p) = int64(*v)
 		}
 		return v != nil
-	}, func(p *model.Policy) string { return fmt.Sprint(*into(p)) }}
+	}, func(p *model.Policy) string {
+		if *into(p) == 0 {
+			return unset
+		}
+		return fmt.Sprint(*into(p))
+	}}
 }
 
 func span(name string, from func(*said) *metav1.Duration, into func(*model.Policy) *time.Duration) field {
@@ -172,6 +183,27 @@ func takeFactors(p *model.Policy, s *said) bool {
 		p.Factors[i] = int64(f)
 	}
 	return true
+}
+
+func takeTargetExceedance(p *model.Policy, s *said) bool {
+	p.TargetExceedance = cmp.Or(s.Estimators.Profile.TargetExceedance, p.TargetExceedance)
+	return s.Estimators.Profile.TargetExceedance != ""
+}
+
+// takeWindow applies a window to all resources, also to the one with a shorter default.
+func takeWindow(p *model.Policy, s *said) bool {
+	if s.ScaleDown.Window == nil {
+		return false
+	}
+	p.DownWindow, p.CPUWindow = s.ScaleDown.Window.Duration, 0
+	return true
+}
+
+func showWindow(p *model.Policy) string {
+	if p.CPUWindow == 0 || p.Below > 0 {
+		return Short(p.DownWindow)
+	}
+	return Short(p.DownWindow) + " (CPU: " + Short(p.CPUWindow) + ")"
 }
 
 func takeReplicas(p *model.Policy, s *said) bool {

@@ -38,9 +38,10 @@ func New(cs *v1alpha1.ClusterScaler, o *model.Observed, p *model.Plan) *v1alpha1
 			Disruptive: Disruptive(o, p),
 			SeenAt:     metav1.NewMicroTime(o.Now), DecidedAt: metav1.NewMicroTime(o.Now),
 			From: convert.SizeToAPI(p.From), To: convert.SizeToAPI(outcomeSize(p)),
-			Pods:   int32(o.Live()),
-			Saving: saving(o, p),
-			Kills:  Kills(o), Evidence: evidence(o, p), Causes: Causes(p.Causes),
+			BoostedFrom: convert.BoostedFromToAPI(p.BoostedFrom),
+			Pods:        int32(o.Live()),
+			Saving:      saving(o, p),
+			Kills:       Kills(o), Evidence: evidence(o, p), Causes: Causes(p.Causes),
 			Proposals: convert.ProposalsToAPI(p.Proposals), Guards: convert.VerdictsToAPI(p.Verdicts),
 		},
 	}

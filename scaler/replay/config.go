@@ -14,6 +14,7 @@ type Component struct {
 	GoMemLimit bool // its program is told its memory limit when a pod starts, so that a new limit leaves a restart to be made
 	Replicas   int  // at least one
 	Size       model.Size
+	Initial    model.Size   // without any decision of the scaler; Size if it is zero
 	Scale      model.Scale  // of the tenant's cluster, if it is known
 	BySize     model.BySize // what others of its scale need; nothing if it is empty
 }

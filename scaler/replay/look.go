@@ -170,7 +170,7 @@ func (r *Run) observe() *model.Policy {
 	if r.config.Profile != nil && !o.Profile.LastSample.IsZero() {
 		o.Profile.LastSample = o.Now
 	}
-	for _, spell := range [...]*model.Idle{&o.Idle.CPU, &o.Idle.Memory} { // the cluster-scaler has looked since the last step, and seen the same
+	for _, spell := range [...]*model.Idle{&o.Idle.CPU, &o.Idle.Memory, &o.Idle.MemoryRequest} { // the cluster-scaler has looked since the last step, and seen the same
 		if before := o.Now.Add(-minute); !spell.Since.IsZero() && before.After(spell.Seen) {
 			spell.Seen = before
 		}

@@ -6,19 +6,24 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/scaler/estimator"
+	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
 // plain estimators say what they propose, and are cheap where that is nothing. The others explain at length why they propose nothing; asks knows when.
 var plain = slices.DeleteFunc(slices.Clone(estimator.All), func(e estimator.Estimator) bool {
-	return slices.Contains([]string{"cpu-profile", "memory-profile", "cpu-size", "memory-size", "list-room", "memory-request"}, e.Name)
+	return slices.Contains([]string{
+		"cpu-profile", "memory-profile", "cpu-size", "memory-size", "list-room", "memory-request",
+		"memory-initial", "memory-peer", "cpu-startup", "cpu-boost",
+	}, e.Name)
 })
 
 // calm: nothing calls for more, for a restart or for a step back, so that a decision can only be to stay or to go down.
 func (r *Run) calm() bool {
 	o, p := &r.o, &r.policy
-	if o.Metrics != "" || !r.down.until.IsZero() || asks(o, p, model.CPU) || asks(o, p, model.Memory) {
+	if o.Metrics != "" || !r.down.until.IsZero() || boost.Base(o) > 0 ||
+		asks(o, p, model.CPU) || asks(o, p, model.Memory) || !o.Replaced && estimator.Asks(o, p, model.MemoryRequest) {
 		return false
 	}
 	if _, watched := estimator.Watched(o, p); watched || plan.Debt(o, p) != "" {
@@ -45,7 +50,8 @@ type mood struct {
 	size        model.Size
 	killed      int
 	cpu, memory wish
-	request     wish // for another memory request, which may also be higher
+	request     wish  // for a lower memory request
+	headroom    int64 // for lists, which a wish for a lower limit stops at
 	windows     model.Maintenance
 	freeze      model.Freeze
 	turn        model.Turn
@@ -53,9 +59,8 @@ type mood struct {
 
 // wish for less of a resource.
 type wish struct {
-	to     int64  // zero for none, and deep for so much less that steps are what counts
-	proven int64  // that a request is not lowered below; zero if it would not be
-	thin   string // why too little is known for it
+	to   int64  // zero for none, and deep for so much less that steps are what counts
+	thin string // why too little is known for it
 }
 
 const deep = -1
@@ -63,8 +68,11 @@ const deep = -1
 // feel the mood of now, and go on with the spells of too much size.
 func (r *Run) feel(given *model.Policy) mood {
 	o, p := &r.o, &r.policy
-	r.spells = model.Spells{CPU: spell(o, p, model.CPU), Memory: spell(o, p, model.Memory)}
-	m := mood{calm: true, policy: given, size: o.Size, killed: r.killed, cpu: r.wish(model.CPU), memory: r.wish(model.Memory), request: r.requestWish()}
+	r.spells = model.Spells{CPU: spell(o, p, model.CPU), Memory: spell(o, p, model.Memory), MemoryRequest: spell(o, p, model.MemoryRequest)}
+	m := mood{calm: true, policy: given, size: o.Size, killed: r.killed, cpu: r.wish(model.CPU), memory: r.wish(model.Memory), request: r.wish(model.MemoryRequest)}
+	if m.memory.to != 0 {
+		m.headroom = estimator.ListRoom(o, p).Value
+	}
 	if !m.rests() {
 		r.surround()
 		m.windows, m.freeze, m.turn = o.Windows, o.Freeze, o.Turn
@@ -83,27 +91,13 @@ func (r *Run) wish(of model.Resource) wish {
 		return wish{}
 	}
 	to := estimator.Enough(o, p, of, s)
-	if to >= have {
+	if to >= have || of == model.Memory && have <= o.Initial.Limits.Memory {
 		return wish{}
 	}
 	if to < have-have*max(shrinks.Step, p.Tolerance)/100-coarse.Of(of) {
 		to = deep
 	}
-	proven := int64(0)
-	if request := o.Size.Requests.Of(of); s.Highest > request-request*shrinks.Step/100-coarse.Of(of) {
-		proven = s.Highest
-	}
-	return wish{to, proven, cmp.Or(estimator.Blind(o), o.Profile.Thin(of, o.Now, p.History))}
-}
-
-// requestWish is the proposed memory request. Like a scale-down, it is blocked until there is enough history.
-func (r *Run) requestWish() wish {
-	o, p := &r.o, &r.policy
-	to := estimator.MemoryRequest(o, p).Value
-	if to == 0 {
-		return wish{}
-	}
-	return wish{to: to, thin: cmp.Or(estimator.Blind(o), o.Profile.Thin(model.Memory, o.Now, p.History))}
+	return wish{to, cmp.Or(estimator.Blind(o), o.Profile.Thin(of, o.Now, p.History))}
 }
 
 // coarse is more than what sizes are rounded by.

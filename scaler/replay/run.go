@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"strconv"
@@ -45,6 +46,9 @@ type down struct {
 	since   time.Time // of the last start after a kill
 }
 
+// idleNode always has CPU to spare: no history tells whether a pod had to wait for it.
+var idleNode = model.NodeCPU{Used: 1, Allocatable: 1000}
+
 // New begins a run. A component has to have a replica.
 func New(c Component, config Config) *Run {
 	c.Replicas, c.Size = max(c.Replicas, 1), c.Size.Pod() // what each of more or fewer pods would need, no history tells
@@ -53,12 +57,15 @@ func New(c Component, config Config) *Run {
 		Now: config.From, Component: c.Name, Quorum: c.Quorum, Replaced: c.Replaced, Replicas: c.Replicas, Size: c.Size, Scale: c.Scale, BySize: c.BySize,
 		Pods: make([]model.Pod, c.Replicas),
 	}
+	if !c.Replaced { // the cluster-scaler does not know it of a plain workload
+		r.o.Initial = cmp.Or(c.Initial, c.Size)
+	}
 	if r.o.BySize == (model.BySize{}) {
 		r.o.BySize.Unknown = "the cluster size is unknown"
 	}
 	r.o.Profile.Unknown = "it has no WorkloadProfile"
 	for i := range r.o.Pods {
-		r.o.Pods[i] = model.Pod{Name: c.Name + "-" + strconv.Itoa(i), Node: fmt.Sprint("node-", i), Placed: true, Running: true, Ready: true, Throttled: -1}
+		r.o.Pods[i] = model.Pod{Name: c.Name + "-" + strconv.Itoa(i), Node: fmt.Sprint("node-", i), Placed: true, Running: true, Ready: true, Throttled: -1, NodeCPU: idleNode}
 	}
 	r.resize(c.Size)
 	r.restart()

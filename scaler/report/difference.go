@@ -123,9 +123,9 @@ func (c *Course) Differs(o *Course) bool {
 // words are the size that it came to, and how.
 func (c *Course) words() string {
 	text, began, ended := "", plan.SizeOf(c.From), plan.SizeOf(c.To)
-	for _, r := range [...]model.Resource{model.Memory, model.CPU} {
+	for _, r := range [...]model.Resource{model.Memory, model.MemoryRequest, model.CPU} {
 		from, to := began.Steered(r), ended.Steered(r)
-		if from == 0 && to == 0 {
+		if from == 0 && to == 0 || r == model.MemoryRequest && from == to {
 			continue
 		}
 		if text != "" {
@@ -134,7 +134,7 @@ func (c *Course) words() string {
 		if text += string(r) + " " + model.Short(r, from); from != to {
 			text += " -> " + model.Short(r, to)
 		}
-		if least := c.Lowest.Of(r); least < min(from, to) {
+		if least := c.Lowest.Of(r); r != model.MemoryRequest && least < min(from, to) {
 			text += " (lowest " + model.Short(r, least) + ")"
 		}
 	}

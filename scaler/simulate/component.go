@@ -80,11 +80,24 @@ func (c *course) course() report.Course {
 // compare two sides of a component. Where they say the same, one run is both.
 func (s *Simulation) compare(h *snapshot.Header, c *snapshot.Component, before, after rules) (old, next course) {
 	needs := needsOf(h, c)
+	if from, to := before.policy.TargetExceedance, after.policy.TargetExceedance; from != to {
+		return s.run(h, s.calibrated(h, c, from), needs, before), s.run(h, s.calibrated(h, c, to), needs, after)
+	}
 	old = s.run(h, c, needs, before)
 	if before.same(&after) {
 		return old, old
 	}
 	return old, s.run(h, c, needs, after)
+}
+
+// calibrated returns the component with the CPU recommendations that another target exceedance would have given.
+func (s *Simulation) calibrated(h *snapshot.Header, c *snapshot.Component, targetExceedance string) *snapshot.Component {
+	if s.Recommender == nil {
+		return c
+	}
+	spec, other := &v1alpha1.WorkloadProfileSpec{TargetExceedance: targetExceedance}, *c
+	other.Advice.CPU = s.Recommender.Advise(h, c.Name, spec, c.Advice.Algorithm, c.CPU, c.Memory).CPU
+	return &other
 }
 
 // needsOf a component: what it used, and where it was killed, more than the limit of that time.
@@ -110,6 +123,7 @@ func (s *Simulation) run(h *snapshot.Header, c *snapshot.Component, needs []repl
 	skipped := time.Duration(first) * h.Step()
 	run := replay.New(replay.Component{
 		Name: c.Name, Quorum: c.Quorum, Replaced: c.Replaced, GoMemLimit: c.GoMemLimit, Replicas: int(c.Replicas), Size: plan.SizeOf(c.Began),
+		Initial: plan.SizeOf(c.Initial),
 	}, replay.Config{
 		From: h.From.Add(skipped), Policy: replay.Always(by.policy), Profile: &advice{header: h, skipped: skipped, of: &c.Advice, begin: s.Lessons},
 		Freeze: freeze, Windows: windows,

@@ -26,6 +26,8 @@ type Simulation struct {
 	Workers  int            // ClusterScalers that are replayed at the same time
 	Top      int            // components that are told of
 	Progress func(scalers int)
+	// Recommender recalculates recommendations for another target exceedance. Without it the recorded ones are used.
+	Recommender snapshot.Recommender
 }
 
 // outcome of one ClusterScaler.

@@ -59,6 +59,7 @@ func unplayedFleet(before, after []v1alpha1.ScalingPolicy, downs map[time.Time]i
 		{"groupBy", was.GroupBy != is.GroupBy, ""},
 		{"moves", was.Fleet.Moves != is.Fleet.Moves, ""},
 		{"servers", was.Fleet.Servers != is.Fleet.Servers, ""},
+		{"requests", was.Fleet.Requests != is.Fleet.Requests, ""},
 		{"downs", was.Fleet.Downs != is.Fleet.Downs, made},
 		{"regrets", was.Fleet.Regrets != is.Fleet.Regrets, ""},
 		{"perGroup", !reflect.DeepEqual(old.PerGroup, next.PerGroup), ""},

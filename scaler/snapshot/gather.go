@@ -156,6 +156,7 @@ func (g *Gatherer) scaler(ctx context.Context, h *Header, in *place, at *home, c
 		c := &cs.Status.Components[i]
 		asked[i] = report.History{Component: c.Name, Container: target.PartOf(cs, c.Name).Container}
 		s.Components = append(s.Components, componentOf(h, cs, c, in.past[pastKey{cs.Name, c.Name, c.TargetUID}]))
+		s.Components[i].Initial = in.initial[componentKey{s.Tenant, c.Name}]
 	}
 	if g.Usage != nil && at.namespace != "" && len(asked) > 0 {
 		err := g.Usage.Used(ctx, at.namespace, h.From, h.To, h.Step(), asked)

@@ -20,11 +20,17 @@ type place struct {
 	homes   map[string]string // where the pods of a TenantCluster run
 	past    map[pastKey]*past
 	created map[string]time.Time // By the name of the TenantCluster.
+	initial map[componentKey]v1alpha1.Size
 }
 
 func newPlace() *place {
-	return &place{homes: map[string]string{}, past: map[pastKey]*past{}, created: map[string]time.Time{}}
+	return &place{
+		homes: map[string]string{}, past: map[pastKey]*past{}, created: map[string]time.Time{},
+		initial: map[componentKey]v1alpha1.Size{},
+	}
 }
+
+type componentKey struct{ tenant, component string }
 
 type pastKey struct {
 	scaler, component string
@@ -60,6 +66,9 @@ func (g *Gatherer) fill(ctx context.Context, h *Header, p *place, namespace stri
 		for i := range tenants.Items {
 			p.homes[strings.Clone(tenants.Items[i].Name)] = strings.Clone(tenants.Items[i].Status.Namespace)
 			p.created[strings.Clone(tenants.Items[i].Name)] = tenants.Items[i].CreationTimestamp.UTC()
+			for _, size := range tenants.Items[i].Status.Sizes {
+				p.initial[componentKey{strings.Clone(tenants.Items[i].Name), strings.Clone(size.Name)}] = *size.Initial.DeepCopy()
+			}
 		}
 	}); err != nil {
 		return err

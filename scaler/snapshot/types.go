@@ -66,8 +66,9 @@ type Component struct {
 	Replaced   bool          `json:"replaced,omitempty"`   // its pods are replaced when its size is written
 	GoMemLimit bool          `json:"goMemLimit,omitempty"` // its program is told its memory limit when a pod starts
 	Replicas   int32         `json:"replicas"`
-	Size       v1alpha1.Size `json:"size"`  // now
-	Began      v1alpha1.Size `json:"began"` // at the beginning of the usage
+	Size       v1alpha1.Size `json:"size"`             // now
+	Began      v1alpha1.Size `json:"began"`            // at the beginning of the usage
+	Initial    v1alpha1.Size `json:"initial,omitzero"` // without any decision of the scaler; Began stands in if it is missing
 	Kills      []Kill        `json:"kills,omitempty"`
 	Changes    []Change      `json:"changes,omitempty"`
 	// Unknown says why there is no usage.

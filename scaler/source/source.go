@@ -54,7 +54,7 @@ type Component struct {
 	Container string               // its name in the pods
 	Pods      []*corev1.Pod
 	Bears     model.Amounts // what a pod may use until it has to be looked at again at once
-	Follows   bool          // its CPU request follows what is used
+	Follows   bool          // its CPU request follows what is used, so using all of it is normal
 
 	Selector         labels.Selector // of its pods, including those that have ended; nil selects none
 	NearLimitPercent int64           // of the memory limit, from which memory pressure counts; zero if that is disabled

@@ -159,6 +159,16 @@ spec:
                       description: Cooldown sets the minimum time between a scale-up
                         and the next resize.
                       properties:
+                        boost:
+                          description: |-
+                            Boost is the time until a CPU boost that is no longer needed is halved, and between further such steps. Defaults
+                            to 15m.
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be a duration between 0s and 8760h, such
+                              as 90s, 15m or 6h
+                            rule: duration(self) >= duration('0s') && duration(self)
+                              <= duration('8760h')
                         down:
                           description: Down is the time until a scale-down is allowed.
                             Defaults to 6h.
@@ -226,6 +236,17 @@ spec:
                               description: Enabled turns this estimator on. Defaults
                                 to true.
                               type: boolean
+                            targetExceedance:
+                              description: |-
+                                TargetExceedance is the share of time in which CPU usage may exceed the CPU request, from 0.01% to 5%. A lower
+                                value requests more CPU. A WorkloadProfile's own spec.targetExceedance takes precedence. Defaults to the
+                                workload-recommender's --target-exceedance flag, which defaults to 0.25%.
+                              maxLength: 5
+                              type: string
+                              x-kubernetes-validations:
+                              - message: must be a percentage from 0.01% to 5% with
+                                  at most two decimals, such as 0.25%
+                                rule: self.matches('^(5([.]00?)?|[1-4]([.][0-9]{1,2})?|0[.](0[1-9]|[1-9][0-9]?))%$')
                           type: object
                         size:
                           description: Size proposes a minimum size from the scale
@@ -296,8 +317,9 @@ spec:
                           type: boolean
                         listRoomPercent:
                           description: |-
-                            ListRoomPercent is the minimum memory limit of etcd and kube-apiserver, as a percentage of the recommendation. It
-                            leaves headroom for bursts of LIST requests. At least 100; defaults to 400.
+                            ListRoomPercent is the headroom for bursts of LIST requests, as a percentage of the memory recommendation. The
+                            limit of etcd and kube-apiserver is never lowered below it, and is raised to it if follow is enabled. At least
+                            100; defaults to 400.
                           format: int32
                           type: integer
                           x-kubernetes-validations:
@@ -449,7 +471,8 @@ spec:
                         belowPercent:
                           description: |-
                             BelowPercent is the percentage of the current size that both recommendation and usage must stay below for the
-                            whole window. Must be below 100; defaults to 40.
+                            whole window. Must be below 100. If unset, a request is lowered as soon as the change exceeds tolerancePercent,
+                            and a change that lowers a limit or replaces pods waits for 40.
                           format: int32
                           type: integer
                           x-kubernetes-validations:
@@ -493,7 +516,8 @@ spec:
                         window:
                           description: |-
                             Window is the stabilization window: how long a resource must be oversized before a scale-down. The highest
-                            recommendation in the window is used. Defaults to 12h.
+                            recommendation in the window is used. Defaults to 12h, and to 2h for a CPU request that changes in place if
+                            belowPercent is unset.
                           type: string
                           x-kubernetes-validations:
                           - message: must be a duration between 0s and 8760h, such
@@ -505,13 +529,15 @@ spec:
                       description: Sources configures the signals that trigger a resize.
                       properties:
                         cpu:
-                          description: CPU triggers a scale-up on high CPU usage relative
-                            to the request.
+                          description: CPU triggers a temporary boost of the CPU request
+                            for a component that runs short of CPU, or starts on a
+                            busy node.
                           properties:
                             abovePercent:
                               description: |-
-                                AbovePercent is the usage, as a percentage of the CPU request, above which a scale-up is triggered. Defaults to
-                                80.
+                                AbovePercent is the usage, as a percentage of the CPU request, above which a boost is triggered whether or not
+                                the component is short of CPU. If unset, the threshold is 80 for a container that shows symptoms or has a CPU limit,
+                                and 100 on a node that is busy or whose usage is unknown; there is no boost on a node with idle CPU.
                               format: int32
                               type: integer
                               x-kubernetes-validations:
@@ -756,6 +782,16 @@ spec:
                     description: Cooldown sets the minimum time between a scale-up
                       and the next resize.
                     properties:
+                      boost:
+                        description: |-
+                          Boost is the time until a CPU boost that is no longer needed is halved, and between further such steps. Defaults
+                          to 15m.
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be a duration between 0s and 8760h, such as
+                            90s, 15m or 6h
+                          rule: duration(self) >= duration('0s') && duration(self)
+                            <= duration('8760h')
                       down:
                         description: Down is the time until a scale-down is allowed.
                           Defaults to 6h.
@@ -821,6 +857,17 @@ spec:
                             description: Enabled turns this estimator on. Defaults
                               to true.
                             type: boolean
+                          targetExceedance:
+                            description: |-
+                              TargetExceedance is the share of time in which CPU usage may exceed the CPU request, from 0.01% to 5%. A lower
+                              value requests more CPU. A WorkloadProfile's own spec.targetExceedance takes precedence. Defaults to the
+                              workload-recommender's --target-exceedance flag, which defaults to 0.25%.
+                            maxLength: 5
+                            type: string
+                            x-kubernetes-validations:
+                            - message: must be a percentage from 0.01% to 5% with
+                                at most two decimals, such as 0.25%
+                              rule: self.matches('^(5([.]00?)?|[1-4]([.][0-9]{1,2})?|0[.](0[1-9]|[1-9][0-9]?))%$')
                         type: object
                       size:
                         description: Size proposes a minimum size from the scale of
@@ -891,8 +938,9 @@ spec:
                         type: boolean
                       listRoomPercent:
                         description: |-
-                          ListRoomPercent is the minimum memory limit of etcd and kube-apiserver, as a percentage of the recommendation. It
-                          leaves headroom for bursts of LIST requests. At least 100; defaults to 400.
+                          ListRoomPercent is the headroom for bursts of LIST requests, as a percentage of the memory recommendation. The
+                          limit of etcd and kube-apiserver is never lowered below it, and is raised to it if follow is enabled. At least
+                          100; defaults to 400.
                         format: int32
                         type: integer
                         x-kubernetes-validations:
@@ -1012,7 +1060,8 @@ spec:
                       belowPercent:
                         description: |-
                           BelowPercent is the percentage of the current size that both recommendation and usage must stay below for the
-                          whole window. Must be below 100; defaults to 40.
+                          whole window. Must be below 100. If unset, a request is lowered as soon as the change exceeds tolerancePercent,
+                          and a change that lowers a limit or replaces pods waits for 40.
                         format: int32
                         type: integer
                         x-kubernetes-validations:
@@ -1055,7 +1104,8 @@ spec:
                       window:
                         description: |-
                           Window is the stabilization window: how long a resource must be oversized before a scale-down. The highest
-                          recommendation in the window is used. Defaults to 12h.
+                          recommendation in the window is used. Defaults to 12h, and to 2h for a CPU request that changes in place if
+                          belowPercent is unset.
                         type: string
                         x-kubernetes-validations:
                         - message: must be a duration between 0s and 8760h, such as
@@ -1067,13 +1117,15 @@ spec:
                     description: Sources configures the signals that trigger a resize.
                     properties:
                       cpu:
-                        description: CPU triggers a scale-up on high CPU usage relative
-                          to the request.
+                        description: CPU triggers a temporary boost of the CPU request
+                          for a component that runs short of CPU, or starts on a busy
+                          node.
                         properties:
                           abovePercent:
                             description: |-
-                              AbovePercent is the usage, as a percentage of the CPU request, above which a scale-up is triggered. Defaults to
-                              80.
+                              AbovePercent is the usage, as a percentage of the CPU request, above which a boost is triggered whether or not
+                              the component is short of CPU. If unset, the threshold is 80 for a container that shows symptoms or has a CPU limit,
+                              and 100 on a node that is busy or whose usage is unknown; there is no boost on a node with idle CPU.
                             format: int32
                             type: integer
                             x-kubernetes-validations:
@@ -1474,6 +1526,15 @@ spec:
                         Autoscaler names the requests that are left unchanged because a HorizontalPodAutoscaler scales on their
                         utilization.
                       type: string
+                    boostedFrom:
+                      anyOf:
+                      - type: integer
+                      - type: string
+                      description: |-
+                        BoostedFrom is the CPU request that the component returns to when its current boost ends, unless more is
+                        recommended by then. Unset if there is no boost.
+                      pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                      x-kubernetes-int-or-string: true
                     causes:
                       description: Causes lists the diagnosed root causes of degradation,
                         highest confidence first.
@@ -1612,9 +1673,8 @@ spec:
                               anyOf:
                               - type: integer
                               - type: string
-                              description: 'Highest is the highest need during the
-                                period: the greater of the recommendation and 120%
-                                of a week''s usage.'
+                              description: Highest is the highest need during the
+                                period. No scale-down goes below it.
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
                             seen:
@@ -1643,9 +1703,38 @@ spec:
                               anyOf:
                               - type: integer
                               - type: string
-                              description: 'Highest is the highest need during the
-                                period: the greater of the recommendation and 120%
-                                of a week''s usage.'
+                              description: Highest is the highest need during the
+                                period. No scale-down goes below it.
+                              pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            seen:
+                              description: Seen is the time of the last observation,
+                                accurate to a few minutes.
+                              format: date-time
+                              type: string
+                            since:
+                              description: Since is the start of the period.
+                              format: date-time
+                              type: string
+                            unknown:
+                              description: Unknown is when usage data became unavailable
+                                or the tenant's probe began to fail. Unset otherwise.
+                              format: date-time
+                              type: string
+                          required:
+                          - highest
+                          - seen
+                          - since
+                          type: object
+                        memoryRequest:
+                          description: MemoryRequest tracks the memory request.
+                          properties:
+                            highest:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              description: Highest is the highest need during the
+                                period. No scale-down goes below it.
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
                             seen:
@@ -1676,9 +1765,8 @@ spec:
                               anyOf:
                               - type: integer
                               - type: string
-                              description: 'Highest is the highest need during the
-                                period: the greater of the recommendation and 120%
-                                of a week''s usage.'
+                              description: Highest is the highest need during the
+                                period. No scale-down goes below it.
                               pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                               x-kubernetes-int-or-string: true
                             seen:

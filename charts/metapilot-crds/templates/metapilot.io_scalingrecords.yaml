@@ -72,6 +72,15 @@ spec:
           spec:
             description: Spec is the decision. Immutable.
             properties:
+              boostedFrom:
+                anyOf:
+                - type: integer
+                - type: string
+                description: |-
+                  BoostedFrom is the CPU request to return to when the boost that the new size includes has ended. Unset if the
+                  size includes no boost.
+                pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                x-kubernetes-int-or-string: true
               causes:
                 description: Causes lists the diagnosed root causes, highest confidence
                   first.
@@ -126,8 +135,9 @@ spec:
                 type: string
               decision:
                 description: |-
-                  Decision is Up (scale-up), Down (scale-down), Follow (requests adjusted to the daily load), Revert (an
-                  ineffective change undone), Restart (rolling restart), Hold (blocked by a guard) or Protect (an API gateway rule).
+                  Decision is Up (scale-up), Down (scale-down), Follow (requests lowered after a boost, or with the daily
+                  load), Revert (an ineffective change undone), Restart (rolling restart), Hold (blocked by a guard) or Protect (an
+                  API gateway rule).
                 type: string
               disruptive:
                 description: Disruptive is true if applying the decision replaces
@@ -507,7 +517,8 @@ spec:
               source:
                 description: |-
                   Source is the signal that triggered the decision, such as oom, pressure, cpu, memory, throttling, seats, size,
-                  profile, probe, override, or ready for an unready pod. Empty for restarts and some reverts.
+                  profile, probe, override, startup, boost for the end of one, peer for a rescue of the tenant's etcd or API server,
+                  or ready for an unready pod. Empty for restarts and some reverts.
                 type: string
               targetUID:
                 description: |-

@@ -164,6 +164,16 @@ spec:
                       description: Cooldown sets the minimum time between a scale-up
                         and the next resize.
                       properties:
+                        boost:
+                          description: |-
+                            Boost is the time until a CPU boost that is no longer needed is halved, and between further such steps. Defaults
+                            to 15m.
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be a duration between 0s and 8760h, such
+                              as 90s, 15m or 6h
+                            rule: duration(self) >= duration('0s') && duration(self)
+                              <= duration('8760h')
                         down:
                           description: Down is the time until a scale-down is allowed.
                             Defaults to 6h.
@@ -231,6 +241,17 @@ spec:
                               description: Enabled turns this estimator on. Defaults
                                 to true.
                               type: boolean
+                            targetExceedance:
+                              description: |-
+                                TargetExceedance is the share of time in which CPU usage may exceed the CPU request, from 0.01% to 5%. A lower
+                                value requests more CPU. A WorkloadProfile's own spec.targetExceedance takes precedence. Defaults to the
+                                workload-recommender's --target-exceedance flag, which defaults to 0.25%.
+                              maxLength: 5
+                              type: string
+                              x-kubernetes-validations:
+                              - message: must be a percentage from 0.01% to 5% with
+                                  at most two decimals, such as 0.25%
+                                rule: self.matches('^(5([.]00?)?|[1-4]([.][0-9]{1,2})?|0[.](0[1-9]|[1-9][0-9]?))%$')
                           type: object
                         size:
                           description: Size proposes a minimum size from the scale
@@ -301,8 +322,9 @@ spec:
                           type: boolean
                         listRoomPercent:
                           description: |-
-                            ListRoomPercent is the minimum memory limit of etcd and kube-apiserver, as a percentage of the recommendation. It
-                            leaves headroom for bursts of LIST requests. At least 100; defaults to 400.
+                            ListRoomPercent is the headroom for bursts of LIST requests, as a percentage of the memory recommendation. The
+                            limit of etcd and kube-apiserver is never lowered below it, and is raised to it if follow is enabled. At least
+                            100; defaults to 400.
                           format: int32
                           type: integer
                           x-kubernetes-validations:
@@ -454,7 +476,8 @@ spec:
                         belowPercent:
                           description: |-
                             BelowPercent is the percentage of the current size that both recommendation and usage must stay below for the
-                            whole window. Must be below 100; defaults to 40.
+                            whole window. Must be below 100. If unset, a request is lowered as soon as the change exceeds tolerancePercent,
+                            and a change that lowers a limit or replaces pods waits for 40.
                           format: int32
                           type: integer
                           x-kubernetes-validations:
@@ -498,7 +521,8 @@ spec:
                         window:
                           description: |-
                             Window is the stabilization window: how long a resource must be oversized before a scale-down. The highest
-                            recommendation in the window is used. Defaults to 12h.
+                            recommendation in the window is used. Defaults to 12h, and to 2h for a CPU request that changes in place if
+                            belowPercent is unset.
                           type: string
                           x-kubernetes-validations:
                           - message: must be a duration between 0s and 8760h, such
@@ -510,13 +534,15 @@ spec:
                       description: Sources configures the signals that trigger a resize.
                       properties:
                         cpu:
-                          description: CPU triggers a scale-up on high CPU usage relative
-                            to the request.
+                          description: CPU triggers a temporary boost of the CPU request
+                            for a component that runs short of CPU, or starts on a
+                            busy node.
                           properties:
                             abovePercent:
                               description: |-
-                                AbovePercent is the usage, as a percentage of the CPU request, above which a scale-up is triggered. Defaults to
-                                80.
+                                AbovePercent is the usage, as a percentage of the CPU request, above which a boost is triggered whether or not
+                                the component is short of CPU. If unset, the threshold is 80 for a container that shows symptoms or has a CPU limit,
+                                and 100 on a node that is busy or whose usage is unknown; there is no boost on a node with idle CPU.
                               format: int32
                               type: integer
                               x-kubernetes-validations:
@@ -760,6 +786,16 @@ spec:
                     description: Cooldown sets the minimum time between a scale-up
                       and the next resize.
                     properties:
+                      boost:
+                        description: |-
+                          Boost is the time until a CPU boost that is no longer needed is halved, and between further such steps. Defaults
+                          to 15m.
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be a duration between 0s and 8760h, such as
+                            90s, 15m or 6h
+                          rule: duration(self) >= duration('0s') && duration(self)
+                            <= duration('8760h')
                       down:
                         description: Down is the time until a scale-down is allowed.
                           Defaults to 6h.
@@ -825,6 +861,17 @@ spec:
                             description: Enabled turns this estimator on. Defaults
                               to true.
                             type: boolean
+                          targetExceedance:
+                            description: |-
+                              TargetExceedance is the share of time in which CPU usage may exceed the CPU request, from 0.01% to 5%. A lower
+                              value requests more CPU. A WorkloadProfile's own spec.targetExceedance takes precedence. Defaults to the
+                              workload-recommender's --target-exceedance flag, which defaults to 0.25%.
+                            maxLength: 5
+                            type: string
+                            x-kubernetes-validations:
+                            - message: must be a percentage from 0.01% to 5% with
+                                at most two decimals, such as 0.25%
+                              rule: self.matches('^(5([.]00?)?|[1-4]([.][0-9]{1,2})?|0[.](0[1-9]|[1-9][0-9]?))%$')
                         type: object
                       size:
                         description: Size proposes a minimum size from the scale of
@@ -895,8 +942,9 @@ spec:
                         type: boolean
                       listRoomPercent:
                         description: |-
-                          ListRoomPercent is the minimum memory limit of etcd and kube-apiserver, as a percentage of the recommendation. It
-                          leaves headroom for bursts of LIST requests. At least 100; defaults to 400.
+                          ListRoomPercent is the headroom for bursts of LIST requests, as a percentage of the memory recommendation. The
+                          limit of etcd and kube-apiserver is never lowered below it, and is raised to it if follow is enabled. At least
+                          100; defaults to 400.
                         format: int32
                         type: integer
                         x-kubernetes-validations:
@@ -1016,7 +1064,8 @@ spec:
                       belowPercent:
                         description: |-
                           BelowPercent is the percentage of the current size that both recommendation and usage must stay below for the
-                          whole window. Must be below 100; defaults to 40.
+                          whole window. Must be below 100. If unset, a request is lowered as soon as the change exceeds tolerancePercent,
+                          and a change that lowers a limit or replaces pods waits for 40.
                         format: int32
                         type: integer
                         x-kubernetes-validations:
@@ -1059,7 +1108,8 @@ spec:
                       window:
                         description: |-
                           Window is the stabilization window: how long a resource must be oversized before a scale-down. The highest
-                          recommendation in the window is used. Defaults to 12h.
+                          recommendation in the window is used. Defaults to 12h, and to 2h for a CPU request that changes in place if
+                          belowPercent is unset.
                         type: string
                         x-kubernetes-validations:
                         - message: must be a duration between 0s and 8760h, such as
@@ -1071,13 +1121,15 @@ spec:
                     description: Sources configures the signals that trigger a resize.
                     properties:
                       cpu:
-                        description: CPU triggers a scale-up on high CPU usage relative
-                          to the request.
+                        description: CPU triggers a temporary boost of the CPU request
+                          for a component that runs short of CPU, or starts on a busy
+                          node.
                         properties:
                           abovePercent:
                             description: |-
-                              AbovePercent is the usage, as a percentage of the CPU request, above which a scale-up is triggered. Defaults to
-                              80.
+                              AbovePercent is the usage, as a percentage of the CPU request, above which a boost is triggered whether or not
+                              the component is short of CPU. If unset, the threshold is 80 for a container that shows symptoms or has a CPU limit,
+                              and 100 on a node that is busy or whose usage is unknown; there is no boost on a node with idle CPU.
                             format: int32
                             type: integer
                             x-kubernetes-validations:
@@ -1356,6 +1408,32 @@ spec:
                           - count
                           - within
                           type: object
+                        requests:
+                          description: |-
+                            Requests limits increases of memory requests to the week's peak. Emergency scale-ups are exempt. The fleet-wide
+                            default is 100 within 10m.
+                          properties:
+                            count:
+                              description: Count is the maximum, from 0 (none allowed)
+                                to 100000.
+                              format: int32
+                              type: integer
+                              x-kubernetes-validations:
+                              - message: must be between 0 and 100000
+                                rule: self >= 0 && self <= 100000
+                            within:
+                              description: Within is the length of the window, from
+                                1m to 24h.
+                              type: string
+                              x-kubernetes-validations:
+                              - message: must be a duration between 1m and 24h, such
+                                  as 10m or 6h
+                                rule: duration(self) >= duration('1m') && duration(self)
+                                  <= duration('24h')
+                          required:
+                          - count
+                          - within
+                          type: object
                         servers:
                           description: |-
                             Servers limits added API servers. Those added only to reach replicas.min wait for this budget; those added for
@@ -1500,6 +1578,32 @@ spec:
                         - count
                         - within
                         type: object
+                      requests:
+                        description: |-
+                          Requests limits increases of memory requests to the week's peak. Emergency scale-ups are exempt. The fleet-wide
+                          default is 100 within 10m.
+                        properties:
+                          count:
+                            description: Count is the maximum, from 0 (none allowed)
+                              to 100000.
+                            format: int32
+                            type: integer
+                            x-kubernetes-validations:
+                            - message: must be between 0 and 100000
+                              rule: self >= 0 && self <= 100000
+                          within:
+                            description: Within is the length of the window, from
+                              1m to 24h.
+                            type: string
+                            x-kubernetes-validations:
+                            - message: must be a duration between 1m and 24h, such
+                                as 10m or 6h
+                              rule: duration(self) >= duration('1m') && duration(self)
+                                <= duration('24h')
+                        required:
+                        - count
+                        - within
+                        type: object
                       servers:
                         description: |-
                           Servers limits added API servers. Those added only to reach replicas.min wait for this budget; those added for
@@ -1532,6 +1636,32 @@ spec:
                       Regrets limits rollbacks of scale-downs. While it is exceeded, scale-down is suspended in the fleet or group. A
                       group's rollbacks count against the fleet-wide budget only up to the group's own budget. The fleet-wide default
                       is 10 within 6h.
+                    properties:
+                      count:
+                        description: Count is the maximum, from 0 (none allowed) to
+                          100000.
+                        format: int32
+                        type: integer
+                        x-kubernetes-validations:
+                        - message: must be between 0 and 100000
+                          rule: self >= 0 && self <= 100000
+                      within:
+                        description: Within is the length of the window, from 1m to
+                          24h.
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be a duration between 1m and 24h, such as
+                            10m or 6h
+                          rule: duration(self) >= duration('1m') && duration(self)
+                            <= duration('24h')
+                    required:
+                    - count
+                    - within
+                    type: object
+                  requests:
+                    description: |-
+                      Requests limits increases of memory requests to the week's peak. Emergency scale-ups are exempt. The fleet-wide
+                      default is 100 within 10m.
                     properties:
                       count:
                         description: Count is the maximum, from 0 (none allowed) to

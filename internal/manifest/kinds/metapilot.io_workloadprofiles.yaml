@@ -206,6 +206,16 @@ spec:
                 x-kubernetes-list-map-keys:
                 - name
                 x-kubernetes-list-type: map
+              policyTargetExceedance:
+                description: |-
+                  PolicyTargetExceedance applies if targetExceedance is unset. The cluster-scaler copies it from
+                  estimators.profile.targetExceedance of the component's policy; do not set it.
+                maxLength: 5
+                type: string
+                x-kubernetes-validations:
+                - message: must be a percentage from 0.01% to 5% with at most two
+                    decimals, such as 0.25%
+                  rule: self.matches('^(5([.]00?)?|[1-4]([.][0-9]{1,2})?|0[.](0[1-9]|[1-9][0-9]?))%$')
               targetExceedance:
                 description: |-
                   TargetExceedance is the share of time in which CPU usage may exceed the recommendation of the auto algorithm,

@@ -173,6 +173,9 @@ func (t *Tracker) setRecord(r *v1alpha1.ScalingRecord, now time.Time) {
 	if e.addsReplica {
 		count(t.addedReplicas)
 	}
+	if e.raisesRequest {
+		count(t.raisedRequests)
+	}
 }
 
 // addDryRun tracks, for a component's latest size, when its dry run was first and last recorded.
@@ -192,13 +195,14 @@ func (t *Tracker) addDryRun(e entry, from model.Size) {
 func entryOf(r *v1alpha1.ScalingRecord) entry {
 	decided := convert.DecisionFromRecord(r)
 	e := entry{
-		key:          fleet.Key{Namespace: r.Namespace, Name: r.Spec.Scaler, Component: r.Spec.Component},
-		at:           decided.At,
-		rolledBackAt: decided.Regret,
-		scaleDown:    decided.Decision == model.Down,
-		disruptive:   isVoluntary(r.Spec.Disruptive, r.Spec.Source),
-		addsReplica:  decided.AddsPod(),
-		dryRun:       decided.DryRun,
+		key:           fleet.Key{Namespace: r.Namespace, Name: r.Spec.Scaler, Component: r.Spec.Component},
+		at:            decided.At,
+		rolledBackAt:  decided.Regret,
+		scaleDown:     decided.Decision == model.Down,
+		disruptive:    isVoluntary(r.Spec.Disruptive, r.Spec.Source),
+		addsReplica:   decided.AddsPod(),
+		raisesRequest: raisesRequest(&decided),
+		dryRun:        decided.DryRun,
 	}
 	if applied := r.Status.AppliedAt; applied != nil && applied.After(e.at) { // much later if a new leader applied it
 		e.at = applied.Time

@@ -16,13 +16,15 @@ type Usage struct {
 
 // UsageOf returns the usage of a plan.
 func UsageOf(o *model.Observed, p *model.Plan) Usage {
+	decided := p.Decided(o.Now)
 	return Usage{
 		entry: entry{
-			at:          o.Now,
-			scaleDown:   p.Decision == model.Down,
-			disruptive:  isVoluntary(record.Disruptive(o, p), p.Source),
-			addsReplica: p.Decided(o.Now).AddsPod(),
-			dryRun:      p.DryRun,
+			at:            o.Now,
+			scaleDown:     p.Decision == model.Down,
+			disruptive:    isVoluntary(record.Disruptive(o, p), p.Source),
+			addsReplica:   decided.AddsPod(),
+			raisesRequest: raisesRequest(&decided),
+			dryRun:        p.DryRun,
 		},
 		from:     o.Size,
 		recorded: p.Record(),

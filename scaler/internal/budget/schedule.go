@@ -61,6 +61,7 @@ func (t *Tracker) expire(now time.Time) {
 	for _, entries := range []map[types.NamespacedName]entry{t.scaleDowns, t.disruptions, t.addedReplicas} {
 		maps.DeleteFunc(entries, func(_ types.NamespacedName, e entry) bool { return e.expired(now) })
 	}
+	t.expireRequests(now)
 	maps.DeleteFunc(t.dryRuns, func(_ fleet.Key, run dryRun) bool { return old(run.last) })
 	maps.DeleteFunc(t.missedAt, func(_ fleet.Key, at time.Time) bool { return old(at) })
 	maps.DeleteFunc(t.scalers, func(_ types.NamespacedName, s scalerInfo) bool { return old(s.deletedAt) })

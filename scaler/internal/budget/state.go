@@ -32,6 +32,7 @@ type State struct {
 	turn                     model.Turn
 	group                    string
 	replicaBlocked           string
+	requestsBlocked          string // Tracker.State leaves it out
 	fleetBudget, groupBudget fleet.Budget
 	// Times of disruptions, oldest first. Tracker.State leaves them out.
 	fleetDisruptions, groupDisruptions []time.Time
@@ -39,7 +40,7 @@ type State struct {
 
 // ApplyTo copies the state into the inputs of a decision.
 func (s State) ApplyTo(o *model.Observed, p *model.Policy) {
-	o.Turn, o.Group, o.Owed = s.turn, s.group, s.replicaBlocked
+	o.Turn, o.Group, o.Owed, o.RequestsWait = s.turn, s.group, s.replicaBlocked, s.requestsBlocked
 	o.Moves, o.GroupMoves = s.fleetDisruptions, s.groupDisruptions
 	p.FleetMoves, p.FleetWithin = s.fleetBudget.Count, s.fleetBudget.Within
 	p.GroupMoves, p.GroupWithin = s.groupBudget.Count, s.groupBudget.Within
@@ -72,6 +73,7 @@ func (t *Tracker) state(r Request) State {
 
 func (t *Tracker) fullState(r Request) State {
 	s := t.state(r)
+	s.requestsBlocked = t.requestsBlocked(s.group, r.now)
 	t.each(t.disruptions, func(e entry) {
 		if !e.disruptive {
 			return
@@ -102,22 +104,35 @@ func (t *Tracker) replicaBlocked(group string, now time.Time) string {
 	if !t.scheduled {
 		return "the fleet's budget for added API servers is still being loaded"
 	}
-	exhausted := func(b fleet.Budget, wholeFleet bool) bool {
-		added := 0
-		t.each(t.addedReplicas, func(e entry) {
-			if e.addsReplica && now.Sub(e.at) < b.Within && (wholeFleet || t.groupOf(e.key) == group) {
-				added++
+	scope, b := t.exhausted(t.addedReplicas, group, now,
+		func(e entry) bool { return e.addsReplica }, func(b fleet.Budgets) fleet.Budget { return b.Servers })
+	if scope == "" {
+		return ""
+	}
+	return replicaBudgetMessage(scope, b)
+}
+
+// exhausted returns the fleet's or the group's budget of one type if it is used up, and whose it is.
+func (t *Tracker) exhausted(
+	confirmed map[types.NamespacedName]entry, group string, now time.Time,
+	counts func(entry) bool, budget func(fleet.Budgets) fleet.Budget,
+) (scope string, b fleet.Budget) {
+	usedUp := func(b fleet.Budget, wholeFleet bool) bool {
+		used := 0
+		t.each(confirmed, func(e entry) {
+			if counts(e) && now.Sub(e.at) < b.Within && (wholeFleet || t.groupOf(e.key) == group) {
+				used++
 			}
 		})
-		return added >= b.Count
+		return used >= b.Count
 	}
-	if b := t.policy.Fleet.Servers; exhausted(b, true) {
-		return replicaBudgetMessage("the fleet", b)
+	if b = budget(t.policy.Fleet); usedUp(b, true) {
+		return "the fleet", b
 	}
-	if budgets, grouped := t.policy.Of(group); grouped && exhausted(budgets.Servers, false) {
-		return replicaBudgetMessage("group "+group, budgets.Servers)
+	if budgets, grouped := t.policy.Of(group); grouped && usedUp(budget(budgets), false) {
+		return "group " + group, budget(budgets)
 	}
-	return ""
+	return "", fleet.Budget{}
 }
 
 func replicaBudgetMessage(scope string, b fleet.Budget) string {

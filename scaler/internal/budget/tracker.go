@@ -28,13 +28,14 @@ type Tracker struct {
 	candidates map[fleet.Key]candidate
 
 	// Budget entries that a ScalingRecord confirms, by the name of the record.
-	scaleDowns    map[types.NamespacedName]entry
-	disruptions   map[types.NamespacedName]entry
-	addedReplicas map[types.NamespacedName]entry
-	dryRuns       map[fleet.Key]dryRun
-	reserved      []entry // not yet confirmed by a record
-	failed        []entry // scale-downs that recently could not be written
-	lastExpiry    time.Time
+	scaleDowns     map[types.NamespacedName]entry
+	disruptions    map[types.NamespacedName]entry
+	addedReplicas  map[types.NamespacedName]entry
+	raisedRequests map[types.NamespacedName]entry
+	dryRuns        map[fleet.Key]dryRun
+	reserved       []entry // not yet confirmed by a record
+	failed         []entry // scale-downs that recently could not be written
+	lastExpiry     time.Time
 
 	schedule     fleet.Schedule
 	turns        map[fleet.Key]model.Turn
@@ -65,16 +66,17 @@ type candidate struct {
 
 // entry is one decision that counts against at least one budget.
 type entry struct {
-	key          fleet.Key
-	at           time.Time
-	rolledBackAt time.Time
-	scaleDown    bool
-	disruptive   bool
-	addsReplica  bool
-	dryRun       bool
+	key           fleet.Key
+	at            time.Time
+	rolledBackAt  time.Time
+	scaleDown     bool
+	disruptive    bool
+	addsReplica   bool
+	raisesRequest bool
+	dryRun        bool
 }
 
-func (e entry) counts() bool { return e.scaleDown || e.disruptive || e.addsReplica }
+func (e entry) counts() bool { return e.scaleDown || e.disruptive || e.addsReplica || e.raisesRequest }
 
 func (e entry) expired(now time.Time) bool {
 	return now.Sub(e.at) > maxWindow && now.Sub(e.rolledBackAt) > maxWindow
@@ -89,20 +91,21 @@ type dryRun struct {
 // NewTracker returns an empty Tracker. The defaults apply where no ScalingPolicy sets a value.
 func NewTracker(defaults fleet.Policy) *Tracker {
 	return &Tracker{
-		defaults:      defaults,
-		policy:        defaults,
-		policies:      map[types.NamespacedName]*v1alpha1.ScalingPolicy{},
-		scalers:       map[types.NamespacedName]scalerInfo{},
-		tenants:       map[types.NamespacedName]tenantInfo{},
-		candidates:    map[fleet.Key]candidate{},
-		scaleDowns:    map[types.NamespacedName]entry{},
-		disruptions:   map[types.NamespacedName]entry{},
-		addedReplicas: map[types.NamespacedName]entry{},
-		dryRuns:       map[fleet.Key]dryRun{},
-		turns:         map[fleet.Key]model.Turn{},
-		admittedAt:    map[fleet.Key]time.Time{},
-		missedAt:      map[fleet.Key]time.Time{},
-		dirty:         true,
+		defaults:       defaults,
+		policy:         defaults,
+		policies:       map[types.NamespacedName]*v1alpha1.ScalingPolicy{},
+		scalers:        map[types.NamespacedName]scalerInfo{},
+		tenants:        map[types.NamespacedName]tenantInfo{},
+		candidates:     map[fleet.Key]candidate{},
+		scaleDowns:     map[types.NamespacedName]entry{},
+		disruptions:    map[types.NamespacedName]entry{},
+		addedReplicas:  map[types.NamespacedName]entry{},
+		raisedRequests: map[types.NamespacedName]entry{},
+		dryRuns:        map[fleet.Key]dryRun{},
+		turns:          map[fleet.Key]model.Turn{},
+		admittedAt:     map[fleet.Key]time.Time{},
+		missedAt:       map[fleet.Key]time.Time{},
+		dirty:          true,
 	}
 }
 

@@ -3,6 +3,7 @@ package convert
 import (
 	"slices"
 
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -44,6 +45,8 @@ func DecisionFromRecord(r *v1alpha1.ScalingRecord) model.Decided {
 		At:       spec.DecidedAt.Time,
 		Source:   spec.Source,
 		Stored:   r.Status.Phase != "" && r.Status.Phase != v1alpha1.PhaseDecided,
+
+		BoostedFrom: QuantityFromAPI(model.CPU, spec.BoostedFrom),
 	}
 	if spec.Decision == v1alpha1.DecisionRevert {
 		d.Reason = spec.Reason
@@ -57,6 +60,14 @@ func DecisionFromRecord(r *v1alpha1.ScalingRecord) model.Decided {
 	}
 	addOutcome(&d, &r.Status)
 	return d
+}
+
+// BoostedFromToAPI converts the CPU request from before a boost. It returns nil if there is no boost.
+func BoostedFromToAPI(millicores int64) *resource.Quantity {
+	if millicores == 0 {
+		return nil
+	}
+	return QuantityToAPI(model.CPU, millicores)
 }
 
 func addOutcome(d *model.Decided, status *v1alpha1.ScalingRecordStatus) {

@@ -68,6 +68,7 @@ func CauseStartTimes(causes []v1alpha1.Cause) map[string]time.Time {
 func IdleToAPI(s *model.Spells) *v1alpha1.Idle {
 	idle := v1alpha1.Idle{
 		CPU: idleToAPI(s, model.CPU), Memory: idleToAPI(s, model.Memory), Replicas: idleToAPI(s, model.Replicas),
+		MemoryRequest: idleToAPI(s, model.MemoryRequest),
 	}
 	if idle == (v1alpha1.Idle{}) {
 		return nil
@@ -94,6 +95,7 @@ func IdleFromAPI(idle *v1alpha1.Idle) model.Spells {
 	var s model.Spells
 	*s.Of(model.CPU) = idleFromAPI(idle.CPU, model.CPU)
 	*s.Of(model.Memory) = idleFromAPI(idle.Memory, model.Memory)
+	*s.Of(model.MemoryRequest) = idleFromAPI(idle.MemoryRequest, model.MemoryRequest)
 	*s.Of(model.Replicas) = idleFromAPI(idle.Replicas, model.Replicas)
 	return s
 }

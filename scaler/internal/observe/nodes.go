@@ -59,6 +59,17 @@ func (r *Observer) subtractRequests(ctx context.Context, node *model.Node) error
 	return nil
 }
 
+// addAllocatableCPU completes the CPU usage of the pods' nodes. It stays unknown for a node that is not in the cache.
+func (r *Observer) addAllocatableCPU(ctx context.Context, pods []model.Pod) {
+	for i := range pods {
+		var node corev1.Node
+		pod := &pods[i]
+		if pod.NodeCPU.Used > 0 && r.cache.Get(ctx, client.ObjectKey{Name: pod.Node}, &node, client.UnsafeDisableDeepCopy) == nil {
+			pod.NodeCPU.Allocatable = node.Status.Allocatable.Cpu().MilliValue()
+		}
+	}
+}
+
 func isReady(node *corev1.Node) bool {
 	for _, c := range node.Status.Conditions {
 		if c.Type == corev1.NodeReady {

@@ -31,6 +31,7 @@ type Observation struct {
 	Policy    model.Policy
 	Previous  v1alpha1.ScaledComponent  // its entry in the current status
 	Records   []*v1alpha1.ScalingRecord // newest first
+	Profile   *v1alpha1.WorkloadProfile // nil unless exactly one targets the workload
 
 	// YieldUntil is when the scaler stops, or stopped, deferring to a size that another field manager has set.
 	YieldUntil time.Time
@@ -83,12 +84,16 @@ func (r *Observer) Observe(
 			}
 		}
 		obs.Observed.Profile = r.profiles.Select(candidates, c.Kind, c.WorkloadName, c.Container)
+		if found := targeting(candidates, c.Kind, c.WorkloadName); len(found) == 1 {
+			obs.Profile = found[0]
+		}
 		obs.Observed.Admission.Refusals = r.refusals.Of(c.UID)
 		obs.addReplicas(t.Tenant)
 		obs.addHistory(recordsOf(records, c))
 		obs.Observed.StormRecorded = lastStorm(records, c)
 		obs.addPods()
 		obs.addSources(r.sources, t.TenantKey)
+		r.addAllocatableCPU(ctx, obs.Observed.Pods)
 	}
 	scale := clusterScale(cs.Status.Scale, all, now)
 	for i := range all {
@@ -96,6 +101,7 @@ func (r *Observer) Observe(
 		o.Scale, o.BySize = scale, r.sizes.Estimate(o.Component, &scale)
 	}
 	addSiblingPods(all)
+	addPeers(all)
 	return all, r.addAutoscalers(ctx, all)
 }
 
@@ -129,11 +135,12 @@ func newObservation(cs *v1alpha1.ClusterScaler, t *target.Target, c *target.Comp
 // addSources lets each source add its data: usage, OOM kills, probe results and scraped metrics.
 func (obs *Observation) addSources(sources []source.Source, tenant types.NamespacedName) {
 	o, c := &obs.Observed, obs.Component
+	cpuTrigger, _ := estimator.CPUSource(o, &obs.Policy)
 	for _, s := range sources {
 		s.Look(source.Component{
 			Name: c.Name, Tenant: tenant, Home: c.Namespace, Container: c.Container, Pods: c.Pods, Selector: c.Selector,
 			Bears:            estimator.Bears(o, &obs.Policy),
-			Follows:          estimator.Follows(o, &obs.Policy),
+			Follows:          cpuTrigger.Above >= 100,
 			NearLimitPercent: obs.Policy.Pressure.Threshold(),
 		}, o)
 	}

@@ -71,7 +71,9 @@ func Pod(p *corev1.Pod, container string, desired model.Size, now time.Time) mod
 		pod.Actual = pod.Size
 	}
 	if s := podresize.Status(p, container); s != nil {
-		pod.Running = s.State.Running != nil
+		if pod.Running = s.State.Running != nil; pod.Running {
+			pod.Started = s.State.Running.StartedAt.Time
+		}
 		if s.Resources != nil {
 			pod.Actual = convert.SizeFromRequirements(s.Resources)
 		}

@@ -40,12 +40,7 @@ func (p Profiles) Select(profiles []v1alpha1.WorkloadProfile, kind, name, contai
 		return model.Profile{Unknown: "the WorkloadProfile CRD was not installed when the cluster-scaler started; " +
 			"install it and restart the cluster-scaler"}
 	}
-	var found []*v1alpha1.WorkloadProfile
-	for i := range profiles {
-		if ref := &profiles[i].Spec.TargetRef; ref.Kind == kind && ref.Name == name {
-			found = append(found, &profiles[i])
-		}
-	}
+	found := targeting(profiles, kind, name)
 	switch len(found) {
 	case 0:
 		return model.Profile{Unknown: fmt.Sprintf("no WorkloadProfile exists for %s %s", kind, name)}
@@ -56,4 +51,14 @@ func (p Profiles) Select(profiles []v1alpha1.WorkloadProfile, kind, name, contai
 		return model.Profile{Unknown: fmt.Sprintf("WorkloadProfiles %s and %s both target %s %s; delete one of them",
 			found[0].Name, found[1].Name, kind, name)}
 	}
+}
+
+// targeting returns the profiles of a workload.
+func targeting(profiles []v1alpha1.WorkloadProfile, kind, name string) (found []*v1alpha1.WorkloadProfile) {
+	for i := range profiles {
+		if ref := &profiles[i].Spec.TargetRef; ref.Kind == kind && ref.Name == name {
+			found = append(found, &profiles[i])
+		}
+	}
+	return found
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/scaler/fleet"
+	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/internal/hpa"
 	"github.com/metapilot/metapilot/scaler/model"
@@ -30,6 +31,7 @@ func (c *Component) build() v1alpha1.ScaledComponent {
 		Name:          obs.Component.Name,
 		TargetUID:     obs.Component.UID,
 		Size:          convert.SizeToAPI(state.Size),
+		BoostedFrom:   convert.BoostedFromToAPI(boost.Base(state)),
 		Replicas:      int32(state.Replicas),
 		Says:          c.message(),
 		WhyNotSmaller: c.whyNotSmaller(),

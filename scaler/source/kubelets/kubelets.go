@@ -106,7 +106,9 @@ func (s *Source) Look(c source.Component, o *model.Observed) {
 		}
 		tracked := s.track(key{pod.Namespace, pod.Name, c.Container}, seen.Node, trouble, o.Now)
 		tracked.memory.alarmAt = alarmAt
-		seen.Reclaim = tracked.memory.since(source.Started(pod, c.Container), o.Now)
+		if seen.Reclaim = tracked.memory.since(source.Started(pod, c.Container), o.Now); !seen.Reclaim.At.IsZero() {
+			seen.CPUWait = tracked.memory.cpuWait
+		}
 		if n := len(tracked.shares); limited && n > 0 && o.Now.Sub(tracked.shares[n-1].At) <= fresh {
 			seen.Throttling, seen.Throttled = tracked.shares[:n:n], tracked.shares[n-1].Percent // never changed afterwards
 		}

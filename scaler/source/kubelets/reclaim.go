@@ -18,6 +18,8 @@ const (
 	pageFaults = "container_memory_failures_total"
 	limitHits  = "container_memory_failcnt"
 	stallTime  = "container_pressure_memory_waiting_seconds_total"
+	// cpuWaitTime is PSI as well: the time in which at least one task was runnable but had no CPU.
+	cpuWaitTime = "container_pressure_cpu_waiting_seconds_total"
 )
 
 // reclaimAge is how long a rate describes the present.
@@ -34,11 +36,12 @@ func memoryFamilies(by []string, foreign func(func(string) string) bool) []expos
 		{Name: pageFaults, Kind: exposition.Counter, By: by, Skip: notMajor},
 		{Name: limitHits, Kind: exposition.Counter, By: by, Skip: foreign},
 		{Name: stallTime, Kind: exposition.Counter, By: by, Skip: foreign},
+		{Name: cpuWaitTime, Kind: exposition.Counter, By: by, Skip: foreign},
 	}
 }
 
 // memorySample is what one scrape says about a container's memory.
-type memorySample struct{ started, workingSet, majorFaults, limitHits, stalled float64 }
+type memorySample struct{ started, workingSet, majorFaults, limitHits, stalled, cpuWait float64 }
 
 // memorySamples reads them from a scrape.
 func memorySamples(a *exposition.Answer) map[key]*memorySample {
@@ -50,10 +53,11 @@ func memorySamples(a *exposition.Answer) map[key]*memorySample {
 		}
 	}
 	for family, field := range map[string]func(*memorySample) *float64{
-		workingSet: func(s *memorySample) *float64 { return &s.workingSet },
-		pageFaults: func(s *memorySample) *float64 { return &s.majorFaults },
-		limitHits:  func(s *memorySample) *float64 { return &s.limitHits },
-		stallTime:  func(s *memorySample) *float64 { return &s.stalled },
+		workingSet:  func(s *memorySample) *float64 { return &s.workingSet },
+		pageFaults:  func(s *memorySample) *float64 { return &s.majorFaults },
+		limitHits:   func(s *memorySample) *float64 { return &s.limitHits },
+		stallTime:   func(s *memorySample) *float64 { return &s.stalled },
+		cpuWaitTime: func(s *memorySample) *float64 { return &s.cpuWait },
 	} {
 		for labels, value := range a.Of(family) {
 			if sample := all[key(labels)]; sample != nil {
@@ -69,6 +73,7 @@ type memory struct {
 	last    memorySample
 	at      time.Time
 	reclaim model.Reclaim
+	cpuWait int64 // percent of the interval of reclaim
 	alarmAt int64 // working set in bytes from which thrashing needs a reconcile; zero for never
 }
 
@@ -81,6 +86,7 @@ func (m *memory) add(next memorySample, at time.Time) {
 	rate := func(now, before float64) int64 { return int64(math.Max(now-before, 0) / seconds) }
 	m.reclaim = model.Reclaim{}
 	if next.started == m.last.started && seconds > 0 {
+		m.cpuWait = min(rate(next.cpuWait*100, m.last.cpuWait*100), 100)
 		m.reclaim = model.Reclaim{
 			At: at, WorkingSet: int64(next.workingSet),
 			MajorFaults:    rate(next.majorFaults, m.last.majorFaults),

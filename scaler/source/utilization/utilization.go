@@ -35,6 +35,7 @@ type Source struct {
 
 	mu    sync.Mutex
 	known map[key]*history
+	nodes map[string]nodeUsage
 	fault string    // why the last question was not answered
 	whole time.Time // when the last answer ended that was not cut off
 }
@@ -58,6 +59,7 @@ func (s *Source) Start(ctx context.Context, wake func()) error {
 	defer ticker.Stop()
 	for {
 		s.ask(ctx)
+		s.refreshNodes(ctx)
 		wake()
 		select {
 		case <-ctx.Done():
@@ -129,6 +131,7 @@ func (s *Source) Look(c source.Component, o *model.Observed) {
 	defer s.mu.Unlock()
 	fresh := false
 	for i, pod := range c.Pods {
+		o.Pods[i].NodeCPU.Used = s.nodeCPU(pod.Spec.NodeName, o.Now)
 		h := s.known[key{pod.Namespace, pod.Name, c.Container}]
 		if h != nil {
 			h.bears(c.Bears)

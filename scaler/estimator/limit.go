@@ -1,0 +1,61 @@
+package estimator
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/metapilot/metapilot/scaler/model"
+)
+
+// initialLimit keeps a memory limit at or above its initial value. A limit reserves nothing, so a lower one would save
+// nothing and only bring the next OOM kill closer.
+func initialLimit(o *model.Observed, _ *model.Policy) model.Proposal {
+	limit := o.Size.Limits.Memory
+	floor := model.Proposal{Resource: model.Memory, Value: limit, Floor: true, Source: "profile"}
+	switch initial := o.Initial.Limits.Memory; {
+	case limit == 0:
+		return abstain(model.Memory, "the container has no memory limit")
+	case initial > 0:
+		floor.Value = min(initial, limit)
+		floor.Says = "the limit is not lowered below its initial " + model.Short(model.Memory, initial)
+	case limit <= o.Size.Requests.Memory:
+		return abstain(model.Memory, "the request equals the limit, so it can only be lowered together with it")
+	default:
+		floor.Says = "the limit is not lowered, because it reserves nothing"
+	}
+	return floor
+}
+
+// sourcePeer marks a memory limit that was raised because the component at the other end of its lists was rescued.
+const sourcePeer = "peer"
+
+// peer raises the memory limit of an API server in proportion to that of its rescued etcd, and the other way round.
+// Both hold the same lists in memory: once one of them survives a storm, the other one is killed next.
+func peer(o *model.Observed, p *model.Policy) model.Proposal {
+	limit, initial := o.Size.Limits.Memory, o.Initial.Limits.Memory
+	limitQuota := func(c model.Constraint) bool {
+		return c.Quota && c.Kind == model.MaxLimit && c.Resource == model.Memory
+	}
+	switch {
+	case !p.OOM:
+		return abstain(model.Memory, disabled("sources.oom"))
+	case o.Peer.Name == "" || o.Now.Sub(o.Peer.Rescued) > p.RepeatWithin:
+		return abstain(model.Memory, "no etcd or API server that it exchanges lists with was rescued")
+	case limit <= o.Size.Requests.Memory:
+		return abstain(model.Memory, "the container has no memory limit above its request")
+	case slices.ContainsFunc(o.Admission.Constraints, limitQuota):
+		return abstain(model.Memory, "the quota for memory limits is kept for emergency scale-ups")
+	}
+	value := min(initial/100*o.Peer.LimitPercent, max(initial, o.Profile.Memory.Peak)/100*p.ListRoom)
+	if p.Max.Memory > 0 {
+		value = min(value, p.Max.Memory)
+	}
+	if value*100 < limit*(100+p.Tolerance) {
+		return abstain(model.Memory, "the limit is already in proportion to that of "+o.Peer.Name)
+	}
+	return model.Proposal{
+		Resource: model.Memory, Value: value, Source: sourcePeer, Signal: o.Peer.Rescued,
+		Says: fmt.Sprintf("%s ran out of memory and was raised to %d%% of its initial limit; both hold the same lists",
+			o.Peer.Name, o.Peer.LimitPercent),
+	}
+}

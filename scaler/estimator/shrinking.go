@@ -1,0 +1,81 @@
+package estimator
+
+import (
+	"time"
+
+	"github.com/metapilot/metapilot/scaler/model"
+)
+
+// Shrinking is when a resource of a component is too large, and what for.
+type Shrinking struct {
+	Below  int64         // percent of its size
+	Window time.Duration // in which it has to be
+	Step   int64         // percent of its size that is taken at once
+	Needs  int64         // the most that may be needed
+	Worth  int64         // what a size has to be
+}
+
+// costlyBelowPercent is the default of scaleDown.belowPercent for a change that lowers a limit or replaces pods.
+const costlyBelowPercent = 40
+
+// Shrinks returns the rule by which a resource is lowered. A request that changes in place, without a limit, goes to
+// what is needed as soon as that is worth a change. Every other change has a cost, and waits for a large saving.
+func Shrinks(o *model.Observed, p *model.Policy, r model.Resource) Shrinking {
+	known := o.Profile.Of(r)
+	s := Shrinking{Below: p.Below, Window: p.DownWindow, Step: p.DownStep, Needs: known.Needs(), Worth: known.Worth()}
+	switch {
+	case r == model.CPU && Follows(o, p):
+		s.Worth = comingCPU(known)
+	case r == model.CPU && o.Size.Limits.CPU == 0:
+		s.Worth = wholeCPU(max(known.Target, known.Uncapped))
+	case r == model.MemoryRequest:
+		s.Worth = max(requestForPeak(o), usedAtKills(o))
+	}
+	switch {
+	case followed(o, p, r):
+		s.Below, s.Window, s.Step, s.Needs = p.FollowBelow, p.FollowWindow, 100, s.Worth
+	case p.Below == 0 && requestOnly(o, r):
+		s.Below, s.Needs = 100-p.Tolerance, s.Worth
+		if r == model.CPU && p.CPUWindow > 0 { // the recommendation has a stabilization of its own
+			s.Window = min(s.Window, p.CPUWindow)
+		}
+	case p.Below == 0:
+		s.Below = costlyBelowPercent
+	case r == model.MemoryRequest:
+		s.Needs = s.Worth
+	}
+	s.Needs = max(s.Needs, s.Worth)
+	return s
+}
+
+// requestOnly reports whether a resource is a request that changes in place and takes no limit with it.
+func requestOnly(o *model.Observed, r model.Resource) bool {
+	return !o.Replaced && (r == model.MemoryRequest || r == model.CPU && o.Size.Limits.CPU == 0)
+}
+
+// followed reports whether the follow section of the policy lowers the resource, in place of scaleDown.
+func followed(o *model.Observed, p *model.Policy, r model.Resource) bool {
+	return r == model.CPU && Follows(o, p) || r == model.MemoryRequest && p.Follow && !o.Replaced
+}
+
+// spikesAllowed reports whether usage above the request is left to the recommendation's target exceedance.
+func spikesAllowed(o *model.Observed, p *model.Policy, r model.Resource) bool {
+	return r == model.CPU && p.Below == 0 && requestOnly(o, r) && !Follows(o, p)
+}
+
+// wanted is what a profile raises a resource to.
+func wanted(o *model.Observed, p *model.Policy, r model.Resource) int64 {
+	if r == model.CPU && Follows(o, p) {
+		return Shrinks(o, p, r).Worth
+	}
+	return o.Profile.Of(r).Target
+}
+
+// Asks tells whether a profile calls for more of a resource than there is.
+func Asks(o *model.Observed, p *model.Policy, r model.Resource) bool {
+	have := o.Size.Steered(r)
+	if r == model.MemoryRequest {
+		return p.Profile && have > 0 && requestForPeak(o) > have
+	}
+	return p.Profile && wanted(o, p, r) > have || r == model.Memory && p.Follow && ListRoom(o, p).Value > have
+}

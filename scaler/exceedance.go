@@ -1,0 +1,27 @@
+package scaler
+
+import (
+	"context"
+	"fmt"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/scaler/actuator"
+	"github.com/metapilot/metapilot/scaler/internal/observe"
+)
+
+// publishTargetExceedance passes the policy's target to the workload-recommender, through the component's profile.
+func (r *Reconciler) publishTargetExceedance(ctx context.Context, obs *observe.Observation) error {
+	// The containers of a workload share its profile, and the one that it is named after sets the target.
+	if obs.Profile == nil || obs.Profile.Spec.TargetRef.Name != obs.Component.Name ||
+		obs.Profile.Spec.PolicyTargetExceedance == obs.Policy.TargetExceedance {
+		return nil
+	}
+	profile := obs.Profile.DeepCopy()
+	profile.Spec.PolicyTargetExceedance = obs.Policy.TargetExceedance
+	err := r.Client.Patch(ctx, profile, client.MergeFrom(obs.Profile), client.FieldOwner(actuator.Owner))
+	if client.IgnoreNotFound(err) != nil {
+		return fmt.Errorf("setting the target exceedance of WorkloadProfile %s: %w", profile.Name, err)
+	}
+	return nil
+}

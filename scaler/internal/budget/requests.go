@@ -1,0 +1,42 @@
+package budget
+
+import (
+	"fmt"
+	"maps"
+	"time"
+
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/metapilot/metapilot/scaler/fleet"
+	"github.com/metapilot/metapilot/scaler/model"
+)
+
+// raisesRequest reports whether a decision brings a memory request up to the week's peak. A larger limit brings a
+// request with it, which does not count.
+func raisesRequest(d *model.Decided) bool {
+	return d.Decision == model.Up && !d.DryRun && d.From.Limits.Memory == d.To.Limits.Memory &&
+		d.From.Requests.Memory < d.To.Requests.Memory
+}
+
+// requestsBlocked returns why a larger memory request has to wait, or "". The caller holds the lock.
+func (t *Tracker) requestsBlocked(group string, now time.Time) string {
+	if !t.scheduled {
+		return "the fleet's budget for larger memory requests is still being loaded"
+	}
+	scope, b := t.exhausted(t.raisedRequests, group, now,
+		func(e entry) bool { return e.raisesRequest }, func(b fleet.Budgets) fleet.Budget { return b.Requests })
+	if scope == "" {
+		return ""
+	}
+	return fmt.Sprintf("%s has used its budget of %d larger memory requests per %s (requests in spec.fleet)",
+		scope, b.Count, model.ShortDuration(b.Within))
+}
+
+// expireRequests keeps only what a budget counts, because a whole fleet may be waiting. The caller holds the lock.
+func (t *Tracker) expireRequests(now time.Time) {
+	longest := max(t.policy.Fleet.Requests.Within, t.policy.PerGroup.Requests.Within)
+	for _, group := range t.policy.Groups {
+		longest = max(longest, group.Requests.Within)
+	}
+	maps.DeleteFunc(t.raisedRequests, func(_ types.NamespacedName, e entry) bool { return now.Sub(e.at) > longest })
+}
