@@ -118,7 +118,7 @@ func ignoresDefaults(t *testing.T, w *world) {
 	tc := w.tenantOf(t, "defaults")
 	mustBe(t, "the pod's CPU limit", "150m", tc.apiServer.Spec.Containers[0].Resources.Limits.Cpu().String())
 	w.scalerOf(t, "defaults", "{}")
-	w.meter.uses(tc.apiServer, "99m", "100Mi")
+	w.meter.starves(tc.apiServer, "99m", "100Mi")
 	w.awaitSize(t, tc, "kube-apiserver", "150m 320Mi/1Gi")
 }
 
@@ -360,7 +360,7 @@ spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: wide}, maxR
 		}
 		return ""
 	})
-	w.meter.uses(pod, "49m", "50Mi")
+	w.meter.starves(pod, "49m", "50Mi")
 	w.awaitHeld(t, "wide", "wide", "hpa")
 	w.apply(t, fmt.Sprintf(hpa, "{type: Resource, resource: {name: cpu, target: {type: AverageValue, averageValue: 40m}}}"))
 	w.awaitContainer(t, "wide", "web", "90m 96Mi/512Mi")

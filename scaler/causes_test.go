@@ -26,7 +26,7 @@ func flood(rejected float64) model.Reading {
 
 func diagnosesAFlood(t *testing.T, w *world) {
 	tc := w.tenantOf(t, "flooded")
-	w.meter.uses(tc.apiServer, "85m", "400Mi")
+	w.meter.starves(tc.apiServer, "85m", "400Mi")
 	w.meter.tells(tc.apiServer, flood(12))
 	w.scalerOf(t, "flooded", "{}")
 	tellsOfAFlood(t, w)

@@ -210,7 +210,7 @@ func growsFurther(t *testing.T, w *world) {
 
 func growsByUsage(t *testing.T, w *world) {
 	tc := w.tenantOf(t, "busy")
-	w.meter.uses(tc.apiServer, "90m", "400Mi")
+	w.meter.starves(tc.apiServer, "90m", "400Mi")
 	w.scalerOf(t, "busy", "{}")
 	r := w.awaitRecord(t, "busy", "Up", 1)
 	if r.Spec.To.Requests.CPU.String() != "150m" || r.Spec.To.Limits.Memory.String() != "1Gi" || r.Spec.Component != "kube-apiserver" {

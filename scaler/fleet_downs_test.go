@@ -45,7 +45,7 @@ func TestStepsDownOfAFleetOnAPIServer(t *testing.T) {
 	s.carriesOut(t, f.tenants[0], f.tenants[0].apiServer) // of group even
 	f.pass(t, 4*time.Minute)
 	s.kills(t, f.tenants[0].apiServer)
-	s.awaitLimit(t, f.tenants[0], "kube-apiserver", "1152Mi")
+	s.awaitLimit(t, f.tenants[0], "kube-apiserver", "1536Mi")
 	f.awaitHeld(t, "t02", "scale-down is suspended for group even: 1 rollback in the last 6h, over the budget of 0")
 	s.awaitStopTold(t, 1)
 
@@ -159,7 +159,7 @@ func (s *slowWorld) tellsItsTurn(t *testing.T) {
 		t.Errorf("it is held by %+v", c.Held)
 	}
 	turn := c.Turn
-	if turn == nil || turn.Saving.Requests.CPU.String() != "20m" || turn.Saving.Pods != 1 || turn.Risk != 6 || turn.DryRun || sizeWords(turn.To) != "80m 240Mi/768Mi" {
+	if turn == nil || turn.Saving.Requests.CPU.String() != "20m" || turn.Saving.Pods != 1 || turn.Risk != 4 || turn.DryRun || sizeWords(turn.To) != "80m 240Mi/1Gi" {
 		t.Errorf("its turn is %+v", turn)
 	}
 	if gone := s.status(t, "t00", "kube-apiserver").Turn; gone != nil {

@@ -173,7 +173,7 @@ func holdsInAFreeze(t *testing.T, w *world) {
 		return ""
 	})
 
-	w.meter.uses(tc.apiServer, "90m", "400Mi")
+	w.meter.starves(tc.apiServer, "90m", "400Mi")
 	held := w.awaitHeld(t, "frozen", "kube-apiserver", "freeze")
 	mustBe(t, "what is held", "change freeze: Black Friday (spec.freezes of ScalingPolicy default/shop)", held.Reason)
 	if end := begin.Add(26 * time.Hour); held.Until == nil || !held.Until.Time.Equal(end) {

@@ -26,10 +26,10 @@ func TestNumberOfAPIServersOnAPIServer(t *testing.T) {
 	s := &slowWorld{newWorld(t, env.Config, c), c}
 	tc := s.tenantOf(t, "crowded")
 	first := tc.apiServer
-	s.meter.uses(first, "20m", "400Mi")
+	s.meter.uses(first, "20m", "290Mi")
 	s.meter.tells(first, flood(12))
-	p := s.profile(t, "tc-crowded", "Deployment", "kube-apiserver", "kube-apiserver", "45m", "500Mi")
-	s.scalerOf(t, "crowded", "{mode: {down: Auto}, "+swift+", components: [{name: kube-apiserver, replicas: {min: 1, max: 3}}]}")
+	p := s.profile(t, "tc-crowded", "Deployment", "kube-apiserver", "kube-apiserver", "45m", "360Mi")
+	s.scalerOf(t, "crowded", "{mode: {down: Auto}, "+swift+", components: [{name: kube-apiserver, scaleDown: {belowPercent: 40}, replicas: {min: 1, max: 3}}]}")
 	s.looks(t, first, 2)
 	s.pass(t, 2*time.Minute, first, p)
 
@@ -42,7 +42,7 @@ func TestNumberOfAPIServersOnAPIServer(t *testing.T) {
 	s.awaitMessage(t, up, "Applied", "only 1 of 2 pods exist")
 
 	second := s.podOf(t, "crowded", "kube-apiserver", "kube-apiserver-1", size("100m", "320Mi", "1Gi"))
-	s.meter.uses(second, "20m", "400Mi")
+	s.meter.uses(second, "20m", "290Mi")
 	s.calm(first, second)
 	s.awaitMessage(t, up, "Effective", "all pods are running with the new size")
 	s.pass(t, 16*time.Minute, first, p)
@@ -53,8 +53,8 @@ func TestNumberOfAPIServersOnAPIServer(t *testing.T) {
 	}
 
 	s.clock.SetTime(s.clock.Now().Add(8 * 24 * time.Hour))
-	s.meter.uses(first, "20m", "400Mi")
-	s.meter.uses(second, "20m", "400Mi")
+	s.meter.uses(first, "20m", "290Mi")
+	s.meter.uses(second, "20m", "290Mi")
 	s.calm(first, second)
 	s.pass(t, 26*time.Minute, first, p)
 	s.awaitServers(t, tc, 1)
@@ -65,7 +65,7 @@ func TestNumberOfAPIServersOnAPIServer(t *testing.T) {
 	s.remove(t, second)
 	s.awaitMessage(t, down, "Effective", "all pods are running with the new size")
 
-	s.meter.uses(first, "20m", "400Mi")
+	s.meter.uses(first, "20m", "290Mi")
 	s.meter.tells(first, flood(12))
 	s.looks(t, first, 2)
 	s.pass(t, 2*time.Minute, first, p)

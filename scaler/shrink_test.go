@@ -114,7 +114,7 @@ func shrinksInADryRun(t *testing.T, s *slowWorld) {
 	saysWhatItSaves(t, s.awaitRecord(t, "idle", "Down", 1))
 	eventually(t, func() string { // the status is written after the record
 		c := s.status(t, "idle", "kube-apiserver")
-		if !strings.HasPrefix(c.WhyNotSmaller, "dry run: memory: 1024Mi -> 768Mi saves") || c.Idle == nil || c.Idle.Memory.Highest.String() != "200Mi" {
+		if !strings.HasPrefix(c.WhyNotSmaller, "dry run: memory: 320Mi -> 240Mi saves") || c.Idle == nil || c.Idle.MemoryRequest.Highest.String() != "175Mi" {
 			return fmt.Sprintf("the status says %q of %+v", c.WhyNotSmaller, c.Idle)
 		}
 		return ""
@@ -131,10 +131,10 @@ func shrinksInADryRun(t *testing.T, s *slowWorld) {
 
 func saysWhatItSaves(t *testing.T, r *v1alpha1.ScalingRecord) {
 	t.Helper()
-	if !r.Spec.DryRun || r.Status.Phase != "DryRun" || sizeWords(r.Spec.To) != "80m 240Mi/768Mi" || r.Spec.Source != "profile" {
+	if !r.Spec.DryRun || r.Status.Phase != "DryRun" || sizeWords(r.Spec.To) != "80m 240Mi/1Gi" || r.Spec.Source != "profile" {
 		t.Errorf("the record is %+v %+v", r.Spec, r.Status)
 	}
-	if saving := r.Spec.Saving; saving == nil || saving.Pods != 1 || saving.Requests.CPU.String() != "20m" || saving.Limits.Memory.String() != "256Mi" {
+	if saving := r.Spec.Saving; saving == nil || saving.Pods != 1 || saving.Requests.CPU.String() != "20m" || saving.Requests.Memory.String() != "80Mi" {
 		t.Errorf("the saving is %+v", saving)
 	}
 	if says := fmt.Sprint(r.Spec.Evidence); !strings.Contains(says, "deployment-kube-apiserver peak-trend recommends 200Mi of memory") || !strings.Contains(says, "at most 200Mi since") {
@@ -149,8 +149,8 @@ func shrinksStepByStep(t *testing.T, s *slowWorld) {
 	s.scalerOf(t, "stepped", "{mode: {down: Auto}, "+swift+"}")
 	s.looks(t, tc.apiServer, 1)
 	s.pass(t, 24*time.Minute, tc.apiServer, p)
-	for i, limit := range []string{"768Mi", "576Mi", "432Mi"} {
-		s.awaitLimit(t, tc, "kube-apiserver", limit)
+	for i, size := range []string{"80m 240Mi/1Gi", "60m 180Mi/1Gi"} {
+		s.awaitSize(t, tc, "kube-apiserver", size)
 		s.pass(t, 12*time.Minute, tc.apiServer, p) // and none of its pods has it
 		if n := len(s.records(t, "stepped")); n != i+1 {
 			t.Fatalf("before the pods have the size there are %d records:%s", n, words(s.records(t, "stepped")))
@@ -162,11 +162,7 @@ func shrinksStepByStep(t *testing.T, s *slowWorld) {
 		}
 		s.pass(t, 4*time.Minute, tc.apiServer, p)
 	}
-	s.pass(t, 40*time.Minute, tc.apiServer, p)
-	s.get(t, tc.TenantCluster)
-	if got := limitOf(tc.TenantCluster, "kube-apiserver"); got != "432Mi" {
-		t.Errorf("of 200Mi, which are 46%% of what it has, it came to %s", got)
-	}
+	s.awaitSize(t, tc, "kube-apiserver", "50m 180Mi/1Gi") // 175Mi is within the tolerance
 }
 
 // kills at the time of this world.
@@ -189,13 +185,13 @@ func takesBackWhatIsRegretted(t *testing.T, s *slowWorld) {
 	s.scalerOf(t, "regretted", "{mode: {down: Auto}, "+swift+"}")
 	s.looks(t, tc.apiServer, 1)
 	s.pass(t, 24*time.Minute, tc.apiServer, p)
-	s.awaitLimit(t, tc, "kube-apiserver", "768Mi")
+	s.awaitSize(t, tc, "kube-apiserver", "80m 240Mi/1Gi")
 	s.carriesOut(t, tc, tc.apiServer)
 	s.pass(t, 4*time.Minute, tc.apiServer, p)
 	s.kills(t, tc.apiServer)
-	s.awaitLimit(t, tc, "kube-apiserver", "1152Mi")
+	s.awaitLimit(t, tc, "kube-apiserver", "1536Mi")
 	up := s.awaitRecord(t, "regretted", "Up", 1)
-	if !strings.Contains(up.Spec.Reason, "rollback: kube-apiserver-0 was OOM-killed at 768Mi") || up.Spec.To.Requests.CPU.String() != "100m" {
+	if !strings.Contains(up.Spec.Reason, "rollback: kube-apiserver-0 was OOM-killed at 1024Mi") || up.Spec.To.Requests.CPU.String() != "100m" {
 		t.Errorf("it went back to %s because %s", sizeWords(up.Spec.To), up.Spec.Reason)
 	}
 	down := s.awaitRecord(t, "regretted", "Down", 1)
@@ -209,7 +205,7 @@ func takesBackWhatIsRegretted(t *testing.T, s *slowWorld) {
 	s.carriesOut(t, tc, tc.apiServer)
 	s.pass(t, 28*time.Minute, tc.apiServer, p)
 	s.get(t, tc.TenantCluster)
-	if got := limitOf(tc.TenantCluster, "kube-apiserver"); got != "1152Mi" {
+	if got := limitOf(tc.TenantCluster, "kube-apiserver"); got != "1536Mi" {
 		t.Errorf("within its cool-down it has %s", got)
 	}
 }
@@ -236,7 +232,7 @@ func waitsForTheProbe(t *testing.T, s *slowWorld) {
 	}
 	s.meter.shows("probed", model.Probe{At: s.clock.Now(), Since: s.clock.Now()})
 	s.awaitProbe(t, v1alpha1.ProbeStatus{State: v1alpha1.ProbeAnswers, Since: &metav1.Time{Time: s.clock.Now().Truncate(time.Second)}})
-	s.awaitLimit(t, tc, "kube-apiserver", "768Mi")
+	s.awaitSize(t, tc, "kube-apiserver", "80m 240Mi/1Gi")
 }
 
 // awaitProbe waits until the status says so of the probe of tenant probed.
@@ -255,7 +251,8 @@ func (s *slowWorld) awaitProbe(t *testing.T, want v1alpha1.ProbeStatus) {
 
 func waitsForItsWindow(t *testing.T, s *slowWorld) {
 	tc := s.tenantOf(t, "windowed")
-	s.meter.uses(tc.etcd, "30m", "60Mi")
+	s.tell(t, tc.TenantCluster, func() { tc.Status.Sizes[0].Initial.Limits = quantities("", "256Mi") }) // so 512Mi is an emergency size
+	s.meter.uses(tc.etcd, "30m", "85Mi")
 	p := s.profile(t, "tc-windowed", "StatefulSet", "etcd", "etcd", "45m", "90Mi")
 	opens := s.clock.Now().UTC().Add(time.Hour).Truncate(time.Minute)
 	s.scalerOf(t, "windowed", fmt.Sprintf("{mode: {down: Auto}, maintenance: [{schedule: %d %d * * *, duration: 30m}], %s}", opens.Minute(), opens.Hour(), swift))
@@ -319,8 +316,7 @@ func lowersADeployment(t *testing.T, s *slowWorld) {
 	s.scalerOf(t, "plain-idle", named(", mode: {down: Auto}, "+swift, "web-idle"))
 	s.looks(t, pod, 1)
 	s.pass(t, 24*time.Minute, pod, p)
-	s.awaitTemplate(t, d, &d.Spec.Template, "768Mi")
-	s.awaitInPlace(t, pod, "768Mi")
+	s.awaitContainer(t, "web-idle", "web", "150m 256Mi/1Gi")
 	if r := s.awaitRecord(t, "plain-idle", "Down", 1); !r.Spec.Disruptive {
 		t.Error("pods are replaced, and the record does not say so")
 	}

@@ -146,7 +146,7 @@ func tellsOfAKill(t *testing.T, w *tellingWorld) {
 
 func tellsOfTheStatus(t *testing.T, w *tellingWorld) {
 	tc := w.tenantOf(t, "flooded")
-	w.meter.uses(tc.apiServer, "85m", "400Mi")
+	w.meter.starves(tc.apiServer, "85m", "400Mi")
 	w.meter.tells(tc.apiServer, flood(12))
 	w.scalerOf(t, "flooded", "{}")
 	if e := w.centre.awaits(t, notify.Held, "default/flooded/kube-apiserver", 1); e.Data.Decision.Guard != "cause" || e.Data.Severity != notify.Warning {

@@ -202,6 +202,8 @@ type meter struct {
 	usage map[string][]model.Sample // by namespace and pod
 	probe map[string]model.Probe    // by tenant
 	says  map[string]model.Reading  // the same
+
+	starved sync.Map // pods that wait for CPU, by namespace and name
 }
 
 func (m *meter) Start(ctx context.Context, wake func()) error {
@@ -219,6 +221,9 @@ func (m *meter) Look(c source.Component, o *model.Observed) {
 	for i, pod := range c.Pods {
 		m.looks[pod.Namespace+"/"+pod.Name]++
 		o.Pods[i].Usage = m.usage[pod.Namespace+"/"+pod.Name]
+		if _, starved := m.starved.Load(pod.Namespace + "/" + pod.Name); starved {
+			o.Pods[i].CPUWait = 20
+		}
 		if r, said := m.says[pod.Namespace+"/"+pod.Name]; said {
 			r.At, r.Over = o.Now, 30*time.Second
 			o.Pods[i].Reading = r
@@ -270,6 +275,12 @@ func (m *meter) uses(pod *corev1.Pod, cpu, memory string) {
 	if m.wake != nil {
 		m.wake()
 	}
+}
+
+// starves is uses for a pod that also waits for CPU.
+func (m *meter) starves(pod *corev1.Pod, cpu, memory string) {
+	m.starved.Store(pod.Namespace+"/"+pod.Name, true)
+	m.uses(pod, cpu, memory)
 }
 
 // stores: an API server says that its cluster has so many nodes, and some hundred objects for each.

@@ -23,6 +23,7 @@ func member() (*model.Observed, *model.Policy) {
 		w.o.Pods[i].Node = "n1"
 	}
 	p := Defaults()
+	p.CPU.Above = 80
 	return &w.o, &p
 }
 

@@ -65,6 +65,7 @@ func TestFirstHoldOfGrowthWins(t *testing.T) {
 	o.Foreign, o.Grown, o.Freeze.Choices.Says = "kubectl", start, "Black Friday"
 	o.Nodes = []model.Node{{Name: "n1", Allocatable: model.Amounts{CPU: 4000, Memory: 8 << 30}}}
 	p.Up, p.Paused, p.Tolerance, p.Max.CPU = model.Off, "maintenance", 1000, 100
+	p.CPU.Above = 80
 	checkFirstHoldWins(t, o, &p, []cure{
 		{"mode", func(_ *model.Observed, p *model.Policy) { p.Up = model.DryRun }},
 		{"pause", func(_ *model.Observed, p *model.Policy) { p.Paused = "" }},
@@ -102,11 +103,12 @@ func TestFirstHoldOfRestartWins(t *testing.T) {
 	}, model.Restart)
 }
 
-// large is an etcd of three members that needs a fifth of its memory, and has for longer than the window.
+// large is an etcd of three members that needs a fifth of its emergency limit, and has for longer than the window.
 func large() (*model.Observed, *model.Policy) {
 	w := newWorld()
-	w.build("etcd", 3, true, model.Size{Requests: model.Amounts{CPU: 50, Memory: 256 << 20}, Limits: model.Amounts{Memory: 512 << 20}})
+	w.build("etcd", 3, true, model.Size{Requests: model.Amounts{CPU: 40, Memory: 90 << 20}, Limits: model.Amounts{Memory: 512 << 20}})
 	o, p := &w.o, Defaults()
+	o.Initial.Limits.Memory = 128 << 20
 	for i := range o.Pods {
 		uses(&o.Pods[i], 30, 80<<20, 80<<20)
 	}
@@ -144,7 +146,7 @@ func TestFirstHoldOfShrinkingWins(t *testing.T) {
 	o.Windows, o.Moves, o.Turn = model.Maintenance{}, []time.Time{start, start, start, start, start}, model.Turn{}
 	o.Probe, o.Fleet = model.Probe{Asked: true, Failing: true, Says: "no answer"}, model.Fleet{Asked: true, Tenants: 10, Unknown: 6}
 	o.Freeze = model.Freeze{Choices: model.Wait{Says: "Black Friday"}, Doubt: "a typo"}
-	p.Down, p.Up, p.Paused, p.Tolerance, p.DownStep, p.Min.Memory = model.Off, model.Off, "maintenance", 1000, 0, 512<<20
+	p.Down, p.Up, p.Paused, p.Tolerance, p.Min.Memory = model.Off, model.Off, "maintenance", 1000, 512<<20
 	checkFirstHoldWins(t, o, p, []cure{
 		{"mode", func(_ *model.Observed, p *model.Policy) { p.Down = model.Auto }},
 		{"mode", func(_ *model.Observed, p *model.Policy) { p.Up = model.Auto }},
@@ -157,7 +159,6 @@ func TestFirstHoldOfShrinkingWins(t *testing.T) {
 		{"fleet-health", func(o *model.Observed, _ *model.Policy) { o.Fleet.Unknown = 5 }},
 		{"tolerance", func(_ *model.Observed, p *model.Policy) { p.Tolerance = 10 }},
 		{"cooldown", func(o *model.Observed, _ *model.Policy) { o.Grown = time.Time{} }},
-		{"step", func(_ *model.Observed, p *model.Policy) { p.DownStep = 25 }},
 		{"bounds", func(_ *model.Observed, p *model.Policy) { p.Min.Memory = 0 }},
 		{"health", func(o *model.Observed, _ *model.Policy) { o.Pods[1].Ready = true }},
 		{"health", func(o *model.Observed, _ *model.Policy) { o.Replicas = 3 }},

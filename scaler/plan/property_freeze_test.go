@@ -46,7 +46,9 @@ func growsAllTheSame(r model.Resource, o *model.Observed, p *model.Policy) bool 
 // checkRescue: in a freeze a resource grows only where it is rescued or grows in place, and then as it would without one. It tells whether it grew.
 func checkRescue(t *testing.T, seed uint64, r model.Resource, free, frozen *model.Plan, inPlace bool) bool {
 	t.Helper()
-	may := inPlace || slices.ContainsFunc(frozen.Proposals, func(one model.Proposal) bool { return one.Resource == r && one.Urgent })
+	may := inPlace || slices.ContainsFunc(frozen.Proposals, func(one model.Proposal) bool {
+		return one.Resource == r && (one.Urgent || isPrecaution(one.Source))
+	})
 	grown := frozen.Decision == model.Up && frozen.To.Steered(r) > frozen.From.Steered(r)
 	if grown && !may {
 		t.Fatalf("seed %d: %s grows by choice: %s", seed, r, frozen.Reason)

@@ -56,7 +56,7 @@ func checkCount(t *testing.T, o *model.Observed, p *model.Policy, plan *model.Pl
 	from, to := plan.From.Replicas, plan.To.Replicas
 	switch {
 	case p.Replicas.Max == 0:
-		if s := &plan.Idle; from != 0 || to != 0 || plan.Wants.Replicas != 0 || *s != (model.Spells{CPU: s.CPU, Memory: s.Memory}) {
+		if s := &plan.Idle; from != 0 || to != 0 || plan.Wants.Replicas != 0 || *s != (model.Spells{CPU: s.CPU, Memory: s.Memory, MemoryRequest: s.MemoryRequest}) {
 			t.Errorf("nobody decides about the number of pods, and it goes from %d to %d", from, to)
 		}
 	case to > from:

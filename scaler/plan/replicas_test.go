@@ -10,7 +10,7 @@ import (
 // tooManyServers are three API servers of which two have been enough for longer than the window.
 func tooManyServers() (*model.Observed, *model.Policy) {
 	w := newWorld()
-	w.build("kube-apiserver", 3, false, model.Size{Requests: model.Amounts{CPU: 250, Memory: 512 << 20}, Limits: model.Amounts{Memory: 1 << 30}})
+	w.build("kube-apiserver", 3, false, model.Size{Requests: model.Amounts{CPU: 250, Memory: 528 << 20}, Limits: model.Amounts{Memory: 1 << 30}})
 	o, p := &w.o, Defaults()
 	o.Size.Replicas, o.Replicas = 3, 3
 	for i := range o.Pods {
@@ -20,7 +20,7 @@ func tooManyServers() (*model.Observed, *model.Policy) {
 	since := start.Add(-72 * time.Hour)
 	o.Profile = model.Profile{Name: "x", LastSample: start, CPU: model.Recommendation{Target: 110, Since: since}, Memory: model.Recommendation{Target: 450 << 20, Since: since}}
 	o.Idle.Replicas = model.Idle{Since: start.Add(-13 * time.Hour), Seen: start.Add(-time.Minute), Highest: 2}
-	p.Down, p.Replicas = model.Auto, model.Count{Min: 1, Max: 5}
+	p.Down, p.Replicas, p.Below = model.Auto, model.Count{Min: 1, Max: 5}, 40
 	return o, &p
 }
 

@@ -26,13 +26,14 @@ type listStorm struct {
 	name             string
 	target           load.Target
 	objects, clients int
+	shrunk           bool // the tenant starts with the smallest requests
 }
 
 const objectBytes = 50_000
 
-// newListStorm is the demo's storm for the first, and at least as heavy for the others.
+// newListStorm is the demo's storm for the first, and at least as heavy for the others. Every second tenant is fully shrunk.
 func newListStorm(i int, random *rand.Rand) listStorm {
-	s := listStorm{name: fmt.Sprint("list-", i), target: load.Etcd, objects: 1000, clients: 8}
+	s := listStorm{name: fmt.Sprint("list-", i), target: load.Etcd, objects: 1000, clients: 8, shrunk: i%2 == 1}
 	if i > 0 {
 		s.objects, s.clients = s.objects+random.IntN(200), s.clients+random.IntN(3)
 	}
@@ -61,6 +62,12 @@ metadata: {name: %[1]s}
 	if err != nil {
 		return err
 	}
+	if s.shrunk {
+		into.storm += ", fully shrunk"
+		if err := s.shrink(ctx, r); err != nil {
+			return err
+		}
+	}
 	if err := load.Fill(ctx, config, s.target, s.objects, objectBytes); err != nil {
 		return err
 	}
@@ -85,6 +92,25 @@ func (s listStorm) connect(ctx context.Context, r *rig) (*rest.Config, error) {
 		return nil, err
 	}
 	return clientcmd.RESTConfigFromKubeConfig(secret.Data["value"])
+}
+
+// shrink returns when the API server's container runs with its smaller memory request.
+func (s listStorm) shrink(ctx context.Context, r *rig) error {
+	meta, err := r.cluster.REST()
+	if err != nil {
+		return err
+	}
+	var tc v1alpha1.TenantCluster
+	if err := errors.Join(load.Shrink(ctx, meta, key(s.name)), r.client.Get(ctx, key(s.name), &tc)); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, r.timeout)
+	defer cancel()
+	return cluster.Poll(ctx, func(ctx context.Context) (bool, string) {
+		out, err := r.cluster.Kubectl(ctx, "--namespace", tc.Status.Namespace, "get", "pods", "-l", v1alpha1.ComponentLabel+"=kube-apiserver",
+			"-o", "jsonpath={.items[*].status.containerStatuses[0].resources.requests.memory}").Output()
+		return string(out) == tc.Spec.Sizing.APIServer.Resources.Requests.Memory.String(), fmt.Sprint("the API server requests ", string(out), err)
+	})
 }
 
 // stable is for how long a rescued tenant has to serve the storm and a bystander without a failure or another scale-up.

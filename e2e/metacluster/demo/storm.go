@@ -9,6 +9,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
@@ -133,12 +134,12 @@ func (d *demonstration) records(ctx context.Context) ([]v1alpha1.ScalingRecord, 
 	return list.Items, nil
 }
 
-// shrink waits until something is found that could be smaller. Nothing is made so: spec.mode.down is DryRun if nobody says otherwise.
+// shrink waits for a dry run that would lower a request. Nothing changes, because spec.mode.down defaults to DryRun.
 func (d *demonstration) shrink(ctx context.Context) (said string, err error) {
 	err = cluster.Poll(ctx, func(ctx context.Context) (bool, string) {
 		all, err := d.records(ctx)
 		for _, r := range all {
-			if r.Spec.Decision == v1alpha1.DecisionDown && r.Spec.DryRun {
+			if r.Spec.Decision == v1alpha1.DecisionDown && r.Spec.DryRun && !equality.Semantic.DeepEqual(r.Spec.From.Requests, r.Spec.To.Requests) {
 				said = r.Spec.Component + " " + r.Spec.Reason
 				return true, ""
 			}

@@ -74,19 +74,19 @@ spec:
     bounds: {min: {cpu: 200m}, max: {cpu: 200m}}
 `
 
-// measured gives CPU by what is used alone, and not by how many requests there are.
+// measured gives CPU by what is used alone, on any node, and not by how many requests there are.
 const measured = `
 apiVersion: metapilot.io/v1alpha1
 kind: ClusterScaler
 metadata: {name: %s}
-spec: {defaults: {estimators: {size: {enabled: false}}}}
+spec: {defaults: {sources: {cpu: {abovePercent: 80}}, estimators: {size: {enabled: false}}}}
 `
 
 // One client floods a tenant whose API server has CPU to spare: it is said who is turned away and why, and the API server gets no CPU for it, although its
 // policy would give some, and does when the flood is over.
 func TestFloodIsToldAndNotFed(t *testing.T) {
 	t.Parallel() // with those that stop no program
-	tc := newScaled(t, "flooded", "")
+	tc := newSettled(t, "flooded", "")
 	tc.Apply(fmt.Sprintf(roomy, tc.Name)) // a new one uses nearly all that it has, and nobody could say that it has some to spare
 	tc.Eventually("the API server has room", hosted.Usable, func(ctx context.Context) (bool, string) { return tc.hasCPU(ctx), words(tc.givenCPU(ctx)) })
 	before := len(tc.givenCPU(t.Context()))
@@ -125,7 +125,7 @@ const probers = 4
 // An API server that has too little CPU for honest work gets more where it is: the same container, and no client notices.
 func TestBusyAPIServerGetsCPUInPlace(t *testing.T) {
 	t.Parallel() // with those that stop no program
-	tc := newScaled(t, "busy", "")
+	tc := newSettled(t, "busy", "")
 	tc.Apply(fmt.Sprintf(measured, tc.Name))
 	tc.Remember("probe")
 	before := tc.onlyPod(t.Context(), server)

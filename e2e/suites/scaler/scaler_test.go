@@ -35,9 +35,21 @@ type scaled struct{ *hosted.Tenant }
 // newScaled makes both; spec is what the tenant's spec holds beside version and exposure. The ClusterScaler is empty.
 func newScaled(t *testing.T, name, spec string) scaled {
 	t.Helper()
-	s := scenario.NewOwn(t)
-	tc := scaled{hosted.New(s, name, spec)}
-	t.Cleanup(tc.tellOfFailure)
+	return scaled{hosted.New(scenario.NewOwn(t), name, spec)}.withScaler()
+}
+
+// newSettled is newScaled for tests of CPU: the ClusterScaler comes when no container is young enough for a startup boost.
+func newSettled(t *testing.T, name, spec string) scaled {
+	t.Helper()
+	tc := scaled{hosted.New(scenario.NewOwn(t), name, spec)}
+	tc.awaitRenewals(time.Minute)
+	return tc.withScaler()
+}
+
+func (tc scaled) withScaler() scaled {
+	tc.Helper()
+	name := tc.Name
+	tc.Cleanup(tc.tellOfFailure)
 	tc.Apply(fmt.Sprintf(`
 apiVersion: metapilot.io/v1alpha1
 kind: ClusterScaler
@@ -102,10 +114,12 @@ func (tc scaled) records(ctx context.Context, component string) []v1alpha1.Scali
 	return list.Items
 }
 
-// carriedOut are the records of decisions that changed the size.
+// carriedOut are the records of scale-ups, without boosts for a start: those depend on how busy the test's host is.
 func (tc scaled) carriedOut(ctx context.Context, component string) []v1alpha1.ScalingRecord {
 	tc.Helper()
-	return slices.DeleteFunc(tc.records(ctx, component), func(r v1alpha1.ScalingRecord) bool { return r.Spec.Decision != v1alpha1.DecisionUp || r.Spec.DryRun })
+	return slices.DeleteFunc(tc.records(ctx, component), func(r v1alpha1.ScalingRecord) bool {
+		return r.Spec.Decision != v1alpha1.DecisionUp || r.Spec.DryRun || r.Spec.Source == "startup"
+	})
 }
 
 // awaitGrowth waits until a decision has taken effect.

@@ -3,6 +3,7 @@ package scaler
 import (
 	"context"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -12,7 +13,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/scenario/hosted"
 )
 
-// shrinking has a day's caution in a minute, and takes an API server whose use is half of what it has for idle: it is a young one, and grows. What is said of components beside the API server keeps the story short.
+// shrinking has a day's caution in a minute.
 const shrinking = `
 apiVersion: metapilot.io/v1alpha1
 kind: ClusterScaler
@@ -20,27 +21,24 @@ metadata: {name: %s}
 spec:
   mode: {down: Auto}
   defaults:
-    scaleDown: {belowPercent: 60, window: 40s, history: 30s, watch: 30s}
+    scaleDown: {window: 40s, history: 30s, watch: 30s}
     cooldown: {down: 20s}
     outcome: {early: 10s, late: 10m}
     restarts: {quietFor: 30m}
 `
 
-// An idle tenant gets smaller, step by step, in place, and serves all the time; a load that returns takes it back.
-func TestIdleTenantIsLoweredAndTakenBack(t *testing.T) {
-	tc := newScaled(t, "idle", "")
+// An idle tenant's requests fall step by step, in place. Its limits stay, it serves all the time, and it still survives a storm.
+func TestIdleTenantIsLoweredAndSurvivesAStorm(t *testing.T) {
+	tc := newSettled(t, "idle", "")
 	pods := tc.Identities()
 	tc.Remember("probe")
 	prober := hosted.Probe(tc.Tenant)
 	tc.Apply(fmt.Sprintf(shrinking, "idle"))
 	var down []v1alpha1.ScalingRecord
-	tc.Eventually("the API server was made smaller twice", 6*time.Minute, func(ctx context.Context) (bool, string) {
-		down = nil
-		for _, r := range tc.records(ctx, "kube-apiserver") {
-			if r.Spec.Decision == v1alpha1.DecisionDown && r.Status.EffectiveAt != nil {
-				down = append(down, r)
-			}
-		}
+	tc.Eventually("the scheduler was made smaller twice", 6*time.Minute, func(ctx context.Context) (bool, string) {
+		down = slices.DeleteFunc(tc.records(ctx, "kube-scheduler"), func(r v1alpha1.ScalingRecord) bool {
+			return r.Spec.Decision != v1alpha1.DecisionDown || r.Status.EffectiveAt == nil
+		})
 		said, _ := tc.TryKubectl(ctx, "get", "clusterscaler", "idle", "-o", `jsonpath={range .status.components[*]}{.name}: {.whyNotSmaller}{"\n"}{end}`)
 		return len(down) >= 2, said
 	})
@@ -50,20 +48,16 @@ func TestIdleTenantIsLoweredAndTakenBack(t *testing.T) {
 	}
 	for _, r := range down {
 		t.Logf("%s: %s", r.Spec.DecidedAt.Format(time.TimeOnly), r.Spec.Reason)
-		if share := memory(r.Spec.To).Value() * 100 / memory(r.Spec.From).Value(); share < 75 {
-			t.Errorf("a step to %d%%: %s", share, r.Spec.Reason)
+		from, to := r.Spec.From, r.Spec.To
+		if memory(to).Cmp(*memory(from)) != 0 || to.Requests.Memory.Value()*4 < from.Requests.Memory.Value()*3 {
+			t.Errorf("the step lowers the limit, or takes more than a quarter of the request: %s", r.Spec.Reason)
 		}
 	}
-	smallest := memory(down[len(down)-1].Spec.To)
 
 	tc.fill()
 	stop, _ := tc.storm()
 	defer stop()
-	tc.Eventually("the API server has more again", 3*time.Minute, func(ctx context.Context) (bool, string) {
-		all := tc.records(ctx, "kube-apiserver")
-		last := all[len(all)-1]
-		return last.Spec.Decision == v1alpha1.DecisionUp && memory(last.Spec.To).Cmp(*smallest) > 0, last.Spec.Reason
-	})
+	tc.awaitGrowth()
 }
 
 // memory is the limit of a size.
