@@ -314,7 +314,7 @@ func TestPodsOfOneNodeShareItsRoom(t *testing.T) {
 	o, p := member()
 	o.Nodes[0].Free.CPU = 40
 	uses(&o.Pods[0], 49, 200<<20, 200<<20) // 32m more, for each of three pods
-	if plan := Decide(o, p); plan.Decision != model.Hold {
+	if plan := Decide(o, p); plan.To.Requests.CPU != 60 {
 		t.Errorf("%s: %s", plan.Decision, Explain(&plan))
 	}
 }

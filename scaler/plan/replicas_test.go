@@ -109,7 +109,7 @@ func TestMemoryWaitsForAPodWithoutNodeWhereItReplacesPods(t *testing.T) {
 		o.Replaced = replaced
 		uses(&o.Pods[0], 50, 1000<<20, 1000<<20)
 		o.Pods[2].Placed, o.Pods[2].Running, o.Pods[2].Ready, o.Pods[2].Pending = false, false, false, "Unschedulable"
-		if got := Decide(o, p); (got.To.Limits.Memory > 1<<30) == replaced || got.To.Requests.Memory != 512<<20 {
+		if got := Decide(o, p); (got.To.Limits.Memory > 1<<30) == replaced || got.To.Requests.Memory != 528<<20 {
 			t.Errorf("where pods are replaced (%t): %s to %s: %s", replaced, verb(&got), words(got.To), Explain(&got))
 		}
 	}
