@@ -121,7 +121,8 @@ func (c *conclusion) superfluous(d *draft) bool {
 func (c *conclusion) end() {
 	p := &c.plan
 	p.Smaller = c.smaller()
-	if p.BoostedFrom >= p.To.Requests.CPU {
+	// The step that ends a boost still records it, in case the scaler crashes before that step is applied.
+	if p.BoostedFrom >= max(p.From.Requests.CPU, p.To.Requests.CPU) {
 		p.BoostedFrom = 0
 	}
 	if p.Held != nil {
