@@ -8,7 +8,7 @@ import (
 
 // ListRoom keeps headroom for clients that list everything at once: an API server holds each response in memory until it
 // is sent, and etcd does for a moment. Such a storm needs several times the memory within seconds, so no limit is lowered
-// below a multiple of the recommendation. With follow, the limit is also raised to that.
+// below a multiple of the recommendation or of the week's peak. With follow, the limit is also raised to the former.
 func ListRoom(o *model.Observed, p *model.Policy) model.Proposal {
 	target, limit := o.Profile.Memory.Target, o.Size.Limits.Memory
 	switch {
@@ -25,10 +25,15 @@ func ListRoom(o *model.Observed, p *model.Policy) model.Proposal {
 	room := target * p.ListRoom / 100
 	says := fmt.Sprintf("headroom for LIST requests: %d%% of the %s that WorkloadProfile %s recommends",
 		p.ListRoom, model.Short(model.Memory, target), o.Profile.Name)
-	if !p.Follow || limit*100 >= room*nearly {
-		return model.Proposal{Resource: model.Memory, Value: min(room, limit), Floor: true, Says: says, Source: "profile"}
+	if p.Follow && limit*100 < room*nearly {
+		return model.Proposal{Resource: model.Memory, Value: room, Says: says, Source: "profile", Signal: o.Profile.LastSample}
 	}
-	return model.Proposal{Resource: model.Memory, Value: room, Says: says, Source: "profile", Signal: o.Profile.LastSample}
+	if peak := o.Profile.Memory.Peak; peak > target { // the recommendation falls at a weekend, and is back on Monday
+		room = peak * p.ListRoom / 100
+		says = fmt.Sprintf("headroom for LIST requests: %d%% of the week's peak of %s (WorkloadProfile %s)",
+			p.ListRoom, model.Short(model.Memory, peak), o.Profile.Name)
+	}
+	return model.Proposal{Resource: model.Memory, Value: min(room, limit), Floor: true, Says: says, Source: "profile"}
 }
 
 // nearly is how much of the room is enough, in percent: each new limit asks for a restart that tells the program.
