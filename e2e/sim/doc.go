@@ -3,6 +3,6 @@
 //
 //	metrics ──samples──▶ scaler ──size──▶ operator ──pods──▶ kubelet ──kills──▶ scaler
 //
-// It owns the world around the decisions: loads, kernels that kill, kubelets, nodes, and the order in which all of them get their turn, drawn from
+// It owns the world around the decisions: loads, kernels that kill, kubelets, nodes and their CPU contention, and the order in which all of them get their turn, drawn from
 // one seed. It judges by promises that hold for any load (see promise.go). It never reads a clock, and starts nothing.
 package sim

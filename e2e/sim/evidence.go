@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -10,9 +11,10 @@ import (
 // pressed is the slow and plain way to say that readings call for more of a resource: all of the last time are above the threshold, or the line
 // through all of them reaches the limit soon. It is a little more generous than the estimators, for they round.
 func pressed(usage []model.Sample, have int64, r model.Resource, p *model.Policy) bool {
-	source := p.CPU
-	if r == model.Memory {
-		source = p.Memory
+	source := p.Memory
+	if r == model.CPU {
+		source = p.CPU
+		source.Above = cmp.Or(source.Above, 80) // the lowest default; see needsCPU
 	}
 	if len(usage) == 0 {
 		return false
@@ -28,6 +30,29 @@ func pressed(usage []model.Sample, have int64, r model.Resource, p *model.Policy
 		all = all && float64(used(s, r)) > 0.999*float64(have)*float64(source.Above)/100
 	}
 	return all && long || source.Projection > 0 && ahead(usage, source.Projection) > 0.999*float64(have)
+}
+
+// contended reports whether a pod competes for CPU, or nobody can tell that it does not.
+func contended(pod *model.Pod) bool {
+	return pod.CPUWait >= 10 || pod.NodeCPU.Used*100 >= pod.NodeCPU.Allocatable*80
+}
+
+// needsCPU reports whether a pod's usage is a reason for a boost. By default that takes contention or a symptom.
+func needsCPU(pod *model.Pod, size model.Size, p *model.Policy) bool {
+	switch {
+	case !pressed(pod.Usage, size.Requests.CPU, model.CPU, p):
+		return false
+	case p.CPU.Above > 0 || size.Limits.CPU > 0 || !pod.Ready || pod.CPUWait >= 10:
+		return true
+	}
+	return contended(pod) && above(pod.Usage, size.Requests.CPU)
+}
+
+// startsContended reports whether a container is starting while it competes for CPU.
+func startsContended(o *model.Observed) bool {
+	return slices.ContainsFunc(o.Pods, func(pod model.Pod) bool {
+		return pod.Running && (!pod.Ready || o.Now.Sub(pod.Started) < time.Minute) && contended(&pod)
+	})
 }
 
 func used(s model.Sample, r model.Resource) int64 {

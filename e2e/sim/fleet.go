@@ -23,13 +23,16 @@ type tenant struct {
 
 // component is one part of a tenant: what is stored of it, its pods, and what the scaler has seen of both.
 type component struct {
-	name        string
+	name        string     // with its tenant
+	kind        string     // as the scaler names it
+	peer        *component // etcd for an API server, and the other way round
+	servesLists bool
 	group       string
 	waits       *downs.Candidate // in the status, for its turn to be made smaller
 	down        int              // the last step down among those that records tell of
 	quorum      bool
 	policy      model.Policy
-	birth       model.Size
+	initial     model.Size // without any decision of the scaler
 	size        model.Size // stored
 	resized     time.Time  // when it was stored last
 	restartedAt time.Time  // stored
@@ -90,6 +93,7 @@ func (f *fleet) build(config Config) {
 	}
 	for i := range count {
 		n := &node{name: fmt.Sprintf("n%d", i), allocatable: each, capacity: each}
+		n.neighbors, n.reportsUsage, n.reportsPressure = f.newNeighbors(), !f.chance(5), f.chance(2)
 		if config.Refusals && f.chance(3) {
 			n.capacity.Memory = 1 << 30
 		}
@@ -107,11 +111,15 @@ func (f *fleet) tenant(i int) *tenant {
 			size.Limits.CPU, size.Requests.Memory = size.Requests.CPU, size.Limits.Memory // guaranteed
 		}
 		fit := size // for its load
-		if f.config.Shrinks {
-			size = times(size, 1+f.random.Int64N(roomy))
+		initial := size
+		if f.config.Shrinks { // earlier decisions have enlarged it, or its owner has
+			if size = times(size, 1+f.random.Int64N(roomy)); f.chance(4) {
+				initial = size
+			}
 		}
 		c := &component{
-			name: t.name + "/" + preset.name, group: []string{"even", "odd"}[i%2], quorum: preset.quorum, policy: policyOf(spec, preset.name), birth: size, size: size,
+			name: t.name + "/" + preset.name, group: []string{"even", "odd"}[i%2], quorum: preset.quorum, policy: policyOf(spec, preset.name), size: size,
+			kind: preset.name, initial: initial, servesLists: preset.multiple,
 			goMemLimit: f.config.Restarts && preset.told, records: map[recordKey]bool{}, homes: map[int]*node{},
 		}
 		if f.config.Seasons {
@@ -120,6 +128,7 @@ func (f *fleet) tenant(i int) *tenant {
 			c.memory = newLoad(f.random, f.settled, (0.2+0.5*f.random.Float64())*float64(fit.Limits.Memory))
 			c.cpu = newLoad(f.random, f.settled, (0.1+0.6*f.random.Float64())*float64(fit.Requests.CPU))
 		}
+		c.truth.boost.least, c.truth.boost.most = size.Requests.CPU, size.Requests.CPU
 		c.told.Profile.Unknown = "there is no WorkloadProfile of it"
 		n := 1
 		if preset.multiple {
@@ -136,6 +145,8 @@ func (f *fleet) tenant(i int) *tenant {
 		t.components = append(t.components, c)
 		f.report.Components, f.report.Pods = f.report.Components+1, f.report.Pods+n
 	}
+	etcd, apiServer := t.components[0], t.components[1]
+	etcd.peer, apiServer.peer = apiServer, etcd
 	return t
 }
 
@@ -162,7 +173,7 @@ func (f *fleet) seasonal(c *component, fit model.Size) {
 // spec is what a user may write into a ClusterScaler; most write nothing.
 func (f *fleet) spec() *v1alpha1.ClusterScalerSpec {
 	spec := &v1alpha1.ClusterScalerSpec{}
-	if f.config.Shrinks {
+	if f.config.Shrinks && !f.chance(6) { // the others keep the default, a dry run
 		spec.Mode.Down = v1alpha1.ModeAuto
 	}
 	if f.config.Follows {
@@ -185,6 +196,9 @@ func (f *fleet) spec() *v1alpha1.ClusterScalerSpec {
 	case 5:
 		off := false
 		spec.Defaults.Estimators.Utilization.Enabled = &off
+	case 6, 7:
+		spec.Defaults.Sources.CPU.AbovePercent = new(v1alpha1.Percent(80))
+		spec.Defaults.ScaleDown.BelowPercent = new(v1alpha1.Percent(40))
 	}
 	return spec
 }

@@ -15,6 +15,11 @@ type node struct {
 	capacity    model.Amounts // as it is
 	requested   model.Amounts // by what its pods ask for
 	granted     model.Amounts // to its containers
+
+	neighbors       neighbors
+	demand          int64 // millicores that its pods and the neighbors want
+	reportsUsage    bool  // the metrics API lists it
+	reportsPressure bool  // its kernel has PSI
 }
 
 // pod has one container.
@@ -36,6 +41,9 @@ type pod struct {
 	row          time.Time      // first kill since it ran well
 	hungry       int64          // what it wanted when it was killed last
 	surge        bool           // it is to take the place of another one
+	demand       int64          // millicores that it wanted when it was last sampled
+	cpuWait      int64          // percent of the time in which it waited for a CPU then
+	slowStart    bool           // its node was saturated when it started
 }
 
 // newPod is a pod with the stored size. Its number says which share of the load it gets.
@@ -49,20 +57,24 @@ func (f *fleet) newPod(c *component, number int) *pod {
 	return p
 }
 
-// place is the scheduler: the node with the most room, if it has enough; for a member of a quorum the one that has its volume.
-func (f *fleet) place(c *component, p *pod) {
-	var best *node
+// bestNode is the node with the most room, if it has enough; for a member of a quorum the one that has its volume.
+func (f *fleet) bestNode(c *component, number int, requests model.Amounts) (best *node) {
 	var most int64
 	for _, n := range f.nodes {
 		room := add(n.allocatable, model.Amounts{}, n.requested)
-		if home := c.homes[p.number]; home != nil && home != n {
+		if home := c.homes[number]; home != nil && home != n {
 			continue
 		}
-		if !exceeds(p.size.Requests, room) && room.Memory > most {
+		if !exceeds(requests, room) && room.Memory > most {
 			best, most = n, room.Memory
 		}
 	}
-	if best != nil {
+	return best
+}
+
+// place is the scheduler.
+func (f *fleet) place(c *component, p *pod) {
+	if best := f.bestNode(c, p.number, p.size.Requests); best != nil {
 		p.node = best
 		if c.quorum {
 			c.homes[p.number] = best
@@ -95,7 +107,13 @@ func add(sum, more, less model.Amounts) model.Amounts {
 }
 
 // ready: it has run long enough to answer.
-func (p *pod) ready(now time.Time) bool { return p.running && now.Sub(p.started) >= 10*time.Second }
+func (p *pod) ready(now time.Time) bool {
+	startup := 10 * time.Second
+	if p.slowStart {
+		startup = 45 * time.Second
+	}
+	return p.running && now.Sub(p.started) >= startup
+}
 
 // turned is about when it became ready, or stopped to be.
 func (p *pod) turned() time.Time {
@@ -133,6 +151,7 @@ func kubelet(f *fleet, t *tenant) {
 
 func (p *pod) start(f *fleet) {
 	p.running, p.started, p.usage = true, f.now, nil
+	p.slowStart, p.cpuWait = p.node.saturated(), 0
 	p.resize(f.now)
 }
 

@@ -20,9 +20,7 @@ func metrics(f *fleet, t *tenant) {
 				continue
 			}
 			cpu, memory := f.need(c, p)
-			if most := p.actual.Limits.CPU; most > 0 {
-				cpu = min(cpu, most)
-			}
+			cpu = p.schedule(cpu)
 			p.remember(model.Sample{At: f.now, CPU: cpu, Memory: min(memory, p.actual.Limits.Memory)}, int(window/f.config.Step))
 		}
 	}

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"slices"
 	"time"
 
 	"github.com/metapilot/metapilot/internal/units"
@@ -10,14 +11,20 @@ import (
 // The promises, for any load and any order of events:
 //
 //   - what people forbid is not done, and bounds are not passed;
-//   - nothing grows without evidence, and growing lowers nothing;
-//   - nothing shrinks soon after it grew, on data that is missing, without half a day of reason, or further than a step; memory of a quorum only in a
-//     maintenance window;
+//   - nothing grows without evidence, and growing lowers nothing; by default, CPU usage is evidence only with contention;
+//   - a CPU boost ends once usage allows it, also after a crash of the scaler, and never becomes the floor; it ends in
+//     steps, not below the request from before, does not flap, and keeps no pod unschedulable;
+//   - the memory request covers the published peak where the node has room, and rises within the fleet's budget;
+//   - a memory limit grows with that of a rescued peer no further than in proportion;
+//   - a scale-down leaves the initial memory limit, the headroom for lists and the week's peak, and causes no restart;
+//   - nothing shrinks soon after it grew, on data that is missing, before its stabilization window, or further than a step;
+//     the memory limit of a quorum only in a maintenance window;
 //   - of the whole fleet and of each group no more is made smaller within a time than is allowed, and nothing where too much was taken back;
-//   - what comes again by the day or the week is no reason to grow within a day after a step down: there is no saw-tooth;
+//   - what comes again by the day or the week is no reason to grow within a day after a step down: there is no saw-tooth. A CPU request
+//     that is left to the recommendation follows it instead;
 //   - that nothing changes is hardly ever written;
 //   - what a node refuses is taken back, and not tried again at once;
-//   - pods are restarted by choice once for a size, and never a member of a quorum of which another one is missing;
+//   - pods are restarted by choice once for a larger memory limit, and never a member of a quorum of which another one is missing;
 //   - once the load has settled, so have the sizes, but for one last growth of a resource that is used so much that noise alone brings it above a threshold for
 //     long enough; and nothing is told over and over;
 //   - in the end everything that may grow runs.
@@ -37,6 +44,12 @@ type history struct {
 	lowered  map[model.Resource]time.Time
 	needing  map[model.Resource]time.Time // since when it is so
 	needed   map[model.Resource]time.Time // when more than the share of the size that may shrink had been needed for some time
+
+	boost       boostHistory
+	covered     time.Time // when the memory request last covered the peak, or had a reason not to
+	limitRaised time.Time
+	replaced    time.Time // when a pod was last replaced by choice
+	rescued     time.Time // when the memory limit was last raised after a kill or under pressure
 }
 
 func (h *history) note(news bool) {
@@ -74,28 +87,62 @@ func (f *fleet) judge(c *component, o *model.Observed, p *model.Plan) {
 	case model.Up:
 		f.report.Ups++
 		fault = join(fault, f.judgeGrowth(c, o, p))
-		fault = join(fault, f.judgeTeeth(c, p))
-		c.truth.grown = f.now
+		fault = join(fault, f.judgeTeeth(c, o, p))
+		f.noteGrowth(c, o, p)
 	case model.Down:
 		f.report.Downs++
 		fault = join(fault, join(f.judgeShrinking(c, p), f.judgeTurn(c)))
+		fault = join(fault, c.judgeFloors(p))
 		c.truth.lower(p, f.now)
 	case model.Follow:
+		if isRelease(p) {
+			fault = join(fault, f.judgeRelease(c, o, p))
+			break
+		}
 		f.report.Follows++
-		fault = join(fault, f.judgeFollowing(c, p))
+		fault = join(fault, join(f.judgeFollowing(c, p), c.judgeFloors(p)))
 	case model.Revert:
 		f.report.Reverts++
 		c.truth.reverted, c.truth.refused, c.truth.kept = f.now, p.From, p.To
 	case model.Restart:
 		f.report.Restarts++
-		if !c.restartedAt.IsZero() && !c.resized.After(c.restartedAt) {
-			fault = join(fault, "again for the same size")
-		}
+		fault = join(fault, f.judgeRestart(c, o))
 	default:
 		fault = join(fault, "which is nothing to carry out")
 	}
 	if fault != "" {
 		f.report.broken("%s %s: %s %+v -> %+v, %s: %s", f.clock(), c.name, p.Decision, p.From, p.To, fault, p.Reason)
+	}
+	f.trackCPU(c, o, p)
+}
+
+// judgeRestart checks that a larger memory limit calls for a restart. Only one that has timed out is repeated.
+func (f *fleet) judgeRestart(c *component, o *model.Observed) string {
+	outdated := slices.ContainsFunc(c.pods, func(p *pod) bool { return p.created.Before(c.restartedAt) })
+	timedOut := f.now.Sub(c.restartedAt) >= rolling && (outdated || f.now.Sub(c.truth.replaced) < recordedEarlier)
+	tooLow := func(pod model.Pod) bool { return pod.GoMemLimit < units.GoMemLimit(pod.Size.Limits.Memory) }
+	switch {
+	case !slices.ContainsFunc(o.Pods, tooLow):
+		return "although no GOMEMLIMIT is too low"
+	case !c.truth.limitRaised.After(c.restartedAt) && !timedOut:
+		return "although the memory limit has not grown since the last restart"
+	}
+	return ""
+}
+
+func (f *fleet) noteGrowth(c *component, o *model.Observed, p *model.Plan) {
+	c.truth.grown = f.now
+	if p.To.Limits.Memory > p.From.Limits.Memory {
+		c.truth.limitRaised = f.now
+		if c.killedAt(o.Size, f.now) || starved(o, &c.policy) || f.regrettable(c, o) && !o.Lowered.At.IsZero() {
+			c.truth.rescued = f.now
+		}
+	}
+	switch p.Source {
+	case "startup":
+		f.report.Startups++
+	case "peer":
+		f.report.Peers++
 	}
 }
 
@@ -122,9 +169,12 @@ func (f *fleet) forbidden(c *component, p *model.Plan) string {
 	return ""
 }
 
-// leftFor is how long what was refused is not tried again: the hour of the decisions, which begins with the record, and that may be written some
-// deaths of the scaler before it is carried out.
-const leftFor = time.Hour - 5*time.Minute
+// recordedEarlier is by how much a record may precede its change, if the scaler crashes in between. Cooldowns begin
+// with the record.
+const recordedEarlier = 5 * time.Minute
+
+// leftFor is how long what was refused is not tried again.
+const leftFor = time.Hour - recordedEarlier
 
 func (f *fleet) judgeGrowth(c *component, o *model.Observed, p *model.Plan) string {
 	for _, r := range []model.Resource{model.CPU, model.Memory} {
@@ -136,9 +186,12 @@ func (f *fleet) judgeGrowth(c *component, o *model.Observed, p *model.Plan) stri
 			return "which lowers " + string(r)
 		case to > from && most > 0 && to > most:
 			return "beyond the bounds of " + string(r)
-		case to > from && !f.evident(c, o, r):
+		case to > from && !f.evident(c, o, r) && (r != model.Memory || !f.withPeer(c, to)):
 			return "without evidence for " + string(r)
 		}
+	}
+	if raisesRequest(p) {
+		return f.judgeRequest(c, o, p)
 	}
 	return ""
 }
@@ -149,17 +202,27 @@ func (h *history) again(p *model.Plan, r model.Resource) bool {
 	return refused > h.kept.Requests.Of(r) && asked > p.From.Requests.Of(r) && asked >= refused
 }
 
-// evident: there is a kill at the decided limit, or the readings say it.
+// withPeer reports whether the peer was rescued recently, and has grown at least as much as the given limit would.
+func (f *fleet) withPeer(c *component, limit int64) bool {
+	other := c.peer
+	return other != nil && f.now.Sub(other.truth.rescued) <= c.policy.RepeatWithin+recordedEarlier &&
+		limit <= c.initial.Limits.Memory*(other.size.Limits.Memory>>10)/(other.initial.Limits.Memory>>10)+1<<20
+}
+
+// killedAt reports whether a container was killed recently at the limit of a size, or above it.
+func (c *component) killedAt(size model.Size, now time.Time) bool {
+	return slices.ContainsFunc(c.truth.kills, func(k model.Kill) bool {
+		return k.Limit >= size.Limits.Memory && now.Sub(k.At) <= c.policy.RepeatWithin
+	})
+}
+
+// evident: there is a kill at the decided limit, a start on a contended node, or the readings say it.
 func (f *fleet) evident(c *component, o *model.Observed, r model.Resource) bool {
-	if r == model.Memory {
-		for _, k := range c.truth.kills {
-			if k.Limit >= o.Size.Limits.Memory && f.now.Sub(k.At) <= c.policy.RepeatWithin {
-				return true
-			}
-		}
-		if starved(o, &c.policy) {
-			return true
-		}
+	if r == model.Memory && (c.killedAt(o.Size, f.now) || starved(o, &c.policy)) || r == model.CPU && startsContended(o) {
+		return true
+	}
+	if r == model.Memory && c.policy.Follow && c.servesLists && o.Profile.Memory.Target*c.policy.ListRoom/100 > o.Size.Limits.Memory {
+		return true
 	}
 	if o.Profile.Of(r).Target > o.Size.Steered(r) || o.Lowered.Took(r, o.Size) && f.regrettable(c, o) {
 		return true
@@ -169,12 +232,12 @@ func (f *fleet) evident(c *component, o *model.Observed, r model.Resource) bool 
 
 // pressed: a pod's readings ask for more.
 func (c *component) pressed(o *model.Observed, r model.Resource) bool {
-	for i := range o.Pods {
-		if c.policy.Estimate && pressed(o.Pods[i].Usage, o.Size.Steered(r), r, &c.policy) || r == model.CPU && c.policy.Follow && above(o.Pods[i].Usage, o.Size.Requests.CPU) {
-			return true
+	return c.policy.Estimate && slices.ContainsFunc(o.Pods, func(pod model.Pod) bool {
+		if r == model.Memory {
+			return pressed(pod.Usage, o.Size.Limits.Memory, r, &c.policy)
 		}
-	}
-	return false
+		return needsCPU(&pod, o.Size, &c.policy) || c.policy.Follow && above(pod.Usage, o.Size.Requests.CPU)
+	})
 }
 
 // above: a request that follows is to have room for all readings, also the last one.
@@ -203,6 +266,7 @@ func (f *fleet) regrettable(c *component, o *model.Observed) bool {
 // judgeReplacement looks at a pod that is about to be replaced by choice, while all that is true is known.
 func (f *fleet) judgeReplacement(c *component, p *pod) {
 	f.report.Replaced++
+	c.truth.replaced = f.now
 	if p.running && p.goMemLimit == units.GoMemLimit(c.size.Limits.Memory) {
 		f.report.Needless++
 	}
@@ -211,6 +275,11 @@ func (f *fleet) judgeReplacement(c *component, p *pod) {
 			f.report.broken("%s %s: %s is replaced while %s is missing", f.clock(), c.name, p.name, other.name)
 		}
 	}
+}
+
+// active reports whether scale-ups are applied now.
+func (c *component) active(now time.Time) bool {
+	return c.policy.Up == model.Auto && (c.policy.Paused == "" || !now.Before(c.policy.PausedUntil))
 }
 
 // free: nobody has forbidden or bounded the component's growth.

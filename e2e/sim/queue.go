@@ -14,6 +14,8 @@ type queue struct {
 	past   downs.Past
 	turns  map[string]model.Turn // by component; lost when the scaler is restarted, and reckoned anew from what is told
 	made   []downs.Event         // steps that were really made
+
+	raisedRequests []time.Time // of memory, as the records tell
 }
 
 // newQueue has budgets so small that they matter in a small fleet.
@@ -22,6 +24,7 @@ func newQueue() queue {
 	p.GroupBy = "half"
 	p.Fleet.Downs, p.PerGroup.Downs = downs.Budget{Count: 4, Within: time.Hour}, downs.Budget{Count: 3, Within: 2 * time.Hour}
 	p.Fleet.Regrets, p.PerGroup.Regrets = downs.Budget{Count: 3, Within: 6 * time.Hour}, downs.Budget{Count: 2, Within: 6 * time.Hour}
+	p.Fleet.Requests = downs.Budget{Count: 4, Within: 10 * time.Minute}
 	return queue{policy: p, turns: map[string]model.Turn{}}
 }
 
@@ -64,6 +67,9 @@ func (q *queue) record(c *component, p *model.Plan, now time.Time) {
 	event := downs.Event{At: now, Group: c.group}
 	if p.Decision == model.Down && !p.DryRun {
 		q.past.Downs, c.down = append(q.past.Downs, event), len(q.past.Downs)
+	}
+	if raisesRequest(p) {
+		q.raisedRequests = append(q.raisedRequests, now)
 	}
 	if c.told.Regretted.Equal(now) {
 		q.past.Regrets = append(q.past.Regrets, event)

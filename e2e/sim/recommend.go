@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -93,13 +94,34 @@ const forgotten = 30 * time.Minute
 // overlooked is what nobody sees who is away for as long as a spell may go on without a look.
 const overlooked = 10 * time.Minute
 
+// amounts are what a scale-down can lower.
+var amounts = [...]model.Resource{model.CPU, model.Memory, model.MemoryRequest}
+
+// leftToRecommendation reports whether the CPU request is just the recommendation: the policy sets no threshold for
+// scale-downs, and no limit moves with it.
+func (c *component) leftToRecommendation(r model.Resource) bool {
+	return r == model.CPU && c.policy.Below == 0 && c.size.Limits.CPU == 0
+}
+
+// tooLarge reports whether the profile allows a scale-down now, and for how long it has to.
+func (c *component) tooLarge(r model.Resource) (idle bool, window time.Duration) {
+	known, have := c.told.Profile.Of(r), c.size.Steered(r)
+	switch {
+	case c.leftToRecommendation(r):
+		return known.Target*100 < have*(100-c.policy.Tolerance), c.policy.CPUWindow
+	case r == model.MemoryRequest:
+		return known.Peak*100 < have*cmp.Or(c.policy.Below, 100-c.policy.Tolerance), c.policy.DownWindow
+	}
+	return known.Needs()*100 < have*cmp.Or(c.policy.Below, 40), c.policy.DownWindow
+}
+
 // need notes that for some time more is recommended than may shrink.
 func (h *history) need(c *component, now time.Time) {
 	if h.needed == nil {
 		h.needed, h.needing = map[model.Resource]time.Time{}, map[model.Resource]time.Time{}
 	}
-	for _, r := range []model.Resource{model.CPU, model.Memory} {
-		switch idle := c.told.Profile.Of(r).Needs()*100 < c.size.Steered(r)*c.policy.Below; {
+	for _, r := range amounts {
+		switch idle, _ := c.tooLarge(r); {
 		case idle:
 			delete(h.needing, r)
 		case h.needing[r].IsZero():
@@ -115,7 +137,7 @@ func (h *history) lower(p *model.Plan, now time.Time) {
 	if h.lowered == nil {
 		h.lowered = map[model.Resource]time.Time{}
 	}
-	for _, r := range []model.Resource{model.CPU, model.Memory} {
+	for _, r := range amounts {
 		if p.To.Steered(r) < p.From.Steered(r) {
 			h.lowered[r] = now
 		}
@@ -123,10 +145,14 @@ func (h *history) lower(p *model.Plan, now time.Time) {
 }
 
 // judgeTeeth looks whether what grows was made smaller within a day, although its load only does what it always does.
-func (f *fleet) judgeTeeth(c *component, p *model.Plan) string {
-	for _, r := range []model.Resource{model.CPU, model.Memory} {
-		follows := r == model.CPU && c.policy.Follow && p.From.Limits.CPU == 0
-		if f.config.Seasons && !follows && !rolledBackForCPU(p, r) && p.To.Steered(r) > p.From.Steered(r) && f.now.Sub(c.truth.lowered[r]) < 24*time.Hour {
+func (f *fleet) judgeTeeth(c *component, o *model.Observed, p *model.Plan) string {
+	for _, r := range amounts {
+		if !f.config.Seasons || p.To.Steered(r) <= p.From.Steered(r) || f.now.Sub(c.truth.lowered[r]) >= 24*time.Hour {
+			continue
+		}
+		follows := r == model.CPU && c.followsUsage() || c.leftToRecommendation(r)
+		precaution := r == model.CPU && startsContended(o) || r == model.Memory && f.withPeer(c, p.To.Limits.Memory)
+		if !follows && !precaution && !rolledBackForCPU(p, r) {
 			return "within a day after a step down of " + string(r)
 		}
 	}
@@ -136,7 +162,7 @@ func (f *fleet) judgeTeeth(c *component, p *model.Plan) string {
 // rolledBackForCPU reports whether memory only returns to its previous size because CPU usage passed its threshold during
 // the observation. That is intended: the scaler cannot tell a daily peak from garbage collection under a smaller limit.
 func rolledBackForCPU(p *model.Plan, r model.Resource) bool {
-	return r == model.Memory && slices.ContainsFunc(p.Proposals, func(proposal model.Proposal) bool {
+	return r != model.CPU && slices.ContainsFunc(p.Proposals, func(proposal model.Proposal) bool {
 		return proposal.Back && proposal.Resource == r && proposal.Source == string(model.CPU) && proposal.Value >= p.To.Steered(r)
 	})
 }
@@ -164,7 +190,7 @@ func (f *fleet) judgeShrinking(c *component, p *model.Plan) string {
 			return "while nobody knows what " + pod.name + " uses"
 		}
 	}
-	for _, r := range []model.Resource{model.CPU, model.Memory} {
+	for _, r := range amounts {
 		if p.To.Steered(r) == p.From.Steered(r) {
 			continue
 		}
@@ -192,15 +218,16 @@ func (f *fleet) judgeFollowing(c *component, p *model.Plan) string {
 
 func (f *fleet) judgeStep(c *component, p *model.Plan, r model.Resource) string {
 	from, to, known := p.From.Steered(r), p.To.Steered(r), c.told.Profile.Of(r)
+	_, window := c.tooLarge(r)
 	switch {
-	case to > from || to < from*3/4:
+	case to > from || to < from*3/4 && (r != model.CPU || to < from-10):
 		return "by more than a step of " + string(r)
-	case to < known.Target:
+	case r != model.MemoryRequest && to < known.Target: // see judgeFloors
 		return "below what is recommended of " + string(r)
 	case f.now.Sub(known.Since) < 24*time.Hour || known.Gaps > 20:
 		return "by what is hardly known of " + string(r)
-	case f.now.Sub(c.truth.needed[r]) < c.policy.DownWindow-f.overdue():
-		return "without half a day of reason for " + string(r)
+	case f.now.Sub(c.truth.needed[r]) < window-f.overdue():
+		return "before the stabilization window has passed for " + string(r)
 	case r == model.Memory && c.quorum && !open(f.now):
 		return "outside of a maintenance window"
 	}

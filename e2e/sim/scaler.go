@@ -21,6 +21,7 @@ func scaler(f *fleet, t *tenant) {
 		o := f.observe(c)
 		p := plan.Decide(o, &c.policy)
 		f.report.Decisions++
+		f.judgeBoostedFrom(c, &p)
 		if held := p.Held; held != nil {
 			f.report.Holds[held.Guard]++
 		}
@@ -92,6 +93,10 @@ type recordKey struct {
 // write makes the record, unless it is there already.
 func (c *component) write(f *fleet, o *model.Observed, p *model.Plan) {
 	key := recordKey{Decided: p.Decided(time.Time{}), grown: o.Grown, shrunk: o.Shrunk}
+	key.Source, key.Reason, key.BoostedFrom = "", "", 0 // not part of a record's name
+	if p.Decision == model.Follow {
+		key.At = f.now.Truncate(5 * time.Minute)
+	}
 	if p.Source == "oom" {
 		key.signal = p.Signal
 	}
@@ -122,6 +127,9 @@ func (c *component) look(f *fleet) {
 			Name: p.name, Size: p.size, Actual: p.actual, Running: p.running, Ready: p.ready(f.now), Turned: p.turned(), Placed: p.node != nil,
 			Pending: p.pending, Says: "the node says so", GoMemLimit: p.goMemLimit, Usage: p.usage,
 		}
+		if p.running {
+			pod.Started, pod.CPUWait = p.started, p.cpuWait
+		}
 		if p.node != nil {
 			pod.Node = p.node.name
 		} else {
@@ -135,8 +143,9 @@ func (c *component) look(f *fleet) {
 func (f *fleet) observe(c *component) *model.Observed {
 	o := new(model.Observed)
 	*o = c.told
-	o.Now, o.Component, o.Quorum, o.Size, o.Kills, o.Replicas = f.now, c.name, c.quorum, c.size, c.kills(), c.replicas
+	o.Now, o.Component, o.Quorum, o.Size, o.Kills, o.Replicas = f.now, c.kind, c.quorum, c.size, c.kills(), c.replicas
 	o.Windows.Open, o.Turn = open(f.now), f.queue.turns[c.name]
+	o.Initial, o.Peer, o.RequestsWait = c.initial, f.peerOf(c), f.requestsWait()
 	o.DateChanges()
 	o.Restarted, o.Restarting = c.restartedAt, f.now.Sub(c.restartedAt) < rolling && slices.ContainsFunc(c.pods, func(p *pod) bool { return p.created.Before(c.restartedAt) })
 	o.Moves, o.Pods = f.moves[max(0, len(f.moves)-100):], make([]model.Pod, len(c.view))
@@ -146,6 +155,9 @@ func (f *fleet) observe(c *component) *model.Observed {
 		*pod = c.view[i].Pod
 		pod.Usage = f.recent(pod.Usage)
 		fresh = fresh || pod.Usage != nil
+		if pod.Placed {
+			pod.NodeCPU = f.nodeCPU(f.named[pod.Node])
+		}
 		o.Nodes = f.host(o.Nodes, pod)
 	}
 	switch {
@@ -155,6 +167,16 @@ func (f *fleet) observe(c *component) *model.Observed {
 		o.Metrics = "no reading of its pods yet"
 	}
 	return o
+}
+
+// peerOf reports a rescue of the component's peer, as scaler/internal/observe does.
+func (f *fleet) peerOf(c *component) model.Peer {
+	other := c.peer
+	if other == nil || f.now.Sub(other.told.Rescued) > c.policy.RepeatWithin {
+		return model.Peer{}
+	}
+	percent := other.size.Limits.Memory * 100 / other.initial.Limits.Memory
+	return model.Peer{Name: other.kind, Rescued: other.told.Rescued, LimitPercent: percent}
 }
 
 // kills are those in the status, and those that pods tell of and it does not have yet.

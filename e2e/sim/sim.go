@@ -33,6 +33,10 @@ type Report struct {
 	Records          int
 	Ups, Downs       int
 	Follows          int
+	Boosts, Releases int // steps of CPU boosts, up and down
+	Startups         int // boosts for a starting container
+	Requests         int // memory requests that grew without their limit
+	Peers            int // memory limits that grew with that of a rescued peer
 	Reverts          int
 	Restarts         int // decided
 	Replaced         int // pods, by us and by choice
@@ -90,6 +94,7 @@ func Run(config Config) *Report {
 // step gives every controller of every tenant its turn, in an order of its own.
 func (f *fleet) step() {
 	f.weather()
+	f.contend()
 	f.reckon()
 	turns := []func(*fleet, *tenant){kubelet, metrics, operator, scaler}
 	if f.config.Shrinks {
@@ -99,6 +104,10 @@ func (f *fleet) step() {
 		f.random.Shuffle(len(turns), func(i, j int) { turns[i], turns[j] = turns[j], turns[i] })
 		for _, turn := range turns {
 			turn(f, t)
+		}
+		for _, c := range t.components {
+			f.watchBoost(c)
+			f.watchRequest(c)
 		}
 	}
 }

@@ -48,8 +48,11 @@ func check(t *testing.T, worlds Worlds) {
 	if worlds.Seasons { // a week and some days, in as many steps
 		config.Days, config.Step = 9, time.Minute
 	}
+	var releases, startups, peers, requests int
 	for _, config.Seed = range seeds {
 		report := Run(config)
+		releases, startups = releases+report.Releases, startups+report.Startups
+		peers, requests = peers+report.Peers, requests+report.Requests
 		for _, broken := range report.Broken {
 			t.Errorf("seed %d: %s", config.Seed, broken)
 		}
@@ -58,6 +61,11 @@ func check(t *testing.T, worlds Worlds) {
 		}
 		report.Broken = nil
 		t.Logf("seed %d: %+v", config.Seed, *report)
+	}
+	// Fleets that shrink begin too large for many rescues, and only they have profiles.
+	if len(seeds) >= 5 && (releases == 0 || startups == 0 || !worlds.Shrinks && peers == 0 || worlds.Shrinks && requests == 0) {
+		t.Errorf("some promises were not exercised: %d releases, %d startup boosts, %d peer scale-ups, %d memory requests",
+			releases, startups, peers, requests)
 	}
 }
 
@@ -76,11 +84,11 @@ func TestWhatNodesRefuseIsTakenBackAndLeftForAnHour(t *testing.T) {
 }
 
 func TestStormsAreSurvivedOnCrowdedNodes(t *testing.T) {
-	check(t, Worlds{Crowded: true})
+	check(t, Worlds{Crowded: true, Restarts: true})
 }
 
 func TestWhatIsTooLargeShrinksUnderAnyLoad(t *testing.T) {
-	check(t, Worlds{Shrinks: true})
+	check(t, Worlds{Shrinks: true, Restarts: true})
 }
 
 func TestSeasonsMakeNoSawTooth(t *testing.T) {
