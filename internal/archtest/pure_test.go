@@ -12,7 +12,7 @@ var pureRooms = []string{
 	"operators/*/plan", "operators/*/*/plan", "operators/internal/etcdpod", "operators/internal/agentpod", "operators/internal/phase",
 	"recommender/model", "recommender/estimator",
 	"scaler/model", "scaler/plan", "scaler/estimator", "scaler/cause", "scaler/fleet", "scaler/report", "scaler/sizetable", "scaler/fit", "scaler/replay", "scaler/policy", "scaler/record",
-	"scaler/internal/convert",
+	"scaler/internal/boost", "scaler/internal/convert",
 	"kvass/assign", "gitops/report", "internal/render", "internal/effect", "internal/private",
 	"internal/auxiliary", "internal/rollout", "internal/units", "internal/etcdnames", "internal/etcdinspect/check",
 	"internal/drainapi", "internal/nodefit", "internal/nodeplan",

@@ -24,9 +24,10 @@ func profiled(o *model.Observed, target int64) *model.Observed {
 	return o
 }
 
-// idle is a component of 1 GiB that uses 50 MiB and is recommended 100.
+// idle is a component with a limit of 1 GiB that requests 64 MiB, uses 50 and is recommended 100.
 func idle(changes ...func(*model.Observed)) *model.Observed {
 	o := profiled(observed(1024*mi, series(60, func(int64) int64 { return 50 * mi }), series(60, func(int64) int64 { return 40 * mi })), 100)
+	o.Size.Requests.Memory = 64 * mi
 	for _, c := range changes {
 		c(o)
 	}
@@ -42,6 +43,7 @@ func TestProfileProposesTheHighestOfItsWindow(t *testing.T) {
 		"it has recommended less for longer than the window": {func(*model.Observed) {}, 100, "at most 100Mi has been needed since 2026-11-22 14:00:00 (9% of 1024Mi)"},
 		"the highest counts, not the last":                   {func(o *model.Observed) { o.Idle.Memory.Highest = 300 * mi }, 300, "at most 300Mi"},
 		"what is used is let through":                        {func(o *model.Observed) { uses(o, 300*mi) }, 428, "at most 100Mi"},
+		"the limit stays a fifth above the request":          {func(o *model.Observed) { o.Size.Requests.Memory = 500 * mi }, 600, "at most 100Mi"},
 		"not for so long":                                    {func(o *model.Observed) { o.Idle.Memory.Since = now.Add(-11 * time.Hour) }, 0, "since 2026-11-22 16:00:00; scale-down starts after 12h (scaleDown.window)"},
 		"what may be needed is too much of the size":         {func(o *model.Observed) { o.Profile.Memory.Upper = 410 * mi }, 0, "40% of the current size is needed"},
 		"so much was used once in a week":                    {func(o *model.Observed) { o.Profile.Memory.Peak = 350 * mi }, 0, "41% of the current size is needed"},
@@ -203,6 +205,7 @@ func TestRegretComesWithTheFirstSign(t *testing.T) {
 		}, ""},
 		"a kill at a size of somebody else": {func(o *model.Observed) {
 			o.Size.Requests.CPU++
+			o.Size.Requests.Memory++
 			o.Size.Limits.Memory++
 			o.Kills = []model.Kill{{Pod: "a", At: now, Limit: 384 * mi}}
 		}, ""},
@@ -216,8 +219,14 @@ func TestRegretComesWithTheFirstSign(t *testing.T) {
 			if tc.says == "" && len(all) == 0 {
 				return
 			}
-			if len(all) != 2 || tc.says == "" || !strings.HasPrefix(all[0].Says, tc.says) || all[0].Value != 512 || all[1].Value != 512*mi || !all[0].Urgent {
-				t.Errorf("it proposes %+v, want %q", all, tc.says)
+			want := map[model.Resource]int64{model.CPU: 512, model.Memory: 512 * mi, model.MemoryRequest: 256 * mi}
+			if len(all) != len(want) || tc.says == "" {
+				t.Fatalf("it proposes %+v, want %q", all, tc.says)
+			}
+			for _, one := range all {
+				if !strings.HasPrefix(one.Says, tc.says) || one.Value != want[one.Resource] || !one.Urgent {
+					t.Errorf("it proposes %+v, want %d: %q", one, want[one.Resource], tc.says)
+				}
 			}
 		})
 	}

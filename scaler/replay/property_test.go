@@ -34,6 +34,7 @@ func randomLife(seed uint64) (Component, Config, time.Duration, []Need) {
 		c.BySize = model.BySize{Floor: model.Amounts{CPU: d.Int64N(500), Memory: d.Int64N(512 * mi)}, Row: "row 1"}
 	}
 	p := randomPolicy(d)
+	varySizingRules(rand.New(rand.NewPCG(seed, 6)), &c, &p)
 	config := Config{From: start, Policy: Always(p)}
 	if !one(8) {
 		config.Profile = &dayPeak{}
@@ -53,6 +54,23 @@ func randomLife(seed uint64) (Component, Config, time.Duration, []Need) {
 		config.Turn = func(now time.Time) model.Turn { return model.Turn{Open: now.Hour()%2 == 0, Says: "others are safer"} }
 	}
 	return c, config, []time.Duration{time.Minute, 5 * time.Minute, 5 * time.Minute, 30 * time.Minute}[d.IntN(4)], randomNeeds(d)
+}
+
+// varySizingRules covers unset thresholds, CPU boosts, and the two floors of a memory limit.
+func varySizingRules(d *rand.Rand, c *Component, p *model.Policy) {
+	if d.IntN(2) == 0 {
+		p.Below = 0
+	}
+	if d.IntN(3) == 0 { // the only cause of a boost on a replay's idle node, apart from a CPU limit
+		p.CPU.Above, p.BoostCooldown = 80, time.Duration(d.IntN(60))*time.Minute
+	}
+	if d.IntN(2) == 0 {
+		c.Initial = c.Size
+		c.Initial.Limits.Memory /= 2 + d.Int64N(8)
+	}
+	if d.IntN(2) == 0 {
+		c.Name = "kube-apiserver" // has headroom for lists
+	}
 }
 
 func randomPolicy(d *rand.Rand) model.Policy {

@@ -29,12 +29,13 @@ func (d *dayPeak) Profile(now time.Time, used *model.Sample, kills []model.Kill)
 	for len(d.seen) > 0 && now.Sub(d.seen[0].At) > 24*time.Hour {
 		d.seen = d.seen[1:]
 	}
-	cpu, memory := int64(0), d.floor
+	cpu, memory, peak := int64(0), d.floor, int64(0)
 	for _, s := range d.seen {
-		cpu, memory = max(cpu, s.CPU*6/5), max(memory, s.Memory*6/5)
+		cpu, memory, peak = max(cpu, s.CPU*6/5), max(memory, s.Memory*6/5), max(peak, s.Memory)
 	}
 	d.profile = model.Profile{
-		Name: "x", CPU: model.Recommendation{Target: cpu, Upper: cpu, Since: d.since}, Memory: model.Recommendation{Target: memory, Upper: memory, Since: d.since},
+		Name: "x", CPU: model.Recommendation{Target: cpu, Upper: cpu, Since: d.since},
+		Memory: model.Recommendation{Target: memory, Upper: memory, Peak: peak, Since: d.since},
 	}
 	return &d.profile
 }

@@ -50,6 +50,7 @@ var commands = map[string]func(*testing.T, *world, *datadriven.TestData) string{
 		return ""
 	},
 	// component NAME [replicas=3] [quorum] [replaced] [gomemlimit] [profile] cpu=REQUEST[/LIMIT] memory=REQUEST[/LIMIT]
+	// [initial=LIMIT], which is the preset's memory limit.
 	"component": component,
 	// windows open=3-5: hours of maintenance.
 	"windows": func(t *testing.T, w *world, d *datadriven.TestData) string {
@@ -90,6 +91,7 @@ func component(t *testing.T, w *world, d *datadriven.TestData) string {
 		},
 	}
 	d.MaybeScanArgs(t, "replicas", &c.Replicas)
+	c.Initial.Limits.Memory = quantity(t, d, model.Memory, value(d, "initial"))
 	w.config.From, w.config.Policy = start, func(time.Time) *model.Policy {
 		return &policy.For(plan.Defaults(), &v1alpha1.ClusterScaler{Spec: w.spec}, nil).Of(c.Name).Policy
 	}

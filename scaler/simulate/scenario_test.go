@@ -61,7 +61,7 @@ var commands = map[string]func(*testing.T, *world, *datadriven.TestData) string{
 		w.scalers = append(w.scalers, s)
 		return ""
 	},
-	// component NAME [replicas=3] [quorum] [unknown] [counted] cpu=1 memory=512Mi/2Gi of the last scaler, then lines "12h cpu=100m memory=300Mi", "1h unknown" or "kill 256Mi".
+	// component NAME [replicas=3] [quorum] [unknown] [counted] cpu=1 memory=512Mi/2Gi [initial=1Gi] of the last scaler, then lines "12h cpu=100m memory=300Mi", "1h unknown" or "kill 256Mi".
 	"component": component,
 	// simulate [output=json]: YAML of objects.
 	"simulate": func(t *testing.T, w *world, d *datadriven.TestData) string {
@@ -144,6 +144,7 @@ func component(t *testing.T, w *world, d *datadriven.TestData) string {
 		c.Size.Replicas = c.Replicas
 	}
 	c.Began = c.Size
+	c.Initial.Limits.Memory, _ = amounts(t, d, "initial")
 	if d.HasArg("unknown") {
 		c.Unknown = d.Input
 	} else {

@@ -67,6 +67,8 @@ func TestOnlyNamesAndWordsOfOursAreInASnapshot(t *testing.T) {
 	windows := []string{"Spec.Maintenance.Schedule", "Spec.Maintenance.TimeZone"}
 	modes := []string{"Spec.Components.Mode.Down", "Spec.Components.Mode.Up", "Spec.Components.Name", "Spec.Mode.Down", "Spec.Mode.Up"}
 	modes = append(modes, "Spec.Components.ComponentPolicy.ListStorms.Mode", "Spec.Defaults.ListStorms.Mode")
+	modes = append(modes, // the API server accepts only a percentage in these
+		"Spec.Components.ComponentPolicy.Estimators.Profile.TargetExceedance", "Spec.Defaults.Estimators.Profile.TargetExceedance")
 	for _, tc := range []struct {
 		of   any
 		want []string
