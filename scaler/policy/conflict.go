@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/estimator"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -45,18 +46,22 @@ func (e *Effective) loops(r model.Resource) (all []Conflict) {
 		source, target, aboveField, targetField = e.Memory, e.MemoryTarget, memoryAbove, memoryTarget
 	}
 	source.Above = cmp.Or(source.Above, 100) // an unset threshold is never higher
+	belowPercent := e.Below
+	if r == model.Memory { // a limit has a threshold even if none is set
+		belowPercent = estimator.Shrinks(&model.Observed{}, &e.Policy, r).Below
+	}
 	if grows := source.Enabled && e.Estimate; grows && target > source.Above {
 		all = e.conflict(fmt.Sprintf("%%s is above %%s, so every scale-up would trigger another; "+
 			"set the target to at most %d", source.Above), targetField, aboveField)
-	} else if grows && e.Profile && target < e.Below {
+	} else if grows && e.Profile && target < belowPercent {
 		all = e.conflict(fmt.Sprintf("%%s is below %%s, so every scale-up would trigger a scale-down; "+
-			"set the target to at least %d", e.Below), targetField, below)
+			"set the target to at least %d", belowPercent), targetField, below)
 	}
 	// What is used of a size is a larger share of the next one.
-	if left := 100 - e.DownStep; source.Enabled && e.Profile && e.Below*100 > source.Above*left {
+	if left := 100 - e.DownStep; source.Enabled && e.Profile && belowPercent*100 > source.Above*left {
 		all = append(all, e.conflict(fmt.Sprintf("%%s with a step of %%s leaves %d%%%% utilization, above %%s, "+
 			"so a scale-down would trigger a scale-up; set belowPercent to at most %d",
-			e.Below*100/left, source.Above*left/100), below, downStep, aboveField)...)
+			belowPercent*100/left, source.Above*left/100), below, downStep, aboveField)...)
 	}
 	return all
 }

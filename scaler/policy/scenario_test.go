@@ -11,14 +11,15 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/scaler/model"
+	"github.com/metapilot/metapilot/scaler/plan"
 )
 
-// defaults are few and easy to tell from what is said. They are those of Metapilot (scaler/plan) where a contradiction rests on them.
+// defaults are few and easy to tell from what is said. They set every threshold; see the command built-in.
 func defaults() model.Policy {
 	return model.Policy{
 		Up: model.Auto, Down: model.DryRun, OOM: true, Estimate: true, Profile: true, Factors: []int64{150, 300},
 		CPU: model.Utilization{Enabled: true, Above: 80, For: time.Minute}, Memory: model.Utilization{Enabled: true, Above: 85},
-		Below: 40, DownStep: 25, DownWindow: 12 * time.Hour, CPUTarget: 60, MemoryTarget: 70,
+		Below: 40, DownStep: 25, DownWindow: 12 * time.Hour, CPUTarget: 60, MemoryTarget: 70, Tolerance: 10,
 	}
 }
 
@@ -26,11 +27,12 @@ func defaults() model.Policy {
 type scene struct {
 	cs       v1alpha1.ClusterScaler
 	policies []v1alpha1.ScalingPolicy
+	defaults model.Policy
 }
 
 func TestScenarios(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
-		s := &scene{}
+		s := &scene{defaults: defaults()}
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			command := commands[d.Cmd]
 			if command == nil {
@@ -45,6 +47,11 @@ var commands = map[string]func(*testing.T, *scene, *datadriven.TestData) string{
 	"conflicts": conflicts,
 	"told":      status,
 	"survey":    look,
+	// built-in: use the real defaults, in which some thresholds are unset.
+	"built-in": func(_ *testing.T, s *scene, _ *datadriven.TestData) string {
+		s.defaults = plan.Defaults()
+		return ""
+	},
 	// scaler NAMESPACE/NAME [LABEL=VALUE ...], and its spec.
 	"scaler": func(t *testing.T, s *scene, d *datadriven.TestData) string {
 		s.cs = v1alpha1.ClusterScaler{}
@@ -74,7 +81,7 @@ var commands = map[string]func(*testing.T, *scene, *datadriven.TestData) string{
 	// said COMPONENT: what does not come from the defaults, and what was overruled.
 	"said": func(_ *testing.T, s *scene, d *datadriven.TestData) string {
 		var out strings.Builder
-		e := For(defaults(), &s.cs, s.policies).Of(d.CmdArgs[0].Key)
+		e := For(s.defaults, &s.cs, s.policies).Of(d.CmdArgs[0].Key)
 		for _, v := range e.Values() {
 			if v.From == Defaults {
 				continue
@@ -92,7 +99,7 @@ var commands = map[string]func(*testing.T, *scene, *datadriven.TestData) string{
 	},
 	// windows: the maintenance that counts, and whose it is.
 	"windows": func(_ *testing.T, s *scene, _ *datadriven.TestData) string {
-		all, by := For(defaults(), &s.cs, s.policies).Maintenance()
+		all, by := For(s.defaults, &s.cs, s.policies).Maintenance()
 		whose := "its own"
 		if by != nil {
 			whose = Name(by)
@@ -107,13 +114,13 @@ var commands = map[string]func(*testing.T, *scene, *datadriven.TestData) string{
 
 // conflicts COMPONENT...: what does not go together in the ClusterScaler's policy.
 func conflicts(_ *testing.T, s *scene, d *datadriven.TestData) string {
-	return lines(For(defaults(), &s.cs, s.policies).Conflicts(names(d)))
+	return lines(For(s.defaults, &s.cs, s.policies).Conflicts(names(d)))
 }
 
 // status: told COMPONENT... is what the ClusterScaler's status says.
 func status(_ *testing.T, s *scene, d *datadriven.TestData) string {
 	var all []string
-	for _, v := range For(defaults(), &s.cs, s.policies).Told(names(d)) {
+	for _, v := range For(s.defaults, &s.cs, s.policies).Told(names(d)) {
 		all = append(all, strings.TrimSpace(fmt.Sprintf("%s %s: %s, by %s", v.Component, v.Field, v.Value, v.From)))
 	}
 	return lines(all)
@@ -122,7 +129,7 @@ func status(_ *testing.T, s *scene, d *datadriven.TestData) string {
 // look: survey is what is found of each policy, with the ClusterScaler as the only one.
 func look(_ *testing.T, s *scene, _ *datadriven.TestData) string {
 	var all []string
-	for i, f := range Survey(defaults(), s.policies, []v1alpha1.ClusterScaler{s.cs}, []string{"etcd", "kube-apiserver"}) {
+	for i, f := range Survey(s.defaults, s.policies, []v1alpha1.ClusterScaler{s.cs}, []string{"etcd", "kube-apiserver"}) {
 		all = append(all, fmt.Sprintf("%s/%s reaches %d", s.policies[i].Namespace, s.policies[i].Name, f.Reaches))
 		for _, c := range f.Conflicts {
 			all = append(all, "  "+c)
