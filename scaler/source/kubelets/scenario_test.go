@@ -75,6 +75,14 @@ var commands = map[string]func(*testing.T, *stage, *datadriven.TestData) string{
 		alarms, _ := st.Pressing()
 		return fmt.Sprintf("%dMi, %d faults/s, %d hits/s, stalled %d%%, alarms %v", r.WorkingSet>>20, r.MajorFaults, r.LimitHits, r.StalledPercent, alarms)
 	},
+	// wait: the share of time in which kube-apiserver-1 waits for CPU.
+	"wait": func(_ *testing.T, st *stage, _ *datadriven.TestData) string {
+		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "tc-demo", Name: "kube-apiserver-1"}}
+		o := model.Observed{Now: st.clock.Now(), Pods: []model.Pod{{Running: true, Node: "node-1"}}}
+		o.Pods[0].Actual.Limits.Memory = 512 << 20
+		st.Look(source.Component{Container: "kube-apiserver", Pods: []*corev1.Pod{pod}, NearLimitPercent: 90}, &o)
+		return fmt.Sprintf("%d%%", o.Pods[0].CPUWait)
+	},
 	// look [unlimited]: how much kube-apiserver-1 is throttled now, and how much it was, oldest first. It has a CPU limit unless told otherwise.
 	"look": func(_ *testing.T, st *stage, d *datadriven.TestData) string {
 		limit := int64(400)
