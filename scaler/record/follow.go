@@ -223,8 +223,8 @@ func pendingResize(pod *model.Pod) string {
 
 // differing is what a size has where it is not the wanted one, in words.
 func differing(have, want model.Size) string {
-	for _, r := range [...]model.Resource{model.Memory, model.CPU} {
-		if a, b := have.Steered(r), want.Steered(r); a != b {
+	for _, r := range [...]model.Resource{model.Memory, model.CPU, model.MemoryRequest} {
+		if a, b := have.Steered(r), want.Steered(r); a != b && (r != model.MemoryRequest || a > 0 && b > 0) {
 			return fmt.Sprintf("%s of %s, not %s", model.Short(r, a), r, model.Short(r, b))
 		}
 	}

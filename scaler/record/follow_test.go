@@ -88,6 +88,10 @@ func TestRecordSaysHowFarItsDecisionHasGot(t *testing.T) {
 		"a pod asks for it and has not got it": {
 			decided(v1alpha1.PhaseApplied, func(h *past) { h.o.Pods[1].Actual = memory(96, 512) }), v1alpha1.PhaseApplied, "etcd-1 still has 512Mi of memory, not 768Mi",
 		},
+		"a pod has not got its memory request": {
+			decided(v1alpha1.PhaseApplied, func(h *past) { h.o.Pods[1].Actual.Requests.Memory = 33 << 20 }),
+			v1alpha1.PhaseApplied, "etcd-1 still has 33Mi of memory-request, not 512Mi",
+		},
 		"the kubelet has no room": {
 			decided(v1alpha1.PhaseApplied, func(h *past) { h.o.Pods[1].Pending, h.o.Pods[1].Says = "Deferred", "node is full" }),
 			v1alpha1.PhaseApplied, "the resize of etcd-1 is waiting for free capacity on its node (Deferred): node is full",
