@@ -222,7 +222,7 @@ func (m *meter) Look(c source.Component, o *model.Observed) {
 		m.looks[pod.Namespace+"/"+pod.Name]++
 		o.Pods[i].Usage = m.usage[pod.Namespace+"/"+pod.Name]
 		if _, starved := m.starved.Load(pod.Namespace + "/" + pod.Name); starved {
-			o.Pods[i].CPUWait = 20
+			o.Pods[i].CPUWait, o.Pods[i].Started = 20, time.Time{} // and is past its start
 		}
 		if r, said := m.says[pod.Namespace+"/"+pod.Name]; said {
 			r.At, r.Over = o.Now, 30*time.Second

@@ -26,7 +26,7 @@ func startup(o *model.Observed, p *model.Policy) model.Proposal {
 	}
 	for i := range o.Pods {
 		pod := &o.Pods[i]
-		if why := boost.SlowStart(pod, o.Now); why != "" {
+		if why := boost.SlowStart(pod, o.Now); why != "" && pod.Started.After(o.Boosted) { // once for each start
 			return model.Proposal{
 				Resource: model.CPU, Value: want, Source: boost.SourceStartup, Signal: pod.Started, Pod: pod.Name,
 				Says: fmt.Sprintf("%s is starting and %s", pod.Name, why),

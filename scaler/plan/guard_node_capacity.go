@@ -108,6 +108,9 @@ func (d *draft) fit(pod *model.Pod, node *model.Node, v *model.Verdict) {
 	}
 	have, want := pod.Size.Requests.Of(d.resource), d.size(d.o.Size).Requests.Of(d.resource)
 	room := have + max(node.Free.Of(d.resource), 0)/d.lodgers(node.Name)
+	if d.resource == model.CPU && d.source == boost.SourceStartup { // other pods may be starting there as well
+		room = have + (room-have)/2
+	}
 	switch {
 	case want <= room || want <= have:
 	case d.resource == model.Memory && !d.tight():
