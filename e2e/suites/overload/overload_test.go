@@ -100,10 +100,14 @@ func awaitVerifiedRule(s *scenario.Scenario) (record v1alpha1.ScalingRecord) {
 	s.Eventually("a rule is applied and its effect is recorded", hosted.Usable, func(ctx context.Context) (bool, string) {
 		out, err := s.TryKubectl(ctx, "get", "scalingrecords", "-l", v1alpha1.ComponentLabel+"="+v1alpha1.APIGatewayComponent, "-o", "json")
 		var list v1alpha1.ScalingRecordList
-		if err != nil || json.Unmarshal([]byte(out), &list) != nil || len(list.Items) == 0 {
-			return false, fmt.Sprint("no record: ", err)
+		if err != nil || json.Unmarshal([]byte(out), &list) != nil {
+			return false, fmt.Sprint("no records: ", err)
 		}
-		record = list.Items[0]
+		i := slices.IndexFunc(list.Items, func(r v1alpha1.ScalingRecord) bool { return r.Spec.Rule != nil })
+		if i < 0 {
+			return false, "no record has a rule"
+		}
+		record = list.Items[i]
 		return record.Status.Phase == v1alpha1.PhaseVerified, fmt.Sprint(record.Status.Phase, ": ", record.Status.Message)
 	})
 	return record
