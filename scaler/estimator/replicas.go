@@ -277,9 +277,13 @@ func enough(o *model.Observed, p *model.Policy) int64 {
 		}
 	}
 	n, known := o.Size.Replicas, o.Profile.CPU.Needs()*o.Size.Replicas
+	most := o.Size.Requests.CPU
+	if spikesAllowed(o, p, model.CPU) { // the request is the recommendation: it has no slack, and rises with the load
+		most = max(most, p.Max.CPU)
+	}
 	for ; n > 1; n-- {
 		each := max(ample(up(used, n-1), boost.UsageTrigger(o, p), p.CPUTarget), up(known, n-1))
-		if each > o.Size.Requests.CPU || !carries(o, p, n-1) || !seated(o, n-1) {
+		if each > most || !carries(o, p, n-1) || !seated(o, n-1) {
 			break
 		}
 	}
