@@ -106,8 +106,7 @@ type ScalingRecordSpec struct {
 	From Size `json:"from"`
 	// To is the new size, or for a Hold the size that was blocked.
 	To Size `json:"to"`
-	// BoostedFrom is the CPU request to return to when the boost that the new size includes has ended. Unset if the
-	// size includes no boost.
+	// BoostedFrom is the CPU request to return to when a boost has ended. Unset if neither size includes a boost.
 	//
 	// +optional
 	BoostedFrom *resource.Quantity `json:"boostedFrom,omitempty"`

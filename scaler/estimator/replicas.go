@@ -1,6 +1,7 @@
 package estimator
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -279,7 +280,7 @@ func enough(o *model.Observed, p *model.Policy) int64 {
 	n, known := o.Size.Replicas, o.Profile.CPU.Needs()*o.Size.Replicas
 	most := o.Size.Requests.CPU
 	if spikesAllowed(o, p, model.CPU) { // the request is the recommendation: it has no slack, and rises with the load
-		most = max(most, p.Max.CPU)
+		most = max(most, cmp.Or(p.Max.CPU, max(o.Initial.Requests.CPU, worth)))
 	}
 	for ; n > 1; n-- {
 		each := max(ample(up(used, n-1), boost.UsageTrigger(o, p), p.CPUTarget), up(known, n-1))

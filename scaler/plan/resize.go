@@ -80,8 +80,10 @@ func grows(o *model.Observed, one *model.Proposal, r model.Resource) bool {
 // stepOf is the largest step that the estimator's policy allows, in percent.
 func stepOf(o *model.Observed, p *model.Policy, one *model.Proposal) int64 {
 	switch have := o.Size.Steered(one.Resource); {
-	case one.Back, isPrecaution(one.Source):
-		return one.Value/max(have, 1)*100 + 200 // whatever it is: the amount does not rest on a sample
+	case one.Back:
+		return one.Value/max(have, 1)*100 + 200 // whatever it is: that much it had a while ago
+	case isPrecaution(one.Source): // the amount rests on no sample, so it needs no steps
+		return one.Value*100/max(have, 1) + 1
 	case one.Urgent:
 		return max(slices.Max(p.Factors), p.Pressure.Factor)
 	}
