@@ -38,6 +38,8 @@ type Reconciler struct {
 	Workers  int             // concurrent reconciles
 	Sizes    sizetable.Table // minimum sizes by cluster scale
 	Records  int             // approximate limit on ScalingRecords in the fleet; it overrides spec.records.keep
+	// SizeInTemplate is true if the master-operator replaces the pods of tenants to resize them.
+	SizeInTemplate bool
 
 	cpu      *enqueue.CPULimiter
 	targets  *target.Resolver

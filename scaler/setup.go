@@ -58,6 +58,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	r.writes = target.NewWrites(r.Clock)
 	r.targets = target.NewResolver(r.Client, index, r.writes, r.Clock, installed.ScalingPolicy)
 	r.observer = observe.New(r.Client, r.Clock, r.Sources, profiles, sizes)
+	r.observer.SizeInTemplate = r.SizeInTemplate
 	r.budgets = budget.NewTracker(r.Budget.policy())
 	r.history = history.NewStore(r.Client, r.Clock, r.Records, resync.ScalerCount)
 	r.status = status.NewWriter(r.Client, r.Clock)

@@ -109,3 +109,25 @@ func publishesTargetExceedance(t *testing.T, s *slowWorld) {
 	s.edit(t, cs, func() { cs.Spec.Defaults.Estimators.Profile.TargetExceedance = "" })
 	await("")
 }
+
+// Where a resize replaces a tenant's pods, neither a memory request nor a rescue of etcd is a reason for one.
+func TestSizesInTemplatesOnAPIServer(t *testing.T) {
+	t.Parallel()
+	env := testenv.Start(t, testenv.Options{CRDs: []string{"../charts/metapilot-crds/templates"}})
+	c := clocktesting.NewFakePassiveClock(time.Now().Add(time.Hour))
+	s := &slowWorld{newWorld(t, env.Config, c), c}
+	s.stop()
+	s.sizeInTemplate = true
+	s.start()
+	tc := s.tenantOf(t, "templated")
+	s.withInitialSizes(t, tc)
+	s.meter.uses(tc.apiServer, "60m", "800Mi")
+	s.profile(t, "tc-templated", "Deployment", "kube-apiserver", "kube-apiserver", "70m", "960Mi")
+	s.scalerOf(t, "templated", "{}")
+	s.kills(t, tc.etcd)
+	s.awaitLimit(t, tc, "etcd", "768Mi")
+	s.looks(t, tc.apiServer, 5)
+	if all := s.records(t, "templated"); len(all) != 1 || !all[0].Spec.Disruptive {
+		t.Errorf("want one disruptive rescue, got%s", words(all))
+	}
+}

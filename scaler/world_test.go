@@ -45,15 +45,16 @@ import (
 // world is an API server without nodes and a scaler on it. The test stands in for the master-operator, who tells sizes and makes pods, and for the
 // kubelet, who tells how containers are.
 type world struct {
-	client.Client // without a cache
-	t             *testing.T
-	config        *rest.Config
-	scheme        *runtime.Scheme
-	meter         *meter
-	clock         clock.PassiveClock
-	lag           *lag
-	stop          func()
-	also          func(ctrl.Manager, events.EventRecorder) events.EventRecorder // what else a scaler runs; nil for nothing
+	client.Client  // without a cache
+	t              *testing.T
+	config         *rest.Config
+	scheme         *runtime.Scheme
+	meter          *meter
+	clock          clock.PassiveClock
+	lag            *lag
+	stop           func()
+	sizeInTemplate bool
+	also           func(ctrl.Manager, events.EventRecorder) events.EventRecorder // what else a scaler runs; nil for nothing
 }
 
 // lag is a cache that has not seen yet what was written to some objects.
@@ -141,6 +142,7 @@ func (w *world) start() {
 	r := &scaler.Reconciler{
 		Client: w.lag, Live: m.GetAPIReader(), Recorder: recorder, Clock: w.clock,
 		Sources: []source.Source{oom.Source{}, w.meter}, Budget: scaler.Budget{Moves: 5, Within: 10 * time.Minute}, Workers: 4, Records: 100_000,
+		SizeInTemplate: w.sizeInTemplate,
 	}
 	if r.Sizes, err = sizetable.Default(); err != nil {
 		t.Fatal(err)

@@ -29,6 +29,7 @@ type options struct {
 	budget   scaler.Budget
 	sizes    string // file of a size table; empty for the default
 	records  int
+	inPlace  bool
 	scraping scraping
 	probes   probes.Config
 	events   notify.Options
@@ -47,6 +48,8 @@ func (o *options) flagSet() *pflag.FlagSet {
 	f.IntVar(&o.records, "max-scaling-records", 100_000,
 		"Approximate limit on ScalingRecords across the fleet, all of which are cached in memory. "+
 			"To stay within it, components keep fewer records than their ClusterScaler specifies.")
+	f.BoolVar(&o.inPlace, "sizing-policy", true,
+		"Must match the master-operator's flag. If false, every resize of a tenant counts as a restart of its pods.")
 	program.Alias(f, "fleet-moves", "disruption-budget")
 	program.Alias(f, "fleet-within", "disruption-budget-window")
 	program.Alias(f, "fleet-records", "max-scaling-records")
@@ -100,6 +103,7 @@ func run(ctx context.Context, o options) error {
 	r := &scaler.Reconciler{
 		Client: m.GetClient(), Live: m.GetAPIReader(), Recorder: recorder, Clock: clock.RealClock{},
 		Sources: all, Budget: o.budget, Workers: o.Workers, Sizes: sizes, Records: o.records,
+		SizeInTemplate: !o.inPlace,
 	}
 	if err := r.SetupWithManager(m); err != nil {
 		return err

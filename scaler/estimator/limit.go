@@ -41,6 +41,8 @@ func peer(o *model.Observed, p *model.Policy) model.Proposal {
 		return abstain(model.Memory, disabled("sources.oom"))
 	case o.Peer.Name == "" || o.Now.Sub(o.Peer.Rescued) > p.RepeatWithin:
 		return abstain(model.Memory, "no etcd or API server that it exchanges lists with was rescued")
+	case o.Replaced:
+		return abstain(model.Memory, "changing the limit would replace the pods")
 	case limit <= o.Size.Requests.Memory:
 		return abstain(model.Memory, "the container has no memory limit above its request")
 	case slices.ContainsFunc(o.Admission.Constraints, limitQuota):

@@ -2,6 +2,7 @@
 {{- if .enabled }}
 {{- $account := printf "--kubelet-metrics-account=%s/cluster-scaler-kubelets" $.Release.Namespace }}
 {{- $args := concat (list $account) (include "metapilot.logArgs" $ | fromYamlArray) }}
+{{- if eq (include "metapilot.sizing" $) "false" }}{{ $args = append $args "--sizing-policy=false" }}{{ end }}
 {{- $program := dict "root" $ "name" "cluster-scaler" "image" "cluster-scaler" "values" . "args" $args
   "port" (dict "name" "metrics" "number" 8080) "healthPort" "health" }}
 {{- $kubelets := merge (dict "name" "cluster-scaler-kubelets") $program }}

@@ -1,6 +1,7 @@
 {{- /*
-"true" if the admission policy sizes tenants' pods, "false" if sizes are in their templates. The master-operator gets
-the result as a flag. Changing it restarts resized tenants, so "auto" keeps the setting of an installed master-operator.
+"true" if the admission policy sizes tenants' pods, "false" if sizes are in their templates. The master-operator and
+the cluster-scaler get the result as a flag.
+Changing it restarts resized tenants, so "auto" keeps the setting of an installed master-operator.
 */}}
 {{- define "metapilot.sizing" -}}
 {{- $served := semverCompare ">=1.36-0" .Capabilities.KubeVersion.Version -}}

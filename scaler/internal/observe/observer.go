@@ -46,6 +46,9 @@ type SizeEstimator interface {
 
 // Observer observes targets. It is safe for concurrent use.
 type Observer struct {
+	// SizeInTemplate is true if resizing a tenant replaces its pods. Set it before the first use.
+	SizeInTemplate bool
+
 	cache    client.Reader
 	clock    clock.PassiveClock
 	sources  []source.Source
@@ -77,6 +80,7 @@ func (r *Observer) Observe(
 	for i := range all {
 		c, obs := &t.Components[i], &all[i]
 		*obs = newObservation(cs, t, c, now)
+		obs.Observed.Replaced = obs.Observed.Replaced || r.SizeInTemplate
 		candidates := profiles
 		if c.Namespace != t.Components[0].Namespace { // a backup agent
 			if candidates, err = r.profiles.List(ctx, c.Namespace, cache.ProfilesOf(c.WorkloadName)); err != nil {
