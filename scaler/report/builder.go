@@ -12,6 +12,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
 	"github.com/metapilot/metapilot/scaler/record"
@@ -226,7 +227,9 @@ func (b *Builder) sizingRecord(r *v1alpha1.ScalingRecord) {
 
 // done counts what was carried out.
 func (b *Builder) done(p *part, r *v1alpha1.ScalingRecord) {
-	one := b.changeOf(r.Spec.Decision, plan.SizeOf(r.Spec.From), plan.SizeOf(r.Spec.To), podsOf(r, p.replicas))
+	from, to := plan.SizeOf(r.Spec.From), plan.SizeOf(r.Spec.To)
+	one := b.changeOf(r.Spec.Decision, from, withoutBoost(&r.Spec, from, to), podsOf(r, p.replicas))
+	one.up = boolean(grows(from, to)) // a boost is a scale-up, although it adds nothing that lasts
 	b.itemize(p, one, Item{Record: r})
 	p.each(func(l *line) {
 		l.done.add(one)
@@ -243,6 +246,19 @@ func (b *Builder) done(p *part, r *v1alpha1.ScalingRecord) {
 	if r.Spec.Decision == v1alpha1.DecisionUp && r.Spec.Source != "" {
 		b.reaction(r.Spec.Source).take(&r.Status)
 	}
+}
+
+// withoutBoost returns the size after a change without the CPU that a boost added or gave back. Otherwise the end of
+// every boost would count as a saving.
+func withoutBoost(s *v1alpha1.ScalingRecordSpec, from, to model.Size) model.Size {
+	switch {
+	case s.Source == boost.SourceRelease:
+		return from
+	case s.BoostedFrom != nil && to.Requests.CPU > from.Requests.CPU:
+		lasting := from.With(model.CPU, max(from.Requests.CPU, s.BoostedFrom.MilliValue()), 0)
+		to.Requests.CPU, to.Limits.CPU = lasting.Requests.CPU, lasting.Limits.CPU
+	}
+	return to
 }
 
 func (p *part) each(do func(*line)) {

@@ -25,10 +25,17 @@ type risk struct {
 var risksOfComponent = []func(*Builder, *v1alpha1.ScaledComponent) risk{growthHeld, doesNotFit, needsPeople, killed, usageUnknown, restartDue}
 
 func growthHeld(b *Builder, c *v1alpha1.ScaledComponent) risk {
-	if h := c.Held; h != nil && grows(plan.SizeOf(c.Size), plan.SizeOf(h.Wants)) {
+	if h := c.Held; h != nil && grows(plan.SizeOf(c.Size), plan.SizeOf(h.Wants)) && !requestIsQueued(c) {
 		return risk{40, fmt.Sprintf("scale-up blocked by guard %s for %s: %s", h.Guard, age(b.options.To.Sub(h.Since.Time)), h.Reason)}
 	}
 	return risk{}
+}
+
+// requestIsQueued reports whether only a larger memory request waits for the fleet's budget, which ends by itself.
+func requestIsQueued(c *v1alpha1.ScaledComponent) bool {
+	have, want := plan.SizeOf(c.Size), plan.SizeOf(c.Held.Wants)
+	want.Requests.Memory = have.Requests.Memory
+	return c.Held.Guard == "fleet-budget" && !grows(have, want)
 }
 
 func doesNotFit(_ *Builder, c *v1alpha1.ScaledComponent) risk {
