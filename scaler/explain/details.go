@@ -73,6 +73,7 @@ func (e *Explanation) ComponentFields(c *v1alpha1.ScaledComponent) []render.Fiel
 	}
 	fields := []render.Field{
 		field("Size", FormatSize(c.Size)),
+		field("Boost", formatBoost(c)),
 		field("Mode", mode),
 		field("Override", FormatOverride(FindOverride(e.Scaler, c.Name), e.Now)),
 		field("HPA", c.Autoscaler),
@@ -95,6 +96,14 @@ func (e *Explanation) ComponentFields(c *v1alpha1.ScaledComponent) []render.Fiel
 		fields = append(fields, e.killField(&c.Kills[i]))
 	}
 	return fields
+}
+
+func formatBoost(c *v1alpha1.ScaledComponent) string {
+	if c.BoostedFrom == nil {
+		return ""
+	}
+	return fmt.Sprintf("the CPU request is boosted from %s, and returns to that in steps when the need is over",
+		model.Short(model.CPU, c.BoostedFrom.MilliValue()))
 }
 
 // Mode returns the effective mode of a component.
@@ -237,6 +246,7 @@ func (e *Explanation) formatIdle(idle *v1alpha1.Idle) string {
 			resource, FormatAge(r.Since.Time, e.Now), model.Short(resource, needed)))
 	}
 	add(model.Memory, idle.Memory)
+	add(model.MemoryRequest, idle.MemoryRequest)
 	add(model.CPU, idle.CPU)
 	add(model.Replicas, idle.Replicas)
 	return strings.Join(parts, "; ")

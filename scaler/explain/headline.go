@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
 )
@@ -74,7 +75,7 @@ func (e *Explanation) checks() []check {
 		{InProgress, e.inProgress}, {InProgress, e.eachComponent(resizePending)},
 		{Warning, e.listStorm}, {Warning, e.degraded}, {Warning, e.eachComponent(needsManualFix)},
 		{Warning, e.eachComponent(e.scaleUpCapped)},
-		{Info, e.eachComponent(e.overrideActive)}, {Info, e.paused},
+		{Info, e.eachComponent(e.overrideActive)}, {Info, e.paused}, {Info, e.eachComponent(e.requestQueued)},
 		{Info, e.eachComponent(e.scaleDownBlocked)}, {Info, e.eachComponent(e.restartBlocked)},
 	}
 }
@@ -264,7 +265,7 @@ func pauseExpired(value string, now time.Time) bool {
 }
 
 func (e *Explanation) scaleUpBlocked(c *v1alpha1.ScaledComponent) *Headline {
-	if c.Held != nil && exceedsSize(c.Held.Wants, c.Size) {
+	if c.Held != nil && exceedsSize(c.Held.Wants, c.Size) && !requestIsQueued(c) {
 		return e.blocked("Scale-up", c)
 	}
 	if c.Would != nil && c.Would.Decision == v1alpha1.DecisionUp && e.Mode(c.Name).Up == v1alpha1.ModeDryRun {
@@ -282,6 +283,9 @@ func (e *Explanation) scaleUpCapped(c *v1alpha1.ScaledComponent) *Headline {
 	if r == nil || r.Spec.Decision != v1alpha1.DecisionUp || e.Now.Sub(r.Spec.DecidedAt.Time) > cappedValidity {
 		return nil
 	}
+	if r.Spec.Source == boost.SourceStartup { // it never takes all that is free
+		return nil
+	}
 	for _, v := range slices.Backward(r.Spec.Guards) {
 		if !v.Held && v.Says != "" && (v.Guard == "admission" || v.Guard == "node-capacity") {
 			return &Headline{
@@ -292,6 +296,24 @@ func (e *Explanation) scaleUpCapped(c *v1alpha1.ScaledComponent) *Headline {
 		}
 	}
 	return nil
+}
+
+// requestIsQueued reports whether only a larger memory request waits for the fleet's budget. That ends by itself, and
+// can apply to a whole fleet at once.
+func requestIsQueued(c *v1alpha1.ScaledComponent) bool {
+	if c.Held == nil || c.Held.Guard != "fleet-budget" {
+		return false
+	}
+	others := c.Held.Wants
+	others.Requests.Memory = nil
+	return exceedsSize(c.Held.Wants, c.Size) && !exceedsSize(others, c.Size)
+}
+
+func (e *Explanation) requestQueued(c *v1alpha1.ScaledComponent) *Headline {
+	if !requestIsQueued(c) {
+		return nil
+	}
+	return e.blocked("Larger memory request", c)
 }
 
 func (e *Explanation) scaleDownBlocked(c *v1alpha1.ScaledComponent) *Headline {
@@ -388,7 +410,7 @@ var guardRemedies = map[string]string{
 	"under-way":     "wait for the previous resize; if it is stuck, check the pod's events and its node's free capacity",
 	"watch":         "wait until the previous scale-down has been monitored for scaleDown.watch",
 	"maintenance":   "wait for the next maintenance window, or add one to spec.maintenance",
-	"fleet-budget":  "wait for the disruption budget to free up, or raise it in spec.fleet of the fleet's ScalingPolicy",
+	"fleet-budget":  "wait for the fleet's budget to free up, or raise it in spec.fleet of the fleet's ScalingPolicy",
 	"node-capacity": "add a larger node, or free up capacity on the pod's node",
 	"admission":     "raise the ResourceQuota or LimitRange, or change the webhook that rejects the size",
 	"fleet-downs":   "wait in the queue (metapilot scale-downs), or raise spec.fleet.downs in the fleet's ScalingPolicy",

@@ -35,6 +35,9 @@ status:
   components:
   - {name: etcd, size: {requests: {cpu: 2}}, held: {guard: cooldown, wants: {requests: {cpu: 2}}}}
   - {name: kube-scheduler, size: {requests: {cpu: 2}}, would: {decision: Down, to: {requests: {cpu: 1}}}}
+  - name: kube-controller-manager
+    size: {requests: {cpu: 2, memory: 1Gi}}
+    held: {guard: fleet-budget, wants: {requests: {cpu: 2, memory: 2Gi}}}
   - {name: kube-apiserver, size: {requests: {cpu: 2}}, held: {guard: bounds, wants: {requests: {cpu: 3}}}}
 `
 
@@ -60,6 +63,7 @@ func TestHeadlinesAreOrderedByUrgency(t *testing.T) {
 		{"Override active: etcd", func() { cs.Spec.Overrides = nil }},
 		{"Paused: by the ClusterScaler", func() { cs.Spec.Pause = nil }},
 		{"Paused: by ScalingPolicy fleet/all", func() { status.Policy[0].Value += ", until 2020-01-01T00:00:00Z" }},
+		{"Larger memory request blocked: kube-controller-manager, by guard fleet-budget", dropComponent},
 		{"Scale-down blocked: kube-scheduler, because mode.down is DryRun", func() { status.Mode.Up, status.Mode.Down = "DryRun", "Auto" }},
 		{"Scale-down blocked: kube-scheduler, because mode.up is DryRun", dropComponent},
 		{"Restart blocked: etcd, by guard cooldown", dropComponent},
