@@ -137,3 +137,12 @@ func TestDailyMemoryRhythmIsNotALeak(t *testing.T) {
 		t.Errorf("%.2f times the usage during a leak: %s", got.Target/used, got.Reason)
 	}
 }
+
+func TestOwnTargetExceedanceOverridesThatOfThePolicy(t *testing.T) {
+	for own, want := range map[string]float64{"": 0.02, "1%": 0.01} {
+		got := SettingsFor(&v1alpha1.WorkloadProfileSpec{TargetExceedance: own, PolicyTargetExceedance: "2%"})
+		if math.Abs(got.TargetExceedance-want) > 1e-12 {
+			t.Errorf("with its own target %q: got %v, want %v", own, got.TargetExceedance, want)
+		}
+	}
+}

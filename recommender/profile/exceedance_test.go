@@ -20,6 +20,16 @@ func testTargetExceedance(t *testing.T, w *world) {
 	if p := w.profile("api", ready); p.Status.TargetExceedance != "0.25%" {
 		t.Errorf("the default target is %q", p.Status.TargetExceedance)
 	}
+	setByPolicy := func(target string) error {
+		return w.edit(func(p *v1alpha1.WorkloadProfile) { p.Spec.PolicyTargetExceedance = target })
+	}
+	if err := setByPolicy("6%"); err == nil || !strings.Contains(err.Error(), "from 0.01% to 5%") {
+		t.Errorf("a policy's target of 6%%: got %v", err)
+	}
+	if err := setByPolicy("1%"); err != nil {
+		t.Fatal(err)
+	}
+	w.profile("api", func(p *v1alpha1.WorkloadProfile) bool { return p.Status.TargetExceedance == "1%" })
 	set := func(target string) error {
 		return w.edit(func(p *v1alpha1.WorkloadProfile) { p.Spec.TargetExceedance = target })
 	}
