@@ -1,6 +1,7 @@
 package forecast
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -51,7 +52,7 @@ func componentEffect(d *scalerreport.ComponentDifference, pods int, blocked stri
 		reasons = append(reasons, blocked)
 	}
 	e = report.Effect{
-		Component: d.Component, Old: formatSize(old), New: formatSize(next),
+		Component: d.Component, Old: formatSize(old, next), New: formatSize(next, old),
 		Adds: perPod.Times(int64(pods)), Says: strings.Join(reasons, "; "),
 	}
 	switch {
@@ -84,24 +85,26 @@ func newlyBlocked(d *scalerreport.ComponentDifference) string {
 		return ""
 	}
 	message := fmt.Sprintf("%s (guard %s)", blocked.Says, blocked.Guard)
-	desired := formatSize(plan.SizeOf(blocked.Wants))
-	if blocked.Wants != (v1alpha1.Size{}) && desired != formatSize(plan.SizeOf(d.New.To)) {
+	wants, has := plan.SizeOf(blocked.Wants), plan.SizeOf(d.New.To)
+	desired := formatSize(wants, has)
+	if blocked.Wants != (v1alpha1.Size{}) && desired != formatSize(has, wants) {
 		return "desired " + desired + ": " + message
 	}
 	return message
 }
 
-// isScaleUp nets CPU against memory, with one core equal to 4 GiB.
+// isScaleUp nets CPU against memory, with one core equal to 4 GiB. The memory limit counts only if the request stays.
 func isScaleUp(old, next model.Size) bool {
 	millicores := next.Steered(model.CPU) - old.Steered(model.CPU)
-	return millicores+(next.Steered(model.Memory)-old.Steered(model.Memory))>>22 > 0
+	memory := cmp.Or(next.Requests.Memory-old.Requests.Memory, next.Limits.Memory-old.Limits.Memory)
+	return millicores+memory>>22 > 0
 }
 
-// formatSize shows the amounts that the cluster-scaler controls.
-func formatSize(s model.Size) string {
+// formatSize shows the amounts that the cluster-scaler controls, and the memory request if that of other differs.
+func formatSize(s, other model.Size) string {
 	var parts []string
-	for _, r := range [...]model.Resource{model.CPU, model.Memory} {
-		if amount := s.Steered(r); amount > 0 {
+	for _, r := range [...]model.Resource{model.CPU, model.Memory, model.MemoryRequest} {
+		if amount := s.Steered(r); amount > 0 && (r != model.MemoryRequest || amount != other.Requests.Memory) {
 			parts = append(parts, string(r)+" "+model.Short(r, amount))
 		}
 	}

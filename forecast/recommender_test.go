@@ -60,6 +60,7 @@ func steadyComponent(h *snapshot.Header, bounds ...v1alpha1.ContainerBounds) sna
 		Limits:   v1alpha1.Quantities{Memory: quantity("16Gi")},
 	}
 	c := snapshot.Component{Name: "kube-scheduler", Replicas: 1, Size: size, Began: size}
+	c.Initial.Limits.Memory = quantity("256Mi")
 	c.CPU, c.Memory = slices.Repeat([]int32{1000}, h.Steps()), slices.Repeat([]int32{400}, h.Steps())
 	c.Advice = Recommender{}.Advise(h, c.Name, &v1alpha1.WorkloadProfileSpec{Containers: bounds}, "peak-trend", c.CPU, c.Memory)
 	return c

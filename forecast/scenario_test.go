@@ -179,6 +179,8 @@ func componentOf(t *testing.T, h *snapshot.Header, name string, fields []string)
 			c.Size.Requests.CPU = quantity(first)
 		case "memory":
 			c.Size.Requests.Memory, c.Size.Limits.Memory = quantity(first), quantity(second)
+		case "initial":
+			c.Initial.Limits.Memory = quantity(value)
 		case "uses":
 			cpu, memory = quantity(first).MilliValue(), quantity(second).Value()>>20
 		case "until":
