@@ -105,6 +105,9 @@ func recordTable(records []v1alpha1.ScalingRecord, withNamespace bool, now time.
 		if withNamespace {
 			scaler = r.Namespace + "/" + scaler
 		}
+		if isBoost(&r.Spec) {
+			decision += " (boost)"
+		}
 		if r.Spec.DryRun {
 			decision += " (dry run)"
 		}
@@ -116,6 +119,13 @@ func recordTable(records []v1alpha1.ScalingRecord, withNamespace bool, now time.
 			formatLatency(r.Status.SignalToEffectMilliseconds), r.Name, r.Spec.Reason, outcome)
 	}
 	return table
+}
+
+// isBoost reports whether a decision raises the CPU request only until the need is over, or takes such an increase back.
+func isBoost(s *v1alpha1.ScalingRecordSpec) bool {
+	from, to := s.From.Requests.CPU, s.To.Requests.CPU
+	raised := s.Decision == v1alpha1.DecisionUp && from != nil && to != nil && to.Cmp(*from) > 0
+	return raised && s.BoostedFrom != nil || s.Source == "boost"
 }
 
 func formatLatency(milliseconds *int64) string {
