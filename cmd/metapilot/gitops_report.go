@@ -223,7 +223,7 @@ func configOf(cmd *cobra.Command, tree *gitops.Tree, snapshots string) (*forecas
 	c := &forecast.Config{
 		At: tree.Time, Folder: snapshots,
 		Simulation: simulate.Simulation{
-			Lessons: forecast.NewOOMFloor, Workers: runtime.GOMAXPROCS(0), Progress: newProgress(cmd.ErrOrStderr(), "Replayed"),
+			Lessons: forecast.NewOOMFloor, Recommender: forecast.Recommender{}, Workers: runtime.GOMAXPROCS(0), Progress: newProgress(cmd.ErrOrStderr(), "Replayed"),
 		},
 	}
 	var err error

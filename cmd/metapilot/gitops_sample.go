@@ -60,6 +60,7 @@ func sampleComponent(h *snapshot.Header, name string, replicas int32, load float
 	memory := resource.NewQuantity(mebibytes<<20, resource.BinarySI)
 	c.Size.Requests.CPU, c.Size.Requests.Memory, c.Size.Limits.Memory = resource.NewMilliQuantity(millicores, resource.DecimalSI), memory, memory
 	c.Began = c.Size
+	c.Initial.Limits.Memory = resource.NewQuantity(mebibytes<<20/4, resource.BinarySI) // it has grown, so it can shrink
 	for i := range h.Steps() {
 		daytime := math.Abs(math.Sin(math.Pi * float64(i*h.StepSeconds) / (24 * 60 * 60)))
 		c.CPU = append(c.CPU, int32(load*float64(millicores)*(0.4+0.6*daytime)))
