@@ -102,7 +102,7 @@ case "$*" in
 *--paginate*) [ ! -e made ] || echo 7 ;;
 *POST*) touch made ;;
 esac`})
-	if printed := sh(t, folder, "ci/report", "HEAD~1", "HEAD"); !strings.Contains(printed, "RISK: 2 API servers of 2 tenants will restart") {
+	if printed := sh(t, folder, "ci/report", "HEAD~1", "HEAD"); !strings.Contains(printed, "8 scaled down") {
 		t.Errorf("the report says\n%s", printed)
 	}
 	for range 2 {

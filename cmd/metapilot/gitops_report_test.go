@@ -46,13 +46,13 @@ func provider(t *testing.T) string {
 	return folder
 }
 
-// idle component of 1 core and 4 GiB that uses a tenth of that.
+// idle component of 1 core and 4 GiB that uses a tenth of that. It started smaller.
 func idle(h *snapshot.Header, name string) snapshot.Component {
 	c := snapshot.Component{Name: name, Quorum: name == "etcd", GoMemLimit: name == "kube-apiserver", Replicas: 1, Size: sized(1000, 4096)}
 	for range h.Steps() {
 		c.CPU, c.Memory = append(c.CPU, 100), append(c.Memory, 400)
 	}
-	c.Began = c.Size
+	c.Began, c.Initial = c.Size, sized(100, 512)
 	c.Advice = forecast.Recommender{}.Advise(h, name, &v1alpha1.WorkloadProfileSpec{}, "peak-trend", c.CPU, c.Memory)
 	return c
 }
@@ -129,7 +129,7 @@ func TestReportOnAChange(t *testing.T) {
 
 	edit(t, folder, "base/environments/production.yaml", "down: DryRun", "down: Auto")
 	printed, code = report("--fail-on", "error")
-	expect("a policy", printed, code, 0, "RISK: 2 API servers of 2 tenants will restart (eu-1: 2)", "eu-1-general/first", "6 scaled down", "the age of snapshots")
+	expect("a policy", printed, code, 0, "Components:  8 scaled down\n", "eu-1-general/first", "the age of snapshots")
 	checkTableWidth(t, "gitops report", printed)
 
 	edit(t, folder, "base/versions/1.35.yaml", "v1.35.4", "v1.35.5")

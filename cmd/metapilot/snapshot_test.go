@@ -39,7 +39,9 @@ apiVersion: metapilot.io/v1alpha1
 kind: TenantCluster
 metadata: {name: shop, namespace: fleet, annotations: {note: "SECRET-1"}, labels: {stage: prod}}
 spec: {version: v1.35.4}
-status: {namespace: fleet-shop}
+status:
+  namespace: fleet-shop
+  sizes: [{name: kube-apiserver, replicas: 1, size: {}, initial: {limits: {memory: 768Mi}}}]
 ---
 apiVersion: metapilot.io/v1alpha1
 kind: ClusterScaler
@@ -271,7 +273,8 @@ func TestSnapshotOfAFleetIsSimulated(t *testing.T) {
 	if strings.Contains(strings.ToLower(text), "secret") {
 		t.Errorf("there are secrets in it:\n%s", text)
 	}
-	for _, part := range []string{`"labels":{"stage":"prod"}`, `"name":"nights"`, `"limit":1073741824`, `"decision":"Up"`, `"algorithm":"peak-trend"`} {
+	for _, part := range []string{`"labels":{"stage":"prod"}`, `"name":"nights"`, `"limit":1073741824`, `"decision":"Up"`, `"algorithm":"peak-trend"`,
+		`"initial":{"requests":{},"limits":{"memory":"768Mi"}}`} {
 		if !strings.Contains(text, part) {
 			t.Errorf("there is no %s in\n%.3000s", part, text)
 		}
