@@ -422,6 +422,8 @@ rules:
 - {apiGroups: [metapilot.io], resources: [clusterscalers/finalizers], verbs: [update]}
 - {apiGroups: [metapilot.io], resources: [scalingrecords], verbs: [get, list, watch, create, delete]}
 - {apiGroups: [metapilot.io], resources: [workloadprofiles, scalingpolicies], verbs: [get, list, watch]}
+# For the target exceedance of a policy.
+- {apiGroups: [metapilot.io], resources: [workloadprofiles], verbs: [patch]}
 # For FleetReports.
 - {apiGroups: [metapilot.io], resources: [nodegroups], verbs: [list]}
 - {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [get, list, watch, patch]}
@@ -430,7 +432,7 @@ rules:
 - {apiGroups: [""], resources: [resourcequotas, limitranges], verbs: [list, watch]}
 - {apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [list, watch]}
 - {apiGroups: [apps], resources: [deployments, statefulsets], verbs: [get, list, watch]}
-- {apiGroups: [metrics.k8s.io], resources: [pods], verbs: [get, list]}
+- {apiGroups: [metrics.k8s.io], resources: [pods, nodes], verbs: [get, list]}
 # Only the client certificates for probing tenants and scraping their API servers.
 - {apiGroups: [""], resources: [secrets], resourceNames: [cluster-scaler-probes, cluster-scaler], verbs: [get]}
 # SystemOOM events distinguish a node-wide OOM kill from one at a container's limit.
