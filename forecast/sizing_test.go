@@ -93,8 +93,8 @@ func TestShortDailyJobDoesNotKeepItsCPU(t *testing.T) {
 	if d.New.CoreHours >= 250 {
 		t.Errorf("with a target that allows the job, %.0f core-hours are requested: %s", d.New.CoreHours, d.New.Says)
 	}
-	// The job exceeds the default target of 0.25%, so the recommendation gets a larger margin.
-	if d.Old.CoreHours >= 350 || plan.SizeOf(d.Old.To).Requests.CPU > 500 || d.Old.Restarts+d.Old.Regrets > 0 {
+	// The job exceeds the default target of 0.25%, but a margin that does not reach it would only cost.
+	if d.Old.CoreHours >= 250 || plan.SizeOf(d.Old.To).Requests.CPU > 300 || d.Old.Restarts+d.Old.Regrets > 0 {
 		t.Errorf("by default: %+v", d.Old)
 	}
 }

@@ -112,7 +112,21 @@ func (k *calibration) estimate() (target, sustained float64) {
 	var hour [quick]float64
 	copy(hour[:], k.day[model.Day-quick:])
 	sustained = max(k.container.Lasting(), again(hour[:]), k.unprecedented())
-	return min(max(extrapolated, sustained)*k.margin, k.weekPeak*peakHeadroom), sustained
+	return min(k.withMargin(max(extrapolated, sustained)), k.weekPeak*peakHeadroom), sustained
+}
+
+// withMargin adds the margin to an estimate, as far as it covers usage that was seen. Debt from spikes that are out of
+// its reach, such as those of a daily job, would otherwise raise the recommendation and prevent none of them.
+func (k *calibration) withMargin(estimate float64) float64 {
+	full, useful := estimate*k.margin, estimate*k.settings.InitialMargin
+	for _, peaks := range [...][]float64{k.day, k.week} {
+		for _, peak := range peaks {
+			if peak <= full {
+				useful = max(useful, peak*peakHeadroom)
+			}
+		}
+	}
+	return min(full, useful)
 }
 
 // unprecedented returns the peak of the newest slot if it is far above the rest of the history, and otherwise 0. Such
@@ -144,7 +158,7 @@ func (k *calibration) lower(slots int) {
 	held := float64(k.state.Held)
 	most := held * (1 - minStep)
 	target, _ := k.estimate()
-	target = max(target, min(k.above(k.tail/lowerTailDivisor), k.weekPeak)*k.margin)
+	target = max(target, k.withMargin(min(k.above(k.tail/lowerTailDivisor), k.weekPeak)))
 	if k.debt <= maxDebtForLows {
 		// After a level shift, the histogram remembers the old level for a week.
 		if peak := slices.Max(k.day); observedSlots(k.day) >= minObservedSlots {
