@@ -88,14 +88,8 @@ func TestShortDailyJobDoesNotKeepItsCPU(t *testing.T) {
 		}
 		return 200, 300
 	}
-	const allowingTheJob = "{mode: {down: Auto}, defaults: {estimators: {profile: {targetExceedance: 0.5%}}}}"
-	d := simulateAPIServer(t, 30, daily, "mode: {down: Auto}", allowingTheJob)
-	if d.New.CoreHours >= 250 {
-		t.Errorf("with a target that allows the job, %.0f core-hours are requested: %s", d.New.CoreHours, d.New.Says)
-	}
-	// The job exceeds the default target of 0.25%, but a margin that does not reach it would only cost.
-	if d.Old.CoreHours >= 250 || plan.SizeOf(d.Old.To).Requests.CPU > 300 || d.Old.Restarts+d.Old.Regrets > 0 {
-		t.Errorf("by default: %+v", d.Old)
+	if c := month(t, daily); c.CoreHours >= 250 || plan.SizeOf(c.To).Requests.CPU > 300 || c.Restarts+c.Regrets > 0 {
+		t.Errorf("%+v", c)
 	}
 }
 

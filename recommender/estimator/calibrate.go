@@ -131,10 +131,11 @@ func (k *calibration) withMargin(estimate float64) float64 {
 
 // unprecedented returns the peak of the newest slot if it is far above the rest of the history, and otherwise 0. Such
 // usage is not one of the container's usual spikes, so the recommendation follows it without waiting for a second sample.
+// On the first day, the usual spikes are not known yet.
 func (k *calibration) unprecedented() float64 {
 	const factor = 3
 	newest := k.day[model.Day-1]
-	if newest < k.weekPeak/peakHeadroom || newest < factor*max(highest(k.day[:model.Day-1]), highest(k.week[:model.Week-1])) {
+	if k.usage.Span() < young || newest < k.weekPeak/peakHeadroom || newest < factor*max(highest(k.day[:model.Day-1]), highest(k.week[:model.Week-1])) {
 		return 0
 	}
 	return newest
