@@ -2,14 +2,27 @@ package workload_test
 
 import (
 	"context"
+	"encoding/json"
+	"encoding/pem"
 	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 
+	admissionv1 "k8s.io/api/admission/v1"
+	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcdtest"
@@ -62,4 +75,87 @@ func testDeletionOfATarget(t *testing.T, c *cluster) {
 
 	c.remove(source)
 	c.awaitGone(target, &corev1.PersistentVolumeClaim{ObjectMeta: c.meta("data-db-0")})
+}
+
+// claimGate is an admission webhook that delays the creation of claims in one namespace until open is called.
+type claimGate struct {
+	active, holding atomic.Bool
+	opened          chan struct{}
+	open            func()
+}
+
+func (g *claimGate) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	var review admissionv1.AdmissionReview
+	if err := json.NewDecoder(r.Body).Decode(&review); err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	if g.active.Store(true); !*review.Request.DryRun {
+		g.holding.Store(true)
+		<-g.opened
+	}
+	review.Response = &admissionv1.AdmissionResponse{UID: review.Request.UID, Allowed: true}
+	_ = json.NewEncoder(w).Encode(review) // The API server admits the claim after an error too.
+}
+
+func (c *cluster) delayClaims() *claimGate {
+	g := &claimGate{opened: make(chan struct{})}
+	g.open = sync.OnceFunc(func() { close(g.opened) })
+	server := httptest.NewTLSServer(g)
+	c.t.Cleanup(func() { g.open(); server.Close() })
+
+	hook := &admissionregistrationv1.ValidatingWebhookConfiguration{}
+	probe := &corev1.PersistentVolumeClaim{ObjectMeta: c.meta("probe")}
+	must(c.t, yaml.UnmarshalStrict(fmt.Appendf(nil, `
+metadata: {name: %[1]s}
+webhooks:
+- name: claims.metapilot.io
+  clientConfig: {url: %[2]q}
+  namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: %[1]s}}
+  rules: [{apiGroups: [""], apiVersions: [v1], resources: [persistentvolumeclaims], operations: [CREATE]}]
+  admissionReviewVersions: [v1]
+  sideEffects: None
+  failurePolicy: Ignore
+  timeoutSeconds: 30`, c.names.Namespace, server.URL), hook))
+	hook.Webhooks[0].ClientConfig.CABundle = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
+	must(c.t, c.client.Create(c.t.Context(), hook))
+	must(c.t, yaml.UnmarshalStrict([]byte(`{accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}`), &probe.Spec))
+	etcdtest.Eventually(c.t, func(ctx context.Context) error {
+		if err := c.client.Create(ctx, probe.DeepCopy(), client.DryRunAll); err != nil || g.active.Load() {
+			return err
+		}
+		return errors.New("the API server does not call the webhook yet")
+	})
+	return g
+}
+
+// The cluster is deleted while the StatefulSet controller is in the middle of creating a claim.
+func testDeletionDuringClaimCreation(t *testing.T, c *cluster) {
+	gate := c.delayClaims()
+	c.create(1)
+	must(t, c.patch(`spec: {managed: {deletionPolicy: Delete}}`))
+	c.await(plan.ProgressingReason, "waiting for the members to start")
+	etcdtest.Eventually(t, func(context.Context) error {
+		if !gate.holding.Load() {
+			return errors.New("the StatefulSet controller is not creating a claim")
+		}
+		return nil
+	})
+
+	ec := &v1alpha1.EtcdCluster{ObjectMeta: c.meta(name)}
+	must(t, c.client.Delete(t.Context(), ec))
+	etcdtest.Eventually(t, func(context.Context) error {
+		err := c.get(ec)
+		got := apimeta.FindStatusCondition(ec.Status.Conditions, v1alpha1.WorkloadReadyCondition)
+		if err == nil && !strings.Contains(got.Message, "to scale to 0") {
+			return fmt.Errorf("the deletion has neither ended nor started to wait: %v", got)
+		}
+		return client.IgnoreNotFound(err)
+	})
+	gate.open()
+	c.awaitGone(ec)
+	c.awaitStatefulSetController()
+	if err := c.get(&corev1.PersistentVolumeClaim{ObjectMeta: c.meta("data-db-0")}); !apierrors.IsNotFound(err) {
+		t.Errorf("the claim has outlived its cluster, or cannot be read: %v", err)
+	}
 }

@@ -148,7 +148,8 @@ func (c *cluster) awaitGone(objects ...client.Object) {
 	for _, o := range objects {
 		etcdtest.Eventually(c.t, func(context.Context) error {
 			if err := c.get(o); !apierrors.IsNotFound(err) {
-				return errors.Join(err, fmt.Errorf("%T %s exists", o, o.GetName()))
+				return errors.Join(err, fmt.Errorf("%T %s exists: created at %s, deleted at %v, finalizers %v",
+					o, o.GetName(), o.GetCreationTimestamp(), o.GetDeletionTimestamp(), o.GetFinalizers()))
 			}
 			return nil
 		})
@@ -219,7 +220,7 @@ func TestWorkload(t *testing.T) {
 	t.Run("concurrent", func(t *testing.T) {
 		for name, test := range map[string]func(*testing.T, *cluster){
 			"rollout": testRollout, "deletion": testDeletion, "conflict": testConflict, "validation": testValidation,
-			"target": testDeletionOfATarget,
+			"target": testDeletionOfATarget, "late claim": testDeletionDuringClaimCreation,
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
