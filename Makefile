@@ -66,8 +66,8 @@ test-console: assets console/ui/node_modules chromium ## The console in headless
 	cd e2e && go test ./console -count=1 -v -run TestBrowser -browser 'npm test'
 
 .PHONY: compat
-compat: bin/gotestsum ## Check that the Go API, CRDs, flags, Helm values, metrics and stored data of the last release still work
-	$(GOTESTSUM) -- -count=1 -timeout 30m ./hack/compat
+compat: assets bin/gotestsum ## Check that the Go API, CRDs, flags, Helm values, metrics and stored data of every release still work
+	$(GOTESTSUM) -- -count=1 -timeout 30m ./hack/compat ./operators/internal/agentrun
 
 .PHONY: sim
 sim: seed ## Fleets in virtual time: a thousand seeds of small ones, and a thousand tenants for a week (half an hour)

@@ -11,10 +11,10 @@ import (
 	"testing/fstest"
 )
 
-// releasedFiles returns the charts and the example GitOps repository of the release.
-func releasedFiles(t *testing.T) fs.FS {
+// files returns the charts and the example GitOps repository of the release.
+func (r release) files(t *testing.T) fs.FS {
 	t.Helper()
-	raw := readBaseline(t, "repository.zip")
+	raw := r.read(t, "repository.zip")
 	files, err := zip.NewReader(bytes.NewReader(raw), int64(len(raw)))
 	must(t, err)
 	return files
@@ -34,9 +34,11 @@ func copyFiles(t *testing.T, to fstest.MapFS, into string, from fs.FS, folder st
 }
 
 // eachFile calls compare with both versions of every released YAML or JSON file that matches the pattern.
-func eachFile(t *testing.T, current fs.FS, pattern string, compare func(file string, before, after map[string]any) []string) (findings []string) {
+func eachFile(
+	t *testing.T, r release, current fs.FS, pattern string, compare func(file string, before, after map[string]any) []string,
+) (findings []string) {
 	t.Helper()
-	released := releasedFiles(t)
+	released := r.files(t)
 	files, err := fs.Glob(released, pattern)
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no released file matches %s: %v", pattern, err)
@@ -53,10 +55,10 @@ func eachFile(t *testing.T, current fs.FS, pattern string, compare func(file str
 	return findings
 }
 
-func compareCRDs(t *testing.T) []string { return crdBreaks(t, os.DirFS(root)) }
+func compareCRDs(t *testing.T, r release) []string { return crdBreaks(t, r, os.DirFS(root)) }
 
-func crdBreaks(t *testing.T, current fs.FS) []string {
-	return eachFile(t, current, "charts/metapilot-crds/templates/*.yaml", func(_ string, before, after map[string]any) []string {
+func crdBreaks(t *testing.T, r release, current fs.FS) []string {
+	return eachFile(t, r, current, "charts/metapilot-crds/templates/*.yaml", func(_ string, before, after map[string]any) []string {
 		released, releasedSchemas := crdParts(t, before)
 		facts, schemas := crdParts(t, after)
 		findings := lost(released, facts)
@@ -88,19 +90,20 @@ func crdParts(t *testing.T, crd map[string]any) (facts []string, schemas map[str
 	return facts, schemas
 }
 
-func compareValues(t *testing.T) []string { return valueBreaks(t, os.DirFS(root)) }
+func compareValues(t *testing.T, r release) []string { return valueBreaks(t, r, os.DirFS(root)) }
 
 // valueBreaks compares the default values and the schema of every chart.
-func valueBreaks(t *testing.T, current fs.FS) []string {
-	defaults := eachFile(t, current, "charts/*/values.yaml", func(file string, before, after map[string]any) []string {
+func valueBreaks(t *testing.T, r release, current fs.FS) []string {
+	defaults := eachFile(t, r, current, "charts/*/values.yaml", func(file string, before, after map[string]any) []string {
 		return lost(jsonFacts(t, path.Dir(file), before), jsonFacts(t, path.Dir(file), after))
 	})
-	return append(defaults, eachFile(t, current, "charts/*/values.schema.json", func(file string, before, after map[string]any) []string {
+	return append(defaults, eachFile(t, r, current, "charts/*/values.schema.json", func(file string, before, after map[string]any) []string {
 		return schemaBreaks(path.Dir(file), before, after)
 	})...)
 }
 
 func TestChartBreaksAreReported(t *testing.T) {
+	r := newest(t)
 	const tenants = "metapilot-crds/templates/metapilot.io_tenantclusters.yaml"
 	for _, tc := range []struct{ file, old, with, want string }{
 		{tenants, "scope: Namespaced", "scope: Namespaced # unchanged", ""},
@@ -114,10 +117,10 @@ func TestChartBreaksAreReported(t *testing.T) {
 		{"metapilot/values.schema.json", `"replicas": {"type": "integer", "minimum": 0}`, `"replicas": {"type": "integer", "minimum": 1}`, "minimum changed"},
 	} {
 		files := fstest.MapFS{}
-		copyFiles(t, files, "charts", releasedFiles(t), "charts")
+		copyFiles(t, files, "charts", r.files(t), "charts")
 		file := files["charts/"+tc.file]
 		file.Data = replaced(t, file.Data, tc.old, tc.with)
-		mustReport(t, append(crdBreaks(t, files), valueBreaks(t, files)...), tc.want)
+		mustReport(t, append(crdBreaks(t, r, files), valueBreaks(t, r, files)...), tc.want)
 	}
-	mustReport(t, crdBreaks(t, fstest.MapFS{}), tenants+": removed")
+	mustReport(t, crdBreaks(t, r, fstest.MapFS{}), tenants+": removed")
 }

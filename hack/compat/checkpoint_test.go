@@ -11,7 +11,7 @@ import (
 const checkpointFile = "format2.checkpoint"
 
 // recordCheckpoint saves two days of two replicas, an OOM kill, a rejected sample and algorithm scores.
-func recordCheckpoint(t *testing.T) {
+func recordCheckpoint(t *testing.T, r release) {
 	c, now, random := model.NewContainer(), recordedAt, rand.New(rand.NewPCG(1, 1))
 	for range 2 * model.Day {
 		now = now.Add(model.Slot)
@@ -24,10 +24,12 @@ func recordCheckpoint(t *testing.T) {
 	c.Add(now, model.CPU, model.Sample{Replica: "pod-0", At: now, Amount: 1})
 	c.Learned[model.CPU] = model.Learned{Held: 130, Slot: 77, Raised: 9, Chosen: 2, Slots: 5}
 	c.Learned[model.CPU].Scores[2] = model.Score{Held: 100, Over: 0.5, Under: 0.25, Changes: 0.125}
-	writeBaseline(t, checkpointFile, c.Save())
+	r.write(t, checkpointFile, c.Save())
 }
 
-func checkpointFacts(t *testing.T) []string { return restoredFacts(t, readBaseline(t, checkpointFile)) }
+func checkpointFacts(t *testing.T, r release) []string {
+	return restoredFacts(t, r.read(t, checkpointFile))
+}
 
 // restoredFacts rounds floats, whose last bits depend on the architecture.
 func restoredFacts(t *testing.T, state []byte) []string {
@@ -51,9 +53,10 @@ func restoredFacts(t *testing.T, state []byte) []string {
 }
 
 func TestCheckpointBreaksAreReported(t *testing.T) {
-	released := lines(readBaseline(t, "checkpoint.txt"))
+	r := newest(t)
+	released := lines(r.read(t, "checkpoint.txt"))
 	mustReport(t, lost(released, restoredFacts(t, []byte("unreadable"))), "samples")
-	c, err := model.Restore(readBaseline(t, checkpointFile))
+	c, err := model.Restore(r.read(t, checkpointFile))
 	must(t, err)
 	c.Learned[model.CPU].Chosen = 0
 	mustReport(t, lost(released, restoredFacts(t, c.Save())), "learned.Chosen")

@@ -7,6 +7,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,56 +15,105 @@ import (
 	"testing"
 )
 
-var record = flag.Bool("record", false, "write the baselines; used by hack/compat-baseline")
+var record = flag.String("record", "", "write the baselines of this release; used by hack/compat-baseline")
 
 const (
 	root      = "../.."
 	baselines = "testdata/released"
 )
 
-// A check compares one part of the checkout with its baseline, which record writes.
+// A release is the abbreviated commit that names its folder of baselines.
+type release string
+
+// firstRelease has no etcd agent, gateways, credentials bundles or keyrings.
+const firstRelease release = "5b5dfc5"
+
+// releases returns all releases, oldest first.
+func releases(t *testing.T) (all []release) {
+	t.Helper()
+	commits, err := os.ReadFile(filepath.Join(baselines, "commits"))
+	must(t, err)
+	for _, commit := range lines(commits) {
+		all = append(all, release(commit[:7]))
+	}
+	return all
+}
+
+func newest(t *testing.T) release {
+	t.Helper()
+	all := releases(t)
+	return all[len(all)-1]
+}
+
+// A check compares one part of the checkout with a release's baseline, which record writes.
 type check struct {
 	name    string
-	record  func(*testing.T)
-	compare func(*testing.T) []string
+	record  func(*testing.T, release)
+	compare func(*testing.T, release) []string
 }
 
 var checks = []check{
 	{"go", recordGoAPI, compareGoAPI},
 	{"crds", nil, compareCRDs},
 	{"values", nil, compareValues},
-	factCheck("cli", nil, cliFacts),
-	factCheck("metrics", nil, metricFacts),
+	factCheck("cli", nil, ofCheckout(cliFacts)),
+	factCheck("metrics", nil, ofCheckout(metricFacts)),
 	{"objects", recordObjects, compareObjects},
 	{"snapshot", recordSnapshot, compareSnapshot},
 	factCheck("checkpoint", recordCheckpoint, checkpointFacts),
 	factCheck("kvass", recordKvass, kvassFacts),
 	factCheck("gitops", nil, gitopsFacts),
+	afterFirstRelease(check{"credentials", recordCredentials, compareCredentials}),
+	afterFirstRelease(factCheck("keyring", recordKeyring, keyringFacts)),
+	afterFirstRelease(check{"routes", recordRoutes, compareRoutes}),
+	afterFirstRelease(factCheck("backup", recordBackups, backupFacts)),
+	afterFirstRelease(factCheck("migration", recordMigrations, migrationFacts)),
+	afterFirstRelease(factCheck("mirror", recordMirror, mirrorFacts)),
 }
 
 // factCheck requires that every fact, a line of text, which held at the release still holds. New facts are allowed.
-func factCheck(name string, recordFixture func(*testing.T), facts func(*testing.T) []string) check {
-	return check{name, func(t *testing.T) {
+func factCheck(name string, recordFixture func(*testing.T, release), facts func(*testing.T, release) []string) check {
+	return check{name, func(t *testing.T, r release) {
 		if recordFixture != nil {
-			recordFixture(t)
+			recordFixture(t, r)
 		}
-		all := slices.Compact(slices.Sorted(slices.Values(facts(t))))
+		all := slices.Compact(slices.Sorted(slices.Values(facts(t, r))))
 		if len(all) == 0 {
 			t.Fatal("nothing to record")
 		}
-		writeBaseline(t, name+".txt", []byte(strings.Join(all, "\n")+"\n"))
-	}, func(t *testing.T) []string {
-		return lost(lines(readBaseline(t, name+".txt")), facts(t))
+		r.write(t, name+".txt", []byte(strings.Join(all, "\n")+"\n"))
+	}, func(t *testing.T, r release) []string {
+		return lost(lines(r.read(t, name+".txt")), facts(t, r))
+	}}
+}
+
+// ofCheckout collects facts that depend on no release only once.
+func ofCheckout(collect func(*testing.T) []string) func(*testing.T, release) []string {
+	var facts []string
+	return func(t *testing.T, _ release) []string {
+		if facts == nil {
+			facts = collect(t)
+		}
+		return facts
+	}
+}
+
+func afterFirstRelease(c check) check {
+	return check{c.name, c.record, func(t *testing.T, r release) []string {
+		if r == firstRelease {
+			return nil
+		}
+		return c.compare(t, r)
 	}}
 }
 
 func TestRecord(t *testing.T) {
-	if !*record {
+	if *record == "" {
 		t.Skip("run by hack/compat-baseline")
 	}
 	for _, c := range checks {
 		if c.record != nil {
-			t.Run(c.name, c.record)
+			t.Run(c.name, func(t *testing.T) { c.record(t, release(*record)) })
 		}
 	}
 }
@@ -73,7 +123,12 @@ func TestCompatibleWithRelease(t *testing.T) {
 	must(t, err)
 	for _, c := range checks {
 		t.Run(c.name, func(t *testing.T) {
-			for _, problem := range unaccepted(c.name, c.compare(t), lines(accepted)) {
+			t.Parallel()
+			findings := map[release][]string{}
+			for _, r := range releases(t) {
+				findings[r] = c.compare(t, r)
+			}
+			for _, problem := range unaccepted(c.name, findings, lines(accepted)) {
 				t.Error(problem)
 			}
 		})
@@ -81,16 +136,18 @@ func TestCompatibleWithRelease(t *testing.T) {
 }
 
 // unaccepted returns the findings of a check that are not accepted, and its accepted entries that match no finding.
-func unaccepted(name string, findings, accepted []string) (problems []string) {
-	var all []string
-	for _, finding := range slices.Sorted(slices.Values(findings)) {
-		line := name + ": " + finding
-		if all = append(all, line); !slices.Contains(accepted, line) {
-			problems = append(problems, line)
+func unaccepted(name string, findings map[release][]string, accepted []string) (problems []string) {
+	found := map[string]bool{}
+	for _, r := range slices.Sorted(maps.Keys(findings)) {
+		for _, finding := range slices.Sorted(slices.Values(findings[r])) {
+			line := name + ": " + finding
+			if found[line] = true; !slices.Contains(accepted, line) {
+				problems = append(problems, fmt.Sprintf("compared with %s:\n%s", r, line))
+			}
 		}
 	}
 	for _, entry := range accepted {
-		if strings.HasPrefix(entry, name+": ") && !slices.Contains(all, entry) {
+		if strings.HasPrefix(entry, name+": ") && !found[entry] {
 			problems = append(problems, "remove the stale entry from testdata/accepted.txt: "+entry)
 		}
 	}
@@ -98,8 +155,8 @@ func unaccepted(name string, findings, accepted []string) (problems []string) {
 }
 
 func TestAcceptedFindings(t *testing.T) {
-	got := unaccepted("cli", []string{"a", "b"}, []string{"# why", "cli: a", "cli: gone", "go: b"})
-	want := []string{"cli: b", "remove the stale entry from testdata/accepted.txt: cli: gone"}
+	got := unaccepted("cli", map[release][]string{"old": {"a"}, "new": {"b"}}, []string{"# why", "cli: a", "cli: gone", "go: b"})
+	want := []string{"compared with new:\ncli: b", "remove the stale entry from testdata/accepted.txt: cli: gone"}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -159,18 +216,20 @@ func compact(value any) string {
 
 func lines(text []byte) []string { return strings.Split(strings.TrimSpace(string(text)), "\n") }
 
-// writeBaseline compresses files that are named *.gz, and readBaseline decompresses them.
-func writeBaseline(t *testing.T, name string, content []byte) {
+func (r release) path(name string) string { return filepath.Join(baselines, string(r), name) }
+
+// write compresses files that are named *.gz, and read decompresses them.
+func (r release) write(t *testing.T, name string, content []byte) {
 	t.Helper()
 	if filepath.Ext(name) == ".gz" {
 		content = gzipped(t, content)
 	}
-	writeFile(t, filepath.Join(baselines, name), content)
+	writeFile(t, r.path(name), content)
 }
 
-func readBaseline(t *testing.T, name string) []byte {
+func (r release) read(t *testing.T, name string) []byte {
 	t.Helper()
-	content, err := os.ReadFile(filepath.Join(baselines, name))
+	content, err := os.ReadFile(r.path(name))
 	must(t, err)
 	if filepath.Ext(name) == ".gz" {
 		return gunzipped(t, content)

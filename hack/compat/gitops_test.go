@@ -12,17 +12,17 @@ import (
 )
 
 // releasedRepository returns the released example repository with the charts of the given tree.
-func releasedRepository(t *testing.T, charts fs.FS) fstest.MapFS {
+func releasedRepository(t *testing.T, r release, charts fs.FS) fstest.MapFS {
 	repository := fstest.MapFS{}
-	copyFiles(t, repository, ".", releasedFiles(t), "gitops/fleet")
+	copyFiles(t, repository, ".", r.files(t), "gitops/fleet")
 	copyFiles(t, repository, "charts", charts, "charts")
 	return repository
 }
 
 // gitopsFacts requires the same objects from an untouched repository, and the same names after its charts are updated.
-func gitopsFacts(t *testing.T) []string {
-	return append(renderedFacts(t, "released charts", releasedRepository(t, releasedFiles(t)), true),
-		renderedFacts(t, "current charts", releasedRepository(t, os.DirFS(root)), false)...)
+func gitopsFacts(t *testing.T, r release) []string {
+	return append(renderedFacts(t, "released charts", releasedRepository(t, r, r.files(t)), true),
+		renderedFacts(t, "current charts", releasedRepository(t, r, os.DirFS(root)), false)...)
 }
 
 func renderedFacts(t *testing.T, prefix string, repository fs.FS, withContent bool) (facts []string) {
@@ -48,7 +48,8 @@ func renderedFacts(t *testing.T, prefix string, repository fs.FS, withContent bo
 }
 
 func TestGitOpsBreaksAreReported(t *testing.T) {
-	repository := releasedRepository(t, releasedFiles(t))
+	r := newest(t)
+	repository := releasedRepository(t, r, r.files(t))
 	released := renderedFacts(t, "", repository, true)
 	file := repository["base/metapilot.yaml"]
 	file.Data = replaced(t, file.Data, "registry.example.org", "other.example.org")

@@ -40,10 +40,12 @@ func exportData(t *testing.T, all []*types.Package) []byte {
 	return out.Bytes()
 }
 
-func recordGoAPI(t *testing.T) { writeBaseline(t, "go.bundle.gz", exportData(t, publicPackages(t))) }
+func recordGoAPI(t *testing.T, r release) {
+	r.write(t, "go.bundle.gz", exportData(t, publicPackages(t)))
+}
 
-func compareGoAPI(t *testing.T) []string {
-	return apiBreaks(t, readBaseline(t, "go.bundle.gz"), publicPackages(t))
+func compareGoAPI(t *testing.T, r release) []string {
+	return apiBreaks(t, r.read(t, "go.bundle.gz"), publicPackages(t))
 }
 
 func apiBreaks(t *testing.T, bundle []byte, current []*types.Package) (findings []string) {

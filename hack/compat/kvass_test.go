@@ -59,7 +59,7 @@ func startCoordinator(t *testing.T, folder string) (jobs []string) {
 }
 
 // recordKvass lets a sidecar follow an order, and then get a configuration that its server refuses.
-func recordKvass(t *testing.T) {
+func recordKvass(t *testing.T, r release) {
 	folder := t.TempDir()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		if text, err := os.ReadFile(filepath.Join(folder, "shard", "prometheus.yml")); err != nil || bytes.Contains(text, []byte("refused.yml")) {
@@ -83,7 +83,7 @@ func recordKvass(t *testing.T) {
 	for _, name := range kvassState {
 		raw, err := os.ReadFile(filepath.Join(folder, name))
 		must(t, err)
-		writeBaseline(t, "kvass/"+name, relocated(t, raw, folder))
+		r.write(t, "kvass/"+name, relocated(t, raw, folder))
 	}
 }
 
@@ -101,15 +101,15 @@ func relocated(t *testing.T, state []byte, folder string) []byte {
 	return bytes.ReplaceAll(state, []byte(folder), []byte(placeholder))
 }
 
-func kvassFacts(t *testing.T) []string {
-	return restartedFacts(t, func(_ string, state []byte) []byte { return state })
+func kvassFacts(t *testing.T, r release) []string {
+	return restartedFacts(t, r, func(_ string, state []byte) []byte { return state })
 }
 
 // restartedFacts restarts both programs on the stored state, with a configuration that cannot be parsed.
-func restartedFacts(t *testing.T, edit func(name string, state []byte) []byte) []string {
+func restartedFacts(t *testing.T, r release, edit func(name string, state []byte) []byte) []string {
 	folder := t.TempDir()
 	for _, name := range kvassState {
-		state := edit(name, readBaseline(t, "kvass/"+name))
+		state := edit(name, r.read(t, "kvass/"+name))
 		writeFile(t, filepath.Join(folder, name), bytes.ReplaceAll(state, []byte(placeholder), []byte(folder)))
 	}
 	writeFile(t, filepath.Join(folder, "prometheus.yml"), []byte(brokenConfig))
@@ -134,7 +134,8 @@ func restartedFacts(t *testing.T, edit func(name string, state []byte) []byte) [
 }
 
 func TestKvassBreaksAreReported(t *testing.T) {
-	released := lines(readBaseline(t, "kvass.txt"))
+	r := newest(t)
+	released := lines(r.read(t, "kvass.txt"))
 	for _, tc := range []struct{ file, field, want string }{
 		{"shard/order.json", "targets", "sidecar.targets[0]"},
 		{"shard/order.json", "leader", "sidecar.knowsLeader"},
@@ -142,7 +143,7 @@ func TestKvassBreaksAreReported(t *testing.T) {
 		{"shard/refused.json", "good", "sidecar.restored"},
 		{"kept.json", "raw", "coordinator.jobs[0]"},
 	} {
-		mustReport(t, lost(released, restartedFacts(t, func(name string, state []byte) []byte {
+		mustReport(t, lost(released, restartedFacts(t, r, func(name string, state []byte) []byte {
 			if name != tc.file {
 				return state
 			}

@@ -3,6 +3,7 @@ package compat
 import (
 	"log/slog"
 	"net/http"
+	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -23,7 +24,33 @@ import (
 // descriptor parses Desc.String, the only access to a descriptor's name and labels.
 var descriptor = regexp.MustCompile(`fqName: "(metapilot_[^"]+)".* variableLabels: {([^}]*)}`)
 
-func metricFacts(*testing.T) []string {
+// documented matches the name and the labels in a row of the metrics reference.
+var documented = regexp.MustCompile("(?m)^\\| `(metapilot_\\w+)` \\| \\w+ \\| ([^|]*)\\|")
+
+// metricFacts adds the generated reference to the registries, because it also has the metrics of the gateways.
+func metricFacts(t *testing.T) []string {
+	reference, err := os.ReadFile(root + "/docs/reference/metrics.md")
+	must(t, err)
+	return append(registeredFacts(), documentedFacts(string(reference))...)
+}
+
+func documentedFacts(reference string) (facts []string) {
+	for _, row := range documented.FindAllStringSubmatch(reference, -1) {
+		facts = append(facts, metricAndLabels(row[1], strings.ReplaceAll(row[2], "`", ""))...)
+	}
+	return facts
+}
+
+// metricAndLabels takes labels that are separated by commas.
+func metricAndLabels(name, labels string) []string {
+	facts := []string{name}
+	for label := range strings.FieldsSeq(strings.ReplaceAll(labels, ",", " ")) {
+		facts = append(facts, name+" label "+label)
+	}
+	return facts
+}
+
+func registeredFacts() []string {
 	kvass := prometheus.NewRegistry()
 	coordinator.New(coordinator.Options{}, coordinator.Deps{HTTP: http.DefaultClient, Log: slog.New(slog.DiscardHandler), Registry: kvass})
 	return collectorFacts(metrics.Registry.(prometheus.Collector), scaler.HeldChanges(nil, nil), kvass)
@@ -40,10 +67,7 @@ func collectorFacts(collectors ...prometheus.Collector) (facts []string) {
 	}()
 	for d := range descriptors {
 		if match := descriptor.FindStringSubmatch(d.String()); match != nil {
-			facts = append(facts, match[1])
-			for _, label := range strings.Fields(strings.ReplaceAll(match[2], ",", " ")) {
-				facts = append(facts, match[1]+" label "+label)
-			}
+			facts = append(facts, metricAndLabels(match[1], match[2])...)
 		}
 	}
 	return facts
@@ -57,4 +81,5 @@ func TestMetricBreaksAreReported(t *testing.T) {
 	mustReport(t, lost(released, gauge("metapilot_ready", "name", "namespace", "zone")), "")
 	mustReport(t, lost(released, gauge("metapilot_up", "namespace", "name")), "metapilot_ready")
 	mustReport(t, lost(released, gauge("metapilot_ready", "name")), "metapilot_ready label namespace")
+	mustReport(t, lost(released, documentedFacts("| `metapilot_ready` | gauge | `namespace`, `name` | Help. |")), "")
 }

@@ -37,6 +37,7 @@ func fill(value any) {
 		func(at *metav1.Time, _ randfill.Continue) { at.Time = recordedAt },
 		func(at *metav1.MicroTime, _ randfill.Continue) { at.Time = recordedAt },
 		func(m *metav1.ObjectMeta, _ randfill.Continue) { m.Namespace, m.Name = "fleet", "released" },
+		func(e *runtime.RawExtension, _ randfill.Continue) { e.Raw = []byte(`{"kind":"Embedded"}`) },
 	).Fill(value)
 }
 
@@ -47,7 +48,7 @@ func apiScheme(t *testing.T) *runtime.Scheme {
 }
 
 // recordObjects writes one object of each kind, with every field set, per line.
-func recordObjects(t *testing.T) {
+func recordObjects(t *testing.T, r release) {
 	var out bytes.Buffer
 	kinds := apiScheme(t).KnownTypes(v1alpha1.GroupVersion)
 	for _, kind := range slices.Sorted(maps.Keys(kinds)) {
@@ -58,11 +59,11 @@ func recordObjects(t *testing.T) {
 			must(t, json.NewEncoder(&out).Encode(o))
 		}
 	}
-	writeBaseline(t, "objects.jsonl.gz", out.Bytes())
+	r.write(t, "objects.jsonl.gz", out.Bytes())
 }
 
-func compareObjects(t *testing.T) []string {
-	return objectBreaks(t, readBaseline(t, "objects.jsonl.gz"))
+func compareObjects(t *testing.T, r release) []string {
+	return objectBreaks(t, r.read(t, "objects.jsonl.gz"))
 }
 
 // objectBreaks reports what is lost when a controller reads the objects and writes them back.
@@ -80,12 +81,13 @@ func objectBreaks(t *testing.T, objects []byte) (findings []string) {
 }
 
 func TestObjectBreaksAreReported(t *testing.T) {
-	objects := readBaseline(t, "objects.jsonl.gz")
+	r := newest(t)
+	objects := r.read(t, "objects.jsonl.gz")
 	mustReport(t, objectBreaks(t, replaced(t, objects, `"sizing":`, `"dropped":`)), "TenantCluster.spec.dropped")
 	mustReport(t, objectBreaks(t, replaced(t, objects, `"FleetReport"`, `"Dropped"`)), "cannot be decoded")
 }
 
-func recordSnapshot(t *testing.T) {
+func recordSnapshot(t *testing.T, r release) {
 	var policy snapshot.Policy
 	var scaler snapshot.Scaler
 	fill(&policy)
@@ -98,10 +100,12 @@ func recordSnapshot(t *testing.T) {
 	})
 	must(t, err)
 	must(t, errors.Join(w.Policy(&policy), w.Scaler(&scaler), w.Close()))
-	writeBaseline(t, "v1.snapshot", out.Bytes())
+	r.write(t, "v1.snapshot", out.Bytes())
 }
 
-func compareSnapshot(t *testing.T) []string { return snapshotBreaks(t, readBaseline(t, "v1.snapshot")) }
+func compareSnapshot(t *testing.T, r release) []string {
+	return snapshotBreaks(t, r.read(t, "v1.snapshot"))
+}
 
 // snapshotBreaks reports the content of the file that the reader does not return.
 func snapshotBreaks(t *testing.T, file []byte) []string {
@@ -125,7 +129,8 @@ func snapshotBreaks(t *testing.T, file []byte) []string {
 }
 
 func TestSnapshotBreaksAreReported(t *testing.T) {
-	text := gunzipped(t, readBaseline(t, "v1.snapshot"))
+	r := newest(t)
+	text := gunzipped(t, r.read(t, "v1.snapshot"))
 	mustReport(t, snapshotBreaks(t, gzipped(t, replaced(t, text, `"kills":`, `"dropped":`))), "components[0].dropped")
 	mustReport(t, snapshotBreaks(t, gzipped(t, replaced(t, text, `"version":1`, `"version":0`))), "cannot be read")
 }

@@ -6,7 +6,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
+	"testing"
 	"time"
 
 	"github.com/metapilot/metapilot/e2e/charts"
@@ -20,6 +22,41 @@ import (
 // sourceFolders names the folder that each released program is built from, beside the shared ones.
 var sourceFolders = map[string]string{
 	hosted.MasterOperator: "operators", hosted.ClusterScaler: "scaler", hosted.WorkloadRecommender: "recommender",
+	component.EtcdAgent: "etcdagent", component.APIGateway: "gateway", component.EtcdGateway: "gateway",
+}
+
+// operandValues names the Helm value for the image of each program that the master-operator runs.
+var operandValues = map[string]string{
+	component.EtcdAgent: "agentImage", component.APIGateway: "apiGatewayImage", component.EtcdGateway: "etcdGatewayImage",
+}
+
+// releases returns the commits that make compat compares with, oldest first.
+func releases(t *testing.T) []string {
+	checkout, err := component.Checkout()
+	if err != nil {
+		t.Fatal(err)
+	}
+	commits, err := os.ReadFile(filepath.Join(checkout, "hack/compat/testdata/released/commits"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.Fields(string(commits))
+}
+
+func newestRelease(t *testing.T) string {
+	all := releases(t)
+	return all[len(all)-1]
+}
+
+// installRelease replaces the installation with a release, of which it builds the controllers and the given programs.
+func installRelease(s *scenario.Scenario, commit string, operands ...string) (helm install.Helm, released, current version) {
+	helm, err := install.NewHelm(s.Context(), s.Cluster, progress.New(os.Stderr))
+	must(s, err)
+	current = currentVersion(s)
+	released = releasedVersion(s, current.tree, commit, slices.Concat(hosted.Programs, operands))
+	uninstall(s, helm)
+	released.install(s, helm)
+	return helm, released, current
 }
 
 // A version is a source tree of Metapilot and the images of its programs.
@@ -43,12 +80,10 @@ func currentVersion(s *scenario.Scenario) version {
 	return version{checkout, s.Cluster.Images}
 }
 
-// releasedVersion builds the commit that make compat compares with, and loads its images. It uses the checkout's
-// module files, so that libraries come from the build cache.
-func releasedVersion(s *scenario.Scenario, checkout string) version {
-	raw, err := os.ReadFile(filepath.Join(checkout, "hack/compat/testdata/released/commit"))
-	must(s, err)
-	commit, v := strings.TrimSpace(string(raw)), version{s.TempDir(), map[string]string{}}
+// releasedVersion builds programs of a commit, and loads their images. It uses the checkout's module files, so that
+// libraries come from the build cache.
+func releasedVersion(s *scenario.Scenario, checkout, commit string, programs []string) version {
+	v := version{s.TempDir(), map[string]string{}}
 	extract := exec.CommandContext(s.Context(), "bash", "-o", "pipefail", "-c",
 		`git archive "$0" | tar -x -C "$1" && cp go.mod go.sum "$1"`, commit, v.tree)
 	extract.Dir = checkout
@@ -58,10 +93,10 @@ func releasedVersion(s *scenario.Scenario, checkout string) version {
 	store, err := component.NewStore()
 	must(s, err)
 	store.Source = v.tree
-	for program, folder := range sourceFolders {
+	for _, program := range programs {
 		built, err := store.Build(s.Context(), component.Component{
 			Name: program, Version: commit[:7], Folder: ".", Package: "./cmd/" + program,
-			Sources: []string{"go.mod", "go.sum", "api", "internal", "cmd/" + program, folder},
+			Sources: []string{"go.mod", "go.sum", "api", "internal", "cmd/" + program, sourceFolders[program]},
 		}, filepath.Join(store.Root, "logs", program+"-released.log"))
 		must(s, err)
 		must(s, s.Cluster.Load(s.Context(), progress.New(os.Stderr), built))
@@ -78,10 +113,16 @@ func (v version) values(s *scenario.Scenario) map[string]any {
 			tenantImages[name] = image
 		}
 	}
+	operator := map[string]any{
+		"replicas": 1, "image": v.images[hosted.MasterOperator], "tenantImages": map[string]any{"exact": tenantImages},
+	}
+	for program, value := range operandValues {
+		if image := v.images[program]; image != "" {
+			operator[value] = image
+		}
+	}
 	return map[string]any{
-		"masterOperator": map[string]any{
-			"replicas": 1, "image": v.images[hosted.MasterOperator], "tenantImages": map[string]any{"exact": tenantImages},
-		},
+		"masterOperator":      operator,
 		"workloadRecommender": map[string]any{"replicas": 1, "image": v.images[hosted.WorkloadRecommender]},
 		"clusterScaler":       map[string]any{"replicas": 1, "image": v.images[hosted.ClusterScaler]},
 	}

@@ -1,4 +1,4 @@
-// Package upgrade tests the upgrade from the last release to the checkout, with a tenant that serves all the time.
+// Package upgrade tests the upgrade from each release to the checkout, with a tenant that serves all the time.
 package upgrade
 
 import (
@@ -6,7 +6,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -17,7 +16,6 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/e2e/load"
 	"github.com/metapilot/metapilot/e2e/metacluster/install"
-	"github.com/metapilot/metapilot/e2e/metacluster/progress"
 	"github.com/metapilot/metapilot/e2e/scenario"
 	"github.com/metapilot/metapilot/e2e/scenario/hosted"
 )
@@ -29,14 +27,18 @@ const configMaps = 50
 
 type tenant struct{ *hosted.Tenant }
 
-func TestUpgradeFromRelease(t *testing.T) {
+func TestUpgradeFromOlderReleases(t *testing.T) {
+	all := releases(t)
+	for _, commit := range all[:len(all)-1] {
+		t.Run(commit[:7], func(t *testing.T) { testUpgrade(t, commit) })
+	}
+}
+
+func TestUpgradeFromRelease(t *testing.T) { testUpgrade(t, newestRelease(t)) }
+
+func testUpgrade(t *testing.T, commit string) {
 	s := scenario.NewOwn(t)
-	helm, err := install.NewHelm(t.Context(), s.Cluster, progress.New(os.Stderr))
-	must(s, err)
-	current := currentVersion(s)
-	released := releasedVersion(s, current.tree)
-	uninstall(s, helm)
-	released.install(s, helm)
+	helm, _, current := installRelease(s, commit)
 
 	t.Log("the release creates a tenant and rescues its etcd")
 	tc := tenant{hosted.New(s, "upgraded", "")}
@@ -51,13 +53,7 @@ func TestUpgradeFromRelease(t *testing.T) {
 	prober := hosted.Probe(tc.Tenant) // like tc.API, it uses the kubeconfig from before the upgrade
 	current.install(s, helm)
 	tc.awaitReconciled()
-	// A rollout that the new programs start would show within this window.
-	for range 15 {
-		if now := tc.podState(); now != pods {
-			t.Fatalf("the upgrade restarted the tenant; before:\n%safter:\n%s", pods, now)
-		}
-		time.Sleep(time.Second)
-	}
+	mustKeepPods(s, pods, tc.podState)
 	prober.MustHaveSeenNoFailure(1)
 	if !bytes.Equal(tc.caCertificate(), ca) {
 		t.Error("the upgrade changed the tenant's CA")
@@ -72,6 +68,17 @@ func TestUpgradeFromRelease(t *testing.T) {
 
 	t.Log("the checkout rescues etcd again")
 	tc.mustHave(data, tc.rescue(24))
+}
+
+// mustKeepPods observes pods for long enough to see a rollout that the new programs have started.
+func mustKeepPods(s *scenario.Scenario, before string, state func() string) {
+	s.Helper()
+	for range 15 {
+		if now := state(); now != before {
+			s.Fatalf("the upgrade restarted a pod; before:\n%s\nafter:\n%s", before, now)
+		}
+		time.Sleep(time.Second)
+	}
 }
 
 // rescue runs a list storm until the scaler raises etcd's memory limit, and returns the limit once the tenant is stable.
@@ -161,7 +168,15 @@ func (tc tenant) etcdLimit(ctx context.Context) (limit resource.Quantity) {
 
 func (tc tenant) podState() string {
 	tc.Helper()
-	return tc.Kubectl("--namespace", tc.Home, "get", "pods", "--sort-by=.metadata.name", "-o", `jsonpath={range .items[*]}`+
-		`{.metadata.name} {.metadata.uid} {.metadata.deletionTimestamp} restarts={.status.containerStatuses[*].restartCount} `+
-		`started={.status.containerStatuses[*].state.running.startedAt} ready={.status.containerStatuses[0].ready}{"\n"}{end}`)
+	return podState(tc.Scenario, tc.Home, "")
+}
+
+// podState has a line for each selected pod, which changes if the pod is replaced or a container restarts.
+func podState(s *scenario.Scenario, namespace, selector string) string {
+	s.Helper()
+	return s.Kubectl("--namespace", namespace, "get", "pods", "--selector="+selector, "--field-selector=status.phase!=Succeeded",
+		"--sort-by=.metadata.name", "-o", `jsonpath={range .items[*]}`+
+			`{.metadata.name} {.metadata.uid} {.metadata.deletionTimestamp} restarts={.status.containerStatuses[*].restartCount} `+
+			`sidecars={.status.initContainerStatuses[*].restartCount} `+
+			`started={.status.containerStatuses[*].state.running.startedAt} ready={.status.containerStatuses[0].ready}{"\n"}{end}`)
 }
