@@ -28,11 +28,30 @@ E2E_UNITS = $$(go list ./... | grep -v -e /suites/ -e '/e2e/kvass$$' -e '/e2e/mi
 GOTESTSUM := "$(CURDIR)/bin/gotestsum" --format pkgname --hide-summary skipped
 # Integration tests mostly wait for their API server, so more packages run at once than there are cores.
 TEST_FLAGS = -count=1 -p $(shell echo $$(($$(nproc) + 1))) -timeout 20m
-# Packages whose goroutines share state. The race detector needs a second compilation of everything that they import.
-RACE := ./scaler ./scaler/internal/... ./scaler/actuator ./scaler/notify ./scaler/source/... ./operators/tenantcluster \
-	./recommender/profile ./recommender/source/... ./internal/apply ./internal/promclient ./kvass/coordinator/... ./kvass/sidecar
+# make test-race runs every package of this module but these. List them one by one, so that a new package is covered.
+# Checks of the repository, whose work is done by the compiler or by other programs.
+NO_RACE := hack/compat hack/doccheck internal/archtest
+# Decisions as pure functions. They start no goroutine, and their property tests are many times slower with the detector.
+NO_RACE += $(addsuffix /plan,scaler $(addprefix operators/,etcdbackup etcdcluster etcdcluster/workload etcdmigration etcdmirror \
+	etcdrestore nodegroup nodeoperation tenantcluster tenantworkers upgradepolicy))
+NO_RACE += kvass/assign recommender/estimator recommender/model internal/nodefit internal/nodeplan internal/rollout \
+	internal/etcdinspect/check $(addprefix scaler/,estimator fit fleet model policy record sizetable)
+# Parsers, renderers and reports that start no goroutine.
+NO_RACE += forecast gitops/proposal gitops/report kvass/config scaler/explain scaler/report \
+	$(addprefix internal/,conditions etcdgatewayapi etcdkeys etcdnames jointoken pki render) \
+	$(addprefix operators/internal/,agentpod etcdpod phase)
+# Offline tools, whose tests keep the CPU busy with rendering charts or replaying weeks of usage.
+NO_RACE += cmd/metapilot gitops scaler/replay scaler/simulate
 # Single-threaded simulations and parsers, and long scenarios that run the same goroutines as each package's TestOnAPIServer.
-RACE_SKIP := ^Test(RatesOfLargeFleets|TheFleetHasItsBytes.*|StrangersCost.*|MemoryOfAnAnswer.*|.+OnAPIServer|BesideOtherControllers|SizerWithAdmission)$$
+RACE_SKIP := RatesOfLargeFleets|TheFleetHasItsBytes.*|StrangersCost.*|MemoryOfAnAnswer.*|.+OnAPIServer|BesideOtherControllers|SizerWithAdmission
+TESTED = $(patsubst $(CURDIR)/%,%,$(shell go list -find -f '{{if or .TestGoFiles .XTestGoFiles}}{{.Dir}}{{end}}' ./...))
+RACE = $(foreach gone,$(filter-out $(wildcard $(NO_RACE)),$(NO_RACE)),$(error NO_RACE lists $(gone), which does not exist)) \
+	$(filter-out $(NO_RACE),$(TESTED))
+# CI runs both targets, so make test SKIP_RACED=1 leaves out the packages of which make test-race runs every test.
+ifdef SKIP_RACED
+PARTLY_RACED = $(patsubst %/,%,$(dir $(shell git grep --untracked -lE '^func Test($(RACE_SKIP)).t ' -- '*_test.go')))
+UNITS = $(addprefix ./,$(filter-out hack/compat $(filter-out $(PARTLY_RACED),$(RACE)),$(TESTED)))
+endif
 
 .PHONY: help
 help: ## Show this help
@@ -54,8 +73,8 @@ test: seed assets bin/gotestsum bin/helm ## Unit, property and integration tests
 	@echo "slowest tests:"; cat bin/test.json bin/test-e2e.json | bin/gotestsum tool slowest --num 10
 
 .PHONY: test-race
-test-race: seed assets bin/gotestsum ## The concurrent packages under the race detector; needs a C compiler
-	CGO_ENABLED=1 $(GOTESTSUM) -- -race -skip '$(RACE_SKIP)' $(TEST_FLAGS) $(RACE)
+test-race: seed assets bin/gotestsum ## All packages but those in NO_RACE under the race detector; needs a C compiler
+	CGO_ENABLED=1 $(GOTESTSUM) --jsonfile bin/test-race.json -- -race -skip '^Test($(RACE_SKIP))$$' $(TEST_FLAGS) $(RACE:%=./%)
 
 .PHONY: test-discovery
 test-discovery: bin/gotestsum ## kvass with every service discovery of Prometheus, against local fake servers
