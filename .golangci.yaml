@@ -52,7 +52,7 @@ linters:
             - "${config-path}/scaler/{model,plan,estimator,cause,fleet,policy,replay}/**.go"
             - "${config-path}/scaler/internal/convert/**.go"
             - "${config-path}/kvass/assign/**.go"
-            - "${config-path}/internal/{drainapi,etcdnames,nodefit,nodeplan,rollout,units}/**.go"
+            - "${config-path}/internal/{auxiliary,drainapi,etcdnames,nodefit,nodeplan,rollout,units}/**.go"
             - "${config-path}/e2e/metacluster/supervisor/plan/**.go"
             - "!$test"
           allow:
@@ -71,6 +71,7 @@ linters:
             - k8s.io/api/networking/v1$
             - k8s.io/component-helpers
             - k8s.io/klog/v2$
+            - github.com/metapilot/metapilot/internal/auxiliary
             - github.com/metapilot/metapilot/internal/drainapi
             - github.com/metapilot/metapilot/internal/nodefit
             - github.com/metapilot/metapilot/internal/nodeplan

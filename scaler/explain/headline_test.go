@@ -107,7 +107,7 @@ func TestExplainNamesTheClientUntilTheRuleExpires(t *testing.T) {
 		Records: []v1alpha1.ScalingRecord{{Spec: v1alpha1.ScalingRecordSpec{Rule: rule, DryRun: true, Reason: "user app"}}},
 	}
 	var out strings.Builder
-	e.writeGateway(render.NewText(&out, false))
+	render.NewText(&out, false).Fields("  ", e.gatewayFields()...)
 	if h := e.listStorm(); h == nil || !strings.Contains(h.Summary, "proposed") || !strings.Contains(out.String(), "user app") {
 		t.Errorf("got %v and\n%s", h, &out)
 	}
