@@ -76,9 +76,8 @@ spec:
                 anyOf:
                 - type: integer
                 - type: string
-                description: |-
-                  BoostedFrom is the CPU request to return to when the boost that the new size includes has ended. Unset if the
-                  size includes no boost.
+                description: BoostedFrom is the CPU request to return to when a boost
+                  has ended. Unset if neither size includes a boost.
                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                 x-kubernetes-int-or-string: true
               causes:
