@@ -43,7 +43,7 @@ func (f *fleet) trackCPU(c *component, o *model.Observed, p *model.Plan) {
 		b.released, b.neededAgain = f.now, false
 	case to < from:
 		b.least, b.most = min(b.least, to), min(b.most, to)
-	case p.Decision == model.Revert, c.followsUsage() && p.Source != "startup":
+	case p.Decision == model.Revert, c.followsUsage() && p.Source != "startup" && p.Source != "saturation":
 		b.most = max(b.most, to)
 	case rollback:
 		b.most = max(b.most, min(to, o.Lowered.From.Requests.CPU))
@@ -95,7 +95,7 @@ func (f *fleet) watchBoost(c *component) {
 			return true
 		}
 		used := p.usage[n-1].CPU
-		return used*100 > b.least*80 && request <= c.tolerated(used*100/c.policy.CPUTarget)
+		return justifies(f.nodeCPU(p.node), request) || used*100 > b.least*80 && request <= c.tolerated(used*100/c.policy.CPUTarget)
 	}
 	if request <= b.most || !c.active(f.now) || f.now.Before(f.outage) || slices.ContainsFunc(c.pods, needed) {
 		b.excused = f.now
@@ -111,6 +111,16 @@ func (f *fleet) watchBoost(c *component) {
 			f.clock(), c.name, request, since.Format(time.TimeOnly), b.most)
 		b.most = request
 	}
+}
+
+// justifies reports whether a node without idle CPU is a reason for a small request.
+func justifies(node model.NodeCPU, request int64) bool {
+	return node.Used > 0 && node.Used*100 >= node.Allocatable*95 && request <= 230
+}
+
+// runsSaturated reports whether a pod's node is a reason for a small request.
+func runsSaturated(o *model.Observed) bool {
+	return slices.ContainsFunc(o.Pods, func(p model.Pod) bool { return p.Running && justifies(p.NodeCPU, o.Size.Requests.CPU) })
 }
 
 // watchScheduling checks that no pod stays without a node only because of a boost.

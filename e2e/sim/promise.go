@@ -218,7 +218,7 @@ func (c *component) killedAt(size model.Size, now time.Time) bool {
 
 // evident: there is a kill at the decided limit, a start on a contended node, or the readings say it.
 func (f *fleet) evident(c *component, o *model.Observed, r model.Resource) bool {
-	if r == model.Memory && (c.killedAt(o.Size, f.now) || starved(o, &c.policy)) || r == model.CPU && startsContended(o) {
+	if r == model.Memory && (c.killedAt(o.Size, f.now) || starved(o, &c.policy)) || r == model.CPU && (startsContended(o) || runsSaturated(o)) {
 		return true
 	}
 	if r == model.Memory && c.policy.Follow && c.servesLists && o.Profile.Memory.Target*c.policy.ListRoom/100 > o.Size.Limits.Memory {

@@ -13,7 +13,6 @@ import (
 // come too late, and a starved container uses little.
 func startup(o *model.Observed, p *model.Policy) model.Proposal {
 	have, want := o.Size.Requests.CPU, boost.StartupRequest(o)
-	resizing := func(pod model.Pod) bool { return pod.Running && !pod.Terminating && pod.Actual != o.Size.Pod() }
 	switch {
 	case !p.CPU.Enabled:
 		return abstain(model.CPU, disabled("sources.cpu"))
@@ -21,7 +20,7 @@ func startup(o *model.Observed, p *model.Policy) model.Proposal {
 		return abstain(model.CPU, "changing the request would replace the pods")
 	case have == 0 || have >= want:
 		return abstain(model.CPU, "the request needs no boost for a start")
-	case slices.ContainsFunc(o.Pods, resizing):
+	case slices.ContainsFunc(o.Pods, resizing(o)):
 		return abstain(model.CPU, "another resize is in progress")
 	}
 	for i := range o.Pods {
@@ -34,6 +33,34 @@ func startup(o *model.Observed, p *model.Policy) model.Proposal {
 		}
 	}
 	return abstain(model.CPU, "no pod is starting on a busy node")
+}
+
+// saturation proposes a CPU boost that undoes the scale-down of a small request while its node has no idle CPU.
+func saturation(o *model.Observed, p *model.Policy) model.Proposal {
+	have, want := o.Size.Requests.CPU, boost.SaturationRequest(o)
+	switch {
+	case !p.CPU.Enabled:
+		return abstain(model.CPU, disabled("sources.cpu"))
+	case o.Replaced:
+		return abstain(model.CPU, "changing the request would replace the pods")
+	case have == 0 || want*100 < have*(100+p.Tolerance):
+		return abstain(model.CPU, "the request needs no boost on a saturated node")
+	case slices.ContainsFunc(o.Pods, resizing(o)):
+		return abstain(model.CPU, "another resize is in progress")
+	}
+	for i := range o.Pods {
+		if pod := &o.Pods[i]; boost.Saturated(pod) != "" {
+			return model.Proposal{
+				Resource: model.CPU, Value: want, Source: boost.SourceSaturation, Signal: o.Now, Pod: pod.Name,
+				Says: boost.Saturated(pod) + ", so " + pod.Name + " would wait too long for its turn",
+			}
+		}
+	}
+	return abstain(model.CPU, "no pod is on a saturated node")
+}
+
+func resizing(o *model.Observed) func(model.Pod) bool {
+	return func(pod model.Pod) bool { return pod.Running && !pod.Terminating && pod.Actual != o.Size.Pod() }
 }
 
 // release proposes the next step back from a CPU boost: half of the request, but no less than recent usage needs.
@@ -83,6 +110,9 @@ func stillNeeded(o *model.Observed, p *model.Policy, base int64) (need int64) {
 		pod := &o.Pods[i]
 		if pod.Throttled > p.Throttling.Above || boost.SlowStart(pod, o.Now) != "" {
 			return o.Size.Requests.CPU
+		}
+		if boost.Saturated(pod) != "" {
+			need = max(need, boost.SaturationRequest(o))
 		}
 		for j, s := range pod.Usage {
 			recent := j == len(pod.Usage)-1 || o.Now.Sub(s.At) < p.BoostCooldown

@@ -37,5 +37,6 @@ var All = []Estimator{
 	{"memory-initial", initialLimit},
 	{"memory-peer", peer},
 	{"cpu-startup", startup},
+	{"cpu-saturation", saturation},
 	{"cpu-boost", release},
 }

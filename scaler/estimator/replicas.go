@@ -91,7 +91,7 @@ func cramped(o *model.Observed, others []model.Proposal) (calls *model.Proposal)
 	for i := range others {
 		one := &others[i]
 		if one.Resource == model.CPU && one.Value > most && !one.Floor && !one.Back && one.Source != "size" &&
-			one.Source != boost.SourceStartup {
+			!boost.IsPrecaution(one.Source) {
 			calls, most = one, one.Value
 		}
 	}

@@ -166,8 +166,8 @@ func (d *Decided) Undoes(down *Decided) bool {
 	if d.Source == SourcePageCache { // the step down was not wrong, and its requests stay
 		return false
 	}
-	// A request that rises with its recommendation, or for a start, shows no harm.
-	routine := d.Source == "profile" || d.Source == "startup"
+	// A request that rises with its recommendation, or as a precaution, shows no harm.
+	routine := d.Source == "profile" || d.Source == "startup" || d.Source == "saturation"
 	for _, r := range [...]Resource{CPU, Memory, MemoryRequest, Replicas} {
 		if routine && (r == CPU || r == MemoryRequest) {
 			continue

@@ -34,7 +34,7 @@ type draft struct {
 // a precaution leaves quota for rollouts, and does not stall the ClusterScaler when it is blocked.
 func (d *draft) prompt() bool { return d.urgent || d.decision == model.Up && isPrecaution(d.source) }
 
-func isPrecaution(source string) bool { return source == boost.SourceStartup || source == "peer" }
+func isPrecaution(source string) bool { return boost.IsPrecaution(source) || source == "peer" }
 
 // raisesRequest reports whether the draft only brings the memory request up to the week's peak.
 func (d *draft) raisesRequest() bool {

@@ -31,13 +31,14 @@ func TestScenarios(t *testing.T) {
 
 // commands of the scenario files. Amounts are written request/limit.
 var commands = map[string]func(*testing.T, *world, *datadriven.TestData) string{
-	// component NAME [pods=N] [quorum] [replaced] cpu=50m memory=96Mi/512Mi [initial=512Mi]: what it is all about, with all its pods well.
+	// component NAME [pods=N] [quorum] [replaced] cpu=50m memory=96Mi/512Mi [initial=512Mi] [initial-cpu=50m]: what it is all about, with all its pods well.
 	// Without initial, its memory limit counts as an emergency size.
 	"component": func(t *testing.T, w *world, d *datadriven.TestData) string {
 		pods := 1
 		d.MaybeScanArgs(t, "pods", &pods)
 		w.build(d.CmdArgs[0].Key, pods, d.HasArg("quorum"), size(t, d))
 		w.o.Initial.Limits.Memory = amount(t, d, model.Memory, cmp.Or(value(d, "initial"), "32Mi"))
+		w.o.Initial.Requests.CPU = amount(t, d, model.CPU, value(d, "initial-cpu"))
 		w.o.Replaced = d.HasArg("replaced")
 		return ""
 	},
@@ -539,7 +540,7 @@ func verb(p *model.Plan) string {
 }
 
 // quiet estimators are left out when they abstain.
-var quiet = map[string]bool{"memory-peer": true, "cpu-startup": true, "cpu-boost": true}
+var quiet = map[string]bool{"memory-peer": true, "cpu-startup": true, "cpu-saturation": true, "cpu-boost": true}
 
 func explain(p *model.Plan) string {
 	var out strings.Builder

@@ -15,7 +15,7 @@ import (
 var plain = slices.DeleteFunc(slices.Clone(estimator.All), func(e estimator.Estimator) bool {
 	return slices.Contains([]string{
 		"cpu-profile", "memory-profile", "cpu-size", "memory-size", "list-room", "memory-request",
-		"memory-initial", "memory-peer", "cpu-startup", "cpu-boost",
+		"memory-initial", "memory-peer", "cpu-startup", "cpu-saturation", "cpu-boost",
 	}, e.Name)
 })
 

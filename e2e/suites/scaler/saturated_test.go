@@ -45,6 +45,8 @@ spec: {defaults: {cooldown: {boost: 10s, down: 10s}}}
 // new API server gets a boost for its start, which is given back although mode.down is a dry run.
 func TestShrunkTenantKeepsItsLeasesOnASaturatedNode(t *testing.T) {
 	tc := newSettled(t, "shrunk", "  placement: {nodeSelector: {kubernetes.io/hostname: node-2}}\n")
+	// After a week, the size table no longer applies.
+	tc.Kubectl("patch", "clusterscaler", tc.Name, "--type=merge", "-p", `{"spec":{"defaults":{"estimators":{"size":{"enabled":false}}}}}`)
 	meta, err := tc.Cluster.REST()
 	if err != nil {
 		t.Fatal(err)
@@ -52,16 +54,15 @@ func TestShrunkTenantKeepsItsLeasesOnASaturatedNode(t *testing.T) {
 	if err := load.Shrink(t.Context(), meta, client.ObjectKey{Namespace: tc.Namespace, Name: tc.Name}); err != nil {
 		t.Fatal(err)
 	}
-	tc.awaitServerCPU(func(millicores int64) bool { return millicores <= 40 })
 	leaders := tc.leaders()
 
 	tc.Apply(neighbours)
 	tc.Kubectl("rollout", "status", "deployment/neighbours")
-	tc.awaitRenewals(2 * time.Minute)
+	tc.awaitRenewals(90 * time.Second)
 	t.Logf("usage:\n%s%s", tc.Kubectl("top", "nodes"), tc.Kubectl("top", "pods", "--namespace", tc.Home))
 
 	old := tc.onlyPod(t.Context(), server).UID
-	tc.Kubectl("patch", "tenantcluster", tc.Name, "--type=merge", "-p", `{"spec":{"apiServer":{"extraArgs":{"event-ttl":"2h"}}}}`)
+	tc.Kubectl("patch", "tenantcluster", tc.Name, "--type=merge", "-p", `{"spec":{"apiServer":{"extraArgs":[{"name":"event-ttl","value":"2h"}]}}}`)
 	tc.Eventually("another API server has taken over", 2*hosted.Usable, func(ctx context.Context) (bool, string) {
 		pods := tc.Pods(ctx, server)
 		return len(pods) == 1 && pods[0].UID != old && scenario.Ready(&pods[0]), podWords(pods)

@@ -16,13 +16,17 @@ const (
 	SourceUsage      = string(model.CPU)
 	SourceThrottling = "throttling"
 	SourceStartup    = "startup"
+	SourceSaturation = "saturation"
 	SourceRelease    = "boost"
 )
 
 // IsTemporary reports whether CPU that was added for this source is given back when the need is over.
 func IsTemporary(source string) bool {
-	return source == SourceUsage || source == SourceThrottling || source == SourceStartup
+	return source == SourceUsage || source == SourceThrottling || IsPrecaution(source)
 }
+
+// IsPrecaution reports whether a boost for this source rests on the state of a pod or its node, and not on its usage.
+func IsPrecaution(source string) bool { return source == SourceStartup || source == SourceSaturation }
 
 const (
 	// busyNodePercent of a node's allocatable CPU leaves too little for a burst of one of its pods.
@@ -127,6 +131,27 @@ func StartupRequest(o *model.Observed) int64 {
 		least = 200
 	}
 	return max(least, o.Initial.Requests.CPU)
+}
+
+const (
+	// saturatedPercent of a node's allocatable CPU makes every pod wait for its turn.
+	saturatedPercent = 95
+	// responsiveRequest is a weight, in millicores, with which a pod gets its turn in time.
+	responsiveRequest = 200
+)
+
+// Saturated describes the pod's node if it has no idle CPU; empty otherwise.
+func Saturated(pod *model.Pod) string {
+	if !pod.Running || pod.Terminating || pod.NodeCPU.Used*100 < pod.NodeCPU.Allocatable*saturatedPercent {
+		return ""
+	}
+	return busyNode(pod)
+}
+
+// SaturationRequest is the least CPU request on a saturated node. A request that covers an idle component's mean usage
+// leaves it waiting for seconds after each short burst, which is enough to lose a Lease.
+func SaturationRequest(o *model.Observed) int64 {
+	return min(o.Initial.Requests.CPU, responsiveRequest)
 }
 
 // Base returns the CPU request from before the current boost; zero if there is no boost. A request that another
