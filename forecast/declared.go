@@ -160,7 +160,7 @@ var declared = map[string]kindEffects{
 		each(replayed, "components defaults maintenance mode overrides pause records tenantCluster workloads")},
 	"ScalingPolicy": {replayed, replayed, each(replayed, "components defaults fleet freezes maintenance mode pause priority selector")},
 	"WorkloadProfile": {harmless("it only recommends"), harmless("its usage history is lost"),
-		each(harmless("recommendations follow it over time"), "algorithm containers targetExceedance targetRef")},
+		each(harmless("recommendations follow it over time"), "algorithm containers policyTargetExceedance targetExceedance targetRef")},
 	"FleetReport":               {harmless("it only reports"), harmless("it only reports"), each(harmless("it only reports"), "by from namespace to top")},
 	"WorkloadProfileCheckpoint": {output, output, each(output, "containers samples saved")},
 	"ScalingRecord": {output, output, each(output, `causes component decidedAt decision disruptive dryRun evidence from guards kills
