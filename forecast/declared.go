@@ -163,7 +163,7 @@ var declared = map[string]kindEffects{
 		each(harmless("recommendations follow it over time"), "algorithm containers policyTargetExceedance targetExceedance targetRef")},
 	"FleetReport":               {harmless("it only reports"), harmless("it only reports"), each(harmless("it only reports"), "by from namespace to top")},
 	"WorkloadProfileCheckpoint": {output, output, each(output, "containers samples saved")},
-	"ScalingRecord": {output, output, each(output, `causes component decidedAt decision disruptive dryRun evidence from guards kills
+	"ScalingRecord": {output, output, each(output, `boostedFrom causes component decidedAt decision disruptive dryRun evidence from guards kills
 		pods proposals reason rule saving scaler seenAt signalAt source targetUID to unserved`)},
 }
 

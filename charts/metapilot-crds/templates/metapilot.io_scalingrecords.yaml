@@ -516,8 +516,8 @@ spec:
               source:
                 description: |-
                   Source is the signal that triggered the decision, such as oom, pressure, cpu, memory, throttling, seats, size,
-                  profile, probe, override, startup, boost for the end of one, peer for a rescue of the tenant's etcd or API server,
-                  or ready for an unready pod. Empty for restarts and some reverts.
+                  profile, probe, override, startup, saturation, boost for the end of one, peer for a rescue of the tenant's etcd or
+                  API server, or ready for an unready pod. Empty for restarts and some reverts.
                 type: string
               targetUID:
                 description: |-
