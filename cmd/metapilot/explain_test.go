@@ -15,11 +15,11 @@ import (
 	"github.com/metapilot/metapilot/scaler/policy"
 )
 
-// TestOutput compares output with the files in testdata. The first document of an input is a ClusterScaler, and the
+// TestOutput compares output with the files in testdata/output. The first document of an input is a ClusterScaler, and the
 // others are its records, newest first.
 func TestOutput(t *testing.T) {
 	now := time.Date(2026, 12, 1, 3, 10, 0, 0, time.UTC)
-	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
+	datadriven.Walk(t, "testdata/output", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			var piped, terminal strings.Builder
 			writeOutputOf(t, d, render.NewText(&piped, d.HasArg("wide")), now)

@@ -129,7 +129,7 @@ func TestReportOnAChange(t *testing.T) {
 
 	edit(t, folder, "base/environments/production.yaml", "down: DryRun", "down: Auto")
 	printed, code = report("--fail-on", "error")
-	expect("a policy", printed, code, 0, "Components:  8 scaled down\n", "eu-1-general/first", "the age of snapshots")
+	expect("a policy", printed, code, 0, "Replayed week:  8 scaled down\n", "eu-1-general/first", "the age of snapshots")
 	checkTableWidth(t, "gitops report", printed)
 
 	edit(t, folder, "base/versions/1.35.yaml", "v1.35.4", "v1.35.5")
