@@ -105,7 +105,11 @@ func formatSize(s, other model.Size) string {
 	var parts []string
 	for _, r := range [...]model.Resource{model.CPU, model.Memory, model.MemoryRequest} {
 		if amount := s.Steered(r); amount > 0 && (r != model.MemoryRequest || amount != other.Requests.Memory) {
-			parts = append(parts, string(r)+" "+model.Short(r, amount))
+			name := strings.ReplaceAll(string(r), "-", " ")
+			if r == model.Memory && s.Limits.Memory > 0 {
+				name = "memory limit"
+			}
+			parts = append(parts, name+" "+model.Short(r, amount))
 		}
 	}
 	return strings.Join(parts, ", ")

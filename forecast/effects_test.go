@@ -15,7 +15,7 @@ func TestEffectOfAMemoryRequestAlone(t *testing.T) {
 		}}
 	}
 	e, _ := componentEffect(&scalerreport.ComponentDifference{Old: requesting("320Mi"), New: requesting("840Mi")}, 1, "")
-	if e.Kind != report.Grown || e.Old != "memory 1024Mi, memory-request 320Mi" || e.New != "memory 1024Mi, memory-request 840Mi" {
+	if e.Kind != report.Grown || e.Old != "memory limit 1024Mi, memory request 320Mi" || e.New != "memory limit 1024Mi, memory request 840Mi" {
 		t.Errorf("got %+v", e)
 	}
 }

@@ -57,15 +57,15 @@ func sampleComponent(h *snapshot.Header, name string, replicas int32, load float
 	if c.Quorum && replicas%2 == 0 {
 		c.Replicas--
 	}
-	memory := resource.NewQuantity(mebibytes<<20, resource.BinarySI)
-	c.Size.Requests.CPU, c.Size.Requests.Memory, c.Size.Limits.Memory = resource.NewMilliQuantity(millicores, resource.DecimalSI), memory, memory
-	c.Began = c.Size
-	c.Initial.Limits.Memory = resource.NewQuantity(mebibytes<<20/4, resource.BinarySI) // it has grown, so it can shrink
+	c.Size.Requests.CPU = resource.NewMilliQuantity(millicores, resource.DecimalSI)
+	c.Size.Requests.Memory = resource.NewQuantity(mebibytes<<20*3/4, resource.BinarySI)
+	c.Size.Limits.Memory = resource.NewQuantity(mebibytes<<20, resource.BinarySI)
+	c.Began, c.Initial = c.Size, c.Size
 	for i := range h.Steps() {
 		daytime := math.Abs(math.Sin(math.Pi * float64(i*h.StepSeconds) / (24 * 60 * 60)))
 		c.CPU = append(c.CPU, int32(load*float64(millicores)*(0.4+0.6*daytime)))
 		c.Memory = append(c.Memory, int32(load*float64(mebibytes)*(0.85+0.15*daytime)))
 	}
-	c.Advice = forecast.Recommender{}.Advise(h, name, &v1alpha1.WorkloadProfileSpec{}, "peak-trend", c.CPU, c.Memory)
+	c.Advice = forecast.Recommender{}.Advise(h, name, &v1alpha1.WorkloadProfileSpec{}, "auto", c.CPU, c.Memory)
 	return c
 }

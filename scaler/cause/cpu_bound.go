@@ -3,6 +3,7 @@ package cause
 import (
 	"fmt"
 
+	"github.com/metapilot/metapilot/scaler/estimator"
 	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/model"
 )
@@ -16,9 +17,7 @@ func cpuBound(s *sight) model.Cause {
 	for i := range s.o.Pods {
 		pod := &s.o.Pods[i]
 		used, held := s.cpu(pod), s.over(float64(pod.Throttled), throttled-1)
-		trigger, _ := boost.Trigger(s.o, s.p, pod)
-		onIdleNode := s.p.CPU.Enabled && !trigger.Enabled // its request does not hold it back
-		busy := s.strains(used) && !onIdleNode
+		busy := s.needsBoost(pod, used)
 		if !busy && !held || pod.Terminating {
 			continue
 		}
@@ -37,4 +36,16 @@ func cpuBound(s *sight) model.Cause {
 	}
 	c.Evidence = lines(c.Evidence)
 	return c
+}
+
+// needsBoost reports whether a pod's CPU request holds it back, by the threshold that triggers a boost.
+func (s *sight) needsBoost(pod *model.Pod, used span) bool {
+	trigger, _ := boost.Trigger(s.o, s.p, pod)
+	switch {
+	case s.p.CPU.Enabled && !trigger.Enabled: // the node has idle CPU
+		return false
+	case estimator.Follows(s.o, s.p):
+		return s.strains(used)
+	}
+	return used.known && s.over(float64(used.least), float64(trigger.Above))
 }

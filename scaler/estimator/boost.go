@@ -36,6 +36,7 @@ func startup(o *model.Observed, p *model.Policy) model.Proposal {
 }
 
 // saturation proposes a CPU boost that undoes the scale-down of a small request while its node has no idle CPU.
+// For a request that is large enough, it is a floor.
 func saturation(o *model.Observed, p *model.Policy) model.Proposal {
 	have, want := o.Size.Requests.CPU, boost.SaturationRequest(o)
 	switch {
@@ -43,20 +44,24 @@ func saturation(o *model.Observed, p *model.Policy) model.Proposal {
 		return abstain(model.CPU, disabled("sources.cpu"))
 	case o.Replaced:
 		return abstain(model.CPU, "changing the request would replace the pods")
-	case have == 0 || want*100 < have*(100+p.Tolerance):
+	case have == 0 || want == 0:
 		return abstain(model.CPU, "the request needs no boost on a saturated node")
-	case slices.ContainsFunc(o.Pods, resizing(o)):
-		return abstain(model.CPU, "another resize is in progress")
 	}
-	for i := range o.Pods {
-		if pod := &o.Pods[i]; boost.Saturated(pod) != "" {
-			return model.Proposal{
-				Resource: model.CPU, Value: want, Source: boost.SourceSaturation, Signal: o.Now, Pod: pod.Name,
-				Says: boost.Saturated(pod) + ", so " + pod.Name + " would wait too long for its turn",
-			}
+	i := slices.IndexFunc(o.Pods, func(pod model.Pod) bool { return boost.Saturated(&pod) != "" })
+	if i < 0 {
+		return abstain(model.CPU, "no pod is on a saturated node")
+	}
+	pod := &o.Pods[i]
+	if want*100 < have*(100+p.Tolerance) || slices.ContainsFunc(o.Pods, resizing(o)) {
+		return model.Proposal{
+			Resource: model.CPU, Value: min(have, want), Floor: true, Source: boost.SourceSaturation,
+			Says: boost.Saturated(pod) + ", so the request is not lowered below " + model.Short(model.CPU, min(have, want)),
 		}
 	}
-	return abstain(model.CPU, "no pod is on a saturated node")
+	return model.Proposal{
+		Resource: model.CPU, Value: want, Source: boost.SourceSaturation, Signal: o.Now, Pod: pod.Name,
+		Says: boost.Saturated(pod) + ", so " + pod.Name + " would wait too long for its turn",
+	}
 }
 
 func resizing(o *model.Observed) func(model.Pod) bool {
