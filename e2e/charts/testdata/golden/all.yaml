@@ -1562,33 +1562,54 @@ spec:
   - {name: component, expression: "object.metadata.labels['metapilot.io/component']"}
   - {name: annotations, expression: "has(namespaceObject.metadata.annotations) ? namespaceObject.metadata.annotations : {}"}
   - {name: sizes, expression: "variables.annotations"}
-  - {name: key, expression: "'sizing.metapilot.io/' + variables.component"}
-  - {name: cpu, expression: "variables.key + '.limits.cpu'"}
-  - {name: memory, expression: "variables.key + '.limits.memory'"}
-  - {name: softLimit, expression: "variables.key + '.gomemlimit'"}
+  - {name: prefix, expression: "'sizing.metapilot.io/'"}
   mutations:
+  # The component's own container and the sidecars of kube-apiserver each have a size under their name.
   - patchType: ApplyConfiguration
     # Every size has both requests and a memory limit (plan/size.go). No optional entries in the maps: kube-apiserver 1.36.3 panics when
     # it validates a map literal whose entries are all optional (cel-go v0.26.0, homogeneousAggregateLiteralValidator).
     applyConfiguration:
       expression: >-
-        Object{spec: Object.spec{containers: object.spec.containers.filter(c, c.name == variables.component && variables.memory in variables.sizes).map(c,
+        Object{spec: Object.spec{containers: (has(object.spec.containers) ? object.spec.containers : []).filter(c, c.name == variables.component || c.name == 'api-gateway').filter(c, (variables.prefix + c.name + ".limits.memory") in variables.sizes).map(c,
           Object.spec.containers{name: c.name, resources: Object.spec.containers.resources{
             requests: {
-              "cpu": variables.sizes[variables.key + ".requests.cpu"],
-              "memory": variables.sizes[variables.key + ".requests.memory"]
+              "cpu": variables.sizes[variables.prefix + c.name + ".requests.cpu"],
+              "memory": variables.sizes[variables.prefix + c.name + ".requests.memory"]
             },
-            limits: variables.cpu in variables.sizes
-              ? {"cpu": variables.sizes[variables.cpu], "memory": variables.sizes[variables.memory]}
-              : {"memory": variables.sizes[variables.memory]}
+            limits: (variables.prefix + c.name + ".limits.cpu") in variables.sizes
+              ? {"cpu": variables.sizes[variables.prefix + c.name + ".limits.cpu"], "memory": variables.sizes[variables.prefix + c.name + ".limits.memory"]}
+              : {"memory": variables.sizes[variables.prefix + c.name + ".limits.memory"]}
           }}
         )}}
   - patchType: ApplyConfiguration
     # GOMEMLIMIT is read at startup, so it is set together with the size.
     applyConfiguration:
       expression: >-
-        Object{spec: Object.spec{containers: object.spec.containers.filter(c, c.name == variables.component && variables.softLimit in variables.sizes).map(c,
-          Object.spec.containers{name: c.name, env: [Object.spec.containers.env{name: "GOMEMLIMIT", value: variables.sizes[variables.softLimit]}]}
+        Object{spec: Object.spec{containers: (has(object.spec.containers) ? object.spec.containers : []).filter(c, c.name == variables.component || c.name == 'api-gateway').filter(c, (variables.prefix + c.name + ".gomemlimit") in variables.sizes).map(c,
+          Object.spec.containers{name: c.name, env: [Object.spec.containers.env{name: "GOMEMLIMIT", value: variables.sizes[variables.prefix + c.name + ".gomemlimit"]}]}
+        )}}
+  - patchType: ApplyConfiguration
+    # Every size has both requests and a memory limit (plan/size.go). No optional entries in the maps: kube-apiserver 1.36.3 panics when
+    # it validates a map literal whose entries are all optional (cel-go v0.26.0, homogeneousAggregateLiteralValidator).
+    applyConfiguration:
+      expression: >-
+        Object{spec: Object.spec{initContainers: (has(object.spec.initContainers) ? object.spec.initContainers : []).filter(c, c.name == 'konnectivity-server').filter(c, (variables.prefix + c.name + ".limits.memory") in variables.sizes).map(c,
+          Object.spec.initContainers{name: c.name, resources: Object.spec.initContainers.resources{
+            requests: {
+              "cpu": variables.sizes[variables.prefix + c.name + ".requests.cpu"],
+              "memory": variables.sizes[variables.prefix + c.name + ".requests.memory"]
+            },
+            limits: (variables.prefix + c.name + ".limits.cpu") in variables.sizes
+              ? {"cpu": variables.sizes[variables.prefix + c.name + ".limits.cpu"], "memory": variables.sizes[variables.prefix + c.name + ".limits.memory"]}
+              : {"memory": variables.sizes[variables.prefix + c.name + ".limits.memory"]}
+          }}
+        )}}
+  - patchType: ApplyConfiguration
+    # GOMEMLIMIT is read at startup, so it is set together with the size.
+    applyConfiguration:
+      expression: >-
+        Object{spec: Object.spec{initContainers: (has(object.spec.initContainers) ? object.spec.initContainers : []).filter(c, c.name == 'konnectivity-server').filter(c, (variables.prefix + c.name + ".gomemlimit") in variables.sizes).map(c,
+          Object.spec.initContainers{name: c.name, env: [Object.spec.initContainers.env{name: "GOMEMLIMIT", value: variables.sizes[variables.prefix + c.name + ".gomemlimit"]}]}
         )}}
 ---
 apiVersion: admissionregistration.k8s.io/v1
