@@ -35,6 +35,7 @@ func (c *component) followsUsage() bool {
 func (f *fleet) trackCPU(c *component, o *model.Observed, p *model.Plan) {
 	b, from, to := &c.truth.boost, p.From.Requests.CPU, p.To.Requests.CPU
 	rollback := o.Lowered.Took(model.CPU, o.Size) && f.now.Sub(c.truth.lowered[model.CPU]) < c.policy.Watch+f.overdue()
+	precaution := p.Source == "startup" || p.Source == "saturation"
 	switch {
 	case to == from:
 		return
@@ -43,7 +44,7 @@ func (f *fleet) trackCPU(c *component, o *model.Observed, p *model.Plan) {
 		b.released, b.neededAgain = f.now, false
 	case to < from:
 		b.least, b.most = min(b.least, to), min(b.most, to)
-	case p.Decision == model.Revert, c.followsUsage() && p.Source != "startup" && p.Source != "saturation":
+	case p.Decision == model.Revert, c.followsUsage() && (!precaution || c.pressed(o, model.CPU)):
 		b.most = max(b.most, to)
 	case rollback:
 		b.most = max(b.most, min(to, o.Lowered.From.Requests.CPU))

@@ -160,7 +160,8 @@ func (f *fleet) forbidden(c *component, p *model.Plan) string {
 		return "although the mode is " + string(c.policy.Up)
 	case c.policy.Paused != "" && f.now.Before(c.policy.PausedUntil):
 		return "during a pause"
-	case p.Decision == model.Restart || p.Decision == model.Down || p.Decision == model.Follow || f.now.Before(f.quiet) || f.config.Refusals:
+	case p.Decision == model.Restart || p.Decision == model.Down || p.Decision == model.Follow || f.now.Before(f.quiet) || f.config.Refusals,
+		p.Source == "saturation": // the neighbors do not settle
 		return ""
 	}
 	if c.truth.late++; c.truth.late > len([...]model.Resource{model.CPU, model.Memory}) {
