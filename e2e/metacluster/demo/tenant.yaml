@@ -19,3 +19,4 @@ spec:
     listStorms: {mode: Auto}
     restarts: {quietFor: 3m}
     scaleDown: {window: 30s, history: 30s}
+    cooldown: {down: 30s}
