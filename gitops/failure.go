@@ -35,11 +35,11 @@ type failure struct {
 
 // newFailure returns a mistake if any of the joined errors is one.
 func newFailure(err error) (f failure) {
-	f.Err = err
+	f.Err = withoutQuotedInput(err)
 	for _, one := range split(err) {
 		var u unrendered
 		if !errors.As(one, &u) {
-			return failure{Gap: rendered.Gap{Err: err}}
+			return failure{Gap: rendered.Gap{Err: f.Err}}
 		}
 		f.Class = u.class
 	}
