@@ -7,6 +7,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -61,8 +62,10 @@ func (f *comparison) buildInventories(old, next []gitops.Cell) error {
 		}
 		before, after := f.resolve(t, first(oldObjects[key]), first(newObjects[key]))
 		if before != nil && after != nil && before != after && t.deletion == "" && manifest.Change(before, after) != nil {
-			f.report.Red = append(f.report.Red, errorMessages(updateErrors(next, key, before, after))...)
-			after, t.next = before, before
+			if t.deletion = forcedRecreation(oldObjects[key], newObjects[key]); t.deletion == "" {
+				f.report.Red = append(f.report.Red, errorMessages(updateErrors(next, key, before, after))...)
+				after, t.next = before, before
+			}
 		}
 		f.report.Red = append(f.report.Red, errorMessages(errors.Join(f.before.add(key, before), f.after.add(key, after)))...)
 		if t.old != nil || t.next != nil {
@@ -70,6 +73,21 @@ func (f *comparison) buildInventories(old, next []gitops.Cell) error {
 		}
 	}
 	return nil
+}
+
+// forcedRecreation returns why Flux deletes an object whose update is rejected, or the empty string.
+func forcedRecreation(old, next []*rendered.Object) string {
+	const force = "kustomize.toolkit.fluxcd.io/force"
+	for _, o := range slices.Concat(old, next) {
+		byFlux, forced := o.Tools&rendered.Flux != 0, false
+		if o.Owner != nil {
+			byFlux, forced = o.Owner.GetKind() == "Kustomization", specOf(o.Owner.Unstructured)["force"] == true
+		}
+		if byFlux && (forced || strings.EqualFold(cmp.Or(o.GetAnnotations()[force], o.GetLabels()[force]), "enabled")) {
+			return "an immutable field changes, and Flux is set to force that"
+		}
+	}
+	return ""
 }
 
 // resolve returns the object in the cluster before and after, and corrects the transition to match. An object that is

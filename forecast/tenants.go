@@ -25,10 +25,15 @@ func (f *comparison) addTenantDeletion(t *transition) {
 		data, private.Of(&e).DataKept = "its data is kept only in a final backup (deletionPolicy: BackupAndDelete)", true
 	default:
 	}
-	if e.Says = t.deletion + "; " + data; t.next != nil {
+	if e.Says = t.deletion + "; " + data; t.next != nil && !isHook(t.next.GetAnnotations()) {
 		e.Says, e.Adds = e.Says+again, report.Amounts{}
 	}
 	f.addEffect(t.key, e)
+}
+
+// isHook is true for an object that exists only when its hook has run, if at all.
+func isHook(annotations map[string]string) bool {
+	return annotations["helm.sh/hook"] != "" || annotations["argocd.argoproj.io/hook"] != ""
 }
 
 // addTenantUpdate reports the pods that stop, start or are replaced.

@@ -89,6 +89,7 @@ func (r *revision) gapFor(o *Object, from *revision) *Gap {
 type Comparison struct {
 	old, next *revision
 	deletions map[*Object]string
+	outOfSync map[string]bool // See isOutOfSync.
 }
 
 // Compare indexes two revisions.

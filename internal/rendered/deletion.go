@@ -15,7 +15,7 @@ func (c *Comparison) Deletion(o *Object) string {
 	reason, known := c.deletions[o]
 	if !known {
 		c.deletions[o] = "" // Owners may apply each other, or their own Namespace.
-		reason = cmp.Or(c.deletionByOwner(o), c.deletionWithContainer(o))
+		reason = cmp.Or(c.deletionByOwner(o), c.deletionByAnnotation(o), c.deletionWithContainer(o))
 		c.deletions[o] = reason
 	}
 	return reason

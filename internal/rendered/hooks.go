@@ -1,0 +1,81 @@
+package rendered
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+	"regexp"
+	"strings"
+)
+
+// deletionByAnnotation covers an object that stays in Git, but whose annotations make its owner delete it.
+func (c *Comparison) deletionByAnnotation(o *Object) string {
+	next := c.Successor(o)
+	switch {
+	case next == nil:
+	case next.Owner == nil && next.Tools&ArgoCD != 0:
+		return c.deletionByArgo(o, next, "Argo CD, if it applies it,")
+	case next.Owner == nil:
+	case next.Owner.GetKind() == "Application":
+		return c.deletionByArgo(o, next, next.Owner.String())
+	case next.Owner.GetKind() == "HelmRelease" && next.Untracked && sameOwner(o, next):
+		return when(helmPrunes(nil, o), "%s prunes it, because a hook is not part of the release", next.Owner)
+	}
+	return ""
+}
+
+// deletionByArgo counts a deletion at every sync if the change introduces it, or causes a sync.
+func (c *Comparison) deletionByArgo(o, next *Object, owner string) string {
+	if cause := deletedAtSync(next); cause != "" && (deletedAtSync(o) == "" || c.isOutOfSync(next)) {
+		return fmt.Sprintf("%s deletes it at every sync, because %s", owner, cause)
+	}
+	if argoHook(o) != "" || argoHook(next) == "" {
+		return ""
+	}
+	prunes := next.Owner == nil && !o.protectedFrom(ArgoCD) ||
+		next.Owner != nil && (argoPrunes(next.Owner, o) || argoPrunes(cmp.Or(o.Owner, next.Owner), o))
+	return when(prunes, "%s prunes it, because it becomes a hook", owner)
+}
+
+// argoHook returns the phases in which Argo CD runs an object as a hook, or the empty string.
+func argoHook(o *Object) string {
+	annotations := o.GetAnnotations()
+	phases := strings.TrimSpace(cmp.Or(annotations["argocd.argoproj.io/hook"], annotations["helm.sh/hook"]))
+	if phases == "Skip" || phases == "crd-install" {
+		return ""
+	}
+	return phases
+}
+
+var syncPhase = regexp.MustCompile(`Sync|(pre|post)-(install|upgrade)`)
+
+// deletedAtSync returns why a sync deletes an object, or the empty string. Argo CD replaces no Namespace or CRD.
+func deletedAtSync(o *Object) string {
+	switch {
+	case syncPhase.MatchString(argoHook(o)):
+		return "it is a hook"
+	case o.GetKind() == "Namespace", o.GetKind() == "CustomResourceDefinition":
+		return ""
+	}
+	forced := syncOption(o.Owner, o, "Force") == "true" && syncOption(o.Owner, o, "Replace") == "true"
+	return when(forced, "it has the sync options Force=true and Replace=true")
+}
+
+// isOutOfSync reports whether the change adds, alters or removes an object of the same owner. Without an owner, only
+// the object itself counts.
+func (c *Comparison) isOutOfSync(o *Object) bool {
+	group := func(o *Object) string { return fmt.Sprint(o.Owner == nil, o.Cluster.Name, cmp.Or(o.Owner, o).Key) }
+	if c.outOfSync == nil {
+		c.outOfSync = map[string]bool{}
+		for from, to := range map[*revision]*revision{c.old: c.next, c.next: c.old} {
+			for _, definitions := range from.byKey {
+				for _, one := range definitions {
+					if other := to.counterpart(one, from); other == nil || !reflect.DeepEqual(one.Object, other.Object) {
+						c.outOfSync[group(one)] = true
+					}
+				}
+			}
+		}
+	}
+	return c.outOfSync[group(o)]
+}
