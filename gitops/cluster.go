@@ -79,8 +79,8 @@ func isDeployer(o *object) bool {
 }
 
 // skipError returns an error if the object has the skip annotation.
-func skipError(o *object) error {
-	if stringAt(o, "metadata", "annotations", skipAnnotation) != "true" {
+func (r *repository) skipError(o *object) error {
+	if stringAt(o, "metadata", "annotations", skipAnnotation) != "true" || r.unskipped[o.scope()] {
 		return nil
 	}
 	return unrendered{o.errorAt("", "%s %s is not rendered, because it has the annotation %s", o.GetKind(), o.GetName(), skipAnnotation), rendered.Skipped}
@@ -229,7 +229,7 @@ func (d *deployment) apply(c *cluster, o *object) bool {
 }
 
 func (d *deployment) build(c *cluster, o *object) (built result, destination string, err error) {
-	switch err = skipError(o); {
+	switch err = d.repo.skipError(o); {
 	case err != nil:
 	case len(o.via) > maxNesting:
 		err = o.errorAt("", "%s %s is nested more than %d levels deep; check whether it applies itself", o.GetKind(), o.GetName(), maxNesting)

@@ -169,7 +169,7 @@ func (d *draft) install(r *repository, o *object) {
 	}
 	for i := range built.objects {
 		if inner := &built.objects[i]; isDeployer(inner) || isRelease(inner) {
-			f := objectFailure(inner, cmp.Or(skipError(inner), inner.opaqueAt("", "it is part of the chart of HelmRelease %s", o.GetName())))
+			f := objectFailure(inner, cmp.Or(r.skipError(inner), inner.opaqueAt("", "it is part of the chart of HelmRelease %s", o.GetName())))
 			f.Evidence = r.evidenceOf(inner)
 			built.failures = append(built.failures, f)
 		}
@@ -189,7 +189,7 @@ func (d *draft) install(r *repository, o *object) {
 }
 
 func (d *draft) buildRelease(r *repository, o *object) (result, error) {
-	if err := skipError(o); err != nil {
+	if err := r.skipError(o); err != nil {
 		return result{}, err
 	}
 	hr, err := decode(*o)

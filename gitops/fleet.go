@@ -130,7 +130,7 @@ func RenderAfter(tree fs.FS, previous *Fleet) (*Fleet, error) {
 
 func newRepository(s source) *repository {
 	r := &repository{
-		source: s, files: map[string]*parsedFile{}, used: &sync.Map{},
+		source: s, files: map[string]*parsedFile{}, used: &sync.Map{}, stateless: &sync.Map{}, installed: &sync.Map{},
 		builds: map[string][]object{}, referred: map[string]bool{}, excludes: s.exclusions(),
 	}
 	r.unaccounted = sync.OnceValue(r.findUnaccounted)
@@ -138,9 +138,12 @@ func newRepository(s source) *repository {
 }
 
 func renderSource(s source, previous *Fleet) (*Fleet, error) {
-	r := newRepository(s)
+	return newRepository(s).renderAfter(previous)
+}
+
+func (r *repository) renderAfter(previous *Fleet) (*Fleet, error) {
 	if previous.repo != nil {
-		r.builds = maps.Clone(previous.repo.builds)
+		r.builds, r.installed = maps.Clone(previous.repo.builds), previous.repo.stateless
 	}
 	if err := r.scan(); err != nil {
 		return nil, err

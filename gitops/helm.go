@@ -33,6 +33,9 @@ type installation struct {
 	values               map[string]any      // The layers, merged.
 	unknown              *unknownValues      // Those in the sources of its values.
 	missing              []*chart.Dependency // Remote dependencies, which are left out.
+	upgrade              bool                // It is rendered as an upgrade instead of a first install.
+	loaded               *chart.Chart        // Set by render.
+	calledLookup         bool                // Set by render.
 }
 
 // add merges a copy of the layer's values, because Helm modifies them.
@@ -90,7 +93,8 @@ func (in *installation) render() ([]object, error) {
 			return nil, err
 		}
 	}
-	files, err := engine.Engine{CustomTemplateFuncs: steady}.Render(installed, values)
+	in.loaded = installed
+	files, err := engine.Engine{CustomTemplateFuncs: merged(steady, map[string]any{"lookup": in.lookup})}.Render(installed, values)
 	if says := byChart.FindStringSubmatch(fmt.Sprint(err)); says != nil {
 		return nil, fmt.Errorf("%s: %s", blame(layers, strings.Split(says[2], ".")...), says[1])
 	}
@@ -108,6 +112,12 @@ func (in *installation) render() ([]object, error) {
 		o.unknown, o.origin.Chart = cmp.Or(in.owner.unknown, in.unknown), installed.Name()
 	}
 	return objects, nil
+}
+
+// lookup finds nothing, as in helm template.
+func (in *installation) lookup(_, _, _, _ string) map[string]any {
+	in.calledLookup = true
+	return map[string]any{}
 }
 
 // byChart matches a chart's own error message that starts with the path of a value.
@@ -129,6 +139,9 @@ func (in *installation) prepare() (*chart.Chart, common.Values, error) {
 		return nil, nil, err
 	}
 	options := common.ReleaseOptions{Name: in.name, Namespace: in.namespace, Revision: 1, IsInstall: true}
+	if in.upgrade {
+		options.Revision, options.IsInstall, options.IsUpgrade = 2, false, true
+	}
 	values, err := util.ToRenderValuesWithSchemaValidation(installed, in.values, options, capabilities, true)
 	return installed, values, err
 }

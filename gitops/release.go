@@ -64,7 +64,7 @@ func (r *repository) install(c *cluster, hr *release) (built result, err error) 
 	if hr.Spec.Values != nil {
 		in.add(inlineLayer(hr.origin, hr.GetValues(), "spec", "values"))
 	}
-	if built = in.build(); len(built.objects) > 0 {
+	if built = r.buildForFlux(in); len(built.objects) > 0 {
 		built.objects, err = r.postRender(hr, built.objects)
 	}
 	if hr.Spec.Chart != nil {

@@ -21,7 +21,10 @@ type repository struct {
 	read        sync.Map            // Those of them that rendering has built.
 	inputs      sync.Map            // Functions that describe what each owner is rendered from, by scope.
 	usedSecrets sync.Map            // The Secrets that values or variables come from.
+	stateless   *sync.Map           // The Helm releases that render alike as an install and as an upgrade.
+	installed   *sync.Map           // Those of the previous revision.
 	referred    map[string]bool     // Files and folders that any kustomization refers to, whether or not it is applied.
+	unskipped   map[string]bool     // The scopes of owners whose skip annotation is ignored.
 	excludes    func(name string, isDir bool) bool
 	unaccounted func() []string // See findUnaccounted. It must not be called before rendering has ended.
 	guessed     []string        // Charts that are rendered with their default values, because nothing installs them.

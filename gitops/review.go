@@ -43,7 +43,7 @@ func (f *Fleet) review(ctx context.Context, before *Fleet) (*review, error) {
 	v.judgeGaps(applied, false)
 	v.judgeGaps(strays, true)
 	v.judgeFiles(strays)
-	return v, nil
+	return v, v.judgeExclusions(before, f)
 }
 
 func (v *review) listChanges(ctx context.Context) error {

@@ -2,7 +2,6 @@ package gitops
 
 import (
 	"cmp"
-	"fmt"
 	"path"
 	"regexp"
 	"slices"
@@ -18,8 +17,8 @@ func (v *review) judgeFiles(strays [2]*Fleet) {
 		switch {
 		case !v.isUnread(name):
 		case v.repos[1].excludes(name, false):
-			if !v.repos[0].excludes(name, false) && v.defines(name) {
-				v.noteExclusion(name, []string{name}, fmt.Errorf("it is excluded in %s", exclusionFile))
+			if !v.repos[0].excludes(name, false) {
+				v.addFinding(v.newlyExcludedFile(name))
 			}
 		case v.renderedAsStray(strays, name):
 			v.noteStray(strays, name)

@@ -74,7 +74,7 @@ func (v *review) judgeGap(g *gapChange, stray bool) bool {
 	case !stray && isNewMistake(g):
 		v.Errors = append(v.Errors, fmt.Sprintf("cell %s fails to render: %v", latest.Cell, latest.Err))
 	case excluded && v.repos[0].isExcluded(latest.File):
-	case !excluded && v.touches(g):
+	case (!excluded || g.next != nil && g.next.Class != rendered.Skipped) && v.touches(g):
 		v.addFinding(v.findingOf(g))
 	case len(g.hidden) > 0 && g.next != nil, excluded && v.touches(g):
 		v.noteExclusion(latest.Subject, g.hidden, latest.Err)

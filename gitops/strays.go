@@ -81,7 +81,7 @@ func (v *review) renderStrays(all bool) (fleets [2]*Fleet) {
 	for i, r := range v.repos {
 		s := &repository{
 			source: r.source, files: r.files, builds: r.builds, used: &sync.Map{}, excludes: r.excludes,
-			ownURLs: r.ownURLs, gitRepositories: r.gitRepositories,
+			ownURLs: r.ownURLs, gitRepositories: r.gitRepositories, stateless: r.stateless, installed: r.installed,
 		}
 		fleets[i] = s.finish(s.clustersOf(s.deployEach(slices.DeleteFunc(roots[i], func(k root) bool { return !selected[k.folder] }))))
 	}
