@@ -115,7 +115,8 @@ var declared = map[string]kindEffects{
 	"EtcdCluster": {
 		harmless("it is created or imported"), deletesEtcd,
 		each(disrupts("its members restart one at a time"), "managed.extraArgs managed.image managed.imagePullSecrets managed.resources managed.version",
-			each(harmless("its members keep running"), "maintenance monitoring managed.deletionPolicy managed.initialData managed.members managed.storage imported"),
+			each(harmless("its members keep running"), "maintenance monitoring managed.deletionPolicy managed.initialData managed.storage imported"),
+			each(either(losesRedundancy, disrupts(noRedundancy), harmless("its members keep running")), "managed.members"),
 			each(harmless("the gateway applies it without a restart"), "gateway.classes gateway.observeOnly gateway.presets gateway.quota gateway.replicas gateway.rules"),
 			each(disrupts("its clients, including a tenant's API servers, are restarted or must reconnect"), "gateway gateway.tlsSecretRef"),
 			each(immutable, "managed tenant")),
@@ -196,6 +197,17 @@ var tenantFields = map[string]rule{
 	"workers.konnectivity":              addon,
 	"workers.kubeProxy":                 addon,
 	"workers.kubeletConfiguration":      harmless("it applies to nodes that join later"),
+}
+
+// redundantMembers is the size of the smallest etcd cluster that survives the failure of a member.
+const redundantMembers = 3
+
+const noRedundancy = "etcd loses its redundancy, so a restart is an outage, and a lost volume loses the data"
+
+func losesRedundancy(c change) bool {
+	old, _ := c.old.(int64)
+	next, isSet := c.next.(int64)
+	return isSet && old >= redundantMembers && next < redundantMembers
 }
 
 // drainsNodes is true if a NodeGroup may remove or replace nodes by itself.

@@ -103,6 +103,9 @@ func (f *comparison) addUpdate(t *transition) {
 	if t.kind == tenantKind {
 		f.addTenantUpdate(t.key, len(fields) > 0)
 	}
+	if t.kind == "EtcdBackup" {
+		f.addBackupSecretChanges(t)
+	}
 	explained := len(f.report.Effects)+len(f.report.Red) > reported
 	for o, names := range fields {
 		if o.says == "" && !explained {

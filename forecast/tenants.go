@@ -108,6 +108,9 @@ func (f *comparison) addRestarts(key objectKey, old, next *v1alpha1.TenantCluste
 func (f *comparison) addReplicaChanges(key objectKey, old, next *v1alpha1.TenantCluster) {
 	for _, component := range tenantplan.ComponentsOf(old) {
 		before, after := int(tenantplan.PodCount(old, component)), int(tenantplan.PodCount(next, component))
+		if component == tenantplan.Etcd && before >= redundantMembers && after < redundantMembers {
+			f.addEffect(key, report.Effect{Kind: effect.Disrupted, Says: "TenantCluster changes its etcd members: " + noRedundancy})
+		}
 		size := f.currentSize(key, old, component)
 		if before == after || after == size.pods {
 			continue

@@ -1,0 +1,66 @@
+package forecast
+
+import (
+	"encoding/base64"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/metapilot/metapilot/internal/effect"
+	"github.com/metapilot/metapilot/internal/rendered"
+)
+
+// addBackupSecretChanges reports the loss of an EtcdBackup's credentials or encryption keys.
+func (f *comparison) addBackupSecretChanges(t *transition) {
+	if old, next := f.storageSecret(t, "s3", "secretRef"); old != nil && next == nil {
+		f.addOutcome(t, "loses Secret "+old.GetName(), outcome{effect.Disrupted, "backups and restores fail without its credentials"})
+	}
+	switch old, next := f.storageSecret(t, "encryptionSecretRef"); {
+	case old == nil:
+	case next == nil:
+		f.addOutcome(t, "loses Secret "+old.GetName(), outcome{effect.Disrupted, "backups stop, and those that are stored cannot be decrypted"})
+	case slices.ContainsFunc(identities(old), func(key string) bool { return !slices.Contains(identities(next), key) }):
+		f.addOutcome(t, "changes a key in Secret "+old.GetName(), outcome{effect.Disrupted, "stored backups cannot be decrypted without the old key"})
+	case !slices.Equal(identities(old), identities(next)):
+		f.addOutcome(t, "changes the keys in Secret "+old.GetName(), outcome{effect.Changed, "the old keys still decrypt stored backups"})
+	}
+}
+
+// storageSecret returns the Secret that a field of spec.storage names. Old is nil unless the old revision renders it,
+// and next is nil if the change deletes it.
+func (f *comparison) storageSecret(t *transition, field ...string) (old, next *rendered.Object) {
+	name, _, _ := unstructured.NestedString(specOf(t.next), slices.Concat([]string{"storage"}, field, []string{"name"})...)
+	for i := range f.cells[0] {
+		if name == "" || f.cells[0][i].Namespace != t.key.namespace {
+			continue
+		}
+		for _, o := range describeAll(f.cells[0][i : i+1])[0].Objects {
+			if o.GetKind() != "Secret" || o.GetName() != name || o.Namespace != t.key.namespace {
+				continue
+			}
+			if next = f.owners.Successor(o); next == nil && f.owners.Deletion(o) == "" {
+				next = o
+			}
+			return o, next
+		}
+	}
+	return nil, nil
+}
+
+// identities returns the age identities of a Secret. An encrypted value counts as one.
+func identities(secret *rendered.Object) (keys []string) {
+	text, found, _ := unstructured.NestedString(secret.Object, "stringData", "key")
+	if !found {
+		text, _, _ = unstructured.NestedString(secret.Object, "data", "key")
+		if decoded, err := base64.StdEncoding.DecodeString(text); err == nil {
+			text = string(decoded)
+		}
+	}
+	for line := range strings.Lines(text) {
+		if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "#") {
+			keys = append(keys, line)
+		}
+	}
+	return keys
+}
