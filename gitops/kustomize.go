@@ -51,6 +51,8 @@ func (r *repository) kustomize(s *source, folder string, change *overlay) (built
 	if err != nil {
 		if refs.err == nil && len(refs.dropped) > 0 { // The kustomization may need what was dropped.
 			err = opaque(fmt.Errorf("%w; without it: %w", refs.dropped[0].Err, err))
+		} else if refs.err == nil && change != nil && len(r.kustomize(s, folder, nil).failures) == 0 {
+			err = fmt.Errorf("%s: %s", change.file, strings.TrimPrefix(err.Error(), file+": "))
 		}
 		built.add(folder, nil, err)
 		built.failures[0].Paths = refs.files()
