@@ -35,6 +35,7 @@ type installation struct {
 	missing              []*chart.Dependency // Remote dependencies, which are left out.
 	upgrade              bool                // It is rendered as an upgrade instead of a first install.
 	loaded               *chart.Chart        // Set by render.
+	tenantTemplates      []string            // Those that have produced one of Metapilot's objects or a Namespace.
 	calledLookup         bool                // Set by render.
 }
 
@@ -180,6 +181,9 @@ func (in *installation) objects(installed *chart.Chart, files map[string]string)
 		objects, failed := parseOutput(m)
 		for j := range objects {
 			objects[j].origin.Untracked = i < len(crds) || i >= len(crds)+len(manifests)-len(hooks)
+			if isOurs(&objects[j]) || objects[j].GetKind() == "Namespace" {
+				in.tenantTemplates = append(in.tenantTemplates, m.Name)
+			}
 		}
 		all, err = append(all, objects...), errors.Join(err, failed)
 	}

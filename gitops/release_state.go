@@ -49,7 +49,7 @@ func (r *repository) installOrUpgrade(in *installation, install result) (built r
 		other := *in
 		other.upgrade, other.missing = true, nil
 		upgrade = other.build()
-		in.calledLookup = other.calledLookup
+		in.calledLookup, in.tenantTemplates = other.calledLookup, other.tenantTemplates
 	}
 	equal := func(a, b object) bool {
 		return a.Unstructured == b.Unstructured || reflect.DeepEqual(a.Object, b.Object)
@@ -70,7 +70,7 @@ func (in *installation) stateDependence(objects []object, operationKnown bool) s
 		return o.origin.Untracked && isOurs(&o) && strings.Contains(o.GetAnnotations()["helm.sh/hook"], "upgrade")
 	}
 	switch {
-	case in.calledLookup:
+	case in.calledLookup && in.lookupMatters():
 		return "calls lookup"
 	case anyTemplate(in.loaded, usesRevision):
 		return "uses .Release.Revision"
