@@ -31,11 +31,16 @@ func (c *component) followsUsage() bool {
 	return c.policy.Follow && c.policy.Estimate && c.size.Limits.CPU == 0
 }
 
+// lasts reports whether a larger CPU request is no boost.
+func (c *component) lasts(o *model.Observed, p *model.Plan) bool {
+	precaution := p.Source == "startup" || p.Source == "saturation"
+	return p.Decision == model.Revert || c.followsUsage() && (!precaution || c.pressed(o, model.CPU))
+}
+
 // trackCPU notes a change of the CPU request that is about to be applied.
 func (f *fleet) trackCPU(c *component, o *model.Observed, p *model.Plan) {
 	b, from, to := &c.truth.boost, p.From.Requests.CPU, p.To.Requests.CPU
 	rollback := o.Lowered.Took(model.CPU, o.Size) && f.now.Sub(c.truth.lowered[model.CPU]) < c.policy.Watch+f.overdue()
-	precaution := p.Source == "startup" || p.Source == "saturation"
 	switch {
 	case to == from:
 		return
@@ -44,7 +49,7 @@ func (f *fleet) trackCPU(c *component, o *model.Observed, p *model.Plan) {
 		b.released, b.neededAgain = f.now, false
 	case to < from:
 		b.least, b.most = min(b.least, to), min(b.most, to)
-	case p.Decision == model.Revert, c.followsUsage() && (!precaution || c.pressed(o, model.CPU)):
+	case c.lasts(o, p):
 		b.most = max(b.most, to)
 	case rollback:
 		b.most = max(b.most, min(to, o.Lowered.From.Requests.CPU))

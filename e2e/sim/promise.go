@@ -185,9 +185,10 @@ func (f *fleet) judgeGrowth(c *component, o *model.Observed, p *model.Plan) stri
 			return "not long after it was taken back"
 		case p.To.Requests.Of(r) < p.From.Requests.Of(r) || p.To.Limits.Of(r) < p.From.Limits.Of(r):
 			return "which lowers " + string(r)
-		case to > from && most > 0 && to > most:
+		case to <= from:
+		case most > 0 && to > most:
 			return "beyond the bounds of " + string(r)
-		case to > from && !f.evident(c, o, r) && (r != model.Memory || !f.withPeer(c, to)):
+		case !f.evident(c, o, r) && !f.precaution(c, o, r, to):
 			return "without evidence for " + string(r)
 		}
 	}
@@ -217,9 +218,14 @@ func (c *component) killedAt(size model.Size, now time.Time) bool {
 	})
 }
 
-// evident: there is a kill at the decided limit, a start on a contended node, or the readings say it.
+// precaution reports whether a resource may grow to an amount because of the component's node or peer.
+func (f *fleet) precaution(c *component, o *model.Observed, r model.Resource, to int64) bool {
+	return r == model.CPU && (startsContended(o) || runsSaturated(o)) || r == model.Memory && f.withPeer(c, to)
+}
+
+// evident: there is a kill at the decided limit, or the readings say it.
 func (f *fleet) evident(c *component, o *model.Observed, r model.Resource) bool {
-	if r == model.Memory && (c.killedAt(o.Size, f.now) || starved(o, &c.policy)) || r == model.CPU && (startsContended(o) || runsSaturated(o)) {
+	if r == model.Memory && (c.killedAt(o.Size, f.now) || starved(o, &c.policy)) {
 		return true
 	}
 	if r == model.Memory && c.policy.Follow && c.servesLists && o.Profile.Memory.Target*c.policy.ListRoom/100 > o.Size.Limits.Memory {

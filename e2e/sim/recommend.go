@@ -151,8 +151,7 @@ func (f *fleet) judgeTeeth(c *component, o *model.Observed, p *model.Plan) strin
 			continue
 		}
 		follows := r == model.CPU && c.followsUsage() || c.leftToRecommendation(r)
-		precaution := r == model.CPU && startsContended(o) || r == model.Memory && f.withPeer(c, p.To.Limits.Memory)
-		if !follows && !precaution && !rolledBackForCPU(p, r) {
+		if !follows && !f.precaution(c, o, r, p.To.Steered(r)) && !rolledBackForCPU(p, r) {
 			return "within a day after a step down of " + string(r)
 		}
 	}
@@ -216,11 +215,16 @@ func (f *fleet) judgeFollowing(c *component, p *model.Plan) string {
 	return ""
 }
 
+// isOneStep reports whether a resource falls by at most a quarter, or by the smallest step of CPU.
+func isOneStep(r model.Resource, from, to int64) bool {
+	return to <= from && (to >= from*3/4 || r == model.CPU && to >= from-10)
+}
+
 func (f *fleet) judgeStep(c *component, p *model.Plan, r model.Resource) string {
 	from, to, known := p.From.Steered(r), p.To.Steered(r), c.told.Profile.Of(r)
 	_, window := c.tooLarge(r)
 	switch {
-	case to > from || to < from*3/4 && (r != model.CPU || to < from-10):
+	case !isOneStep(r, from, to):
 		return "by more than a step of " + string(r)
 	case r != model.MemoryRequest && to < known.Target: // see judgeFloors
 		return "below what is recommended of " + string(r)
