@@ -50,7 +50,7 @@ linters:
             - "${config-path}/internal/etcdinspect/check/**.go"
             - "${config-path}/recommender/{model,estimator}/**.go"
             - "${config-path}/scaler/{model,plan,estimator,cause,fleet,policy,replay}/**.go"
-            - "${config-path}/scaler/internal/convert/**.go"
+            - "${config-path}/scaler/internal/{boost,convert}/**.go"
             - "${config-path}/kvass/assign/**.go"
             - "${config-path}/internal/{auxiliary,drainapi,etcdnames,nodefit,nodeplan,rollout,units}/**.go"
             - "${config-path}/e2e/metacluster/supervisor/plan/**.go"
@@ -88,6 +88,7 @@ linters:
             - github.com/metapilot/metapilot/operators # the pure ones of them; allow has no patterns, so archtest tells which
             - github.com/metapilot/metapilot/recommender/estimator
             - github.com/metapilot/metapilot/recommender/model
+            - github.com/metapilot/metapilot/scaler/internal/boost
             - github.com/metapilot/metapilot/scaler/cause
             - github.com/metapilot/metapilot/scaler/estimator
             - github.com/metapilot/metapilot/scaler/fleet

@@ -21,12 +21,7 @@ func (v *review) judgeExclusions(before, after *Fleet) error {
 	r.excludes = func(name string, isDir bool) bool {
 		return v.repos[0].excludes(name, isDir) && v.repos[1].excludes(name, isDir)
 	}
-	r.unskipped = map[string]bool{}
-	for _, g := range gapChanges(shown, [2][]*rendered.Cell{old, visible}) {
-		if g.next != nil && g.next.Class == rendered.Skipped && (g.old == nil || g.old.Class != rendered.Skipped) {
-			r.unskipped[g.next.Scopes[0]] = true
-		}
-	}
+	r.unskipped = newlySkipped(gapChanges(shown, [2][]*rendered.Cell{old, visible}))
 	if len(r.unskipped) == 0 && !v.isChanged(exclusionFile) {
 		return nil
 	}
@@ -82,4 +77,15 @@ func (v *review) newlyExcludedFile(name string) rendered.Finding {
 	f.Reason = changedAndExcluded
 	f.Suspect = f.Suspect || v.repos[0].anyText(name, definesMetapilot.Match) || v.repos[1].anyText(name, definesMetapilot.Match)
 	return f
+}
+
+// newlySkipped returns the scopes that only the new revision skips.
+func newlySkipped(changes []*gapChange) map[string]bool {
+	scopes := map[string]bool{}
+	for _, g := range changes {
+		if g.next != nil && g.next.Class == rendered.Skipped && (g.old == nil || g.old.Class != rendered.Skipped) {
+			scopes[g.next.Scopes[0]] = true
+		}
+	}
+	return scopes
 }

@@ -54,6 +54,11 @@ func next(pod *corev1.Pod, container string, want corev1.ResourceRequirements) (
 	if last := remembered(pod, container); last != nil && !last.Settled && last.To == limit(pod, container) && got(status, want) {
 		return Settle, ""
 	}
+	return held(pod, container)
+}
+
+// held is Held if the kubelet defers a resize that is not that of another container, and otherwise Done.
+func held(pod *corev1.Pod, container string) (Step, string) {
 	if step, why := pending(pod); step == Held && !ResizesOthers(pod, container) {
 		return step, why
 	}

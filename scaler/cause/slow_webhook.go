@@ -29,10 +29,7 @@ func slowWebhook(s *sight) model.Cause {
 		holds, seats := 0.0, 0.0
 		for i := range r.APIServer.Webhooks {
 			w := &r.APIServer.Webhooks[i]
-			calls := times(r, max(w.Calls, w.Latency.Count))
-			byMean := calls >= fewCalls && s.over(w.Latency.Mean.Seconds(), slowMean.Seconds())
-			byTail := calls >= enough && s.over(w.Latency.P99.Seconds(), slowCall.Seconds())
-			blocking := calls >= blockedCalls && calls < fewCalls && s.over(calls*w.Latency.Mean.Seconds(), blockedFor.Seconds())
+			byMean, byTail, blocking := s.slowness(times(r, max(w.Calls, w.Latency.Count)), w.Latency.Mean, w.Latency.P99)
 			switch {
 			case byMean:
 				c.Confidence = max(c.Confidence, likely+5)
@@ -68,4 +65,11 @@ func slowWebhook(s *sight) model.Cause {
 	}
 	c.Evidence = lines(c.Evidence)
 	return c
+}
+
+// slowness reports in which ways a number of webhook calls was slow.
+func (s *sight) slowness(calls float64, mean, p99 time.Duration) (byMean, byTail, blocking bool) {
+	return calls >= fewCalls && s.over(mean.Seconds(), slowMean.Seconds()),
+		calls >= enough && s.over(p99.Seconds(), slowCall.Seconds()),
+		calls >= blockedCalls && calls < fewCalls && s.over(calls*mean.Seconds(), blockedFor.Seconds())
 }

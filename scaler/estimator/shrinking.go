@@ -22,15 +22,7 @@ const costlyBelowPercent = 40
 // what is needed as soon as that is worth a change. Every other change has a cost, and waits for a large saving.
 func Shrinks(o *model.Observed, p *model.Policy, r model.Resource) Shrinking {
 	known := o.Profile.Of(r)
-	s := Shrinking{Below: p.Below, Window: p.DownWindow, Step: p.DownStep, Needs: known.Needs(), Worth: known.Worth()}
-	switch {
-	case r == model.CPU && Follows(o, p):
-		s.Worth = comingCPU(known)
-	case r == model.CPU && o.Size.Limits.CPU == 0:
-		s.Worth = wholeCPU(max(known.Target, known.Uncapped))
-	case r == model.MemoryRequest:
-		s.Worth = max(requestForPeak(o), usedAtKills(o))
-	}
+	s := Shrinking{Below: p.Below, Window: p.DownWindow, Step: p.DownStep, Needs: known.Needs(), Worth: recommendedSize(o, p, r)}
 	switch {
 	case followed(o, p, r):
 		s.Below, s.Window, s.Step, s.Needs = p.FollowBelow, p.FollowWindow, 100, s.Worth
@@ -46,6 +38,20 @@ func Shrinks(o *model.Observed, p *model.Policy, r model.Resource) Shrinking {
 	}
 	s.Needs = max(s.Needs, s.Worth)
 	return s
+}
+
+// recommendedSize is the size that a resource would be lowered to by the present recommendation.
+func recommendedSize(o *model.Observed, p *model.Policy, r model.Resource) int64 {
+	known := o.Profile.Of(r)
+	switch {
+	case r == model.CPU && Follows(o, p):
+		return comingCPU(known)
+	case r == model.CPU && o.Size.Limits.CPU == 0:
+		return wholeCPU(max(known.Target, known.Uncapped))
+	case r == model.MemoryRequest:
+		return max(requestForPeak(o), usedAtKills(o))
+	}
+	return known.Worth()
 }
 
 // requestOnly reports whether a resource is a request that changes in place and takes no limit with it.

@@ -105,6 +105,21 @@ type Decided struct {
 	BoostedFrom int64 // the CPU request that To returns to when its boost ends; zero without a boost
 }
 
+func (o *Observed) rememberUp(d Decided) {
+	if d.Source == PressureSource {
+		o.PressureRescues = append(slices.Clip(o.PressureRescues[max(0, len(o.PressureRescues)-MaxPressureRescues+1):]), d.At)
+	}
+	if IsRescue(d.Source) && d.To.Limits.Memory > d.From.Limits.Memory {
+		o.Rescued = d.At
+	}
+	if d.BoostedFrom > 0 && d.To.Requests.CPU > d.From.Requests.CPU {
+		o.Boosted = d.At
+	}
+	if o.Carried = d; d.AddsPod() {
+		o.Added = d
+	}
+}
+
 // Remember takes a decision that is newer than those before.
 func (o *Observed) Remember(d Decided) {
 	if d.From, d.To = d.From.As(o.Size), d.To.As(o.Size); d.Decision == Down {
@@ -124,18 +139,7 @@ func (o *Observed) Remember(d Decided) {
 	case Down:
 		o.Lowered, o.Carried = d, d
 	case Up:
-		if d.Source == PressureSource {
-			o.PressureRescues = append(slices.Clip(o.PressureRescues[max(0, len(o.PressureRescues)-MaxPressureRescues+1):]), d.At)
-		}
-		if IsRescue(d.Source) && d.To.Limits.Memory > d.From.Limits.Memory {
-			o.Rescued = d.At
-		}
-		if d.BoostedFrom > 0 && d.To.Requests.CPU > d.From.Requests.CPU {
-			o.Boosted = d.At
-		}
-		if o.Carried = d; d.AddsPod() {
-			o.Added = d
-		}
+		o.rememberUp(d)
 	case Follow:
 		if d.Source == "boost" {
 			o.Released = d.At

@@ -24,6 +24,11 @@ func guardFleetBudget(d *draft) model.Verdict {
 	if d.urgent || d.decision != model.Restart && !d.o.Replaced {
 		return passed
 	}
+	return withinMoves(d)
+}
+
+// withinMoves holds a draft that replaces pods while the budget of the fleet or of its group is spent.
+func withinMoves(d *draft) model.Verdict {
 	of := fleet.Budget{Count: d.p.FleetMoves, Within: d.p.FleetWithin}
 	if until, spent := of.Spent(d.o.Moves, d.o.Now); spent {
 		return outOfMoves("the fleet", "spec.fleet.moves", of, until)

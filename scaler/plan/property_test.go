@@ -340,10 +340,12 @@ func checkLess(t *testing.T, o *model.Observed, p *model.Policy, plan *model.Pla
 		checkRelease(t, o, plan)
 	case plan.Decision == model.Follow:
 		checkFollows(t, o, p, plan)
+	case plan.Decision == model.Down:
+		checkDown(t, o, p, plan)
 	}
-	if plan.Decision != model.Down {
-		return
-	}
+}
+
+func checkDown(t *testing.T, o *model.Observed, p *model.Policy, plan *model.Plan) {
 	if p.Down == model.Off || p.Up == model.Off || o.Metrics != "" || o.Profile.Doubt(o.Now) != "" || o.Now.Sub(o.Grown) < p.DownCooldown {
 		t.Errorf("it shrinks, although the modes are %s and %s, usage is unknown because of %q, %s, and it grew at %s", p.Up, p.Down, o.Metrics, o.Profile.Doubt(o.Now), o.Grown)
 	}

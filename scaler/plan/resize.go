@@ -32,14 +32,19 @@ func grow(o *model.Observed, p *model.Policy, r model.Resource, proposals []mode
 	if largest == nil {
 		return nil
 	}
-	d.value, d.proven, d.urgent, d.reason = round(r, largest.Value), round(r, d.proven), urgent != nil, largest.Says
-	if urgent != nil && (urgent.Back || !largest.Urgent && isPrecaution(largest.Source)) {
-		d.reason = joined(urgent.Says, d.reason)
-	}
+	d.value, d.proven, d.urgent, d.reason = round(r, largest.Value), round(r, d.proven), urgent != nil, growthReason(largest, urgent)
 	if r == model.CPU {
 		d.boostedFrom = lastingCPU(o, p, proposals)
 	}
 	return d
+}
+
+// growthReason is that of the largest proposal, preceded by that of a rollback, or of an emergency that a precaution exceeds.
+func growthReason(largest, urgent *model.Proposal) string {
+	if urgent != nil && (urgent.Back || !largest.Urgent && isPrecaution(largest.Source)) {
+		return joined(urgent.Says, largest.Says)
+	}
+	return largest.Says
 }
 
 // lastingCPU is the CPU request without boosts, once the proposals are applied. It is zero where ending a boost

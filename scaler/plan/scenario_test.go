@@ -506,9 +506,9 @@ func describe(p *model.Plan) string {
 	fmt.Fprintf(&out, "%s: %s\n", verb(p), Explain(p))
 	if p.To != p.From {
 		fmt.Fprintf(&out, "size %s -> %s\n", words(p.From), words(p.To))
-	}
-	if p.BoostedFrom > 0 && p.To != p.From {
-		fmt.Fprintf(&out, "boosted from %dm\n", p.BoostedFrom)
+		if p.BoostedFrom > 0 {
+			fmt.Fprintf(&out, "boosted from %dm\n", p.BoostedFrom)
+		}
 	}
 	if p.Wants != p.To {
 		fmt.Fprintf(&out, "wants %s\n", words(p.Wants))

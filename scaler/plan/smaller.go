@@ -60,10 +60,8 @@ func (c *conclusion) whyNot(r model.Resource) string {
 		case one.Resource != r:
 		case one.Floor && one.Value >= c.o.Size.Steered(r):
 			return one.Says
-		case one.Value > c.o.Size.Steered(r) && r == model.MemoryRequest && c.o.Replaced:
-			return "the request is below the week's peak, and is raised with the next scale-up that replaces the pods"
 		case one.Value > c.o.Size.Steered(r):
-			return "a scale-up is proposed"
+			return c.tooSmall(r)
 		case one.Less:
 			says = "another change takes priority"
 		case strings.HasSuffix(one.Estimator, "-profile"), one.Estimator == "memory-request", r == model.Replicas,
@@ -72,6 +70,14 @@ func (c *conclusion) whyNot(r model.Resource) string {
 		}
 	}
 	return says
+}
+
+// tooSmall explains why a resource for which more is proposed is not scaled down.
+func (c *conclusion) tooSmall(r model.Resource) string {
+	if r == model.MemoryRequest && c.o.Replaced {
+		return "the request is below the week's peak, and is raised with the next scale-up that replaces the pods"
+	}
+	return "a scale-up is proposed"
 }
 
 // Saving is what a smaller size leaves to others, over all pods of a component.

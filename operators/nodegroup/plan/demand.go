@@ -64,18 +64,22 @@ func (t *target) name() string {
 	return t.scaler.Namespace + "/" + t.scaler.Name + "/" + t.component.Name
 }
 
+func (t *target) ownsTenantPod(pod *corev1.Pod) bool {
+	tenant := t.scaler.Name
+	if ref := t.scaler.Spec.TenantCluster; ref != nil {
+		tenant = ref.Name
+	}
+	ofTenant := pod.Labels[v1alpha1.TenantLabel] == tenant && pod.Labels[v1alpha1.FleetLabel] == t.scaler.Namespace
+	if aux, found := auxiliary.Parse(t.component.Name); found {
+		return (ofTenant || aux.Backup != "" && pod.Namespace == t.scaler.Namespace) &&
+			labels.SelectorFromValidatedSet(aux.Selector(tenant)).Matches(labels.Set(pod.Labels))
+	}
+	return ofTenant && pod.Labels[v1alpha1.ComponentLabel] == t.component.Name
+}
+
 func (t *target) owns(pod *corev1.Pod) bool {
 	if len(t.scaler.Spec.Workloads) == 0 {
-		tenant := t.scaler.Name
-		if ref := t.scaler.Spec.TenantCluster; ref != nil {
-			tenant = ref.Name
-		}
-		ofTenant := pod.Labels[v1alpha1.TenantLabel] == tenant && pod.Labels[v1alpha1.FleetLabel] == t.scaler.Namespace
-		if aux, found := auxiliary.Parse(t.component.Name); found {
-			return (ofTenant || aux.Backup != "" && pod.Namespace == t.scaler.Namespace) &&
-				labels.SelectorFromValidatedSet(aux.Selector(tenant)).Matches(labels.Set(pod.Labels))
-		}
-		return ofTenant && pod.Labels[v1alpha1.ComponentLabel] == t.component.Name
+		return t.ownsTenantPod(pod)
 	}
 	if pod.Namespace != t.scaler.Namespace {
 		return false
