@@ -24,10 +24,12 @@ type review struct {
 
 	repos   [2]*repository
 	changed []string // Sorted.
+	first   bool     // The change adds the first manifests, which may bring their exclusions with them.
 }
 
 func (f *Fleet) review(ctx context.Context, before *Fleet) (*review, error) {
 	v := &review{repos: [2]*repository{cmp.Or(before.repo, newRepository(newSource(vfs.NewIndex()))), f.repo}}
+	v.first = len(before.Cells) == 0
 	if err := v.listChanges(ctx); err != nil {
 		return nil, err
 	}

@@ -15,7 +15,7 @@ const changedAndExcluded = "the same change excludes it from review"
 // judgeExclusions reports what a change alters behind the exclusions that it adds. To find that, it renders the new
 // revision again without them.
 func (v *review) judgeExclusions(before, after *Fleet) error {
-	if len(before.Cells) == 0 { // The first manifests of a repository bring their exclusions with them.
+	if v.first {
 		return nil
 	}
 	old, visible := describeAll(before.Cells), describeAll(after.Cells)

@@ -17,7 +17,7 @@ func (v *review) judgeFiles(strays [2]*Fleet) {
 		switch {
 		case !v.isUnread(name):
 		case v.repos[1].excludes(name, false):
-			if !v.repos[0].excludes(name, false) {
+			if !v.first && !v.repos[0].excludes(name, false) {
 				v.addFinding(v.newlyExcludedFile(name))
 			}
 		case v.renderedAsStray(strays, name):
