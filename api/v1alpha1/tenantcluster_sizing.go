@@ -40,7 +40,19 @@ type Sizing struct {
 	// EtcdBackup. Their memory limits are never below the initial ones.
 	//
 	// +optional
-	Auxiliary map[string]AuxiliarySizing `json:"auxiliary,omitempty"`
+	Auxiliary *AuxiliarySizings `json:"auxiliary,omitempty"` // A pointer keeps Sizing comparable.
+}
+
+// AuxiliarySizings holds the sizes of auxiliary containers by name.
+type AuxiliarySizings map[string]AuxiliarySizing
+
+// Lookup returns the size of a container, and whether it has one. The receiver may be nil.
+func (s *AuxiliarySizings) Lookup(name string) (AuxiliarySizing, bool) {
+	if s == nil {
+		return AuxiliarySizing{}, false
+	}
+	size, found := (*s)[name]
+	return size, found
 }
 
 // AuxiliarySizing is the size of a gateway, a tunnel server or a backup agent.

@@ -39,7 +39,8 @@ func (c Component) InitialSize(memoryLimit *resource.Quantity) corev1.ResourceRe
 
 // Size is the initial size with the tenant's spec.sizing on top.
 func (c Component) Size(t *v1alpha1.TenantCluster, initial corev1.ResourceRequirements) corev1.ResourceRequirements {
-	decided, size := t.Spec.Sizing.Auxiliary[c.Name].Resources, *initial.DeepCopy()
+	sizing, _ := t.Spec.Sizing.Auxiliary.Lookup(c.Name)
+	decided, size := sizing.Resources, *initial.DeepCopy()
 	size.Requests, size.Limits = overlay(size.Requests, decided.Requests), overlay(size.Limits, decided.Limits)
 	if decided.Limits.Memory == nil && size.Requests.Memory().Cmp(*size.Limits.Memory()) > 0 {
 		size.Limits[corev1.ResourceMemory] = *size.Requests.Memory()

@@ -28,7 +28,7 @@ func (s *Sizer) admit(ctx context.Context, tc *v1alpha1.TenantCluster, c *sizedC
 	if !c.stored.RefusedSize.Equal(c.decided) {
 		c.stored = c.stored.WithoutRefusal()
 	}
-	_, hasDecision := tc.Spec.Sizing.Auxiliary[c.name]
+	_, hasDecision := tc.Spec.Sizing.Auxiliary.Lookup(c.name)
 	if c.owner == nil || c.ownTemplate && !hasDecision { // no template yet, or it has the initial size in any case
 		c.stored = c.stored.With(c.decided, now).WithoutRefusal()
 		return nil

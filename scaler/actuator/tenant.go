@@ -243,7 +243,8 @@ func Resources(tc *v1alpha1.TenantCluster, component string) v1alpha1.Resources 
 	if s := sizing(tc, component); s != nil {
 		return s.Resources
 	}
-	aux := tc.Spec.Sizing.Auxiliary[component].Resources
+	auxSizing, _ := tc.Spec.Sizing.Auxiliary.Lookup(component)
+	aux := auxSizing.Resources
 	return v1alpha1.Resources{Requests: v1alpha1.Amounts(aux.Requests), Limits: v1alpha1.Amounts(aux.Limits)}
 }
 

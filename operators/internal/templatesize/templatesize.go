@@ -30,7 +30,7 @@ func Of(
 	if t == nil {
 		return initial, nil
 	}
-	if _, decided := t.Spec.Sizing.Auxiliary[c.Name]; !decided {
+	if _, decided := t.Spec.Sizing.Auxiliary.Lookup(c.Name); !decided {
 		return initial, nil
 	}
 	var ns corev1.Namespace
