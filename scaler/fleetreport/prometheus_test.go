@@ -170,7 +170,11 @@ func TestFaultsOfPrometheus(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := httptest.NewServer(http.HandlerFunc(tc.answer))
 			t.Cleanup(s.Close)
-			err := measure(t, fleetreport.PrometheusOptions{URL: s.URL, Timeout: 2 * time.Second}, []report.History{{Component: "etcd"}})
+			timeout := time.Minute // Parsing a large response is slow under the race detector.
+			if tc.says == "deadline exceeded" {
+				timeout = 2 * time.Second
+			}
+			err := measure(t, fleetreport.PrometheusOptions{URL: s.URL, Timeout: timeout}, []report.History{{Component: "etcd"}})
 			if err == nil || !strings.Contains(err.Error(), tc.says) {
 				t.Errorf("says %v, not %q", err, tc.says)
 			}
