@@ -13,6 +13,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/scaler/actuator"
+	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/internal/history"
 	"github.com/metapilot/metapilot/scaler/internal/observe"
@@ -93,7 +94,10 @@ func (r *Reconciler) execute(
 func (r *Reconciler) apply(ctx context.Context, t *target.Target, d *decision, liveTenant actuator.Reading) error {
 	c := d.observation.Component
 	if c.Workload != nil {
-		generation, err := r.workloadActuator().Apply(ctx, c.Workload, c.Container, convert.ResourcesToAPI(d.plan.To))
+		if !d.changesTemplate() {
+			return nil // resizePods applies the boost
+		}
+		generation, err := r.workloadActuator().Apply(ctx, c.Workload, c.Container, d.templateResources())
 		if err == nil {
 			r.writes.Record(c.Workload.GetUID(), generation)
 		}
@@ -142,6 +146,7 @@ func (r *Reconciler) resizePods(
 	workloads := r.workloadActuator()
 	if observe.SizedByScaler(state) {
 		workloads.Rescue = model.IsRescue(state.Carried.Source)
+		workloads.BoostedFrom = convert.BoostedFromToAPI(boost.Base(state))
 		size := convert.ResourcesToAPI(state.Size)
 		recheck, err = workloads.Resize(ctx, c.Workload, c.Container, c.Pods, size, state.Carried.At)
 	}

@@ -9,6 +9,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/internal/budget"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/internal/observe"
@@ -36,6 +37,15 @@ type decision struct {
 func (d *decision) replan() { d.plan = plan.Decide(&d.input, &d.policy) }
 
 func (d *decision) usage() budget.Usage { return budget.UsageOf(&d.input, &d.plan) }
+
+func (d *decision) changesTemplate() bool {
+	return boost.ChangesTemplate(&d.input, d.plan.To, d.plan.BoostedFrom)
+}
+
+// templateResources returns the planned size for a plain workload's pod template.
+func (d *decision) templateResources() v1alpha1.Resources {
+	return convert.ResourcesToAPI(boost.Lasting(d.plan.To, d.plan.BoostedFrom))
+}
 
 // decide plans all components. It first decides from the observation alone, and loads quotas, nodes and the fleet's
 // disruptions only where they could change the plan. In a large fleet that is a few components at a time.
@@ -153,10 +163,10 @@ func (r *Reconciler) preflight(ctx context.Context, d *decision) error {
 	c := d.observation.Component
 	for range maxPreflights {
 		isRollback := d.plan.Decision == model.Revert && d.plan.Source != model.SourceRestore
-		if c.Workload == nil || !d.plan.Acts() || isRollback {
+		if c.Workload == nil || !d.plan.Acts() || isRollback || !d.changesTemplate() {
 			return nil
 		}
-		rejected, err := r.workloadActuator().Preflight(ctx, c.Workload, c.Container, c.Pods, convert.ResourcesToAPI(d.plan.To))
+		rejected, err := r.workloadActuator().Preflight(ctx, c.Workload, c.Container, c.Pods, d.templateResources())
 		if err != nil { // quotas and LimitRanges are accounted for, and each pod deletion has its own check
 			ctrl.LoggerFrom(ctx).Error(err, "Admission dry run failed; applying the size without it", "component", c.Name)
 		}

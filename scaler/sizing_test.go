@@ -18,6 +18,7 @@ func TestRequestsAndBoostsOnAPIServer(t *testing.T) {
 	s := &slowWorld{newWorld(t, env.Config, c), c}
 	for name, run := range map[string]func(*testing.T, *slowWorld){
 		"a boost ends, also after a restart of the scaler": endsABoost,
+		"a plain workload is boosted without a rollout":    boostsPlainWorkloadInPlace,
 		"the memory request rises under mode.up":           raisesMemoryRequest,
 		"the API server grows with a rescued etcd":         growsWithEtcd,
 		"the target exceedance reaches the profile":        publishesTargetExceedance,
@@ -64,6 +65,47 @@ func endsABoost(t *testing.T, s *slowWorld) {
 	s.awaitBoostedFrom(t, "boosted", "<nil>")
 	if r := s.awaitRecord(t, "boosted", v1alpha1.DecisionFollow, 1); r.Spec.Source != "boost" || r.Spec.DryRun {
 		t.Errorf("the record is %+v", r.Spec)
+	}
+}
+
+func boostsPlainWorkloadInPlace(t *testing.T, s *slowWorld) {
+	small := size("100m", "320Mi", "1Gi")
+	d, pod := s.deploymentOf(t, "busy", small), s.podOfWorkload(t, "busy", small)
+	awaitCPU := func(want string) {
+		t.Helper()
+		eventually(t, func() string {
+			s.get(t, pod)
+			if got := pod.Spec.Containers[0].Resources.Requests.Cpu().String(); got != want {
+				return fmt.Sprintf("the pod requests %s, want %s:%s", got, want, words(s.records(t, "busy")))
+			}
+			return ""
+		})
+		s.runs(t, pod)
+	}
+	s.meter.uses(pod, "120m", "200Mi")
+	s.scalerOf(t, "busy", named("", "busy"))
+	awaitCPU("200m")
+	if s.get(t, d); d.Generation != 1 || s.awaitRecord(t, "busy", v1alpha1.DecisionUp, 1).Spec.Disruptive {
+		t.Errorf("the boost replaces the pods: %+v", d.Spec.Template.Spec.Containers[1].Resources)
+	}
+
+	// A rescue writes the template, still without the boost.
+	s.kills(t, pod)
+	s.awaitTemplate(t, d, &d.Spec.Template, "1536Mi")
+	if got := d.Spec.Template.Spec.Containers[1].Resources.Requests.Cpu().String(); got != "100m" {
+		t.Errorf("after a rescue the template requests %s", got)
+	}
+	s.remove(t, pod)
+	pod = s.podOfWorkload(t, "busy", d.Spec.Template.Spec.Containers[1].Resources)
+	awaitCPU("200m")
+
+	s.meter.uses(pod, "30m", "200Mi")
+	s.stop()
+	s.start()
+	s.pass(t, 16*time.Minute, pod)
+	awaitCPU("100m")
+	if s.get(t, d); d.Generation != 2 {
+		t.Errorf("the Deployment has generation %d, want only the rescue's change", d.Generation)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/clock"
@@ -27,6 +28,8 @@ type Workload struct {
 	Clock  clock.PassiveClock
 	// Rescue allows Resize to shorten the grace period of a pod that hangs at its old memory limit.
 	Rescue bool
+	// BoostedFrom is the template's CPU request while Resize gives the pods a larger one. No pod is replaced for that.
+	BoostedFrom *resource.Quantity
 }
 
 // Apply writes the size into the template and returns the generation that has it. The workload's controller replaces
@@ -80,15 +83,19 @@ func (a Workload) Resize(
 	ctx context.Context, workload client.Object, container string, pods []*corev1.Pod, size v1alpha1.Resources, since time.Time,
 ) (again time.Duration, problem error) {
 	next := podresize.Replacement{Owner: workload, Container: container, Size: Requirements(size), Since: since, KeepGracePeriod: !a.Rescue}
+	if a.BoostedFrom != nil {
+		next.Size.Requests[corev1.ResourceCPU] = *a.BoostedFrom
+	}
 	now := a.Clock.Now()
 	var members []rollout.Member
 	for _, pod := range pods {
-		progress, err := podresize.Advance(ctx, a.Client, pod, container, next.Size, now)
+		progress, err := podresize.Advance(ctx, a.Client, pod, container, Requirements(size), now)
 		problem = errors.Join(problem, client.IgnoreNotFound(err), podresize.Expedite(ctx, a.Client, pod, next, now))
 		if wait := progress.RequeueAfter; wait > 0 && (again == 0 || wait < again) {
 			again = wait
 		}
-		members = append(members, member(workload, pod, container, progress.Step == podresize.Recreate && !next.Covers(pod)))
+		outdated := progress.Step == podresize.Recreate && benefits(pod, next, now)
+		members = append(members, member(workload, pod, container, outdated))
 	}
 	for range Replicas(workload) - len(members) {
 		members = append(members, rollout.Member{Ending: true}) // until its pod is there
@@ -99,6 +106,11 @@ func (a Workload) Resize(
 		problem = errors.Join(problem, err)
 	}
 	return again, problem
+}
+
+// benefits reports whether a pod lacks something that its replacement would have.
+func benefits(pod *corev1.Pod, next podresize.Replacement, now time.Time) bool {
+	return !next.Covers(pod) && podresize.Assess(pod, next.Container, next.Size, now).Step != podresize.Done
 }
 
 // Template returns the pod template of a Deployment or StatefulSet.

@@ -16,7 +16,7 @@ func startup(o *model.Observed, p *model.Policy) model.Proposal {
 	switch {
 	case !p.CPU.Enabled:
 		return abstain(model.CPU, disabled("sources.cpu"))
-	case o.Replaced:
+	case !boost.InPlace(o):
 		return abstain(model.CPU, "changing the request would replace the pods")
 	case have == 0 || have >= want:
 		return abstain(model.CPU, "the request needs no boost for a start")
@@ -42,7 +42,7 @@ func saturation(o *model.Observed, p *model.Policy) model.Proposal {
 	switch {
 	case !p.CPU.Enabled:
 		return abstain(model.CPU, disabled("sources.cpu"))
-	case o.Replaced:
+	case !boost.InPlace(o):
 		return abstain(model.CPU, "changing the request would replace the pods")
 	case have == 0 || want == 0:
 		return abstain(model.CPU, "the request needs no boost on a saturated node")

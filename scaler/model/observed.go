@@ -12,6 +12,7 @@ type Observed struct {
 	Target     string // identifies what the component belongs to
 	Quorum     bool   // its pods are members of a quorum
 	Replaced   bool   // writing its size replaces its pods
+	Resizable  bool   // although Replaced, its running pods can get a CPU boost that is not written
 	Replicas   int    // how many pods it should have; 0 if that is not known
 	Asked      int    // how many the user asks for at least, where their number is decided
 	Extra      bool   // it has more than anybody asks for, of which one may go

@@ -25,7 +25,7 @@ func Decide(o *model.Observed, p *model.Policy) model.Plan {
 		{override(o, model.Memory), override(o, model.CPU)},
 		{grow(o, p, model.Memory, all), grow(o, p, model.CPU, all), grow(o, p, model.MemoryRequest, all), grow(o, p, model.Replicas, all)},
 		{restart(c.plan.Debt)},
-		{release(all)},
+		{release(o, all)},
 		{shrink(o, p, model.Memory, all), shrink(o, p, model.MemoryRequest, all), shrink(o, p, model.CPU, all)},
 	} {
 		for _, d := range drafts {
@@ -114,7 +114,7 @@ func (c *conclusion) superfluous(d *draft) bool {
 	if d.resource != model.MemoryRequest || d.decision != model.Up {
 		return false
 	}
-	return d.value <= c.plan.To.Requests.Memory || c.o.Replaced && !d.urgent && c.done == nil
+	return d.value <= c.plan.To.Requests.Memory || c.o.Replaced && !d.urgent && (c.done == nil || !c.done.replacesPods())
 }
 
 // end says what it comes to when nothing is to be done, and whether that is news.

@@ -44,6 +44,14 @@ func (d *draft) raisesRequest() bool {
 // releases reports whether the draft reduces a CPU boost.
 func (d *draft) releases() bool { return d.source == boost.SourceRelease }
 
+// replacesPods reports whether applying the draft causes a rollout.
+func (d *draft) replacesPods() bool {
+	if d.resource == model.CPU {
+		return boost.ChangesTemplate(d.o, d.o.Size.With(model.CPU, d.value, 0), d.boostedFrom)
+	}
+	return d.decision == model.Restart || d.o.Replaced
+}
+
 // size is what the draft makes of a size.
 func (d *draft) size(on model.Size) model.Size {
 	switch d.decision {

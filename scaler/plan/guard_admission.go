@@ -32,7 +32,7 @@ func guardAdmission(d *draft) model.Verdict {
 // fitting chooses how much of a quota the draft may use. Room for a surge pod is required if the change replaces pods.
 // An in-place change leaves that room for later rollouts, unless it is gone already or a rescue needs it.
 func (d *draft) fitting() fitting {
-	f := fitting{o: d.o, from: d.on, surge: true, whole: d.o.Replaced || d.decision == model.Restart}
+	f := fitting{o: d.o, from: d.on, surge: true, whole: d.replacesPods()}
 	if f.whole {
 		return f
 	}

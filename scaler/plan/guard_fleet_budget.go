@@ -21,7 +21,7 @@ func guardFleetBudget(d *draft) model.Verdict {
 	if d.raisesRequest() && d.o.RequestsWait != "" {
 		return hold(d.o.RequestsWait)
 	}
-	if d.urgent || d.decision != model.Restart && !d.o.Replaced {
+	if d.urgent || !d.replacesPods() {
 		return passed
 	}
 	return withinMoves(d)

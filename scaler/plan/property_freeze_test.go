@@ -47,7 +47,7 @@ func growsAllTheSame(r model.Resource, o *model.Observed, p *model.Policy) bool 
 func checkRescue(t *testing.T, seed uint64, r model.Resource, free, frozen *model.Plan, inPlace bool) bool {
 	t.Helper()
 	may := inPlace || slices.ContainsFunc(frozen.Proposals, func(one model.Proposal) bool {
-		return one.Resource == r && (one.Urgent || isPrecaution(one.Source))
+		return one.Resource == r && !one.Floor && (one.Urgent || isPrecaution(one.Source))
 	})
 	grown := frozen.Decision == model.Up && frozen.To.Steered(r) > frozen.From.Steered(r)
 	if grown && !may {

@@ -50,7 +50,7 @@ func growthReason(largest, urgent *model.Proposal) string {
 // lastingCPU is the CPU request without boosts, once the proposals are applied. It is zero where ending a boost
 // would replace the pods. With follow, a request that rose for usage is no boost, because follow lowers it again.
 func lastingCPU(o *model.Observed, p *model.Policy, proposals []model.Proposal) int64 {
-	if o.Replaced {
+	if !boost.InPlace(o) {
 		return 0
 	}
 	lasting := cmp.Or(boost.Base(o), o.Size.Requests.CPU)
@@ -65,15 +65,19 @@ func lastingCPU(o *model.Observed, p *model.Policy, proposals []model.Proposal) 
 }
 
 // release drafts the next step back from a CPU boost.
-func release(proposals []model.Proposal) *draft {
+func release(o *model.Observed, proposals []model.Proposal) *draft {
 	i := slices.IndexFunc(proposals, func(one model.Proposal) bool { return one.Source == boost.SourceRelease })
 	if i < 0 {
 		return nil
 	}
 	one := &proposals[i]
+	base := one.Proven
+	if o.Replaced { // the template keeps its request
+		base = boost.Base(o)
+	}
 	return &draft{
 		decision: model.Follow, resource: model.CPU, value: one.Value, step: 100, reason: one.Says, source: one.Source,
-		boostedFrom: one.Proven,
+		boostedFrom: base,
 	}
 }
 

@@ -112,7 +112,7 @@ func crowdedOut(o *model.Observed) *draft {
 				pod.Name+": "+pod.Says
 		}
 	}
-	if o.Replaced || back == o.Size {
+	if back == o.Size || boost.ChangesTemplate(o, back, boost.Base(o)) {
 		return nil
 	}
 	return &draft{decision: model.Revert, back: back, urgent: true, reason: why}

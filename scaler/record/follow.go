@@ -263,6 +263,9 @@ func (f *follower) check(kills int32) {
 			return
 		case check.name == early && (f.unread() || f.unmeasured()) && f.o.Now.Before(effect.Add(f.p.LateCheck)):
 			return // until the symptom can be measured
+		case f.probeFailedBefore(check.at):
+			f.again = probeRecheck
+			return
 		default:
 			f.status.Phase = v1alpha1.PhaseVerified
 			if !f.say(check.name, kills) {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/scaler/estimator"
+	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
@@ -82,7 +83,7 @@ func Saving(o *model.Observed, from, to model.Size) *v1alpha1.Saving {
 
 // Disruptive tells whether pods are replaced to carry a plan out.
 func Disruptive(o *model.Observed, p *model.Plan) bool {
-	return !p.DryRun && (p.Decision == model.Restart || o.Replaced && p.Decision != model.Hold)
+	return !p.DryRun && (p.Decision == model.Restart || p.Decision != model.Hold && boost.ChangesTemplate(o, p.To, p.BoostedFrom))
 }
 
 // label is the component's name as far as a label takes it.

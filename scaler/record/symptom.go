@@ -33,6 +33,15 @@ func (f *follower) symptoms(check string) (all []string) {
 	return all
 }
 
+// probeRecheck is how often a check that waits for the next probe is retried.
+const probeRecheck = 15 * time.Second
+
+// probeFailedBefore reports that the last probe failed, but before a check was due: the tenant may have recovered
+// since. The wait is bounded, because a result that is too old becomes unknown.
+func (f *follower) probeFailedBefore(due time.Time) bool {
+	return f.spec.Decision == v1alpha1.DecisionUp && f.p.Probe && f.o.Probe.Failing && f.o.Probe.At.Before(due)
+}
+
 // otherKill describes the last termination since the decision, if that is not counted as a kill at the decided limit.
 func (f *follower) otherKill() []string {
 	if n := len(f.o.Kills); n > 0 {

@@ -43,7 +43,10 @@ func TestScaleUpIsVerifiedOnlyIfTheSymptomEnded(t *testing.T) {
 		"more memory, then an exit": {[]func(*past){exit}, v1alpha1.PhaseEscalated, "the scale-up was insufficient"},
 		"still thrashing":           {[]func(*past){thrashing}, v1alpha1.PhaseDegraded, "is thrashing"},
 		"the probe still fails": {
-			[]func(*past){func(h *past) { h.o.Probe = model.Probe{Failing: true, Says: "timeout"} }}, v1alpha1.PhaseDegraded, "API probe is failing: timeout",
+			[]func(*past){func(h *past) { h.o.Probe = model.Probe{Failing: true, Says: "timeout", At: h.o.Now} }}, v1alpha1.PhaseDegraded, "API probe is failing: timeout",
+		},
+		"the probe failed before the check was due": {
+			[]func(*past){func(h *past) { h.o.Probe = model.Probe{Failing: true, Says: "timeout", At: noon} }}, v1alpha1.PhaseEffective, "",
 		},
 		"a later rescue ended it": {
 			[]func(*past){func(h *past) { h.o.Size, h.o.Grown = memory(768, 1536), noon.Add(time.Minute) }}, v1alpha1.PhaseSuperseded, "raised again, to 1536Mi",

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/scaler/estimator"
+	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
 )
@@ -222,6 +223,7 @@ func (r *Run) hold(held *model.Verdict) {
 func (r *Run) act(p *model.Plan) {
 	o := &r.o
 	r.wait = minute
+	replacesPods := p.Decision == model.Restart || boost.ChangesTemplate(o, p.To, p.BoostedFrom)
 	switch p.Decision {
 	case model.Up:
 		o.Grown = o.Now
@@ -243,7 +245,7 @@ func (r *Run) act(p *model.Plan) {
 	if p.Decision == model.Down {
 		o.Lowered.Had = o.Now
 	}
-	if p.Decision == model.Restart || o.Replaced {
+	if replacesPods {
 		o.Moves = append(o.Moves[max(0, len(o.Moves)-kept):], o.Now)
 		r.step.Restarts++
 		r.totals.Restarts++

@@ -54,7 +54,7 @@ func New(c Component, config Config) *Run {
 	c.Replicas, c.Size = max(c.Replicas, 1), c.Size.Pod() // what each of more or fewer pods would need, no history tells
 	r := &Run{config: config, component: c}
 	r.o = model.Observed{
-		Now: config.From, Component: c.Name, Quorum: c.Quorum, Replaced: c.Replaced, Replicas: c.Replicas, Size: c.Size, Scale: c.Scale, BySize: c.BySize,
+		Now: config.From, Component: c.Name, Quorum: c.Quorum, Replaced: c.Replaced, Resizable: true, Replicas: c.Replicas, Size: c.Size, Scale: c.Scale, BySize: c.BySize,
 		Pods: make([]model.Pod, c.Replicas),
 	}
 	if !c.Replaced { // the cluster-scaler does not know it of a plain workload

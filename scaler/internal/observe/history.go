@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/internal/drift"
 	"github.com/metapilot/metapilot/scaler/internal/target"
@@ -46,6 +47,10 @@ func (obs *Observation) addHistory(records []*v1alpha1.ScalingRecord) {
 		}
 		o.Kills = mergeKills(o.Kills, r.Spec.Kills)
 	}
+	lasting := boost.Lasting(o.Carried.To, o.Carried.BoostedFrom)
+	if obs.Component.Workload != nil && lasting == o.Size { // the template lacks the boost
+		o.Size = o.Carried.To
+	}
 	o.DateChanges()
 	if o.Carried.To == o.Size {
 		return
@@ -54,7 +59,7 @@ func (obs *Observation) addHistory(records []*v1alpha1.ScalingRecord) {
 		o.Grown = o.Now
 	}
 	if obs.Component.Workload != nil && o.Carried.Stored {
-		o.Drift = drift.Of(obs.Component.TemplateSize, o.Carried.To, records, o.Now)
+		o.Drift = drift.Of(obs.Component.TemplateSize, lasting, records, o.Now)
 		obs.yieldToOtherManager()
 	}
 }

@@ -124,7 +124,7 @@ func newObservation(cs *v1alpha1.ClusterScaler, t *target.Target, c *target.Comp
 		Observed: model.Observed{
 			Now: now, Component: c.Name, Target: string(c.UID), Born: c.Created,
 			Quorum: c.Quorum, Size: c.Size, Initial: c.Initial, Replicas: c.Replicas, Replaced: c.Workload != nil,
-			Foreign: c.ForeignManager, Restarted: c.RestartedAt, Restarting: c.Restarting(now),
+			Resizable: c.Resizable, Foreign: c.ForeignManager, Restarted: c.RestartedAt, Restarting: c.Restarting(now),
 			Stuck: t.Immutable, Windows: t.Maintenance, Freeze: t.Freeze,
 			Override: convert.OverrideFromAPI(cs, c.Name, now),
 			Kills:    mergeKills(nil, previous.Kills),

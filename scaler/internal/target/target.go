@@ -81,6 +81,7 @@ type Component struct {
 	// These are set only for a plain workload.
 	Workload     client.Object
 	TemplateSize model.Size // as written in the pod template, without defaults
+	Resizable    bool       // its container keeps running when its CPU is resized
 }
 
 // restartTimeout is how long a restart may take before another one can be requested.

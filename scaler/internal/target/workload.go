@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -101,6 +102,8 @@ func (r *Resolver) findWorkload(ctx context.Context, namespace string, ref v1alp
 		Selector:     selector,
 		Workload:     workload,
 		TemplateSize: size,
+		Resizable: !slices.Contains(container.ResizePolicy,
+			corev1.ContainerResizePolicy{ResourceName: corev1.ResourceCPU, RestartPolicy: corev1.RestartContainer}),
 	}, nil
 }
 
