@@ -22,8 +22,7 @@ var plain = slices.DeleteFunc(slices.Clone(estimator.All), func(e estimator.Esti
 // calm: nothing calls for more, for a restart or for a step back, so that a decision can only be to stay or to go down.
 func (r *Run) calm() bool {
 	o, p := &r.o, &r.policy
-	if o.Metrics != "" || !r.down.until.IsZero() || boost.Base(o) > 0 ||
-		asks(o, p, model.CPU) || asks(o, p, model.Memory) || !o.Replaced && estimator.Asks(o, p, model.MemoryRequest) {
+	if o.Metrics != "" || !r.down.until.IsZero() || boost.Base(o) > 0 || r.asks() {
 		return false
 	}
 	if _, watched := estimator.Watched(o, p); watched || plan.Debt(o, p) != "" {
@@ -37,10 +36,31 @@ func (r *Run) calm() bool {
 	return true
 }
 
-// asks: more of a resource is recommended than there is, or others of its scale need more.
-func asks(o *model.Observed, p *model.Policy, r model.Resource) bool {
-	have := o.Size.Steered(r)
-	return estimator.Asks(o, p, r) || p.BySize && max(o.BySize.Floor.Of(r), o.BySize.Fleet.Of(r).Amount) > have
+// asks reports whether the profile or the size table calls for a scale-up that the tolerance does not hold.
+func (r *Run) asks() bool {
+	o, p := &r.o, &r.policy
+	for i, of := range [...]model.Resource{model.CPU, model.Memory} {
+		if p.BySize && max(o.BySize.Floor.Of(of), o.BySize.Fleet.Of(of).Amount) > o.Size.Steered(of) {
+			return true
+		}
+		if r.tolerated[i] = estimator.Asks(o, p, of); r.tolerated[i] && !tolerates(o, p, of) {
+			return true
+		}
+	}
+	return !o.Replaced && estimator.Asks(o, p, model.MemoryRequest)
+}
+
+// tolerates reports whether the profile proposes an increase within the tolerance. Requests stay close to their
+// recommendations, so that is a common state, and it lasts.
+func tolerates(o *model.Observed, p *model.Policy, of model.Resource) bool {
+	propose, grain := estimator.CPUProfile, int64(10)
+	if of == model.Memory {
+		if propose, grain = estimator.MemoryProfile, 1<<20; p.Follow && estimator.ListRoom(o, p).Value > o.Size.Steered(of) {
+			return false
+		}
+	}
+	have, value := o.Size.Steered(of), propose(o, p).Value
+	return value > have && ((value+grain-1)/grain*grain-have)*100 < have*p.Tolerance
 }
 
 // mood is all that a calm decision rests on beside the time. In the same one it is the same, until something that it has named is over.
@@ -50,8 +70,9 @@ type mood struct {
 	size        model.Size
 	killed      int
 	cpu, memory wish
-	request     wish  // for a lower memory request
-	headroom    int64 // for lists, which a wish for a lower limit stops at
+	request     wish    // for a lower memory request
+	tolerated   [2]bool // more CPU or memory is recommended, within the tolerance
+	headroom    int64   // for lists, which a wish for a lower limit stops at
 	windows     model.Maintenance
 	freeze      model.Freeze
 	turn        model.Turn
@@ -69,7 +90,7 @@ const deep = -1
 func (r *Run) feel(given *model.Policy) mood {
 	o, p := &r.o, &r.policy
 	r.spells = model.Spells{CPU: spell(o, p, model.CPU), Memory: spell(o, p, model.Memory), MemoryRequest: spell(o, p, model.MemoryRequest)}
-	m := mood{calm: true, policy: given, size: o.Size, killed: r.killed, cpu: r.wish(model.CPU), memory: r.wish(model.Memory), request: r.wish(model.MemoryRequest)}
+	m := mood{calm: true, policy: given, size: o.Size, killed: r.killed, tolerated: r.tolerated, cpu: r.wish(model.CPU), memory: r.wish(model.Memory), request: r.wish(model.MemoryRequest)}
 	if m.memory.to != 0 {
 		m.headroom = estimator.ListRoom(o, p).Value
 	}
@@ -81,13 +102,18 @@ func (r *Run) feel(given *model.Policy) mood {
 }
 
 // rests: there is no wish at all, and plan.Decide would say so in many words.
-func (m *mood) rests() bool { return m.calm && m.cpu.to == 0 && m.memory.to == 0 && m.request.to == 0 }
+func (m *mood) rests() bool {
+	return m.calm && m.tolerated == [2]bool{} && m.cpu.to == 0 && m.memory.to == 0 && m.request.to == 0
+}
 
 // wish for less of a resource, as the estimator by profile proposes it.
 func (r *Run) wish(of model.Resource) wish {
 	o, p, s := &r.o, &r.policy, r.spells.Of(of)
+	if s.Since.IsZero() {
+		return wish{}
+	}
 	have, shrinks := o.Size.Steered(of), estimator.Shrinks(o, p, of)
-	if s.Since.IsZero() || o.Now.Sub(s.Since) < shrinks.Window {
+	if o.Now.Sub(s.Since) < shrinks.Window {
 		return wish{}
 	}
 	to := estimator.Enough(o, p, of, s)
@@ -105,9 +131,10 @@ var coarse = model.Amounts{CPU: 20, Memory: 2 << 20}
 
 // spell is the estimator's, without the words that say why there is none.
 func spell(o *model.Observed, p *model.Policy, r model.Resource) model.Idle {
-	s := estimator.Shrinks(o, p, r)
-	if o.Idle.Of(r).Since.IsZero() && (o.Profile.Of(r).Target == 0 || s.Needs*100 >= o.Size.Steered(r)*s.Below) {
-		return model.Idle{}
+	if o.Idle.Of(r).Since.IsZero() {
+		if s := estimator.Shrinks(o, p, r); o.Profile.Of(r).Target == 0 || s.Needs*100 >= o.Size.Steered(r)*s.Below {
+			return model.Idle{}
+		}
 	}
 	return estimator.NextIdle(o, p, r)
 }
