@@ -1,15 +1,17 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
+	"slices"
 	"strconv"
 
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/util/validation"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -30,47 +32,52 @@ func topCommand(o *options) *cobra.Command {
 
 // topClientsOptions are the flags of top clients.
 type topClientsOptions struct {
-	auditLog, traces string
+	auditLog, traces []string
 	limit            int
 }
 
 func topClientsCommand(o *options) *cobra.Command {
 	var t topClientsOptions
 	cmd := &cobra.Command{
-		Use:   "clients [TENANT]",
-		Short: "Rank users and user agents by the cost of their list requests",
-		Long: `Rank users and user agents by the cost of their list requests: the time spent serving them.
+		Use:   "clients [TENANT | FILE...]",
+		Short: "Rank users and user agents by the cost of their lists, watches and writes",
+		Long: `Rank users and user agents by the cost of their lists, watches and writes: the time spent serving
+them. Many users that run the same program are one row, such as system:node:*.
 
 For a TENANT, the figures of the last minute come from its API gateways, by port forwarding through
 the meta cluster. That works while the tenant's API is overloaded or down.
 
-Without a gateway, rank an audit log or the API server's traces of slow requests. Neither has
-response sizes, and traces name no user.`,
+Without a gateway, rank audit logs or the API server's traces of slow requests. Neither has
+response sizes, and traces name no user. Logs may be gzipped, and wrapped by a cloud's log export,
+the audit webhook or a container runtime.`,
 		Example: `  metapilot top clients demo -n fleet
-  metapilot top clients --audit-log audit.log.gz
+  metapilot top clients --audit-log audit-*.log.gz
   kubectl -n kube-system logs kube-apiserver-0 | metapilot top clients --traces -`,
-		Args: cobra.MaximumNArgs(1),
+		Args: cobra.ArbitraryArgs,
 	}
-	cmd.Flags().StringVar(&t.auditLog, "audit-log", "", "Rank this audit log (JSON lines, optionally gzipped; - for stdin).")
-	cmd.Flags().StringVar(&t.traces, "traces", "", "Rank the traces in this API server log (optionally gzipped; - for stdin).")
+	cmd.Flags().StringArrayVar(&t.auditLog, "audit-log", nil, "Rank this audit log (a file, a glob, or - for stdin). May be repeated.")
+	cmd.Flags().StringArrayVar(&t.traces, "traces", nil,
+		"Rank the traces in this API server log (a file, a glob, or - for stdin). May be repeated.")
 	addLimitFlag(cmd.Flags(), &t.limit, 20, "Maximum number of clients in the table.")
 	return runWithOutput(cmd, func(cmd *cobra.Command, args []string) (result, error) {
 		if err := checkLimit(t.limit); err != nil {
 			return result{}, err
 		}
 		ranking, err := t.rank(cmd, o, args)
+		ranking.Clients = listcost.Fold(ranking.Clients, listcost.Alike)
 		return result{data: ranking, text: func(out *render.Text) { writeRanking(out, &ranking, t.limit) }}, err
 	})
 }
 
 func (t *topClientsOptions) rank(cmd *cobra.Command, o *options, args []string) (gatewaytop.Ranking, error) {
-	switch {
-	case len(args) == 1 && t.auditLog == "" && t.traces == "":
+	switch audit, traces := len(t.auditLog) > 0, len(t.traces) > 0; {
+	case len(args) == 1 && !audit && !traces:
 		return rankTenant(cmd.Context(), o, args[0])
-	case len(args) == 0 && t.auditLog != "" && t.traces == "":
-		return rankLog(cmd.InOrStdin(), t.auditLog, listcost.ReadAuditLog)
-	case len(args) == 0 && t.auditLog == "" && t.traces != "":
-		return rankLog(cmd.InOrStdin(), t.traces, listcost.ReadTraces)
+	case slices.ContainsFunc(args, isNoFile): // The shell makes arguments of the further files of a glob.
+	case audit && !traces:
+		return rankLogs(cmd.InOrStdin(), slices.Concat(t.auditLog, args), listcost.ReadAuditLog)
+	case traces && !audit:
+		return rankLogs(cmd.InOrStdin(), slices.Concat(t.traces, args), listcost.ReadTraces)
 	}
 	return gatewaytop.Ranking{}, errors.New("specify exactly one of TENANT, --audit-log and --traces")
 }
@@ -98,28 +105,15 @@ func rankTenant(ctx context.Context, o *options, name string) (none gatewaytop.R
 	return gatewaytop.Collect(ctx, c, dial, &tc)
 }
 
-func rankLog(in io.Reader, name string, read func(io.Reader) (listcost.Log, error)) (r gatewaytop.Ranking, _ error) {
-	if name != "-" {
-		file, err := os.Open(name)
-		if err != nil {
-			return r, err
-		}
-		defer file.Close()
-		in = file
-	}
-	log, err := read(in)
-	if err != nil {
-		return r, fmt.Errorf("reading %s: %w", name, err)
-	}
-	if r.Clients = log.Clients; log.Skipped > 0 {
-		r.Warnings = []string{"skipped " + render.Count(log.Skipped, "malformed line")}
-	}
-	return r, nil
+// isNoFile reports whether an argument is likely the name of a tenant.
+func isNoFile(arg string) bool {
+	_, err := os.Stat(arg)
+	return err != nil && len(validation.IsDNS1123Label(arg)) == 0
 }
 
 func writeRanking(out *render.Text, r *gatewaytop.Ranking, limit int) {
 	if r.Gateways > 0 {
-		out.Linef("Lists in the last %.0f s on %s:", r.WindowSeconds, render.Count(r.Gateways, "API server"))
+		out.Linef("Requests in the last %.0f s on %s:", r.WindowSeconds, render.Count(r.Gateways, "API server"))
 	}
 	table := clientTable(r.Clients)
 	table.Limit(limit)
@@ -146,9 +140,9 @@ func clientTable(clients []listcost.Usage) *render.Table {
 	number := func(name string, layout render.Layout) render.Column {
 		return render.Column{Name: name, Numeric: true, Layout: layout}
 	}
-	table := &render.Table{Empty: "No list requests.", Columns: []render.Column{
-		wrappedColumn("User"), wrappedColumn("User agent"), column("Resource"),
-		number("Share", render.Fixed), number("Seconds", render.Fixed), number("Lists", render.Fixed),
+	table := &render.Table{Empty: "No lists, watches or writes.", Columns: []render.Column{
+		wrappedColumn("User"), wrappedColumn("User agent"), column("Verb"), column("Resource"),
+		number("Share", render.Fixed), number("Seconds", render.Fixed), number("Count", render.Fixed),
 		number("MiB", render.Fixed), number("429s", render.Fixed),
 		number("Rewritten", render.WideOnly), number("Waited", render.WideOnly),
 	}}
@@ -158,7 +152,7 @@ func clientTable(clients []listcost.Usage) *render.Table {
 		if c.Bytes > 0 {
 			size = fmt.Sprintf("%.1f", float64(c.Bytes)/(1<<20))
 		}
-		table.Add(c.User, render.OrDash(c.UserAgent), render.OrDash(c.Resource),
+		table.Add(c.User, render.OrDash(c.UserAgent), cmp.Or(c.Verb, "list"), render.OrDash(c.Resource),
 			fmt.Sprintf("%.0f%%", c.Seconds/total*100), fmt.Sprintf("%.1f", c.Seconds), strconv.FormatInt(c.Requests, 10),
 			size, strconv.FormatInt(c.Rejected, 10), strconv.FormatInt(c.Rewritten, 10), fmt.Sprintf("%.1fs", c.WaitSeconds))
 	}

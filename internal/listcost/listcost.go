@@ -1,7 +1,7 @@
-// Package listcost ranks the clients of an API server by the cost of their list requests. The figures come from API
+// Package listcost ranks the clients of an API server by the cost of their lists, watches and writes. The figures come from API
 // gateways, from an audit log or from trace lines; all of them yield the same Usage, in bounded memory.
 //
-// The cost of a list is the time that it took to serve, because every source has it and it covers both large responses
+// The cost of a request is the time that it took to serve, because every source has it and it covers both large responses
 // and long scans.
 package listcost
 
@@ -29,16 +29,29 @@ const (
 	maxResource  = 63
 )
 
-// Key identifies a client and the resource that it lists.
+// Key identifies a client and what it does to a resource.
 type Key struct {
 	User      string `json:"user"`
 	UserAgent string `json:"userAgent"`
 	Resource  string `json:"resource"`
+	// Verb is watch, create, update, patch or delete; empty for lists.
+	Verb string `json:"verb,omitempty"`
+}
+
+// WithVerb returns the key for a verb of the Kubernetes API.
+func (k Key) WithVerb(verb string) Key {
+	switch k.Verb = verb; verb {
+	case "list":
+		k.Verb = ""
+	case "deletecollection":
+		k.Verb = "delete"
+	}
+	return k
 }
 
 // NewKey returns a key of bounded size that is safe to print.
 func NewKey(user, userAgent, resource string) Key {
-	return Key{Printable(user, maxUser), Printable(userAgent, maxUserAgent), Printable(resource, maxResource)}
+	return Key{User: Printable(user, maxUser), UserAgent: Printable(userAgent, maxUserAgent), Resource: Printable(resource, maxResource)}
 }
 
 // Printable truncates text to a number of bytes, and replaces control characters.
@@ -60,10 +73,10 @@ func Product(userAgent string) string {
 	return userAgent
 }
 
-// Usage is what one client's lists of one resource have cost.
+// Usage is what one client's requests with one verb for one resource have cost.
 type Usage struct {
 	Key
-	// Requests is the number of list requests that were served, including Pages.
+	// Requests is the number of requests that were served, including Pages.
 	Requests int64 `json:"requests"`
 	// Pages is the number of requests that continued a paginated list.
 	Pages int64 `json:"pages,omitempty"`
@@ -73,11 +86,11 @@ type Usage struct {
 	Rewritten int64 `json:"rewritten,omitempty"`
 	// Rejected is the number of requests that got 429. They are not among Requests.
 	Rejected int64 `json:"rejected,omitempty"`
-	// Bytes is the uncompressed size of the responses. Only gateways know it.
+	// Bytes is the uncompressed size of the responses, or of the requests that write. Only gateways know it.
 	Bytes int64 `json:"bytes,omitempty"`
 	// Seconds is the total time spent serving the requests.
 	Seconds float64 `json:"seconds"`
-	// WaitSeconds is the total time that requests waited for the gateway's list budget.
+	// WaitSeconds is the total time that requests waited for the gateway's budgets.
 	WaitSeconds float64 `json:"waitSeconds,omitempty"`
 }
 
@@ -108,7 +121,8 @@ func Rank(sources ...[]Usage) []Usage {
 	}
 	slices.SortFunc(ranked, func(a, b Usage) int {
 		return cmp.Or(cmp.Compare(b.Seconds, a.Seconds), cmp.Compare(b.Requests+b.Rejected, a.Requests+a.Rejected),
-			cmp.Compare(a.User, b.User), cmp.Compare(a.UserAgent, b.UserAgent), cmp.Compare(a.Resource, b.Resource))
+			cmp.Compare(a.User, b.User), cmp.Compare(a.UserAgent, b.UserAgent), cmp.Compare(a.Resource, b.Resource),
+			cmp.Compare(a.Verb, b.Verb))
 	})
 	return ranked
 }
@@ -122,12 +136,14 @@ func TotalSeconds(all []Usage) (seconds float64) {
 }
 
 // Table sums usage under a bounded number of keys, by the Space-Saving algorithm: a client with more than 1/capacity
-// of the total cost is always present. Evicted clients are summed under Other. It is not safe for concurrent use.
+// of the total cost is always present. Evicted clients are summed as Fold would if they have many alike, and
+// otherwise under Other. It is not safe for concurrent use.
 type Table struct {
 	capacity int
 	index    map[Key]int
 	entries  []entry
-	other    Usage
+	alike    map[Key]map[string]int // entries by folded key and user
+	evicted  map[Key]*Usage
 }
 
 type entry struct {
@@ -137,7 +153,7 @@ type entry struct {
 
 // NewTable returns a Table that holds at most capacity keys.
 func NewTable(capacity int) *Table {
-	return &Table{capacity: capacity, index: map[Key]int{}, other: Usage{Key: Key{User: Other}}}
+	return &Table{capacity: capacity, index: map[Key]int{}, alike: map[Key]map[string]int{}, evicted: map[Key]*Usage{}}
 }
 
 // Add counts usage.
@@ -146,6 +162,7 @@ func (t *Table) Add(u Usage) {
 	if !found {
 		at = t.freeEntry()
 		t.index[u.Key], t.entries[at].Usage = at, Usage{Key: u.Key}
+		t.countAlike(u.Key, 1)
 	}
 	t.entries[at].add(&u)
 	t.entries[at].weight += u.Seconds
@@ -161,9 +178,38 @@ func (t *Table) freeEntry() (at int) {
 			at = i
 		}
 	}
-	t.other.add(&t.entries[at].Usage)
+	t.evict(&t.entries[at].Usage)
 	delete(t.index, t.entries[at].Key)
 	return at
+}
+
+func (t *Table) countAlike(k Key, change int) {
+	key, ok := k.folded()
+	if !ok {
+		return
+	}
+	if t.alike[key] == nil {
+		t.alike[key] = map[string]int{}
+	}
+	users := t.alike[key]
+	if users[k.User] += change; users[k.User] == 0 {
+		delete(users, k.User)
+	}
+	if len(users) == 0 {
+		delete(t.alike, key)
+	}
+}
+
+func (t *Table) evict(u *Usage) {
+	key, ok := u.folded()
+	if !ok || len(t.alike[key]) < Alike || t.evicted[key] == nil && len(t.evicted) >= t.capacity/4 {
+		key = Key{User: Other}
+	}
+	if t.evicted[key] == nil {
+		t.evicted[key] = &Usage{Key: key}
+	}
+	t.evicted[key].add(u)
+	t.countAlike(u.Key, -1)
 }
 
 // Usage returns what was counted, in no particular order.
@@ -172,8 +218,8 @@ func (t *Table) Usage() []Usage {
 	for i := range t.entries {
 		all = append(all, t.entries[i].Usage)
 	}
-	if t.other.Requests+t.other.Rejected > 0 {
-		all = append(all, t.other)
+	for _, sum := range t.evicted {
+		all = append(all, *sum)
 	}
 	return all
 }

@@ -46,8 +46,8 @@ func TestAuditLog(t *testing.T) {
 		"2026-01-01T00:00:00Z stdout F ", auditLine("ResponseComplete", "list", "b", 429), `{"auditID":"cut`)
 	zipper.Close()
 	log, err := ReadAuditLog(&zipped)
-	want := Log{Skipped: 1, Clients: []Usage{
-		{Key: Key{"bob", "a?", "pods"}, Requests: 1, Pages: 1, Seconds: 1.5}, {Key: Key{"bob", "b", "pods"}, Rejected: 1},
+	want := Log{Skipped: 1, UntimedWatches: 1, Clients: []Usage{
+		{Key: NewKey("bob", "a?", "pods"), Requests: 1, Pages: 1, Seconds: 1.5}, {Key: NewKey("bob", "b", "pods"), Rejected: 1},
 	}}
 	if err != nil || fmt.Sprint(log) != fmt.Sprint(want) {
 		t.Errorf("got %v, %v; want %v", log, err, want)
@@ -69,8 +69,9 @@ I0101 00:00:01.0 1 trace.go:236] Trace[2]: "Update" resource:pods,user-agent:a,v
 func TestTraces(t *testing.T) {
 	log, err := ReadTraces(strings.NewReader(traces))
 	want := []Usage{
-		{Key: Key{Unknown, "Mozilla/5.0 (KHTML, like Gecko)", "pods"}, Requests: 1, Seconds: 2},
-		{Key: Key{Unknown, "old/1 (linux)", "nodes"}, Requests: 1, Seconds: 0.5},
+		{Key: NewKey(Unknown, "Mozilla/5.0 (KHTML, like Gecko)", "pods"), Requests: 1, Seconds: 2},
+		{Key: NewKey(Unknown, "a", "pods").WithVerb("update"), Requests: 1, Seconds: 0.9},
+		{Key: NewKey(Unknown, "old/1 (linux)", "nodes"), Requests: 1, Seconds: 0.5},
 	}
 	if err != nil || fmt.Sprint(log.Clients) != fmt.Sprint(want) {
 		t.Errorf("got %v, %v; want %v", log, err, want)

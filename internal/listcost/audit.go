@@ -1,0 +1,88 @@
+package listcost
+
+import (
+	"cmp"
+	"encoding/json"
+	"net/http"
+	"net/url"
+	"slices"
+	"time"
+)
+
+// auditLog ranks audit events.
+type auditLog struct {
+	tally
+	streamingLists, startedWatches, endedWatches int
+}
+
+type auditEvent struct {
+	Stage, Verb, RequestURI, UserAgent       string
+	User                                     struct{ Username string }
+	ObjectRef                                struct{ Resource, Subresource string }
+	ResponseStatus                           struct{ Code int }
+	RequestReceivedTimestamp, StageTimestamp time.Time
+}
+
+// connections are the subresources whose requests last for as long as their clients want.
+var connections = []string{"exec", "attach", "portforward", "proxy"}
+
+func (a *auditLog) event(object []byte) {
+	var e auditEvent
+	if err := json.Unmarshal(object, &e); err != nil || e.Stage == "" {
+		a.skipped++
+		return
+	}
+	a.found++
+	switch {
+	case !a.counts(&e):
+	case e.RequestReceivedTimestamp.IsZero() || e.StageTimestamp.IsZero():
+		a.skipped++
+	default:
+		a.table.Add(e.usage())
+	}
+}
+
+// counts reports whether the event is the one that shows its request's cost.
+func (a *auditLog) counts(e *auditEvent) bool {
+	ended := e.Stage == "ResponseComplete" || e.Stage == "Panic"
+	switch e.Verb {
+	case "list", "create", "update", "patch", "delete", "deletecollection":
+		return ended && !slices.Contains(connections, e.ObjectRef.Subresource)
+	case "watch":
+		return a.countsWatch(e, ended)
+	}
+	return false
+}
+
+func (a *auditLog) countsWatch(e *auditEvent, ended bool) bool {
+	if ended {
+		a.endedWatches++
+	}
+	if e.Stage != "ResponseStarted" {
+		return false
+	}
+	if a.startedWatches++; e.query().Get("sendInitialEvents") == "true" {
+		a.streamingLists++
+	}
+	return true
+}
+
+func (e *auditEvent) query() url.Values {
+	if uri, err := url.ParseRequestURI(e.RequestURI); err == nil {
+		return uri.Query()
+	}
+	return nil
+}
+
+func (e *auditEvent) usage() Usage {
+	u := Usage{Key: NewKey(cmp.Or(e.User.Username, Unknown), e.UserAgent, e.ObjectRef.Resource).WithVerb(e.Verb)}
+	if e.ResponseStatus.Code == http.StatusTooManyRequests {
+		u.Rejected = 1
+		return u
+	}
+	u.Requests, u.Seconds = 1, max(0, e.StageTimestamp.Sub(e.RequestReceivedTimestamp).Seconds())
+	if e.query().Get("continue") != "" {
+		u.Pages = 1
+	}
+	return u
+}

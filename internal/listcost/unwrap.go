@@ -1,0 +1,253 @@
+package listcost
+
+import (
+	"bufio"
+	"bytes"
+	"compress/gzip"
+	"encoding/base64"
+	"encoding/csv"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+)
+
+const (
+	// maxEntryBytes allows for audit events that include request and response bodies.
+	maxEntryBytes = 16 << 20
+	// chunkBytes is the longest line that is read whole.
+	chunkBytes = 1 << 20
+	maxNesting = 6
+	// dockerChunk is a little less than the length at which Docker splits a line.
+	dockerChunk = 16_000
+)
+
+var (
+	gzipMagic, base64GzipMagic = []byte{0x1f, 0x8b}, []byte(`"H4sI`)
+	auditKey, traceMarker      = []byte("auditID"), []byte("Trace[")
+	// criPrefix precedes each piece of a line in a container runtime's log. P marks all but the last.
+	criPrefix = regexp.MustCompile(`^\S+ std(?:out|err) ([PF]) `)
+	csvQuote  = regexp.MustCompile(`""(?:auditID|[A-Z][a-z]+)""`)
+)
+
+// entries receives what is found in a log.
+type entries interface {
+	// event takes a JSON object that has the key auditID.
+	event(object []byte)
+	// text takes each line, at every level of wrapping.
+	text(line []byte)
+	// damaged reports an event that is cut off or too large.
+	damaged()
+}
+
+// decode undoes gzip and UTF-16.
+func decode(r io.Reader) (io.Reader, error) {
+	for range maxNesting {
+		buffered := bufio.NewReader(r)
+		if magic, _ := buffered.Peek(len(gzipMagic)); !bytes.Equal(magic, gzipMagic) { // the next read repeats an error
+			return transform.NewReader(buffered, unicode.BOMOverride(transform.Nop)), nil
+		}
+		var err error
+		if r, err = gzip.NewReader(buffered); err != nil {
+			return nil, fmt.Errorf("invalid gzip data: %w", err)
+		}
+	}
+	return r, nil
+}
+
+// unwrapper finds entries wherever a log export has put them: after a prefix, in arrays and objects of any size and
+// layout, in JSON strings and in CSV fields. It tolerates any other text.
+type unwrapper struct {
+	entries
+	nesting int
+
+	data     []byte // from the start of the outermost open object or string
+	open     []object
+	events   int // among open
+	stringAt int // -1 outside a string
+	escaped  bool
+	partial  []byte // of a line that Docker has split
+}
+
+type object struct {
+	at      int // negative if its start has been dropped
+	isEvent bool
+}
+
+// unwrap reads a log to its end, or to its first error.
+func unwrap(r io.Reader, into entries, nesting, bufferBytes int) error {
+	u := &unwrapper{entries: into, nesting: nesting, stringAt: -1}
+	defer u.close()
+	lines := bufio.NewReaderSize(r, bufferBytes)
+	for atStart := true; ; {
+		line, err := lines.ReadSlice('\n')
+		u.line(line, atStart)
+		if atStart = err == nil; errors.Is(err, io.EOF) {
+			return nil
+		} else if err != nil && !errors.Is(err, bufio.ErrBufferFull) {
+			return err
+		}
+	}
+}
+
+func (u *unwrapper) line(line []byte, atStart bool) {
+	if cri := criPrefix.FindSubmatch(line); atStart && cri != nil {
+		if line = line[len(cri[0]):]; cri[1][0] == 'P' {
+			line = bytes.TrimSuffix(line, []byte("\n"))
+		}
+	} else if atStart && len(line) > 0 && line[0] == '{' && u.events > 0 {
+		u.reset() // The previous event was cut off.
+	}
+	if atStart && len(u.open) == 0 && bytes.Contains(line, []byte(`""`)) && csvQuote.Match(line) {
+		u.csvRecord(line)
+		return
+	}
+	u.text(line)
+	u.scan(line)
+}
+
+func (u *unwrapper) csvRecord(line []byte) {
+	reader := csv.NewReader(bytes.NewReader(line))
+	reader.LazyQuotes = true
+	fields, err := reader.Read()
+	if err != nil {
+		u.damaged()
+	}
+	for _, field := range fields {
+		u.nested([]byte(field))
+	}
+}
+
+func (u *unwrapper) scan(chunk []byte) {
+	from := len(u.data)
+	u.data = append(u.data, chunk...)
+	for i := from; i < len(u.data); i++ {
+		switch c := u.data[i]; {
+		case u.stringAt >= 0:
+			u.inString(i)
+		case c == '"':
+			u.stringAt = i
+		case c == '{':
+			u.open = append(u.open, object{at: i})
+		case c == '}' && len(u.open) > 0:
+			u.closeObject(i)
+		}
+	}
+	u.trim()
+}
+
+func (u *unwrapper) inString(i int) {
+	switch c := u.data[i]; {
+	case c == '\n':
+		if u.events == 0 && bytes.Contains(u.data[bytes.LastIndexByte(u.data[:i], '\n')+1:i], auditKey) {
+			u.damaged()
+		}
+		u.reset()
+	case u.escaped:
+		u.escaped = false
+	case c == '\\':
+		u.escaped = true
+	case c == '"':
+		literal := u.data[u.stringAt : i+1]
+		u.stringAt = -1
+		u.takeString(literal)
+	}
+}
+
+// takeString leaves the strings in an event alone: its clients have written them.
+func (u *unwrapper) takeString(literal []byte) {
+	switch content := literal[1 : len(literal)-1]; {
+	case u.events > 0:
+	case bytes.Equal(content, auditKey) && len(u.open) > 0:
+		u.open[len(u.open)-1].isEvent = true
+		u.events++
+	case u.partial != nil && !u.followsLogKey(literal):
+	case u.partial != nil, bytes.Contains(content, auditKey), bytes.Contains(content, traceMarker),
+		bytes.HasPrefix(literal, base64GzipMagic):
+		var text string
+		if json.Unmarshal(literal, &text) != nil {
+			u.damaged()
+			return
+		}
+		u.join([]byte(text), u.followsLogKey(literal))
+	}
+}
+
+// followsLogKey reports whether a string in data is the value of Docker's key "log".
+func (u *unwrapper) followsLogKey(literal []byte) bool {
+	return bytes.HasSuffix(u.data[:cap(u.data)-cap(literal)], []byte(`{"log":`))
+}
+
+// join puts the pieces of a line together.
+func (u *unwrapper) join(text []byte, mayBeSplit bool) {
+	if u.partial = append(u.partial, text...); mayBeSplit && len(text) >= dockerChunk && len(u.partial) < maxEntryBytes &&
+		!bytes.HasSuffix(text, []byte("\n")) {
+		return
+	}
+	u.nested(u.partial)
+	u.partial = nil
+}
+
+func (u *unwrapper) nested(text []byte) {
+	if u.nesting >= maxNesting {
+		u.damaged()
+		return
+	}
+	r, size, err := io.Reader(bytes.NewReader(text)), min(len(text)+1, chunkBytes), error(nil)
+	if bytes.HasPrefix(text, base64GzipMagic[1:]) { // CloudWatch subscriptions
+		r, err = decode(base64.NewDecoder(base64.StdEncoding, r))
+	}
+	if err != nil || unwrap(r, u.entries, u.nesting+1, size) != nil {
+		u.damaged()
+	}
+}
+
+func (u *unwrapper) closeObject(end int) {
+	o := u.open[len(u.open)-1]
+	if u.open = u.open[:len(u.open)-1]; !o.isEvent {
+		return
+	}
+	if u.events--; o.at < 0 {
+		u.damaged()
+		return
+	}
+	u.event(u.data[o.at : end+1])
+}
+
+// trim bounds the memory. The start of a large wrapper is not needed.
+func (u *unwrapper) trim() {
+	if len(u.open) == 0 && u.stringAt < 0 {
+		u.data = u.data[:0]
+	}
+	if len(u.data) < 2*maxEntryBytes {
+		return
+	}
+	dropped := len(u.data) - maxEntryBytes
+	u.data = append(u.data[:0], u.data[dropped:]...)
+	for i := range u.open {
+		u.open[i].at -= dropped
+	}
+	if u.stringAt >= 0 {
+		u.stringAt = max(0, u.stringAt-dropped)
+	}
+}
+
+func (u *unwrapper) reset() {
+	if u.events > 0 {
+		u.damaged()
+	}
+	u.open, u.events, u.stringAt, u.escaped = u.open[:0], 0, -1, false
+}
+
+func (u *unwrapper) close() {
+	if u.stringAt >= 0 {
+		u.scan([]byte("\n"))
+	}
+	if u.reset(); u.partial != nil {
+		u.nested(u.partial)
+	}
+}
