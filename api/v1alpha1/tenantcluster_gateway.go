@@ -11,7 +11,7 @@ import (
 // +kubebuilder:validation:XValidation:rule="!has(self.rules) || self.?featureGates.?TKEListSkipLimit.orValue(false) || self.rules.all(r, r.action != 'SkipLimit')",message="a SkipLimit rule returns more objects than a client requested; to allow that, set featureGates.TKEListSkipLimit to true"
 // +kubebuilder:validation:XValidation:rule="!has(self.automaticRules) || self.automaticRules.all(r, r.action != 'SkipLimit' && has(r.expiresAt))",message="automaticRules must expire and cannot be SkipLimit; add your own rules to rules"
 type APIGateway struct {
-	// Rules rewrite or limit list requests. They add to those of the tenant's ConfigMap
+	// Rules rewrite lists, or limit lists, watches and writes. They add to those of the tenant's ConfigMap
 	// kube-system/tke-request-match-config.
 	//
 	// +optional
@@ -34,8 +34,9 @@ type APIGateway struct {
 	// +optional
 	FeatureGates *APIGatewayFeatureGates `json:"featureGates,omitempty"`
 
-	// ListBudget is the total response size of the lists of one resource that one client may have in flight on one API
-	// server. Further lists wait; one always runs. System clients are exempt. Defaults to 32Mi; 0 disables it.
+	// ListBudget bounds the bytes that one user's lists of one resource may scan or return at a time on one API server.
+	// Further lists wait; one always runs. The budgets that all users share, and those for writing events, follow from
+	// it. System clients are exempt. Defaults to 32Mi; 0 disables all of them.
 	//
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="quantity(string(self)).compareTo(quantity('0')) >= 0",message="must not be negative"
@@ -61,7 +62,7 @@ type APIGatewayFeatureGates struct {
 	ListSkipLimit *bool `json:"TKEListSkipLimit,omitempty"`
 }
 
-// APIGatewayAction is what a rule does to a list request.
+// APIGatewayAction is what a rule does to a request.
 //
 // +kubebuilder:validation:MaxLength=16
 // +kubebuilder:validation:XValidation:rule="self in ['ReadCache', 'SkipLimit', 'Limit']",message="must be ReadCache, SkipLimit or Limit"
@@ -73,15 +74,16 @@ const (
 	ActionReadCache APIGatewayAction = "ReadCache"
 	// ActionSkipLimit is ReadCache for paginated lists: it also removes the limit parameter.
 	ActionSkipLimit APIGatewayAction = "SkipLimit"
-	// ActionLimit rejects lists above a rate or a concurrency with 429.
+	// ActionLimit rejects requests above a rate or a concurrency with 429.
 	ActionLimit APIGatewayAction = "Limit"
 )
 
-// APIGatewayRule selects list requests and rewrites or limits them. All fields that are set must match.
+// APIGatewayRule selects requests and rewrites or limits them. All fields that are set must match.
 //
 // +kubebuilder:validation:XValidation:rule="(self.action == 'Limit') == (has(self.requestsPerMinute) || has(self.maxInFlight))",message="action Limit needs requestsPerMinute or maxInFlight, and no other action takes them"
 // +kubebuilder:validation:XValidation:rule="!has(self.burst) || has(self.requestsPerMinute)",message="burst needs requestsPerMinute"
 // +kubebuilder:validation:XValidation:rule="!has(self.maxResponseMiB) || self.action == 'SkipLimit'",message="maxResponseMiB applies only to action SkipLimit"
+// +kubebuilder:validation:XValidation:rule="!has(self.verbs) || self.action == 'Limit'",message="verbs applies only to action Limit"
 type APIGatewayRule struct {
 	// Name identifies the rule in metrics, warnings and errors.
 	//
@@ -96,6 +98,16 @@ type APIGatewayRule struct {
 	// +kubebuilder:validation:MaxLength=63
 	// +kubebuilder:validation:Pattern=`^([*]|[a-z0-9]([a-z0-9-]*[a-z0-9])?)$`
 	Resource string `json:"resource"`
+	// Verbs are the requests that a Limit rule matches: list, watch, create, update, patch or delete. Defaults to list,
+	// which includes the initial events of a watch. Writes to Leases are never limited, nor the watches and writes of
+	// a system client that users does not name.
+	//
+	// +optional
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=6
+	// +kubebuilder:validation:items:Enum=list;watch;create;update;patch;delete
+	// +listType=set
+	Verbs []string `json:"verbs,omitempty"`
 	// UserAgents are prefixes of the User-Agent header that match. If neither they nor excludeUserAgents are set, all
 	// user agents match.
 	//
@@ -114,7 +126,8 @@ type APIGatewayRule struct {
 	// +kubebuilder:validation:items:MaxLength=128
 	// +listType=atomic
 	ExcludeUserAgents []string `json:"excludeUserAgents,omitempty"`
-	// Users are the authenticated user names that match. If unset, all users match.
+	// Users are the authenticated user names that match. If unset, all users match. A name that ends in * matches by
+	// prefix, and its users share one limit. It matches system clients only if its prefix is theirs, as in system:node:*.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxItems=4
@@ -131,18 +144,18 @@ type APIGatewayRule struct {
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="self > timestamp('1970-01-01T00:00:00Z')",message="must be an RFC 3339 timestamp, such as 2026-12-01T08:00:00Z"
 	ExpiresAt *metav1.Time `json:"expiresAt,omitempty"`
-	// RequestsPerMinute is the rate of lists for each user on each API server. Later pages of a list do not count.
+	// RequestsPerMinute is the rate of requests for each user on each API server. Later pages of a list do not count.
 	//
 	// +optional
 	// +kubebuilder:validation:Minimum=1
 	RequestsPerMinute int32 `json:"requestsPerMinute,omitempty"`
-	// Burst is the number of lists that may exceed the rate at once. Defaults to the requests of one second, and at
+	// Burst is the number of requests that may exceed the rate at once. Defaults to the requests of one second, and at
 	// least 1.
 	//
 	// +optional
 	// +kubebuilder:validation:Minimum=1
 	Burst int32 `json:"burst,omitempty"`
-	// MaxInFlight is the number of concurrent lists for each user on each API server.
+	// MaxInFlight is the number of concurrent requests, or open watches, for each user on each API server.
 	//
 	// +optional
 	// +kubebuilder:validation:Minimum=1

@@ -54,7 +54,7 @@ func TestWithAPIServer(t *testing.T) {
 		run  func(*testing.T)
 	}{
 		{"identity", c.testIdentity}, {"sources", c.testSources}, {"rewriting", c.testRewriting},
-		{"SkipLimit", c.testSkipLimit}, {"limits", c.testLimits}, {"metrics", c.testMetrics},
+		{"SkipLimit", c.testSkipLimit}, {"limits", c.testLimits}, {"informers", c.testInformers}, {"metrics", c.testMetrics},
 		{"upgrades", c.testUpgrades}, {"audit", c.testAudit}, {"shutdown", c.testWatchAndShutdown},
 	} {
 		t.Run(test.name, test.run)

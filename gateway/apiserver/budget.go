@@ -1,118 +1,259 @@
 package apiserver
 
 import (
+	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"sync"
 	"time"
 
-	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/utils/lru"
-
-	"github.com/metapilot/metapilot/internal/listcost"
 )
 
 const (
-	// A measured size is replaced by a smaller one after sizeHeld, and forgotten after sizeValid.
-	sizeHeld  = 5 * time.Second
-	sizeValid = 15 * time.Second
 	// budgetTimeout is half of the API server's request timeout.
 	budgetTimeout = 30 * time.Second
-	maxWaiting    = 512 // for each key
+	// shortestWait is granted even to a client that is expected to give up.
+	shortestWait = 50 * time.Millisecond
+	// slowReader is how long the sending of a response holds up other users' lists.
+	slowReader = 15 * time.Second
+	// patienceValid is how long it is remembered when a user's client gave up.
+	patienceValid = time.Minute
+	// A user may have maxWaiting lists of a resource waiting. Beyond maxWaitingInAll, it may have one.
+	maxWaiting, maxWaitingInAll = 512, 2048
 )
 
-// budgets bound the response bytes that one client has in flight. A burst of large lists exhausts the memory of etcd or
-// the API server in about a second, which is too fast for any rule. So a client's first list runs alone, and its size
-// decides how many may follow at once.
+// budgets bound the memory that lists in flight take from etcd and the API server. A burst of large lists exhausts it
+// in about a second, which is too fast for any rule.
+//
+// A list starts when its expected cost (cost.go) fits both its user's budget for the resource and its lane, which all
+// users share. One list always fits either. Users take turns.
 type budgets struct {
-	mu    sync.Mutex
-	cache *lru.Cache
+	mu      sync.Mutex
+	queues  *lru.Cache // *listQueue by queueKey
+	waiting map[*listQueue]struct{}
+	waiters int
+	lanes   map[lane]int64
+	// measuring has the families whose first list is in flight. It runs alone, because it may be of any size.
+	measuring map[family]bool
+	costs     costs
 }
 
-// budgetKey groups lists that probably have a similar size.
-type budgetKey struct {
-	principal, product, group, resource string
-	namespaced, selective, paginated    bool
-}
-
-func (l *list) budgetKey() budgetKey {
-	return budgetKey{
-		principal: l.principal, product: listcost.Product(l.usage.UserAgent),
-		group: listcost.Printable(l.group, validation.DNS1123SubdomainMaxLength), resource: l.usage.Resource,
-		namespaced: l.namespace != "", selective: l.hasSelector(),
-		paginated: l.limit() > 0 && l.query.Get("resourceVersion") != "0",
+func newBudgets() *budgets {
+	return &budgets{
+		queues: lru.New(maxClients), waiting: map[*listQueue]struct{}{}, lanes: map[lane]int64{},
+		measuring: map[family]bool{}, costs: costs{lru.New(2 * maxClients)},
 	}
 }
 
+// lane separates lists, so that small ones do not wait for large ones, nor those from the watch cache for etcd.
+type lane struct{ large, cached bool }
+
+type queueKey struct{ principal, group, resource string }
+
+// listQueue is one user's lists of one resource.
 type listQueue struct {
 	inFlight int64
-	size     int64 // of the largest recent response
-	measured time.Time
-	waiting  []chan struct{}
+	waiting  []*claim
+	served   time.Time
+	// patience is after how long a client gave up, and impatient when that last mattered.
+	patience  time.Duration
+	impatient time.Time
 }
 
-func (q *listQueue) hasCapacity(budget int64) bool {
-	return q.inFlight == 0 || time.Since(q.measured) < sizeValid && (q.inFlight+1)*q.size <= budget
+// claim is one list's part in the budgets.
+type claim struct {
+	listShape
+	principal string
+	budget    int64
+	// timeout is how long the client says that it waits, or zero.
+	timeout time.Duration
+
+	queue            *listQueue
+	arrived, started time.Time
+	verdict          chan bool
+	cost             int64
+	lane             lane
+	first, inLane    bool
+	slow             *time.Timer
 }
 
-// acquire waits for the list's turn. The caller passes the size of the response to done, or 0 if it is unknown.
-func (b *budgets) acquire(ctx context.Context, key budgetKey, budget int64) (done func(size int64), _ *rejection) {
-	q, turn := b.enqueue(key, budget)
-	if turn == nil || !b.wait(ctx, q, turn) {
-		return nil, &rejection{"budget", "this client has too many large lists waiting in the API gateway", time.Second}
+var errOverBudget = &rejection{"budget", "too many expensive lists are waiting in the API gateway", time.Second}
+
+// acquire waits for a list's turn. Unless that is a rejection, the caller calls finish.
+func (b *budgets) acquire(ctx context.Context, c *claim) *rejection {
+	timer := time.NewTimer(b.enqueue(c))
+	defer timer.Stop()
+	select {
+	case admitted := <-c.verdict:
+		return rejectionUnless(admitted)
+	case <-ctx.Done():
+	case <-timer.C:
 	}
-	return func(size int64) { b.finish(q, size, budget) }, nil
-}
-
-// enqueue returns a channel that is closed when the list may start, or nil if the queue is full.
-func (b *budgets) enqueue(key budgetKey, budget int64) (*listQueue, chan struct{}) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	cached, found := b.cache.Get(key)
+	if slices.Contains(c.queue.waiting, c) { // otherwise its turn has come at the same moment
+		b.shed(c, ctx.Err() != nil)
+		b.dispatch()
+	}
+	return rejectionUnless(<-c.verdict)
+}
+
+func rejectionUnless(admitted bool) *rejection {
+	if admitted {
+		return nil
+	}
+	return errOverBudget
+}
+
+// enqueue returns how long the list may wait.
+func (b *budgets) enqueue(c *claim) time.Duration {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	key := queueKey{c.principal, c.group, c.resource}
+	cached, found := b.queues.Get(key)
 	if !found {
 		cached = &listQueue{}
-		b.cache.Add(key, cached)
+		b.queues.Add(key, cached)
 	}
 	q := cached.(*listQueue)
-	if len(q.waiting) >= maxWaiting {
-		return q, nil
+	c.queue, c.arrived, c.verdict = q, time.Now(), make(chan bool, 1)
+	at := len(q.waiting)
+	if c.continues { // A list that has started goes before new ones.
+		at = slices.IndexFunc(append(slices.Clip(q.waiting), &claim{}), func(w *claim) bool { return !w.continues })
 	}
-	turn := make(chan struct{})
-	q.waiting = append(q.waiting, turn)
-	q.dispatch(budget)
-	return q, turn
+	if at >= maxWaiting || at > 0 && b.waiters >= maxWaitingInAll {
+		c.verdict <- false
+		return budgetTimeout
+	}
+	q.waiting, b.waiting[q] = slices.Insert(q.waiting, at, c), struct{}{}
+	b.waiters++
+	b.dispatch()
+	return b.longestWait(c)
 }
 
-func (b *budgets) wait(ctx context.Context, q *listQueue, turn chan struct{}) (admitted bool) {
-	select {
-	case <-turn:
-		return true
-	case <-ctx.Done():
-	case <-time.After(budgetTimeout):
+// longestWait leaves a list the time to complete before its client gives up, with as much again to spare. Serving it
+// any later would cost as much, and only cause a retry.
+func (b *budgets) longestWait(c *claim) time.Duration {
+	patience := c.timeout
+	if q := c.queue; time.Since(q.impatient) < patienceValid {
+		patience = min(q.patience, cmp.Or(patience, q.patience))
 	}
+	if patience == 0 || c.continues {
+		return budgetTimeout
+	}
+	return min(budgetTimeout, max(shortestWait, (patience-b.costs.duration(&c.listShape))/2))
+}
+
+// shed removes a waiting list, whose client has left or is about to.
+func (b *budgets) shed(c *claim, left bool) {
+	switch q := c.queue; {
+	case left:
+		q.patience, q.impatient = time.Since(c.arrived), time.Now()
+	case time.Since(q.impatient) < patienceValid:
+		q.impatient = time.Now()
+	}
+	b.dequeue(c, false)
+}
+
+func (b *budgets) dequeue(c *claim, admitted bool) {
+	q := c.queue
+	if q.waiting = slices.DeleteFunc(q.waiting, func(w *claim) bool { return w == c }); len(q.waiting) == 0 {
+		delete(b.waiting, q)
+	}
+	b.waiters--
+	c.verdict <- admitted
+}
+
+// dispatch starts lists for as long as one fits.
+func (b *budgets) dispatch() {
+	for c := b.next(); c != nil; c = b.next() {
+		c.started, c.inLane = time.Now(), true
+		c.queue.inFlight, c.queue.served = c.queue.inFlight+c.cost, c.started
+		if b.lanes[c.lane] += c.cost; c.first {
+			b.measuring[c.family] = true
+		}
+		b.dequeue(c, true)
+	}
+}
+
+// next returns the list that fits of the user who was served longest ago. No list overtakes one that waits for the
+// same lane.
+func (b *budgets) next() *claim {
+	full := map[lane]bool{}
+	for _, q := range slices.SortedFunc(maps.Keys(b.waiting), byTurn) {
+		c := b.head(q)
+		if c == nil {
+			continue
+		}
+		c.cost, c.first = b.costs.estimate(&c.listShape, c.budget)
+		c.lane = lane{large: c.cost > c.budget/4, cached: c.cached}
+		switch {
+		case c.first && b.measuring[c.family], !c.fits(q.inFlight):
+		case full[c.lane], !c.fits(b.lanes[c.lane]):
+			full[c.lane] = true
+		default:
+			return c
+		}
+	}
+	return nil
+}
+
+func byTurn(a, b *listQueue) int {
+	return cmp.Or(a.served.Compare(b.served), a.waiting[0].arrived.Compare(b.waiting[0].arrived))
+}
+
+func (c *claim) fits(inFlight int64) bool { return inFlight == 0 || inFlight+c.cost <= c.budget }
+
+// head returns a queue's first list that is still worth serving, or nil.
+func (b *budgets) head(q *listQueue) *claim {
+	for len(q.waiting) > 0 {
+		c := q.waiting[0]
+		if time.Since(c.arrived) <= b.longestWait(c) {
+			return c
+		}
+		b.shed(c, false)
+	}
+	return nil
+}
+
+// responding notes that the API server has begun to send the list.
+func (b *budgets) responding(c *claim) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	at := slices.Index(q.waiting, turn)
-	if at >= 0 {
-		q.waiting = slices.Delete(q.waiting, at, at+1)
-	}
-	return at < 0 // its turn may have come at the same moment
+	c.slow = time.AfterFunc(slowReader, func() {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		b.leaveLane(c)
+		b.dispatch()
+	})
 }
 
-func (b *budgets) finish(q *listQueue, size, budget int64) {
+func (b *budgets) leaveLane(c *claim) {
+	if !c.inLane {
+		return
+	}
+	c.inLane = false
+	if b.lanes[c.lane] -= c.cost; c.first {
+		delete(b.measuring, c.family)
+	}
+}
+
+// finish ends a list. The cost is zero unless it is known, and left is when the client gave up, or zero.
+func (b *budgets) finish(c *claim, cost int64, left time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if size > 0 && (size >= q.size || time.Since(q.measured) > sizeHeld) {
-		q.size, q.measured = size, time.Now()
+	if c.slow != nil {
+		c.slow.Stop()
 	}
-	q.inFlight--
-	q.dispatch(budget)
-}
-
-func (q *listQueue) dispatch(budget int64) {
-	for len(q.waiting) > 0 && q.hasCapacity(budget) {
-		close(q.waiting[0])
-		q.waiting = q.waiting[1:]
-		q.inFlight++
+	if cost > 0 {
+		b.costs.record(&c.listShape, cost, time.Since(c.started))
 	}
+	if !left.IsZero() {
+		c.queue.patience, c.queue.impatient = left.Sub(c.arrived), time.Now()
+	}
+	c.queue.inFlight -= c.cost
+	b.leaveLane(c)
+	b.dispatch()
 }

@@ -24,8 +24,9 @@ type credentials struct {
 }
 
 // transports reach the API server. Most requests get an HTTP/1.1 connection of their own, so a slow reader holds up
-// nobody else, and upgrades work. Watches are many and mostly idle, so they share HTTP/2 connections.
-type transports struct{ requests, watches *http.Transport }
+// nobody else, and upgrades work. Watches are many and mostly idle, so they share HTTP/2 connections, and
+// so do small writes.
+type transports struct{ requests, watches, writes *http.Transport }
 
 // watchWindow is the most that the gateway buffers for a watch whose client does not read.
 const watchWindow = 128 << 10
@@ -47,13 +48,14 @@ func newTransports(config *tls.Config) transports {
 	watches.HTTP2 = &http.HTTP2Config{
 		MaxReceiveBufferPerStream: watchWindow, SendPingTimeout: 30 * time.Second, PingTimeout: 30 * time.Second,
 	}
-	return transports{requests, watches}
+	return transports{requests, watches, watches.Clone()}
 }
 
 func (c *credentials) closeIdleConnections() {
 	for _, t := range []transports{c.withProxyCert, c.withoutCert} {
 		t.requests.CloseIdleConnections()
 		t.watches.CloseIdleConnections()
+		t.writes.CloseIdleConnections()
 	}
 }
 

@@ -1,8 +1,9 @@
-// Package apiserver is a reverse proxy that protects one kube-apiserver from expensive list requests.
+// Package apiserver is a reverse proxy that protects one kube-apiserver from expensive requests.
 //
 // It terminates TLS, passes the user of a client certificate on as a front proxy, and leaves all other authentication
-// to the API server. A list passes the Limit rules (limits.go), its client's list budget (budget.go) and the rewriting
-// rules (readcache.go, skiplimit.go), and its cost is recorded. Every other request is only forwarded (proxy.go).
+// to the API server. Lists, watches and writes pass the Limit rules (limits.go), and their cost is recorded. A list also
+// passes the budgets (budget.go) and the rewriting rules (readcache.go, skiplimit.go). Every other request is only
+// forwarded (proxy.go).
 package apiserver
 
 import (
@@ -42,12 +43,15 @@ type Gateway struct {
 	tokens      *tokenUsers
 	rules       *rules.Store
 	aggregated  atomic.Pointer[map[string]bool] // by APIService name
-	limiters    limiters
-	budgets     budgets
-	oversized   *lru.Cache // oversizeKey to time.Time
-	fitting     *lru.Cache // fitKey to time.Time
-	usage       *listcost.Window
-	metrics     *metrics
+	// listsReachEtcd is true if the API server is too old to serve consistent lists from its watch cache.
+	listsReachEtcd atomic.Bool
+	limiters       limiters
+	budgets        *budgets
+	events         eventBudgets
+	oversized      *lru.Cache // oversizeKey to time.Time
+	fitting        *lru.Cache // fitKey to time.Time
+	usage          *listcost.Window
+	metrics        *metrics
 
 	// Each of these belongs to the loop that loads it.
 	rulesText    []byte
@@ -67,7 +71,7 @@ func New(o Options, logger *slog.Logger) (*Gateway, error) {
 		options: o, upstream: upstream, servingTLS: servingTLS,
 		log: logger, debugLog: slog.NewLogLogger(logger.Handler(), slog.LevelDebug), logLimit: rate.NewLimiter(0.2, 10),
 		rules: rules.NewStore(defaults), usage: listcost.NewWindow(time.Now()),
-		limiters: limiters{cache: lru.New(maxClients)}, budgets: budgets{cache: lru.New(maxClients)},
+		limiters: limiters{cache: lru.New(maxClients)}, budgets: newBudgets(), events: eventBudgets{buckets: lru.New(maxClients)},
 		oversized: lru.New(maxClients), fitting: lru.New(maxClients),
 	}
 	g.client = &ownClient{

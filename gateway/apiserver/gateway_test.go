@@ -1,7 +1,6 @@
 package apiserver
 
 import (
-	"context"
 	"crypto/tls"
 	"fmt"
 	"io"
@@ -13,12 +12,10 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/sets"
 	apirequest "k8s.io/apiserver/pkg/endpoints/request"
-	"k8s.io/utils/lru"
 
 	"github.com/metapilot/metapilot/internal/pki"
 )
@@ -170,48 +167,6 @@ func TestConcurrencyLimitAndBudget(t *testing.T) {
 	close(release)
 	lists.Wait()
 	eventually(t, "the limit is released", func() bool { return f.get(t, f.alice, "/api/v1/events").code == 200 })
-}
-
-func TestBudgetFollowsTheResponseSize(t *testing.T) {
-	// Each of 9 lists takes a second, and the budget is 100.
-	for size, want := range map[int64]time.Duration{1: 2 * time.Second, 25: 3 * time.Second, 500: 9 * time.Second} {
-		synctest.Test(t, func(t *testing.T) {
-			b := budgets{cache: lru.New(1)}
-			for range 2 { // the second burst comes after the size has been forgotten
-				start := time.Now()
-				var lists sync.WaitGroup
-				for range 9 {
-					lists.Go(func() {
-						done, _ := b.acquire(t.Context(), budgetKey{}, 100)
-						time.Sleep(time.Second)
-						done(size)
-					})
-				}
-				if lists.Wait(); time.Since(start) != want {
-					t.Errorf("lists of size %d took %v of fake time, want %v", size, time.Since(start), want)
-				}
-				time.Sleep(sizeValid)
-			}
-		})
-	}
-}
-
-func TestBudgetRejectsAfterWaiting(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		b := budgets{cache: lru.New(1)}
-		done, _ := b.acquire(t.Context(), budgetKey{}, 100)
-		canceled, cancel := context.WithCancel(t.Context())
-		cancel()
-		for _, ctx := range []context.Context{canceled, t.Context()} {
-			if _, rejection := b.acquire(ctx, budgetKey{}, 100); rejection == nil {
-				t.Fatal("a second list was admitted")
-			}
-		}
-		done(0)
-		if _, rejection := b.acquire(t.Context(), budgetKey{}, 100); rejection != nil {
-			t.Error("lists that gave up still hold the budget")
-		}
-	})
 }
 
 func TestMetricsPrecedeTheEndOfOpenMetrics(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 // maxClients bounds each table of per-client state. The client that was idle longest is forgotten first.
 const maxClients = 4096
 
-// limiters enforce the Limit rules, for each rule and principal.
+// limiters enforce the Limit rules, for each rule and principal or pattern of users.
 type limiters struct {
 	mu    sync.Mutex
 	cache *lru.Cache
@@ -31,9 +31,9 @@ type limiter struct {
 	inFlight int32
 }
 
-// acquire admits a list if every enforced rule does. A rejected list uses up nothing.
-func (s *limiters) acquire(l *list) (release func(), _ *rejection) {
-	matching := l.rules.Limits(&l.match)
+// acquire admits a request if every enforced rule does. A rejected request uses up nothing.
+func (s *limiters) acquire(a *account) (release func(), _ *rejection) {
+	matching := a.rules.Limits(&a.match)
 	if len(matching) == 0 {
 		return func() {}, nil
 	}
@@ -41,8 +41,8 @@ func (s *limiters) acquire(l *list) (release func(), _ *rejection) {
 	defer s.mu.Unlock()
 	var admitting []*limiter
 	for _, rule := range matching {
-		lim := s.limiter(rule, l.principal)
-		r := lim.check(rule, l)
+		lim := s.limiter(rule, cmp.Or(rule.MatchingUser(a.match.User), a.principal))
+		r := lim.check(rule, a)
 		if r == nil {
 			admitting = append(admitting, lim)
 			continue
@@ -52,8 +52,8 @@ func (s *limiters) acquire(l *list) (release func(), _ *rejection) {
 		}
 	}
 	for _, lim := range admitting {
-		if lim.inFlight++; lim.rate != nil && !l.continues() {
-			lim.rate.ReserveN(l.match.Now, 1)
+		if lim.inFlight++; lim.rate != nil && !a.continues() {
+			lim.rate.ReserveN(a.match.Now, 1)
 		}
 	}
 	return func() { s.release(admitting) }, nil
@@ -80,17 +80,24 @@ func (s *limiters) limiter(rule *rules.Rule, principal string) *limiter {
 	return lim
 }
 
-// check exempts later pages from the rate, or a long list could not finish before its continue token expires.
-func (lim *limiter) check(rule *rules.Rule, l *list) *rejection {
-	if lim.rate != nil && !l.continues() {
-		if missing := 1 - lim.rate.TokensAt(l.match.Now); missing > 0 {
-			message := fmt.Sprintf("API gateway rule %s allows %d lists per minute", rule.ID(), rule.RequestsPerMinute)
+// check passes later pages, so that a list that has started can finish before its continue token expires.
+func (lim *limiter) check(rule *rules.Rule, a *account) *rejection {
+	if a.continues() {
+		return nil
+	}
+	noun := "requests"
+	if a.match.Verb == rules.List {
+		noun = "lists"
+	}
+	if lim.rate != nil {
+		if missing := 1 - lim.rate.TokensAt(a.match.Now); missing > 0 {
+			message := fmt.Sprintf("API gateway rule %s allows %d %s per minute", rule.ID(), rule.RequestsPerMinute, noun)
 			wait := time.Duration(missing / float64(lim.rate.Limit()) * float64(time.Second))
 			return &rejection{"rate", message, max(wait, time.Second)}
 		}
 	}
 	if rule.MaxInFlight > 0 && lim.inFlight >= rule.MaxInFlight {
-		message := fmt.Sprintf("API gateway rule %s allows %d lists at a time", rule.ID(), rule.MaxInFlight)
+		message := fmt.Sprintf("API gateway rule %s allows %d %s at a time", rule.ID(), rule.MaxInFlight, noun)
 		return &rejection{"concurrency", message, time.Second}
 	}
 	return nil

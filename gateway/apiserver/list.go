@@ -1,119 +1,118 @@
 package apiserver
 
 import (
-	"cmp"
+	"context"
 	"encoding/binary"
 	"errors"
 	"io"
 	"net/http"
+	"sync"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/metapilot/metapilot/gateway/apiserver/internal/rules"
-	"github.com/metapilot/metapilot/internal/gatewayapi"
-	"github.com/metapilot/metapilot/internal/listcost"
 )
 
-// list is a list request: who makes it, and what it has cost.
+// abandonedWait is the API server's request timeout.
+const abandonedWait = time.Minute
+
+// list is a list request, or the initial events of a watch.
 type list struct {
-	collection
-	gateway *Gateway
-	rules   *rules.Set
-	match   rules.Request
-	// principal owns the request's limits: a verified user, or else the hash of a token. No client can choose another's.
-	principal string
-	usage     listcost.Usage
+	account
+	streams   bool   // it is part of a watch
+	claim     *claim // nil if no budget applies
 	status    int
+	responded time.Time
 	body      *meteredBody // nil until there is a response
+	// end releases the list's limits and counts it. It may be called repeatedly, and from any goroutine.
+	end func()
 }
 
-func (x *exchange) newList(target collection) *list {
-	l := &list{collection: target, gateway: x.gateway}
-	l.match = rules.Request{Resource: target.resource, UserAgent: x.request.UserAgent()}
-	switch token := bearerToken(x.request); {
-	case x.identity != nil:
-		l.match.User = x.identity.user
-	case token != "":
-		l.principal, l.match.User = x.gateway.tokens.lookup(token)
-	default:
-		l.match.User = "system:anonymous"
-	}
-	l.rules, l.match.Now, l.principal = x.gateway.rules.Current(), time.Now(), cmp.Or(l.match.User, l.principal)
-	l.usage.Key = listcost.NewKey(cmp.Or(l.match.User, listcost.Unverified), l.match.UserAgent, target.resource)
-	return l
-}
-
-// serveList applies the Limit rules and then the list budget, and accounts for the request.
 func (x *exchange) serveList(target collection) {
-	g, l := x.gateway, x.newList(target)
-	x.list = l
-	defer func() { g.usage.Add(time.Now(), l.usage) }()
-
-	release, rejection := g.limiters.acquire(l)
-	if rejection != nil {
-		x.reject(rejection)
-		return
+	if x.admitList(&list{account: x.newAccount(target, rules.List)}) {
+		defer x.list.end() // also when the client goes away, which ends the handler with a panic
+		x.forward()
 	}
-	defer release()
-	if l.rules.ListBudget > 0 && !gatewayapi.IsSystemUser(l.match.User) {
-		done, rejection := g.budgets.acquire(x.request.Context(), l.budgetKey(), l.rules.ListBudget)
-		l.usage.WaitSeconds = time.Since(l.match.Now).Seconds()
-		g.metrics.budgetWait.Add(l.usage.WaitSeconds)
-		if rejection != nil {
-			x.reject(rejection)
-			return
+}
+
+// admitList applies the Limit rules and then the budgets. If they admit the list, the caller ends it.
+func (x *exchange) admitList(l *list) bool {
+	g := x.gateway
+	release, rejection := g.limiters.acquire(&l.account)
+	if rejection == nil && l.budgeted() {
+		if rejection = x.awaitBudget(l); rejection != nil {
+			release()
 		}
-		defer func() { done(l.completeSize()) }()
 	}
-	defer l.account(time.Now()) // also when the client goes away, which ends the handler with a panic
-	x.forward()
-}
-
-// rejection is why a list gets 429.
-type rejection struct {
-	reason, message string
-	retryAfter      time.Duration
-}
-
-func (x *exchange) reject(r *rejection) {
-	x.list.usage.Rejected = 1
-	x.gateway.metrics.rejected.WithLabelValues(r.reason).Inc()
-	writeStatus(x.writer, http.StatusTooManyRequests, metav1.StatusReasonTooManyRequests,
-		r.message+"; use a watch or an informer instead of repeated lists", r.retryAfter)
-}
-
-func (l *list) account(start time.Time) {
-	if l.status == http.StatusTooManyRequests {
-		l.usage.Rejected, l.usage.Rewritable, l.usage.Rewritten = 1, 0, 0
-		return
+	if rejection != nil {
+		x.reject(&l.account, rejection)
+		l.record()
+		return false
 	}
-	l.usage.Requests, l.usage.Seconds = 1, time.Since(start).Seconds()
-	if l.continues() {
+	start, left := time.Now(), make(chan time.Time, 1)
+	stop := context.AfterFunc(x.request.Context(), func() { left <- time.Now() })
+	x.list, l.end = l, sync.OnceFunc(func() {
+		var gaveUp time.Time
+		if !stop() && (l.body == nil || !l.body.complete) {
+			gaveUp = <-left
+		}
+		if l.claim != nil {
+			g.budgets.finish(l.claim, l.measuredCost(), gaveUp)
+		}
+		release()
+		l.count(start)
+	})
+	return true
+}
+
+func (x *exchange) awaitBudget(l *list) *rejection {
+	// Tokens that are not verified share one budget, or each invalid one would get a turn of its own.
+	l.claim = &claim{listShape: l.shape(x.request), principal: l.usage.User, budget: l.rules.ListBudget}
+	if timeout, err := time.ParseDuration(l.query.Get("timeout")); err == nil && timeout > 0 {
+		l.claim.timeout = timeout
+	}
+	rejection := x.gateway.budgets.acquire(x.request.Context(), l.claim)
+	l.usage.WaitSeconds = time.Since(l.match.Now).Seconds()
+	x.gateway.metrics.budgetWait.Add(l.usage.WaitSeconds)
+	return rejection
+}
+
+func (l *list) count(start time.Time) {
+	l.served(l.status, start)
+	if l.usage.Requests > 0 && l.continues() {
 		l.usage.Pages = 1
 	}
-	if l.body != nil {
+	if l.usage.Requests > 0 && l.body != nil {
 		l.usage.Bytes = l.body.size()
 	}
+	l.record()
 }
 
-// completeSize is the size of a successful response that was read to its end, or else 0.
-func (l *list) completeSize() int64 {
-	if l.status != http.StatusOK || !l.body.complete {
-		return 0
-	}
-	return l.body.size()
-}
-
+// roundTrip waits for the response to a list with a budget even if its client leaves: etcd does the work either way,
+// and the client's retry must not run beside it.
 func (l *list) roundTrip(t http.RoundTripper, r *http.Request) (*http.Response, error) {
-	response, err := l.sendWithRules(t, r)
-	if err != nil || response.StatusCode == http.StatusSwitchingProtocols {
-		return response, err
+	if client := r.Context(); l.claim != nil {
+		ctx, cancel := context.WithCancel(context.WithoutCancel(client))
+		stop := context.AfterFunc(client, func() { time.AfterFunc(abandonedWait, cancel) })
+		defer func() {
+			stop()
+			context.AfterFunc(client, cancel)
+		}()
+		r = r.WithContext(ctx)
 	}
-	l.status = response.StatusCode
+	response, err := l.sendWithRules(t, r)
+	if err == nil && response.StatusCode != http.StatusSwitchingProtocols {
+		l.meter(response)
+		response.Body = l.body
+	}
+	return response, err
+}
+
+func (l *list) meter(response *http.Response) {
+	l.status, l.responded = response.StatusCode, time.Now()
 	l.body = &meteredBody{ReadCloser: response.Body, gzipped: response.Header.Get("Content-Encoding") == "gzip"}
-	response.Body = l.body
-	return response, nil
+	if l.claim != nil {
+		l.gateway.budgets.responding(l.claim)
+	}
 }
 
 // meteredBody measures a response without decompressing it.

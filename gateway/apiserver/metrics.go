@@ -22,7 +22,7 @@ import (
 type metrics struct {
 	registry                         *prometheus.Registry
 	resetResourceVersion, resetLimit prometheus.Counter
-	syncs, rejected                  *prometheus.CounterVec
+	syncs, rejected, rejectedOthers  *prometheus.CounterVec
 	budgetWait                       prometheus.Counter
 	skipLimitFallbacks               prometheus.Counter
 	upstreamErrors                   prometheus.Counter
@@ -37,9 +37,13 @@ func newMetrics(store *rules.Store) *metrics {
 		Name: "metapilot_api_gateway_rejected_lists_total",
 		Help: "List requests that the gateway rejected with 429, by reason: rate, concurrency or budget.",
 	}, []string{"reason"})
+	m.rejectedOthers = with.NewCounterVec(prometheus.CounterOpts{
+		Name: "metapilot_api_gateway_rejected_requests_total",
+		Help: "Watches and writes that the gateway rejected with 429, by verb and reason: rate, concurrency or budget.",
+	}, []string{"verb", "reason"})
 	m.budgetWait = with.NewCounter(prometheus.CounterOpts{
 		Name: "metapilot_api_gateway_budget_wait_seconds_total",
-		Help: "Time that list requests waited for their client's list budget.",
+		Help: "Time that list requests waited for the list budgets.",
 	})
 	m.skipLimitFallbacks = with.NewCounter(prometheus.CounterOpts{
 		Name: "metapilot_api_gateway_skip_limit_fallbacks_total",
@@ -75,7 +79,7 @@ func (m *metrics) registerTKE() {
 
 var (
 	ruleHits = prometheus.NewDesc("metapilot_api_gateway_rule_hits_total",
-		"List requests that a rule in force rewrote or rejected, or would have without dryRun.",
+		"Requests that a rule in force rewrote or rejected, or would have without dryRun.",
 		[]string{"source", "rule", "action", "dry_run"}, nil)
 	ruleErrors = prometheus.NewDesc("metapilot_api_gateway_rule_errors",
 		"Sources of rules that are invalid, unreadable or disabled by a feature gate.", nil, nil)

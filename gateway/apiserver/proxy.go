@@ -1,10 +1,8 @@
 package apiserver
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
-	"io"
 	"log/slog"
 	"math/rand/v2"
 	"net"
@@ -28,7 +26,9 @@ type exchange struct {
 	request  *http.Request
 	identity *identity // nil without a client certificate
 	kind     requestKind
-	list     *list // nil unless it is a list
+	list     *list // nil unless it is a list, or a watch that starts with one
+	watch    *watch
+	status   int // of the API server's response
 	// invalidCertificate is true if the client has presented one, and no token.
 	invalidCertificate bool
 }
@@ -54,11 +54,16 @@ func (g *Gateway) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	kind, target := classify(r)
 	x := &exchange{gateway: g, writer: w, request: r, identity: id, kind: kind}
-	if kind == listRequest {
+	switch kind {
+	case listRequest:
 		x.serveList(target)
-		return
+	case watchRequest:
+		x.serveWatch(target)
+	case writeRequest:
+		x.serveWrite(target)
+	case metricsRequest, otherRequest:
+		x.forward()
 	}
-	x.forward()
 }
 
 // closeConnection makes the server send GOAWAY. Requests in flight on the connection continue.
@@ -98,7 +103,7 @@ func (x *exchange) rewrite(r *httputil.ProxyRequest) {
 	if x.invalidCertificate {
 		r.Out.Header.Set("Authorization", invalidToken)
 	}
-	if x.kind == metricsRequest {
+	if x.kind == metricsRequest || x.watch != nil && x.list != nil { // The gateway reads these responses.
 		r.Out.Header.Del("Accept-Encoding")
 	}
 }
@@ -118,23 +123,26 @@ func (x *exchange) RoundTrip(r *http.Request) (*http.Response, error) {
 	if x.identity != nil {
 		t = c.withProxyCert
 	}
-	switch {
-	case x.list != nil:
+	switch shares := !isUpgrade(r) && (x.identity != nil || hasToken(r)); {
+	case x.kind == listRequest:
 		return x.list.roundTrip(t.requests, r)
-	case x.kind == watchRequest && !isUpgrade(r) && (x.identity != nil || hasToken(r)):
+	case x.kind == watchRequest && shares:
 		return t.watches.RoundTrip(r)
+	case x.kind == writeRequest && shares:
+		return sendWrite(t, r)
 	}
 	return t.requests.RoundTrip(r)
 }
 
 func (x *exchange) modifyResponse(response *http.Response) error {
+	if x.status = response.StatusCode; x.watch != nil {
+		x.observeWatch(response)
+	}
 	switch code := response.StatusCode; {
 	case isShutdownRejection(response):
 		x.writer.Header().Set("Connection", "close")
 	case code == http.StatusUnauthorized:
 		closeConnection(x.writer, x.request)
-	case code == http.StatusOK && x.kind == watchRequest:
-		response.Body = newWatchBody(x.gateway.stopping, response.Body)
 	case code == http.StatusOK && x.kind == metricsRequest:
 		return x.gateway.metrics.addTo(response, x.request)
 	}
@@ -184,30 +192,6 @@ func writeJSON(w http.ResponseWriter, code int, value any) {
 	if err := json.NewEncoder(w).Encode(value); err != nil {
 		slog.Debug("Cannot write a response", "error", err)
 	}
-}
-
-// watchBody ends a watch without an error when the gateway stops or the API server goes away. Informers then resume
-// the watch, whereas a reset stream would make all of them list again.
-type watchBody struct {
-	io.ReadCloser
-	unregister func() bool
-}
-
-func newWatchBody(stopping context.Context, body io.ReadCloser) *watchBody {
-	return &watchBody{body, context.AfterFunc(stopping, func() { body.Close() })}
-}
-
-func (b *watchBody) Read(p []byte) (int, error) {
-	n, err := b.ReadCloser.Read(p)
-	if err != nil {
-		err = io.EOF
-	}
-	return n, err
-}
-
-func (b *watchBody) Close() error {
-	b.unregister()
-	return b.ReadCloser.Close()
 }
 
 // A request holds its copy buffer for as long as it lasts.

@@ -32,13 +32,22 @@ func (l *list) rewritable(r *http.Request) bool {
 		len(r.Header.Values(optOutHeader)) == 0 && !slices.ContainsFunc(neverRewritten, needsFreshData)
 }
 
-func (g *Gateway) hasWatchCache(c *collection) bool {
+func (g *Gateway) isUncached(c *collection) bool {
 	uncached := g.options.UncachedResources
-	if c.resource == "events" || slices.Contains(uncached, c.resource) || slices.Contains(uncached, "*") {
+	return c.resource == "events" || slices.Contains(uncached, c.resource) || slices.Contains(uncached, "*")
+}
+
+func (g *Gateway) hasWatchCache(c *collection) bool {
+	if g.isUncached(c) {
 		return false
 	}
 	aggregated := g.aggregated.Load()
 	return c.group == "" || aggregated != nil && !(*aggregated)[c.version+"."+c.group]
+}
+
+func (g *Gateway) isAggregated(c *collection) bool {
+	aggregated := g.aggregated.Load()
+	return aggregated != nil && (*aggregated)[c.version+"."+c.group]
 }
 
 // rewriteRule returns the rule to enforce, and counts dry runs. The watch cache ignores the limit of a list with

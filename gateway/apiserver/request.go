@@ -3,11 +3,14 @@ package apiserver
 import (
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
 	"golang.org/x/net/http/httpguts"
 	"k8s.io/apimachinery/pkg/fields"
+
+	"github.com/metapilot/metapilot/gateway/apiserver/internal/rules"
 )
 
 // requestKind is how the gateway treats a request.
@@ -17,13 +20,16 @@ const (
 	otherRequest requestKind = iota
 	listRequest
 	watchRequest
+	writeRequest
 	metricsRequest
 )
 
-// collection is the target of a list or a watch.
+// collection is the target of a list, a watch or a write.
 type collection struct {
 	group, version, namespace, resource string
-	query                               url.Values
+	query                               url.Values // nil for a write
+	named                               bool       // the path has the name of an object
+	writeVerb                           string
 }
 
 func isUpgrade(r *http.Request) bool {
@@ -32,25 +38,53 @@ func isUpgrade(r *http.Request) bool {
 
 // classify agrees with kube-apiserver's RequestInfo, except that a list which reads a single key is no list.
 func classify(r *http.Request) (requestKind, collection) {
-	if r.Method != http.MethodGet {
-		return otherRequest, collection{}
-	}
-	if r.URL.Path == "/metrics" {
+	if r.Method == http.MethodGet && r.URL.Path == "/metrics" {
 		return metricsRequest, collection{}
 	}
 	c, rest := splitVersion(r.URL.Path)
+	watchPath := len(rest) > 1 && rest[0] == "watch"
+	if watchPath {
+		rest = rest[1:]
+	}
+	subresource := c.setResource(rest)
 	switch {
-	case len(rest) > 1 && rest[0] == "watch":
+	case c.resource == "":
+		return otherRequest, c
+	case r.Method != http.MethodGet:
+		if c.writeVerb = writeVerbs[r.Method]; c.writeVerb == "" || isUpgrade(r) || slices.Contains(connections, subresource) {
+			return otherRequest, c
+		}
+		return writeRequest, c
+	case watchPath:
+		c.query = r.URL.Query()
 		return watchRequest, c
-	case len(rest) == 1:
-		c.resource = rest[0]
-	case len(rest) == 3 && rest[0] == "namespaces" && rest[2] != "status" && rest[2] != "finalize":
-		c.namespace, c.resource = rest[1], rest[2]
-	default:
+	case c.named:
 		return otherRequest, c
 	}
 	c.query = r.URL.Query()
 	return c.kind(), c
+}
+
+var (
+	writeVerbs = map[string]string{
+		http.MethodPost: rules.Create, http.MethodPut: rules.Update, http.MethodPatch: rules.Patch, http.MethodDelete: rules.Delete,
+	}
+	// connections are the subresources whose requests go on to a node or a pod.
+	connections = []string{"exec", "attach", "portforward", "proxy"}
+)
+
+// setResource takes the path segments after the API version.
+func (c *collection) setResource(rest []string) (subresource string) {
+	if len(rest) > 2 && rest[0] == "namespaces" && rest[2] != "status" && rest[2] != "finalize" {
+		c.namespace, rest = rest[1], rest[2:]
+	}
+	if len(rest) > 0 {
+		c.resource, c.named = rest[0], len(rest) > 1
+	}
+	if len(rest) > 2 {
+		return rest[2]
+	}
+	return ""
 }
 
 // splitVersion returns the path segments after the API version; none for a path outside the resource API.
@@ -65,14 +99,33 @@ func splitVersion(path string) (collection, []string) {
 }
 
 func (c *collection) kind() requestKind {
-	if watch := c.query["watch"]; len(watch) > 0 && watch[0] != "0" && !strings.EqualFold(watch[0], "false") {
+	switch {
+	case c.isSet("watch"):
 		return watchRequest
-	}
-	// Without a namespace, the API server scans all objects of a namespaced resource for the name.
-	if c.selectsByName() && (c.namespace != "" || c.resource == "nodes" || c.resource == "namespaces") {
+	case c.readsOneKey():
 		return otherRequest
 	}
 	return listRequest
+}
+
+// isSet reads a boolean parameter as the API server does.
+func (c *collection) isSet(name string) bool {
+	values := c.query[name]
+	return len(values) > 0 && values[0] != "0" && !strings.EqualFold(values[0], "false")
+}
+
+// readsOneKey is false without a namespace, because the API server then scans a namespaced resource for the name.
+func (c *collection) readsOneKey() bool {
+	return c.named || c.selectsByName() && (c.namespace != "" || c.resource == "nodes" || c.resource == "namespaces")
+}
+
+func (c *collection) marksInitialEvents() bool { return c.isSet("sendInitialEvents") }
+
+// sendsInitialEvents reports whether a watch starts with the existing objects of a collection.
+func (c *collection) sendsInitialEvents() bool {
+	version := c.query.Get("resourceVersion")
+	implied := !c.query.Has("sendInitialEvents") && (version == "" || version == "0")
+	return (implied || c.marksInitialEvents()) && !c.readsOneKey()
 }
 
 func (c *collection) selectsByName() (byName bool) {
@@ -94,7 +147,7 @@ func (c *collection) limit() int64 {
 	return limit
 }
 
-func (c *collection) continues() bool { return c.query.Get("continue") != "" }
+func (c *collection) continues() bool { return c.query.Get("continue") != "" && !c.isSet("watch") }
 
 func (c *collection) hasSelector() bool {
 	return c.query.Get("labelSelector") != "" || c.query.Get("fieldSelector") != ""

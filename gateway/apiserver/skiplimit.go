@@ -27,8 +27,9 @@ var errTooLarge = errors.New("the response exceeds maxResponseMiB")
 
 // oversizeKey covers similar lists, because paginating one needlessly does no harm.
 type oversizeKey struct {
-	budgetKey
-	rule *rules.Rule
+	family
+	principal string
+	rule      *rules.Rule
 }
 
 // fitKey covers only identical lists.
@@ -47,7 +48,7 @@ func remembers(verdicts *lru.Cache, key any) bool {
 // skipLimit serves a paginated list whole from the watch cache, unless it exceeds the rule's bound.
 func (l *list) skipLimit(t http.RoundTripper, r *http.Request, rule *rules.Rule) (*http.Response, error) {
 	g := l.gateway
-	if key := (oversizeKey{l.budgetKey(), rule}); !remembers(g.oversized, key) {
+	if key := (oversizeKey{l.shape(r).family, l.principal, rule}); !remembers(g.oversized, key) {
 		response, err := l.fetchWhole(t, r, rule)
 		if err == nil {
 			g.metrics.resetLimit.Inc()
@@ -88,7 +89,7 @@ func (l *list) fetchWhole(t http.RoundTripper, r *http.Request, rule *rules.Rule
 	}
 	response.Body = &boundedBody{ReadCloser: response.Body, left: bound, exceeded: func() {
 		g.fitting.Remove(key)
-		remember(g.oversized, oversizeKey{l.budgetKey(), rule})
+		remember(g.oversized, oversizeKey{l.shape(r).family, l.principal, rule})
 		g.logRarely("SkipLimit aborted a list that has outgrown its bound", "rule", rule.ID(), "resource", l.usage.Resource)
 	}}
 	return response, nil

@@ -10,6 +10,8 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -178,6 +180,17 @@ func (g *Gateway) loadAggregatedAPIs(ctx context.Context) {
 	for _, s := range services.Items {
 		aggregated[s.Metadata.Name] = s.Spec.Service != nil
 	}
+	g.loadVersion(ctx)
 	g.aggregated.Store(&aggregated)
 	g.aggregatedAt = time.Now()
+}
+
+func (g *Gateway) loadVersion(ctx context.Context) {
+	var version struct{ Minor string }
+	if err := g.client.call(ctx, http.MethodGet, "/version", nil, &version); err != nil {
+		g.logRarely("Cannot read the API server's version", "error", err)
+		return
+	}
+	minor, err := strconv.Atoi(strings.TrimSuffix(version.Minor, "+"))
+	g.listsReachEtcd.Store(err == nil && minor < consistentCacheMinor)
 }

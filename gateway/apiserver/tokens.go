@@ -13,7 +13,7 @@ import (
 const (
 	maxTokens  = 8192
 	maxReviews = 8 // at a time
-	// reviewTimeout is the longest that a list waits for the name of its user.
+	// reviewTimeout is the longest that a request waits for the name of its user.
 	reviewTimeout = 2 * time.Second
 	reviewValid   = 10 * time.Minute
 	reviewRetry   = 5 * time.Second
@@ -37,8 +37,9 @@ func newTokenUsers(client *ownClient) *tokenUsers {
 	return &tokenUsers{client: client, cache: lru.New(maxTokens), slots: make(chan struct{}, maxReviews)}
 }
 
-// lookup returns the token's hash, and its user unless the API server has not confirmed one.
-func (t *tokenUsers) lookup(token string) (hash, user string) {
+// lookup returns the token's hash, and its user unless the API server has not confirmed one. Without wait, a
+// new token stays unconfirmed for this request.
+func (t *tokenUsers) lookup(token string, wait bool) (hash, user string) {
 	sum := sha256.Sum256([]byte(token))
 	hash = string(sum[:])
 	cached, _ := t.cache.Get(hash)
@@ -54,7 +55,7 @@ func (t *tokenUsers) lookup(token string) (hash, user string) {
 		t.cache.Add(hash, next)
 		return next.user, nil
 	})
-	if known.user != "" { // a token's user does not change, so the review need not be awaited
+	if known.user != "" || !wait { // a token's user does not change, so the review need not be awaited
 		return hash, known.user
 	}
 	return hash, (<-result).Val.(string)

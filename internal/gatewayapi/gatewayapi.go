@@ -48,7 +48,7 @@ type Report struct {
 	Errors []string `json:"errors,omitempty"`
 	// WindowSeconds is the time that Clients covers.
 	WindowSeconds float64 `json:"windowSeconds,omitempty"`
-	// Clients are ranked by the cost of their lists.
+	// Clients are ranked by the cost of their requests.
 	Clients []listcost.Usage `json:"clients,omitempty"`
 }
 
@@ -127,7 +127,11 @@ func IsSystemUser(user string) bool {
 
 // Describe returns a rule as one line of text.
 func Describe(r *v1alpha1.APIGatewayRule) string {
-	text := fmt.Sprintf("%s on lists of %s", r.Action, r.Resource)
+	requests := "lists"
+	if len(r.Verbs) > 0 {
+		requests = strings.Join(r.Verbs, " and ") + " requests"
+	}
+	text := fmt.Sprintf("%s on %s of %s", r.Action, requests, r.Resource)
 	for _, part := range []struct {
 		set  bool
 		text string

@@ -37,7 +37,13 @@ func (o *observed) paused() bool {
 	return o.policy.Paused != "" && (o.policy.PausedUntil.IsZero() || o.now.Before(o.policy.PausedUntil))
 }
 
-func (o *observed) applies() bool { return o.policy.ListStorms == model.Auto && !o.paused() }
+func (o *observed) applies(r *v1alpha1.APIGatewayRule) bool {
+	return o.policy.ListStorms == model.Auto && !o.paused() && !limitsSystem(r)
+}
+
+func limitsSystem(r *v1alpha1.APIGatewayRule) bool {
+	return slices.ContainsFunc(r.Users, gatewayapi.IsSystemUser)
+}
 
 func (o *observed) expired(r *v1alpha1.APIGatewayRule) bool {
 	return r.ExpiresAt == nil || !o.now.Before(r.ExpiresAt.Time)
@@ -74,10 +80,11 @@ func (o *observed) handled(rule *v1alpha1.APIGatewayRule) bool {
 	return slices.ContainsFunc(o.records, func(r *v1alpha1.ScalingRecord) bool {
 		earlier := r.Spec.Rule
 		if r.Spec.DryRun {
-			return !o.applies() && earlier.Name == rule.Name && !o.expired(earlier)
+			return !o.applies(rule) && earlier.Name == rule.Name && !o.expired(earlier)
 		}
 		return o.now.Sub(r.Spec.DecidedAt.Time) < settleTime && !o.expired(earlier) && earlier.Resource == rule.Resource &&
-			slices.Equal(earlier.Users, rule.Users) && slices.Equal(earlier.UserAgents, rule.UserAgents)
+			slices.Equal(earlier.Users, rule.Users) && slices.Equal(earlier.Verbs, rule.Verbs) &&
+			(len(earlier.UserAgents) == 0 || len(rule.UserAgents) == 0 || slices.Equal(earlier.UserAgents, rule.UserAgents))
 	})
 }
 
@@ -86,7 +93,7 @@ func hasRule(rules []v1alpha1.APIGatewayRule, name string) bool {
 }
 
 func (o *observed) newRecord(s *storm, rule *v1alpha1.APIGatewayRule, windowSeconds float64) *v1alpha1.ScalingRecord {
-	cs, now, dryRun := o.scaler, metav1.NewMicroTime(o.now), !o.applies()
+	cs, now, dryRun := o.scaler, metav1.NewMicroTime(o.now), !o.applies(rule)
 	id := shortHash(o.tenant.UID, rule.Name, dryRun, o.now.Truncate(time.Minute).Unix())
 	return &v1alpha1.ScalingRecord{
 		ObjectMeta: metav1.ObjectMeta{
@@ -103,7 +110,7 @@ func (o *observed) newRecord(s *storm, rule *v1alpha1.APIGatewayRule, windowSeco
 			Evidence: []v1alpha1.Evidence{{Source: "gateway", Says: s.evidence(windowSeconds)}},
 			Causes: []v1alpha1.Cause{{
 				Type: listStormCause, ConfidencePercent: int32(s.share * 100), Says: s.String(), Mends: !dryRun,
-				Helps: "make the client use an informer, or paginate and list less often",
+				Helps: s.remedy(),
 			}},
 		},
 	}
@@ -157,6 +164,9 @@ func (o *observed) advance(r *v1alpha1.ScalingRecord, s *v1alpha1.ScalingRecordS
 
 func (o *observed) leaveDecided(r *v1alpha1.ScalingRecord, s *v1alpha1.ScalingRecordStatus) {
 	switch {
+	case r.Spec.DryRun && limitsSystem(r.Spec.Rule):
+		s.Phase, s.Message = v1alpha1.PhaseDryRun, "not applied because these are system clients; to limit them, add the "+
+			"rule to spec.apiGateway.rules"
 	case r.Spec.DryRun && o.paused():
 		s.Phase, s.Message = v1alpha1.PhaseDryRun, "not applied because automatic changes are paused"
 	case r.Spec.DryRun:

@@ -4,6 +4,8 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"math"
+	"slices"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -26,43 +28,77 @@ const (
 	slowSeconds    = 0.1
 )
 
-// A Limit rule leaves the client about allowedBytes per minute on each API server, in minRate to maxRate lists.
+// Watches and writes are cheap, so their storms consist of many. Several users are one culprit only if they run the
+// same program and together cost more than one would have to.
+const (
+	stormRequests            = 600
+	alikeUsers, alikeSeconds = 4, 3 * stormSeconds
+)
+
+// A Limit rule leaves the client about allowedBytes and allowedSeconds per minute on each API server, in minRate to
+// maxRate lists, or in at least maxRate other requests.
 const (
 	allowedBytes     = 300 << 20
+	allowedSeconds   = 6
 	minRate, maxRate = 2, 60
 )
 
-// storm is a client that overloads a tenant. Its user agent is the product, without the version.
+// storm is a client that overloads a tenant. Its user agent is the product, without the version, or empty for
+// all of a user's. Its user may be a pattern.
 type storm struct {
 	listcost.Usage
-	share float64 // of the time spent on all lists
+	share float64 // of the time spent on all requests with its verb
 }
 
 func (s *storm) lists() int64    { return max(1, s.Requests-s.Pages) }
 func (s *storm) meanSize() int64 { return s.Bytes / s.lists() }
 
-// findStorms returns the clients that may be limited automatically and have cost at least minSeconds, worst first.
+func (s *storm) meanSeconds() float64 { return s.Seconds / float64(s.lists()) }
+
+// findStorms returns the clients that have cost at least minSeconds and can be named in a rule, worst first.
 func findStorms(clients []listcost.Usage, minSeconds float64) (storms []storm) {
-	byProduct := make([]listcost.Usage, len(clients))
-	for i, u := range clients {
-		u.UserAgent = listcost.Product(u.UserAgent)
-		byProduct[i] = u
+	totals := map[string]float64{}
+	for i := range clients {
+		totals[clients[i].Verb] += clients[i].Seconds
 	}
-	total := listcost.TotalSeconds(clients)
-	for _, u := range listcost.Rank(byProduct) {
-		s := storm{Usage: u, share: u.Seconds / total}
-		expensive := s.meanSize() >= largeBytes || s.Seconds/float64(s.lists()) >= slowSeconds
-		if s.Seconds >= minSeconds && s.share >= stormShare && s.lists()+s.Rejected >= stormLists &&
-			expensive && canBeLimited(s.Key) {
+	programs := listcost.Fold(byUserAgent(clients, listcost.Product), alikeUsers)
+	users := byUserAgent(clients, func(string) string { return "" })
+	for _, u := range slices.Concat(programs, slices.DeleteFunc(users, func(u listcost.Usage) bool { return listcost.IsPattern(u.User) })) {
+		s := storm{Usage: u, share: u.Seconds / totals[u.Verb]}
+		named := func(other storm) bool {
+			return other.User == s.User && other.Resource == s.Resource && other.Verb == s.Verb
+		}
+		if s.overloads(minSeconds) && canBeNamed(s.Key) && (s.UserAgent != "" || !slices.ContainsFunc(storms, named)) {
 			storms = append(storms, s)
 		}
 	}
 	return storms
 }
 
-func canBeLimited(k listcost.Key) bool {
-	return k.User != listcost.Unverified && k.User != listcost.Other && !gatewayapi.IsSystemUser(k.User) &&
-		len(validation.IsDNS1123Label(k.Resource)) == 0
+// byUserAgent sums the clients whose user agents have the same name.
+func byUserAgent(clients []listcost.Usage, name func(string) string) []listcost.Usage {
+	renamed := slices.Clone(clients)
+	for i := range renamed {
+		renamed[i].UserAgent = name(renamed[i].UserAgent)
+	}
+	return listcost.Rank(renamed)
+}
+
+func (s *storm) overloads(minSeconds float64) bool {
+	switch {
+	case !(s.share >= stormShare), listcost.IsPattern(s.User) && s.Seconds < alikeSeconds:
+		return false
+	case s.Verb != "":
+		return s.Seconds >= stormSeconds && s.Requests+s.Rejected >= stormRequests && s.Resource != "leases"
+	}
+	expensive := s.meanSize() >= largeBytes || s.meanSeconds() >= slowSeconds
+	return s.Seconds >= minSeconds && s.lists()+s.Rejected >= stormLists && expensive
+}
+
+// canBeNamed excludes single system clients. A rule against many of them is proposed, but never applied.
+func canBeNamed(k listcost.Key) bool {
+	return k.User != listcost.Unverified && k.User != listcost.Other &&
+		(!gatewayapi.IsSystemUser(k.User) || listcost.IsPattern(k.User)) && len(validation.IsDNS1123Label(k.Resource)) == 0
 }
 
 // rule chooses what helps. ReadCache saves only the scan of etcd: the API server still encodes every response, and that
@@ -75,11 +111,18 @@ func (s *storm) rule(expires time.Time) v1alpha1.APIGatewayRule {
 	if s.UserAgent != "" {
 		r.UserAgents = []string{s.UserAgent}
 	}
-	if s.meanSize() >= largeBytes || s.Rewritable*2 <= s.Requests {
+	affordable := int64(min(allowedSeconds/s.meanSeconds(), math.MaxInt32))
+	id := []any{s.User, s.UserAgent, s.Resource}
+	switch {
+	case s.Verb != "":
+		r.Action, r.Verbs, id = v1alpha1.ActionLimit, []string{s.Verb}, append(id, s.Verb)
+		r.RequestsPerMinute = int32(max(maxRate, min(affordable, s.Requests/4)))
+		r.Burst = r.RequestsPerMinute / 6
+	case s.meanSize() >= largeBytes || s.Rewritable*2 <= s.Requests:
 		r.Action, r.MaxInFlight = v1alpha1.ActionLimit, 1
-		r.RequestsPerMinute = int32(min(maxRate, max(minRate, allowedBytes/max(1, s.meanSize()))))
+		r.RequestsPerMinute = int32(min(maxRate, max(minRate, min(affordable, allowedBytes/max(1, s.meanSize())))))
 	}
-	r.Name = "storm-" + shortHash(s.User, s.UserAgent, s.Resource, r.Action)
+	r.Name = "storm-" + shortHash(append(id, r.Action)...)
 	return r
 }
 
@@ -88,12 +131,36 @@ func shortHash(values ...any) string {
 	return hex.EncodeToString(sum[:5])
 }
 
+func (s *storm) noun() string {
+	if s.Verb == "" {
+		return "lists"
+	}
+	return s.Verb + " requests"
+}
+
 func (s *storm) String() string {
-	return fmt.Sprintf("user %s with user agent %q causes a storm of lists of %s", s.User, s.UserAgent, s.Resource)
+	who, agent, verb := "user "+s.User, fmt.Sprintf(" with user agent %q", s.UserAgent), "causes"
+	if listcost.IsPattern(s.User) {
+		who, verb = "many users ("+s.User+")", "cause"
+	}
+	if s.UserAgent == "" {
+		agent = ""
+	}
+	return fmt.Sprintf("%s%s %s a storm of %s of %s", who, agent, verb, s.noun(), s.Resource)
 }
 
 func (s *storm) evidence(windowSeconds float64) string {
-	return fmt.Sprintf("%d lists of %d KiB on average took %.1f s in the last %.0f s, which is %.0f%% of the time "+
-		"spent on all lists; %d more were rejected",
-		s.lists(), s.meanSize()>>10, s.Seconds, windowSeconds, s.share*100, s.Rejected)
+	return fmt.Sprintf("%d %s of %d KiB on average took %.1f s in the last %.0f s, which is %.0f%% of the time "+
+		"spent on all %[2]s; %[7]d more were rejected",
+		s.lists(), s.noun(), s.meanSize()>>10, s.Seconds, windowSeconds, s.share*100, s.Rejected)
+}
+
+func (s *storm) remedy() string {
+	switch s.Verb {
+	case "":
+		return "make the client use an informer, or paginate and list less often"
+	case "watch":
+		return "make the client keep its watches open, and back off before it reopens them"
+	}
+	return "make the client write only what has changed, and back off after errors"
 }

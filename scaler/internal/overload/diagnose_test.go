@@ -1,12 +1,14 @@
 package overload
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/metapilot/metapilot/internal/gatewayapi"
 	"github.com/metapilot/metapilot/internal/listcost"
+	"github.com/metapilot/metapilot/scaler/model"
 )
 
 // largeLists is the demo's storm.
@@ -22,7 +24,11 @@ func TestRuleForAStorm(t *testing.T) {
 		"large":            {func(*listcost.Usage) {}, "Limit on lists of events, user app, user agent okhttp/*, 1 at a time, 6 per minute"},
 		"large and cached": {func(u *listcost.Usage) { u.Rewritable = 40 }, "Limit"},
 		"small scans":      {func(u *listcost.Usage) { u.Bytes, u.Rewritable = 4000, 40 }, "ReadCache"},
-		"paginated scans":  {func(u *listcost.Usage) { u.Bytes = 4000 }, "60 per minute"},
+		"paginated scans":  {func(u *listcost.Usage) { u.Bytes = 4000 }, "12 per minute"},
+		"writes":           {func(u *listcost.Usage) { u.Verb, u.Requests = "create", 8000 }, "Limit on create requests of events, user app, user agent okhttp/*, 2000 per minute"},
+		"watches":          {func(u *listcost.Usage) { u.Verb, u.Requests = "watch", 1000 }, "Limit on watch requests"},
+		"few writes":       {func(u *listcost.Usage) { u.Verb = "create" }, ""},
+		"Leases":           {func(u *listcost.Usage) { u.Verb, u.Resource, u.Requests = "update", "leases", 8000 }, ""},
 		"one long list":    {func(u *listcost.Usage) { u.Pages = 39 }, ""},
 		"brief":            {func(u *listcost.Usage) { u.Seconds = 5 }, ""},
 		"cheap":            {func(u *listcost.Usage) { u.Requests, u.Bytes = 10_000, 1<<20 }, ""},
@@ -54,5 +60,33 @@ func TestSystemAndUnverifiedClientsGetNoRule(t *testing.T) {
 	culprit.Seconds = 200
 	if got := findStorms([]listcost.Usage{culprit, largeLists("app")}, stormSeconds); len(got) != 0 {
 		t.Errorf("a bystander of a system client's storm was blamed: %v", got)
+	}
+}
+
+func TestStormOfManyClients(t *testing.T) {
+	for _, test := range []struct {
+		user, agent, want string
+		applied           bool
+	}{
+		{"app%.0s", "job-%s/1", "Limit on lists of events, user app, 1 at a time", true},
+		{"system:serviceaccount:%s:app", "app/%s", "user system:serviceaccount:*, user agent app/*", true},
+		{"system:node:%s", "kubelet/%s", "user system:node:*, user agent kubelet/*", false},
+		{"%s", "app-%s/1", "", false},
+	} {
+		var clients []listcost.Usage
+		for i := range 500 {
+			key := listcost.NewKey(fmt.Sprintf(test.user, fmt.Sprint(i)), fmt.Sprintf(test.agent, fmt.Sprint(i)), "events")
+			clients = append(clients, listcost.Usage{Key: key, Requests: 1, Bytes: 1 << 20, Seconds: 0.1})
+		}
+		storms := findStorms(clients, stormSeconds)
+		if len(storms) != min(len(test.want), 1) {
+			t.Fatalf("%+v: got %v", test, storms)
+		}
+		for _, s := range storms {
+			rule, o := s.rule(time.Now()), observed{policy: &model.Policy{ListStorms: model.Auto}}
+			if got := gatewayapi.Describe(&rule); !strings.Contains(got, test.want) || o.applies(&rule) != test.applied {
+				t.Errorf("%+v: got %s", test, got)
+			}
+		}
 	}
 }

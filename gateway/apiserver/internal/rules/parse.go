@@ -92,7 +92,7 @@ func validateAll(field string, all []v1alpha1.APIGatewayRule) error {
 	names := map[string]bool{}
 	for i := range all {
 		r := &all[i]
-		if err := cmp.Or(validateSelector(r), validateAction(r)); err != nil {
+		if err := cmp.Or(validateSelector(r), validateAction(r), validateVerbs(r)); err != nil {
 			return fmt.Errorf("%s[%d]: %w", field, i, err)
 		}
 		if names[r.Name] {
@@ -112,6 +112,18 @@ func validateSelector(r *v1alpha1.APIGatewayRule) error {
 	}
 	return cmp.Or(validateValues("userAgents", r.UserAgents), validateValues("excludeUserAgents", r.ExcludeUserAgents),
 		validateValues("users", r.Users))
+}
+
+func validateVerbs(r *v1alpha1.APIGatewayRule) error {
+	if len(r.Verbs) > 0 && r.Action != v1alpha1.ActionLimit {
+		return errors.New("verbs applies only to action Limit")
+	}
+	for _, verb := range r.Verbs {
+		if !slices.Contains([]string{List, Watch, Create, Update, Patch, Delete}, verb) {
+			return fmt.Errorf("verb %.70q must be list, watch, create, update, patch or delete", verb)
+		}
+	}
+	return nil
 }
 
 func validateValues(field string, values []string) error {

@@ -1,12 +1,14 @@
 package rules
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/gatewayapi"
 )
 
 // Rule is a valid rule and its origin.
@@ -25,16 +27,47 @@ func (r *Rule) Expired(now time.Time) bool {
 	return r.ExpiresAt != nil && !now.Before(r.ExpiresAt.Time)
 }
 
+// Verbs of requests.
+const (
+	List   = "list"
+	Watch  = "watch"
+	Create = "create"
+	Update = "update"
+	Patch  = "patch"
+	Delete = "delete"
+)
+
 // Request is what rules select by.
 type Request struct {
+	Verb                string // empty for List
 	Resource, UserAgent string
 	User                string // empty unless verified
 	Now                 time.Time
 }
 
 func (r *Rule) matches(q *Request) bool {
-	return (r.Resource == "*" || r.Resource == q.Resource) && r.matchesUserAgent(q.UserAgent) &&
-		(len(r.Users) == 0 || slices.Contains(r.Users, q.User)) && !r.Expired(q.Now)
+	verb := cmp.Or(q.Verb, List)
+	switch {
+	case !slices.Contains(r.Verbs, verb) && (len(r.Verbs) > 0 || verb != List):
+		return false
+	case len(r.Users) > 0 && r.MatchingUser(q.User) == "":
+		return false
+	case len(r.Users) == 0 && verb != List && gatewayapi.IsSystemUser(q.User):
+		return false
+	}
+	return (r.Resource == "*" || r.Resource == q.Resource) && r.matchesUserAgent(q.UserAgent) && !r.Expired(q.Now)
+}
+
+// MatchingUser returns the entry of Users that matches a verified user, or "".
+func (r *Rule) MatchingUser(user string) string {
+	for _, entry := range r.Users {
+		prefix, isPattern := strings.CutSuffix(entry, "*")
+		if entry == user || isPattern && user != "" && strings.HasPrefix(user, prefix) &&
+			gatewayapi.IsSystemUser(user) == gatewayapi.IsSystemUser(entry) {
+			return entry
+		}
+	}
+	return ""
 }
 
 // matchesUserAgent follows TKE: userAgents is consulted first, and excludeUserAgents only after a miss.

@@ -1,0 +1,142 @@
+package apiserver
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"k8s.io/utils/lru"
+)
+
+const testBudget = 800
+
+func newClaim(user string, cached bool) *claim {
+	return &claim{listShape: listShape{family: family{resource: "r", cached: cached}}, principal: user, budget: testBudget}
+}
+
+// run serves a list as the gateway does, and reports whether its client got it.
+func (b *budgets) run(ctx context.Context, c *claim, cost int64, takes time.Duration) bool {
+	if b.acquire(ctx, c) != nil {
+		return false
+	}
+	time.Sleep(takes)
+	var left time.Time
+	if ctx.Err() != nil {
+		left, _ = ctx.Deadline()
+	}
+	b.finish(c, cost, left)
+	return left.IsZero()
+}
+
+func TestBudgetsFollowTheCost(t *testing.T) {
+	// Each of 9 lists takes a second.
+	for cost, want := range map[int64]time.Duration{1: 2 * time.Second, 200: 3 * time.Second, 4000: 9 * time.Second} {
+		for _, users := range []int{1, 9} {
+			synctest.Test(t, func(t *testing.T) {
+				b := newBudgets()
+				for range 2 { // the second burst comes after the cost has been forgotten
+					start := time.Now()
+					var lists sync.WaitGroup
+					for i := range 9 {
+						lists.Go(func() { b.run(t.Context(), newClaim(fmt.Sprint(i%users), false), cost, time.Second) })
+					}
+					if lists.Wait(); time.Since(start) != want {
+						t.Errorf("lists of cost %d by %d users took %v of fake time, want %v", cost, users, time.Since(start), want)
+					}
+					time.Sleep(costValid)
+				}
+			})
+		}
+	}
+}
+
+// storm repeats large lists for a minute.
+func storm(t *testing.T, b *budgets, workers, users int, timeout time.Duration) (wait func() (completed int32)) {
+	var all sync.WaitGroup
+	var completed atomic.Int32
+	end := time.Now().Add(time.Minute)
+	for i := range workers {
+		all.Go(func() {
+			for time.Sleep(time.Duration(i) * 100 * time.Millisecond); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+				ctx, cancel := context.WithTimeout(t.Context(), timeout)
+				if b.run(ctx, newClaim(fmt.Sprint(i%users), false), 4000, 1600*time.Millisecond) {
+					completed.Add(1)
+				}
+				cancel()
+			}
+		})
+	}
+	return func() int32 {
+		all.Wait()
+		return completed.Load()
+	}
+}
+
+func TestListsCompleteAlthoughClientsTimeOutAndRetry(t *testing.T) {
+	for _, users := range []int{1, 20} {
+		synctest.Test(t, func(t *testing.T) {
+			if completed := storm(t, newBudgets(), 40, users, 4*time.Second)(); completed < 33 { // of 37 in a minute
+				t.Errorf("%d users completed %d lists", users, completed)
+			}
+		})
+	}
+}
+
+func TestBystandersDoNotWaitForAStorm(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBudgets()
+		defer storm(t, b, 40, 10, time.Hour)()
+		time.Sleep(20 * time.Second)
+		page := newClaim("0", false)
+		page.continues = true
+		for name, test := range map[string]struct {
+			claim *claim
+			most  time.Duration
+		}{
+			"another user":            {newClaim("bystander", false), 1600 * time.Millisecond},
+			"a list from the cache":   {newClaim("cached", true), 0},
+			"a list that has started": {page, 16 * time.Second},
+		} {
+			start := time.Now()
+			if !b.run(t.Context(), test.claim, 1, 0) || time.Since(start) > test.most {
+				t.Errorf("%s waited %v", name, time.Since(start))
+			}
+		}
+	})
+}
+
+func TestSlowReaderHoldsUpOnlyItself(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b, slow := newBudgets(), newClaim("slow", false)
+		if b.acquire(t.Context(), slow) != nil {
+			t.Fatal("the first list was rejected")
+		}
+		b.responding(slow)
+		if !b.run(t.Context(), newClaim("other", false), 1, 0) || b.run(t.Context(), newClaim("slow", false), 1, 0) {
+			t.Error("only the other user's list should have run")
+		}
+		b.finish(slow, 0, time.Time{})
+		if !b.run(t.Context(), newClaim("slow", false), 1, 0) || b.waiters != 0 {
+			t.Error("lists that have ended still hold the budget")
+		}
+	})
+}
+
+func TestEventFloodLeavesRoomForOthers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		e, written := eventBudgets{buckets: lru.New(8)}, 0
+		for end := time.Now().Add(time.Minute); time.Now().Before(end); written++ {
+			time.Sleep(e.reserve("flood", defaultListBudget, 64<<10))
+		}
+		if want := 1024 + 60*8; written < want || written > want+2 {
+			t.Errorf("%d events were written, want %d", written, want)
+		}
+		if delay := e.reserve("other", defaultListBudget, 64<<10); delay != 0 {
+			t.Errorf("another user waits %v", delay)
+		}
+	})
+}

@@ -1,0 +1,120 @@
+package apiserver
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"net/http"
+	"sync"
+	"time"
+
+	"golang.org/x/time/rate"
+	"k8s.io/utils/lru"
+
+	"github.com/metapilot/metapilot/gateway/apiserver/internal/rules"
+)
+
+const (
+	// smallWrite is the largest body that the gateway holds, to send it again if its connection is being closed.
+	smallWrite = 64 << 10
+	// An event costs its size, and at least leastEventCost. One of unknown size costs unknownEventCost.
+	leastEventCost, unknownEventCost = 8 << 10, 256 << 10
+	eventWait                        = 5 * time.Second
+)
+
+// serveWrite applies the Limit rules and the event budget.
+func (x *exchange) serveWrite(target collection) {
+	a := x.newAccount(target, target.writeVerb)
+	defer a.record()
+	if !a.writesLease() {
+		release, rejection := x.gateway.limiters.acquire(&a)
+		if rejection == nil {
+			defer release()
+			rejection = x.gateway.events.acquire(x.request.Context(), &a, x.request.ContentLength)
+		}
+		if rejection != nil {
+			x.reject(&a, rejection)
+			return
+		}
+	}
+	defer func(start time.Time) {
+		if a.served(x.status, start); a.usage.Requests > 0 {
+			a.usage.Bytes = max(0, x.request.ContentLength)
+		}
+	}(time.Now())
+	x.forward()
+}
+
+// sendWrite sends small writes over shared connections. A burst of them would otherwise cost the API server more in
+// TLS handshakes than in work, before API Priority and Fairness can reject any.
+func sendWrite(t transports, r *http.Request) (*http.Response, error) {
+	if r.ContentLength < 0 || r.ContentLength > smallWrite {
+		return t.requests.RoundTrip(r)
+	}
+	if r.Body != nil {
+		body := make([]byte, r.ContentLength)
+		if _, err := io.ReadFull(r.Body, body); err != nil {
+			return nil, err
+		}
+		r = r.WithContext(r.Context())
+		r.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil }
+		r.Body = io.NopCloser(bytes.NewReader(body))
+	}
+	return t.writes.RoundTrip(r)
+}
+
+// eventBudgets pace floods of events, which fill etcd's memory and quota. Events are the one resource whose clients
+// expect to lose writes. With the default list budget of 32Mi, 64Mi pass at once, and then 512Ki a second for each
+// user and 1Mi for all.
+type eventBudgets struct {
+	mu      sync.Mutex
+	buckets *lru.Cache // *rate.Limiter by eventKey
+}
+
+type eventKey struct {
+	user   string // empty for all together
+	budget int64
+}
+
+func (e *eventBudgets) acquire(ctx context.Context, a *account, size int64) *rejection {
+	if a.resource != "events" || a.match.Verb == rules.Delete || !a.budgeted() {
+		return nil
+	}
+	if size < 0 {
+		size = unknownEventCost
+	}
+	delay := e.reserve(a.usage.User, a.rules.ListBudget, max(size, leastEventCost))
+	if delay <= eventWait {
+		a.usage.WaitSeconds = delay.Seconds()
+		select {
+		case <-time.After(delay):
+			return nil
+		case <-ctx.Done():
+		}
+	}
+	return &rejection{"budget", "too many events are being written; the API gateway limits them", time.Second}
+}
+
+// reserve returns when the event is due. It takes nothing if that is later than eventWait.
+func (e *eventBudgets) reserve(user string, budget, size int64) (delay time.Duration) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	now := time.Now()
+	var taken []*rate.Reservation
+	for key, perSecond := range map[eventKey]int64{{user, budget}: budget / 64, {"", budget}: budget / 32} {
+		cached, found := e.buckets.Get(key)
+		if !found {
+			cached = rate.NewLimiter(rate.Limit(max(perSecond, leastEventCost)), int(2*min(budget, 1<<40)))
+			e.buckets.Add(key, cached)
+		}
+		bucket := cached.(*rate.Limiter)
+		r := bucket.ReserveN(now, min(int(size), bucket.Burst()))
+		taken, delay = append(taken, r), max(delay, r.DelayFrom(now))
+	}
+	if delay > eventWait {
+		for _, r := range taken {
+			r.CancelAt(now)
+		}
+	}
+	return delay
+}
