@@ -31,6 +31,8 @@ type Target string
 const (
 	APIServer Target = "kube-apiserver"
 	Etcd      Target = "etcd"
+	// EtcdScan is Etcd with a selector that matches nothing: all is read, and the response is empty.
+	EtcdScan Target = "etcd-scan"
 )
 
 // namespace in the tenant that is filled.
@@ -40,12 +42,14 @@ const namespace = "default"
 var paths = map[Target]string{
 	APIServer: "/api/v1/namespaces/" + namespace + "/configmaps?includeObject=Object",
 	Etcd:      "/apis/events.k8s.io/v1/namespaces/" + namespace + "/events",
+	EtcdScan:  "/apis/events.k8s.io/v1/namespaces/" + namespace + "/events?labelSelector=app%3Dnone",
 }
 
 // accepts is what a storm asks for.
 var accepts = map[Target]string{
 	APIServer: "application/json;as=Table;v=v1;g=meta.k8s.io",
 	Etcd:      "application/vnd.kubernetes.protobuf",
+	EtcdScan:  "application/vnd.kubernetes.protobuf",
 }
 
 // Fill makes so many objects of so many bytes each, a few at a time. Objects that are there stay.
@@ -114,26 +118,7 @@ type Told struct{ Answered, Failed atomic.Int64 }
 
 // Storm lists everything, so many clients at the same time, until the context ends. Nothing of an answer is kept.
 func Storm(ctx context.Context, config *rest.Config, target Target, clients int) (*Told, error) {
-	config = rest.CopyConfig(config)
-	config.QPS, config.Timeout = -1, 0
-	client, err := rest.HTTPClientFor(config)
-	if err != nil {
-		return nil, err
-	}
-	told := &Told{}
-	for range clients {
-		go func() {
-			for ctx.Err() == nil {
-				if ask(ctx, client, config.Host, target) == nil {
-					told.Answered.Add(1)
-				} else {
-					told.Failed.Add(1)
-					pause(ctx)
-				}
-			}
-		}()
-	}
-	return told, nil
+	return Pattern{Users: 1, Clients: clients, request: lists(target)}.Start(ctx, config)
 }
 
 func pause(ctx context.Context) {

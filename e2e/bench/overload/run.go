@@ -48,7 +48,7 @@ func measurePart(ctx context.Context, o options, binaries, part string) ([]bench
 	case "etcd":
 		return etcdRows(ctx, o.assets, filepath.Join(binaries, "etcd-gateway"), o.brief)
 	case "oom":
-		return oomRows(ctx)
+		return stormRows(ctx)
 	}
 	return nil, fmt.Errorf("unknown part %q in -only; use 1.30, 1.36, etcd and oom", part)
 }

@@ -47,7 +47,7 @@ func (d *demonstration) protect(ctx context.Context) (effect string, err error) 
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	config.UserAgent = "careless-dashboard/1.0"
-	if _, err := load.Storm(ctx, config, load.Etcd, clients); err != nil {
+	if _, err := load.Storm(ctx, config, load.EtcdScan, clients); err != nil {
 		return "", err
 	}
 	if err := cluster.Poll(ctx, func(ctx context.Context) (bool, string) {

@@ -21,7 +21,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// What the storm makes of the tenant: 50 MB that every client lists again and again.
+// What the storm makes of the tenant: 50 MB that every client scans again and again with a label selector.
 const (
 	objects = 1000
 	size    = 50_000 // bytes
@@ -49,7 +49,7 @@ func (d *demonstration) storm(ctx context.Context) (string, error) {
 	if err := load.Fill(ctx, config, load.Etcd, objects, size); err != nil {
 		return "", err
 	}
-	told, err := load.Storm(stormy, config, load.Etcd, clients)
+	told, err := load.Storm(stormy, config, load.EtcdScan, clients)
 	if err != nil {
 		return "", err
 	}

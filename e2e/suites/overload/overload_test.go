@@ -71,7 +71,7 @@ spec: {mode: {up: "Off"}, defaults: {listStorms: {mode: Auto}}}
 	config.UserAgent = "careless/1.0"
 	tc.Remember("probe")
 	bystander := hosted.Probe(tc)
-	lists, err := load.Storm(t.Context(), config, load.Etcd, 8)
+	lists, err := load.Storm(t.Context(), config, load.EtcdScan, 8)
 	if err != nil {
 		t.Fatal(err)
 	}

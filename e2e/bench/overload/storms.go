@@ -1,0 +1,108 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/metapilot/metapilot/e2e/bench"
+	"github.com/metapilot/metapilot/e2e/load"
+	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
+)
+
+const (
+	stormLength = 15 * time.Second
+	// bystanderTimeout is what a request that fails counts as.
+	bystanderTimeout = 5 * time.Second
+)
+
+// stormResult is what one storm did to a tenant.
+type stormResult struct {
+	kills          int
+	p99            float64 // of the bystander, in milliseconds
+	served, failed int64
+}
+
+// stormRows runs each storm against tenants of the default size, which no ClusterScaler enlarges.
+func stormRows(ctx context.Context) ([]bench.Row, error) {
+	c, err := cluster.OpenOwn()
+	if err != nil {
+		return []bench.Row{{Metric: "storms_with_oom_kill", Unit: "storms", Aim: "<= 0", How: "not measured: " + err.Error()}}, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, 20*time.Minute)
+	defer cancel()
+	idle, protected, err := runStorms(ctx, &stormTenant{cluster: c, name: "protected"}, ", apiGateway: {}")
+	if err != nil {
+		return nil, err
+	}
+	bareIdle, bare, err := runStorms(ctx, &stormTenant{cluster: c, name: "unprotected"}, "")
+	if err != nil {
+		return nil, err
+	}
+	kills, storms := sumKills(protected)
+	bareKills, bareStorms := sumKills(bare)
+	how := fmt.Sprintf("%d storms of %s, on a tenant with apiGateway: {}", len(protected), stormLength)
+	rows := []bench.Row{
+		bench.AtMost("storms_with_oom_kill", "storms", storms, 0, how).Beside("unprotected", bareStorms),
+		bench.AtMost("protected_storm_oom_kills", "kills", kills, 0, how).Beside("unprotected", bareKills),
+	}
+	for i, r := range protected {
+		how := fmt.Sprintf("p99 of a GET: %.1f ms, and %.1f ms idle; %d of the storm's requests served and %d not; %d OOM kills "+
+			"without the gateway", r.p99, idle, r.served, r.failed, bare[i].kills)
+		rows = append(rows, bench.AtMost("bystander_p99_ratio_"+load.Patterns[i].Name, "ratio", r.p99/idle, 2, how).
+			Beside("unprotected", bare[i].p99/bareIdle))
+	}
+	return rows, nil
+}
+
+func sumKills(results []stormResult) (kills, storms float64) {
+	for _, r := range results {
+		kills, storms = kills+float64(r.kills), storms+float64(min(r.kills, 1))
+	}
+	return kills, storms
+}
+
+// runStorms returns the bystander's idle p99, and a result for each pattern.
+func runStorms(ctx context.Context, t *stormTenant, spec string) (idle float64, results []stormResult, err error) {
+	defer t.delete(context.WithoutCancel(ctx))
+	if err := t.create(ctx, spec); err != nil {
+		return 0, nil, err
+	}
+	idle = t.bystanderP99(ctx)
+	for _, pattern := range load.Patterns {
+		r, err := t.endure(ctx, pattern)
+		if err != nil {
+			return 0, nil, fmt.Errorf("storm %s on tenant %s: %w", pattern.Name, t.name, err)
+		}
+		fmt.Printf("%s, %s: %+v; idle p99 %.1f\n", t.name, pattern.Name, r, idle)
+		results = append(results, r)
+	}
+	return idle, results, nil
+}
+
+func (t *stormTenant) endure(ctx context.Context, pattern load.Pattern) (r stormResult, err error) {
+	stormy, cancel := context.WithCancel(ctx)
+	defer cancel()
+	told, err := pattern.Start(stormy, t.users...)
+	if err != nil {
+		return r, err
+	}
+	r.p99 = t.bystanderP99(ctx)
+	r.served, r.failed = told.Answered.Load(), told.Failed.Load()
+	cancel()
+	r.kills, err = t.settle(ctx)
+	return r, err
+}
+
+func (t *stormTenant) bystanderP99(ctx context.Context) float64 {
+	var latencies []float64
+	for end := time.Now().Add(stormLength); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
+		bounded, cancel := context.WithTimeout(ctx, bystanderTimeout)
+		latency, err := t.admin.get(bounded, smallObject)
+		if cancel(); err != nil {
+			latency = float64(bystanderTimeout.Milliseconds())
+		}
+		latencies = append(latencies, latency)
+	}
+	return bench.Percentile(latencies, 99)
+}

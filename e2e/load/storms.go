@@ -1,0 +1,125 @@
+package load
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/rest"
+)
+
+// Pattern is a kind of overload. It expects a tenant that is filled for both targets.
+type Pattern struct {
+	Name           string
+	Users, Clients int
+	request        func(ctx context.Context, client *http.Client, host string) error
+}
+
+const (
+	// retryTimeout is that of impatient clients: a few times what one list takes.
+	retryTimeout    = 2 * time.Second
+	floodEventBytes = 10_000
+)
+
+// Patterns are overloads that happen in practice. The last one adds events.
+var Patterns = []Pattern{
+	{"lists", 1, 12, lists(Etcd)},
+	{"selector", 1, 12, lists(EtcdScan)},
+	{"informers", 1, 12, syncInformers},
+	{"users", 24, 24, lists(Etcd)},
+	{"retries", 1, 40, func(ctx context.Context, client *http.Client, host string) error {
+		ctx, cancel := context.WithTimeout(ctx, retryTimeout)
+		defer cancel()
+		return ask(ctx, client, host, Etcd)
+	}},
+	{"events", 1, 32, writeEvent},
+}
+
+func lists(target Target) func(context.Context, *http.Client, string) error {
+	return func(ctx context.Context, client *http.Client, host string) error {
+		return ask(ctx, client, host, target)
+	}
+}
+
+// Start repeats the pattern's request until the context ends. The clients take the users in turn.
+func (p Pattern) Start(ctx context.Context, users ...*rest.Config) (*Told, error) {
+	var clients []*http.Client
+	for _, config := range users[:p.Users] {
+		config = rest.CopyConfig(config)
+		config.QPS, config.Timeout = -1, 0
+		client, err := rest.HTTPClientFor(config)
+		if err != nil {
+			return nil, err
+		}
+		clients = append(clients, client)
+	}
+	told := &Told{}
+	for i := range p.Clients {
+		go func() {
+			for ctx.Err() == nil {
+				if p.request(ctx, clients[i%len(clients)], users[0].Host) == nil {
+					told.Answered.Add(1)
+				} else {
+					told.Failed.Add(1)
+					pause(ctx)
+				}
+			}
+		}()
+	}
+	return told, nil
+}
+
+// syncInformers makes the requests of a controller that starts, fills its caches and crashes. It keeps no object.
+func syncInformers(ctx context.Context, client *http.Client, host string) error {
+	for _, resource := range []string{"configmaps", "events"} {
+		url := host + "/api/v1/" + resource + "?watch=true&sendInitialEvents=true&allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan"
+		if err := exchange(ctx, client, http.MethodGet, url, "", readInitialEvents); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func readInitialEvents(body io.Reader) error {
+	end := []byte(metav1.InitialEventsAnnotationKey)
+	for buffer, kept := make([]byte, 64<<10), 0; ; {
+		n, err := body.Read(buffer[kept:])
+		if read := buffer[:kept+n]; bytes.Contains(read, end) {
+			return nil
+		} else if kept = copy(buffer, read[max(0, len(read)-len(end)):]); err != nil {
+			return err
+		}
+	}
+}
+
+var floodEvent = fmt.Sprintf(`{"metadata":{"generateName":"flood-"},"involvedObject":{"namespace":%q},"message":%q}`,
+	namespace, strings.Repeat("x", floodEventBytes))
+
+func writeEvent(ctx context.Context, client *http.Client, host string) error {
+	return exchange(ctx, client, http.MethodPost, host+"/api/v1/namespaces/"+namespace+"/events", floodEvent, func(body io.Reader) error {
+		_, err := io.Copy(io.Discard, body)
+		return err
+	})
+}
+
+func exchange(ctx context.Context, client *http.Client, method, url, body string, read func(io.Reader) error) error {
+	request, err := http.NewRequestWithContext(ctx, method, url, strings.NewReader(body))
+	if err != nil {
+		return err
+	}
+	request.Header = http.Header{"Content-Type": {"application/json"}, "Accept": {accepts[Etcd]}}
+	response, err := client.Do(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	if response.StatusCode >= http.StatusMultipleChoices {
+		return fmt.Errorf("%s", response.Status)
+	}
+	return read(response.Body)
+}
