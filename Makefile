@@ -80,6 +80,12 @@ test-race: seed assets bin/gotestsum ## All packages but those in NO_RACE under 
 test-discovery: bin/gotestsum ## kvass with every service discovery of Prometheus, against local fake servers
 	$(GOTESTSUM) -- -count=1 -tags= ./cmd/kvass
 
+.PHONY: test-etcd-clients
+test-etcd-clients: assets bin/patroni ## Kubernetes' etcd3 storage tests and Patroni through the etcd gateway
+	PYTHONPATH="$(CURDIR)/bin/patroni" go test ./gateway/etcd -count=1 -run TestPatroni -patroni-python /usr/bin/python3
+	go build -o bin/etcd-gateway ./cmd/etcd-gateway
+	hack/storage-tests/run "$(CURDIR)/bin/etcd-gateway" $(ARGS)
+
 .PHONY: test-console
 test-console: assets console/ui/node_modules chromium ## The console in headless Chromium; SCREENSHOTS=<absolute folder> saves every page
 	cd e2e && go test ./console -count=1 -v -run TestBrowser -browser 'npm test'
@@ -272,6 +278,12 @@ bin/etcd-3.4:
 	mkdir -p $@.d && cd $@.d && apt-get download etcd-server && dpkg-deb -x etcd-server_*.deb .
 	$@.d/usr/bin/etcd --version | grep 'Version: 3\.4\.' || { echo "this needs Debian 12, or put an etcd 3.4 binary at $@"; exit 1; }
 	mv $@.d/usr/bin/etcd $@ && rm -r $@.d
+
+# Patroni's Python package. It is only unpacked, so no service starts.
+bin/patroni:
+	for package in etcd yaml dateutil psutil; do dpkg -s python3-$$package >/dev/null || hack/require-package python3-$$package || exit; done
+	mkdir -p $@.d && cd $@.d && apt-get download patroni && dpkg-deb -x patroni_*.deb .
+	mv $@.d/usr/lib/python3/dist-packages $@ && rm -r $@.d
 
 # An API server whose lists reach etcd.
 bin/kubernetes-1.30:

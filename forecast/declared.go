@@ -118,6 +118,7 @@ var declared = map[string]kindEffects{
 			each(harmless("its members keep running"), "maintenance monitoring managed.deletionPolicy managed.initialData managed.storage imported"),
 			each(either(losesRedundancy, disrupts(noRedundancy), harmless("its members keep running")), "managed.members"),
 			each(harmless("the gateway applies it without a restart"), "gateway.classes gateway.observeOnly gateway.presets gateway.quota gateway.replicas gateway.rules"),
+			each(harmless("the gateway's pods are replaced one at a time, and its clients reconnect"), "gateway.memoryLimit"),
 			each(disrupts("its clients, including a tenant's API servers, are restarted or must reconnect"), "gateway gateway.tlsSecretRef"),
 			each(immutable, "managed tenant")),
 	},

@@ -16,6 +16,12 @@ type EtcdGateway struct {
 	// +kubebuilder:validation:Maximum=9
 	// +optional
 	Replicas int32 `json:"replicas,omitempty"`
+	// MemoryLimit is the memory limit of each gateway pod, at least 64Mi. Defaults to 256Mi. A tenant's ClusterScaler
+	// may raise it.
+	//
+	// +optional
+	// +kubebuilder:validation:XValidation:rule="quantity(string(self)).compareTo(quantity('64Mi')) >= 0",message="must be at least 64Mi"
+	MemoryLimit *resource.Quantity `json:"memoryLimit,omitempty"`
 	// TLSSecretRef refers to a Secret with the gateway's serving certificate (tls.crt, tls.key) and the CA of its
 	// clients (ca.crt). It is required for an imported cluster with https endpoints, and not used for a cluster that
 	// Metapilot runs.
@@ -62,7 +68,7 @@ type EtcdQoS struct {
 type EtcdQoSPreset string
 
 // EtcdQoSPresetEvents limits reads and writes of Kubernetes events to 20 per second each. Reads that scan over 1,000
-// keys, and puts while over 90 % of the quota is used, are limited to 1 per second.
+// keys, and puts while over 90 % of the quota is used, are limited to 1 per second. Short bursts pass.
 const EtcdQoSPresetEvents EtcdQoSPreset = "Events"
 
 // EtcdQoSClass is a limit that each gateway replica enforces.

@@ -21,7 +21,7 @@ func command() *cobra.Command {
 	f.StringVar(&o.Listen, "listen", "127.0.0.1:23790", "Address for etcd clients.")
 	f.StringVar(&o.MetricsListen, "metrics-listen", "", "Address for /metrics, /livez, /readyz and /status.")
 	f.StringVar(&o.AdvertiseURL, "advertise-url", "",
-		"Client URL in member lists. Defaults to the address that the client has dialed.")
+		"Client URLs of all gateways, separated by commas, for member lists. Defaults to the address that the client has dialed.")
 	f.StringSliceVar(&o.Endpoints, "endpoints", nil, "Client URLs of etcd's members.")
 	f.StringVar(&o.ConfigFile, "config", "", "YAML or JSON file with presets, classes and rules. It is reloaded.")
 	f.StringVar(&o.StateDir, "state-dir", "", "Directory that keeps the last valid configuration over restarts.")

@@ -4,25 +4,25 @@ import (
 	"context"
 	"errors"
 	"io"
-	"slices"
+	"maps"
+	"net/http"
 	"strings"
 	"sync"
 	"time"
 
 	"golang.org/x/net/http2"
-	"golang.org/x/net/http2/hpack"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"github.com/metapilot/metapilot/gateway/etcd/internal/backend"
-	"github.com/metapilot/metapilot/gateway/etcd/internal/h2"
 	"github.com/metapilot/metapilot/gateway/etcd/internal/wire"
 )
 
 const (
-	// A large response gets a window of wideWindow bytes if one of wideWindowCount is free.
-	wideWindow, wideWindowCount = 256 << 10, 8
-	copyBufferSize              = 16 << 10
+	copyBufferSize = 32 << 10
+	// Each response that its client does not read holds about 100 KiB. Beyond maxStalled of them, a client has
+	// stallTimeout to read the next piece.
+	maxStalled, stallTimeout = 512, 2 * time.Second
 )
 
 var (
@@ -30,6 +30,7 @@ var (
 	errNotSent = status.Error(codes.Unavailable, "there is no connection available")
 	// errReconnect makes clients resume their watches and keep-alives on a new stream.
 	errReconnect = status.Error(codes.Unavailable, "etcd gateway: the routes have changed or the replica is stopping")
+	errTorn      = errors.New("an earlier message was sent only in part")
 
 	copyBuffers = sync.Pool{New: func() any { return new([copyBufferSize]byte) }}
 )
@@ -37,43 +38,58 @@ var (
 // call is one gRPC call of a client.
 type call struct {
 	*gateway
-	client       *h2.Stream
-	headers      h2.Headers
-	method, user string
-	counters     *methodMetrics
+	client   *http.Request
+	writer   http.ResponseWriter
+	control  *http.ResponseController
+	caller   backend.Caller
+	method   string
+	counters *methodMetrics
+	// json is the request that this call was translated from, or nil.
+	json *http.Request
+	// endless is true if the response has no end, so that each message is flushed.
+	endless bool
 
 	// responding is held while a message is written to the client, and guards the other fields.
 	responding sync.Mutex
-	// started is true once headers have been sent, and torn while a message has been sent in part.
+	// started is true once the response has begun, and torn while a message has been sent in part.
 	started, torn bool
-	// writes is true if repeating the call could repeat a write.
-	writes bool
 }
 
-func (g *gateway) handle(client *h2.Stream, user string) {
-	headers, _ := client.Headers() // A server's stream starts with them.
-	c := &call{gateway: g, client: client, headers: headers, method: headers.Get(":path"), user: user}
-	label, start := methodLabel(c.method), time.Now()
-	c.counters = g.metrics.of(label)
-	var trailers h2.Headers
-	var err error
-	switch {
-	case !isCanonical(c.method) || !strings.HasPrefix(headers.Get("content-type"), "application/grpc"):
-		_ = client.WriteHeaders(h2.Headers{{Name: ":status", Value: "415"}}, true) // The client may have gone.
+func (g *gateway) serveGRPC(w http.ResponseWriter, r *http.Request) {
+	if r.Method != http.MethodPost || !isCanonical(r.RequestURI) {
+		w.WriteHeader(http.StatusUnsupportedMediaType)
 		return
-	case c.method == "/etcdserverpb.Watch/Watch":
-		trailers, err = c.watch()
-	case c.method == "/etcdserverpb.Lease/LeaseKeepAlive":
-		trailers, err = c.keepAlive()
-	default:
-		trailers, err = c.request()
-		c.counters.duration.Observe(time.Since(start).Seconds())
 	}
-	if code := c.finish(trailers, err); code == codes.OK {
+	conn := connectionOf(r)
+	c := &call{
+		gateway: g, client: r, writer: w, control: http.NewResponseController(w), method: r.RequestURI,
+		caller: backend.Caller{Headers: r.Header, User: conn.user(), Affinity: &conn.affinity}, json: g.json.originOf(r),
+	}
+	w.Header().Set("Content-Type", wire.ContentType)
+	w.Header()["Date"] = nil
+	label := methodLabel(c.method)
+	c.counters = g.metrics.of(label)
+	trailers, err := c.serve()
+	if err != nil {
+		trailers = wire.Trailers(c.statusOf(err))
+	}
+	if code := wire.Code(trailers); code == codes.OK {
 		c.counters.ok.Inc()
 	} else {
 		g.metrics.requests.WithLabelValues(label, code.String()).Inc()
 	}
+	c.finish(trailers)
+}
+
+func (c *call) serve() (http.Header, error) {
+	switch c.method {
+	case "/etcdserverpb.Watch/Watch":
+		return c.watch()
+	case "/etcdserverpb.Lease/LeaseKeepAlive":
+		return c.keepAlive()
+	}
+	defer func(start time.Time) { c.counters.duration.Observe(time.Since(start).Seconds()) }(time.Now())
+	return c.request()
 }
 
 // isCanonical rejects other spellings of a method, which some versions of etcd accept and no rule would match.
@@ -81,25 +97,18 @@ func isCanonical(method string) bool {
 	return strings.HasPrefix(method, "/") && !strings.ContainsAny(method, "%?#")
 }
 
-// finish sends etcd's trailers or, after an error, the gateway's own. No other goroutine of the call is left.
-func (c *call) finish(trailers h2.Headers, err error) codes.Code {
-	if err != nil {
-		trailers = wire.Trailers(c.statusOf(err))
-	}
+// finish sends the trailers. No other goroutine of the call is left.
+func (c *call) finish(trailers http.Header) {
 	switch {
-	case c.torn && c.writes:
-		c.client.Reset(http2.ErrCodeInternal)
-	case c.torn: // Trailers cannot follow half a message. This code is the only one that clients take for Unavailable.
-		c.client.Reset(http2.ErrCodeRefusedStream)
+	case c.torn: // Trailers cannot follow half a message.
+		panic(http.ErrAbortHandler)
+	case !c.started:
+		maps.Copy(c.writer.Header(), trailers)
 	default:
-		// A response of only trailers has the fields of headers too.
-		all := slices.DeleteFunc(trailers, func(f hpack.HeaderField) bool { return f.IsPseudo() || f.Name == "content-type" })
-		if trailers = all; !c.started {
-			all = slices.Concat(wire.ResponseHeaders, all)
+		for name, values := range trailers {
+			c.writer.Header()[http.TrailerPrefix+name] = values
 		}
-		_ = c.client.WriteHeaders(all, true) // The client may have gone.
 	}
-	return wire.Code(trailers)
 }
 
 func (c *call) statusOf(err error) *status.Status {
@@ -110,9 +119,9 @@ func (c *call) statusOf(err error) *status.Status {
 	case c.client.Context().Err() != nil:
 		return status.FromContextError(context.Canceled)
 	case errors.Is(err, backend.ErrNoMember):
-		c.client.Conn().Drain() // Another replica may reach etcd.
+		c.writer.Header().Set("Connection", "close") // It sends GOAWAY: another replica may reach etcd.
 		return status.Convert(errNotSent)
-	case errors.Is(err, h2.ErrRefused):
+	case errors.Is(err, backend.ErrNotSent):
 		return status.Convert(errNotSent)
 	}
 	if reset, ok := errors.AsType[http2.StreamError](err); ok && reset.Code == http2.ErrCodeCancel {
@@ -121,48 +130,40 @@ func (c *call) statusOf(err error) *status.Status {
 	return status.New(codes.Unavailable, "etcd gateway: the request to etcd failed: "+err.Error())
 }
 
-// start sends the response's headers, unless some have been sent. The caller holds c.responding.
-func (c *call) start(headers h2.Headers) error {
-	if c.started || headers == nil {
-		return nil
+// write sends a piece of a message. The caller holds c.responding.
+func (c *call) write(piece []byte, last bool) error {
+	defer c.writing.Add(-1)
+	if c.writing.Add(1) > maxStalled {
+		_ = c.control.SetWriteDeadline(time.Now().Add(stallTimeout)) // An HTTP/2 stream supports it.
+		defer func() { _ = c.control.SetWriteDeadline(time.Time{}) }()
 	}
-	c.started = true
-	return c.client.WriteHeaders(headers, false)
+	c.started, c.torn = true, !last
+	_, err := c.writer.Write(piece)
+	if err == nil && last && c.endless {
+		err = c.control.Flush()
+	}
+	return err
 }
 
 // respond sends a whole message.
 func (c *call) respond(framed []byte) error {
 	c.responding.Lock()
 	defer c.responding.Unlock()
-	if err := c.start(wire.ResponseHeaders); err != nil || c.torn {
-		return errors.Join(err, h2.ErrClosed)
+	if c.torn {
+		return errTorn
 	}
-	return c.client.Send(framed, false)
-}
-
-// relayHeaders waits for etcd's headers and forwards them.
-func (c *call) relayHeaders(upstream *h2.Stream) error {
-	headers, err := upstream.Headers()
-	if err != nil {
-		return err
-	}
-	c.responding.Lock()
-	defer c.responding.Unlock()
-	return c.start(headers)
+	return c.write(framed, true)
 }
 
 // relay forwards etcd's response until it ends, and returns its trailers. forward takes each message.
-func (c *call) relay(upstream *h2.Stream, forward func(wire.Prefix) error) (h2.Headers, error) {
-	if err := c.relayHeaders(upstream); err != nil {
-		return nil, err
-	}
+func relay(response *http.Response, forward func(io.Reader, wire.Prefix) error) (http.Header, error) {
 	for {
-		prefix, err := wire.ReadPrefix(upstream)
+		prefix, err := wire.ReadPrefix(response.Body)
 		if errors.Is(err, io.EOF) {
-			return upstream.Trailers(), nil
+			return wire.TrailersOf(response)
 		}
 		if err == nil {
-			err = forward(prefix)
+			err = forward(response.Body, prefix)
 		}
 		if err != nil {
 			return nil, err
@@ -171,19 +172,19 @@ func (c *call) relay(upstream *h2.Stream, forward func(wire.Prefix) error) (h2.H
 }
 
 // copyMessage forwards one message in pieces, so that its size does not matter. inspect may be nil.
-func (c *call) copyMessage(upstream *h2.Stream, prefix wire.Prefix, inspect func([]byte)) error {
+func (c *call) copyMessage(upstream io.Reader, prefix wire.Prefix, inspect func([]byte)) error {
+	left := prefix.Length()
+	if err := c.reserveForJSON(left); err != nil {
+		return err
+	}
 	c.responding.Lock()
 	defer c.responding.Unlock()
 	if c.torn {
-		return h2.ErrClosed
+		return errTorn
 	}
-	left, wide := prefix.Length(), false
 	c.counters.responseBytes.Add(float64(left))
 	buffer := copyBuffers.Get().(*[copyBufferSize]byte)
-	defer copyBuffers.Put(buffer)
-	defer func() { c.narrow(upstream, wide) }()
 	for start := copy(buffer[:], prefix[:]); start > 0 || left > 0; start = 0 {
-		wide = c.widen(upstream, left, wide)
 		piece := buffer[start:min(start+left, len(buffer))]
 		if _, err := io.ReadFull(upstream, piece); err != nil {
 			return err
@@ -192,32 +193,10 @@ func (c *call) copyMessage(upstream *h2.Stream, prefix wire.Prefix, inspect func
 			inspect(piece)
 		}
 		left -= len(piece)
-		if err := c.client.Send(buffer[:start+len(piece)], false); err != nil {
-			return err
+		if err := c.write(buffer[:start+len(piece)], left == 0); err != nil {
+			return err // The server may still refer to the buffer.
 		}
-		c.torn = left > 0
 	}
+	copyBuffers.Put(buffer)
 	return nil
-}
-
-// widen lets etcd send more of a large message ahead, if the call has or gets one of the wide windows.
-func (c *call) widen(upstream *h2.Stream, left int, wide bool) bool {
-	if !wide && left > h2.Window {
-		select {
-		case c.wideWindows <- struct{}{}:
-			wide = true
-		default:
-		}
-	}
-	if wide {
-		upstream.Expect(min(left, wideWindow))
-	}
-	return wide
-}
-
-func (c *call) narrow(upstream *h2.Stream, wide bool) {
-	if wide {
-		upstream.Expect(0)
-		<-c.wideWindows
-	}
 }

@@ -45,12 +45,12 @@ func (e *exchange) compact(ctx context.Context, cluster *backend.Cluster, revisi
 	ctx, cancel := context.WithTimeout(ctx, compactTimeout)
 	defer cancel()
 	var status pb.StatusResponse
-	if err := cluster.Call(ctx, "/etcdserverpb.Maintenance/Status", e.caller(), &pb.StatusRequest{}, &status); err != nil {
+	if err := cluster.Call(ctx, "/etcdserverpb.Maintenance/Status", e.caller, &pb.StatusRequest{}, &status); err != nil {
 		return revision, err
 	}
 	var err error
 	if revision > 0 {
-		err = cluster.Call(ctx, compactMethod, e.caller(), &pb.CompactionRequest{Revision: revision}, &pb.CompactionResponse{})
+		err = cluster.Call(ctx, compactMethod, e.caller, &pb.CompactionRequest{Revision: revision}, &pb.CompactionResponse{})
 	}
 	if errors.Is(err, rpctypes.ErrGRPCCompacted) { // Another replica or client has been there.
 		err = nil

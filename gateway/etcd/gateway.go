@@ -1,4 +1,4 @@
-// Package etcd is a gRPC proxy for etcd that limits requests by rules, pauses writes to a prefix, and routes prefixes
+// Package etcd is a proxy for etcd that limits requests by rules, pauses writes to a prefix, and routes prefixes
 // to other clusters. Messages pass as bytes: it has no cache and merges no watches.
 package etcd
 
@@ -6,9 +6,6 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"fmt"
-	"log/slog"
-	"net"
 	"path/filepath"
 	"sync"
 	"sync/atomic"
@@ -18,25 +15,19 @@ import (
 
 	"github.com/metapilot/metapilot/gateway/etcd/internal/backend"
 	"github.com/metapilot/metapilot/gateway/etcd/internal/certs"
-	"github.com/metapilot/metapilot/gateway/etcd/internal/h2"
 	"github.com/metapilot/metapilot/gateway/etcd/internal/qos"
 	"github.com/metapilot/metapilot/gateway/etcd/internal/routing"
 	"github.com/metapilot/metapilot/internal/etcdgatewayapi"
 )
 
-const (
-	handshakeTimeout = 10 * time.Second
-	// drainTimeout is how long requests may take to finish at shutdown, and drainLinger how long clients then have to
-	// read their responses and disconnect.
-	drainTimeout, drainLinger = 20 * time.Second, time.Second
-	pollInterval              = 50 * time.Millisecond
-)
+const pollInterval = 50 * time.Millisecond
 
 // Options configure a gateway. A credentials directory holds ca.crt, tls.crt and tls.key, which are reloaded.
 type Options struct {
 	// Listen, MetricsListen and AdminListen are TCP addresses. The last two may be empty.
 	Listen, MetricsListen, AdminListen string
-	// AdvertiseURL replaces the client URLs in member lists. It defaults to the address that the client has dialed.
+	// AdvertiseURL replaces the client URLs in member lists, and may be several separated by commas. It defaults to the
+	// address that the client has dialed.
 	AdvertiseURL string
 	// Endpoints are etcd's client URLs, unless the configuration has some.
 	Endpoints []string
@@ -70,14 +61,15 @@ type gateway struct {
 	leases  leaseCopies
 	// compactions has the revisions to which the other routes' clusters are compacted next.
 	compactions compactions
-	// requestBytes and wideWindows bound the memory of large requests and responses.
+	// requestBytes bounds the memory of large requests that are in no queue.
 	requestBytes *semaphore.Weighted
-	wideWindows  chan struct{}
+	// writing counts the responses that wait for their clients.
+	writing atomic.Int32
+	json    *jsonAPI
 
 	// draining ends when clients are sent to other replicas.
 	draining          context.Context
 	drain             context.CancelFunc
-	conns             sync.Map // of *h2.Conn
 	ready             atomic.Bool
 	pushed            chan struct{} // closed by the first push
 	announceFirstPush func()
@@ -99,8 +91,7 @@ func filesIn(dir string) *certs.Files {
 func Run(ctx context.Context, o Options) error {
 	g := &gateway{
 		Options: o, serving: filesIn(o.TLSDir), etcdFiles: filesIn(o.EtcdCredentialsDir), limiter: qos.NewLimiter(),
-		requestBytes: semaphore.NewWeighted(requestBudget), wideWindows: make(chan struct{}, wideWindowCount),
-		pushed: make(chan struct{}),
+		requestBytes: semaphore.NewWeighted(requestBudget), pushed: make(chan struct{}),
 	}
 	g.announceFirstPush = sync.OnceFunc(func() { close(g.pushed) })
 	g.draining, g.drain = context.WithCancel(context.Background())
@@ -139,103 +130,12 @@ func (g *gateway) clientTLS() (*tls.Config, error) {
 	case err != nil:
 		return nil, err
 	case g.serving != nil:
-		return g.serving.Server("h2", g.AnonymousClients)
+		return g.serving.Server(g.AnonymousClients, "h2", "http/1.1")
 	case len(own.Certificates) > 0 && !g.AnonymousClients:
 		return nil, errors.New("the gateway has a client certificate for etcd but would accept anybody; " +
 			"set --tls-dir, or --anonymous-clients")
 	}
 	return nil, nil
-}
-
-func (g *gateway) serve(ctx context.Context, trust *tls.Config) error {
-	listener, err := net.Listen("tcp", g.Listen)
-	if err != nil {
-		return fmt.Errorf("listening for clients: %w", err)
-	}
-	slog.Info("Serving", "address", listener.Addr().String(), "tls", trust != nil)
-	go g.accept(listener, trust)
-	// Readiness does not end with etcd's health: the Service would lose all replicas at once.
-	if poll(ctx, func() bool { healthy, _ := g.router.Table().Home().Health(); return healthy > 0 }) {
-		g.ready.Store(true)
-	}
-	<-ctx.Done()
-	g.ready.Store(false)
-	<-time.After(g.ShutdownDelay)
-	listener.Close()
-	g.drainClients()
-	return nil
-}
-
-func (g *gateway) accept(listener net.Listener, trust *tls.Config) {
-	for {
-		socket, err := listener.Accept()
-		switch {
-		case errors.Is(err, net.ErrClosed):
-			return
-		case err != nil:
-			slog.Warn("Failed to accept a connection", "error", err)
-			<-time.After(pollInterval)
-		default:
-			go g.serveConn(socket, trust)
-		}
-	}
-}
-
-func (g *gateway) serveConn(socket net.Conn, trust *tls.Config) {
-	defer socket.Close()
-	conn, err := g.handshake(socket, trust)
-	if err != nil {
-		g.metrics.handshakeFailures.Inc()
-		g.metrics.logHandshake.Do(func() { slog.Warn("Rejected a connection", "client", socket.RemoteAddr(), "error", err) })
-		return
-	}
-	g.conns.Store(conn, nil)
-	defer g.conns.Delete(conn)
-	g.metrics.connections.Inc()
-	defer g.metrics.connections.Dec()
-	if g.draining.Err() != nil {
-		conn.Drain()
-	}
-	<-conn.Done()
-}
-
-func (g *gateway) handshake(socket net.Conn, trust *tls.Config) (*h2.Conn, error) {
-	if err := socket.SetDeadline(time.Now().Add(handshakeTimeout)); err != nil {
-		return nil, err
-	}
-	var user string
-	if trust != nil {
-		secure := tls.Server(socket, trust)
-		if err := secure.Handshake(); err != nil {
-			return nil, err
-		}
-		if chains := secure.ConnectionState().VerifiedChains; len(chains) > 0 {
-			user = chains[0][0].Subject.CommonName
-		}
-		socket = secure
-	}
-	return h2.NewServer(socket, func(s *h2.Stream) { g.handle(s, user) })
-}
-
-// drainClients tells clients to reconnect before it ends their watches, so that these resume on another replica.
-func (g *gateway) drainClients() {
-	each := func(do func(*h2.Conn)) {
-		g.conns.Range(func(conn, _ any) bool { do(conn.(*h2.Conn)); return true })
-	}
-	await := func(timeout time.Duration, blocks func(*h2.Conn) bool) {
-		ctx, cancel := context.WithTimeout(context.Background(), timeout)
-		defer cancel()
-		poll(ctx, func() bool {
-			blocked := false
-			each(func(c *h2.Conn) { blocked = blocked || blocks(c) })
-			return !blocked
-		})
-	}
-	each((*h2.Conn).Drain)
-	g.drain()
-	await(drainTimeout, (*h2.Conn).Busy)
-	await(drainLinger, func(*h2.Conn) bool { return true })
-	each((*h2.Conn).Close)
 }
 
 // poll reports whether the condition became true before ctx ended.

@@ -55,7 +55,7 @@ func (g *gateway) adminTLS() (*tls.Config, error) {
 	if g.AdminTLSDir == "" {
 		return nil, errors.New("the admin API requires mutual TLS; set --admin-tls-dir")
 	}
-	return filesIn(g.AdminTLSDir).Server("http/1.1", false)
+	return filesIn(g.AdminTLSDir).Server(false, "http/1.1")
 }
 
 func (g *gateway) metricsHandler() http.Handler {

@@ -3,6 +3,8 @@ package etcd
 import (
 	"context"
 	"errors"
+	"io"
+	"net/http"
 	"sync"
 	"time"
 
@@ -12,7 +14,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/metapilot/metapilot/gateway/etcd/internal/backend"
-	"github.com/metapilot/metapilot/gateway/etcd/internal/h2"
 	"github.com/metapilot/metapilot/gateway/etcd/internal/routing"
 	"github.com/metapilot/metapilot/gateway/etcd/internal/wire"
 )
@@ -55,8 +56,6 @@ func (l *leaseCopies) set(c leaseCopy, until time.Time) {
 	l.until[c] = until
 }
 
-func (c *call) caller() backend.Caller { return backend.Caller{Headers: c.headers, User: c.user} }
-
 // shareLeases prepares the other clusters for a request that attaches or revokes a lease.
 func (e *exchange) shareLeases(ctx context.Context, table *routing.Table, target *backend.Cluster) (err error) {
 	for _, op := range e.parsed.Ops {
@@ -79,12 +78,12 @@ func (e *exchange) copyLease(ctx context.Context, home *backend.Cluster, c lease
 		return nil
 	}
 	now, lease := time.Now(), &pb.LeaseTimeToLiveResponse{}
-	err := home.Call(ctx, leaseService+"LeaseTimeToLive", e.caller(), &pb.LeaseTimeToLiveRequest{ID: c.id}, lease)
+	err := home.Call(ctx, leaseService+"LeaseTimeToLive", e.caller, &pb.LeaseTimeToLiveRequest{ID: c.id}, lease)
 	if err != nil || lease.TTL < 0 { // The target reports a lease that does not exist.
 		return err
 	}
 	grant := &pb.LeaseGrantRequest{ID: c.id, TTL: lease.GrantedTTL}
-	err = c.cluster.Call(ctx, leaseService+"LeaseGrant", e.caller(), grant, &pb.LeaseGrantResponse{})
+	err = c.cluster.Call(ctx, leaseService+"LeaseGrant", e.caller, grant, &pb.LeaseGrantResponse{})
 	if err != nil && !errors.Is(err, rpctypes.ErrGRPCLeaseExist) {
 		return err
 	}
@@ -95,7 +94,7 @@ func (e *exchange) copyLease(ctx context.Context, home *backend.Cluster, c lease
 func (e *exchange) revokeCopies(ctx context.Context, table *routing.Table, id int64) error {
 	for _, cluster := range table.Others() {
 		e.leases.set(leaseCopy{cluster, id}, time.Time{})
-		err := cluster.Call(ctx, leaseService+"LeaseRevoke", e.caller(), &pb.LeaseRevokeRequest{ID: id}, &pb.LeaseRevokeResponse{})
+		err := cluster.Call(ctx, leaseService+"LeaseRevoke", e.caller, &pb.LeaseRevokeRequest{ID: id}, &pb.LeaseRevokeResponse{})
 		if err != nil && status.Code(err) != codes.NotFound {
 			return err
 		}
@@ -104,9 +103,9 @@ func (e *exchange) revokeCopies(ctx context.Context, table *routing.Table, id in
 }
 
 // keepAlive forwards a stream of keep-alives. The home cluster responds, and never waits for the others.
-func (c *call) keepAlive() (h2.Headers, error) {
+func (c *call) keepAlive() (http.Header, error) {
 	d := &duplex{call: c, table: c.router.Table()}
-	d.forward = func(upstream *h2.Stream, prefix wire.Prefix) error { return c.copyMessage(upstream, prefix, nil) }
+	d.forward = func(upstream io.Reader, prefix wire.Prefix) error { return c.copyMessage(upstream, prefix, nil) }
 	renewals := make(chan struct{}, maxRenewals)
 	return d.run(func(framed []byte) error {
 		for _, cluster := range d.table.Others() {
@@ -119,7 +118,8 @@ func (c *call) keepAlive() (h2.Headers, error) {
 			default: // The client repeats its keep-alives three times within the TTL.
 			}
 		}
-		return d.sendTo(d.table.Home(), framed)
+		d.sendTo(d.table.Home(), framed)
+		return nil
 	})
 }
 
@@ -129,5 +129,5 @@ func (c *call) renewCopy(l leaseCopy) {
 	defer cancel()
 	request := &pb.LeaseKeepAliveRequest{ID: l.id}
 	// The cluster may have no copy, and the next keep-alive tries again.
-	_ = l.cluster.Call(ctx, leaseService+"LeaseKeepAlive", c.caller(), request, &pb.LeaseKeepAliveResponse{})
+	_ = l.cluster.Call(ctx, leaseService+"LeaseKeepAlive", c.caller, request, &pb.LeaseKeepAliveResponse{})
 }

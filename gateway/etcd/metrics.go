@@ -3,11 +3,9 @@ package etcd
 import (
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
-	"golang.org/x/time/rate"
 	"google.golang.org/grpc/codes"
 )
 
@@ -37,7 +35,6 @@ type metrics struct {
 	responseBytes     *prometheus.CounterVec
 	connections       prometheus.Gauge
 	handshakeFailures prometheus.Counter
-	logHandshake      rate.Sometimes
 	methods           sync.Map // of *methodMetrics, by label
 }
 
@@ -49,7 +46,7 @@ type methodMetrics struct {
 
 func newMetrics(g *gateway) *metrics {
 	m := &metrics{
-		registry: prometheus.NewRegistry(), logHandshake: rate.Sometimes{Interval: 10 * time.Second},
+		registry: prometheus.NewRegistry(),
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "metapilot_etcd_gateway_requests_total", Help: "Finished requests and streams, by gRPC status code.",
 		}, []string{"method", "code"}),
@@ -64,7 +61,7 @@ func newMetrics(g *gateway) *metrics {
 			Name: "metapilot_etcd_gateway_client_connections", Help: "Open connections of clients.",
 		}),
 		handshakeFailures: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "metapilot_etcd_gateway_handshake_failures_total", Help: "Connections that failed the TLS or HTTP/2 handshake.",
+			Name: "metapilot_etcd_gateway_handshake_failures_total", Help: "Connections that failed the TLS handshake.",
 		}),
 	}
 	m.registry.MustRegister(m.requests, m.durations, m.responseBytes, m.connections, m.handshakeFailures,

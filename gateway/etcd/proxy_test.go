@@ -1,11 +1,11 @@
 package etcd
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -24,7 +24,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
-	"github.com/metapilot/metapilot/gateway/etcd/internal/h2"
 	"github.com/metapilot/metapilot/gateway/etcd/internal/wire"
 	"github.com/metapilot/metapilot/internal/etcdtest"
 	"github.com/metapilot/metapilot/internal/pki"
@@ -198,10 +197,10 @@ func TestLargeResponsesAreStreamed(t *testing.T) {
 		return int(stats.HeapAlloc)
 	}
 	before := heap()
-	var stalled []*h2.Stream
+	var stalled []*http.Response
 	for range clients {
 		s := f.sendRange(f.dial(), "/etcdserverpb.KV/Range", "/big/", "/big0")
-		f.done(wire.ReadPrefix(s))
+		f.done(wire.ReadPrefix(s.Body))
 		stalled = append(stalled, s)
 	}
 	f.done(f.Get(f.ctx(), "/big/0")) // Clients that do not read delay nobody else.
@@ -209,8 +208,8 @@ func TestLargeResponsesAreStreamed(t *testing.T) {
 		t.Errorf("the heap grew by %d MiB for %d unread responses of %d MiB", grown>>20, clients, values)
 	}
 	for _, s := range stalled {
-		if n, err := io.Copy(io.Discard, s); err != nil || n < values<<20 || wire.Error(s.Trailers()) != nil {
-			t.Errorf("got %d bytes and %v: %v", n, s.Trailers(), err)
+		if n, err := io.Copy(io.Discard, s.Body); err != nil || n < values<<20 || wire.Error(s.Trailer) != nil {
+			t.Errorf("got %d bytes and %v: %v", n, s.Trailer, err)
 		}
 	}
 }
@@ -219,49 +218,45 @@ func TestStalledClientsBlockNoOther(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, etcdtest.Start(t, etcdtest.Options{}))
 	f.done(f.Put(f.ctx(), "/big", strings.Repeat("v", 128<<10)))
-	var stalled []*h2.Stream
-	var conn *h2.Conn
-	for len(stalled) < 400 { // Together they exceed the window of the connection to etcd.
-		if len(stalled)%100 == 0 {
-			conn = f.dial()
-		}
+	conn := f.dial()
+	var stalled []*http.Response
+	for range maxStalled + 20 {
 		stalled = append(stalled, f.sendRange(conn, "/etcdserverpb.KV/Range", "/big", ""))
 	}
-	for _, s := range stalled {
-		_, _ = s.Headers() // etcd has responded, or the stream was evicted.
+	f.done(f.Get(f.ctx(), "/big"))
+	f.awaitPage("/metrics", `metapilot_etcd_gateway_requests_total{code="Canceled",method="Range"}`)
+	if _, err := io.Copy(io.Discard, stalled[0].Body); err != nil {
+		t.Errorf("a response within the bound was canceled: %v", err)
 	}
-	etcdtest.Eventually(t, func(ctx context.Context) error {
-		_, err := f.Get(ctx, "/big")
-		return err
-	})
 }
 
 func TestOtherSpellingsOfAMethodAreRejected(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, etcdtest.Start(t, etcdtest.Options{}))
-	for _, method := range []string{"/etcdserverpb.KV/R%61nge", "/etcdserverpb.KV/Range?a", "etcdserverpb.KV/Range"} {
-		s := f.sendRange(f.dial(), method, "/a", "")
-		if f.done(io.ReadAll(s)); s.Trailers().Get(":status") != "415" {
-			t.Errorf("%s: got %v", method, s.Trailers())
+	for _, method := range []string{"/etcdserverpb.KV/R%61nge", "/etcdserverpb.KV/Range?a"} {
+		if got := f.sendRange(f.dial(), method, "/a", "").StatusCode; got != http.StatusUnsupportedMediaType {
+			t.Errorf("%s: got %v", method, got)
 		}
 	}
 }
 
-func (f *fixture) dial() *h2.Conn {
-	socket, err := net.Dial("tcp", f.Listen)
-	must(f.t, err)
-	conn := h2.NewClient(socket)
-	f.t.Cleanup(conn.Close)
-	return conn
+func (f *fixture) dial() *http.Transport {
+	transport := &http.Transport{Protocols: &http.Protocols{}, HTTP2: &http.HTTP2Config{MaxReceiveBufferPerStream: 16 << 10}}
+	transport.Protocols.SetUnencryptedHTTP2(true)
+	f.t.Cleanup(transport.CloseIdleConnections)
+	return transport
 }
 
 // sendRange sends a request whose response is read only as far as the test does.
-func (f *fixture) sendRange(conn *h2.Conn, method, key, end string) *h2.Stream {
-	s, err := conn.Open(h2.Headers{}.With(":method", http.MethodPost).With(":scheme", "http").With(":authority", f.Listen).
-		With(":path", method).With("content-type", "application/grpc"))
+func (f *fixture) sendRange(conn *http.Transport, method, key, end string) *http.Response {
+	body := wire.Frame(&pb.RangeRequest{Key: []byte(key), RangeEnd: []byte(end)})
+	request, err := http.NewRequestWithContext(f.ctx(), http.MethodPost, f.url()+method, bytes.NewReader(body))
 	must(f.t, err)
-	_ = s.Send(wire.Frame(&pb.RangeRequest{Key: []byte(key), RangeEnd: []byte(end)}), true) // It may already be rejected.
-	return s
+	request.Header.Set("Content-Type", wire.ContentType)
+	response, err := conn.RoundTrip(request)
+	must(f.t, err)
+	f.t.Cleanup(func() { response.Body.Close() })
+	return response
 }
 
 func TestKubeAPIServer(t *testing.T) {

@@ -36,7 +36,7 @@ rules:
 - {name: large, class: slow, prefixes: [/large, /small], responseSizeAbove: 512Ki}
 - {name: fuller, class: slow, prefixes: [/fuller], quotaUsedAbovePercent: 20}
 - {name: full, class: slow, prefixes: [/full/], quotaUsedAbovePercent: 90}
-- {name: exempt, class: slow, prefixes: [compact_rev_key, /registry/health, health]}`)
+- {name: exempt, class: slow, prefixes: [compact_rev_key, /registry/health, health, /app/]}`)
 	nested := func(op clientv3.Op) clientv3.Op {
 		return clientv3.OpTxn(nil, nil, []clientv3.Op{clientv3.OpTxn(nil, []clientv3.Op{op}, nil)})
 	}
@@ -58,6 +58,7 @@ rules:
 		"over the quota":  {clientv3.OpPut("/fuller", ""), "fuller"},
 		"under the quota": {clientv3.OpPut("/full/a", ""), ""},
 		"compaction key":  {nested(clientv3.OpPut("compact_rev_key", "1")), ""},
+		"a key like it":   {clientv3.OpGet("/app/health"), "exempt"},
 		"health":          {clientv3.OpGet("/registry/health"), ""},
 	} {
 		_ = f.op(c.op)() // It shows the cost, and may already be rejected.
@@ -67,7 +68,7 @@ rules:
 	}
 }
 
-func TestObserveOnlyAndWatchLimit(t *testing.T) {
+func TestObserveOnly(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, etcdtest.Start(t, etcdtest.Options{}))
 	f.push(`{observeOnly: true, rules: [{name: all, class: slow}], ` + slowClass + `}`)
@@ -75,19 +76,6 @@ func TestObserveOnlyAndWatchLimit(t *testing.T) {
 		t.Errorf("rule %s was enforced", rule)
 	}
 	f.awaitPage("/metrics", `qos_requests_total{class="slow",result="would_reject",rule="all"} 1`)
-
-	f.push(`{rules: [{name: watches, class: slow, operations: [Watch]}], classes: [{name: slow, qps: 1, burst: 2, maxWait: 0s}]}`)
-	first := f.Watch(f.ctx(), "/a", clientv3.WithCreatedNotify())
-	response := <-first
-	must(t, response.Err())
-	for i := 0; i < 100 && response.Err() == nil; i++ {
-		response = <-f.Watch(f.ctx(), "/b", clientv3.WithCreatedNotify())
-	}
-	if !strings.Contains(fmt.Sprint(response.Err()), "rule watches") {
-		t.Errorf("watches were not limited: %v", response.Err())
-	}
-	f.done(f.Put(f.ctx(), "/a", ""))
-	f.awaitEvent(first, "/a")
 }
 
 func TestBrokenFileKeepsTheLastGoodRules(t *testing.T) {

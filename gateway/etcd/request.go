@@ -1,11 +1,14 @@
 package etcd
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"io"
+	"net/http"
 	"strings"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -13,7 +16,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/metapilot/metapilot/gateway/etcd/internal/backend"
-	"github.com/metapilot/metapilot/gateway/etcd/internal/h2"
 	"github.com/metapilot/metapilot/gateway/etcd/internal/qos"
 	"github.com/metapilot/metapilot/gateway/etcd/internal/routing"
 	"github.com/metapilot/metapilot/gateway/etcd/internal/wire"
@@ -22,8 +24,12 @@ import (
 const (
 	// maxRequestBytes covers the largest --max-request-bytes that etcd recommends, with its overhead.
 	maxRequestBytes = 10<<20 + 512<<10
-	// requestBudget bounds the bytes of all requests that are larger than smallRequest.
-	requestBudget, smallRequest = 12 << 20, 8 << 10
+	// requestBudget bounds the bytes of all requests that are larger than smallMessage and are in no queue.
+	requestBudget, smallMessage = 12 << 20, 64 << 10
+	// transferTimeout is how long a client may hold memory that others wait for, to send or read a large message.
+	transferTimeout = 30 * time.Second
+	// abandonedWait is how long a read whose client has left keeps its slot, unless etcd responds sooner.
+	abandonedWait = 10 * time.Second
 	// maxAttempts bounds the members that are tried for a request that is safe to repeat.
 	maxAttempts = 3
 	// maxListBytes bounds a member list, which is the one response that is rewritten.
@@ -41,17 +47,18 @@ type exchange struct {
 	returned int64
 	// sent is true once etcd may have received the request.
 	sent bool
+	// writes is true if repeating the call could repeat a write.
+	writes bool
 }
 
 // request handles every method but the two whose clients stream.
-func (c *call) request() (trailers h2.Headers, err error) {
+func (c *call) request() (trailers http.Header, err error) {
 	ctx, e := c.client.Context(), &exchange{call: c}
-	release, err := e.read(ctx)
-	defer release()
-	if err != nil {
+	if err := e.read(ctx); err != nil {
 		return nil, err
 	}
-	c.writes = e.parsed.Kinds&wire.Writes != 0
+	defer e.parsed.Memory.Release()
+	e.writes = e.parsed.Kinds&wire.Writes != 0
 	// A request that waits at a fence must not occupy a slot of its class.
 	if err := c.router.AwaitFences(ctx, e.parsed); err != nil {
 		return nil, err
@@ -63,8 +70,8 @@ func (c *call) request() (trailers h2.Headers, err error) {
 	if e.ticket, err = c.limiter.Admit(ctx, e.parsed, target.Cluster.QuotaUsed); err != nil {
 		return nil, err
 	}
-	if c.writes {
-		trailers, err = e.write(ctx)
+	if e.writes {
+		trailers, err = e.change(ctx)
 	} else {
 		trailers, err = e.query(ctx)
 	}
@@ -77,33 +84,35 @@ func (c *call) request() (trailers h2.Headers, err error) {
 	return trailers, err
 }
 
-// read reads and parses the request. The caller calls release even after an error.
-func (e *exchange) read(ctx context.Context) (release func(), err error) {
-	release = func() {}
-	prefix, err := wire.ReadPrefix(e.client)
+// read reads and parses the request. The caller releases its memory.
+func (e *exchange) read(ctx context.Context) error {
+	deadline := wire.Deadline(e.client.Header)
+	prefix, err := wire.ReadPrefix(e.client.Body)
 	if err != nil {
-		return release, status.Error(codes.InvalidArgument, "etcd gateway: the request has no message")
+		return status.Error(codes.InvalidArgument, "etcd gateway: the request has no message")
 	}
 	if err := prefix.Check(maxRequestBytes); err != nil {
-		return release, err
+		return err
 	}
-	if size := prefix.Length(); size > smallRequest {
-		if err := e.requestBytes.Acquire(ctx, int64(size)); err != nil {
-			return release, err
+	var memory *wire.Memory
+	if size := prefix.Length(); size > smallMessage {
+		if memory, err = wire.Reserve(ctx, e.requestBytes, size); err != nil {
+			return err
 		}
-		release = func() { e.requestBytes.Release(int64(size)) }
-		e.client.Expect(min(size, wideWindow))
+		_ = e.control.SetReadDeadline(time.Now().Add(transferTimeout)) // An HTTP/2 stream supports it.
 	}
-	if e.framed, err = prefix.ReadRest(e.client); err == nil {
+	if e.framed, err = prefix.ReadRest(e.client.Body); err == nil {
 		e.parsed, err = wire.Parse(e.method, e.framed[wire.PrefixSize:])
 	}
 	if err != nil {
-		return release, status.Error(codes.InvalidArgument, "etcd gateway: "+err.Error())
+		memory.Release()
+		return status.Error(codes.InvalidArgument, "etcd gateway: "+err.Error())
 	}
-	return release, nil
+	e.parsed.Deadline, e.parsed.Memory = deadline, memory
+	return nil
 }
 
-func (e *exchange) write(ctx context.Context) (h2.Headers, error) {
+func (e *exchange) change(ctx context.Context) (http.Header, error) {
 	table, err := e.router.BeginWrite(ctx, e.parsed)
 	if err != nil {
 		return nil, err
@@ -114,9 +123,14 @@ func (e *exchange) write(ctx context.Context) (h2.Headers, error) {
 }
 
 // query forwards a request that changes no key.
-func (e *exchange) query(ctx context.Context) (h2.Headers, error) {
+func (e *exchange) query(ctx context.Context) (http.Header, error) {
 	if err := e.router.AwaitFences(ctx, e.parsed); err != nil { // A fence may have come while it was throttled.
 		return nil, err
+	}
+	if e.ticket.HoldsSlot() { // etcd's work goes on without the client, and a retry must not run beside it.
+		var cancel func()
+		ctx, cancel = outlasting(ctx, abandonedWait)
+		defer cancel()
 	}
 	table := e.router.Table()
 	trailers, err := e.forward(ctx, table)
@@ -126,13 +140,23 @@ func (e *exchange) query(ctx context.Context) (h2.Headers, error) {
 	return trailers, err
 }
 
+// outlasting returns a context that ends some time after its parent.
+func outlasting(parent context.Context, by time.Duration) (context.Context, func()) {
+	ctx, cancel := context.WithCancel(context.WithoutCancel(parent))
+	stop := context.AfterFunc(parent, func() { time.AfterFunc(by, cancel) })
+	return ctx, func() {
+		stop()
+		cancel()
+	}
+}
+
 // definite reports whether etcd has applied or rejected a write for good.
 func definite(code codes.Code) bool {
 	return code != codes.Canceled && code != codes.Unknown && code != codes.DeadlineExceeded &&
 		code != codes.Internal && code != codes.Unavailable
 }
 
-func (e *exchange) forward(ctx context.Context, table *routing.Table) (h2.Headers, error) {
+func (e *exchange) forward(ctx context.Context, table *routing.Table) (http.Header, error) {
 	target, err := table.Resolve(e.parsed)
 	if err != nil {
 		return nil, err
@@ -161,23 +185,20 @@ func (e *exchange) canRepeat(err error) bool {
 	if err == nil || errors.Is(err, backend.ErrNoMember) {
 		return false
 	}
-	return errors.Is(err, h2.ErrRefused) || !e.started && !e.writes && e.parsed.Kinds != 0
+	return errors.Is(err, backend.ErrNotSent) || !e.started && !e.writes && e.parsed.Kinds != 0
 }
 
-func (e *exchange) attempt(ctx context.Context, cluster *backend.Cluster) (h2.Headers, error) {
-	upstream, err := cluster.Open(ctx, e.headers, e.user)
+func (e *exchange) attempt(ctx context.Context, cluster *backend.Cluster) (http.Header, error) {
+	response, err := cluster.Send(ctx, e.method, e.caller, bytes.NewReader(e.framed))
+	e.sent = !errors.Is(err, backend.ErrNotSent) && !errors.Is(err, backend.ErrNoMember)
 	if err != nil {
 		return nil, err
 	}
-	defer upstream.Close()
-	defer context.AfterFunc(ctx, upstream.Close)()
-	_ = upstream.Send(e.framed, true) // The response tells why it failed.
-	trailers, err := e.relay(upstream, func(prefix wire.Prefix) error { return e.forwardMessage(upstream, prefix) })
-	e.sent = !errors.Is(err, h2.ErrRefused)
-	return trailers, err
+	defer response.Body.Close()
+	return relay(response, e.forwardMessage)
 }
 
-func (e *exchange) forwardMessage(upstream *h2.Stream, prefix wire.Prefix) error {
+func (e *exchange) forwardMessage(upstream io.Reader, prefix wire.Prefix) error {
 	e.cost.Bytes += int64(prefix.Length())
 	switch {
 	case e.method == "/etcdserverpb.Cluster/MemberList":
@@ -206,14 +227,18 @@ func (e *exchange) forwardMemberList(upstream io.Reader, prefix wire.Prefix) err
 	if err := list.Unmarshal(framed[wire.PrefixSize:]); err != nil {
 		return err
 	}
+	for _, m := range list.Members {
+		if len(m.ClientURLs) > 0 {
+			m.ClientURLs = e.advertisedURLs()
+		}
+	}
+	return e.respond(wire.Frame(&list))
+}
+
+func (e *exchange) advertisedURLs() []string {
 	scheme := "http://"
 	if e.serving != nil {
 		scheme = "https://"
 	}
-	for _, m := range list.Members {
-		if len(m.ClientURLs) > 0 {
-			m.ClientURLs = []string{cmp.Or(e.AdvertiseURL, scheme+e.headers.Get(":authority"))}
-		}
-	}
-	return e.respond(wire.Frame(&list))
+	return strings.Split(cmp.Or(e.AdvertiseURL, scheme+cmp.Or(e.json, e.client).Host), ",")
 }

@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"io"
+	"net/http"
 	"sync"
 
 	"github.com/metapilot/metapilot/gateway/etcd/internal/backend"
-	"github.com/metapilot/metapilot/gateway/etcd/internal/h2"
 	"github.com/metapilot/metapilot/gateway/etcd/internal/routing"
 	"github.com/metapilot/metapilot/gateway/etcd/internal/wire"
 )
@@ -15,8 +15,10 @@ import (
 // maxStreamRequest bounds a watch or keep-alive request.
 const maxStreamRequest = 64 << 10
 
-// untilReconnect returns a context that ends with the call, or when the client has to open a new stream.
+// untilReconnect marks the call as endless. It returns a context that ends with the call, or when the client has to open
+// a new stream.
 func (c *call) untilReconnect(table *routing.Table) (context.Context, func()) {
+	c.endless = true
 	ctx, cancel := context.WithCancel(c.client.Context())
 	stopRoutes, stopDrain := context.AfterFunc(table.Expired, cancel), context.AfterFunc(c.draining, cancel)
 	return ctx, func() {
@@ -33,20 +35,20 @@ type duplex struct {
 	table *routing.Table
 	ctx   context.Context
 	// forward takes each message of an upstream.
-	forward func(*h2.Stream, wire.Prefix) error
+	forward func(io.Reader, wire.Prefix) error
 
-	upstreams map[*backend.Cluster]*h2.Stream // used only by the goroutine that reads requests
+	upstreams map[*backend.Cluster]*io.PipeWriter // used only by the goroutine that reads requests
 	relays    sync.WaitGroup
-	end       func(h2.Headers, error)
+	end       func(http.Header, error)
 }
 
 // run passes each request to send, until the call ends.
-func (d *duplex) run(send func(framed []byte) error) (trailers h2.Headers, err error) {
+func (d *duplex) run(send func(framed []byte) error) (trailers http.Header, err error) {
 	ctx, cancel := d.untilReconnect(d.table)
 	defer cancel()
 	var once sync.Once
-	d.ctx, d.upstreams = ctx, map[*backend.Cluster]*h2.Stream{}
-	d.end = func(t h2.Headers, e error) {
+	d.ctx, d.upstreams = ctx, map[*backend.Cluster]*io.PipeWriter{}
+	d.end = func(t http.Header, e error) {
 		once.Do(func() {
 			if trailers, err = t, e; ctx.Err() != nil && d.client.Context().Err() == nil {
 				trailers, err = nil, errReconnect
@@ -54,7 +56,7 @@ func (d *duplex) run(send func(framed []byte) error) (trailers h2.Headers, err e
 		})
 		cancel()
 	}
-	defer context.AfterFunc(ctx, d.client.StopReading)()
+	defer context.AfterFunc(ctx, func() { d.client.Body.Close() })()
 	if err := d.readRequests(send); err != nil {
 		d.end(nil, err)
 	}
@@ -63,14 +65,12 @@ func (d *duplex) run(send func(framed []byte) error) (trailers h2.Headers, err e
 }
 
 func (d *duplex) readRequests(send func([]byte) error) error {
-	if _, err := d.upstream(d.table.Home()); err != nil {
-		return err
-	}
+	d.upstream(d.table.Home())
 	for {
-		framed, err := wire.Read(d.client, maxStreamRequest)
+		framed, err := wire.Read(d.client.Body, maxStreamRequest)
 		if errors.Is(err, io.EOF) {
 			for _, upstream := range d.upstreams {
-				_ = upstream.Send(nil, true) // Its relay reports a failure.
+				upstream.Close()
 			}
 			return nil
 		}
@@ -84,27 +84,25 @@ func (d *duplex) readRequests(send func([]byte) error) error {
 }
 
 // upstream returns the stream to a cluster, and opens it on first use.
-func (d *duplex) upstream(cluster *backend.Cluster) (*h2.Stream, error) {
-	if s := d.upstreams[cluster]; s != nil {
-		return s, nil
+func (d *duplex) upstream(cluster *backend.Cluster) io.Writer {
+	if requests := d.upstreams[cluster]; requests != nil {
+		return requests
 	}
-	s, err := cluster.Open(d.ctx, d.headers, d.user)
-	if err != nil {
-		return nil, err
-	}
-	d.upstreams[cluster] = s
+	body, requests := io.Pipe()
+	d.upstreams[cluster] = requests
+	context.AfterFunc(d.ctx, func() { body.Close() }) // The transport does not notice the context while it reads.
 	d.relays.Go(func() {
-		defer s.Close()
-		defer context.AfterFunc(d.ctx, s.Close)()
-		d.end(d.relay(s, func(prefix wire.Prefix) error { return d.forward(s, prefix) }))
+		response, err := cluster.Send(d.ctx, d.method, d.caller, body)
+		if err != nil {
+			d.end(nil, err)
+			return
+		}
+		defer response.Body.Close()
+		d.end(relay(response, d.forward))
 	})
-	return s, nil
+	return requests
 }
 
-func (d *duplex) sendTo(cluster *backend.Cluster, framed []byte) error {
-	upstream, err := d.upstream(cluster)
-	if err == nil {
-		_ = upstream.Send(framed, false) // Its relay reports a failure, with etcd's status.
-	}
-	return err
+func (d *duplex) sendTo(cluster *backend.Cluster, framed []byte) {
+	_, _ = d.upstream(cluster).Write(framed) // Its relay reports a failure, with etcd's status.
 }

@@ -1,6 +1,8 @@
 package etcd
 
 import (
+	"io"
+	"net/http"
 	"sync/atomic"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -8,7 +10,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/metapilot/metapilot/gateway/etcd/internal/backend"
-	"github.com/metapilot/metapilot/gateway/etcd/internal/h2"
 	"github.com/metapilot/metapilot/gateway/etcd/internal/routing"
 	"github.com/metapilot/metapilot/gateway/etcd/internal/wire"
 )
@@ -31,7 +32,7 @@ type watchStream struct {
 	mixed atomic.Bool
 }
 
-func (c *call) watch() (h2.Headers, error) {
+func (c *call) watch() (http.Header, error) {
 	w := &watchStream{duplex: duplex{call: c, table: c.router.Table()}}
 	w.forward = w.forwardResponse
 	return w.run(w.send)
@@ -46,13 +47,11 @@ func (w *watchStream) send(framed []byte) error {
 	case request.GetCreateRequest() != nil:
 		return w.create(&request, framed)
 	case request.GetProgressRequest() != nil && w.mixed.Load():
-		return nil
 	case request.GetProgressRequest() != nil && w.only != nil:
-		return w.sendTo(w.only, framed)
-	}
-	for cluster := range w.upstreams { // etcd ignores the cancellation of a watch that it does not have.
-		if err := w.sendTo(cluster, framed); err != nil {
-			return err
+		w.sendTo(w.only, framed)
+	default:
+		for cluster := range w.upstreams { // etcd ignores the cancellation of a watch that it does not have.
+			w.sendTo(cluster, framed)
 		}
 	}
 	return nil
@@ -61,10 +60,10 @@ func (w *watchStream) send(framed []byte) error {
 func (w *watchStream) create(request *pb.WatchRequest, framed []byte) error {
 	create := request.GetCreateRequest()
 	op := wire.Op{Kind: wire.Watch, Span: wire.Span{Key: create.Key, End: create.RangeEnd}}
-	parsed := &wire.Request{Kinds: wire.Watch, Ops: []wire.Op{op}}
+	parsed := &wire.Request{Kinds: wire.Watch, Ops: []wire.Op{op}, Blocks: true}
 	target, err := w.admit(parsed)
 	// The stream's context ends a moment after its table.
-	if w.router.AwaitFences(w.ctx, parsed) != nil || w.table.Expired.Err() != nil {
+	if w.router.AwaitFences(w.ctx, parsed) != nil || w.table.Expired.Err() != nil || w.ctx.Err() != nil {
 		return errReconnect
 	}
 	if err != nil {
@@ -86,7 +85,8 @@ func (w *watchStream) create(request *pb.WatchRequest, framed []byte) error {
 		w.mixed.Store(true)
 	}
 	w.only = target.Cluster
-	return w.sendTo(target.Cluster, framed)
+	w.sendTo(target.Cluster, framed)
+	return nil
 }
 
 func (w *watchStream) admit(request *wire.Request) (routing.Target, error) {
@@ -106,7 +106,7 @@ func (w *watchStream) cancelAsCompacted(id, revision int64) error {
 		wire.Frame(&pb.WatchResponse{Header: header, WatchId: id, Canceled: true, CompactRevision: revision})...))
 }
 
-func (w *watchStream) forwardResponse(upstream *h2.Stream, prefix wire.Prefix) error {
+func (w *watchStream) forwardResponse(upstream io.Reader, prefix wire.Prefix) error {
 	if !w.table.HasRoutes() || prefix.Length() > maxProgressBytes {
 		return w.copyMessage(upstream, prefix, nil)
 	}
@@ -122,5 +122,5 @@ func (w *watchStream) forwardResponse(upstream *h2.Stream, prefix wire.Prefix) e
 	if w.torn || progress && w.mixed.Load() {
 		return nil
 	}
-	return w.client.Send(framed, false)
+	return w.write(framed, true)
 }

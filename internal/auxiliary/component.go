@@ -49,6 +49,9 @@ func EtcdGateway(resource v1alpha1.DedicatedResource) Component {
 	return Component{Name: name, Deployment: name, Container: "etcd-gateway", etcd: resource}
 }
 
+// EtcdClusterName returns the name of the EtcdCluster that an etcd gateway belongs to.
+func (c Component) EtcdClusterName(tenant string) string { return c.etcd.ClusterName(tenant) }
+
 // BackupAgent returns the agent of an EtcdBackup.
 func BackupAgent(backup string) Component {
 	return Component{Name: backup + backupSuffix, Deployment: backup + backupSuffix, Container: "agent", Backup: backup}

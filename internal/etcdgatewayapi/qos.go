@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
@@ -34,17 +35,23 @@ func Preset(name v1alpha1.EtcdQoSPreset) (v1alpha1.EtcdQoS, bool) {
 		return v1alpha1.EtcdQoS{}, false
 	}
 	var q v1alpha1.EtcdQoS
-	add := func(qps int32, rule v1alpha1.EtcdQoSRule, operations ...v1alpha1.EtcdOperation) {
-		rule.Class, rule.Prefixes, rule.Operations = rule.Name, []string{"/registry/events/"}, operations
-		q.Classes, q.Rules = append(q.Classes, v1alpha1.EtcdQoSClass{Name: rule.Name, QPS: qps}), append(q.Rules, rule)
+	add := func(class v1alpha1.EtcdQoSClass, rule v1alpha1.EtcdQoSRule, operations ...v1alpha1.EtcdOperation) {
+		class.Name, rule.Class, rule.Prefixes, rule.Operations = rule.Name, rule.Name, []string{"/registry/events/"}, operations
+		q.Classes, q.Rules = append(q.Classes, class), append(q.Rules, rule)
 	}
+	// kubectl describe shows a rejected read as an absence of events, so reads wait for as long as a class may. The
+	// bursts cover a few people who read a pod's events at once, and the deletion of a namespace's events.
+	patient := &metav1.Duration{Duration: longestMaxWait}
 	// Deletes free space, so a full database does not slow them further.
-	add(1, v1alpha1.EtcdQoSRule{Name: "events-quota", Priority: 40, QuotaUsedAbovePercent: 90}, v1alpha1.EtcdOperationPut)
-	add(1, v1alpha1.EtcdQoSRule{Name: "events-scan", Priority: 30, KeysScannedAbove: 1000}, v1alpha1.EtcdOperationRange)
+	add(v1alpha1.EtcdQoSClass{QPS: 1},
+		v1alpha1.EtcdQoSRule{Name: "events-quota", Priority: 40, QuotaUsedAbovePercent: 90}, v1alpha1.EtcdOperationPut)
+	add(v1alpha1.EtcdQoSClass{QPS: 1, Burst: 20, MaxInFlight: 1, MaxWait: patient},
+		v1alpha1.EtcdQoSRule{Name: "events-scan", Priority: 30, KeysScannedAbove: 1000}, v1alpha1.EtcdOperationRange)
 	// Writes come before reads, because kube-apiserver's write transactions read the key if they fail.
-	add(20, v1alpha1.EtcdQoSRule{Name: "events-write", Priority: 20},
+	add(v1alpha1.EtcdQoSClass{QPS: 20, Burst: 500}, v1alpha1.EtcdQoSRule{Name: "events-write", Priority: 20},
 		v1alpha1.EtcdOperationPut, v1alpha1.EtcdOperationDeleteRange)
-	add(20, v1alpha1.EtcdQoSRule{Name: "events-read", Priority: 10}, v1alpha1.EtcdOperationRange)
+	add(v1alpha1.EtcdQoSClass{QPS: 20, Burst: 500, MaxInFlight: 2, MaxWait: patient},
+		v1alpha1.EtcdQoSRule{Name: "events-read", Priority: 10}, v1alpha1.EtcdOperationRange)
 	return q, true
 }
 

@@ -9,6 +9,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
@@ -75,6 +76,14 @@ func (g *gateway) replicas() int32 {
 		return max(*g.deployment.Spec.Replicas, plan.MinReplicas)
 	}
 	return plan.MinReplicas
+}
+
+// memoryLimit is the user's setting, or nil.
+func (g *gateway) memoryLimit() *resource.Quantity {
+	if spec := g.Cluster.Spec.Gateway; spec != nil {
+		return spec.MemoryLimit
+	}
+	return nil
 }
 
 func (g *gateway) disruptionBudget() *policyv1.PodDisruptionBudget {

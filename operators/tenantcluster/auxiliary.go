@@ -81,18 +81,32 @@ func auxiliaryComponents(
 		if !found || component.Sidecar || d.Namespace != component.Namespace(tc.Namespace, plan.Namespace(tc)) {
 			continue
 		}
-		var backup v1alpha1.EtcdBackup
-		if component.Backup != "" {
-			err := c.Get(ctx, client.ObjectKey{Namespace: tc.Namespace, Name: component.Backup}, &backup)
-			if apierrors.IsNotFound(err) { // The garbage collector is about to delete the Deployment.
-				continue
-			} else if err != nil {
-				return nil, err
-			}
+		memoryLimit, err := memoryLimitOf(ctx, c, tc, component)
+		if apierrors.IsNotFound(err) { // The garbage collector is about to delete the Deployment.
+			continue
+		} else if err != nil {
+			return nil, err
 		}
-		add(component, *d.Spec.Replicas, backup.Spec.MemoryLimit)
+		add(component, *d.Spec.Replicas, memoryLimit)
 	}
 	return all, nil
+}
+
+// memoryLimitOf returns the user's setting for a backup agent or an etcd gateway, or nil.
+func memoryLimitOf(
+	ctx context.Context, c client.Reader, tc *v1alpha1.TenantCluster, component auxiliary.Component,
+) (*resource.Quantity, error) {
+	if component.Backup != "" {
+		var backup v1alpha1.EtcdBackup
+		err := c.Get(ctx, client.ObjectKey{Namespace: tc.Namespace, Name: component.Backup}, &backup)
+		return backup.Spec.MemoryLimit, err
+	}
+	var cluster v1alpha1.EtcdCluster
+	err := c.Get(ctx, client.ObjectKey{Namespace: tc.Namespace, Name: component.EtcdClusterName(tc.Name)}, &cluster)
+	if err != nil || cluster.Spec.Gateway == nil {
+		return nil, client.IgnoreNotFound(err)
+	}
+	return cluster.Spec.Gateway.MemoryLimit, nil
 }
 
 // pods lists the component's unfinished pods. They are shared with the cache and must not be changed.

@@ -86,8 +86,8 @@ spec:
                       AutomaticRules are applied by the cluster-scaler during a list storm, and removed when they expire. Do not set
                       them, and omit them from manifests in Git.
                     items:
-                      description: APIGatewayRule selects list requests and rewrites
-                        or limits them. All fields that are set must match.
+                      description: APIGatewayRule selects requests and rewrites or
+                        limits them. All fields that are set must match.
                       properties:
                         action:
                           description: |-
@@ -100,7 +100,7 @@ spec:
                             rule: self in ['ReadCache', 'SkipLimit', 'Limit']
                         burst:
                           description: |-
-                            Burst is the number of lists that may exceed the rate at once. Defaults to the requests of one second, and at
+                            Burst is the number of requests that may exceed the rate at once. Defaults to the requests of one second, and at
                             least 1.
                           format: int32
                           minimum: 1
@@ -129,8 +129,8 @@ spec:
                           - message: must be an RFC 3339 timestamp, such as 2026-12-01T08:00:00Z
                             rule: self > timestamp('1970-01-01T00:00:00Z')
                         maxInFlight:
-                          description: MaxInFlight is the number of concurrent lists
-                            for each user on each API server.
+                          description: MaxInFlight is the number of concurrent requests,
+                            or open watches, for each user on each API server.
                           format: int32
                           minimum: 1
                           type: integer
@@ -149,7 +149,7 @@ spec:
                           pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
                           type: string
                         requestsPerMinute:
-                          description: RequestsPerMinute is the rate of lists for
+                          description: RequestsPerMinute is the rate of requests for
                             each user on each API server. Later pages of a list do
                             not count.
                           format: int32
@@ -173,8 +173,9 @@ spec:
                           type: array
                           x-kubernetes-list-type: atomic
                         users:
-                          description: Users are the authenticated user names that
-                            match. If unset, all users match.
+                          description: |-
+                            Users are the authenticated user names that match. If unset, all users match. A name that ends in * matches by
+                            prefix, and its users share one limit. It matches system clients only if its prefix is theirs, as in system:node:*.
                           items:
                             maxLength: 512
                             minLength: 1
@@ -182,6 +183,24 @@ spec:
                           maxItems: 4
                           type: array
                           x-kubernetes-list-type: atomic
+                        verbs:
+                          description: |-
+                            Verbs are the requests that a Limit rule matches: list, watch, create, update, patch or delete. Defaults to list,
+                            which includes the initial events of a watch. Writes to Leases are never limited, nor the watches and writes of
+                            a system client that users does not name.
+                          items:
+                            enum:
+                            - list
+                            - watch
+                            - create
+                            - update
+                            - patch
+                            - delete
+                            type: string
+                          maxItems: 6
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-type: set
                       required:
                       - action
                       - name
@@ -196,6 +215,8 @@ spec:
                         rule: '!has(self.burst) || has(self.requestsPerMinute)'
                       - message: maxResponseMiB applies only to action SkipLimit
                         rule: '!has(self.maxResponseMiB) || self.action == ''SkipLimit'''
+                      - message: verbs applies only to action Limit
+                        rule: '!has(self.verbs) || self.action == ''Limit'''
                     maxItems: 8
                     type: array
                     x-kubernetes-list-map-keys:
@@ -219,8 +240,9 @@ spec:
                     - type: integer
                     - type: string
                     description: |-
-                      ListBudget is the total response size of the lists of one resource that one client may have in flight on one API
-                      server. Further lists wait; one always runs. System clients are exempt. Defaults to 32Mi; 0 disables it.
+                      ListBudget bounds the bytes that one user's lists of one resource may scan or return at a time on one API server.
+                      Further lists wait; one always runs. The budgets that all users share, and those for writing events, follow from
+                      it. System clients are exempt. Defaults to 32Mi; 0 disables all of them.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -241,11 +263,11 @@ spec:
                         0
                   rules:
                     description: |-
-                      Rules rewrite or limit list requests. They add to those of the tenant's ConfigMap
+                      Rules rewrite lists, or limit lists, watches and writes. They add to those of the tenant's ConfigMap
                       kube-system/tke-request-match-config.
                     items:
-                      description: APIGatewayRule selects list requests and rewrites
-                        or limits them. All fields that are set must match.
+                      description: APIGatewayRule selects requests and rewrites or
+                        limits them. All fields that are set must match.
                       properties:
                         action:
                           description: |-
@@ -258,7 +280,7 @@ spec:
                             rule: self in ['ReadCache', 'SkipLimit', 'Limit']
                         burst:
                           description: |-
-                            Burst is the number of lists that may exceed the rate at once. Defaults to the requests of one second, and at
+                            Burst is the number of requests that may exceed the rate at once. Defaults to the requests of one second, and at
                             least 1.
                           format: int32
                           minimum: 1
@@ -287,8 +309,8 @@ spec:
                           - message: must be an RFC 3339 timestamp, such as 2026-12-01T08:00:00Z
                             rule: self > timestamp('1970-01-01T00:00:00Z')
                         maxInFlight:
-                          description: MaxInFlight is the number of concurrent lists
-                            for each user on each API server.
+                          description: MaxInFlight is the number of concurrent requests,
+                            or open watches, for each user on each API server.
                           format: int32
                           minimum: 1
                           type: integer
@@ -307,7 +329,7 @@ spec:
                           pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
                           type: string
                         requestsPerMinute:
-                          description: RequestsPerMinute is the rate of lists for
+                          description: RequestsPerMinute is the rate of requests for
                             each user on each API server. Later pages of a list do
                             not count.
                           format: int32
@@ -331,8 +353,9 @@ spec:
                           type: array
                           x-kubernetes-list-type: atomic
                         users:
-                          description: Users are the authenticated user names that
-                            match. If unset, all users match.
+                          description: |-
+                            Users are the authenticated user names that match. If unset, all users match. A name that ends in * matches by
+                            prefix, and its users share one limit. It matches system clients only if its prefix is theirs, as in system:node:*.
                           items:
                             maxLength: 512
                             minLength: 1
@@ -340,6 +363,24 @@ spec:
                           maxItems: 4
                           type: array
                           x-kubernetes-list-type: atomic
+                        verbs:
+                          description: |-
+                            Verbs are the requests that a Limit rule matches: list, watch, create, update, patch or delete. Defaults to list,
+                            which includes the initial events of a watch. Writes to Leases are never limited, nor the watches and writes of
+                            a system client that users does not name.
+                          items:
+                            enum:
+                            - list
+                            - watch
+                            - create
+                            - update
+                            - patch
+                            - delete
+                            type: string
+                          maxItems: 6
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-type: set
                       required:
                       - action
                       - name
@@ -354,6 +395,8 @@ spec:
                         rule: '!has(self.burst) || has(self.requestsPerMinute)'
                       - message: maxResponseMiB applies only to action SkipLimit
                         rule: '!has(self.maxResponseMiB) || self.action == ''SkipLimit'''
+                      - message: verbs applies only to action Limit
+                        rule: '!has(self.verbs) || self.action == ''Limit'''
                     maxItems: 32
                     type: array
                     x-kubernetes-list-map-keys:

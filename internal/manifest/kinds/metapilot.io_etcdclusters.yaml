@@ -128,6 +128,19 @@ spec:
                     x-kubernetes-list-map-keys:
                     - name
                     x-kubernetes-list-type: map
+                  memoryLimit:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: |-
+                      MemoryLimit is the memory limit of each gateway pod, at least 64Mi. Defaults to 256Mi. A tenant's ClusterScaler
+                      may raise it.
+                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
+                    x-kubernetes-validations:
+                    - message: must be at least 64Mi
+                      rule: quantity(string(self)).compareTo(quantity('64Mi')) >=
+                        0
                   observeOnly:
                     description: ObserveOnly counts the requests that would be queued
                       or rejected, and passes all of them.

@@ -359,7 +359,7 @@ spec:
                       rule: self in ['ReadCache', 'SkipLimit', 'Limit']
                   burst:
                     description: |-
-                      Burst is the number of lists that may exceed the rate at once. Defaults to the requests of one second, and at
+                      Burst is the number of requests that may exceed the rate at once. Defaults to the requests of one second, and at
                       least 1.
                     format: int32
                     minimum: 1
@@ -388,8 +388,8 @@ spec:
                     - message: must be an RFC 3339 timestamp, such as 2026-12-01T08:00:00Z
                       rule: self > timestamp('1970-01-01T00:00:00Z')
                   maxInFlight:
-                    description: MaxInFlight is the number of concurrent lists for
-                      each user on each API server.
+                    description: MaxInFlight is the number of concurrent requests,
+                      or open watches, for each user on each API server.
                     format: int32
                     minimum: 1
                     type: integer
@@ -408,8 +408,8 @@ spec:
                     pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?$
                     type: string
                   requestsPerMinute:
-                    description: RequestsPerMinute is the rate of lists for each user
-                      on each API server. Later pages of a list do not count.
+                    description: RequestsPerMinute is the rate of requests for each
+                      user on each API server. Later pages of a list do not count.
                     format: int32
                     minimum: 1
                     type: integer
@@ -431,8 +431,9 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   users:
-                    description: Users are the authenticated user names that match.
-                      If unset, all users match.
+                    description: |-
+                      Users are the authenticated user names that match. If unset, all users match. A name that ends in * matches by
+                      prefix, and its users share one limit. It matches system clients only if its prefix is theirs, as in system:node:*.
                     items:
                       maxLength: 512
                       minLength: 1
@@ -440,6 +441,24 @@ spec:
                     maxItems: 4
                     type: array
                     x-kubernetes-list-type: atomic
+                  verbs:
+                    description: |-
+                      Verbs are the requests that a Limit rule matches: list, watch, create, update, patch or delete. Defaults to list,
+                      which includes the initial events of a watch. Writes to Leases are never limited, nor the watches and writes of
+                      a system client that users does not name.
+                    items:
+                      enum:
+                      - list
+                      - watch
+                      - create
+                      - update
+                      - patch
+                      - delete
+                      type: string
+                    maxItems: 6
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-type: set
                 required:
                 - action
                 - name
@@ -454,6 +473,8 @@ spec:
                   rule: '!has(self.burst) || has(self.requestsPerMinute)'
                 - message: maxResponseMiB applies only to action SkipLimit
                   rule: '!has(self.maxResponseMiB) || self.action == ''SkipLimit'''
+                - message: verbs applies only to action Limit
+                  rule: '!has(self.verbs) || self.action == ''Limit'''
               saving:
                 description: Saving is what a scale-down frees, summed over all pods.
                 properties:

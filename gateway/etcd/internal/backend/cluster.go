@@ -4,22 +4,17 @@ package backend
 import (
 	"context"
 	"errors"
-	"fmt"
-	"math"
+	"io"
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"github.com/metapilot/metapilot/gateway/etcd/internal/certs"
-	"github.com/metapilot/metapilot/gateway/etcd/internal/h2"
 	"github.com/metapilot/metapilot/gateway/etcd/internal/wire"
 )
-
-// connectWait is how long a request waits if no member is connected.
-const connectWait = 2 * time.Second
 
 // ErrNoMember means that a request was not sent, because no member is connected.
 var ErrNoMember = errors.New("no etcd member is reachable")
@@ -58,7 +53,7 @@ func (c *Cluster) SetEndpoints(endpoints []string) {
 			continue
 		}
 		ctx, stop := context.WithCancel(context.Background())
-		m := &member{url: u, files: c.files, stop: stop}
+		m := &member{url: u, files: c.files, stop: stop, lost: make(chan struct{}, 1)}
 		m.view.Store(&view{err: errors.New("it has not been probed yet")})
 		next = append(next, m)
 		go m.run(ctx, c.announce)
@@ -73,96 +68,49 @@ func (c *Cluster) announce() {
 	c.probed = make(chan struct{})
 }
 
-// Open starts a request on a healthy member or, without one, on any that is connected. The user is the common name of
-// the client's certificate.
-func (c *Cluster) Open(ctx context.Context, headers h2.Headers, user string) (*h2.Stream, error) {
-	if s := c.tryOpen(headers, user); s != nil {
-		return s, nil
-	}
-	for timeout := time.After(connectWait); ; {
-		c.mu.Lock()
-		probed := c.probed
-		c.mu.Unlock()
-		if s := c.tryOpen(headers, user); s != nil {
-			return s, nil
-		}
-		select {
-		case <-probed:
-		case <-timeout:
-			return nil, ErrNoMember
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		}
-	}
-}
-
-func (c *Cluster) tryOpen(headers h2.Headers, user string) *h2.Stream {
-	members, first := c.order(headers.Get(":path"))
-	for _, needHealth := range []bool{true, false} {
-		for i := range members {
-			if m := members[(first+i)%len(members)]; !needHealth || m.view.Load().err == nil {
-				if s, err := m.open(headers, user); err == nil {
-					return s
-				}
-			}
-		}
-	}
-	return nil
-}
-
-// order returns the members and the index of the one to try first.
-func (c *Cluster) order(method string) ([]*member, int) {
-	members := *c.members.Load()
-	switch method {
-	case "/etcdserverpb.Maintenance/Status":
-		// kube-apiserver enables features by the version of each endpoint, and any member may serve its watches.
-		return slices.SortedStableFunc(slices.Values(members), func(a, b *member) int {
-			return slices.Compare(a.version(), b.version())
-		}), 0
-	case "/etcdserverpb.Maintenance/MoveLeader":
-		return members, max(0, slices.IndexFunc(members, (*member).leads))
-	case "/etcdserverpb.Auth/AuthEnable":
-		for _, m := range members {
-			m.authOff.Store(false)
-		}
-	}
-	return members, int(c.turn.Add(1) % math.MaxInt16)
-}
-
-func (m *member) version() []int {
-	v := make([]int, 3)
-	if s := m.view.Load().status; s != nil {
-		_, _ = fmt.Sscanf(s.Version, "%d.%d.%d", &v[0], &v[1], &v[2]) // An unknown version sorts first.
-	}
-	return v
-}
-
-func (m *member) leads() bool {
-	s := m.view.Load().status
-	return s != nil && s.Leader == s.Header.GetMemberId()
-}
-
 // Caller is a client on whose behalf the gateway makes a request.
 type Caller struct {
-	Headers h2.Headers
+	Headers http.Header
 	// User is the common name of the client's certificate.
-	User string
+	User     string
+	Affinity *Affinity
+}
+
+// Send forwards a client's call, and returns once a member has sent its headers.
+func (c *Cluster) Send(ctx context.Context, method string, caller Caller, body io.Reader) (*http.Response, error) {
+	m, t, err := c.pick(ctx, method, caller.Affinity)
+	if err != nil {
+		return nil, err
+	}
+	return m.send(ctx, t, method, m.withoutOwnUser(t, caller.Headers, caller.User), body)
 }
 
 // Call makes a request with the permissions of a client.
 func (c *Cluster) Call(ctx context.Context, method string, caller Caller, request, reply wire.Message) error {
-	var metadata h2.Headers
-	for _, name := range []string{"token", "authorization"} {
+	metadata := http.Header{}
+	for _, name := range []string{"Token", "Authorization"} {
 		if token := caller.Headers.Get(name); token != "" {
-			metadata = metadata.With(name, token)
+			metadata.Set(name, token)
 		}
 	}
-	for _, m := range *c.members.Load() {
-		if v := m.view.Load(); v.err == nil && v.conn.Usable() {
-			return m.call(ctx, v.conn, method, m.withoutOwnUser(v, metadata, caller.User), request, reply)
-		}
+	m, t := c.tryPick(method, caller.Affinity)
+	if m == nil || !m.healthy() {
+		return ErrNoMember
 	}
-	return ErrNoMember
+	return m.call(ctx, t, method, m.withoutOwnUser(t, metadata, caller.User), request, reply)
+}
+
+// Get requests a path of a member's HTTP server.
+func (c *Cluster) Get(ctx context.Context, uri string) (*http.Response, error) {
+	m, t, err := c.pick(ctx, "", nil)
+	if err != nil {
+		return nil, err
+	}
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, m.url.String()+uri, http.NoBody)
+	if err != nil {
+		return nil, err
+	}
+	return t.http.RoundTrip(request)
 }
 
 // Health returns the number of healthy members, and what is wrong with the others.

@@ -1,11 +1,12 @@
 package backend
 
 import (
+	"bytes"
 	"context"
-	"crypto/tls"
 	"errors"
+	"fmt"
 	"io"
-	"net"
+	"net/http"
 	"net/url"
 	"sync/atomic"
 	"time"
@@ -15,7 +16,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/metapilot/metapilot/gateway/etcd/internal/certs"
-	"github.com/metapilot/metapilot/gateway/etcd/internal/h2"
 	"github.com/metapilot/metapilot/gateway/etcd/internal/wire"
 )
 
@@ -30,27 +30,29 @@ const (
 
 	// anonymousHeader makes etcd ignore the common name of the connection's certificate, as it does for its own HTTP
 	// gateway. etcd logs a warning each time.
-	anonymousHeader = "grpcgateway-accept"
+	anonymousHeader = "Grpcgateway-Accept"
 )
 
 // view is what the last probe of a member has found.
 type view struct {
-	conn   *h2.Conn
-	user   string // the common name of the connection's certificate
-	status *pb.StatusResponse
-	err    error
+	transport *transport // nil while the member cannot be reached
+	status    *pb.StatusResponse
+	err       error
 }
 
-// member is an etcd member with one connection, which all clients share.
+// member is an etcd member.
 type member struct {
 	url   *url.URL
 	files *certs.Files
 	stop  context.CancelFunc
 	view  atomic.Pointer[view]
+	lost  chan struct{} // starts the next probe early
 	// authOff is true while etcd is known to have auth disabled.
 	authOff atomic.Bool
 
 	// Only run uses these.
+	transport             *transport
+	credentials           *certs.Credentials
 	token                 string
 	authChecked, loggedIn time.Time
 }
@@ -62,7 +64,7 @@ func (m *member) run(ctx context.Context, changed func()) {
 		changed()
 		wait, lost := redialInterval, (<-chan struct{})(nil)
 		if v.err == nil {
-			wait, lost = probeInterval, v.conn.Done()
+			wait, lost = probeInterval, m.lost
 		}
 		select {
 		case <-ctx.Done():
@@ -70,58 +72,51 @@ func (m *member) run(ctx context.Context, changed func()) {
 		case <-time.After(wait):
 		}
 	}
-	if conn := m.view.Load().conn; conn != nil {
-		conn.Drain()
-	}
 }
 
 func (m *member) probe(ctx context.Context) *view {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	v := *m.view.Load()
-	credentials, err := m.files.Load()
-	if err == nil && (v.conn == nil || !v.conn.Usable()) {
-		v.user = credentials.CommonName()
-		v.conn, err = m.dial(ctx, credentials)
-	}
-	if err != nil {
+	if err := m.loadCredentials(); err != nil {
 		return &view{err: err}
 	}
-	v.status, v.err = m.status(ctx, v.conn, credentials)
-	if v.err == nil && v.user != "" && time.Since(m.authChecked) > authInterval {
+	v := &view{transport: m.transport}
+	if v.status, v.err = m.status(ctx); errors.Is(v.err, ErrNotSent) {
+		return &view{err: v.err}
+	}
+	if v.err == nil && m.transport.user != "" && time.Since(m.authChecked) > authInterval {
 		request := &pb.RangeRequest{Key: []byte("health"), Serializable: true}
-		err := m.call(ctx, v.conn, "/etcdserverpb.KV/Range", h2.Headers{}.With(anonymousHeader, "*/*"), request, &pb.RangeResponse{})
+		err := m.call(ctx, m.transport, "/etcdserverpb.KV/Range", http.Header{anonymousHeader: {"*/*"}}, request, &pb.RangeResponse{})
 		m.authOff.Store(err == nil)
 		m.authChecked = time.Now()
 	}
-	return &v
+	return v
 }
 
-func (m *member) dial(ctx context.Context, c *certs.Credentials) (*h2.Conn, error) {
-	dial := (&net.Dialer{}).DialContext
-	if m.url.Scheme == "https" {
-		dial = (&tls.Dialer{Config: &tls.Config{
-			MinVersion: tls.VersionTLS12, RootCAs: c.Pool, Certificates: c.Certificates, NextProtos: []string{"h2"},
-		}}).DialContext
+// loadCredentials replaces the transport when the files have changed. The old connections close once they are idle.
+func (m *member) loadCredentials() error {
+	credentials, err := m.files.Load()
+	if err != nil || m.credentials != nil && (m.files == nil || m.credentials == credentials) {
+		return err
 	}
-	socket, err := dial(ctx, "tcp", m.url.Host)
-	if err != nil {
-		return nil, err
+	t, err := newTransport(m.url.Scheme == "https", credentials)
+	if err == nil {
+		m.transport, m.credentials = t, credentials
 	}
-	return h2.NewClient(socket), nil
+	return err
 }
 
 // status returns no status and no error for a member that responds, but denies the gateway's own requests.
-func (m *member) status(ctx context.Context, conn *h2.Conn, c *certs.Credentials) (*pb.StatusResponse, error) {
-	var metadata h2.Headers
+func (m *member) status(ctx context.Context) (*pb.StatusResponse, error) {
+	metadata := http.Header{}
 	if m.token != "" {
-		metadata = metadata.With("token", m.token)
+		metadata.Set("Token", m.token)
 	}
 	reply := &pb.StatusResponse{}
-	err := m.call(ctx, conn, "/etcdserverpb.Maintenance/Status", metadata, &pb.StatusRequest{}, reply)
+	err := m.call(ctx, m.transport, statusMethod, metadata, &pb.StatusRequest{}, reply)
 	switch {
 	case denied(err):
-		m.logIn(ctx, conn, c)
+		m.logIn(ctx)
 		return nil, nil
 	case err != nil:
 		return nil, err
@@ -141,59 +136,79 @@ func denied(err error) bool {
 		code == codes.Unauthenticated)
 }
 
-func (m *member) logIn(ctx context.Context, conn *h2.Conn, c *certs.Credentials) {
+func (m *member) logIn(ctx context.Context) {
+	c := m.credentials
 	if c.Username == "" || time.Since(m.loggedIn) < authInterval { // Checking a password is expensive for etcd.
 		return
 	}
 	request, reply := &pb.AuthenticateRequest{Name: c.Username, Password: c.Password}, &pb.AuthenticateResponse{}
-	_ = m.call(ctx, conn, "/etcdserverpb.Auth/Authenticate", nil, request, reply) // The next probe is denied again.
+	_ = m.call(ctx, m.transport, "/etcdserverpb.Auth/Authenticate", http.Header{}, request, reply) // The next probe is denied again.
 	m.token, m.loggedIn = reply.Token, time.Now()
 }
 
-// call makes a request of the gateway's own.
+// call makes a request of the gateway's own. It adds to the metadata.
 func (m *member) call(
-	ctx context.Context, conn *h2.Conn, method string, metadata h2.Headers, request, reply wire.Message,
+	ctx context.Context, t *transport, method string, metadata http.Header, request, reply wire.Message,
 ) error {
-	s, err := conn.Open(append(h2.Headers{
-		{Name: ":method", Value: "POST"}, {Name: ":scheme", Value: m.url.Scheme}, {Name: ":path", Value: method},
-		{Name: ":authority", Value: m.url.Host}, {Name: "content-type", Value: "application/grpc"},
-		{Name: "te", Value: "trailers"}, {Name: "user-agent", Value: "etcd-gateway"},
-	}, metadata...))
-	if err != nil {
-		return err
+	metadata.Set("Content-Type", wire.ContentType)
+	metadata.Set("Te", "trailers")
+	metadata.Set("User-Agent", "etcd-gateway")
+	response, err := m.send(ctx, t, method, metadata, bytes.NewReader(wire.Frame(request)))
+	var body []byte
+	if err == nil {
+		defer response.Body.Close()
+		body, err = io.ReadAll(io.LimitReader(response.Body, maxOwnReply))
 	}
-	defer s.Close()
-	defer context.AfterFunc(ctx, s.Close)()
-	_ = s.Send(wire.Frame(request), true) // Reading reports why it failed.
-	body, err := io.ReadAll(io.LimitReader(s, maxOwnReply))
-	if ctx.Err() != nil {
+	switch {
+	case err != nil && ctx.Err() != nil:
 		return errors.New("it did not respond in time")
+	case err != nil:
+		return err
 	}
+	trailers, err := wire.TrailersOf(response)
 	if err != nil {
 		return err
 	}
-	if s.Trailers().Get("grpc-status") == "" {
-		return errors.New("it did not respond with gRPC")
-	}
-	if err := wire.Error(s.Trailers()); err != nil {
+	if err := wire.Error(trailers); err != nil {
 		return err
 	}
 	return reply.Unmarshal(body[min(len(body), wire.PrefixSize):])
 }
 
-// withoutOwnUser gives a client the identity of the gateway's certificate only if that is its own.
-func (m *member) withoutOwnUser(v *view, headers h2.Headers, user string) h2.Headers {
-	if v.user != "" && v.user != user && !m.authOff.Load() {
-		return headers.With(anonymousHeader, "*/*")
+// send starts a gRPC call, and returns once the member has sent its headers.
+func (m *member) send(
+	ctx context.Context, t *transport, method string, headers http.Header, body io.Reader,
+) (*http.Response, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, m.url.String()+method, body)
+	if err != nil {
+		return nil, err
 	}
-	return headers
+	request.Header = headers
+	response, err := t.grpc.RoundTrip(request)
+	if errors.Is(err, ErrNotSent) {
+		m.markUnreachable(err)
+	}
+	if err == nil && response.StatusCode != http.StatusOK {
+		response.Body.Close()
+		return nil, fmt.Errorf("it did not respond with gRPC, but with %s", response.Status)
+	}
+	return response, err
 }
 
-// open forwards a client's headers.
-func (m *member) open(headers h2.Headers, user string) (*h2.Stream, error) {
-	v := m.view.Load()
-	if v.conn == nil {
-		return nil, h2.ErrRefused
+// markUnreachable spares other requests the attempt until the next probe.
+func (m *member) markUnreachable(err error) {
+	m.view.Store(&view{err: err})
+	select {
+	case m.lost <- struct{}{}:
+	default:
 	}
-	return v.conn.Open(m.withoutOwnUser(v, headers, user))
+}
+
+// withoutOwnUser gives a client the identity of the gateway's certificate only if that is its own.
+func (m *member) withoutOwnUser(t *transport, headers http.Header, user string) http.Header {
+	if t.user != "" && t.user != user && !m.authOff.Load() {
+		headers = headers.Clone()
+		headers.Set(anonymousHeader, "*/*")
+	}
+	return headers
 }

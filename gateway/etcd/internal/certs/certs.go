@@ -110,7 +110,7 @@ func parse(contents [][]byte) (*Credentials, error) {
 
 // Server returns a configuration that reads the files for each connection, and requires a client certificate unless
 // anonymous is set.
-func (f *Files) Server(protocol string, anonymous bool) (*tls.Config, error) {
+func (f *Files) Server(anonymous bool, protocols ...string) (*tls.Config, error) {
 	c, err := f.Load()
 	if err != nil {
 		return nil, err
@@ -124,7 +124,7 @@ func (f *Files) Server(protocol string, anonymous bool) (*tls.Config, error) {
 			return nil, err
 		}
 		config := &tls.Config{
-			MinVersion: tls.VersionTLS12, Certificates: c.Certificates, NextProtos: []string{protocol},
+			MinVersion: tls.VersionTLS12, Certificates: c.Certificates, NextProtos: protocols,
 			SessionTicketsDisabled: true, // A resumed session would outlast the CA that verified it.
 		}
 		if !anonymous {

@@ -7,14 +7,23 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/semaphore"
 	"golang.org/x/time/rate"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/gateway/etcd/internal/wire"
 	"github.com/metapilot/metapilot/internal/etcdgatewayapi"
 )
 
-// maxQueued bounds the requests that wait in one class.
-const maxQueued = 256
+const (
+	// maxQueued and maxQueuedBytes bound the requests that wait in one class.
+	maxQueued, maxQueuedBytes = 256, 4 << 20
+	// laterPageWait is how much longer than a new request the later pages of a list may wait. They take their tokens
+	// ahead of time, so under overload it is new lists that are rejected.
+	laterPageWait = 30 * time.Second
+	// watchRetry is the pause of a watch that has found no token.
+	watchRetry = time.Second
+)
 
 // result is what a class has done with a request. Its values index the counters of a rule.
 type result int
@@ -35,13 +44,14 @@ type class struct {
 	maxWait time.Duration
 	bucket  *rate.Limiter // nil without qps
 	slots   chan struct{} // nil without maxInFlight
+	queue   *semaphore.Weighted
 
 	mu                sync.Mutex // makes reserve atomic
 	waiting, inFlight atomic.Int32
 }
 
 func newClass(spec v1alpha1.EtcdQoSClass) *class {
-	c := &class{spec: spec, maxWait: etcdgatewayapi.DefaultMaxWait}
+	c := &class{spec: spec, maxWait: etcdgatewayapi.DefaultMaxWait, queue: semaphore.NewWeighted(maxQueuedBytes)}
 	if spec.MaxWait != nil {
 		c.maxWait = spec.MaxWait.Duration
 	}
@@ -54,56 +64,96 @@ func newClass(spec v1alpha1.EtcdQoSClass) *class {
 	return c
 }
 
-// reserve takes a token and returns when it is due. It takes none if that is later than the longest wait.
-func (c *class) reserve(longest time.Duration) (delay time.Duration, ok bool) {
+// reserve takes a token and returns when it is due. It takes none if that is later than the longest wait, or if the
+// queue has no room for the request's memory.
+func (c *class) reserve(longest time.Duration, memory *wire.Memory) (delay time.Duration, ok bool) {
 	if c.bucket == nil {
 		return 0, true
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := time.Now()
-	if missing := 1 - c.bucket.TokensAt(now); missing > longest.Seconds()*float64(c.spec.QPS) {
+	missing := 1 - c.bucket.TokensAt(now)
+	if missing > longest.Seconds()*float64(c.spec.QPS) || missing > 0 && !memory.MoveTo(c.queue) {
 		return 0, false
 	}
 	return c.bucket.ReserveN(now, 1).DelayFrom(now), true
 }
 
-// observe returns what enter would do, without waiting. The caller calls leave(false) when the request has ended.
-func (c *class) observe() result {
-	delay, ok := c.reserve(c.maxWait)
-	full := c.inFlight.Add(1) > c.spec.MaxInFlight && c.slots != nil
+// observe returns what enter would do, without waiting. Unless the request blocks, the caller calls leave(false) when
+// it has ended.
+func (c *class) observe(request *wire.Request) result {
+	longest := c.longestWait(request)
+	delay, ok := c.reserve(longest, nil)
+	full := !request.Blocks && c.inFlight.Add(1) > c.spec.MaxInFlight && c.slots != nil
 	switch {
-	case !ok, full && c.maxWait == 0:
+	case !ok && request.Kinds != wire.Watch, full && longest == 0:
 		return wouldReject
-	case delay > 0, full:
+	case !ok, delay > 0, full:
 		return wouldQueue
 	}
 	return passed
 }
 
-// enter waits for a token and a slot. Unless the request is rejected, the caller calls leave(true) when it has ended.
-func (c *class) enter(ctx context.Context) result {
+// longestWait is shorter than maxWait if the client would have given up by then.
+func (c *class) longestWait(request *wire.Request) time.Duration {
 	longest := c.maxWait
+	if request.ContinuesList() {
+		longest += laterPageWait
+	}
+	if !request.Deadline.IsZero() {
+		longest = max(0, min(longest, time.Until(request.Deadline)))
+	}
+	return longest
+}
+
+// enter waits for a token and a slot. A request that blocks takes no slot, because the one that it waits for may need
+// it. For any other that is not rejected, the caller calls leave(true) when it has ended.
+func (c *class) enter(ctx context.Context, request *wire.Request) result {
+	longest := c.longestWait(request)
 	if c.waiting.Add(1) > maxQueued {
 		longest = 0
 	}
 	defer c.waiting.Add(-1)
-	delay, ok := c.reserve(longest)
+	if request.Kinds == wire.Watch {
+		return c.pace(ctx)
+	}
+	delay, ok := c.reserve(longest, request.Memory)
 	if !ok || !sleep(ctx, delay) {
 		return rejected
 	}
-	outcome := c.takeSlot(ctx, longest-delay)
-	if outcome == rejected {
-		return rejected
+	outcome := passed
+	if !request.Blocks {
+		if outcome = c.takeSlot(ctx, longest-delay, request.Memory); outcome == rejected {
+			return rejected
+		}
+		c.inFlight.Add(1)
 	}
-	c.inFlight.Add(1)
 	if delay > 0 {
 		return queued
 	}
 	return outcome
 }
 
-func (c *class) takeSlot(ctx context.Context, longest time.Duration) result {
+// pace waits for a token for as long as it takes. A rejection would end a watch for good, also one that only resumes.
+func (c *class) pace(ctx context.Context) result {
+	for outcome := passed; ; outcome = queued {
+		delay, ok := c.reserve(watchRetry, nil)
+		if !ok {
+			delay = watchRetry
+		}
+		switch {
+		case !sleep(ctx, delay):
+			return rejected
+		case delay == 0:
+			return outcome
+		case ok:
+			return queued
+		}
+	}
+}
+
+func (c *class) takeSlot(ctx context.Context, longest time.Duration, memory *wire.Memory) result {
 	if c.slots == nil {
 		return passed
 	}
@@ -111,6 +161,9 @@ func (c *class) takeSlot(ctx context.Context, longest time.Duration) result {
 	case c.slots <- struct{}{}:
 		return passed
 	default:
+	}
+	if !memory.MoveTo(c.queue) {
+		return rejected
 	}
 	select {
 	case c.slots <- struct{}{}:

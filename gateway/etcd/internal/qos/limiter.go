@@ -2,7 +2,6 @@
 package qos
 
 import (
-	"bytes"
 	"context"
 	"math"
 	"reflect"
@@ -118,14 +117,15 @@ func (r *rule) covers(request *wire.Request) bool {
 	})
 }
 
-// exempt reports whether a request is only a health check, or kube-apiserver's record of its compactions. Other
-// requests that always pass have no operation that a rule can name.
+// healthKeys are read by etcdctl, and by kube-apiserver with the --etcd-prefix of Kubernetes or OpenShift.
+var healthKeys = []string{"health", "/registry/health", "/kubernetes.io/health"}
+
+// exempt reports whether a request only releases a lock, checks health, or is kube-apiserver's record of its
+// compactions. Other requests that always pass have no operation that a rule can name.
 func exempt(request *wire.Request) bool {
-	return !slices.ContainsFunc(request.Ops, func(op wire.Op) bool {
-		// kube-apiserver reads "health" below its --etcd-prefix. Deeper in the default prefix it is an object's name.
-		key := bytes.TrimPrefix(op.Key, []byte("/registry/"))
-		health := string(key) == "health" || len(key) == len(op.Key) && bytes.HasSuffix(key, []byte("/health"))
-		return len(op.End) > 0 || string(op.Key) != "compact_rev_key" && (op.Kind != wire.Range || !health)
+	return request.Unblocks || !slices.ContainsFunc(request.Ops, func(op wire.Op) bool {
+		health := op.Kind == wire.Range && slices.Contains(healthKeys, string(op.Key))
+		return len(op.End) > 0 || string(op.Key) != "compact_rev_key" && !health
 	})
 }
 
@@ -138,6 +138,7 @@ type Ticket struct {
 	shape            shape
 	estimate         Cost
 	estimated, first bool
+	blocks           bool
 }
 
 // Admit waits until a request may go to etcd, or returns the gRPC error that rejects it. The caller calls Done on the
@@ -152,12 +153,12 @@ func (l *Limiter) Admit(ctx context.Context, request *wire.Request, quota Quota)
 			continue
 		}
 		if t == nil {
-			t = &Ticket{limiter: l, set: set}
+			t = &Ticket{limiter: l, set: set, blocks: request.Blocks}
 		}
 		if !t.meets(ctx, r, request, quota) {
 			continue
 		}
-		if t.apply(ctx, r) == rejected {
+		if t.apply(ctx, r, request) == rejected {
 			t.Done(nil)
 			return nil, status.Errorf(codes.ResourceExhausted, "etcd gateway: too many requests: rule %s has reached "+
 				"the limit of class %s; retry later", r.name, r.class.spec.Name)
@@ -183,14 +184,14 @@ func (t *Ticket) meets(ctx context.Context, r *rule, request *wire.Request, quot
 	return (r.above.Keys == 0 || t.estimate.Keys > r.above.Keys) && (r.above.Bytes == 0 || t.estimate.Bytes > r.above.Bytes)
 }
 
-func (t *Ticket) apply(ctx context.Context, r *rule) (outcome result) {
+func (t *Ticket) apply(ctx context.Context, r *rule, request *wire.Request) (outcome result) {
 	switch {
 	case slices.Contains(t.observed, r.class): // A rule of higher priority has counted the request.
 		return passed
 	case t.set.observeOnly || r.class.spec.ObserveOnly:
-		outcome, t.observed = r.class.observe(), append(t.observed, r.class)
+		outcome, t.observed = r.class.observe(request), append(t.observed, r.class)
 	default:
-		if outcome = r.class.enter(ctx); outcome != rejected {
+		if outcome = r.class.enter(ctx, request); outcome != rejected && !request.Blocks {
 			t.entered = r.class
 		}
 	}
@@ -200,6 +201,9 @@ func (t *Ticket) apply(ctx context.Context, r *rule) (outcome result) {
 
 // NeedsCost reports whether a rule depends on the cost of the request.
 func (t *Ticket) NeedsCost() bool { return t != nil && t.estimated }
+
+// HoldsSlot reports whether the request counts against a maxInFlight.
+func (t *Ticket) HoldsSlot() bool { return t != nil && t.entered != nil && t.entered.slots != nil }
 
 // Done ends the request. The cost is nil unless etcd has responded with success.
 func (t *Ticket) Done(cost *Cost) {
@@ -213,7 +217,9 @@ func (t *Ticket) Done(cost *Cost) {
 		t.entered.leave(true)
 	}
 	for _, c := range t.observed {
-		c.leave(false)
+		if !t.blocks {
+			c.leave(false)
+		}
 	}
 }
 

@@ -1,11 +1,14 @@
 package qos
 
 import (
+	"context"
 	"maps"
 	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"golang.org/x/sync/semaphore"
 
 	"github.com/metapilot/metapilot/gateway/etcd/internal/wire"
 	"github.com/metapilot/metapilot/internal/etcdgatewayapi"
@@ -22,7 +25,7 @@ func configure(t *testing.T, l *Limiter, text string) *Limiter {
 
 // burst sends requests at once, each of which takes etcd 400 ms, and returns how many had each result by rule.
 func burst(t *testing.T, l *Limiter, n int, kind wire.Kind, keys int64, quota float64) map[string]uint64 {
-	request := &wire.Request{Kinds: kind, Ops: []wire.Op{{Kind: kind, Span: wire.PrefixSpan("/registry/events/a/")}}}
+	request := &wire.Request{Kinds: kind, Blocks: kind == wire.Watch, Ops: []wire.Op{{Kind: kind, Span: wire.PrefixSpan("/registry/events/a/")}}}
 	var requests sync.WaitGroup
 	for range n {
 		requests.Go(func() {
@@ -52,13 +55,17 @@ func TestLimits(t *testing.T) {
 		quota  float64
 		want   counts
 	}{
-		"writes": {events, wire.Put, 0, 0.9, counts{"events-write passed": 20, "events-write queued": 20, "events-write rejected": 10}},
 		"full":   {events, wire.Put, 0, 0.91, counts{"events-quota passed": 1, "events-quota queued": 1, "events-quota rejected": 48}},
-		"delete": {events, wire.DeleteRange, 0, 0.99, counts{"events-write passed": 20, "events-write queued": 20, "events-write rejected": 10}},
-		"reads":  {events, wire.Range, 1000, 0, counts{"events-read passed": 21, "events-read queued": 20, "events-read rejected": 9}},
-		"scans": {events, wire.Range, 1001, 0, counts{
-			"events-read passed": 1, "events-scan passed": 1, "events-scan queued": 1, "events-scan rejected": 47,
-		}},
+		"delete": {events, wire.DeleteRange, 0, 0.99, counts{"events-write passed": 50}},
+		"reads":  {events, wire.Range, 1000, 0, counts{"events-read passed": 3, "events-read queued": 47}},
+		"rate": {
+			`{classes: [{name: c, qps: 20}], rules: [{name: r, class: c}]}`, wire.Put, 0, 0,
+			counts{"r passed": 20, "r queued": 20, "r rejected": 10},
+		},
+		"watches wait": {
+			`{classes: [{name: c, qps: 1, maxWait: 0s}], rules: [{name: r, class: c, operations: [Watch]}]}`, wire.Watch, 0, 0,
+			counts{"r passed": 1, "r queued": 49},
+		},
 		"in flight": {
 			`{classes: [{name: c, maxInFlight: 2}], rules: [{name: r, class: c}]}`, wire.Range, 0, 0,
 			counts{"r passed": 2, "r queued": 4, "r rejected": 44},
@@ -86,4 +93,70 @@ func TestReconfiguringRefillsNoBucket(t *testing.T) {
 			t.Errorf("got %v", got)
 		}
 	})
+}
+
+func admit(t *testing.T, l *Limiter, prefix string, change func(*wire.Request)) error {
+	request := &wire.Request{Kinds: wire.Range, Ops: []wire.Op{{Kind: wire.Range, Span: wire.PrefixSpan(prefix)}}}
+	change(request)
+	ticket, err := l.Admit(t.Context(), request, func(int64) (float64, bool) { return 0, true })
+	ticket.Done(&Cost{Keys: 5000, Bytes: 1})
+	return err
+}
+
+// kubectl lists the events of a pod in four pages, while others repeat their first page.
+func TestPeopleCanReadEvents(t *testing.T) {
+	for _, others := range []int{0, 6} {
+		synctest.Test(t, func(t *testing.T) {
+			l := configure(t, NewLimiter(), `presets: [Events]`)
+			var all sync.WaitGroup
+			for range others {
+				all.Go(func() {
+					for range 30 {
+						_ = admit(t, l, "/registry/events/shop/", func(*wire.Request) {})
+					}
+				})
+			}
+			time.Sleep(5 * time.Second)
+			for range 4 {
+				all.Go(func() {
+					for page := range int64(4) {
+						if err := admit(t, l, "/registry/events/shop/", func(r *wire.Request) { r.OldestRevision = min(page, 1) }); err != nil {
+							t.Errorf("page %d beside %d others: %v", page, others, err)
+						}
+					}
+				})
+			}
+			all.Wait()
+		})
+	}
+}
+
+func TestWaiting(t *testing.T) {
+	pool := semaphore.NewWeighted(1 << 30)
+	ofSize := func(size int) func(*wire.Request) {
+		return func(r *wire.Request) { r.Memory, _ = wire.Reserve(context.WithoutCancel(t.Context()), pool, size) }
+	}
+	for name, c := range map[string]struct {
+		maxWait  string
+		change   func(*wire.Request)
+		admitted bool
+	}{
+		"new list":           {"0s", func(*wire.Request) {}, false},
+		"later page":         {"0s", func(r *wire.Request) { r.OldestRevision = 1 }, true},
+		"unlock":             {"0s", func(r *wire.Request) { r.Unblocks = true }, true},
+		"about to time out":  {"5s", func(r *wire.Request) { r.Deadline = time.Now().Add(time.Millisecond) }, false},
+		"within queue bytes": {"5s", ofSize(maxQueuedBytes), true},
+		"beyond queue bytes": {"5s", ofSize(maxQueuedBytes + 1), false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			l := configure(t, NewLimiter(), `{classes: [{name: c, qps: 1, maxWait: `+c.maxWait+`}], rules: [{name: r, class: c}]}`)
+			_ = admit(t, l, "/a/", func(*wire.Request) {})
+			if err := admit(t, l, "/a/", c.change); (err == nil) != c.admitted {
+				t.Errorf("%s: %v", name, err)
+			}
+		})
+	}
+	if !pool.TryAcquire(1<<30 - maxQueuedBytes - 1) {
+		t.Error("a request that waited has kept its share of the common pool")
+	}
 }

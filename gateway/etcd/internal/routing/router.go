@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/semaphore"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
@@ -23,6 +24,8 @@ const (
 	maxDoubts, maxDoubtKey = 1024, 512
 	// maxQueued bounds the requests that wait at one fence.
 	maxQueued = 1024
+	// queuedBytes is the memory for large requests that wait at fences. Beyond it they wait with the memory that they have.
+	queuedBytes = 16 << 20
 )
 
 type fence struct {
@@ -52,6 +55,7 @@ type Router struct {
 	table atomic.Pointer[Table]
 	// pausesReads lets reads skip the mutex while no fence has PauseReads.
 	pausesReads atomic.Bool
+	queue       *semaphore.Weighted
 
 	mu          sync.Mutex
 	fences      []*fence
@@ -64,7 +68,7 @@ type Router struct {
 // NewRouter returns a router that must be configured before it is used. After a restart, the writes of the previous
 // process are in doubt.
 func NewRouter(restarted bool) *Router {
-	r := &Router{changed: make(chan struct{}), inFlight: map[*wire.Request]struct{}{}}
+	r := &Router{changed: make(chan struct{}), inFlight: map[*wire.Request]struct{}{}, queue: semaphore.NewWeighted(queuedBytes)}
 	if restarted {
 		r.allDoubtful = time.Now().Add(doubtPeriod)
 	}
@@ -166,6 +170,7 @@ func (r *Router) await(ctx context.Context, request *wire.Request) error {
 			deadline = time.After(time.Until(f.Deadline))
 		}
 		*f.queued++
+		request.Memory.MoveTo(r.queue)
 		r.mu.Unlock()
 		select {
 		case <-changed:

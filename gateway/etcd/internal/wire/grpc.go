@@ -5,14 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"net/url"
 	"strconv"
 	"strings"
+	"time"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
-
-	"github.com/metapilot/metapilot/gateway/etcd/internal/h2"
 )
 
 // PrefixSize is the length of what precedes each gRPC message: a compression flag and the message's length.
@@ -76,11 +76,37 @@ func Frame(m Message) []byte {
 	return append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(data))), data...)
 }
 
-// ResponseHeaders start a response of the gateway's own.
-var ResponseHeaders = h2.Headers{{Name: ":status", Value: "200"}, {Name: "content-type", Value: "application/grpc"}}
+// ContentType marks gRPC requests and responses.
+const ContentType = "application/grpc"
+
+const statusField, messageField, detailsField = "Grpc-Status", "Grpc-Message", "Grpc-Status-Details-Bin"
+
+// TrailersOf returns the status of a response that has been read to its end. Without a message, it is in the headers.
+func TrailersOf(response *http.Response) (http.Header, error) {
+	for _, fields := range [...]http.Header{response.Trailer, response.Header} {
+		if fields.Get(statusField) != "" {
+			return http.Header{statusField: fields[statusField], messageField: fields[messageField], detailsField: fields[detailsField]}, nil
+		}
+	}
+	return nil, errors.New("it did not respond with gRPC")
+}
+
+var timeoutUnits = map[byte]time.Duration{
+	'M': time.Minute, 'S': time.Second, 'm': time.Millisecond, 'u': time.Microsecond, 'n': time.Nanosecond,
+}
+
+// Deadline returns when a client gives up on a call that starts now; zero if that is hours away or never.
+func Deadline(headers http.Header) time.Time {
+	if text := headers.Get("Grpc-Timeout"); len(text) > 1 && len(text) <= 9 {
+		if n, err := strconv.Atoi(text[:len(text)-1]); err == nil && timeoutUnits[text[len(text)-1]] > 0 {
+			return time.Now().Add(time.Duration(n) * timeoutUnits[text[len(text)-1]])
+		}
+	}
+	return time.Time{}
+}
 
 // Trailers encodes a status.
-func Trailers(s *status.Status) h2.Headers {
+func Trailers(s *status.Status) http.Header {
 	var message strings.Builder
 	for _, b := range []byte(s.Message()) {
 		if b < ' ' || b > '~' || b == '%' {
@@ -89,12 +115,12 @@ func Trailers(s *status.Status) h2.Headers {
 			message.WriteByte(b)
 		}
 	}
-	return h2.Headers{}.With("grpc-status", strconv.Itoa(int(s.Code()))).With("grpc-message", message.String())
+	return http.Header{statusField: {strconv.Itoa(int(s.Code()))}, messageField: {message.String()}}
 }
 
 // Code returns the status code in trailers.
-func Code(trailers h2.Headers) codes.Code {
-	code, err := strconv.ParseUint(trailers.Get("grpc-status"), 10, 32)
+func Code(trailers http.Header) codes.Code {
+	code, err := strconv.ParseUint(trailers.Get(statusField), 10, 32)
 	if err != nil || code > uint64(codes.Unauthenticated) {
 		return codes.Unknown
 	}
@@ -102,7 +128,7 @@ func Code(trailers h2.Headers) codes.Code {
 }
 
 // Error returns the error in trailers, or nil.
-func Error(trailers h2.Headers) error {
-	message, _ := url.PathUnescape(trailers.Get("grpc-message")) // The code suffices if the message is malformed.
+func Error(trailers http.Header) error {
+	message, _ := url.PathUnescape(trailers.Get(messageField)) // The code suffices if the message is malformed.
 	return status.Error(Code(trailers), message)
 }

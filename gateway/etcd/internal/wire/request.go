@@ -4,7 +4,9 @@ package wire
 import (
 	"bytes"
 	"errors"
+	"path"
 	"strings"
+	"time"
 
 	"google.golang.org/protobuf/encoding/protowire"
 )
@@ -92,6 +94,17 @@ type Request struct {
 	Reply Reply
 	// OldestRevision is the lowest revision that a read names, or 0.
 	OldestRevision int64
+	// Blocks is true if etcd responds only when another client acts, and Unblocks if this is such an act.
+	Blocks, Unblocks bool
+
+	// Deadline is when the client gives up, or zero. The caller of Parse sets it, and Memory.
+	Deadline time.Time
+	Memory   *Memory
+}
+
+// ContinuesList reports whether the request reads a range at a fixed revision, as the later pages of a list do.
+func (r *Request) ContinuesList() bool {
+	return r.Kinds == Range && r.OldestRevision > 0 && len(r.Ops[0].End) > 0
 }
 
 // Parse reads a request message of a gRPC method. A method that has no keys and writes nothing has no operations.
@@ -116,6 +129,16 @@ func Parse(method string, message []byte) (*Request, error) {
 }
 
 func (r *Request) parseOther(method string, message []byte) {
+	switch path.Base(method) {
+	case "Lock", "Campaign", "Observe":
+		r.Blocks = true
+	case "Unlock", "Resign":
+		r.Unblocks = true
+	}
+	r.parseOtherOps(method, message)
+}
+
+func (r *Request) parseOtherOps(method string, message []byte) {
 	switch method {
 	case "/etcdserverpb.Lease/LeaseGrant":
 		r.add(Op{Kind: LeaseGrant})
