@@ -51,8 +51,10 @@ func (a *account) budgeted() bool {
 
 // record adds what has been counted to the ranking.
 func (a *account) record() {
-	a.gateway.usage.Add(time.Now(), a.usage)
-	a.usage = listcost.Usage{Key: a.usage.Key}
+	if empty := (listcost.Usage{Key: a.usage.Key}); a.usage != empty {
+		a.gateway.usage.Add(time.Now(), a.usage)
+		a.usage = empty
+	}
 }
 
 // served counts a request that the API server has responded to.

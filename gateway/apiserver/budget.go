@@ -18,8 +18,9 @@ const (
 	shortestWait = 50 * time.Millisecond
 	// slowReader is how long the sending of a response holds up other users' lists.
 	slowReader = 15 * time.Second
-	// patienceValid is how long it is remembered when a user's client gave up.
-	patienceValid = time.Minute
+	// patienceValid is how long it is remembered when a user's client gave up, and leastPatience the shortest timeout
+	// that is assumed then.
+	patienceValid, leastPatience = time.Minute, time.Second
 	// A user may have maxWaiting lists of a resource waiting. Beyond maxWaitingInAll, it may have one.
 	maxWaiting, maxWaitingInAll = 512, 2048
 )
@@ -60,6 +61,10 @@ type listQueue struct {
 	// patience is after how long a client gave up, and impatient when that last mattered.
 	patience  time.Duration
 	impatient time.Time
+}
+
+func (q *listQueue) gaveUp(after time.Duration) {
+	q.patience, q.impatient = max(after, leastPatience), time.Now()
 }
 
 // claim is one list's part in the budgets.
@@ -150,7 +155,7 @@ func (b *budgets) longestWait(c *claim) time.Duration {
 func (b *budgets) shed(c *claim, left bool) {
 	switch q := c.queue; {
 	case left:
-		q.patience, q.impatient = time.Since(c.arrived), time.Now()
+		q.gaveUp(time.Since(c.arrived))
 	case time.Since(q.impatient) < patienceValid:
 		q.impatient = time.Now()
 	}
@@ -251,7 +256,7 @@ func (b *budgets) finish(c *claim, cost int64, left time.Time) {
 		b.costs.record(&c.listShape, cost, time.Since(c.started))
 	}
 	if !left.IsZero() {
-		c.queue.patience, c.queue.impatient = left.Sub(c.arrived), time.Now()
+		c.queue.gaveUp(left.Sub(c.arrived))
 	}
 	c.queue.inFlight -= c.cost
 	b.leaveLane(c)

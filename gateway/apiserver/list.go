@@ -52,7 +52,8 @@ func (x *exchange) admitList(l *list) bool {
 	stop := context.AfterFunc(x.request.Context(), func() { left <- time.Now() })
 	x.list, l.end = l, sync.OnceFunc(func() {
 		var gaveUp time.Time
-		if !stop() && (l.body == nil || !l.body.complete) {
+		// A client may have all that it wants from a watch whose initial events have no marked end.
+		if !stop() && (l.body == nil || !l.body.complete && (!l.streams || l.marksInitialEvents())) {
 			gaveUp = <-left
 		}
 		if l.claim != nil {

@@ -81,7 +81,7 @@ func auxiliaryComponents(
 		if !found || component.Sidecar || d.Namespace != component.Namespace(tc.Namespace, plan.Namespace(tc)) {
 			continue
 		}
-		memoryLimit, err := memoryLimitOf(ctx, c, tc, component)
+		memoryLimit, err := configuredMemoryLimit(ctx, c, tc, component)
 		if apierrors.IsNotFound(err) { // The garbage collector is about to delete the Deployment.
 			continue
 		} else if err != nil {
@@ -92,8 +92,8 @@ func auxiliaryComponents(
 	return all, nil
 }
 
-// memoryLimitOf returns the user's setting for a backup agent or an etcd gateway, or nil.
-func memoryLimitOf(
+// configuredMemoryLimit returns the user's setting for a backup agent or an etcd gateway, or nil.
+func configuredMemoryLimit(
 	ctx context.Context, c client.Reader, tc *v1alpha1.TenantCluster, component auxiliary.Component,
 ) (*resource.Quantity, error) {
 	if component.Backup != "" {
