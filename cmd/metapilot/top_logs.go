@@ -82,6 +82,7 @@ func logWarnings(name string, log *listcost.Log) (warnings []string) {
 	}
 	add(log.Truncated != nil, "only the start is ranked, because the rest cannot be read: %v", log.Truncated)
 	add(log.Skipped > 0, "skipped %s", render.Count(log.Skipped, "malformed line"))
+	add(log.Unfinished > 0, "left out %s that did not complete within the log", render.Count(log.Unfinished, "request"))
 	add(log.StreamingLists > 0, "counted %s as watches, without the time of their initial events, which the log lacks",
 		render.Count(log.StreamingLists, "streaming list"))
 	add(log.UntimedWatches > 0, "left out %s of watches and streaming lists, because the log lacks the stage ResponseStarted",

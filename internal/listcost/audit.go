@@ -9,18 +9,22 @@ import (
 	"time"
 )
 
+const maxUnfinished = 100_000
+
 // auditLog ranks audit events.
 type auditLog struct {
 	tally
 	streamingLists, startedWatches, endedWatches int
+	// unfinished has the audit IDs of the requests that were received and have not completed.
+	unfinished map[string]struct{}
 }
 
 type auditEvent struct {
-	Stage, Verb, RequestURI, UserAgent       string
-	User                                     struct{ Username string }
-	ObjectRef                                struct{ Resource, Subresource string }
-	ResponseStatus                           struct{ Code int }
-	RequestReceivedTimestamp, StageTimestamp time.Time
+	AuditID, Stage, Verb, RequestURI, UserAgent string
+	User                                        struct{ Username string }
+	ObjectRef                                   struct{ Resource, Subresource string }
+	ResponseStatus                              struct{ Code int }
+	RequestReceivedTimestamp, StageTimestamp    time.Time
 }
 
 // connections are the subresources whose requests last for as long as their clients want.
@@ -47,7 +51,13 @@ func (a *auditLog) counts(e *auditEvent) bool {
 	ended := e.Stage == "ResponseComplete" || e.Stage == "Panic"
 	switch e.Verb {
 	case "list", "create", "update", "patch", "delete", "deletecollection":
-		return ended && !slices.Contains(connections, e.ObjectRef.Subresource)
+		if slices.Contains(connections, e.ObjectRef.Subresource) {
+			return false
+		}
+		if delete(a.unfinished, e.AuditID); !ended && len(a.unfinished) < maxUnfinished {
+			a.unfinished[e.AuditID] = struct{}{}
+		}
+		return ended
 	case "watch":
 		return a.countsWatch(e, ended)
 	}

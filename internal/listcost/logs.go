@@ -21,14 +21,17 @@ type Log struct {
 	StreamingLists int
 	// UntimedWatches is the number of watches that are left out, because the log has only their ends.
 	UntimedWatches int
+	// Unfinished is the number of requests that are left out, because the log has only their starts.
+	Unfinished int
 	// Truncated is why the log could not be read to its end, or nil.
 	Truncated error
 }
 
 // ReadAuditLog ranks the requests in an audit log, however it was exported.
 func ReadAuditLog(r io.Reader) (Log, error) {
-	a := &auditLog{tally: newTally()}
+	a := &auditLog{tally: newTally(), unfinished: map[string]struct{}{}}
 	log, err := a.read(r, a)
+	log.Unfinished = len(a.unfinished)
 	if log.StreamingLists = a.streamingLists; a.startedWatches == 0 {
 		log.UntimedWatches = a.endedWatches
 	}

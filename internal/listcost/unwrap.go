@@ -179,7 +179,7 @@ func (u *unwrapper) takeString(literal []byte) {
 
 // followsLogKey reports whether a string in data is the value of Docker's key "log".
 func (u *unwrapper) followsLogKey(literal []byte) bool {
-	return bytes.HasSuffix(u.data[:cap(u.data)-cap(literal)], []byte(`{"log":`))
+	return bytes.HasSuffix(bytes.TrimRight(u.data[:cap(u.data)-cap(literal)], " "), []byte(`{"log":`))
 }
 
 // join puts the pieces of a line together.

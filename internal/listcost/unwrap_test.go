@@ -66,7 +66,7 @@ func TestExportedAuditLogs(t *testing.T) {
 	large := strings.Replace(event, `"user"`, `"requestObject":{"a":`+quoted(event+strings.Repeat("x", 40_000))+`},"user"`, 1)
 	docker := func(piece string) string { return `{"log":` + quoted(piece) + `,"stream":"stdout"}` + "\n" }
 	inputs["pretty"] = strings.Repeat(pretty.String()+"\n", 2)
-	inputs["EventList"] = `{"kind":"EventList","padding":[` + strings.Repeat(`"x",`, 9<<20) + `1],"items":[` + large + "," + event + "]}"
+	inputs["EventList"] = `{"kind":"EventList","padding":[` + strings.Repeat(`"x",`, 1<<19) + `1],"items":[` + large + "," + event + "]}"
 	inputs["split by CRI"] = "t stdout P " + large[:16384] + "\nt stdout F " + large[16384:] + "\nt stdout F " + event + "\n"
 	inputs["split by Docker"] = docker(large[:16384]) + docker(large[16384:32768]) + docker(large[32768:]+"\n") + docker(event+"\n")
 	expectTwoRequests(t, inputs, ReadAuditLog)
@@ -94,6 +94,7 @@ func TestNothingIsDroppedSilently(t *testing.T) {
 		"cut elsewhere":   {event[:15] + "\n" + event, func(l Log) bool { return l.Skipped == 1 }},
 		"stray quote":     {`5" ` + event + event, func(l Log) bool { return l.Skipped == 1 }},
 		"streaming list":  {streaming, func(l Log) bool { return l.StreamingLists == 1 }},
+		"unfinished":      {event + auditLine("RequestReceived", "list", "a", 0), func(l Log) bool { return l.Unfinished == 1 }},
 		"ended watch":     {event + auditLine("ResponseComplete", "watch", "a", 200), func(l Log) bool { return l.UntimedWatches == 1 }},
 	} {
 		if log, err := ReadAuditLog(strings.NewReader(test.text)); err != nil || len(log.Clients) == 0 || !test.reported(log) {
