@@ -74,7 +74,7 @@ func TestJSONIsLimitedAndFenced(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, etcdtest.Start(t, etcdtest.Options{}))
 	put := func(key string) string { return f.sendJSON(f.url()+"/v3/kv/put", fmt.Sprintf(`{"key":%q}`, b64(key))) }
-	f.push(`{rules: [{name: some, class: slow, prefixes: [/slow/]}], ` + slowClass + `, routing: {` + fence(time.Now().Add(time.Hour), false) + `}}`)
+	f.push(`{rules: [{name: some, class: slow, prefixes: [/slow/]}], `+slowClass+`, routing: {%s}}`, fence(time.Now().Add(time.Hour), false))
 	got := ""
 	for i := 0; i < 100 && !strings.HasPrefix(got, "429"); i++ {
 		got = put("/slow/a")

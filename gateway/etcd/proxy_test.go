@@ -197,7 +197,7 @@ func TestLargeResponsesAreStreamed(t *testing.T) {
 		return int(stats.HeapAlloc)
 	}
 	before := heap()
-	var stalled []*http.Response
+	var stalled []reply
 	for range clients {
 		s := f.sendRange(f.dial(), "/etcdserverpb.KV/Range", "/big/", "/big0")
 		f.done(wire.ReadPrefix(s.Body))
@@ -219,7 +219,7 @@ func TestStalledClientsBlockNoOther(t *testing.T) {
 	f := newFixture(t, etcdtest.Start(t, etcdtest.Options{}))
 	f.done(f.Put(f.ctx(), "/big", strings.Repeat("v", 128<<10)))
 	conn := f.dial()
-	var stalled []*http.Response
+	var stalled []reply
 	for range maxStalled + 20 {
 		stalled = append(stalled, f.sendRange(conn, "/etcdserverpb.KV/Range", "/big", ""))
 	}
@@ -247,8 +247,11 @@ func (f *fixture) dial() *http.Transport {
 	return transport
 }
 
+// reply is closed when its test ends.
+type reply struct{ *http.Response }
+
 // sendRange sends a request whose response is read only as far as the test does.
-func (f *fixture) sendRange(conn *http.Transport, method, key, end string) *http.Response {
+func (f *fixture) sendRange(conn *http.Transport, method, key, end string) reply {
 	body := wire.Frame(&pb.RangeRequest{Key: []byte(key), RangeEnd: []byte(end)})
 	request, err := http.NewRequestWithContext(f.ctx(), http.MethodPost, f.url()+method, bytes.NewReader(body))
 	must(f.t, err)
@@ -256,7 +259,7 @@ func (f *fixture) sendRange(conn *http.Transport, method, key, end string) *http
 	response, err := conn.RoundTrip(request)
 	must(f.t, err)
 	f.t.Cleanup(func() { response.Body.Close() })
-	return response
+	return reply{response}
 }
 
 func TestKubeAPIServer(t *testing.T) {

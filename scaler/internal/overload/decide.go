@@ -82,10 +82,13 @@ func (o *observed) handled(rule *v1alpha1.APIGatewayRule) bool {
 		if r.Spec.DryRun {
 			return !o.applies(rule) && earlier.Name == rule.Name && !o.expired(earlier)
 		}
-		return o.now.Sub(r.Spec.DecidedAt.Time) < settleTime && !o.expired(earlier) && earlier.Resource == rule.Resource &&
-			slices.Equal(earlier.Users, rule.Users) && slices.Equal(earlier.Verbs, rule.Verbs) &&
-			(len(earlier.UserAgents) == 0 || len(rule.UserAgents) == 0 || slices.Equal(earlier.UserAgents, rule.UserAgents))
+		return o.now.Sub(r.Spec.DecidedAt.Time) < settleTime && !o.expired(earlier) && sameClient(earlier, rule)
 	})
+}
+
+func sameClient(a, b *v1alpha1.APIGatewayRule) bool {
+	return a.Resource == b.Resource && slices.Equal(a.Users, b.Users) && slices.Equal(a.Verbs, b.Verbs) &&
+		(len(a.UserAgents) == 0 || len(b.UserAgents) == 0 || slices.Equal(a.UserAgents, b.UserAgents))
 }
 
 func hasRule(rules []v1alpha1.APIGatewayRule, name string) bool {
