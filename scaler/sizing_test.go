@@ -90,6 +90,7 @@ func boostsPlainWorkloadInPlace(t *testing.T, s *slowWorld) {
 	}
 
 	// A rescue writes the template, still without the boost.
+	s.pass(t, time.Minute, pod)
 	s.kills(t, pod)
 	s.awaitTemplate(t, d, &d.Spec.Template, "1536Mi")
 	if got := d.Spec.Template.Spec.Containers[1].Resources.Requests.Cpu().String(); got != "100m" {
