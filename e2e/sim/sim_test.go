@@ -104,6 +104,8 @@ func TestServersComeAndGoWithoutSawTooth(t *testing.T) {
 	t.Parallel()
 	config, seeds := settings(t)
 	config.Days, config.Step = 24, time.Minute
+	const removalBeforeAPeak = 832676116
+	seeds = append(seeds, removalBeforeAPeak)
 	ups, downs := 0, 0
 	for _, config.Seed = range seeds {
 		report := RunServers(config)
@@ -112,7 +114,7 @@ func TestServersComeAndGoWithoutSawTooth(t *testing.T) {
 		}
 		ups, downs = ups+report.Ups, downs+report.Downs
 	}
-	if t.Logf("%d came and %d went", ups, downs); len(seeds) > 1 && (ups == 0 || downs == 0) {
+	if t.Logf("%d came and %d went", ups, downs); len(seeds) > 2 && (ups == 0 || downs == 0) {
 		t.Error("nothing was tried")
 	}
 }

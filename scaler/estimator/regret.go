@@ -63,7 +63,7 @@ func signOf(o *model.Observed, p *model.Policy, now *model.Spells) sign {
 	if s := strained(o, p, model.Memory, p.Memory); s.says != "" && shared(o, model.Memory) {
 		return s
 	}
-	if s := strained(o, p, model.CPU, p.CPU); s.says != "" && !Follows(o, p) { // or much of the request is used every day
+	if s := strainedCPU(o, p); s.says != "" {
 		return s
 	}
 	if s := choked(o, p); s.says != "" && shared(o, model.CPU) {
@@ -76,6 +76,14 @@ func signOf(o *model.Observed, p *model.Policy, now *model.Spells) sign {
 		return s
 	}
 	return unanswered(o)
+}
+
+// strainedCPU ignores high usage where that is expected: with follow, much of the request is used every day.
+func strainedCPU(o *model.Observed, p *model.Policy) sign {
+	if Follows(o, p) || absorbsRemoval(o, p) {
+		return sign{}
+	}
+	return strained(o, p, model.CPU, p.CPU)
 }
 
 // shared tells whether the step down left each pod with less of a resource for its clients: with less of it, or with those of a pod that went.

@@ -278,10 +278,7 @@ func enough(o *model.Observed, p *model.Policy) int64 {
 		}
 	}
 	n, known := o.Size.Replicas, o.Profile.CPU.Needs()*o.Size.Replicas
-	most := o.Size.Requests.CPU
-	if spikesAllowed(o, p, model.CPU) { // the request is the recommendation: it has no slack, and rises with the load
-		most = max(most, cmp.Or(p.Max.CPU, max(o.Initial.Requests.CPU, worth)))
-	}
+	most := cpuCeiling(o, p)
 	for ; n > 1; n-- {
 		each := max(ample(up(used, n-1), boost.UsageTrigger(o, p), p.CPUTarget), up(known, n-1))
 		if each > most || !carries(o, p, n-1) || !seated(o, n-1) {
@@ -289,6 +286,21 @@ func enough(o *model.Observed, p *model.Policy) int64 {
 		}
 	}
 	return n
+}
+
+// cpuCeiling is the most CPU that each server may need after another one is removed.
+func cpuCeiling(o *model.Observed, p *model.Policy) int64 {
+	if spikesAllowed(o, p, model.CPU) { // the request is the recommendation: it has no slack, and rises with the load
+		return max(o.Size.Requests.CPU, cmp.Or(p.Max.CPU, max(o.Initial.Requests.CPU, worth)))
+	}
+	return o.Size.Requests.CPU
+}
+
+// absorbsRemoval reports whether the last scale-down removed a server, and the others use no more CPU than was planned
+// for. Their requests then rise, and the removal stands.
+func absorbsRemoval(o *model.Observed, p *model.Policy) bool {
+	need := ample(peak(o.Pods, model.CPU), boost.UsageTrigger(o, p), p.CPUTarget)
+	return o.Lowered.Took(model.Replicas, o.Size) && need <= cpuCeiling(o, p)
 }
 
 // carries: so many servers have memory for the clients of all, who connect anew and list again. What each of them keeps for itself is taken for a client's, too:
