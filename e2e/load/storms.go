@@ -89,11 +89,14 @@ func readInitialEvents(body io.Reader) error {
 	end := []byte(metav1.InitialEventsAnnotationKey)
 	for buffer, kept := make([]byte, 64<<10), 0; ; {
 		n, err := body.Read(buffer[kept:])
-		if read := buffer[:kept+n]; bytes.Contains(read, end) {
+		read := buffer[:kept+n]
+		if bytes.Contains(read, end) {
 			return nil
-		} else if kept = copy(buffer, read[max(0, len(read)-len(end)):]); err != nil {
+		}
+		if err != nil {
 			return err
 		}
+		kept = copy(buffer, read[max(0, len(read)-len(end)):])
 	}
 }
 
