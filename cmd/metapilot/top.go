@@ -32,7 +32,7 @@ func topCommand(o *options) *cobra.Command {
 
 // topClientsOptions are the flags of top clients.
 type topClientsOptions struct {
-	auditLog, traces []string
+	auditLog, traces logFiles
 	limit            int
 }
 
@@ -55,8 +55,8 @@ the audit webhook or a container runtime.`,
   kubectl -n kube-system logs kube-apiserver-0 | metapilot top clients --traces -`,
 		Args: cobra.ArbitraryArgs,
 	}
-	cmd.Flags().StringArrayVar(&t.auditLog, "audit-log", nil, "Rank this audit log (a file, a glob, or - for stdin). May be repeated.")
-	cmd.Flags().StringArrayVar(&t.traces, "traces", nil,
+	cmd.Flags().Var(&t.auditLog, "audit-log", "Rank this audit log (a file, a glob, or - for stdin). May be repeated.")
+	cmd.Flags().Var(&t.traces, "traces",
 		"Rank the traces in this API server log (a file, a glob, or - for stdin). May be repeated.")
 	addLimitFlag(cmd.Flags(), &t.limit, 20, "Maximum number of clients in the table.")
 	return runWithOutput(cmd, func(cmd *cobra.Command, args []string) (result, error) {

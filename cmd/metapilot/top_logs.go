@@ -8,11 +8,25 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/metapilot/metapilot/internal/gatewaytop"
 	"github.com/metapilot/metapilot/internal/listcost"
 	"github.com/metapilot/metapilot/internal/render"
 )
+
+// logFiles is a string flag that may be repeated.
+type logFiles []string
+
+func (*logFiles) Type() string     { return "string" }
+func (f *logFiles) String() string { return strings.Join(*f, ",") }
+
+func (f *logFiles) Set(name string) error {
+	if name != "" {
+		*f = append(*f, name)
+	}
+	return nil
+}
 
 type logReader func(io.Reader) (listcost.Log, error)
 
