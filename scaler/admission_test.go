@@ -363,7 +363,15 @@ spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: wide}, maxR
 	w.meter.starves(pod, "49m", "50Mi")
 	w.awaitHeld(t, "wide", "wide", "hpa")
 	w.apply(t, fmt.Sprintf(hpa, "{type: Resource, resource: {name: cpu, target: {type: AverageValue, averageValue: 40m}}}"))
-	w.awaitContainer(t, "wide", "web", "90m 96Mi/512Mi")
+	eventually(t, func() string {
+		w.get(t, pod)
+		if got := resourceWords(pod.Spec.Containers[0].Resources); got != "90m 96Mi/512Mi" {
+			return "the pod has " + got + words(w.records(t, "wide"))
+		}
+		return ""
+	})
+	// A boost is applied in place: a new template would replace the pod.
+	w.awaitContainer(t, "wide", "web", "50m 96Mi/512Mi")
 }
 
 func overrides(t *testing.T, w *world) {
