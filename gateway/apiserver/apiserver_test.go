@@ -366,7 +366,7 @@ func (c *cluster) testAudit(t *testing.T) {
 	c.setRules(t, `{"rules":[{"name":"a","action":"ReadCache","resource":"services"}]}`)
 	c.get(t, c.alice, "/api/v1/services", "User-Agent: audited/1")
 	eventually(t, "the audit log ranks the client", func() bool {
-		log, _ := listcost.ReadAuditLog(strings.NewReader(string(must(os.ReadFile(c.path("audit.log"))))))
+		log, _ := listcost.ReadAuditLog(strings.NewReader(string(must(os.ReadFile(c.path("audit.log"))))), listcost.Seen{})
 		return slices.ContainsFunc(log.Clients, func(u listcost.Usage) bool {
 			return u.Key == listcost.NewKey("alice", "audited/1", "services") && u.Requests == 2 && u.Seconds > 0
 		})

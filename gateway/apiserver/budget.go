@@ -16,8 +16,6 @@ const (
 	budgetTimeout = 30 * time.Second
 	// shortestWait is granted even to a client that is expected to give up.
 	shortestWait = 50 * time.Millisecond
-	// slowReader is how long the sending of a response holds up other users' lists.
-	slowReader = 15 * time.Second
 	// patienceValid is how long it is remembered when a user's client gave up, and leastPatience the shortest timeout
 	// that is assumed then.
 	patienceValid, leastPatience = time.Minute, time.Second
@@ -37,19 +35,22 @@ type budgets struct {
 	waiters int
 	lanes   map[lane]int64
 	// measuring has the families whose first list is in flight. It runs alone, because it may be of any size.
-	measuring map[family]bool
-	costs     costs
+	measuring map[family]*claim
+	// stalled has the slow readers that wait for room in their lane (slow.go).
+	stalled []*claim
+	costs   costs
 }
 
 func newBudgets() *budgets {
 	return &budgets{
 		queues: lru.New(maxClients), waiting: map[*listQueue]struct{}{}, lanes: map[lane]int64{},
-		measuring: map[family]bool{}, costs: costs{lru.New(2 * maxClients)},
+		measuring: map[family]*claim{}, costs: costs{lru.New(2 * maxClients)},
 	}
 }
 
-// lane separates lists, so that small ones do not wait for large ones, nor those from the watch cache for etcd.
-type lane struct{ large, cached bool }
+// lane separates lists, so that small ones do not wait for large ones, nor those from the watch cache for etcd, nor
+// any for clients that read slowly.
+type lane struct{ large, cached, slow bool }
 
 type queueKey struct{ principal, group, resource string }
 
@@ -61,6 +62,8 @@ type listQueue struct {
 	// patience is after how long a client gave up, and impatient when that last mattered.
 	patience  time.Duration
 	impatient time.Time
+	// slow is when the last list ended that was read slowly.
+	slow time.Time
 }
 
 func (q *listQueue) gaveUp(after time.Duration) {
@@ -74,14 +77,16 @@ type claim struct {
 	budget    int64
 	// timeout is how long the client says that it waits, or zero.
 	timeout time.Duration
+	// cutOff ends the response.
+	cutOff func()
 
 	queue            *listQueue
 	arrived, started time.Time
+	slowSince        time.Time
 	verdict          chan bool
 	cost             int64
 	lane             lane
-	first, inLane    bool
-	slow             *time.Timer
+	first, running   bool
 }
 
 var errOverBudget = &rejection{"budget", "too many expensive lists are waiting in the API gateway", time.Second}
@@ -173,36 +178,51 @@ func (b *budgets) dequeue(c *claim, admitted bool) {
 
 // dispatch starts lists for as long as one fits.
 func (b *budgets) dispatch() {
-	for c := b.next(); c != nil; c = b.next() {
-		c.started, c.inLane = time.Now(), true
+	b.moveSlowReaders()
+	c, wanted := b.next()
+	for ; c != nil; c, wanted = b.next() {
+		c.started, c.running = time.Now(), true
 		c.queue.inFlight, c.queue.served = c.queue.inFlight+c.cost, c.started
 		if b.lanes[c.lane] += c.cost; c.first {
-			b.measuring[c.family] = true
+			b.measuring[c.family] = c
 		}
 		b.dequeue(c, true)
 	}
+	b.cutOffSlowReaders(wanted)
 }
 
-// next returns the list that fits of the user who was served longest ago. No list overtakes one that waits for the
-// same lane.
-func (b *budgets) next() *claim {
-	full := map[lane]bool{}
+// next returns the list that fits of the user who was served longest ago, or else the lanes that lists wait for. No list
+// overtakes one that waits for the same lane.
+func (b *budgets) next() (_ *claim, wanted map[lane]bool) {
+	full, wanted := map[lane]bool{}, map[lane]bool{}
 	for _, q := range slices.SortedFunc(maps.Keys(b.waiting), byTurn) {
 		c := b.head(q)
 		if c == nil {
 			continue
 		}
 		c.cost, c.first = b.costs.estimate(&c.listShape, c.budget)
-		c.lane = lane{large: c.cost > c.budget/4, cached: c.cached}
-		switch {
-		case c.first && b.measuring[c.family], !c.fits(q.inFlight):
+		c.cost, c.lane = c.place(time.Since(q.slow) < slownessValid)
+		c.first = c.first && !c.lane.slow
+		switch measured := b.measuring[c.family]; {
+		case !c.fits(q.inFlight):
+		case c.first && measured != nil:
+			wanted[measured.lane] = true
 		case full[c.lane], !c.fits(b.lanes[c.lane]):
-			full[c.lane] = true
+			full[c.lane], wanted[c.lane] = true, true
 		default:
-			return c
+			return c, nil
 		}
 	}
-	return nil
+	return nil, wanted
+}
+
+// place returns a list's cost and lane. A slow reader's list of unknown size is not going to be measured soon.
+func (c *claim) place(slow bool) (int64, lane) {
+	cost := c.cost
+	if slow && c.first {
+		cost = max(cost, c.budget)
+	}
+	return cost, lane{large: cost > c.budget/4, cached: c.cached, slow: slow}
 }
 
 func byTurn(a, b *listQueue) int {
@@ -223,24 +243,8 @@ func (b *budgets) head(q *listQueue) *claim {
 	return nil
 }
 
-// responding notes that the API server has begun to send the list.
-func (b *budgets) responding(c *claim) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	c.slow = time.AfterFunc(slowReader, func() {
-		b.mu.Lock()
-		defer b.mu.Unlock()
-		b.leaveLane(c)
-		b.dispatch()
-	})
-}
-
-func (b *budgets) leaveLane(c *claim) {
-	if !c.inLane {
-		return
-	}
-	c.inLane = false
-	if b.lanes[c.lane] -= c.cost; c.first {
+func (b *budgets) endMeasuring(c *claim) {
+	if b.measuring[c.family] == c {
 		delete(b.measuring, c.family)
 	}
 }
@@ -249,16 +253,19 @@ func (b *budgets) leaveLane(c *claim) {
 func (b *budgets) finish(c *claim, cost int64, left time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if c.slow != nil {
-		c.slow.Stop()
-	}
-	if cost > 0 {
-		b.costs.record(&c.listShape, cost, time.Since(c.started))
-	}
-	if !left.IsZero() {
+	switch {
+	case !c.slowSince.IsZero(): // It may have been read only in part.
+		expected, _ := c.place(true)
+		c.queue.slow, cost = time.Now(), max(cost, expected)
+	case !left.IsZero():
 		c.queue.gaveUp(left.Sub(c.arrived))
 	}
+	if cost > 0 {
+		b.costs.record(&c.listShape, cost, cmp.Or(c.slowSince, time.Now()).Sub(c.started))
+	}
+	c.running, b.stalled = false, slices.DeleteFunc(b.stalled, func(s *claim) bool { return s == c })
 	c.queue.inFlight -= c.cost
-	b.leaveLane(c)
+	b.lanes[c.lane] -= c.cost
+	b.endMeasuring(c)
 	b.dispatch()
 }

@@ -109,21 +109,51 @@ func TestBystandersDoNotWaitForAStorm(t *testing.T) {
 	})
 }
 
-func TestSlowReaderHoldsUpOnlyItself(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		b, slow := newBudgets(), newClaim("slow", false)
-		if b.acquire(t.Context(), slow) != nil {
-			t.Fatal("the first list was rejected")
-		}
-		b.responding(slow)
-		if !b.run(t.Context(), newClaim("other", false), 1, 0) || b.run(t.Context(), newClaim("slow", false), 1, 0) {
-			t.Error("only the other user's list should have run")
-		}
-		b.finish(slow, 0, time.Time{})
-		if !b.run(t.Context(), newClaim("slow", false), 1, 0) || b.waiters != 0 {
-			t.Error("lists that have ended still hold the budget")
-		}
-	})
+// readSlowly serves a list whose client takes 20 seconds to read it, and reports whether the client got it.
+func (b *budgets) readSlowly(ctx context.Context, user string, cached bool, open *atomic.Int32) bool {
+	c, cut := newClaim(user, cached), make(chan struct{})
+	c.cutOff = func() { close(cut) }
+	if b.acquire(ctx, c) != nil {
+		return false
+	}
+	defer b.finish(c, 0, time.Time{})
+	open.Add(1)
+	defer open.Add(-1)
+	defer time.AfterFunc(slowReader, func() { b.readsSlowly(c) }).Stop()
+	select {
+	case <-cut:
+		return false
+	case <-time.After(20 * time.Second):
+		return true
+	}
+}
+
+func TestSlowReadersHoldUpOnlyEachOther(t *testing.T) {
+	for _, cached := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			b := newBudgets()
+			var readers sync.WaitGroup
+			var open atomic.Int32
+			for i := range 5 {
+				readers.Go(func() {
+					for !b.readSlowly(t.Context(), fmt.Sprint("slow", i), cached, &open) {
+						time.Sleep(time.Second)
+					}
+				})
+			}
+			time.Sleep(time.Millisecond)
+			for most := 5 * slowReader; open.Load() > 0 || most > 0; most = 0 { // The readers are unknown at first.
+				start := time.Now()
+				if !b.run(t.Context(), newClaim("other", cached), 0, 0) || time.Since(start) > most || open.Load() > 2 {
+					t.Fatalf("another user waited %v, beside %d slow readers", time.Since(start), open.Load())
+				}
+				time.Sleep(1100 * time.Millisecond)
+			}
+			if readers.Wait(); b.waiters+len(b.stalled)+len(b.measuring) != 0 {
+				t.Error("lists that have ended still hold the budget")
+			}
+		})
+	}
 }
 
 func TestEventFloodLeavesRoomForOthers(t *testing.T) {

@@ -24,7 +24,7 @@ type credentials struct {
 }
 
 // transports reach the API server. Most requests get an HTTP/1.1 connection of their own, so a slow reader holds up
-// nobody else, and upgrades work. Watches are many and mostly idle, so they share HTTP/2 connections, and
+// no other, and upgrades work. Watches are many and mostly idle, so they share HTTP/2 connections, and
 // so do small writes.
 type transports struct{ requests, watches, writes *http.Transport }
 

@@ -68,6 +68,11 @@ func (x *exchange) admitList(l *list) bool {
 func (x *exchange) awaitBudget(l *list) *rejection {
 	// Tokens that are not verified share one budget, or each invalid one would get a turn of its own.
 	l.claim = &claim{listShape: l.shape(x.request), principal: l.usage.User, budget: l.rules.ListBudget}
+	l.claim.cutOff = func() {
+		x.gateway.metrics.rejected.WithLabelValues("budget").Inc()
+		x.gateway.logRarely("Ended a list whose client reads slowly, because others wait", "user", l.claim.principal)
+		_ = http.NewResponseController(x.writer).SetWriteDeadline(time.Unix(1, 0)) // Both protocols support it.
+	}
 	if timeout, err := time.ParseDuration(l.query.Get("timeout")); err == nil && timeout > 0 {
 		l.claim.timeout = timeout
 	}
@@ -110,10 +115,10 @@ func (l *list) roundTrip(t http.RoundTripper, r *http.Request) (*http.Response, 
 
 func (l *list) meter(response *http.Response) {
 	l.status, l.responded = response.StatusCode, time.Now()
-	l.body = &meteredBody{ReadCloser: response.Body, gzipped: response.Header.Get("Content-Encoding") == "gzip"}
-	if l.claim != nil {
-		l.gateway.budgets.responding(l.claim)
+	if c, budgets := l.claim, l.gateway.budgets; c != nil {
+		response.Body = newTimedBody(response.Body, func() { budgets.readsSlowly(c) })
 	}
+	l.body = &meteredBody{ReadCloser: response.Body, gzipped: response.Header.Get("Content-Encoding") == "gzip"}
 }
 
 // meteredBody measures a response without decompressing it.

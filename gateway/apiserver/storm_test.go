@@ -3,6 +3,7 @@ package apiserver
 import (
 	"context"
 	"fmt"
+	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -71,6 +72,31 @@ func TestAbandonedListKeepsItsBudget(t *testing.T) {
 	}
 	if r := f.get(t, f.alice, "/api/v1/events?timeout=400ms"); r.code != 429 || len(arrived) > 0 {
 		t.Errorf("the retry got %v", r)
+	}
+}
+
+func TestListPassesClientsThatDoNotRead(t *testing.T) {
+	t.Parallel()
+	f, _ := startWithStub(t, func(w http.ResponseWriter, r *http.Request) {
+		for piece := make([]byte, 1<<16); r.URL.Query().Has("endless"); {
+			if _, err := w.Write(piece); err != nil {
+				return
+			}
+		}
+	})
+	var bodies []io.Reader
+	for i, query := range []string{"", "", "&watch=1&sendInitialEvents=true"} {
+		response := must(f.clientFor(fmt.Sprint("slow", i)).Do(newRequest(t.Context(), "GET", f.url+"/api/v1/events?endless"+query, "")))
+		defer response.Body.Close()
+		bodies = append(bodies, response.Body)
+	}
+	if r := f.get(t, f.alice, "/api/v1/events"); r.code != 200 {
+		t.Errorf("another user got %v", r)
+	}
+	for i, body := range bodies { // Only the first has found room in the slow lane.
+		if _, err := io.CopyN(io.Discard, body, 64<<20); (err == nil) != (i == 0) {
+			t.Errorf("reading list %d: %v", i, err)
+		}
 	}
 }
 

@@ -24,6 +24,8 @@ const (
 	cachePause, scanPause = 250 * time.Millisecond, time.Second
 	// longestInitialEvents ends them in any case. It is the API server's timeout for a list.
 	longestInitialEvents = time.Minute
+	// longestUnmarkedEvents does so for a watch that is too busy to pause.
+	longestUnmarkedEvents = 15 * time.Second
 )
 
 // initialEventsEnd is in the bookmark that ends a streaming list, in every encoding.
@@ -131,7 +133,7 @@ type initialEvents struct {
 func newInitialEvents(l *list) *initialEvents {
 	e := &initialEvents{list: l, deadline: time.Now().Add(longestInitialEvents), pause: longestInitialEvents}
 	if !l.marksInitialEvents() {
-		e.deadline, e.pause = time.Now().Add(slowReader), scanPause
+		e.deadline, e.pause = time.Now().Add(longestUnmarkedEvents), scanPause
 		if l.servedFromCache() {
 			e.pause = cachePause
 		}

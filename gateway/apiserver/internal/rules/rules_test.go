@@ -113,3 +113,20 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+func TestLikelyMistakesAreReported(t *testing.T) {
+	const limit = `{"rules":[{"name":"a","action":"Limit","maxInFlight":1,%s}]}`
+	for text, want := range map[string]string{
+		`{"listBudget":"32m"}`: "32Mi", `{"listBudget":"0"}`: "",
+		fmt.Sprintf(limit, `"resource":"pods","users":["system:*:a"]`): "only at the end",
+		fmt.Sprintf(limit, `"resource":"pods","users":["system:a:*"]`): "",
+		fmt.Sprintf(limit, `"resource":"leases","verbs":["update"]`):   "never limited",
+		fmt.Sprintf(limit, `"resource":"leases","verbs":["watch"]`):    "",
+	} {
+		s := NewStore(Defaults{})
+		err := s.LoadFile([]byte(text))
+		if got := strings.Join(s.Current().Errors, ""); err != nil || !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%s: got %q, %v", text, got, err)
+		}
+	}
+}

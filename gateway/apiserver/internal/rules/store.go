@@ -114,6 +114,7 @@ func (s *Store) publish() {
 	}
 	for _, source := range slices.Sorted(maps.Keys(s.rules)) {
 		for _, r := range s.rules[source] {
+			set.Errors = append(set.Errors, r.mistakes()...)
 			switch gate := s.closedGate(r.Action); {
 			case gate != "":
 				set.Errors = append(set.Errors,
@@ -125,6 +126,7 @@ func (s *Store) publish() {
 			}
 		}
 	}
+	set.Errors = append(set.Errors, budgetMistakes(set.ListBudget)...)
 	set.Rules, set.Errors = append(set.Rules, named...), slices.Compact(set.Errors)
 	s.current.Store(set)
 }
