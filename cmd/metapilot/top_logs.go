@@ -28,7 +28,7 @@ func (f *logFiles) Set(name string) error {
 	return nil
 }
 
-type logReader func(io.Reader) (listcost.Log, error)
+type logReader func(io.Reader, listcost.Seen) (listcost.Log, error)
 
 // rankLogs ranks several logs together. One without entries is a warning, unless all are.
 func rankLogs(in io.Reader, patterns []string, read logReader) (r gatewaytop.Ranking, _ error) {
@@ -37,8 +37,9 @@ func rankLogs(in io.Reader, patterns []string, read logReader) (r gatewaytop.Ran
 		return r, err
 	}
 	var empty []error
+	seen := listcost.Seen{}
 	for _, name := range names {
-		log, err := readLog(in, name, read)
+		log, err := readLog(in, name, read, seen)
 		switch {
 		case errors.Is(err, listcost.ErrNoEntries):
 			empty, r.Warnings = append(empty, err), append(r.Warnings, err.Error())
@@ -72,7 +73,7 @@ func expandPatterns(patterns []string) (names []string, _ error) {
 	return names, nil
 }
 
-func readLog(in io.Reader, name string, read logReader) (listcost.Log, error) {
+func readLog(in io.Reader, name string, read logReader, seen listcost.Seen) (listcost.Log, error) {
 	if name != "-" {
 		file, err := os.Open(name)
 		if err != nil {
@@ -81,7 +82,7 @@ func readLog(in io.Reader, name string, read logReader) (listcost.Log, error) {
 		defer file.Close()
 		in = file
 	}
-	log, err := read(in)
+	log, err := read(in, seen)
 	if err != nil {
 		return log, fmt.Errorf("reading %s: %w", name, err)
 	}
@@ -96,6 +97,7 @@ func logWarnings(name string, log *listcost.Log) (warnings []string) {
 	}
 	add(log.Truncated != nil, "only the start is ranked, because the rest cannot be read: %v", log.Truncated)
 	add(log.Skipped > 0, "skipped %s", render.Count(log.Skipped, "malformed line"))
+	add(log.Repeated > 0, "left out %s that had already been counted", render.Count(log.Repeated, "request"))
 	add(log.Unfinished > 0, "left out %s that did not complete within the log", render.Count(log.Unfinished, "request"))
 	add(log.StreamingLists > 0, "counted %s as watches, without the time of their initial events, which the log lacks",
 		render.Count(log.StreamingLists, "streaming list"))

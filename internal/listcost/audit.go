@@ -3,6 +3,7 @@ package listcost
 import (
 	"cmp"
 	"encoding/json"
+	"hash/maphash"
 	"net/http"
 	"net/url"
 	"slices"
@@ -39,10 +40,11 @@ func (a *auditLog) event(object []byte) {
 	a.found++
 	switch {
 	case !a.counts(&e):
-	case e.RequestReceivedTimestamp.IsZero() || e.StageTimestamp.IsZero():
+	case e.RequestReceivedTimestamp.IsZero() || e.StageTimestamp.Before(e.RequestReceivedTimestamp):
 		a.skipped++
-	default:
-		a.table.Add(e.usage())
+	default: // The audit ID alone does not identify a request: a client can set it.
+		e.RequestReceivedTimestamp, e.StageTimestamp = e.RequestReceivedTimestamp.UTC(), e.StageTimestamp.UTC()
+		a.add(maphash.Comparable(entrySeed, e), e.usage())
 	}
 }
 
@@ -90,7 +92,7 @@ func (e *auditEvent) usage() Usage {
 		u.Rejected = 1
 		return u
 	}
-	u.Requests, u.Seconds = 1, max(0, e.StageTimestamp.Sub(e.RequestReceivedTimestamp).Seconds())
+	u.Requests, u.Seconds = 1, e.StageTimestamp.Sub(e.RequestReceivedTimestamp).Seconds()
 	if e.query().Get("continue") != "" {
 		u.Pages = 1
 	}

@@ -45,14 +45,14 @@ func TestAuditLog(t *testing.T) {
 		auditLine("RequestReceived", "list", "b", 0), auditLine("ResponseComplete", "watch", "b", 200),
 		"2026-01-01T00:00:00Z stdout F ", auditLine("ResponseComplete", "list", "b", 429), `{"auditID":"cut`)
 	zipper.Close()
-	log, err := ReadAuditLog(&zipped)
+	log, err := ReadAuditLog(&zipped, Seen{})
 	want := Log{Skipped: 1, UntimedWatches: 1, Clients: []Usage{
 		{Key: NewKey("bob", "a?", "pods"), Requests: 1, Pages: 1, Seconds: 1.5}, {Key: NewKey("bob", "b", "pods"), Rejected: 1},
 	}}
 	if err != nil || fmt.Sprint(log) != fmt.Sprint(want) {
 		t.Errorf("got %v, %v; want %v", log, err, want)
 	}
-	if _, err := ReadAuditLog(strings.NewReader(traces)); err == nil {
+	if _, err := ReadAuditLog(strings.NewReader(traces), Seen{}); err == nil {
 		t.Error("traces were accepted as an audit log")
 	}
 }
@@ -67,7 +67,7 @@ I0101 00:00:01.0 1 trace.go:236] Trace[2]: "Update" resource:pods,user-agent:a,v
 `
 
 func TestTraces(t *testing.T) {
-	log, err := ReadTraces(strings.NewReader(traces))
+	log, err := ReadTraces(strings.NewReader(traces), Seen{})
 	want := []Usage{
 		{Key: NewKey(Unknown, "Mozilla/5.0 (KHTML, like Gecko)", "pods"), Requests: 1, Seconds: 2},
 		{Key: NewKey(Unknown, "a", "pods").WithVerb("update"), Requests: 1, Seconds: 0.9},

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"hash/maphash"
 	"io"
 )
 
@@ -23,13 +24,20 @@ type Log struct {
 	UntimedWatches int
 	// Unfinished is the number of requests that are left out, because the log has only their starts.
 	Unfinished int
+	// Repeated is the number of entries that are left out, because this log or an earlier one already had them.
+	Repeated int
 	// Truncated is why the log could not be read to its end, or nil.
 	Truncated error
 }
 
+// Seen has the hashes of the entries that were counted, so that logs may overlap.
+type Seen map[uint64]struct{}
+
+var entrySeed = maphash.MakeSeed()
+
 // ReadAuditLog ranks the requests in an audit log, however it was exported.
-func ReadAuditLog(r io.Reader) (Log, error) {
-	a := &auditLog{tally: newTally(), unfinished: map[string]struct{}{}}
+func ReadAuditLog(r io.Reader, seen Seen) (Log, error) {
+	a := &auditLog{tally: newTally(seen), unfinished: map[string]struct{}{}}
 	log, err := a.read(r, a)
 	log.Unfinished = len(a.unfinished)
 	if log.StreamingLists = a.streamingLists; a.startedWatches == 0 {
@@ -47,8 +55,8 @@ func ReadAuditLog(r io.Reader) (Log, error) {
 }
 
 // ReadTraces ranks the traces of slow requests in kube-apiserver's log, however it was exported. Traces name no user.
-func ReadTraces(r io.Reader) (Log, error) {
-	t := &traceLog{newTally()}
+func ReadTraces(r io.Reader, seen Seen) (Log, error) {
+	t := &traceLog{newTally(seen)}
 	log, err := t.read(r, t)
 	if errors.Is(err, ErrNoEntries) {
 		err = fmt.Errorf(`%w: no traces found; expected lines such as Trace[1]: "List" ..., `+
@@ -59,12 +67,23 @@ func ReadTraces(r io.Reader) (Log, error) {
 
 // tally counts the entries of a log.
 type tally struct {
-	table          *Table
-	found, skipped int
-	fromGKE        bool
+	table                    *Table
+	seen                     Seen
+	found, skipped, repeated int
+	fromGKE                  bool
 }
 
-func newTally() tally { return tally{table: NewTable(logCapacity)} }
+func newTally(seen Seen) tally { return tally{table: NewTable(logCapacity), seen: seen} }
+
+// add counts an entry unless one with its hash has been counted.
+func (t *tally) add(hash uint64, u Usage) {
+	if _, found := t.seen[hash]; found {
+		t.repeated++
+		return
+	}
+	t.seen[hash] = struct{}{}
+	t.table.Add(u)
+}
 
 func (t *tally) damaged() { t.skipped++ }
 
@@ -79,7 +98,7 @@ func (t *tally) read(r io.Reader, into entries) (Log, error) {
 	}
 	switch err = unwrap(text, into, 0, chunkBytes); {
 	case t.found > 0:
-		return Log{Clients: Rank(t.table.Usage()), Skipped: t.skipped, Truncated: err}, nil
+		return Log{Clients: Rank(t.table.Usage()), Skipped: t.skipped, Repeated: t.repeated, Truncated: err}, nil
 	case err != nil:
 		return Log{}, err
 	}

@@ -3,6 +3,7 @@ package listcost
 import (
 	"bytes"
 	"cmp"
+	"hash/maphash"
 	"regexp"
 	"slices"
 	"strconv"
@@ -43,7 +44,7 @@ func (t *traceLog) text(line []byte) {
 	}
 	resource := cmp.Or(firstGroup(traceResource, header[2]), firstGroup(traceURL, header[2]))
 	key := NewKey(Unknown, firstGroup(traceUserAgent, header[2]), resource).WithVerb(strings.ToLower(string(header[1])))
-	t.table.Add(Usage{Key: key, Requests: 1, Seconds: milliseconds / 1000})
+	t.add(maphash.Bytes(entrySeed, header[0]), Usage{Key: key, Requests: 1, Seconds: milliseconds / 1000})
 }
 
 func firstGroup(pattern *regexp.Regexp, text []byte) string {

@@ -29,6 +29,8 @@ const (
 var (
 	gzipMagic, base64GzipMagic = []byte{0x1f, 0x8b}, []byte(`"H4sI`)
 	auditKey, traceMarker      = []byte("auditID"), []byte("Trace[")
+	// lateKey is near the end of every event.
+	lateKey = []byte("stageTimestamp")
 	// criPrefix precedes each piece of a line in a container runtime's log. P marks all but the last.
 	criPrefix = regexp.MustCompile(`^\S+ std(?:out|err) ([PF]) `)
 	csvQuote  = regexp.MustCompile(`""(?:auditID|[A-Z][a-z]+)""`)
@@ -71,6 +73,8 @@ type unwrapper struct {
 	stringAt int // -1 outside a string
 	escaped  bool
 	partial  []byte // of a line that Docker has split
+	// explained is whether the current line has had a part in an event, a nested text or a report of damage.
+	explained bool
 }
 
 type object struct {
@@ -107,7 +111,15 @@ func (u *unwrapper) line(line []byte, atStart bool) {
 		return
 	}
 	u.text(line)
-	u.scan(line)
+	u.explained = len(u.open) > 0
+	if u.scan(line); !u.explained && len(u.open) == 0 && u.partial == nil && bytes.Contains(line, lateKey) {
+		u.damaged() // The event has lost its start.
+	}
+}
+
+func (u *unwrapper) damaged() {
+	u.explained = true
+	u.entries.damaged()
 }
 
 func (u *unwrapper) csvRecord(line []byte) {
@@ -193,7 +205,7 @@ func (u *unwrapper) join(text []byte, mayBeSplit bool) {
 }
 
 func (u *unwrapper) nested(text []byte) {
-	if u.nesting >= maxNesting {
+	if u.explained = true; u.nesting >= maxNesting {
 		u.damaged()
 		return
 	}
@@ -215,6 +227,7 @@ func (u *unwrapper) closeObject(end int) {
 		u.damaged()
 		return
 	}
+	u.explained = true
 	u.event(u.data[o.at : end+1])
 }
 

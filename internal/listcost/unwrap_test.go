@@ -46,10 +46,11 @@ func exports(line string) map[string]string {
 	}
 }
 
-func expectTwoRequests(t *testing.T, inputs map[string]string, read func(io.Reader) (Log, error)) {
+func expectRequestTwice(t *testing.T, inputs map[string]string, read func(io.Reader, Seen) (Log, error)) {
 	t.Helper()
 	for name, text := range inputs {
-		if log, err := read(strings.NewReader(text)); err != nil || log.Skipped > 0 || len(log.Clients) != 1 || log.Clients[0].Requests != 2 {
+		if log, err := read(strings.NewReader(text), Seen{}); err != nil || log.Skipped > 0 || len(log.Clients) != 1 ||
+			log.Clients[0].Requests != 1 || log.Repeated != 1 {
 			t.Errorf("%s: got %+v, %v", name, log, err)
 		}
 	}
@@ -69,12 +70,12 @@ func TestExportedAuditLogs(t *testing.T) {
 	inputs["EventList"] = `{"kind":"EventList","padding":[` + strings.Repeat(`"x",`, 1<<19) + `1],"items":[` + large + "," + event + "]}"
 	inputs["split by CRI"] = "t stdout P " + large[:16384] + "\nt stdout F " + large[16384:] + "\nt stdout F " + event + "\n"
 	inputs["split by Docker"] = docker(large[:16384]) + docker(large[16384:32768]) + docker(large[32768:]+"\n") + docker(event+"\n")
-	expectTwoRequests(t, inputs, ReadAuditLog)
+	expectRequestTwice(t, inputs, ReadAuditLog)
 }
 
 func TestExportedTraces(t *testing.T) {
 	line, _, _ := strings.Cut(traces, "\n")
-	expectTwoRequests(t, exports(line), ReadTraces)
+	expectRequestTwice(t, exports(line), ReadTraces)
 }
 
 func TestNothingIsDroppedSilently(t *testing.T) {
@@ -92,17 +93,31 @@ func TestNothingIsDroppedSilently(t *testing.T) {
 		"truncated gzip":  {whole[:len(whole)/2], func(l Log) bool { return l.Truncated != nil }},
 		"cut in a string": {event[:40] + "\n" + event, func(l Log) bool { return l.Skipped == 1 }},
 		"cut elsewhere":   {event[:15] + "\n" + event, func(l Log) bool { return l.Skipped == 1 }},
+		"lost start":      {event[30:] + event[31:] + `{"log":` + quoted(event[30:]) + "}\n" + event, func(l Log) bool { return l.Skipped == 3 }},
+		"negative time":   {event + strings.Replace(event, "2026-01-01T00:00:01", "2020-01-01T00:00:01", 1), func(l Log) bool { return l.Skipped == 1 }},
 		"stray quote":     {`5" ` + event + event, func(l Log) bool { return l.Skipped == 1 }},
 		"streaming list":  {streaming, func(l Log) bool { return l.StreamingLists == 1 }},
 		"unfinished":      {event + auditLine("RequestReceived", "list", "a", 0), func(l Log) bool { return l.Unfinished == 1 }},
 		"ended watch":     {event + auditLine("ResponseComplete", "watch", "a", 200), func(l Log) bool { return l.UntimedWatches == 1 }},
 	} {
-		if log, err := ReadAuditLog(strings.NewReader(test.text)); err != nil || len(log.Clients) == 0 || !test.reported(log) {
+		if log, err := ReadAuditLog(strings.NewReader(test.text), Seen{}); err != nil || len(log.Clients) == 0 || !test.reported(log) {
 			t.Errorf("%s: got %+v, %v", name, log, err)
 		}
 	}
-	if _, err := ReadAuditLog(strings.NewReader(`[{"protoPayload":{"methodName":"io.k8s.core.v1.pods.list"}}]`)); !strings.Contains(fmt.Sprint(err), "Google Cloud") {
+	if _, err := ReadAuditLog(strings.NewReader(`[{"protoPayload":{"methodName":"io.k8s.core.v1.pods.list"}}]`), Seen{}); !strings.Contains(fmt.Sprint(err), "Google Cloud") {
 		t.Errorf("a log of GKE: %v", err)
+	}
+}
+
+func TestOverlappingLogsCountOnce(t *testing.T) {
+	at := func(second string) string { // All have one audit ID, as a client may choose.
+		return strings.ReplaceAll(auditLine("ResponseComplete", "list", "a", 200), "T00:00:", "T00:"+second+":")
+	}
+	seen := Seen{}
+	first, _ := ReadAuditLog(strings.NewReader(at("01")+at("02")), seen)
+	second, _ := ReadAuditLog(strings.NewReader(`{"log":`+quoted(at("02"))+"}\n"+at("03")), seen)
+	if all := Rank(first.Clients, second.Clients); len(all) != 1 || all[0].Requests != 3 || second.Repeated != 1 {
+		t.Errorf("got %+v and %+v", first, second)
 	}
 }
 
