@@ -32,6 +32,8 @@ const (
 	maxJSONBytes = 16 << 20
 	// originHeader links a gRPC call to the HTTP request that it was translated from.
 	originHeader = "Metapilot-Origin"
+	// healthTimeout is below that of etcdctl and of most health checks, so that they get the reason.
+	healthTimeout = 3 * time.Second
 )
 
 // jsonAPI serves etcd's HTTP/JSON API the way etcd does: its generated handlers translate each request into a gRPC call
@@ -76,7 +78,8 @@ func isInProcess(conn net.Conn) bool { return conn.LocalAddr().Network() == "buf
 
 func (j *jsonAPI) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.ContentLength > maxJSONBytes {
-		http.Error(w, "etcd gateway: the request is larger than 16 MiB", http.StatusRequestEntityTooLarge)
+		refuse(w, http.StatusRequestEntityTooLarge,
+			map[string]any{"code": codes.ResourceExhausted, "message": "etcd gateway: the request is larger than 16 MiB"})
 		return
 	}
 	if r.ContentLength > smallMessage {
@@ -131,17 +134,21 @@ func (c *call) reserveForJSON(size int) error {
 
 // forwardGet passes a request for etcd's health or version to a member.
 func (g *gateway) forwardGet(w http.ResponseWriter, r *http.Request) {
-	ctx, cancel := context.WithTimeout(r.Context(), transferTimeout)
+	ctx, cancel := context.WithTimeout(r.Context(), healthTimeout)
 	defer cancel()
 	response, err := g.router.Table().Home().Get(ctx, r.URL.RequestURI())
 	if err != nil {
-		w.Header().Set("Content-Type", "application/json")
-		w.WriteHeader(http.StatusServiceUnavailable)
-		writeJSON(w, map[string]string{"health": "false", "reason": "etcd gateway: " + err.Error()})
+		refuse(w, http.StatusServiceUnavailable, map[string]any{"health": "false", "reason": "etcd gateway: " + err.Error()})
 		return
 	}
 	defer response.Body.Close()
 	w.Header().Set("Content-Type", response.Header.Get("Content-Type"))
 	w.WriteHeader(response.StatusCode)
 	_, _ = io.Copy(w, response.Body) // Nothing can be reported after the status.
+}
+
+func refuse(w http.ResponseWriter, code int, body map[string]any) {
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(code)
+	writeJSON(w, body)
 }

@@ -53,7 +53,7 @@ func TestJSONAgreesWithEtcd(t *testing.T) {
 		t.Errorf("the watch delivered %.200q, %v", event, err)
 	}
 	for _, request := range [][2]string{
-		{"/version", ""}, {"/health", ""}, {"/readyz", ""},
+		{"/version", ""}, {"/health", ""}, {"/readyz", ""}, {"/readyz/linearizable_read", ""}, {"/livez/none", ""},
 		{"/v3/kv/range", fmt.Sprintf(`{"key":%q}`, b64("/a"))},
 		{"/v3beta/kv/range", fmt.Sprintf(`{"key":%q,"unknown":1}`, b64("/b"))},
 		{"/v3/kv/range", fmt.Sprintf(`{"key":%q,"revision":99}`, b64("/a"))},

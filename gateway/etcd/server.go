@@ -86,7 +86,7 @@ func (g *gateway) newServer() *http.Server {
 	api := http.NewServeMux()
 	api.Handle("/v3/", g.json)
 	api.Handle("/v3beta/", g.json)
-	for _, path := range []string{"/health", "/version", "/livez", "/readyz"} {
+	for _, path := range []string{"/health", "/version", "/livez", "/livez/{check}", "/readyz", "/readyz/{check}"} {
 		api.HandleFunc("GET "+path, g.forwardGet)
 	}
 	api.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
