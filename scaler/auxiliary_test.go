@@ -34,7 +34,7 @@ func rescuesAuxiliaryComponents(t *testing.T, w *world) {
 	agentLabels[v1alpha1.EtcdClusterLabel] = "aux"
 	gatewayPod := w.pod(t, "tc-aux", "etcd-gateway-1", gatewayLabels, etcdGateway.Container, etcdGateway.InitialSize(nil))
 	agentPod := w.pod(t, "default", "nightly-backup-1", agentLabels, agent.Container, agent.InitialSize(nil))
-	cs := w.scalerOf(t, "aux", "{components: [{name: etcd-gateway, bounds: {max: {memory: 320Mi}}}]}")
+	cs := w.scalerOf(t, "aux", "{components: [{name: etcd-gateway, bounds: {max: {memory: 160Mi}}}]}")
 	for _, c := range []auxiliary.Component{gateway, tunnel} {
 		w.awaitDebt(t, c.Name, "")
 	}
@@ -50,7 +50,7 @@ func rescuesAuxiliaryComponents(t *testing.T, w *world) {
 	w.kill(t, agentPod)
 	w.awaitSize(t, tc, gateway.Name, "10m 256Mi/384Mi")
 	w.awaitSize(t, tc, tunnel.Name, "10m 256Mi/384Mi")
-	w.awaitSize(t, tc, etcdGateway.Name, "50m 256Mi/320Mi")
+	w.awaitSize(t, tc, etcdGateway.Name, "50m 128Mi/160Mi")
 	w.awaitSize(t, tc, agent.Name, "20m 256Mi/384Mi")
 	if tc.Spec.Sizing.APIServer != nil {
 		t.Errorf("kube-apiserver was resized for its sidecars: %+v", tc.Spec.Sizing.APIServer)

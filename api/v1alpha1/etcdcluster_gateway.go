@@ -16,7 +16,7 @@ type EtcdGateway struct {
 	// +kubebuilder:validation:Maximum=9
 	// +optional
 	Replicas int32 `json:"replicas,omitempty"`
-	// MemoryLimit is the memory limit of each gateway pod, at least 64Mi. Defaults to 256Mi. A tenant's ClusterScaler
+	// MemoryLimit is the memory limit of each gateway pod, at least 64Mi. Defaults to 128Mi. A tenant's ClusterScaler
 	// may raise it.
 	//
 	// +optional

@@ -10,7 +10,10 @@ import (
 	"github.com/metapilot/metapilot/internal/units"
 )
 
-const defaultLimit = 256 << 20
+const (
+	defaultLimit     = 256 << 20
+	etcdGatewayLimit = 128 << 20
+)
 
 // InitialSize is the size without spec.sizing. memoryLimit is the user's setting, and may be nil.
 func (c Component) InitialSize(memoryLimit *resource.Quantity) corev1.ResourceRequirements {
@@ -20,6 +23,8 @@ func (c Component) InitialSize(memoryLimit *resource.Quantity) corev1.ResourceRe
 		cpu, request = "10m", "32Mi"
 	case c.Backup != "":
 		cpu = "20m"
+	default:
+		limit.Set(etcdGatewayLimit)
 	}
 	if memoryLimit != nil {
 		limit = memoryLimit

@@ -50,11 +50,12 @@ func TestAuxiliaryComponentsAreSized(t *testing.T) {
 	etcdGateway, agent := auxiliary.EtcdGateway(""), auxiliary.BackupAgent("nightly")
 	all := []auxiliary.Component{gateway, tunnel, etcdGateway, agent}
 
+	// These are the sizes of earlier releases' templates.
 	pods, templates := map[string]*corev1.Pod{}, map[string]string{}
 	for i, want := range []string{
 		"requests.cpu=10m, requests.memory=32Mi, limits.memory=64Mi, GOMEMLIMIT=50331648",
 		"requests.cpu=10m, requests.memory=32Mi, limits.memory=256Mi, GOMEMLIMIT=200MiB",
-		"requests.cpu=50m, requests.memory=64Mi, limits.memory=256Mi",
+		"requests.cpu=50m, requests.memory=64Mi, limits.memory=128Mi",
 		"requests.cpu=20m, requests.memory=64Mi, limits.cpu=2, limits.memory=256Mi",
 	} {
 		pods[all[i].Deployment], templates[all[i].Name] = h.awaitPodWith(all[i], want), want
@@ -63,7 +64,7 @@ func TestAuxiliaryComponentsAreSized(t *testing.T) {
 		h.must(c.SubResource("binding").Create(t.Context(), pod.DeepCopy(), &corev1.Binding{Target: corev1.ObjectReference{Name: "node"}}))
 		h.reportContainers(pod, "")
 	}
-	h.awaitReportedLimits("api-gateway=64Mi/64Mi konnectivity-server=256Mi/256Mi etcd-gateway=256Mi/256Mi nightly-backup=256Mi/256Mi")
+	h.awaitReportedLimits("api-gateway=64Mi/64Mi konnectivity-server=256Mi/256Mi etcd-gateway=128Mi/128Mi nightly-backup=256Mi/256Mi")
 
 	// Running pods are resized in place. The second etcd gateway must run too, or it would be replaced for its size.
 	h.runRemainingPods(etcdGateway)
@@ -74,7 +75,7 @@ func TestAuxiliaryComponentsAreSized(t *testing.T) {
 			return podresize.Container(pod, component.Container).Resources.Limits.Memory().String() == "384Mi"
 		})
 	}
-	h.awaitReportedLimits("api-gateway=384Mi/64Mi konnectivity-server=384Mi/256Mi etcd-gateway=384Mi/256Mi nightly-backup=384Mi/256Mi")
+	h.awaitReportedLimits("api-gateway=384Mi/64Mi konnectivity-server=384Mi/256Mi etcd-gateway=384Mi/128Mi nightly-backup=384Mi/256Mi")
 	for _, component := range all {
 		if got := h.templateOf(component); got != templates[component.Name] {
 			t.Errorf("the template of %s was changed to %s", component.Name, got)
@@ -104,7 +105,7 @@ func TestAuxiliaryComponentsAreSized(t *testing.T) {
 	// A user's higher limit wins over the decision.
 	h.patch(h.tc, `{"spec":{"apiGateway":{"memoryLimit":"1Gi"}}}`)
 	h.patch(&v1alpha1.EtcdBackup{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: "nightly"}}, `{"spec":{"memoryLimit":"2Gi"}}`)
-	h.awaitReportedLimits("api-gateway=1Gi/1Gi konnectivity-server=640Mi/256Mi etcd-gateway=640Mi/256Mi nightly-backup=2Gi/2Gi")
+	h.awaitReportedLimits("api-gateway=1Gi/1Gi konnectivity-server=640Mi/256Mi etcd-gateway=640Mi/128Mi nightly-backup=2Gi/2Gi")
 }
 
 func (h *hosted) addNodeGatewayAndBackup() {

@@ -32,6 +32,7 @@ func TestOperationsSurviveUpgrade(t *testing.T) {
 	helm, released, current := installRelease(s, newestRelease(t), operands...)
 	clusters := createClusters(s, "old", "new", "primary", "standby")
 	tc := tenant{hosted.New(s, "protected", "  apiGateway: {}\n  encryption: {}\n")}
+	tc.Apply("{apiVersion: metapilot.io/v1alpha1, kind: ClusterScaler, metadata: {name: protected}, spec: {}}")
 	tc.Remember("probe")
 	put(s, clusters["old"], "/before")
 	put(s, clusters["primary"], "/before")

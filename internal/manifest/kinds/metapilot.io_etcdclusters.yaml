@@ -133,7 +133,7 @@ spec:
                     - type: integer
                     - type: string
                     description: |-
-                      MemoryLimit is the memory limit of each gateway pod, at least 64Mi. Defaults to 256Mi. A tenant's ClusterScaler
+                      MemoryLimit is the memory limit of each gateway pod, at least 64Mi. Defaults to 128Mi. A tenant's ClusterScaler
                       may raise it.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
