@@ -22,6 +22,7 @@ const (
 	etcdStormClients           = 8
 	etcdLoadClients            = 64
 	etcdRounds                 = 3
+	etcdIdleClients            = 1000
 )
 
 // etcdRows measures the etcd gateway before one real etcd member, with mutual TLS on every connection.
@@ -34,7 +35,7 @@ func etcdRows(ctx context.Context, assets, gatewayBinary string, brief bool) (ro
 	if err := b.start(ctx, assets, gatewayBinary); err != nil {
 		return nil, err
 	}
-	for _, measure := range []func(context.Context) (bench.Row, error){b.throughput, b.bystander, b.memory} {
+	for _, measure := range []func(context.Context) (bench.Row, error){b.throughput, b.bystander, b.memory, b.memoryPerClient} {
 		row, err := measure(ctx)
 		if err != nil {
 			return nil, err
@@ -159,4 +160,31 @@ func (b *etcdBench) memory(ctx context.Context) (bench.Row, error) {
 	how := fmt.Sprintf("peak RSS over all of the above and %d concurrent responses of %d MiB", etcdStormClients,
 		etcdEvents*etcdEventBytes>>20)
 	return bench.AtMost("etcd_gateway_rss_mib", "MiB", ours, 64, how).Beside("grpc-proxy", proxy), errors.Join(oursErr, err)
+}
+
+// memoryPerClient opens connections with one watch each.
+func (b *etcdBench) memoryPerClient(ctx context.Context) (bench.Row, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var peaks [2]float64 // The first half uses up the memory that earlier measurements have freed.
+	for half := range peaks {
+		for range etcdIdleClients / 2 {
+			c, err := b.connect(b.gateway.Endpoints()[0])
+			if err != nil {
+				return bench.Row{}, err
+			}
+			if created := <-c.Watch(ctx, "/idle", clientv3.WithCreatedNotify()); !created.Created {
+				return bench.Row{}, fmt.Errorf("opening a watch: %w", created.Err())
+			}
+		}
+		var err error
+		if peaks[half], err = etcdPeakMiB(b.gatewayProcess); err != nil {
+			return bench.Row{}, err
+		}
+	}
+	return bench.Row{
+		Metric: "etcd_gateway_kib_per_client", Unit: "KiB", Ours: new((peaks[1] - peaks[0]) * 1024 / (etcdIdleClients / 2)),
+		How: fmt.Sprintf("growth of the peak RSS from %.0f MiB with %d clients to %.0f MiB with %d, each with a connection and a watch",
+			peaks[0], etcdIdleClients/2, peaks[1], etcdIdleClients),
+	}, nil
 }
