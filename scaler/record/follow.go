@@ -80,6 +80,9 @@ func (f *follower) stored() bool {
 // stands: what was decided is there still. A number of pods stands whatever each of them gets, and the other way round.
 func (f *follower) stands() bool {
 	from, to := f.sizeOf(f.spec.From), f.sizeOf(f.spec.To)
+	if from.Requests.CPU == to.Requests.CPU && f.aboutMemory() { // A restart on a busy node gets a CPU boost besides.
+		from.Requests.CPU, to.Requests.CPU = f.o.Size.Requests.CPU, f.o.Size.Requests.CPU
+	}
 	counts := from.Replicas != to.Replicas
 	sizes := !counts || from.Pod() != to.Pod()
 	return (!counts || to.Replicas == f.o.Size.Replicas) && (!sizes || to.Pod() == f.o.Size.Pod())

@@ -82,6 +82,9 @@ func TestRecordSaysHowFarItsDecisionHasGot(t *testing.T) {
 			decided(v1alpha1.PhaseApplied, func(h *past) { h.o.Size = memory(512, 1024) }),
 			v1alpha1.PhaseSuperseded, "a newer decision replaced this one before it took effect",
 		},
+		"a CPU boost came before any container had it": {
+			decided(v1alpha1.PhaseApplied, func(h *past) { h.o.Size.Requests.CPU += 100 }), v1alpha1.PhaseApplied, "etcd-0 still has 50m of cpu, not 150m",
+		},
 		"a pod does not ask for it": {
 			decided(v1alpha1.PhaseApplied, func(h *past) { h.o.Pods[1].Size = memory(96, 512) }), v1alpha1.PhaseApplied, "etcd-1 has not been resized yet",
 		},
