@@ -59,6 +59,8 @@ func (f *follower) carriedOut() {
 		f.status.Phase, f.status.Message = v1alpha1.PhaseDryRun, "not applied because the mode is DryRun"
 	case f.spec.Decision == v1alpha1.DecisionHold:
 		f.status.Phase, f.status.Message = v1alpha1.PhaseHeld, f.spec.Reason
+	case f.repeated():
+		f.status.Phase, f.status.Message = v1alpha1.PhaseFailed, "the size was not written; a later decision repeated this one"
 	case f.stored():
 		f.status.Phase, f.status.Message = v1alpha1.PhaseApplied, "the size was written; waiting for the pods to be resized"
 		f.effect()
@@ -67,6 +69,12 @@ func (f *follower) carriedOut() {
 	default:
 		f.again = abandoned
 	}
+}
+
+// repeated reports whether a later decision started from the same size, which shows that this one never changed it.
+func (f *follower) repeated() bool {
+	later := &f.o.Carried
+	return f.spec.Decision != v1alpha1.DecisionRestart && later.At.Sub(f.spec.DecidedAt.Time) > time.Second && later.From == f.sizeOf(f.spec.From)
 }
 
 // stored: what was decided is there.

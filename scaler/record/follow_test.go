@@ -78,6 +78,11 @@ func TestRecordSaysHowFarItsDecisionHasGot(t *testing.T) {
 		"its scaler died before it had stored the size, and nobody has": {
 			decided("", func(h *past) { h.o.Size, h.o.Now = memory(96, 512), noon.Add(2*time.Minute) }), v1alpha1.PhaseFailed, "the decision was not applied within a minute",
 		},
+		"its scaler died before it had stored the size, and the next one decided the same": {
+			decided("", func(h *past) {
+				h.o.Carried = model.Decided{Decision: model.Up, From: memory(96, 512), To: h.o.Size, At: noon.Add(12 * time.Second)}
+			}), v1alpha1.PhaseFailed, "the size was not written; a later decision repeated this one",
+		},
 		"another size came before any container had it": {
 			decided(v1alpha1.PhaseApplied, func(h *past) { h.o.Size = memory(512, 1024) }),
 			v1alpha1.PhaseSuperseded, "a newer decision replaced this one before it took effect",

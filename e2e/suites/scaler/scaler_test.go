@@ -118,7 +118,7 @@ func (tc scaled) records(ctx context.Context, component string) []v1alpha1.Scali
 func (tc scaled) carriedOut(ctx context.Context, component string) []v1alpha1.ScalingRecord {
 	tc.Helper()
 	return slices.DeleteFunc(tc.records(ctx, component), func(r v1alpha1.ScalingRecord) bool {
-		return r.Spec.Decision != v1alpha1.DecisionUp || r.Spec.DryRun || r.Spec.Source == "startup"
+		return r.Spec.Decision != v1alpha1.DecisionUp || r.Spec.DryRun || r.Spec.Source == "startup" || r.Status.Phase == v1alpha1.PhaseFailed
 	})
 }
 
