@@ -17,8 +17,9 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
-	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/client-go/util/cert"
+
+	"github.com/metapilot/metapilot/internal/userconfig"
 )
 
 // nodeGroup is the group of kubeadm's tokens, whose certificate requests are approved automatically.
@@ -33,10 +34,9 @@ type Token struct {
 }
 
 // Create adds a token to the tenant at the endpoint, a host and port. It waits until ctx ends for a new tenant to
-// publish cluster-info. Of the admin kubeconfig only the embedded certificates are used: it is stored where users can
-// write, and could name a command or a file on the caller's machine.
+// publish cluster-info.
 func Create(ctx context.Context, kubeconfig []byte, endpoint string, expires time.Time) (Token, error) {
-	trust, err := embeddedCredentials(kubeconfig)
+	trust, err := userconfig.Embedded(kubeconfig)
 	if err != nil {
 		return Token{}, fmt.Errorf("invalid admin kubeconfig: %w", err)
 	}
@@ -63,21 +63,6 @@ func Create(ctx context.Context, kubeconfig []byte, endpoint string, expires tim
 		},
 	}, metav1.CreateOptions{})
 	return token, err
-}
-
-func embeddedCredentials(kubeconfig []byte) (rest.TLSClientConfig, error) {
-	config, err := clientcmd.Load(kubeconfig)
-	if err != nil {
-		return rest.TLSClientConfig{}, err
-	}
-	current := config.Contexts[config.CurrentContext]
-	if current == nil || config.Clusters[current.Cluster] == nil || config.AuthInfos[current.AuthInfo] == nil {
-		return rest.TLSClientConfig{}, errors.New("its current context, cluster or user is missing")
-	}
-	user := config.AuthInfos[current.AuthInfo]
-	return rest.TLSClientConfig{
-		CAData: config.Clusters[current.Cluster].CertificateAuthorityData, CertData: user.ClientCertificateData, KeyData: user.ClientKeyData,
-	}, nil
 }
 
 func publicKeyHashes(bundle []byte) (hashes []string, err error) {

@@ -20,7 +20,7 @@ import (
 
 const (
 	compareTimeout = 2 * time.Minute
-	pageSize       = 2000
+	pageSize       = 1000
 )
 
 // observeObjects compares what the tenant's API servers list at the cutover's revision with what the agent reads from
@@ -38,7 +38,8 @@ func (r *Reconciler) observeObjects(ctx context.Context, s *state) (err error) {
 }
 
 func (r *Reconciler) compareObjects(ctx context.Context, s *state) (none plan.Comparison, _ error) {
-	connection, err := tenantaccess.Connect(ctx, r.Direct, s.Tenant, tenantaccess.Admin, tenantaccess.WithDialer(r.DialTenant))
+	connection, err := tenantaccess.Connect(ctx, r.Direct, s.Tenant, tenantaccess.Admin,
+		tenantaccess.WithDialer(r.DialTenant), tenantaccess.Bulk)
 	if err != nil {
 		return none, err
 	}
@@ -88,17 +89,9 @@ func listObjects(
 	options := metav1.ListOptions{
 		Limit: pageSize, ResourceVersion: strconv.FormatInt(revision, 10), ResourceVersionMatch: metav1.ResourceVersionMatchExact,
 	}
-	for {
-		page, err := objects.List(ctx, options)
-		if err != nil {
-			return set, err
-		}
-		for _, object := range page.Items {
-			set.Add(object.Namespace, object.Name, string(object.UID))
-		}
-		if page.Continue == "" {
-			return set, nil
-		}
-		options = metav1.ListOptions{Limit: pageSize, Continue: page.Continue}
-	}
+	err := tenantaccess.Each(ctx, objects.List, options, func(object *metav1.PartialObjectMetadata) error {
+		set.Add(object.Namespace, object.Name, string(object.UID))
+		return nil
+	})
+	return set, err
 }

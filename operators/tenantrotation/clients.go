@@ -8,17 +8,14 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	certificatesv1 "k8s.io/api/certificates/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/metadata"
-	"k8s.io/client-go/tools/pager"
 	"k8s.io/client-go/util/cert"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -27,8 +24,12 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
 )
 
-// maxNames is the number of objects that a message names.
-const maxNames = 5
+const (
+	// maxNames is the number of objects that a message names.
+	maxNames = 5
+	// maxNodes and maxUserName, which fits the name of any node, bound the memory for a tenant's nodes.
+	maxNodes, maxUserName = 50_000, 300
+)
 
 // checkNodes finds the nodes to which the new CA has not issued a client certificate. It records the others in an
 // annotation, because the tenant deletes a CertificateSigningRequest after an hour.
@@ -44,22 +45,22 @@ func checkNodes(ctx context.Context, tenant *tenantaccess.Connection, k *keyring
 	}
 	nodes := c.Resource(corev1.SchemeGroupVersion.WithResource("nodes"))
 	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, v1alpha1.NodeClientCAAnnotation, rotation.Newest())
-	var pending []string
-	err = eachObject(ctx, nodes.List, "", func(node *metav1.PartialObjectMetadata) error {
+	var pending pendingObjects
+	err = tenantaccess.Each(ctx, nodes.List, metav1.ListOptions{}, func(node *metav1.PartialObjectMetadata) error {
 		switch {
 		case node.Annotations[v1alpha1.NodeClientCAAnnotation] == rotation.Newest():
 		case issued["system:node:"+node.Name]:
 			_, err := nodes.Patch(ctx, node.Name, types.MergePatchType, patch, metav1.PatchOptions{FieldManager: fieldManager})
 			return client.IgnoreNotFound(err)
 		default:
-			pending = append(pending, node.Name)
+			pending.add(node.Name)
 		}
 		return nil
 	})
 	if err != nil {
 		return fmt.Errorf("checking nodes: %w", err)
 	}
-	setPending(p, pending, "nodes without a client certificate from the new CA",
+	pending.report(p, "nodes without a client certificate from the new CA",
 		`run the output of "metapilot rotate node-script" on each, or delete it`)
 	return nil
 }
@@ -75,10 +76,13 @@ func nodesWithCertificate(ctx context.Context, tenant *tenantaccess.Connection, 
 		return nil, err
 	}
 	issued, selector := map[string]bool{}, "spec.signerName="+certificatesv1.KubeAPIServerClientKubeletSignerName
-	err = eachObject(ctx, c.CertificatesV1().CertificateSigningRequests().List, selector,
+	err = tenantaccess.Each(ctx, c.CertificatesV1().CertificateSigningRequests().List, metav1.ListOptions{FieldSelector: selector},
 		func(request *certificatesv1.CertificateSigningRequest) error {
 			if certs, err := cert.ParseCertsPEM(request.Status.Certificate); err == nil && certs[0].CheckSignatureFrom(ca[0]) == nil {
-				issued[certs[0].Subject.CommonName] = true
+				issued[fmt.Sprintf("%.*s", maxUserName, certs[0].Subject.CommonName)] = true
+			}
+			if len(issued) > maxNodes {
+				return fmt.Errorf("%w: more than %d nodes have a new certificate", tenantaccess.ErrExceeded, maxNodes)
 			}
 			return nil
 		})
@@ -97,18 +101,18 @@ func checkTokens(ctx context.Context, tenant *tenantaccess.Connection, k *keyrin
 	if err != nil {
 		return err
 	}
-	var pending []string
+	var pending pendingObjects
 	selector := "type=" + string(corev1.SecretTypeServiceAccountToken)
-	err = eachObject(ctx, c.CoreV1().Secrets("").List, selector, func(s *corev1.Secret) error {
+	err = tenantaccess.Each(ctx, c.CoreV1().Secrets("").List, metav1.ListOptions{FieldSelector: selector}, func(s *corev1.Secret) error {
 		if keyID(string(s.Data[corev1.ServiceAccountTokenKey])) == oldKey {
-			pending = append(pending, s.Namespace+"/"+s.Name)
+			pending.add(s.Namespace + "/" + s.Name)
 		}
 		return nil
 	})
 	if err != nil {
 		return fmt.Errorf("listing token Secrets: %w", err)
 	}
-	setPending(p, pending, "Secrets with a token from the old key",
+	pending.report(p, "Secrets with a token from the old key",
 		`remove the key "token" from each to have it reissued, and update its users`)
 	return nil
 }
@@ -126,28 +130,25 @@ func keyID(token string) string {
 	return header.KeyID
 }
 
-func setPending(p *keyring.Progress, names []string, what, remedy string) {
-	if p.Done, p.Message = len(names) == 0, ""; p.Done {
-		return
-	}
-	slices.Sort(names)
-	listed := strings.Join(names[:min(len(names), maxNames)], ", ")
-	if len(names) > maxNames {
-		listed += fmt.Sprintf(" and %d more", len(names)-maxNames)
-	}
-	p.Message = what + ": " + listed + "; " + remedy
+// pendingObjects counts objects, and keeps the names of the first.
+type pendingObjects struct {
+	names []string
+	count int
 }
 
-// eachObject visits the objects that match a field selector, one page at a time.
-func eachObject[List, Item runtime.Object](
-	ctx context.Context, list func(context.Context, metav1.ListOptions) (List, error), fields string, visit func(Item) error,
-) error {
-	pages := pager.New(func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) { return list(ctx, o) })
-	return pages.EachListItem(ctx, metav1.ListOptions{FieldSelector: fields, Limit: pageSize}, func(o runtime.Object) error {
-		item, ok := o.(Item)
-		if !ok {
-			return fmt.Errorf("the list has an item of type %T", o)
-		}
-		return visit(item)
-	})
+func (o *pendingObjects) add(name string) {
+	if o.count++; len(o.names) < maxNames {
+		o.names = append(o.names, name)
+	}
+}
+
+func (o *pendingObjects) report(p *keyring.Progress, what, remedy string) {
+	if p.Done, p.Message = o.count == 0, ""; p.Done {
+		return
+	}
+	listed := strings.Join(o.names, ", ")
+	if o.count > maxNames {
+		listed += fmt.Sprintf(" and %d more", o.count-maxNames)
+	}
+	p.Message = what + ": " + listed + "; " + remedy
 }

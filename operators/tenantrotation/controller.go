@@ -80,7 +80,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	if err := r.Client.Get(ctx, request.NamespacedName, tc); err != nil || len(activeRotations(tc)) == 0 {
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
-	tenant, err := tenantaccess.Connect(ctx, r.Client, tc, tenantaccess.Admin, tenantaccess.WithDialer(r.Dialer))
+	tenant, err := tenantaccess.Connect(ctx, r.Client, tc, tenantaccess.Admin, tenantaccess.WithDialer(r.Dialer), tenantaccess.Bulk)
 	if err != nil {
 		return reconcile.Result{}, err
 	}

@@ -51,10 +51,10 @@ func rewriteObjects(
 		return err
 	}
 	objects := c.Resource(resource)
-	page, err := objects.List(ctx, metav1.ListOptions{Limit: pageSize, Continue: p.Continue})
+	page, err := tenantaccess.Page(ctx, objects.List, &metav1.ListOptions{Limit: pageSize, Continue: p.Continue})
 	if expired := (*apierrors.StatusError)(nil); apierrors.IsResourceExpired(err) && errors.As(err, &expired) {
 		// The list goes on at the newest revision. Whatever was written meanwhile has the new key already.
-		page, err = objects.List(ctx, metav1.ListOptions{Limit: pageSize, Continue: expired.ErrStatus.Continue})
+		page, err = tenantaccess.Page(ctx, objects.List, &metav1.ListOptions{Limit: pageSize, Continue: expired.ErrStatus.Continue})
 	}
 	if apierrors.IsBadRequest(err) {
 		p.Continue = "" // Start the resource over.

@@ -35,6 +35,7 @@ func TestOnAControlPlane(t *testing.T) {
 		{"built-in add-ons are applied", testBuiltins},
 		{"drift is repaired", testRepair},
 		{"referenced add-ons are applied and pruned", testReferenced},
+		{"labeled objects and managed Secrets are not read", testUntrusted},
 		{"a CA bundle is reported once pods have it", testBundle},
 		{"disabled add-ons are deleted", testDisable},
 	} {

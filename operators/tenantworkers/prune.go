@@ -2,6 +2,7 @@ package tenantworkers
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
 	"github.com/metapilot/metapilot/operators/tenantworkers/plan"
 )
 
@@ -27,17 +29,14 @@ const (
 
 var configMaps = schema.GroupVersionResource{Version: "v1", Resource: "configmaps"}
 
-// readInventory also lists the add-ons' ConfigMaps.
+// maxPruned bounds the objects that one sync remembers for pruning. The next sync finds the rest.
+const maxPruned = 500
+
 func (s *syncer) readInventory(ctx context.Context) ([]string, error) {
-	if _, err := s.list(ctx, configMaps); err != nil {
-		return nil, err
+	inventory, err := s.api.dynamic.Resource(configMaps).Namespace(metav1.NamespaceSystem).Get(ctx, inventoryName, metav1.GetOptions{})
+	if err != nil {
+		return nil, client.IgnoreNotFound(err)
 	}
-	key := objectKey{configMaps.GroupResource(), metav1.NamespaceSystem, inventoryName}
-	inventory, exists := s.live[key]
-	if !exists {
-		return nil, nil
-	}
-	delete(s.live, key) // It is never pruned.
 	text, _, err := unstructured.NestedString(inventory.Object, "data", inventoryKey)
 	return strings.Fields(text), err
 }
@@ -60,7 +59,7 @@ func (s *syncer) writeInventory(ctx context.Context, recorded, current []string)
 	return nil
 }
 
-// listAll reads the labeled objects of all wanted and recorded resources, and returns the new inventory.
+// listAll finds the unwanted objects of all wanted and recorded resources, and returns the new inventory.
 func (s *syncer) listAll(ctx context.Context, recorded []string) (inventory []string) {
 	resources, wanted := map[schema.GroupResource]string{}, map[schema.GroupResource]bool{}
 	for _, line := range recorded {
@@ -73,9 +72,10 @@ func (s *syncer) listAll(ctx context.Context, recorded []string) (inventory []st
 			resources[t.resource.GroupResource()], wanted[t.resource.GroupResource()] = t.resource.Version, true
 		}
 	}
-	delete(resources, configMaps.GroupResource()) // They are always listed.
+	delete(resources, configMaps.GroupResource())
+	_, _ = s.list(ctx, configMaps) // They are always listed, so they need no entry.
 	for resource, version := range resources {
-		// After an error the wanted objects are read one by one, and the others are pruned later.
+		// After an error, objects are pruned later.
 		count, err := s.list(ctx, resource.WithVersion(version))
 		if wanted[resource] || count > 0 || client.IgnoreNotFound(err) != nil {
 			inventory = append(inventory, resource.Group+"/"+version+"/"+resource.Resource)
@@ -85,20 +85,29 @@ func (s *syncer) listAll(ctx context.Context, recorded []string) (inventory []st
 	return inventory
 }
 
-func (s *syncer) list(ctx context.Context, resource schema.GroupVersionResource) (int, error) {
-	list, err := s.api.dynamic.Resource(resource).List(ctx, metav1.ListOptions{LabelSelector: plan.AddonLabel})
-	if err != nil {
-		return 0, err
+// list counts the objects of a resource that Metapilot has applied, and remembers the unwanted ones. It reads only
+// metadata, because any user of the tenant can put the label on objects of any size.
+func (s *syncer) list(ctx context.Context, resource schema.GroupVersionResource) (count int, _ error) {
+	err := tenantaccess.Each(ctx, s.api.metadata.Resource(resource).List, metav1.ListOptions{LabelSelector: plan.AddonLabel},
+		func(o *metav1.PartialObjectMetadata) error {
+			if !appliedByUs(o) || o.Labels[plan.AddonLabel] == inventoryAddon && o.Name == inventoryName {
+				return nil
+			}
+			key := objectKey{resource.GroupResource(), o.Namespace, o.Name}
+			if count++; s.owners[key] == "" && o.DeletionTimestamp == nil && len(s.unwanted) < maxPruned {
+				s.unwanted[key] = resource
+			}
+			return nil
+		})
+	if errors.Is(err, tenantaccess.ErrExceeded) && s.exceeded == nil {
+		s.exceeded = fmt.Errorf("listing %s with the label %s: %w; remove that label from objects that are no add-ons",
+			resource.GroupResource(), plan.AddonLabel, err)
 	}
-	for i := range list.Items {
-		t := target{&list.Items[i], resource}
-		s.live[t.key()] = t
-	}
-	return len(list.Items), nil
+	return count, err
 }
 
 // appliedByUs tells our objects from those that a controller or a user has copied the label to.
-func appliedByUs(object *unstructured.Unstructured) bool {
+func appliedByUs(object metav1.Object) bool {
 	return slices.ContainsFunc(object.GetManagedFields(), func(entry metav1.ManagedFieldsEntry) bool {
 		return entry.Manager == fieldManager
 	})
@@ -107,12 +116,13 @@ func appliedByUs(object *unstructured.Unstructured) bool {
 // prune deletes the objects that no add-on wants any more.
 func (s *syncer) prune(ctx context.Context, addons []plan.Addon) {
 	mayPrune := plan.MayPrune(addons, s.results)
-	for key, t := range s.live {
-		object := plan.Object(t.Object)
-		if _, wanted := s.owners[key]; wanted || !mayPrune(object) || !appliedByUs(t.Unstructured) {
+	for key, resource := range s.unwanted {
+		live, err := s.api.dynamic.Resource(resource).Namespace(key.namespace).Get(ctx, key.name, metav1.GetOptions{})
+		if err != nil { // The next sync tries again.
 			continue
 		}
-		if t.GetDeletionTimestamp() != nil {
+		t, object := target{live, resource}, plan.Object(live.Object)
+		if !mayPrune(object) || object.Addon() == "" || !appliedByUs(live) {
 			continue
 		}
 		if err := s.api.delete(ctx, t); err != nil {

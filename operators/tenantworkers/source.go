@@ -13,6 +13,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/manifest"
+	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
 	"github.com/metapilot/metapilot/operators/tenantworkers/plan"
 )
 
@@ -40,6 +41,9 @@ func (r *Reconciler) readFiles(ctx context.Context, namespace string, ref v1alph
 	if ref.Secret != "" {
 		var secret corev1.Secret
 		err := r.Direct.Get(ctx, client.ObjectKey{Namespace: namespace, Name: ref.Secret}, &secret)
+		if err == nil && tenantaccess.IsManagedSecret(&secret) {
+			return nil, errors.New("it holds credentials that Metapilot or Kubernetes manages; use a Secret of your own")
+		}
 		return secret.Data, err
 	}
 	var configMap corev1.ConfigMap

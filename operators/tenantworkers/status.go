@@ -2,6 +2,8 @@ package tenantworkers
 
 import (
 	"context"
+	"errors"
+	"fmt"
 
 	"k8s.io/apimachinery/pkg/api/equality"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
@@ -11,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
 	"github.com/metapilot/metapilot/operators/tenantworkers/plan"
 )
 
@@ -30,9 +33,13 @@ func (r *Reconciler) report(ctx context.Context, tc *v1alpha1.TenantCluster, o o
 // reportError keeps the last known state of the add-ons.
 func (r *Reconciler) reportError(ctx context.Context, tc *v1alpha1.TenantCluster, cause error) error {
 	ctrl.LoggerFrom(ctx).Error(cause, "Cannot reconcile the tenant's add-ons")
+	reason := "TenantUnreachable"
+	if errors.Is(cause, tenantaccess.ErrExceeded) {
+		reason = v1alpha1.LimitExceededReason
+	}
 	return r.patchStatus(ctx, tc, func(s *v1alpha1.TenantClusterStatus) {
 		r.setCondition(s, tc.Generation, metav1.Condition{
-			Type: v1alpha1.AddonsReadyCondition, Status: metav1.ConditionFalse, Reason: "TenantUnreachable", Message: cause.Error(),
+			Type: v1alpha1.AddonsReadyCondition, Status: metav1.ConditionFalse, Reason: reason, Message: fmt.Sprintf("%.2000s", cause),
 		})
 	})
 }

@@ -53,25 +53,33 @@ type syncer struct {
 	api     *tenantAPI
 	targets map[string][]target  // by add-on
 	owners  map[objectKey]string // the add-on that wants an object
-	live    map[objectKey]target // the objects with the add-on label
+	live    map[objectKey]target // the wanted objects that exist
 	results map[string]plan.Result
+	// unwanted has the objects that Metapilot has applied for no current add-on.
+	unwanted map[objectKey]schema.GroupVersionResource
+	// exceeded is the first list that went beyond the connection's bounds.
+	exceeded error
 }
 
 // sync returns an error only if nothing could be applied. One add-on's failure does not stop the others.
 func (api *tenantAPI) sync(ctx context.Context, addons []plan.Addon) (map[string]plan.Result, error) {
 	s := &syncer{
 		api: api, targets: map[string][]target{}, owners: map[objectKey]string{}, live: map[objectKey]target{},
-		results: map[string]plan.Result{},
+		results: map[string]plan.Result{}, unwanted: map[objectKey]schema.GroupVersionResource{},
 	}
 	for _, addon := range addons {
 		s.resolve(ctx, addon)
 	}
 	recorded, err := s.readInventory(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("listing the tenant's ConfigMaps: %w", err)
+		return nil, fmt.Errorf("reading ConfigMap kube-system/%s: %w", inventoryName, err)
+	}
+	inventory := s.listAll(ctx, recorded)
+	if s.exceeded != nil {
+		return nil, s.exceeded
 	}
 	// If this fails, only the built-in add-ons are applied. They may be what a failing webhook needs.
-	inventoryErr := s.writeInventory(ctx, recorded, s.listAll(ctx, recorded))
+	inventoryErr := s.writeInventory(ctx, recorded, inventory)
 	for _, addon := range addons {
 		if inventoryErr != nil && !plan.IsBuiltin(addon.Name) {
 			s.fail(addon.Name, inventoryErr)
@@ -85,7 +93,7 @@ func (api *tenantAPI) sync(ctx context.Context, addons []plan.Addon) (map[string
 
 func (s *syncer) fail(addon string, err error) {
 	result := s.results[addon]
-	result.Errors = append(result.Errors, err.Error())
+	result.Errors = append(result.Errors, fmt.Sprintf("%.2000s", err)) // A webhook's message may have any length.
 	s.results[addon] = result
 }
 
@@ -155,17 +163,13 @@ func (s *syncer) applyAddon(ctx context.Context, addon plan.Addon) {
 // is neither: the add-on just uses it.
 func (s *syncer) classify(ctx context.Context, addon plan.Addon) (ours []target, foreign []string, err error) {
 	for _, t := range s.targets[addon.Name] {
-		if _, labeled := s.live[t.key()]; labeled {
-			ours = append(ours, t)
-			continue
-		}
 		live, err := s.api.client(t).Get(ctx, t.GetName(), metav1.GetOptions{})
 		switch {
 		case apierrors.IsNotFound(err):
 			ours = append(ours, t)
 		case err != nil:
 			return nil, nil, fmt.Errorf("reading %s: %w", t, err)
-		case addon.Existing == plan.Adopt || appliedByUs(live):
+		case addon.Existing == plan.Adopt || appliedByUs(live) || labels.Set(live.GetLabels()).Has(plan.AddonLabel):
 			s.live[t.key()], ours = target{live, t.resource}, append(ours, t)
 		case t.GetKind() != "Namespace":
 			foreign = append(foreign, t.String())

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/dynamic"
+	"k8s.io/client-go/metadata"
 	"k8s.io/client-go/rest"
 
 	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
@@ -25,6 +26,7 @@ const firstRequestTimeout = 10 * time.Second
 // tenantAPI is a tenant's API for one reconcile.
 type tenantAPI struct {
 	dynamic    dynamic.Interface
+	metadata   metadata.Interface
 	raw        rest.Interface
 	discovered map[schema.GroupVersion][]metav1.APIResource
 }
@@ -38,7 +40,10 @@ func newTenantAPI(c *tenantaccess.Connection) (*tenantAPI, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &tenantAPI{dynamic: objects, raw: kinds.RESTClient(), discovered: map[schema.GroupVersion][]metav1.APIResource{}}, nil
+	names, err := metadata.NewForConfigAndClient(c.Config, c.HTTPClient)
+	return &tenantAPI{
+		dynamic: objects, metadata: names, raw: kinds.RESTClient(), discovered: map[schema.GroupVersion][]metav1.APIResource{},
+	}, err
 }
 
 // nodes reads the table that kubectl prints, which is far smaller than the Nodes.

@@ -1,8 +1,10 @@
-// Package tenantaccess connects controllers to the API of a tenant, with a certificate that exists only in memory.
+// Package tenantaccess connects controllers to the API of a tenant, with a certificate that exists only in memory. It
+// bounds the bytes, requests and time of every connection (bounds.go).
 package tenantaccess
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -12,8 +14,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	utilnet "k8s.io/apimachinery/pkg/util/net"
 	"k8s.io/client-go/rest"
+	"k8s.io/client-go/transport"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -46,29 +48,57 @@ var Admin = Identity{User: "metapilot:controller", Groups: []string{plan.AdminGr
 // Dialer opens a network connection.
 type Dialer func(ctx context.Context, network, address string) (net.Conn, error)
 
-// Option changes how Connect configures the connection.
-type Option func(*rest.Config)
+// Option changes how a connection is made.
+type Option func(*bounded)
 
 // WithDialer replaces the network dialer. A nil dialer keeps the default.
 func WithDialer(dial Dialer) Option {
-	return func(config *rest.Config) {
+	return func(b *bounded) {
 		if dial != nil {
-			config.Dial = dial
+			b.next.DialContext = dial
 		}
 	}
 }
 
+// Bulk allows for an operation that the tenant's admin cannot start, and that reads all objects of a resource.
+func Bulk(b *bounded) { b.factor = bulkFactor }
+
 // Connection reaches a tenant's API for ten minutes. Build clients from both Config and HTTPClient, as in
-// kubernetes.NewForConfigAndClient, so that Close ends their connections. Every request needs a deadline.
+// kubernetes.NewForConfigAndClient: Config alone has no credentials.
 type Connection struct {
 	Config     *rest.Config
 	HTTPClient *http.Client
 	// CABundle has the CAs that clients of the tenant must trust, in PEM. There are two during a rotation.
 	CABundle []byte
+
+	transport *bounded
 }
 
 // Close ends the idle network connections.
-func (c *Connection) Close() { utilnet.CloseIdleConnectionsFor(c.HTTPClient.Transport) }
+func (c *Connection) Close() { c.transport.close() }
+
+// Open is Connect for a caller that has the credentials. It leaves CABundle empty.
+func Open(tc *v1alpha1.TenantCluster, trust *tls.Config, options ...Option) *Connection {
+	b := &bounded{factor: 1, next: &http.Transport{
+		TLSClientConfig: trust, ForceAttemptHTTP2: true, MaxResponseHeaderBytes: maxHeaderBytes,
+		DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext, TLSHandshakeTimeout: dialTimeout, IdleConnTimeout: requestTimeout,
+	}}
+	for _, option := range options {
+		option(b)
+	}
+	at := plan.ServiceEndpoint(tc)
+	return &Connection{
+		Config: &rest.Config{
+			Host: "https://" + net.JoinHostPort(at.Host, strconv.Itoa(int(at.Port))), QPS: -1, WarningHandler: rest.NoWarnings{},
+		},
+		HTTPClient: &http.Client{
+			Transport: transport.NewUserAgentRoundTripper("master-operator", b),
+			// A tenant's pods answer proxied requests, and must not send the operator elsewhere.
+			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+		},
+		transport: b,
+	}
+}
 
 // Connect prepares a connection to the tenant's Service. It sends no request to the tenant.
 func Connect(
@@ -91,26 +121,15 @@ func Connect(
 	if len(bundle) == 0 {
 		return nil, fmt.Errorf("the Secret %s is %w: it has no ca.crt", client.ObjectKeyFromObject(serving), ErrInvalid)
 	}
-	config := restConfig(tc, rest.TLSClientConfig{CAData: bundle, CertData: pair.Cert, KeyData: pair.Key})
-	for _, option := range options {
-		option(config)
-	}
-	httpClient, err := rest.HTTPClientFor(config)
+	trust, err := rest.TLSConfigFor(&rest.Config{
+		TLSClientConfig: rest.TLSClientConfig{CAData: bundle, CertData: pair.Cert, KeyData: pair.Key},
+	})
 	if err != nil {
 		return nil, fmt.Errorf("the Secret %s is %w: %w", client.ObjectKeyFromObject(serving), ErrInvalid, err)
 	}
-	return &Connection{Config: config, HTTPClient: httpClient, CABundle: bundle}, nil
-}
-
-func restConfig(tc *v1alpha1.TenantCluster, trust rest.TLSClientConfig) *rest.Config {
-	at := plan.ServiceEndpoint(tc)
-	return &rest.Config{
-		Host: "https://" + net.JoinHostPort(at.Host, strconv.Itoa(int(at.Port))), TLSClientConfig: trust,
-		QPS: -1, UserAgent: "master-operator", WarningHandler: rest.NoWarnings{},
-		Dial: (&net.Dialer{Timeout: dialTimeout}).DialContext,
-		// client-go caches the transport of every distinct certificate, unless Proxy is set.
-		Proxy: http.ProxyURL(nil),
-	}
+	connection := Open(tc, trust, options...)
+	connection.CABundle = bundle
+	return connection, nil
 }
 
 func issue(signer *corev1.Secret, who Identity) (pki.Pair, error) {
@@ -149,4 +168,11 @@ func get(ctx context.Context, reader client.Reader, kind string, key client.Obje
 		return fmt.Errorf("reading %s %s: %w", kind, key.Name, err)
 	}
 	return nil
+}
+
+// IsManagedSecret reports whether a Secret must not be copied to a tenant, because it would give the tenant's author
+// access to another tenant or to the meta cluster.
+func IsManagedSecret(s *corev1.Secret) bool {
+	return s.Labels[v1alpha1.TenantLabel] != "" || s.Labels[v1alpha1.EtcdClusterLabel] != "" ||
+		s.Type == corev1.SecretTypeServiceAccountToken
 }

@@ -15,11 +15,14 @@ import (
 	utilnet "k8s.io/apimachinery/pkg/util/net"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/utils/ptr"
+
+	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
 )
 
 const (
 	webhookTimeout   = 4 * time.Second
 	parallelWebhooks = 16
+	maxWebhooks      = 500
 )
 
 type webhook struct {
@@ -53,27 +56,39 @@ func silentWebhooks(ctx context.Context, api kubernetes.Interface, counted count
 
 func failClosedWebhooks(ctx context.Context, api kubernetes.Interface) (hooks []webhook, err error) {
 	add := func(name string, policy *admissionregistrationv1.FailurePolicyType, rules int, config admissionregistrationv1.WebhookClientConfig) {
-		if rules > 0 && ptr.Deref(policy, admissionregistrationv1.Fail) == admissionregistrationv1.Fail {
-			hooks = append(hooks, webhook{name, config.Service})
+		if rules == 0 || ptr.Deref(policy, admissionregistrationv1.Fail) != admissionregistrationv1.Fail || len(hooks) > maxWebhooks {
+			return
 		}
+		hook := webhook{name: name}
+		if s := config.Service; s != nil {
+			hook.service = &admissionregistrationv1.ServiceReference{
+				Namespace: fmt.Sprintf("%.253s", s.Namespace), Name: fmt.Sprintf("%.253s", s.Name), Port: s.Port,
+			}
+		}
+		hooks = append(hooks, hook)
 	}
-	validating, err := api.AdmissionregistrationV1().ValidatingWebhookConfigurations().List(ctx, metav1.ListOptions{})
+	err = tenantaccess.Each(ctx, api.AdmissionregistrationV1().ValidatingWebhookConfigurations().List, metav1.ListOptions{},
+		func(c *admissionregistrationv1.ValidatingWebhookConfiguration) error {
+			for _, w := range c.Webhooks {
+				add(w.Name, w.FailurePolicy, len(w.Rules), w.ClientConfig)
+			}
+			return nil
+		})
 	if err != nil {
 		return nil, fmt.Errorf("listing ValidatingWebhookConfigurations: %w", err)
 	}
-	for _, configuration := range validating.Items {
-		for _, w := range configuration.Webhooks {
-			add(w.Name, w.FailurePolicy, len(w.Rules), w.ClientConfig)
-		}
-	}
-	mutating, err := api.AdmissionregistrationV1().MutatingWebhookConfigurations().List(ctx, metav1.ListOptions{})
+	err = tenantaccess.Each(ctx, api.AdmissionregistrationV1().MutatingWebhookConfigurations().List, metav1.ListOptions{},
+		func(c *admissionregistrationv1.MutatingWebhookConfiguration) error {
+			for _, w := range c.Webhooks {
+				add(w.Name, w.FailurePolicy, len(w.Rules), w.ClientConfig)
+			}
+			return nil
+		})
 	if err != nil {
 		return nil, fmt.Errorf("listing MutatingWebhookConfigurations: %w", err)
 	}
-	for _, configuration := range mutating.Items {
-		for _, w := range configuration.Webhooks {
-			add(w.Name, w.FailurePolicy, len(w.Rules), w.ClientConfig)
-		}
+	if len(hooks) > maxWebhooks {
+		return nil, fmt.Errorf("%w: more than %d webhooks fail closed", tenantaccess.ErrExceeded, maxWebhooks)
 	}
 	return hooks, nil
 }
