@@ -18,7 +18,8 @@ const (
 	// StalledCondition is true while progress requires user action, and absent otherwise. Its message gives the cause
 	// and the remedy.
 	StalledCondition = "Stalled"
-	// AvailableCondition is true if a canary ConfigMap was written, read and watched through the tenant's Service.
+	// AvailableCondition is true if a canary ConfigMap was written, read and watched through the tenant's Service,
+	// or if only the tenant's own admission kept it from being written.
 	AvailableCondition = "Available"
 	// EtcdClusterHealthyCondition is true if all etcd members are healthy. A tenant can be Ready without it while etcd
 	// has quorum.

@@ -123,3 +123,7 @@ func CredentialsDigest(bundle []byte) string {
 // RestoredCredentialsSecret returns the name of the Secret, next to the TenantCluster, in which an EtcdRestore hands a
 // restored bundle to the tenant controller.
 func RestoredCredentialsSecret(tenant string) string { return tenant + "-restored-credentials" }
+
+// TemplateLabelsAnnotation on a tenant's namespace lists the labels that it has from the master-operator's template, so
+// that those which leave the template are removed.
+const TemplateLabelsAnnotation = "metapilot.io/template-labels"

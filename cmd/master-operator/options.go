@@ -30,8 +30,9 @@ type options struct {
 	followDrains bool
 	jitter       program.Jitter
 
-	scope   secretscope.Scope
-	network plan.MetaNetwork
+	scope    secretscope.Scope
+	network  plan.MetaNetwork
+	template namespaceTemplate
 
 	imageFlags, pullSecretFlags, dnsFlags []string // as given, before parsing
 }
@@ -51,7 +52,7 @@ func (o *options) flagSet() *pflag.FlagSet {
 	f.StringVar(&o.etcdGatewayImage, "etcd-gateway-image", "",
 		"Image of etcd-gateway. EtcdClusters with spec.gateway need it.")
 	f.IntVar(&o.maxStarting, "max-starting-tenants", 0,
-		"Number of new tenants that may start at the same time. 0 allows one for every two cores of the meta cluster.")
+		"Number of new or waking tenants that may start at the same time. 0 allows one for every two cores of the meta cluster.")
 	f.BoolVar(&o.policy, "sizing-policy", true,
 		"Set pod resources through the MutatingAdmissionPolicy sizing.metapilot.io. "+
 			"If false, resources are part of the pod template, and every resize restarts the pods.")
@@ -65,6 +66,7 @@ func (o *options) flagSet() *pflag.FlagSet {
 		"Move tenants off nodes that are cordoned, or that cluster-autoscaler or Karpenter is emptying. "+
 			"Single API servers and etcd members then always have a PodDisruptionBudget.")
 	o.registerIsolation(f)
+	o.template.register(f)
 	o.jitter.Register(f)
 	o.Register(f, "TenantClusters")
 	return f
@@ -88,7 +90,7 @@ func parse(args []string) (options, error) {
 	if o.pullSecrets, err = parsePullSecrets(o.pullSecretFlags); err != nil {
 		return o, err
 	}
-	return o, cmp.Or(o.Check(), o.parseIsolation())
+	return o, cmp.Or(o.Check(), o.parseIsolation(), o.template.parse())
 }
 
 func (o *options) registerIsolation(f *pflag.FlagSet) {

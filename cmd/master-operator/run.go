@@ -56,6 +56,7 @@ func setupTenantControllers(m ctrl.Manager, o options) (err error) {
 	config := plan.Config{
 		Images: o.images, SizeInTemplate: !o.policy, PullSecrets: o.pullSecrets, OmitUserIDs: !o.fixedUserIDs,
 		APIGatewayImage: o.apiGatewayImage, GuardSinglePods: o.followDrains,
+		NamespaceLabels: o.template.labels, NamespaceQuota: o.template.quota,
 	}
 	for _, controller := range []interface{ SetupWithManager(ctrl.Manager) error }{
 		&tenantcluster.Reconciler{

@@ -10,6 +10,7 @@ import (
 // the meta cluster are not among them although they only render: they name types of network, supervisor and pki, which do real work.
 var pureRooms = []string{
 	"operators/*/plan", "operators/*/*/plan", "operators/internal/etcdpod", "operators/internal/agentpod", "operators/internal/phase",
+	"operators/tenantcluster/internal/finding",
 	"recommender/model", "recommender/estimator",
 	"scaler/model", "scaler/plan", "scaler/estimator", "scaler/cause", "scaler/fleet", "scaler/report", "scaler/sizetable", "scaler/fit", "scaler/replay", "scaler/policy", "scaler/record",
 	"scaler/internal/boost", "scaler/internal/convert",

@@ -18,6 +18,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -160,14 +161,12 @@ func (r *Reconciler) fileSource(ctx context.Context, tc *v1alpha1.TenantCluster,
 	return data, err
 }
 
-// secretData refuses credentials that would give a tenant's author access to another tenant or to the meta cluster.
 func (r *Reconciler) secretData(ctx context.Context, key client.ObjectKey) (plan.FileData, error) {
 	var secret corev1.Secret
 	if err := r.Direct.Get(ctx, key, &secret); err != nil {
 		return plan.FileData{}, err
 	}
-	if secret.Labels[v1alpha1.TenantLabel] != "" || secret.Labels[v1alpha1.EtcdClusterLabel] != "" ||
-		secret.Type == corev1.SecretTypeServiceAccountToken {
+	if tenantaccess.IsManagedSecret(&secret) {
 		return plan.FileData{Unusable: "is not copied, because it holds credentials that Metapilot or Kubernetes " +
 			"manages; use a Secret of your own"}, nil
 	}

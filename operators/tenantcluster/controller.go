@@ -46,12 +46,13 @@ type Reconciler struct {
 	Config   plan.Config
 	Network  plan.MetaNetwork
 	Workers  int // TenantClusters that are reconciled at the same time
-	// StartQueue limits how many new tenants start at the same time. It may be nil.
+	// StartQueue limits how many new or waking tenants start at the same time. It may be nil.
 	StartQueue *StartQueue
 
-	admitted   sync.Map // key of a TenantCluster -> letIn
-	writes     apply.History
-	agentIndex agentIndex
+	admitted    sync.Map // key of a TenantCluster -> letIn
+	inspections sync.Map // key of a TenantCluster -> *inspection
+	writes      apply.History
+	agentIndex  agentIndex
 
 	pullSecretsOnce sync.Once
 	pullSecretCache *utilcache.Expiring
@@ -143,6 +144,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 // forgetDeleted also covers a TenantCluster that never had the finalizer.
 func (r *Reconciler) forgetDeleted(key client.ObjectKey) {
 	r.admitted.Delete(key)
+	r.inspections.Delete(key)
 	tc := &v1alpha1.TenantCluster{}
 	tc.Namespace, tc.Name = key.Namespace, key.Name
 	forget(tc)

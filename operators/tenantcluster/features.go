@@ -20,7 +20,7 @@ func (r *Reconciler) features() []feature {
 	return []feature{
 		r.dedicatedEtcdFeature(), r.splitFeature(), r.configurationFeature(), r.rotationFeature(), r.workersFeature(),
 		r.etcdGatewayFeature(), r.apiGatewayFeature(), r.networkPolicyFeature(), r.upgradeFeature(), r.hibernationFeature(),
-		r.clusterAPIFeature(), r.startQueueFeature(),
+		r.clusterAPIFeature(), r.inspectionFeature(), r.startQueueFeature(),
 	}
 }
 

@@ -6,7 +6,6 @@ import (
 	"crypto/x509"
 	"fmt"
 	"net"
-	"net/http"
 	"strconv"
 	"time"
 
@@ -14,12 +13,12 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
-	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -27,7 +26,7 @@ import (
 var (
 	// probeIdentity may do what the canary needs and nothing else.
 	probeIdentity = pki.Request{CommonName: "metapilot:operator", Client: true, Validity: identityValidity}
-	// bootstrapIdentity makes the roles for all others, once.
+	// bootstrapIdentity makes the roles for all others, and inspects the tenant whatever its RBAC.
 	bootstrapIdentity = pki.Request{
 		CommonName: "metapilot:bootstrap", Organizations: []string{"system:masters"}, Client: true, Validity: identityValidity,
 	}
@@ -45,10 +44,8 @@ const (
 // tenant is a tenant's API as the operator sees it, on a connection that Close ends: there may be thousands of tenants.
 type tenant struct {
 	*kubernetes.Clientset
-	transport *http.Transport
+	*tenantaccess.Connection
 }
-
-func (t *tenant) Close() { t.transport.CloseIdleConnections() }
 
 // dial returns the tenant's API at its Service. The name that outside clients use may not be reachable from a pod.
 func (r *Reconciler) dial(tc *v1alpha1.TenantCluster, v *vault, who pki.Request) (*tenant, error) {
@@ -56,9 +53,8 @@ func (r *Reconciler) dial(tc *v1alpha1.TenantCluster, v *vault, who pki.Request)
 	if err != nil {
 		return nil, err
 	}
-	t := &tenant{transport: &http.Transport{TLSClientConfig: trust, ForceAttemptHTTP2: true}}
-	config := &rest.Config{Host: server(plan.ServiceEndpoint(tc)), QPS: -1, UserAgent: Owner}
-	t.Clientset, err = kubernetes.NewForConfigAndClient(config, &http.Client{Transport: t.transport})
+	t := &tenant{Connection: tenantaccess.Open(tc, trust)}
+	t.Clientset, err = kubernetes.NewForConfigAndClient(t.Config, t.HTTPClient)
 	return t, err
 }
 
@@ -114,15 +110,25 @@ func bootstrap(ctx context.Context, root *tenant) error {
 		return err
 	}
 	for _, b := range bindings {
-		_, err := roles.ClusterRoleBindings().Create(ctx, b.binding(), metav1.CreateOptions{FieldManager: Owner})
-		if apierrors.IsAlreadyExists(err) {
-			_, err = roles.ClusterRoleBindings().Update(ctx, b.binding(), update)
-		}
-		if err != nil {
+		if err := writeBinding(ctx, root, b.binding()); err != nil {
 			return fmt.Errorf("creating the binding for role %s: %w", b.role, err)
 		}
 	}
 	return nil
+}
+
+func writeBinding(ctx context.Context, root *tenant, binding *rbacv1.ClusterRoleBinding) error {
+	all, create := root.RbacV1().ClusterRoleBindings(), metav1.CreateOptions{FieldManager: Owner}
+	_, err := all.Create(ctx, binding, create)
+	if apierrors.IsAlreadyExists(err) {
+		_, err = all.Update(ctx, binding, metav1.UpdateOptions{FieldManager: Owner})
+	}
+	if _, otherRole := apierrors.StatusCause(err, metav1.CauseTypeFieldValueInvalid); otherRole { // The role is immutable.
+		if err = all.Delete(ctx, binding.Name, metav1.DeleteOptions{}); err == nil {
+			_, err = all.Create(ctx, binding, create)
+		}
+	}
+	return err
 }
 
 // grant binds a subject to a role.

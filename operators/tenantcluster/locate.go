@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -212,8 +213,12 @@ func (r *Reconciler) repairNamespace(ctx context.Context, tc *v1alpha1.TenantClu
 		return fmt.Errorf("namespace %s is no longer labeled as this tenant's", before.Name)
 	}
 	after := before.DeepCopy()
-	after.Labels = labels.Merge(before.Labels, wanted.GetLabels())
-	after.Annotations = labels.Merge(before.Annotations, wanted.GetAnnotations())
+	for key := range strings.SplitSeq(before.Annotations[v1alpha1.TemplateLabelsAnnotation], ",") {
+		delete(after.Labels, key)
+	}
+	delete(after.Annotations, v1alpha1.TemplateLabelsAnnotation)
+	after.Labels = labels.Merge(after.Labels, wanted.GetLabels())
+	after.Annotations = labels.Merge(after.Annotations, wanted.GetAnnotations())
 	if equality.Semantic.DeepEqual(before, after) {
 		return nil
 	}

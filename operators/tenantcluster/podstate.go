@@ -49,6 +49,9 @@ func podOf(p *corev1.Pod, component string) plan.Pod {
 	sidecar := pod
 	sidecar.Running = status.State.Running != nil
 	pod.Why = "container " + status.Name + ": " + whyNotReady(sidecar, etcdpod.Truncate(detail))
+	if own.Ready && (sidecar.Running || sidecar.Restarts > 0) {
+		pod.Why += " (see its logs; if it lacks memory, a ClusterScaler or metapilot override raises its limit)"
+	}
 	return pod
 }
 

@@ -17,6 +17,8 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/inspect"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -30,7 +32,11 @@ const (
 	canaryKey  = "nonce"
 )
 
-var errNoDefaultRoles = errors.New("ClusterRole cluster-admin is missing in the tenant; API servers create it at startup")
+var (
+	errNoDefaultRoles = errors.New("ClusterRole cluster-admin is missing in the tenant; API servers create it at startup")
+	errCanaryWrite    = errors.New("writing canary ConfigMap " + system + "/" + canaryName + " in the tenant")
+	errCanaryChanged  = errors.New("admission has changed its data")
+)
 
 // try uses the tenant as a user does, through its Service, once an API server is ready; and asks etcd's members once one runs, beside it:
 // a member that does not answer takes no time from the canary. What fails is a finding, not an error.
@@ -60,13 +66,24 @@ func (r *Reconciler) use(whole context.Context, tc *v1alpha1.TenantCluster, v *v
 		return f
 	}
 	defer api.Close()
-	start := time.Now()
-	if err := r.sing(ctx, tc, v, api); err != nil {
-		f.Fault, f.NoDefaultRoles = err.Error(), errors.Is(err, errNoDefaultRoles)
+	start := r.Clock.Now()
+	err = r.sing(ctx, tc, v, api)
+	f.Took = r.Clock.Since(start)
+	if errors.Is(err, errCanaryWrite) { // A webhook may have used up the time.
+		ctx, cancel = context.WithTimeout(whole, probeLimit)
+		defer cancel()
 	}
-	f.Took = time.Since(start)
-	f.Controller = lease(ctx, api, plan.ControllerManager, r.Clock.Now())
-	f.Scheduler = lease(ctx, api, plan.Scheduler, r.Clock.Now())
+	var controller, scheduler time.Time
+	controller, f.Controller = lease(ctx, api, plan.ControllerManager, r.Clock.Now())
+	scheduler, f.Scheduler = lease(ctx, api, plan.Scheduler, r.Clock.Now())
+	// A refusal shows that the API works. So does a Lease that was written while the canary waited.
+	othersWrite := errors.Is(err, errCanaryWrite) && (controller.After(start) || scheduler.After(start))
+	switch {
+	case inspect.IsRefusal(err), errors.Is(err, errCanaryChanged), othersWrite:
+		f.Findings.CanaryRefused = etcdpod.Truncate(err.Error())
+	case err != nil:
+		f.Fault, f.NoDefaultRoles = etcdpod.Truncate(err.Error()), errors.Is(err, errNoDefaultRoles)
+	}
 	if f.Fault == "" {
 		f.Prober = r.admit(whole, tc, v, api)
 	}
@@ -76,7 +93,7 @@ func (r *Reconciler) use(whole context.Context, tc *v1alpha1.TenantCluster, v *v
 // sing has the canary sing; where the operator has no rights yet it takes them first.
 func (r *Reconciler) sing(ctx context.Context, tc *v1alpha1.TenantCluster, v *vault, api *tenant) error {
 	err := canary(ctx, api, r.Clock.Now())
-	if !apierrors.IsForbidden(err) {
+	if !apierrors.IsForbidden(err) || inspect.IsRefusal(err) {
 		return err
 	}
 	root, err := r.dial(tc, v, bootstrapIdentity)
@@ -98,7 +115,9 @@ func canary(ctx context.Context, api *tenant, now time.Time) error {
 	maps := api.CoreV1().ConfigMaps(system)
 	have, err := maps.Get(ctx, canaryName, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
-		have, err = maps.Create(ctx, &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: canaryName}}, metav1.CreateOptions{})
+		if have, err = maps.Create(ctx, &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: canaryName}}, metav1.CreateOptions{}); err != nil {
+			return fmt.Errorf("%w: %w", errCanaryWrite, err)
+		}
 	}
 	if err != nil {
 		return wrapped("reading", err)
@@ -111,8 +130,12 @@ func canary(ctx context.Context, api *tenant, now time.Time) error {
 	}
 	defer watcher.Stop()
 	have.Data = map[string]string{canaryKey: strconv.FormatInt(now.UnixNano(), 36)}
-	if _, err := maps.Update(ctx, have, metav1.UpdateOptions{FieldManager: Owner}); err != nil {
-		return wrapped("writing", err)
+	stored, err := maps.Update(ctx, have, metav1.UpdateOptions{FieldManager: Owner})
+	if err == nil && stored.Data[canaryKey] != have.Data[canaryKey] {
+		err = errCanaryChanged
+	}
+	if err != nil {
+		return fmt.Errorf("%w: %w", errCanaryWrite, err)
 	}
 	if err := hear(ctx, watcher, have.Data[canaryKey]); err != nil {
 		return err
@@ -158,19 +181,21 @@ func administratorMay(ctx context.Context, api *tenant) error {
 	return nil
 }
 
-// lease says why a component does not work; empty if its leader has said just now that it does.
-func lease(ctx context.Context, api *tenant, component string, now time.Time) string {
+// lease returns when a leader last renewed its Lease, and why the component does not work; empty if it does.
+func lease(ctx context.Context, api *tenant, component string, now time.Time) (renewed time.Time, why string) {
 	l, err := api.CoordinationV1().Leases(system).Get(ctx, component, metav1.GetOptions{})
 	switch {
 	case apierrors.IsNotFound(err):
-		return "no leader has been elected yet"
+		return renewed, "no leader has been elected yet"
 	case err != nil:
-		return err.Error()
+		return renewed, err.Error()
 	case l.Spec.RenewTime == nil:
-		return "its Lease has no leader"
+		return renewed, "its Lease has no leader"
 	}
 	if age := now.Sub(l.Spec.RenewTime.Time); age > leaseFresh {
-		return fmt.Sprintf("its leader Lease was last renewed %s ago", age.Round(time.Second))
+		why = fmt.Sprintf("its leader Lease was last renewed %s ago", age.Round(time.Second))
+	} else if -age > leaseFresh {
+		return renewed, "its leader Lease has a renewal time in the future; check the nodes' clocks, or delete the Lease"
 	}
-	return ""
+	return l.Spec.RenewTime.Time, why
 }

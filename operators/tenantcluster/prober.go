@@ -7,7 +7,9 @@ import (
 
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
+	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	admission "k8s.io/client-go/applyconfigurations/admissionregistration/v1"
@@ -18,6 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/etcdpod"
 )
 
 // proberAgain is when what lets the prober in is applied once more, for it may have been edited. A role that is missing is seen before.
@@ -44,8 +47,12 @@ func (r *Reconciler) admit(ctx context.Context, tc *v1alpha1.TenantCluster, v *v
 		defer root.Close()
 		err = admitProber(ctx, root.Clientset)
 	}
+	if apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause) {
+		return "the tenant's namespace " + v1alpha1.ProbesNamespace + " is being deleted; if this lasts, repair or delete the " +
+			"tenant's unavailable APIServices"
+	}
 	if err != nil {
-		return err.Error()
+		return etcdpod.Truncate(err.Error())
 	}
 	r.admitted.Store(key, letIn{tc.UID, now})
 	return ""

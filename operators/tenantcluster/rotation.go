@@ -29,9 +29,6 @@ func (r *Reconciler) observeRotation(ctx context.Context, obs *plan.Observed, v 
 			state.Copies = append(state.Copies, k)
 		}
 	}
-	if state.Keyring = v.keyring(); state.Keyring == nil {
-		return nil
-	}
 	state.Signers = secretsData{plan.CA: v.data(plan.CA), plan.ServiceAccount: v.data(plan.ServiceAccount)}
 	for name, s := range v.secrets {
 		if s.Labels[plan.MountedLabel] != "" {
@@ -39,14 +36,17 @@ func (r *Reconciler) observeRotation(ctx context.Context, obs *plan.Observed, v 
 		}
 	}
 	slices.Sort(state.Mounted)
+	if err := r.observeRotationPods(ctx, obs); err != nil {
+		return err
+	}
+	if state.Keyring = v.keyring(); state.Keyring == nil {
+		return nil
+	}
 	var progress corev1.ConfigMap
 	if err := r.get(ctx, obs, keyring.ProgressConfigMap, &progress); err != nil {
 		return err
 	}
 	state.Progress = progress.Data
-	if err := r.observeRotationPods(ctx, obs); err != nil {
-		return err
-	}
 	return r.observeKeyCopies(ctx, obs, v)
 }
 

@@ -138,6 +138,7 @@ func (f *rotationFixture) reconcile(ctx context.Context) error {
 		f.must(observe(ctx, &obs))
 	}
 	obs.Function.Asked = obs.Deployments[plan.APIServer].Ready > 0
+	obs.Function.Findings.Started, obs.Function.Findings.TrustCurrent = obs.Now, true
 	for _, pod := range obs.Pods {
 		if pod.Component == plan.Etcd {
 			obs.Function.Members = append(obs.Function.Members, plan.Member{Pod: pod.Name, Healthy: true})

@@ -28,7 +28,7 @@ const (
 	nodePageSize   = 200
 )
 
-// StartQueue limits how many new tenants start at the same time. A control plane needs about a core while it starts,
+// StartQueue limits how many new or waking tenants start at the same time. A control plane needs about a core while it starts,
 // and requests a fifth of one. If many share too few cores, their requests time out and are repeated, and all of them
 // finish later than they would one by one. The queue is in memory: after a restart, tenants register again.
 type StartQueue struct {
@@ -47,12 +47,14 @@ type waiter struct{ since, seen time.Time }
 func (r *Reconciler) startQueueFeature() feature {
 	return feature{observe: func(ctx context.Context, obs *plan.Observed, _ *vault) error {
 		q, tc := r.StartQueue, obs.Tenant
+		waking := !tc.Spec.Hibernate && tc.Status.Hibernation != nil
 		switch {
 		case q == nil:
-		case tc.Status.Initialization.ControlPlaneInitialized || serves(obs.Function),
+		case tc.Status.Initialization.ControlPlaneInitialized && !waking || serves(obs.Function),
 			apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.StalledCondition): // It would only block the others.
 			q.release(tc.UID)
-		case obs.Etcd.Spec == nil && len(obs.Pods) == 0 && !plan.HasHadData(tc):
+		case waking && tc.Status.Hibernation.Phase == v1alpha1.PhaseHibernated,
+			obs.Etcd.Spec == nil && len(obs.Pods) == 0 && !plan.HasHadData(tc):
 			obs.StartQueue = q.acquire(tc.UID, q.capacity(ctx, r.Direct, obs.Now), obs.Now)
 		}
 		return nil

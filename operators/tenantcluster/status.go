@@ -47,7 +47,8 @@ func isApplyingSpec(tc *v1alpha1.TenantCluster, actErr error) bool {
 	if apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.StalledCondition) {
 		return false
 	}
-	return actErr != nil || tc.Status.Upgrade.Pending() ||
+	waking := !tc.Spec.Hibernate && tc.Status.Hibernation != nil // Changes are held until then.
+	return actErr != nil || waking || tc.Status.Upgrade.Pending() ||
 		apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.RollingOutCondition)
 }
 

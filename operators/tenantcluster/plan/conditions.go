@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -16,7 +17,8 @@ var servingConditions = []string{
 	v1alpha1.ControlPlaneComponentsHealthyCondition, v1alpha1.KubeconfigReadyCondition,
 }
 
-// Serving reports whether clients can use the tenant. It equals Ready, except that a Stalled tenant may still serve.
+// Serving reports whether clients can use the tenant. It equals Ready, except that a tenant may still serve
+// while it is Stalled, or one of its workloads' prerequisites is missing.
 func Serving(conditions []metav1.Condition) bool {
 	return !slices.ContainsFunc(servingConditions, func(t string) bool { return !isTrue(conditions, t) })
 }
@@ -36,15 +38,15 @@ func summarize(o Observed, parts []metav1.Condition, stall fault) []metav1.Condi
 			conditionFalse(v1alpha1.ReadyCondition, v1alpha1.FinalBackupPendingReason, message),
 		}
 	}
-	for _, conditionType := range servingConditions {
-		if c := findCondition(parts, conditionType); c.Status != metav1.ConditionTrue {
+	for _, conditionType := range slices.Concat(servingConditions, usableConditions) {
+		if c := findCondition(parts, conditionType); isFalse(parts, conditionType) {
 			return []metav1.Condition{
 				conditionTrue(v1alpha1.ReconcilingCondition, c.Reason, c.Message),
 				conditionFalse(v1alpha1.ReadyCondition, c.Reason, c.Message),
 			}
 		}
 	}
-	endpoint := ServiceEndpoint(o.Tenant)
+	endpoint := cmp.Or(o.Tenant.Spec.ControlPlaneEndpoint, ServiceEndpoint(o.Tenant))
 	ready := conditionTrue(v1alpha1.ReadyCondition, "Usable",
 		fmt.Sprintf("the control plane is serving at %s:%d", endpoint.Host, endpoint.Port))
 	if c := findCondition(parts, v1alpha1.RollingOutCondition); c.Status == metav1.ConditionTrue {

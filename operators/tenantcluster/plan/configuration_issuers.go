@@ -45,6 +45,10 @@ func issuers(o Observed) []string {
 
 // issuerFault keeps a change of the spec from invalidating all tokens at once.
 func issuerFault(o Observed) fault {
+	if oidc := userFlags(o.Tenant, APIServer).last("oidc-issuer-url"); slices.Contains(desiredIssuers(o.Tenant), oidc) {
+		return fault{v1alpha1.IssuerInUseReason, fmt.Sprintf("%s is both the OIDC issuer and a service account issuer, "+
+			"with which API servers do not start; change one of them in spec.authentication", oidc)}
+	}
 	signing := deployedIssuer(o)
 	if signing == "" || slices.Contains(desiredIssuers(o.Tenant), signing) {
 		return fault{}

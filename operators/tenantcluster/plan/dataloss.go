@@ -6,9 +6,6 @@ import (
 	"slices"
 	"strconv"
 
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
@@ -116,18 +113,4 @@ func recordedEtcdIdentity(t *v1alpha1.TenantCluster) *v1alpha1.EtcdIdentity {
 		return nil
 	}
 	return t.Spec.Identity.Etcd
-}
-
-// apiServerToRestart returns an API server to replace after an EtcdRestore has emptied etcd on request. API servers
-// create the default RBAC roles only when they start.
-func apiServerToRestart(o Observed) []metav1.Object {
-	pods := activePods(o, APIServer)
-	if !o.Function.NoDefaultRoles || len(pods) == 0 || !o.Deployments[APIServer].rolled() ||
-		!isTrue(etcdClusterStatus(o).Conditions, v1alpha1.ReadyCondition) || dataLoss(o).reason != "" {
-		return nil
-	}
-	if slices.ContainsFunc(o.Pods, func(p Pod) bool { return p.Component == APIServer && p.Terminating }) {
-		return nil
-	}
-	return []metav1.Object{&corev1.Pod{TypeMeta: typeMeta("v1", "Pod"), ObjectMeta: meta(o.Tenant, pods[0].Name, APIServer)}}
 }

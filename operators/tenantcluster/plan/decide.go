@@ -46,7 +46,7 @@ func Decide(o Observed, c Config) Plan {
 	p.Objects, wrong = render(o, c, p.Preflight)
 	_, unwanted := featureObjects(o, c)
 	p.Unwanted = slices.Concat(unwanted,
-		unwantedBudgets(o), unwantedPreflights(o, check), unwantedPullSecrets(o, c), apiServerToRestart(o))
+		unwantedBudgets(o), unwantedPreflights(o, check), unwantedPullSecrets(o, c))
 	if p.Preflight == nil { // no restart into a template that is about to change
 		p.Restart = restart(o)
 	}
@@ -54,9 +54,17 @@ func Decide(o Observed, c Config) Plan {
 	protectFromDrains(o, c, &p)
 	p.Status = status(o, p, cmp.Or(
 		finalBackupFault(o), credentialsFault(o), dataLoss(o), namespaceConflict(o), wrong, featureFault,
-		preflightFault(o, p.Preflight), etcdClusterFault(o), startFault(o), o.Sizing.fault()))
+		preflightFault(o, p.Preflight), etcdClusterFault(o), blockedLeasesFirst(startFault(o), findingFault(o)), o.Sizing.fault(), findingFault(o)))
 	p.Recheck = cmp.Or(hibernatedRecheck(o, p), featureRecheck(o, p, recheck(o, p)))
 	return p
+}
+
+// blockedLeasesFirst prefers the cause to its effect: a leader that loses its Lease exits.
+func blockedLeasesFirst(start, found fault) fault {
+	if start.reason == v1alpha1.CrashLoopReason && found.reason == v1alpha1.LeasesBlockedReason {
+		return found
+	}
+	return start
 }
 
 func terminatingFault(o Observed) fault {

@@ -38,7 +38,7 @@ func features() []feature {
 	return []feature{
 		dedicatedEtcdFeature(), splitFeature(), configurationFeature(), rotationFeature(), workersFeature(), etcdGatewayFeature(),
 		apiGatewayFeature(), networkPolicyFeature(), upgradeFeature(), hibernationFeature(),
-		startQueueFeature(),
+		findingsFeature(), quotaFeature(), startQueueFeature(),
 	}
 }
 

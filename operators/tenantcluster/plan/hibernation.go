@@ -64,6 +64,9 @@ func planSleep(o Observed, p *Plan) {
 	}
 	cancelPreflight(o, p)
 	withoutDeployments(p, Components[1:]...)
+	if revertRollouts(o, p) {
+		return
+	}
 	p.Hibernation.scale(o, ControllerManager, 0)
 	p.Hibernation.scale(o, Scheduler, 0)
 	if isStopped(o, ControllerManager) && isStopped(o, Scheduler) {
@@ -83,6 +86,19 @@ func planSleep(o Observed, p *Plan) {
 			}
 		}
 	}
+}
+
+// revertRollouts gives Deployments the template of their ready pods back, and reports whether any needs that. After the
+// wake there would be no old pod to fall back on.
+func revertRollouts(o Observed, p *Plan) (reverting bool) {
+	for _, component := range Components[1:] {
+		if d := o.Deployments[component]; d.LastReady != nil {
+			reverted := deployment(o.Tenant, *d.LastReady, component)
+			reverted.Spec.Replicas = &d.Replicas
+			p.Objects, reverting = append(p.Objects, reverted), true
+		}
+	}
+	return reverting
 }
 
 // planWake starts each Deployment when a new tenant would get it. Nothing holds etcd back.

@@ -128,7 +128,7 @@ func hasHeldChanges(o Observed) bool {
 
 // hibernatedRecheck replaces the polling of a tenant that does not serve. It returns 0 for any other tenant.
 func hibernatedRecheck(o Observed, p Plan) time.Duration {
-	if h := p.Status.Hibernation; h == nil || h.Phase != v1alpha1.PhaseHibernated {
+	if h := p.Status.Hibernation; h == nil || h.Phase != v1alpha1.PhaseHibernated || o.StartQueue.Position > 0 {
 		return 0
 	}
 	return min(nextRenewal(o), hibernatedPeriod)

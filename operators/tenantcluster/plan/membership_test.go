@@ -162,16 +162,3 @@ func TestFlagThatDoesNotStartIsRolledBack(t *testing.T) {
 		t.Errorf("after the flag is removed\n%s", describe(p))
 	}
 }
-
-func TestAPIServersRestartOnlyAfterAnIntendedEmptyStart(t *testing.T) {
-	w := servingWorld(1)
-	w.o.Function.Fault, w.o.Function.NoDefaultRoles = "no roles", true
-	w.o.EtcdCluster.Status.Conditions = append(w.o.EtcdCluster.Status.Conditions, conditionTrue("Ready", "Healthy", ""))
-	if len(apiServerToRestart(w.o)) != 1 {
-		t.Error("no API server is restarted to recreate the default roles")
-	}
-	w.o.Function.Members[0].Revision = 1
-	if len(apiServerToRestart(w.o)) != 0 {
-		t.Error("an API server is restarted on lost data")
-	}
-}

@@ -23,7 +23,7 @@ const dataVolume = "data"
 // whose spec is wrong is left as it is; the first fault is returned.
 func render(o Observed, c Config, pending *Preflight) ([]metav1.Object, fault) {
 	t := o.Tenant
-	all := []metav1.Object{namespace(t), apiService(t)}
+	all := []metav1.Object{namespace(t, c), apiService(t)}
 	for _, e := range allEtcds(o) {
 		all = append(all, etcdService(t, EtcdNames(e).Name))
 	}
@@ -130,15 +130,6 @@ func checkedTemplate(o Observed, c Config, component string) (*corev1.PodTemplat
 
 func meta(t *v1alpha1.TenantCluster, name, component string) metav1.ObjectMeta {
 	return metav1.ObjectMeta{Name: name, Namespace: Namespace(t), Labels: labels(t, component), Annotations: KeepAnnotations()}
-}
-
-func namespace(t *v1alpha1.TenantCluster) *corev1.Namespace {
-	ns := &corev1.Namespace{TypeMeta: typeMeta("v1", "Namespace"), ObjectMeta: metav1.ObjectMeta{Name: Namespace(t), Labels: labels(t, "")}}
-	ns.Annotations = KeepAnnotations()
-	for _, mode := range []string{"enforce", "warn"} {
-		ns.Labels["pod-security.kubernetes.io/"+mode] = "restricted"
-	}
-	return ns
 }
 
 // etcdService gives each member its name, before it is ready as well: members find each other by it.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/finding"
 )
 
 // Config is how the operator was started.
@@ -25,6 +26,9 @@ type Config struct {
 	APIGatewayImage string
 	// GuardSinglePods gives a single API server and a single etcd member a PodDisruptionBudget at all times.
 	GuardSinglePods bool
+	// NamespaceLabels and NamespaceQuota are the template of every tenant's namespace.
+	NamespaceLabels map[string]string
+	NamespaceQuota  corev1.ResourceList
 }
 
 // Observed is all that a decision rests on.
@@ -120,6 +124,8 @@ type Deployment struct {
 	CreateFailure CreateFailure
 	EtcdServers   int32  // number of members in the template's --etcd-servers
 	GatewayImage  string // of the template's API gateway, if it has one
+	// LastReady is the template of the pods that serve, while the tenant is to hibernate and none of the newest is ready.
+	LastReady *corev1.PodTemplateSpec
 }
 
 // rolled is whether all pods are of the newest template.
@@ -164,6 +170,7 @@ type Function struct {
 	Took       time.Duration // of write, read and watch together
 
 	NoDefaultRoles bool // the ClusterRoles that API servers create at their start are missing
+	Findings       finding.Set
 }
 
 // Member is an etcd member as it answered itself.
@@ -205,6 +212,8 @@ type Plan struct {
 	WriteBundle bool
 	// DiscardRestored deletes the Secret with restored credentials, once Issue has succeeded.
 	DiscardRestored bool
+	// RestoreRoles replaces the API servers, unless it is the zero value.
+	RestoreRoles finding.Restart
 
 	// The actions of the features.
 	DedicatedEtcd DedicatedEtcdSteps

@@ -251,7 +251,7 @@ func describeSteps(p Plan) (out string) {
 		out += "restart " + p.Restart.Pod + "\n"
 	}
 	for _, o := range p.Unwanted {
-		if o.GetLabels()[v1alpha1.ComponentLabel] == "" {
+		if o.GetLabels()[v1alpha1.ComponentLabel] == "" && o.GetName() != quotaName {
 			out += "delete " + o.GetName() + "\n"
 		}
 	}

@@ -17,7 +17,7 @@ const (
 	defaultTokenOverlap = 25 * time.Hour
 )
 
-// RotationState is what the rotation feature has observed. It is empty for a tenant without a keyring or a copy of one.
+// RotationState is what the rotation feature has observed. Most of it is empty for a tenant without a keyring.
 type RotationState struct {
 	// Keyring is nil if the Secret is missing or invalid.
 	Keyring *keyring.Keyring

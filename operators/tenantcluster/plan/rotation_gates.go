@@ -42,12 +42,24 @@ func waitsFor(o Observed, name v1alpha1.Credential) string {
 		own = awaitedClients(o, name, r)
 	case r.Phase == v1alpha1.RotationRewriting && !progressOf(o, name).Done:
 		own = cmp.Or(progressOf(o, name).Message, "rewriting objects")
+	case r.Phase == v1alpha1.RotationRetiring && awaitedPods(o) == "":
+		own = awaitedRemoval(o, name, r)
 	}
 	if isAsleep(o.Tenant) {
 		return "waiting for the tenant to wake from hibernation"
 	}
 	// All rotations share these gates, so that those that started together restart pods together.
 	return cmp.Or(own, awaitedCredentials(o), awaitedPods(o), awaitedHealth(o), awaitedCopies(o), awaitedPropagation(o))
+}
+
+// awaitedRemoval waits until the tenant no longer publishes a retired CA. Its admin must not be able to block a
+// rotation, so a refusal is only a warning.
+func awaitedRemoval(o Observed, name v1alpha1.Credential, r keyring.Rotation) string {
+	found := o.Function.Findings
+	if name != CA && name != FrontProxyCA || found.Started.After(r.Since) && (found.TrustCurrent || found.TrustError != "") {
+		return ""
+	}
+	return "removing the old CA from the tenant's ConfigMap kube-system/extension-apiserver-authentication"
 }
 
 func isAsleep(t *v1alpha1.TenantCluster) bool { return t.Spec.Hibernate || !t.Awake() }

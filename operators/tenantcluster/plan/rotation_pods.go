@@ -17,7 +17,7 @@ const (
 	// RotationAnnotationPrefix and the name of a CA or key form the annotation that shows which generations of
 	// it a pod was started with.
 	RotationAnnotationPrefix = "rotation.metapilot.io/"
-	// MountedLabel marks the Secrets that are derived from the keyring for pods.
+	// MountedLabel marks the Secrets that are derived from the keyring, a CA or the signing key for pods.
 	MountedLabel = "metapilot.io/derived-from-keyring"
 
 	encryptionVolume = "encryption-config"
@@ -43,7 +43,7 @@ func credentialsOfComponent(component string) []string {
 // rotationMark is the value of a pod's annotation for a CA or key; "" if there is to be none.
 func rotationMark(o Observed, name string) string {
 	if name == string(v1alpha1.CredentialEncryptionKey) {
-		if s := mountedSecrets(o)[encryptionVolume]; s != nil {
+		if s := mountedSecrets(o, latestRevision)[encryptionVolume]; s != nil {
 			return s.Name
 		}
 		return ""
@@ -95,9 +95,9 @@ func holdForRotation(o Observed, _ Config, component string) (bool, fault) {
 	return awaitsFirstKey || awaitsRotatedLeaves(o), fault{}
 }
 
-// mountedSecrets returns, by volume, the Secrets that are derived from the keyring. They are named after their content:
+// mountedSecrets returns, by volume, the Secrets with the keys that pods mount. They are named after their content:
 // a kubelet stops watching an immutable Secret, and would give a new pod the old content of one that was replaced.
-func mountedSecrets(o Observed) map[string]*corev1.Secret {
+func mountedSecrets(o Observed, at revision) map[string]*corev1.Secret {
 	all := map[string]*corev1.Secret{}
 	add := func(volume string, distinguishing []byte, data map[string][]byte) {
 		s := &corev1.Secret{
@@ -106,10 +106,13 @@ func mountedSecrets(o Observed) map[string]*corev1.Secret {
 		}
 		s.Labels[MountedLabel], all[volume] = "true", s
 	}
-	if data := o.Rotation.Signers[CA]; rotationOf(o, CA).Newest() != "" && usable(o, CA) {
+	byContent := func(name string) bool {
+		return usable(o, name) && len(o.Rotation.Signers[name]) > 0 && (at >= revisionSignersByContent || rotationOf(o, name).Newest() != "")
+	}
+	if data := o.Rotation.Signers[CA]; byContent(CA) {
 		add(CA, data[corev1.TLSCertKey], data)
 	}
-	if r := rotationOf(o, ServiceAccount); r.Newest() != "" && usable(o, ServiceAccount) {
+	if r := rotationOf(o, ServiceAccount); byContent(ServiceAccount) {
 		data := maps.Clone(o.Rotation.Signers[ServiceAccount])
 		data[publicKeysFile] = r.Trust(data[publicKeysFile])
 		add(ServiceAccount, data[publicKeysFile], data)
@@ -126,12 +129,12 @@ func encryptionFlags(o Observed, component string, f flags) {
 	}
 }
 
-func addRotationsToPod(o Observed, _ Config, component string, _ revision, t *corev1.PodTemplateSpec) error {
-	if keyringOf(o) == nil {
+func addRotationsToPod(o Observed, _ Config, component string, r revision, t *corev1.PodTemplateSpec) error {
+	if lacksKeyring(o) {
 		return nil
 	}
 	markRotations(o, component, t)
-	mounted := mountedSecrets(o)
+	mounted := mountedSecrets(o, r)
 	if component == APIServer && mounted[encryptionVolume] != nil {
 		t.Spec.Volumes = append(t.Spec.Volumes, corev1.Volume{Name: encryptionVolume, VolumeSource: corev1.VolumeSource{
 			Secret: &corev1.SecretVolumeSource{SecretName: encryptionVolume, DefaultMode: new(int32(0o440))},
@@ -150,10 +153,10 @@ func addRotationsToPod(o Observed, _ Config, component string, _ revision, t *co
 
 // rotationObjects keeps the Secrets that pods mount, and deletes those that no pod can need again.
 func rotationObjects(o Observed, _ Config) (wanted, unwanted []metav1.Object) {
-	if keyringOf(o) == nil {
+	if lacksKeyring(o) {
 		return nil, nil
 	}
-	mounted, inUse := mountedSecrets(o), map[string]bool{}
+	mounted, inUse := mountedSecrets(o, latestRevision), map[string]bool{}
 	for _, volume := range sortedKeys(mounted) {
 		wanted, inUse[mounted[volume].Name] = append(wanted, mounted[volume]), true
 	}

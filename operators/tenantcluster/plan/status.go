@@ -69,7 +69,8 @@ func conditionsOf(o Observed, p Plan, wrong fault) []metav1.Condition {
 		certificates(o, p), etcdHealthy(o), available(o), componentsHealthy(o), kubeconfigReady(o, p),
 		sizeApplied(o), rollingOut(o, p),
 	}
-	return slices.Concat(parts, proberAdmitted(o), summarize(o, parts, wrong))
+	parts = slices.Concat(parts, proberAdmitted(o), findingConditions(o), etcdFeaturesHealthy(o))
+	return append(parts, summarize(o, parts, wrong)...)
 }
 
 func certificates(o Observed, p Plan) metav1.Condition {
@@ -130,6 +131,9 @@ func available(o Observed) metav1.Condition {
 		return conditionFalse(v1alpha1.AvailableCondition, "APIServerNotReady", notReady(o, APIServer))
 	case o.Function.Fault != "":
 		return conditionFalse(v1alpha1.AvailableCondition, "CanaryFailed", o.Function.Fault)
+	case o.Function.Findings.CanaryRefused != "":
+		return conditionTrue(v1alpha1.AvailableCondition, "CanaryRefused", "the API serves requests; see the condition "+
+			v1alpha1.CanaryAdmittedCondition)
 	}
 	return conditionTrue(v1alpha1.AvailableCondition, "CanaryPassed", "the canary write, read and watch succeeded")
 }
@@ -141,6 +145,8 @@ func componentsHealthy(o Observed) metav1.Condition {
 	case !o.Function.Asked:
 		return conditionFalse(v1alpha1.ControlPlaneComponentsHealthyCondition, "NotAsked",
 			"cannot check the leader Leases because the tenant's API server is not ready")
+	case len(faults) > 0 && o.Function.Findings.LeasesBlocked != "":
+		return conditionFalse(v1alpha1.ControlPlaneComponentsHealthyCondition, v1alpha1.LeasesBlockedReason, describeBlockedLeases(o))
 	case len(faults) > 0:
 		var all []string
 		for _, component := range sortedKeys(faults) {

@@ -1,0 +1,58 @@
+// Package finding holds what the master-operator has found inside a tenant, besides whether its API works.
+package finding
+
+import (
+	"strings"
+	"time"
+)
+
+// Set is the input of the decisions about a tenant's findings.
+type Set struct {
+	// CanaryRefused is why the canary ConfigMap cannot be written although the API works.
+	CanaryRefused string
+	// Inspection is the last one that has finished.
+	Inspection
+	// Pending is true while another one runs.
+	Pending bool
+	// LastRestart is the API servers' last restart for their default roles.
+	LastRestart Restart
+}
+
+// Inspection is the result of the checks that are too expensive for every probe. What could not be checked is no finding.
+type Inspection struct {
+	// Started is zero if there has been no inspection since the API was last down, or since the operator started.
+	Started time.Time
+	// Denied lists the components that lack a default permission.
+	Denied []string
+	// PodsBlocked names the failing webhook that keeps a Deployment from getting a pod.
+	PodsBlocked string
+	// LeasesBlocked names the webhook or policy that keeps a leader from renewing its Lease.
+	LeasesBlocked string
+	// UnreachableIssuers are the OIDC issuers whose configuration an API server could not fetch.
+	UnreachableIssuers []string
+	// TrustCurrent is true if the tenant publishes no retired CA. TrustError is why one could not be removed.
+	TrustCurrent bool
+	TrustError   string
+}
+
+// RestartAnnotation on the API servers' pod template has a Restart. It is not part of the template's hash.
+const RestartAnnotation = "metapilot.io/default-roles-restored"
+
+// Restart is a rollout of the API servers, which restore the default roles and bindings when they start.
+type Restart struct {
+	// Cause is a digest of what was missing.
+	Cause string
+	At    time.Time
+}
+
+// String returns the value of RestartAnnotation.
+func (r Restart) String() string { return r.At.UTC().Format(time.RFC3339) + " " + r.Cause }
+
+// ParseRestart returns the zero value for invalid text.
+func ParseRestart(text string) Restart {
+	at, cause, _ := strings.Cut(text, " ")
+	if parsed, err := time.Parse(time.RFC3339, at); err == nil {
+		return Restart{cause, parsed}
+	}
+	return Restart{}
+}

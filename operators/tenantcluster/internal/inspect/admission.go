@@ -1,0 +1,141 @@
+package inspect
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
+	appsv1 "k8s.io/api/apps/v1"
+	coordinationv1 "k8s.io/api/coordination/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
+)
+
+const (
+	// slowLeaseWrite is a little below the 5 seconds after which a leader gives up a request for its Lease.
+	slowLeaseWrite = 4 * time.Second
+	maxNames       = 5
+	dryRunName     = "metapilot-dry-run"
+)
+
+// These match the API server's wording. The status code does not tell: a webhook may choose any.
+var (
+	failedWebhook = regexp.MustCompile(`failed calling webhook ("[^"]{1,253}")`)
+	denial        = regexp.MustCompile(`denied the request|denied request|exceeded quota|failed quota`)
+	dryRun        = []string{metav1.DryRunAll}
+)
+
+// IsRefusal reports whether admission or validation has rejected a write, which shows that the API works.
+func IsRefusal(err error) bool {
+	return err != nil && (denial.MatchString(err.Error()) || failedWebhook.MatchString(err.Error()) || apierrors.IsInvalid(err))
+}
+
+// podsBlocked creates a Deployment, a ReplicaSet and a pod as dry runs. A denial is no finding: it is the tenant's
+// policy at work, and other objects may comply.
+func (t Tenant) podsBlocked(ctx context.Context) string {
+	const namespace = metav1.NamespaceDefault
+	meta := metav1.ObjectMeta{Name: dryRunName, Labels: map[string]string{"app.kubernetes.io/name": dryRunName}}
+	template := corev1.PodTemplateSpec{ObjectMeta: meta, Spec: restrictedPod()}
+	selector, options := &metav1.LabelSelector{MatchLabels: meta.Labels}, metav1.CreateOptions{DryRun: dryRun}
+	_, err := t.API.CoreV1().Pods(namespace).Create(ctx, &corev1.Pod{ObjectMeta: meta, Spec: template.Spec}, options)
+	if blocked := describeFailedWebhook("pods", err); blocked != "" {
+		return blocked
+	}
+	_, err = t.API.AppsV1().Deployments(namespace).Create(ctx,
+		&appsv1.Deployment{ObjectMeta: meta, Spec: appsv1.DeploymentSpec{Selector: selector, Template: template}}, options)
+	if blocked := describeFailedWebhook("Deployments", err); blocked != "" {
+		return blocked
+	}
+	_, err = t.API.AppsV1().ReplicaSets(namespace).Create(ctx,
+		&appsv1.ReplicaSet{ObjectMeta: meta, Spec: appsv1.ReplicaSetSpec{Selector: selector, Template: template}}, options)
+	return describeFailedWebhook("ReplicaSets", err)
+}
+
+func restrictedPod() corev1.PodSpec {
+	return corev1.PodSpec{
+		SecurityContext: &corev1.PodSecurityContext{
+			RunAsNonRoot: new(true), SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault},
+		},
+		Containers: []corev1.Container{{Name: "none", Image: "none", SecurityContext: &corev1.SecurityContext{
+			AllowPrivilegeEscalation: new(false), Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
+		}}},
+	}
+}
+
+// describeFailedWebhook omits the cause, whose addresses and ports would change the status every time.
+func describeFailedWebhook(kind string, err error) string {
+	match := failedWebhook.FindStringSubmatch(fmt.Sprint(err))
+	if match == nil {
+		return ""
+	}
+	return fmt.Sprintf("the admission webhook %s fails for %s", match[1], kind)
+}
+
+// leasesBlocked writes the first stale Lease as a dry run.
+func (t Tenant) leasesBlocked(ctx context.Context) string {
+	if len(t.StaleLeases) == 0 {
+		return ""
+	}
+	leases, name := t.API.CoordinationV1().Leases(metav1.NamespaceSystem), t.StaleLeases[0]
+	lease, err := leases.Get(ctx, name, metav1.GetOptions{})
+	limited, cancel := context.WithTimeout(ctx, slowLeaseWrite)
+	defer cancel()
+	switch {
+	case apierrors.IsNotFound(err):
+		_, err = leases.Create(limited, &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{DryRun: dryRun})
+	case err == nil:
+		_, err = leases.Update(limited, lease, metav1.UpdateOptions{DryRun: dryRun})
+	}
+	switch {
+	case errors.Is(limited.Err(), context.DeadlineExceeded):
+		return t.slowLeaseWebhooks(ctx)
+	case err != nil && denial.MatchString(err.Error()):
+		return etcdpod.Truncate(err.Error())
+	}
+	return describeFailedWebhook("Leases", err)
+}
+
+func (t Tenant) slowLeaseWebhooks(ctx context.Context) string {
+	var names []string
+	add := func(name string, rules []admissionregistrationv1.RuleWithOperations) {
+		if len(names) < maxNames && slices.ContainsFunc(rules, matchesLeases) {
+			names = append(names, fmt.Sprintf("%q", name))
+		}
+	}
+	api := t.API.AdmissionregistrationV1()
+	// What has been found before an error is named all the same.
+	_ = tenantaccess.Each(ctx, api.MutatingWebhookConfigurations().List, metav1.ListOptions{},
+		func(c *admissionregistrationv1.MutatingWebhookConfiguration) error {
+			for i := range c.Webhooks {
+				add(c.Webhooks[i].Name, c.Webhooks[i].Rules)
+			}
+			return nil
+		})
+	_ = tenantaccess.Each(ctx, api.ValidatingWebhookConfigurations().List, metav1.ListOptions{},
+		func(c *admissionregistrationv1.ValidatingWebhookConfiguration) error {
+			for i := range c.Webhooks {
+				add(c.Webhooks[i].Name, c.Webhooks[i].Rules)
+			}
+			return nil
+		})
+	if len(names) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("writing a Lease takes over %s, and passes the admission webhook %s", slowLeaseWrite, strings.Join(names, ", "))
+}
+
+func matchesLeases(rule admissionregistrationv1.RuleWithOperations) bool {
+	hasAny := func(values []string, wanted ...string) bool {
+		return slices.ContainsFunc(values, func(v string) bool { return slices.Contains(wanted, v) })
+	}
+	return hasAny(rule.APIGroups, "*", coordinationv1.GroupName) && hasAny(rule.Resources, "*", "*/*", "leases", "leases/*")
+}

@@ -1,0 +1,70 @@
+package inspect
+
+import (
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	authenticationv1 "k8s.io/api/authentication/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/util/cert"
+
+	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+)
+
+// authenticationConfigMap is where aggregated API servers and controllers get the CAs that they trust.
+const authenticationConfigMap = "extension-apiserver-authentication"
+
+// unreachableIssuers has an expired token of each issuer reviewed. The API server rejects it without contacting the
+// issuer, and says so if it has never fetched the issuer's configuration.
+func (t Tenant) unreachableIssuers(ctx context.Context) []string {
+	return slices.DeleteFunc(slices.Clone(t.Issuers), func(issuer string) bool {
+		review := &authenticationv1.TokenReview{Spec: authenticationv1.TokenReviewSpec{Token: expiredToken(issuer)}}
+		review, err := t.API.AuthenticationV1().TokenReviews().Create(ctx, review, metav1.CreateOptions{})
+		return err != nil || !strings.Contains(review.Status.Error, "authenticator not initialized")
+	})
+}
+
+func expiredToken(issuer string) string {
+	claims, _ := json.Marshal(map[string]any{"iss": issuer, "exp": 1}) // Strings and numbers always encode.
+	encode := base64.RawURLEncoding.EncodeToString
+	return encode([]byte(`{"alg":"RS256"}`)) + "." + encode(claims) + "." + encode([]byte("none"))
+}
+
+// removeRetiredCAs is needed because API servers only add to the ConfigMap, and a restore brings an old one back. The
+// result is current only if there was nothing to remove: an API server that still trusts a CA adds it again at once.
+func (t Tenant) removeRetiredCAs(ctx context.Context) (current bool, refusal string) {
+	configMaps := t.API.CoreV1().ConfigMaps(metav1.NamespaceSystem)
+	published, err := configMaps.Get(ctx, authenticationConfigMap, metav1.GetOptions{})
+	if err != nil {
+		return apierrors.IsNotFound(err), ""
+	}
+	current = true
+	for key, trusted := range map[string][]byte{"client-ca-file": t.ClientCAs, "requestheader-client-ca-file": t.FrontProxyCAs} {
+		if hasOtherCAs([]byte(published.Data[key]), trusted) {
+			published.Data[key], current = string(trusted), false
+		}
+	}
+	if current {
+		return true, ""
+	}
+	if _, err := configMaps.Update(ctx, published, metav1.UpdateOptions{}); IsRefusal(err) {
+		return false, etcdpod.Truncate(err.Error())
+	}
+	return false, ""
+}
+
+// hasOtherCAs is false if either bundle is unknown.
+func hasOtherCAs(published, trusted []byte) bool {
+	have, _ := cert.ParseCertsPEM(published)
+	want, err := cert.ParseCertsPEM(trusted)
+	for _, ca := range have {
+		if err == nil && !slices.ContainsFunc(want, ca.Equal) {
+			return true
+		}
+	}
+	return false
+}

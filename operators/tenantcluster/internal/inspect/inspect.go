@@ -1,0 +1,45 @@
+// Package inspect finds what a tenant's admin may have broken without making the API unavailable: default permissions,
+// admission of pods and Leases, and OIDC issuers. It also removes retired CAs from what the tenant publishes.
+package inspect
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"k8s.io/client-go/kubernetes"
+
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/finding"
+)
+
+// timeout exceeds the longest timeout of an admission webhook, so that the API server gets to name it.
+const timeout = 40 * time.Second
+
+// Tenant is what to inspect.
+type Tenant struct {
+	// API has every permission, whatever the tenant's RBAC.
+	API kubernetes.Interface
+	// Own are the users and groups that Metapilot binds to roles, and RepairOwn restores those bindings.
+	Own       []Permission
+	RepairOwn func(context.Context) error
+	// StaleLeases are the names of the leader Leases in kube-system that are not being renewed.
+	StaleLeases []string
+	// Issuers are the OIDC issuers.
+	Issuers []string
+	// ClientCAs and FrontProxyCAs are the bundles that API servers are to trust.
+	ClientCAs, FrontProxyCAs []byte
+}
+
+// Run runs all checks at once. It leaves Started to the caller.
+func Run(ctx context.Context, t Tenant) (found finding.Inspection) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	var checks sync.WaitGroup
+	checks.Go(func() { found.Denied = t.deniedComponents(ctx) })
+	checks.Go(func() { found.PodsBlocked = t.podsBlocked(ctx) })
+	checks.Go(func() { found.LeasesBlocked = t.leasesBlocked(ctx) })
+	checks.Go(func() { found.UnreachableIssuers = t.unreachableIssuers(ctx) })
+	checks.Go(func() { found.TrustCurrent, found.TrustError = t.removeRetiredCAs(ctx) })
+	checks.Wait()
+	return found
+}

@@ -1,0 +1,147 @@
+package inspect
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
+	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes"
+
+	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/testenv"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/finding"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func await(t *testing.T, tenant Tenant, what string, holds func(finding.Inspection) bool) {
+	t.Helper()
+	var found finding.Inspection
+	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
+		if found = Run(t.Context(), tenant); holds(found) {
+			return
+		}
+	}
+	t.Fatalf("%s: found %+v", what, found)
+}
+
+// A real API server is the tenant.
+func TestInspection(t *testing.T) {
+	silent, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	must(t, err)
+	defer silent.Close()
+	address := "https://" + silent.Addr().String()
+	env := testenv.Start(t, testenv.Options{APIServer: map[string]string{"oidc-issuer-url": address, "oidc-client-id": "a"}})
+	env.Config.QPS = -1
+	tenant := Tenant{API: kubernetes.NewForConfigOrDie(env.Config), Issuers: []string{address, "https://unused.invalid"}}
+	await(t, tenant, "only the issuer is wrong with a new tenant", func(f finding.Inspection) bool {
+		return len(f.Denied) == 0 && f.PodsBlocked == "" && f.TrustCurrent && slices.Equal(f.UnreachableIssuers, []string{address})
+	})
+	t.Run("webhooks", func(t *testing.T) { testWebhooks(t, tenant, address) })
+	t.Run("retired CAs", func(t *testing.T) { testRetiredCAs(t, tenant) })
+	t.Run("own bindings", func(t *testing.T) { testOwnBindings(t, tenant) })
+	t.Run("default bindings", func(t *testing.T) { testDefaultBindings(t, tenant) })
+}
+
+func testWebhooks(t *testing.T, tenant Tenant, address string) {
+	hooks := tenant.API.AdmissionregistrationV1().ValidatingWebhookConfigurations()
+	tenant.StaleLeases = []string{"kube-scheduler"}
+	for _, test := range []struct {
+		resource string
+		policy   admissionregistrationv1.FailurePolicyType
+		timeout  int32
+		want     string
+	}{
+		{"pods", "Fail", 1, `the admission webhook "pods.example.org" fails for pods|`},
+		{"replicasets", "Fail", 1, `the admission webhook "replicasets.example.org" fails for ReplicaSets|`},
+		{"deployments", "Ignore", 1, "|"},
+		{"leases", "Fail", 1, `|the admission webhook "leases.example.org" fails for Leases`},
+		{"leases", "Ignore", 10, `|writing a Lease takes over 4s, and passes the admission webhook "leases.example.org"`},
+	} {
+		_, err := hooks.Create(t.Context(), &admissionregistrationv1.ValidatingWebhookConfiguration{
+			ObjectMeta: metav1.ObjectMeta{Name: "silent"},
+			Webhooks: []admissionregistrationv1.ValidatingWebhook{{
+				Name: test.resource + ".example.org", ClientConfig: admissionregistrationv1.WebhookClientConfig{URL: &address},
+				FailurePolicy: &test.policy, TimeoutSeconds: &test.timeout, AdmissionReviewVersions: []string{"v1"},
+				SideEffects: new(admissionregistrationv1.SideEffectClassNone),
+				Rules: []admissionregistrationv1.RuleWithOperations{{
+					Operations: []admissionregistrationv1.OperationType{"*"},
+					Rule:       admissionregistrationv1.Rule{APIGroups: []string{"*"}, APIVersions: []string{"*"}, Resources: []string{test.resource}},
+				}},
+			}},
+		}, metav1.CreateOptions{})
+		must(t, err)
+		await(t, tenant, test.want, func(f finding.Inspection) bool { return f.PodsBlocked+"|"+f.LeasesBlocked == test.want })
+		must(t, hooks.Delete(t.Context(), "silent", metav1.DeleteOptions{}))
+	}
+}
+
+func testRetiredCAs(t *testing.T, tenant Tenant) {
+	configMaps := tenant.API.CoreV1().ConfigMaps(metav1.NamespaceSystem)
+	published, err := configMaps.Get(t.Context(), authenticationConfigMap, metav1.GetOptions{})
+	must(t, err)
+	retired, err := pki.NewAuthority("retired", time.Now(), time.Hour)
+	must(t, err)
+	tenant.ClientCAs = []byte(published.Data["client-ca-file"])
+	published.Data["client-ca-file"] += string(retired.Cert)
+	_, err = configMaps.Update(t.Context(), published, metav1.UpdateOptions{})
+	must(t, err)
+	if Run(t.Context(), tenant).TrustCurrent {
+		t.Error("the retired CA was not found")
+	}
+	await(t, tenant, "the CA is removed", func(f finding.Inspection) bool { return f.TrustCurrent })
+	published, err = configMaps.Get(t.Context(), authenticationConfigMap, metav1.GetOptions{})
+	if must(t, err); published.Data["client-ca-file"] != string(tenant.ClientCAs) {
+		t.Errorf("the tenant publishes %s", published.Data["client-ca-file"])
+	}
+}
+
+func testOwnBindings(t *testing.T, tenant Tenant) {
+	tenant.Own = []Permission{{Component: "logs", User: "api", Action: "get nodes/proxy"}}
+	tenant.RepairOwn = func(context.Context) error { return nil }
+	await(t, tenant, "a repair without effect", func(f finding.Inspection) bool { return slices.Equal(f.Denied, []string{"logs"}) })
+	tenant.RepairOwn = func(ctx context.Context) error {
+		_, err := tenant.API.RbacV1().ClusterRoleBindings().Create(ctx, &rbacv1.ClusterRoleBinding{
+			ObjectMeta: metav1.ObjectMeta{Name: "api"}, Subjects: []rbacv1.Subject{{Kind: "User", Name: "api"}},
+			RoleRef: rbacv1.RoleRef{Kind: "ClusterRole", Name: "system:kubelet-api-admin"},
+		}, metav1.CreateOptions{})
+		return err
+	}
+	await(t, tenant, "a repair", func(f finding.Inspection) bool { return len(f.Denied) == 0 })
+}
+
+// testDefaultBindings also fails when a new Kubernetes version has a controller that is not checked.
+func testDefaultBindings(t *testing.T, tenant Tenant) {
+	notRun := []string{"route-controller", "service-controller", "selinux-warning-controller"}
+	want, bindings := []string{"kube-scheduler"}, tenant.API.RbacV1().ClusterRoleBindings()
+	all, err := bindings.List(t.Context(), metav1.ListOptions{})
+	must(t, err)
+	must(t, bindings.Delete(t.Context(), "system:volume-scheduler", metav1.DeleteOptions{}))
+	for _, b := range all.Items {
+		if name, found := strings.CutPrefix(b.Name, "system:controller:"); found && !slices.Contains(notRun, name) {
+			must(t, bindings.Delete(t.Context(), b.Name, metav1.DeleteOptions{}))
+			if name == "resource-claim-controller" { // It has not started.
+				continue
+			}
+			want = append(want, name)
+			_, err := tenant.API.CoreV1().ServiceAccounts(metav1.NamespaceSystem).Create(t.Context(),
+				&corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Name: name}}, metav1.CreateOptions{})
+			must(t, err)
+		}
+	}
+	slices.Sort(want)
+	await(t, tenant, fmt.Sprint(want), func(f finding.Inspection) bool { return slices.Equal(f.Denied, want) })
+}
