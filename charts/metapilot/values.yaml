@@ -41,6 +41,31 @@ priorityClass:
   # Its priority. Kubernetes does not allow changing it later.
   value: 1000000
 
+# An admission policy that limits what the author of a TenantCluster gets; see docs/operations/security.md.
+tenantPolicy:
+  # Install it. Existing tenants keep the values that they have.
+  enabled: false
+  # Groups whose members are not checked.
+  exemptGroups: []
+  # Allowed PriorityClasses.
+  priorityClasses: [metapilot-control-plane]
+  # Allowed RuntimeClasses.
+  runtimeClasses: []
+  # Keys of the taints that may be tolerated.
+  tolerations: [node.kubernetes.io/not-ready, node.kubernetes.io/unreachable]
+  # Registries, with an optional path, of images that run in the meta cluster, besides `tenantImages.repository`.
+  registries: []
+  # Allowed values of `spec.expose.type`.
+  exposeTypes: [ClusterIP, NodePort, LoadBalancer, TLSRoute, OpenShiftRoute]
+  # Gateways that routes may attach to, as `<namespace>/<name>`.
+  gateways: []
+  # Allowed presets.
+  presets: [S, M, L, XL]
+  # The largest CPU and memory of a container in `spec.sizing` or an override, and the largest volume of an etcd member.
+  max: {cpu: 16, memory: 64Gi, storage: 100Gi}
+  # Namespaces whose tenants' hostnames no new tenant may take, besides its own and `masterOperator.fleetNamespaces`.
+  namespaces: []
+
 # NodeGroup specs, by name; see docs/guides/node-groups.md.
 nodeGroups: {}
 
@@ -82,7 +107,7 @@ masterOperator:
   replicas: 2
   # Extra flags; see `master-operator --help`.
   args: []
-  # Measured memory usage: 143 MiB with 500 tenants.
+  # See docs/operations/capacity.md for the memory that a fleet needs.
   resources:
     requests: {cpu: 100m, memory: 160Mi}
     limits: {memory: 320Mi}
@@ -95,6 +120,12 @@ masterOperator:
   fleetNamespaces: []
   # Like `fleetNamespaces`, for all namespaces with the label `metapilot.io/fleet-namespace=true`.
   labeledFleetNamespaces: false
+  # Template of the namespace in which each tenant runs.
+  tenantNamespaces:
+    # Labels.
+    labels: {}
+    # `hard` of a ResourceQuota, such as `{requests.cpu: 64, requests.memory: 256Gi}`. It also bounds autoscaling.
+    quota: {}
   # Move tenants off nodes that are cordoned, or that cluster-autoscaler or Karpenter is emptying. Single API servers and
   # etcd members then always have a PodDisruptionBudget. See docs/guides/drain-nodes.md.
   followNodeDrains: false

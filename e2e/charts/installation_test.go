@@ -98,7 +98,7 @@ func (f installation) operatorConfig() *rest.Config {
 	return c
 }
 
-func (f installation) startOperator(scope secretscope.Scope) (stop func()) {
+func (f installation) startOperator(scope secretscope.Scope, options ...func(*plan.Config)) (stop func()) {
 	m, err := ctrl.NewManager(f.operatorConfig(), ctrl.Options{
 		Scheme: f.admin.Scheme(), Metrics: metricsserver.Options{BindAddress: "0"},
 		Cache:      cache.Options{ByObject: tenantcluster.Cached()},
@@ -109,9 +109,13 @@ func (f installation) startOperator(scope secretscope.Scope) (stop func()) {
 	m, err = secretscope.Wrap(m, scope)
 	f.must(err)
 	images := plan.Images{Repository: "registry.k8s.io"}
+	settings := plan.Config{Images: images}
+	for _, option := range options {
+		option(&settings)
+	}
 	f.must((&tenantcluster.Reconciler{
 		Client: m.GetClient(), Direct: m.GetAPIReader(), Recorder: m.GetEventRecorder(tenantcluster.Owner),
-		Clock: clock.RealClock{}, Config: plan.Config{Images: images}, Workers: 2,
+		Clock: clock.RealClock{}, Config: settings, Workers: 2,
 		Network: plan.MetaNetwork{SystemNamespace: systemNamespace},
 	}).SetupWithManager(m))
 	f.must((&tenantcluster.Sizer{Client: m.GetClient(), Clock: clock.RealClock{}, Workers: 2}).SetupWithManager(m))

@@ -21,6 +21,11 @@
 {{- if .labeledFleetNamespaces }}
 {{- $args = append $args "--labeled-fleet-namespaces=true" }}
 {{- end }}
+{{- range $kind, $pairs := dict "label" (dig "tenantNamespaces" "labels" dict .) "quota" (dig "tenantNamespaces" "quota" dict .) }}
+{{- range $key, $value := $pairs }}
+{{- $args = append $args (printf "--tenant-namespace-%s=%s=%v" $kind $key $value) }}
+{{- end }}
+{{- end }}
 {{- if .followNodeDrains }}
 {{- $args = append $args "--follow-node-drains=true" }}
 {{- end }}
@@ -73,6 +78,9 @@ rules:
 # For dry runs of replacement pods, the preflight pod that tries a new image of etcd, and the pods of restores.
 - {apiGroups: [""], resources: [pods], verbs: [create]}
 - {apiGroups: [""], resources: [resourcequotas, limitranges], verbs: [get, list, watch]}
+- {apiGroups: [""], resources: [resourcequotas], resourceNames: [metapilot-template], verbs: [create, update, patch, delete]}
+# To hibernate with the pod template that was last ready.
+- {apiGroups: [apps], resources: [replicasets], verbs: [get]}
 # A StatefulSet reports rejected pods only in events.
 - {apiGroups: [""], resources: [events], verbs: [list]}
 - {apiGroups: [""], resources: [pods/resize], verbs: [patch]}

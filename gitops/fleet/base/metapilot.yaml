@@ -25,5 +25,9 @@ spec:
   upgrade: {remediation: {retries: 1}} # roll back, then retry once
   values:
     images: {repository: registry.example.org/metapilot}
-    masterOperator: {labeledFleetNamespaces: true} # Secrets only in the namespaces of cells and tenants
+    masterOperator:
+      labeledFleetNamespaces: true # Secrets only in the namespaces of cells and tenants
+      tenantNamespaces: # for each tenant; it also bounds autoscaling
+        quota: {requests.cpu: 128, requests.memory: 512Gi, requests.storage: 1Ti}
+    tenantPolicy: {enabled: true} # limits tenants' priority, tolerations, registries, Gateways and sizes
     monitoring: {secureMetrics: true}

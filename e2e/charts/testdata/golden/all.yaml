@@ -542,6 +542,9 @@ rules:
 # For dry runs of replacement pods, the preflight pod that tries a new image of etcd, and the pods of restores.
 - {apiGroups: [""], resources: [pods], verbs: [create]}
 - {apiGroups: [""], resources: [resourcequotas, limitranges], verbs: [get, list, watch]}
+- {apiGroups: [""], resources: [resourcequotas], resourceNames: [metapilot-template], verbs: [create, update, patch, delete]}
+# To hibernate with the pod template that was last ready.
+- {apiGroups: [apps], resources: [replicasets], verbs: [get]}
 # A StatefulSet reports rejected pods only in events.
 - {apiGroups: [""], resources: [events], verbs: [list]}
 - {apiGroups: [""], resources: [pods/resize], verbs: [patch]}
@@ -1383,6 +1386,9 @@ spec:
           - --image-pull-secret=metapilot-system/mirror
           - --fleet-namespaces=eu-1,eu-2
           - --labeled-fleet-namespaces=true
+          - --tenant-namespace-label=team=platform
+          - --tenant-namespace-quota=requests.cpu=64
+          - --tenant-namespace-quota=requests.memory=256Gi
           - --follow-node-drains=true
           - --metrics-secure=true
           - --metrics-cert-dir=/etc/metapilot/metrics
@@ -2346,6 +2352,139 @@ spec:
     message: the master-operator may not lower the Pod Security level of a namespace
     reason: Forbidden
 ---
+# The master-operator acts on a TenantCluster with its own permissions. A value that an object already has stays allowed.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: tenants.metapilot.io
+  labels:
+    app.kubernetes.io/name: master-operator
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - {apiGroups: [metapilot.io], apiVersions: [v1alpha1], resources: [tenantclusters], operations: [CREATE, UPDATE]}
+  matchConditions:
+  - {name: not-exempt, expression: "!(request.userInfo.username in [\"system:serviceaccount:metapilot-system:master-operator\",\"system:serviceaccount:metapilot-system:cluster-scaler\"]) \u0026\u0026 !request.userInfo.?groups.orValue([]).exists(g, g in [])"}
+  variables:
+  - {name: old, expression: "oldObject == null ? dyn({'spec': {}}) : dyn(oldObject)"}
+  - {name: placement, expression: "object.spec.?placement.orValue({})"}
+  - {name: oldPlacement, expression: "variables.old.spec.?placement.orValue({})"}
+  - {name: images, expression: "[object.spec.?imageRepository, object.spec.?etcd.?image, object.spec.?apiServer.?image, object.spec.?scheduler.?image,\nobject.spec.?controllerManager.?image, object.spec.?workers.?konnectivity.?serverImage].map(i, i.orValue(''))"}
+  - {name: oldImages, expression: "[variables.old.spec.?imageRepository, variables.old.spec.?etcd.?image, variables.old.spec.?apiServer.?image, variables.old.spec.?scheduler.?image,\nvariables.old.spec.?controllerManager.?image, variables.old.spec.?workers.?konnectivity.?serverImage].map(i, i.orValue(''))"}
+  - {name: sizes, expression: "[object.spec.?sizing.orValue({})].map(s, s.filter(k, k != 'auxiliary').map(k, s[k]) +\ns.?auxiliary.orValue({}).map(k, s.auxiliary[k]))[0].map(c, c.?resources.orValue({}))"}
+  - {name: oldSizes, expression: "[variables.old.spec.?sizing.orValue({})].map(s, s.filter(k, k != 'auxiliary').map(k, s[k]) +\ns.?auxiliary.orValue({}).map(k, s.auxiliary[k]))[0].map(c, c.?resources.orValue({}))"}
+  - {name: route, expression: "object.spec.expose.?route.orValue({})"}
+  - {name: oldRoute, expression: "variables.old.spec.?expose.?route.orValue({})"}
+  validations:
+  - expression: >-
+      !has(variables.placement.priorityClassName) || variables.placement.priorityClassName in ["metapilot-control-plane"] ||
+      variables.placement.?priorityClassName == variables.oldPlacement.?priorityClassName
+    message: "spec.placement.priorityClassName is not allowed; the chart's tenantPolicy.priorityClasses has [metapilot-control-plane]"
+    reason: Forbidden
+  - expression: >-
+      !has(variables.placement.runtimeClassName) || variables.placement.runtimeClassName in [] ||
+      variables.placement.?runtimeClassName == variables.oldPlacement.?runtimeClassName
+    message: "spec.placement.runtimeClassName is not allowed; the chart's tenantPolicy.runtimeClasses has []"
+    reason: Forbidden
+  - expression: >-
+      variables.placement.?tolerations.orValue([]).all(t,
+      t.?key.orValue('') in ["node.kubernetes.io/not-ready","node.kubernetes.io/unreachable"] || t in variables.oldPlacement.?tolerations.orValue([]))
+    message: "spec.placement.tolerations has a key that is not allowed; the chart's tenantPolicy.tolerations has [node.kubernetes.io/not-ready node.kubernetes.io/unreachable]"
+    reason: Forbidden
+  - expression: >-
+      variables.images.all(i, i == '' || i in variables.oldImages ||
+      [].exists(r, i == r || i.startsWith(r + '/')))
+    message: "an image or spec.imageRepository is not from an allowed registry; the chart's tenantPolicy.registries allows []"
+    reason: Forbidden
+  - expression: >-
+      oldObject != null || object.spec.expose.type in ["ClusterIP","NodePort","LoadBalancer","TLSRoute","OpenShiftRoute"]
+    message: "spec.expose.type is not allowed; the chart's tenantPolicy.exposeTypes has [ClusterIP NodePort LoadBalancer TLSRoute OpenShiftRoute]"
+    reason: Forbidden
+  - expression: >-
+      !has(variables.route.gateway) || variables.route.?gateway == variables.oldRoute.?gateway ||
+      variables.route.gateway.?namespace.orValue(request.namespace) + '/' + variables.route.gateway.name in ["edge/public"]
+    message: "spec.expose.route.gateway is not allowed; the chart's tenantPolicy.gateways has [edge/public]"
+    reason: Forbidden
+  - expression: "oldObject == null || variables.route.?tunnelHostname == variables.oldRoute.?tunnelHostname"
+    message: spec.expose.route.tunnelHostname is checked against other tenants' hostnames only at creation, so only the chart's tenantPolicy.exemptGroups can change it
+    reason: Forbidden
+  - expression: >-
+      object.spec.?preset.orValue('S') in ["S","M","L","XL"] ||
+      oldObject != null && object.spec.?preset == oldObject.spec.?preset
+    message: "spec.preset is not allowed; the chart's tenantPolicy.presets has [S M L XL]"
+    reason: Forbidden
+  - expression: >-
+      variables.sizes.all(s, s in variables.oldSizes || s.all(kind, s[kind].all(r,
+      !quantity(string(s[kind][r])).isGreaterThan(quantity({"cpu":"16","memory":"64Gi"}[r])))))
+    message: "spec.sizing exceeds the chart's tenantPolicy.max of 16 CPUs and 64Gi of memory"
+    reason: Forbidden
+  - expression: >-
+      object.spec.?etcd.?storage.?size == variables.old.spec.?etcd.?storage.?size ||
+      !quantity(string(object.spec.?etcd.?storage.?size.orValue('0'))).isGreaterThan(quantity("100Gi"))
+    message: "spec.etcd.storage.size exceeds the chart's tenantPolicy.max.storage of 100Gi"
+    reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: overrides.metapilot.io
+  labels:
+    app.kubernetes.io/name: master-operator
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - {apiGroups: [metapilot.io], apiVersions: [v1alpha1], resources: [clusterscalers], operations: [CREATE, UPDATE]}
+  matchConditions:
+  - {name: not-exempt, expression: "!(request.userInfo.username in [\"system:serviceaccount:metapilot-system:master-operator\",\"system:serviceaccount:metapilot-system:cluster-scaler\"]) \u0026\u0026 !request.userInfo.?groups.orValue([]).exists(g, g in [])"}
+  - {name: of-a-tenant, expression: "size(object.?spec.?workloads.orValue([])) == 0"}
+  validations:
+  - expression: >-
+      object.?spec.?overrides.orValue([]).all(o, oldObject != null && o in oldObject.?spec.?overrides.orValue([]) ||
+      ['cpu', 'memory'].all(r, !quantity(string(o[?r].orValue('0'))).isGreaterThan(quantity({"cpu":"16","memory":"64Gi"}[r]))))
+    message: "an override exceeds the chart's tenantPolicy.max of 16 CPUs and 64Gi of memory"
+    reason: Forbidden
+---
+# It compares with every tenant of a namespace, which is too slow for updates. It fails open, because API servers take
+# up to 30 seconds to find a new CRD as a parameter.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: hostnames.metapilot.io
+  labels:
+    app.kubernetes.io/name: master-operator
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+spec:
+  failurePolicy: Ignore
+  paramKind: {apiVersion: metapilot.io/v1alpha1, kind: TenantCluster}
+  matchConstraints:
+    resourceRules:
+    - {apiGroups: [metapilot.io], apiVersions: [v1alpha1], resources: [tenantclusters], operations: [CREATE]}
+  matchConditions:
+  - {name: not-exempt, expression: "!(request.userInfo.username in [\"system:serviceaccount:metapilot-system:master-operator\",\"system:serviceaccount:metapilot-system:cluster-scaler\"]) \u0026\u0026 !request.userInfo.?groups.orValue([]).exists(g, g in [])"}
+  variables:
+  - {name: own, expression: "[object.spec.expose].filter(e, has(e.hostname) \u0026\u0026 e.type in ['LoadBalancer', 'TLSRoute', 'OpenShiftRoute']).map(e, e.hostname) +\n[object.spec.expose].filter(e, e.type in ['TLSRoute', 'OpenShiftRoute']).map(e, e.?route.?tunnelHostname.orValue('konnectivity-' + e.hostname))"}
+  - {name: other, expression: "[params.spec.expose].filter(e, has(e.hostname) \u0026\u0026 e.type in ['LoadBalancer', 'TLSRoute', 'OpenShiftRoute']).map(e, e.hostname) +\n[params.spec.expose].filter(e, e.type in ['TLSRoute', 'OpenShiftRoute']).map(e, e.?route.?tunnelHostname.orValue('konnectivity-' + e.hostname))"}
+  validations:
+  - expression: >-
+      params.metadata.namespace == request.namespace && params.metadata.name == object.metadata.name ||
+      variables.own.all(h, !(h in variables.other))
+    messageExpression: "'another tenant has the hostname ' + variables.own.filter(h, h in variables.other)[0] + '; choose another in spec.expose'"
+    message: another tenant has this hostname; choose another in spec.expose
+    reason: Forbidden
+---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
@@ -2358,4 +2497,92 @@ metadata:
     helm.sh/chart: metapilot-0.1.0
 spec:
   policyName: operator-scope.metapilot.io
+  validationActions: [Deny]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: tenants.metapilot.io
+  labels:
+    app.kubernetes.io/name: master-operator
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+spec:
+  policyName: tenants.metapilot.io
+  validationActions: [Deny]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: overrides.metapilot.io
+  labels:
+    app.kubernetes.io/name: master-operator
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+spec:
+  policyName: overrides.metapilot.io
+  validationActions: [Deny]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: hostnames.metapilot.io
+  labels:
+    app.kubernetes.io/name: master-operator
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+spec:
+  policyName: hostnames.metapilot.io
+  paramRef: {selector: {}, parameterNotFoundAction: Allow}
+  validationActions: [Deny]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: eu-1.hostnames.metapilot.io
+  labels:
+    app.kubernetes.io/name: master-operator
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+spec:
+  policyName: hostnames.metapilot.io
+  paramRef: {namespace: "eu-1", selector: {}, parameterNotFoundAction: Allow}
+  validationActions: [Deny]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: eu-2.hostnames.metapilot.io
+  labels:
+    app.kubernetes.io/name: master-operator
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+spec:
+  policyName: hostnames.metapilot.io
+  paramRef: {namespace: "eu-2", selector: {}, parameterNotFoundAction: Allow}
+  validationActions: [Deny]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: eu-3.hostnames.metapilot.io
+  labels:
+    app.kubernetes.io/name: master-operator
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+spec:
+  policyName: hostnames.metapilot.io
+  paramRef: {namespace: "eu-3", selector: {}, parameterNotFoundAction: Allow}
   validationActions: [Deny]

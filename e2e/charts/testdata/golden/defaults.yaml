@@ -303,6 +303,9 @@ rules:
 # For dry runs of replacement pods, the preflight pod that tries a new image of etcd, and the pods of restores.
 - {apiGroups: [""], resources: [pods], verbs: [create]}
 - {apiGroups: [""], resources: [resourcequotas, limitranges], verbs: [get, list, watch]}
+- {apiGroups: [""], resources: [resourcequotas], resourceNames: [metapilot-template], verbs: [create, update, patch, delete]}
+# To hibernate with the pod template that was last ready.
+- {apiGroups: [apps], resources: [replicasets], verbs: [get]}
 # A StatefulSet reports rejected pods only in events.
 - {apiGroups: [""], resources: [events], verbs: [list]}
 - {apiGroups: [""], resources: [pods/resize], verbs: [patch]}

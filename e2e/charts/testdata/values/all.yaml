@@ -6,7 +6,9 @@ pods:
 networkPolicy:
   from: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]
 monitoring: {secureMetrics: true, certSecret: metrics, serviceMonitors: true, alerts: true, dashboards: true, labels: {release: prometheus}}
+tenantPolicy: {enabled: true, gateways: [edge/public], namespaces: [eu-3]}
 masterOperator:
+  tenantNamespaces: {labels: {team: platform}, quota: {requests.cpu: 64, requests.memory: 256Gi}}
   fleetNamespaces: [eu-1, eu-2]
   followNodeDrains: true
   labeledFleetNamespaces: true
