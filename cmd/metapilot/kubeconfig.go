@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -18,21 +19,24 @@ import (
 
 func kubeconfigCommand(o *options) *cobra.Command {
 	var output string
+	var identity userOptions
 	cmd := &cobra.Command{
 		Use:   "kubeconfig TENANT",
-		Short: "Print the admin kubeconfig of a tenant",
+		Short: "Print a kubeconfig for a tenant: the admin's, a user's, or one that logs in by OIDC",
+		Long: `Print a kubeconfig for a tenant: the admin's, a user's, or one that logs in by OIDC.
+
+With --user, the tenant signs a certificate for a new key. It cannot be revoked, so keep --ttl
+short. With --oidc, the kubeconfig holds no secret, and all users can share it. Neither grants any
+permission: bind roles to the user or a group in the tenant.`,
 		Example: `  metapilot kubeconfig demo -n fleet > demo.kubeconfig
-  kubectl --kubeconfig demo.kubeconfig get namespaces`,
+  metapilot kubeconfig demo -n fleet --user ci --group deployers --ttl 1h > ci.kubeconfig
+  metapilot kubeconfig demo -n fleet --oidc --oidc-scope groups > team.kubeconfig`,
 		Args: exactArgs("TENANT"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if output != "yaml" && output != "json" {
 				return fmt.Errorf("invalid --output %q: must be one of json, yaml", output)
 			}
-			c, namespace, err := o.connect()
-			if err != nil {
-				return err
-			}
-			raw, err := readKubeconfig(cmd.Context(), c, namespace, args[0])
+			raw, err := o.tenantKubeconfig(cmd, args[0], &identity)
 			if err != nil {
 				return err
 			}
@@ -47,7 +51,23 @@ func kubeconfigCommand(o *options) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVarP(&output, "output", "o", "yaml", "Output format: json, yaml.")
+	identity.register(cmd.Flags())
 	return cmd
+}
+
+func (o *options) tenantKubeconfig(cmd *cobra.Command, tenant string, identity *userOptions) ([]byte, error) {
+	if err := identity.check(cmd.Flags()); err != nil {
+		return nil, err
+	}
+	c, namespace, err := o.connect()
+	if err != nil {
+		return nil, err
+	}
+	admin, err := readKubeconfig(cmd.Context(), c, namespace, tenant)
+	if err != nil || identity.user == "" && !identity.oidc {
+		return admin, err
+	}
+	return identity.kubeconfig(cmd, o, c, client.ObjectKey{Namespace: namespace, Name: tenant}, admin)
 }
 
 func readKubeconfig(ctx context.Context, c client.Client, namespace, tenant string) ([]byte, error) {
@@ -63,5 +83,6 @@ func readKubeconfig(ctx context.Context, c client.Client, namespace, tenant stri
 	case err != nil:
 		return nil, fmt.Errorf("reading TenantCluster %s/%s: %w", namespace, tenant, err)
 	}
-	return nil, fmt.Errorf("tenant %s has no kubeconfig yet: %s", tenant, tenantMessage(&tc))
+	return nil, fmt.Errorf("tenant %s has no kubeconfig yet: %s", tenant,
+		cmp.Or(tenantMessage(&tc), "its Secret "+plan.KubeconfigSecret(tenant)+" is missing, and the master-operator will write it again"))
 }
