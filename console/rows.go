@@ -1,7 +1,6 @@
 package console
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -15,8 +14,8 @@ import (
 )
 
 const (
-	// killWindow is how long an OOM kill is counted, and killAttention how long it puts a tenant among the warnings.
-	killWindow, killAttention = 24 * time.Hour, time.Hour
+	// killWindow is how long an OOM kill is counted.
+	killWindow = 24 * time.Hour
 	// Rows are rebuilt at most every minRowAge, and at least every maxRowAge, because headlines depend on the time.
 	minRowAge, maxRowAge = 250 * time.Millisecond, 10 * time.Second
 )
@@ -132,23 +131,10 @@ func (r *row) request(size v1alpha1.Size, replicas int32) {
 	r.Memory += requests.Memory * int64(replicas)
 }
 
-// countKills also raises the headline for a recent kill. Even one that was handled is news to whoever is on call.
 func (r *row) countKills(c *v1alpha1.ScaledComponent, now time.Time) {
-	for _, kill := range slices.Backward(c.Kills) {
-		age := now.Sub(kill.Time.Time)
-		if !kill.OOMKilled() || age > killWindow {
-			continue
-		}
-		r.Kills++
-		if age < killAttention && r.Headline.Severity < explain.Warning {
-			reason := r.Headline.Summary
-			if r.Headline.Severity != explain.InProgress {
-				reason = c.Says
-			}
-			r.Headline = headline{
-				Severity: explain.Warning, Reason: reason,
-				Summary: fmt.Sprintf("OOM kill: %s, %s ago", c.Name, explain.FormatAge(kill.Time.Time, now)),
-			}
+	for _, kill := range c.Kills {
+		if kill.OOMKilled() && now.Sub(kill.Time.Time) <= killWindow {
+			r.Kills++
 		}
 	}
 }

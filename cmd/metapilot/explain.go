@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -57,7 +58,10 @@ func dataOf(e *explain.Explanation) explanationData {
 	h := e.Headline()
 	d := explanationData{
 		Summary: h.Summary, Reason: h.Reason, Change: h.Change, Remedy: h.Remedy, Warnings: e.Warnings,
-		Scaler: withKind(e.Scaler), Records: newList(e.Records).Items,
+		Records: newList(e.Records).Items,
+	}
+	if e.Scaler != nil {
+		d.Scaler = withKind(e.Scaler)
 	}
 	if e.Tenant != nil {
 		d.Tenant = withKind(e.Tenant)
@@ -67,6 +71,12 @@ func dataOf(e *explain.Explanation) explanationData {
 
 func readExplanation(ctx context.Context, c client.Client, namespace, name, systemNamespace string) (*explain.Explanation, error) {
 	cs, err := findScaler(ctx, c, namespace, name)
+	if errors.Is(err, errNoScaler) {
+		tc := &v1alpha1.TenantCluster{}
+		if c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, tc) == nil {
+			return &explain.Explanation{Tenant: tc, Now: time.Now()}, nil
+		}
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -86,6 +96,8 @@ func readExplanation(ctx context.Context, c client.Client, namespace, name, syst
 	return e, nil
 }
 
+var errNoScaler = errors.New("no ClusterScaler")
+
 // findScaler returns the ClusterScaler of the named tenant, or else the named ClusterScaler of plain workloads.
 func findScaler(ctx context.Context, c client.Client, namespace, name string) (found *v1alpha1.ClusterScaler, err error) {
 	var list v1alpha1.ClusterScalerList
@@ -97,8 +109,8 @@ func findScaler(ctx context.Context, c client.Client, namespace, name string) (f
 		}
 	})
 	if err == nil && found == nil {
-		err = fmt.Errorf("no ClusterScaler in namespace %s manages %s; check the name and -n, "+
-			"or enable autoscaling by creating a ClusterScaler with the tenant's name", namespace, name)
+		err = fmt.Errorf("%w in namespace %s manages %s; check the name and -n, "+
+			"or enable autoscaling by creating a ClusterScaler with the tenant's name", errNoScaler, namespace, name)
 	}
 	return found, err
 }

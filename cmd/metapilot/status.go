@@ -14,6 +14,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/scaler/explain"
 )
 
 func statusCommand(o *options) *cobra.Command {
@@ -23,7 +24,8 @@ func statusCommand(o *options) *cobra.Command {
 		Long: `List tenants with their readiness and usage, or show the pods and conditions of one.
 
 ETCD is the number of ready etcd members. REQUESTS and USAGE are CPU and memory, summed over the
-control plane's pods. USAGE needs the metrics API. JSON and YAML output has the TenantClusters.`,
+control plane's pods. USAGE needs the metrics API. STATUS is the first line of metapilot explain.
+JSON and YAML output has the TenantClusters.`,
 		Example: `  # List the tenants of all namespaces
   metapilot status -A
 
@@ -50,7 +52,7 @@ func (o *options) status(cmd *cobra.Command, args []string) (result, error) {
 	}
 	if len(args) == 0 {
 		tenants = slices.DeleteFunc(tenants, func(tc v1alpha1.TenantCluster) bool { return !o.selects(tc.Labels) })
-		return tenantsResult(cmd.Context(), c, namespace, tenants)
+		return o.tenantsResult(cmd.Context(), c, namespace, tenants)
 	}
 	i := slices.IndexFunc(tenants, func(tc v1alpha1.TenantCluster) bool { return tc.Name == args[0] })
 	if i < 0 {
@@ -58,7 +60,8 @@ func (o *options) status(cmd *cobra.Command, args []string) (result, error) {
 	}
 	tc := &tenants[i]
 	pods, err := readPods(cmd.Context(), c, tc)
-	return result{data: withKind(tc), text: func(out *render.Text) { writeTenant(out, tc, pods) }}, err
+	verdict := o.readVerdicts(cmd.Context(), c, tc.Namespace, tenants[i:i+1]).of(tc)
+	return result{data: withKind(tc), text: func(out *render.Text) { writeTenant(out, tc, verdict, pods) }}, err
 }
 
 func tenantNotFound(namespace, name string) error {
@@ -71,7 +74,10 @@ func listTenants(ctx context.Context, c client.Client, namespace string) (tenant
 	return tenants, err
 }
 
-func tenantsResult(ctx context.Context, c client.Client, namespace string, tenants []v1alpha1.TenantCluster) (result, error) {
+func (o *options) tenantsResult(
+	ctx context.Context, c client.Client, namespace string, tenants []v1alpha1.TenantCluster,
+) (result, error) {
+	verdicts := o.readVerdicts(ctx, c, namespace, tenants)
 	table := render.Table{
 		Empty: "No tenants found " + inNamespace(namespace) + ".",
 		Columns: []render.Column{
@@ -95,15 +101,16 @@ func tenantsResult(ctx context.Context, c client.Client, namespace string, tenan
 			ready = condition.Status
 		}
 		table.Add(tc.Namespace+"/"+tc.Name, tc.Status.Version, string(ready), tc.Status.Etcd.ReadyMembers,
-			requests.String(), usage.String(), formatAge(tc.CreationTimestamp.Time, time.Now()), tenantMessage(tc))
+			requests.String(), usage.String(), formatAge(tc.CreationTimestamp.Time, time.Now()), verdicts.line(tc))
 	}
 	return result{data: newList(tenants), text: func(out *render.Text) { out.Table("", &table) }}, nil
 }
 
-func writeTenant(out *render.Text, tc *v1alpha1.TenantCluster, pods []podSummary) {
+func writeTenant(out *render.Text, tc *v1alpha1.TenantCluster, verdict *explain.Headline, pods []podSummary) {
 	now := time.Now()
 	out.Fields("", field("Tenant", tc.Namespace+"/"+tc.Name), field("Version", tc.Status.Version),
-		field("Pod namespace", tc.Status.Namespace))
+		field("Pod namespace", tc.Status.Namespace), field("Status", verdict.Summary), field("Reason", verdict.Reason),
+		field("Remedy", verdict.Remedy))
 	podTable := render.Table{Empty: "No pods found.", Columns: []render.Column{
 		column("Pod"), column("Ready"), column("Restarts"), column("Requests"), column("Mem limit"), column("Usage"),
 		column("Age"), wideColumn("Node"),

@@ -16,6 +16,9 @@ func (e *Explanation) Write(out *render.Text) {
 	h := e.Headline()
 	out.Linef("%s", h.Summary)
 	out.Fields("  ", field("Reason", h.Reason), field("Change", h.Change), field("Remedy", h.Remedy))
+	if e.Scaler == nil {
+		return
+	}
 	out.Blank()
 	out.Fields("", e.scalerFields()...)
 	gateway := e.gatewayFields()

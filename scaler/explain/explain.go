@@ -17,7 +17,7 @@ import (
 
 // Explanation holds the objects that describe one tenant. Its methods do not modify them.
 type Explanation struct {
-	Scaler   *v1alpha1.ClusterScaler  // Only Headline accepts nil, for a tenant without autoscaling.
+	Scaler   *v1alpha1.ClusterScaler  // Only Headline and Write accept nil, for a tenant without autoscaling.
 	Tenant   *v1alpha1.TenantCluster  // Nil for plain workloads, or if it cannot be read.
 	Records  []v1alpha1.ScalingRecord // Newest first.
 	Downtime time.Duration            // Of the cluster-scaler; zero if it is running.

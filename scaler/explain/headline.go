@@ -64,15 +64,20 @@ func (e *Explanation) Headline() *Headline {
 // checks returns the checks in the order in which their findings take precedence.
 func (e *Explanation) checks() []check {
 	if e.Scaler == nil {
-		return []check{{Critical, e.tenantStalled}, {Info, e.hibernated}, {Critical, e.tenantNotReady}, {Info, notAutoscaled}}
+		return []check{
+			{Critical, e.tenantStalled}, {Info, e.hibernated}, {Critical, e.tenantNotReady}, {Warning, e.tenantWarning(lastingWarnings)},
+			{InProgress, e.tenantNotReconciled}, {InProgress, e.tenantInProgress}, {Warning, e.tenantWarning(passingWarnings)},
+			{Info, notAutoscaled},
+		}
 	}
 	return []check{
 		{Critical, e.controllerDown}, {Critical, e.rescueStalled}, {Critical, e.tenantStalled}, {Info, e.hibernated},
 		{Critical, e.tenantNotReady}, {Critical, e.probeFailing},
 		{Warning, e.scalerStalled}, {Warning, e.scalerFailing}, {Warning, e.eachComponent(e.scaleUpBlocked)},
-		{InProgress, e.inProgress}, {InProgress, e.eachComponent(resizePending)},
+		{Warning, e.tenantWarning(lastingWarnings)}, e.recentKill(InProgress),
+		{InProgress, e.inProgress}, {InProgress, e.eachComponent(resizePending)}, {Warning, e.tenantWarning(passingWarnings)},
 		{Warning, e.listStorm}, {Warning, e.degraded}, {Warning, e.eachComponent(needsManualFix)},
-		{Warning, e.eachComponent(e.scaleUpCapped)},
+		{Warning, e.eachComponent(e.scaleUpCapped)}, e.recentKill(Warning), e.recentKill(Info),
 		{Info, e.eachComponent(e.overrideActive)}, {Info, e.paused}, {Info, e.eachComponent(e.requestQueued)},
 		{Info, e.eachComponent(e.scaleDownBlocked)}, {Info, e.eachComponent(e.restartBlocked)},
 	}
@@ -194,8 +199,8 @@ func (e *Explanation) inProgress() *Headline {
 	if c := TrueCondition(e.Scaler.Status.Conditions, v1alpha1.ReconcilingCondition); c != nil {
 		return conditionHeadline("In progress: the ClusterScaler is reconciling", c)
 	}
-	if c := TrueCondition(e.tenantConditions(), v1alpha1.ReconcilingCondition); c != nil {
-		return conditionHeadline("In progress: the TenantCluster is reconciling", c)
+	if h := e.tenantInProgress(); h != nil {
+		return h
 	}
 	if e.Scaler.Status.ObservedGeneration != e.Scaler.Generation {
 		return &Headline{Summary: "In progress: the ClusterScaler's latest spec has not been reconciled yet"}

@@ -1,0 +1,93 @@
+package explain
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/model"
+	"github.com/metapilot/metapilot/scaler/plan"
+)
+
+// killAttention is how long an OOM kill is a tenant's headline.
+const killAttention = time.Hour
+
+// warning is a condition that may be false while a tenant is Ready.
+type warning struct {
+	condition, summary string
+	reasons            []string // If empty, any reason counts.
+}
+
+// lastingWarnings are not explained by a change in progress, as passingWarnings may be.
+var (
+	lastingWarnings = []warning{
+		{condition: v1alpha1.EtcdFeaturesHealthyCondition, summary: "an etcd backup or inspection is failing"},
+		{condition: v1alpha1.RetiredCAsRemovedCondition, summary: "a retired CA is still trusted"},
+		{condition: v1alpha1.IssuersReachableCondition, summary: "an OIDC issuer is unreachable"},
+		{v1alpha1.AddonsReadyCondition, "add-ons are failing", []string{"AddonFailed", v1alpha1.LimitExceededReason}},
+		{condition: v1alpha1.ProberAdmittedCondition, summary: "the cluster-scaler cannot probe the tenant"},
+		{condition: v1alpha1.CanaryAdmittedCondition, summary: "the tenant's admission refuses the canary"},
+	}
+	passingWarnings = []warning{{condition: v1alpha1.EtcdClusterHealthyCondition, summary: "etcd is not healthy"}}
+)
+
+func (e *Explanation) tenantWarning(warnings []warning) func() *Headline {
+	return func() *Headline {
+		for _, w := range warnings {
+			c := apimeta.FindStatusCondition(e.tenantConditions(), w.condition)
+			if c != nil && c.Status == metav1.ConditionFalse && (len(w.reasons) == 0 || slices.Contains(w.reasons, c.Reason)) {
+				return &Headline{Summary: "Degraded: " + w.summary, Reason: c.Message}
+			}
+		}
+		return nil
+	}
+}
+
+func (e *Explanation) tenantNotReconciled() *Headline {
+	if e.Tenant == nil || len(e.Tenant.Status.Conditions) > 0 {
+		return nil
+	}
+	return &Headline{Summary: "In progress: the TenantCluster is new", Reason: TenantNotReconciled}
+}
+
+func (e *Explanation) tenantInProgress() *Headline {
+	if c := TrueCondition(e.tenantConditions(), v1alpha1.ReconcilingCondition); c != nil {
+		return conditionHeadline("In progress: the TenantCluster is reconciling", c)
+	}
+	return nil
+}
+
+// recentKill finds a component's last OOM kill, if the response to it so far has the given severity.
+func (e *Explanation) recentKill(severity Severity) check {
+	return check{severity, e.eachComponent(func(c *v1alpha1.ScaledComponent) *Headline {
+		for i := range slices.Backward(c.Kills) {
+			if kill := &c.Kills[i]; kill.OOMKilled() && e.Now.Sub(kill.Time.Time) < killAttention {
+				if h := e.killHeadline(c, kill); h.Severity == severity {
+					return h
+				}
+				break
+			}
+		}
+		return nil
+	})}
+}
+
+func (e *Explanation) killHeadline(c *v1alpha1.ScaledComponent, kill *v1alpha1.OOMKill) *Headline {
+	size, what := plan.SizeOf(c.Size), fmt.Sprintf("OOM kill: %s, %s ago", c.Name, FormatAge(kill.Time.Time, e.Now))
+	number, from, to := "limit", kill.Limit, size.Limits.Memory
+	if kill.Cause == v1alpha1.KillCauseNodeOOM { // Only the request protects a container on a full node.
+		number, from, to = "request", kill.Used, size.Requests.Memory
+	}
+	reason := fmt.Sprintf("killed at %s; the memory %s is %s now", model.Short(model.Memory, from), number, model.Short(model.Memory, to))
+	switch {
+	case to <= from:
+		return &Headline{Severity: Warning, Summary: what, Reason: reason, Remedy: "raise it with metapilot override"}
+	case c.Waits != "":
+		return &Headline{Severity: InProgress, Summary: "Handling " + what, Reason: reason + "; " + c.Waits}
+	}
+	return &Headline{Severity: Info, Summary: "Handled " + what, Reason: reason}
+}
