@@ -290,6 +290,10 @@ bin/kubernetes-1.30:
 	@command -v micromamba >/dev/null || { echo "install micromamba, or put kube-apiserver 1.30 into $@/bin"; exit 1; }
 	micromamba create -qy -p "$(CURDIR)/$@" -c conda-forge kubernetes-server=1.30.3
 
+# The kubectl plugin with which the admin suite logs in by OIDC.
+bin/kubelogin:
+	GOBIN="$(CURDIR)/bin" go install github.com/int128/kubelogin@v1.36.4
+
 bin/helm: e2e/components/helm/go.mod
 	cd e2e/components/helm && go build -o ../../../$@ helm.sh/helm/v4/cmd/helm
 
