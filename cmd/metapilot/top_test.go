@@ -12,7 +12,7 @@ func TestTopClientsFromALog(t *testing.T) {
 	const log = `Trace[1]: "List" resource:pods,user-agent:small/1,verb:LIST (01-Jan-2026 00:00:00.000) (total time: 1000ms):
 Trace[2]: "List" resource:pods,user-agent:large/1,verb:LIST (01-Jan-2026 00:00:00.000) (total time: 3000ms):`
 	dir := t.TempDir()
-	for name, text := range map[string]string{"a.log": log, "b.log": log, "empty.log": ""} {
+	for name, text := range map[string]string{"a.log": log, "b.log": strings.NewReplacer("[1]", "[3]", "[2]", "[4]").Replace(log), "empty.log": ""} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
