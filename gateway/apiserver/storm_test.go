@@ -86,6 +86,7 @@ func TestListPassesClientsThatDoNotRead(t *testing.T) {
 	})
 	var bodies []io.Reader
 	for i, query := range []string{"", "", "&watch=1&sendInitialEvents=true"} {
+		//nolint:bodyclose // It is closed; the linter loses it in must.
 		response := must(f.clientFor(fmt.Sprint("slow", i)).Do(newRequest(t.Context(), "GET", f.url+"/api/v1/events?endless"+query, "")))
 		defer response.Body.Close()
 		bodies = append(bodies, response.Body)

@@ -98,17 +98,25 @@ func unwrap(r io.Reader, into entries, nesting, bufferBytes int) error {
 	}
 }
 
-func (u *unwrapper) line(line []byte, atStart bool) {
-	if cri := criPrefix.FindSubmatch(line); atStart && cri != nil {
+// startLine returns a line without its CRI prefix.
+func (u *unwrapper) startLine(line []byte) []byte {
+	if cri := criPrefix.FindSubmatch(line); cri != nil {
 		if line = line[len(cri[0]):]; cri[1][0] == 'P' {
 			line = bytes.TrimSuffix(line, []byte("\n"))
 		}
-	} else if atStart && len(line) > 0 && line[0] == '{' && u.events > 0 {
+	} else if len(line) > 0 && line[0] == '{' && u.events > 0 {
 		u.reset() // The previous event was cut off.
 	}
-	if atStart && len(u.open) == 0 && bytes.Contains(line, []byte(`""`)) && csvQuote.Match(line) {
-		u.csvRecord(line)
-		return
+	return line
+}
+
+func (u *unwrapper) line(line []byte, atStart bool) {
+	if atStart {
+		line = u.startLine(line)
+		if len(u.open) == 0 && bytes.Contains(line, []byte(`""`)) && csvQuote.Match(line) {
+			u.csvRecord(line)
+			return
+		}
 	}
 	u.text(line)
 	u.explained = len(u.open) > 0

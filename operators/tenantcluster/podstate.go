@@ -44,15 +44,19 @@ func podOf(p *corev1.Pod, component string) plan.Pod {
 	}
 	if status == nil || own == nil || status.Name == own.Name {
 		pod.Why = whyNotReady(pod, etcdpod.Truncate(detail))
-		return pod
-	}
-	sidecar := pod
-	sidecar.Running = status.State.Running != nil
-	pod.Why = "container " + status.Name + ": " + whyNotReady(sidecar, etcdpod.Truncate(detail))
-	if own.Ready && (sidecar.Running || sidecar.Restarts > 0) {
-		pod.Why += " (see its logs; if it lacks memory, a ClusterScaler or metapilot override raises its limit)"
+	} else {
+		pod.Why = whySidecarNotReady(pod, status, own.Ready, etcdpod.Truncate(detail))
 	}
 	return pod
+}
+
+func whySidecarNotReady(pod plan.Pod, sidecar *corev1.ContainerStatus, componentReady bool, detail string) string {
+	pod.Running = sidecar.State.Running != nil
+	why := "container " + sidecar.Name + ": " + whyNotReady(pod, detail)
+	if componentReady && (pod.Running || pod.Restarts > 0) {
+		why += " (see its logs; if it lacks memory, a ClusterScaler or metapilot override raises its limit)"
+	}
+	return why
 }
 
 // relevantContainer is the component's container, unless another one keeps the pod from starting or from being ready.

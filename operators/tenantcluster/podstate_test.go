@@ -9,6 +9,7 @@ import (
 )
 
 func TestWhyAPodIsNotReady(t *testing.T) {
+	const remedy = " (see its logs; if it lacks memory, a ClusterScaler or metapilot override raises its limit)"
 	for want, status := range map[string]string{
 		"starting": `{}`,
 		"Unschedulable: 0/2 nodes are available": `
@@ -16,7 +17,7 @@ conditions: [{type: PodScheduled, status: "False", reason: Unschedulable, messag
 		"ErrImagePull: not found": `
 containerStatuses:
 - {name: etcd, state: {waiting: {reason: ErrImagePull, message: not found}}, lastState: {terminated: {reason: Error, exitCode: 1}}}`,
-		"container api-gateway: running, but its probes do not pass yet": `
+		"container api-gateway: running, but its probes do not pass yet" + remedy: `
 containerStatuses: [{name: etcd, ready: true, state: {running: {}}}, {name: api-gateway, state: {running: {}}}]`,
 		"container api-gateway: restarting after OOMKilled (exit code 137)": `
 containerStatuses:

@@ -10,13 +10,14 @@ import (
 	"golang.org/x/sync/errgroup"
 	authorizationv1 "k8s.io/api/authorization/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apiserver/pkg/authentication/serviceaccount"
 )
 
 const (
 	parallelReviews = 4
 	// authorizerLag is the time that API servers get to see a repaired binding.
-	authorizerLag = time.Second
+	authorizerLag = 2 * time.Second
 )
 
 // Permission is one that a component cannot work without.
@@ -104,8 +105,11 @@ var defaultPermissions = sync.OnceValue(func() (all []Permission) {
 func (t Tenant) deniedComponents(ctx context.Context) (components []string) {
 	own := t.denied(ctx, t.Own)
 	if len(own) > 0 && t.RepairOwn(ctx) == nil {
-		time.Sleep(authorizerLag)
-		own = t.denied(ctx, own)
+		// Running out of time leaves in own what is still denied.
+		_ = wait.PollUntilContextTimeout(ctx, authorizerLag/8, authorizerLag, false, func(context.Context) (bool, error) {
+			own = t.denied(ctx, own)
+			return len(own) == 0, nil
+		})
 	}
 	for _, p := range append(own, t.denied(ctx, defaultPermissions())...) {
 		if gatedControllerActions[p.Component] != "" {
