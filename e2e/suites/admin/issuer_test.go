@@ -52,6 +52,7 @@ func startIssuer(s *scenario.Scenario) *issuer {
 	check(err)
 	listener, err := (&net.ListenConfig{}).Listen(s.Context(), "tcp", net.JoinHostPort(host, "0"))
 	check(err)
+	s.LetPodsReach(listener.Addr().String())
 	i.url = "https://" + listener.Addr().String()
 	server := &httptest.Server{
 		Listener: listener, Config: &http.Server{Handler: i, ReadHeaderTimeout: time.Minute},

@@ -36,13 +36,7 @@ func newBucket(s *scenario.Scenario) bucket {
 		s.Fatal(err)
 	}
 	s.Cleanup(server.Stop)
-	// This machine has no route to pods, so their requests leave with the address of their node.
-	const masquerade = `iptables -w -t nat $1 POSTROUTING -d $2 -p tcp --dport $3 -j MASQUERADE`
-	host, port, _ := net.SplitHostPort(strings.TrimPrefix(server.URL, "http://"))
-	for node := range strings.FieldsSeq(s.Kubectl("get", "nodes", "-o", "jsonpath={.items[*].metadata.name}")) {
-		inNode(s, node, masquerade, "-A", host, port)
-		s.Cleanup(func() { inNode(s, node, masquerade, "-D", host, port) })
-	}
+	s.LetPodsReach(strings.TrimPrefix(server.URL, "http://"))
 	s.Kubectl("create", "secret", "generic", "s3",
 		"--from-literal=accessKeyID="+server.AccessKeyID, "--from-literal=secretAccessKey="+server.SecretAccessKey)
 	newKey(s, "backup-key")
