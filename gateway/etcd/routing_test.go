@@ -124,6 +124,23 @@ func TestRouteSwitch(t *testing.T) {
 	}
 }
 
+// kube-apiserver waits until its cache of a resource has the revision of this read.
+func TestRevisionOfARoutedResourceComesFromItsCluster(t *testing.T) {
+	t.Parallel()
+	f, other := newFixture(t, etcdtest.Start(t, etcdtest.Options{})), etcdtest.Start(t, etcdtest.Options{})
+	f.done(f.Put(f.ctx(), "/app", "stays"))
+	f.push(`routing: {backends: [{name: new, endpoints: [%q]}], routes: [{prefix: /registry/pods/, backend: new}, {prefix: /app/, backend: new}]}`,
+		other.Endpoints()[0])
+	for range 5 {
+		f.done(f.Put(f.ctx(), "/registry/pods/default/a", ""))
+	}
+	for key, want := range map[string]int64{"/registry/pods": 6, "/registry/podtemplates": 2, "/registry/pod": 2, "/app": 2} {
+		if response, err := f.Get(f.ctx(), key, clientv3.WithLimit(1)); err != nil || response.Header.Revision != want {
+			t.Errorf("%s: got %+v, %v, want revision %d", key, response, err, want)
+		}
+	}
+}
+
 func TestWatchResumesInAClusterWithTheSameHistory(t *testing.T) {
 	t.Parallel()
 	f, other := newFixture(t, etcdtest.Start(t, etcdtest.Options{})), etcdtest.Start(t, etcdtest.Options{})

@@ -42,7 +42,7 @@ func (f *fence) covers(request *wire.Request) bool {
 	if f.PauseReads {
 		paused |= wire.Range | wire.Txn | wire.Watch
 	}
-	return slices.ContainsFunc(request.Ops, func(op wire.Op) bool { return op.Kind&paused != 0 && op.Overlaps(f.span) })
+	return slices.ContainsFunc(routedOps(request), func(op wire.Op) bool { return op.Kind&paused != 0 && op.Overlaps(f.span) })
 }
 
 type doubt struct {

@@ -2,6 +2,7 @@
 package routing
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"slices"
@@ -80,7 +81,7 @@ func (t *Table) Resolve(request *wire.Request) (target Target, err error) {
 	if len(t.routes) == 1 || len(request.Ops) == 0 || request.Kinds&wire.LeaseRevoke != 0 {
 		return t.routes[len(t.routes)-1].Target, nil
 	}
-	for _, op := range request.Ops {
+	for _, op := range routedOps(request) {
 		for _, r := range t.routes {
 			if !op.Overlaps(r.span) {
 				continue
@@ -95,4 +96,18 @@ func (t *Table) Resolve(request *wire.Request) (target Target, err error) {
 		}
 	}
 	return target, nil
+}
+
+// routedOps treats a read of the key /registry/pods as one of /registry/pods/. kube-apiserver reads that key, which never
+// exists, for the revision that its cache of the resource must have reached.
+func routedOps(request *wire.Request) []wire.Op {
+	if request.Kinds != wire.Range || len(request.Ops) != 1 {
+		return request.Ops
+	}
+	op := request.Ops[0]
+	if len(op.End) > 0 || !bytes.HasPrefix(op.Key, []byte("/registry/")) {
+		return request.Ops
+	}
+	op.Key = slices.Concat(op.Key, []byte("/"))
+	return []wire.Op{op}
 }
