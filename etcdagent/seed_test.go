@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -47,6 +48,9 @@ func (r *rig) seedAndStart(m *etcdtest.Member, o seed.Options, want map[string]s
 	must(t, err)
 	if h := response.Header; len(members.Members) != 1 || h.Revision != result.NewRevision || fmt.Sprintf("%x", h.ClusterId) != result.ClusterID {
 		t.Fatalf("etcd has %v and %v, but seed reported %+v", h, members.Members, result)
+	}
+	if want = maps.Clone(want); want["compact_rev_key"] == "" && (o.Kubernetes || o.From != agentapi.FromEmpty) {
+		want["compact_rev_key"] = fmt.Sprintf(`"0" created %d modified %[1]d version 1 lease 0`, result.NewRevision)
 	}
 	if diff := cmp.Diff(want, liveContent(t, r.Client, 0)); diff != "" {
 		t.Fatalf("the content differs (-want +got):\n%s", diff)
@@ -221,4 +225,15 @@ func TestEmptySeedOverDamagedData(t *testing.T) {
 	if diff := cmp.Diff(want, liveContent(t, r.etcd.Client(), 0)); diff != "" {
 		t.Errorf("the second run has changed the data:\n%s", diff)
 	}
+}
+
+// A kube-apiserver that has seen compact_rev_key panics at its next compaction if the key is gone.
+func TestEmptySeedKeepsAPIServersAlive(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, etcdtest.Options{})
+	m := r.etcd.Members[0]
+	m.Stop()
+	o := seedOptions(m, agentapi.FromEmpty, "events")
+	o.Kubernetes = true
+	r.seedAndStart(m, o, map[string]string{})
 }

@@ -158,7 +158,8 @@ type VolumeStorage struct {
 
 // BackupRetention limits the chains that are kept. A chain is a full snapshot and the deltas that follow it.
 type BackupRetention struct {
-	// Chains is the number of chains to keep. Defaults to 8.
+	// Chains is the number of chains to keep. Snapshots besides the scheduled ones add to it, so they do not shorten
+	// the history. Defaults to 8.
 	//
 	// +kubebuilder:default=8
 	// +kubebuilder:validation:Minimum=1

@@ -25,7 +25,12 @@ const (
 	historyDiffers
 )
 
-const overlapTimeout = time.Minute
+const (
+	overlapTimeout = time.Minute
+	// maxBacklog is the number of revisions beyond which a snapshot replaces catching up. etcd decodes the whole backlog
+	// for every thousand revisions that it sends, and blocks writes meanwhile.
+	maxBacklog = 20_000
+)
 
 // admit refuses a cluster that contradicts the backup, and otherwise claims the store. It reports whether the
 // timeline can be continued.
@@ -53,7 +58,7 @@ func (s *session) admit(ctx context.Context, catalog *store.Catalog, mark source
 		return false, mismatch(fmt.Sprintf("etcd is at revision %d, and its history is not the one that was backed up "+
 			"to revision %d", mark.Revision, s.head.Revision))
 	}
-	return found != historyUnknown, nil
+	return found != historyUnknown && mark.Revision-s.head.Revision <= maxBacklog, nil
 }
 
 func mismatch(problem string) error {

@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/robfig/cron/v3"
@@ -29,6 +30,8 @@ const (
 	maxRetryDelay = 2 * time.Second
 	// maxSnapshotDelay limits the backoff of failed snapshots, which are costly for etcd.
 	maxSnapshotDelay = 2 * time.Minute
+	// mismatchDelay is the time until a snapshot that contradicted the backup is tried again.
+	mismatchDelay    = time.Hour
 	maxRequestLength = 1024
 )
 
@@ -52,6 +55,8 @@ type Agent struct {
 	snapshotDelay time.Duration
 	snapshotAfter time.Time
 	hashedAt      time.Time
+	// chainBytes is the size of the changes that this process has stored since the last snapshot, before compression.
+	chainBytes atomic.Int64
 
 	mu              sync.Mutex
 	status          Status

@@ -65,8 +65,7 @@ func (s *session) snapshotIsDue() bool {
 	head, latest := s.state()
 	request, now := s.pendingRequest(), time.Now()
 	requested := request != "" && request != head.Request
-	scheduled := s.schedule != nil && !s.schedule.Next(latest.Time).After(now)
-	return (requested || scheduled) && now.After(s.snapshotAfter)
+	return (requested || s.chainIsOver(latest)) && now.After(s.snapshotAfter)
 }
 
 // storeBundle uploads the credentials bundle if it has changed. A bundle that disappears stays in the store.

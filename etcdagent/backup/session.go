@@ -31,7 +31,8 @@ type session struct {
 	lastID string
 	bundle []byte
 	// liveHash is the last hash between snapshots, for the next delta.
-	liveHash atomic.Pointer[format.Checkpoint]
+	liveHash     atomic.Pointer[format.Checkpoint]
+	snapshotting atomic.Bool
 
 	// headMu serializes writes of the head, and guards the fields below.
 	headMu sync.Mutex
@@ -67,7 +68,7 @@ func (a *Agent) runSession(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	startStream := func(from format.Position) {
 		if a.options.DeltaInterval > 0 {
-			group.Go(func() error { return s.stream(ctx, from) })
+			group.Go(func() error { return s.keepStreaming(ctx, from) })
 		}
 	}
 	group.Go(func() error {

@@ -11,7 +11,6 @@ import (
 	"github.com/metapilot/metapilot/etcdagent/internal/blob"
 	"github.com/metapilot/metapilot/etcdagent/internal/database"
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
-	"github.com/metapilot/metapilot/etcdagent/internal/source"
 	"github.com/metapilot/metapilot/etcdagent/internal/store"
 	"github.com/metapilot/metapilot/internal/agentapi"
 )
@@ -19,19 +18,24 @@ import (
 // snapshotWithBackoff takes a snapshot. If startTimeline is not nil, the snapshot starts a new timeline, and the
 // function is called before the upload, so that a slow upload cannot lose deltas to a compaction.
 func (s *session) snapshotWithBackoff(ctx context.Context, startTimeline func(format.Position)) error {
-	if err := sleep(ctx, time.Until(s.snapshotAfter)); err != nil {
+	if err := sleep(ctx, min(time.Until(s.snapshotAfter), s.snapshotDelay)); err != nil {
 		return err
 	}
+	s.snapshotting.Store(true)
 	err := blob.NameNoSpace(s.snapshot(ctx, startTimeline))
+	s.snapshotting.Store(false)
 	if err != nil {
 		s.snapshotDelay = min(max(2*s.snapshotDelay, time.Second), maxSnapshotDelay)
-		s.snapshotAfter = time.Now().Add(s.snapshotDelay)
+		if s.snapshotAfter = time.Now().Add(s.snapshotDelay); agentapi.AsRefusal(err).Reason == agentapi.ReasonHashMismatch {
+			s.snapshotAfter = time.Now().Add(mismatchDelay)
+		}
 		if ctx.Err() == nil && !errors.Is(err, errRestart) {
 			s.locked(func() { s.snapshotRefusal = agentapi.AsRefusal(err) })
 		}
 		return err
 	}
-	s.snapshotDelay, s.hashedAt = 0, time.Now()
+	s.snapshotDelay, s.snapshotAfter, s.hashedAt = 0, time.Time{}, time.Now()
+	s.chainBytes.Store(0)
 	s.locked(func() { s.snapshotRefusal = nil })
 	s.reportProgress()
 	return s.prune(ctx)
@@ -48,10 +52,19 @@ func (s *session) snapshot(ctx context.Context, startTimeline func(format.Positi
 	if err != nil {
 		return err
 	}
-	head, _ := s.state()
+	head, latest := s.state()
 	if manifest.Timeline = head.Timeline; startTimeline != nil {
 		manifest.Timeline, manifest.Previous = manifest.ID, head.Position
 		startTimeline(manifest.Position)
+	}
+	var summary database.Summary
+	if summary, manifest.Checkpoint, err = database.Fingerprint(pathOf(file)); err != nil {
+		return err
+	}
+	if startTimeline == nil && s.chainIsOver(latest) { // Someone is waiting for one that was only requested.
+		if err := s.compareWithChain(ctx, summary); err != nil {
+			return err
+		}
 	}
 	if err := s.upload(ctx, file, &manifest); err != nil {
 		return err
@@ -68,6 +81,8 @@ func (s *session) snapshot(ctx context.Context, startTimeline func(format.Positi
 	})
 }
 
+func pathOf(scratch *os.File) string { return fmt.Sprint("/dev/fd/", scratch.Fd()) }
+
 // receiveSnapshot writes to a file first. That reveals the exact revision, and keeps etcd's read transaction short.
 func (s *session) receiveSnapshot(ctx context.Context, file *os.File) (format.Manifest, error) {
 	mark, err := s.member.Mark(ctx)
@@ -82,22 +97,18 @@ func (s *session) receiveSnapshot(ctx context.Context, file *os.File) (format.Ma
 	if err != nil {
 		return format.Manifest{}, err
 	}
-	revision, err := database.Revision(fmt.Sprint("/dev/fd/", file.Fd()))
+	revision, err := database.Revision(pathOf(file))
 	if err != nil {
 		return format.Manifest{}, err
 	}
 	if revision < mark.Revision {
 		return format.Manifest{}, fmt.Errorf("etcd's snapshot has revision %d, but it had reached %d", revision, mark.Revision)
 	}
-	checkpoint, err := s.member.Hash(ctx, revision)
-	if err != nil && !errors.Is(err, source.ErrCompacted) {
-		return format.Manifest{}, err
-	}
 	s.lastID = store.NextID(s.lastID)
 	return format.Manifest{
 		ID: s.lastID, Origin: s.origin, Position: format.Position{Revision: revision, Until: mark.Time},
 		Time: received.Time, EtcdVersion: received.EtcdVersion, DatabaseBytes: received.Size,
-		KeyID: s.store.Keys.ID(), Checkpoint: checkpoint,
+		KeyID: s.store.Keys.ID(),
 	}, nil
 }
 
@@ -125,8 +136,7 @@ func (s *session) upload(ctx context.Context, file *os.File, manifest *format.Ma
 // prune applies retention. Its failure does not stop the backup: a bucket may forbid deletion on purpose.
 func (s *session) prune(ctx context.Context) error {
 	_, latest := s.state()
-	retention := store.Retention{Chains: s.options.Chains, MaxAge: s.options.MaxAge}
-	if err := s.store.Prune(ctx, retention, latest.ID, time.Now()); err != nil && ctx.Err() == nil {
+	if err := s.store.Prune(ctx, s.retention(), latest.ID, time.Now()); err != nil && ctx.Err() == nil {
 		s.metrics.failures.WithLabelValues("RetentionFailed").Inc()
 		s.log.Warn("cannot remove old chains; retrying after the next snapshot", "error", err)
 	}

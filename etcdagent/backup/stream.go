@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"hash"
 	"io"
+	"slices"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -46,6 +47,26 @@ type streamer struct {
 	recorded format.Checkpoint
 
 	lastCut, lastEvent time.Time
+}
+
+// keepStreaming outlasts a slow etcd or storage while a snapshot is under way, which the end of the session would cancel.
+func (s *session) keepStreaming(ctx context.Context, from format.Position) error {
+	for {
+		err := s.stream(ctx, from)
+		transient := []string{agentapi.ReasonEtcdUnreachable, agentapi.ReasonStorageUnreachable}
+		if ctx.Err() != nil || !s.snapshotting.Load() || !slices.Contains(transient, agentapi.AsRefusal(err).Reason) {
+			return err
+		}
+		s.reportFailure(err)
+		if err := sleep(ctx, maxRetryDelay); err != nil {
+			return err
+		}
+		s.headMu.Lock()
+		if s.streamed.Timeline == from.Timeline {
+			from = s.streamed
+		}
+		s.headMu.Unlock()
+	}
 }
 
 func (s *session) stream(ctx context.Context, from format.Position) error {
@@ -258,6 +279,7 @@ func (s *session) uploadCut(ctx context.Context, c cut) error {
 			return err
 		}
 		s.metrics.uploaded.WithLabelValues("delta").Add(float64(g.delta.Size))
+		s.chainBytes.Add(int64(g.rawBytes))
 	}
 	if err := s.updateHead(ctx, func(*format.Head) { s.streamed = c.position }); err != nil {
 		return err

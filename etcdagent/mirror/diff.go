@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/metapilot/metapilot/etcdagent/internal/database"
 	"github.com/metapilot/metapilot/internal/agentapi"
 )
 
@@ -26,8 +27,8 @@ const (
 	pageTimeout                = 2 * time.Minute
 	// The search for folders ends after this many, or after this many keys that are in none.
 	maxFolders, maxLooseKeys = 64, 4
-	// compactionKey tells API servers the compacted revision, which differs between the clusters.
-	compactionKey = "compact_rev_key"
+	// compactionKey is not mirrored, because the compacted revision differs between the clusters.
+	compactionKey = database.CompactionKey
 )
 
 func isMirrored(key []byte) bool {

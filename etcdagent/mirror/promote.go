@@ -5,8 +5,10 @@ import (
 	"errors"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/metapilot/metapilot/etcdagent/internal/database"
 	"github.com/metapilot/metapilot/etcdagent/internal/source"
 	"github.com/metapilot/metapilot/internal/agentapi"
 )
@@ -108,10 +110,27 @@ func (a *Agent) handOver(ctx context.Context, w writer, s state) error {
 	if err := group.Wait(); !errors.Is(err, done) {
 		return err
 	}
+	if err := w.addCompactionKey(ctx); err != nil {
+		return err
+	}
 	s.owner.Phase, s.owner.Replica = promoted, ""
 	w, err := w.succeed(ctx, s.owner, nil)
 	if err == nil {
 		a.log.Info("promoted the standby", "revision", w.epoch, "sourceRevision", s.progress.SourceRevision)
 	}
 	return err
+}
+
+// addCompactionKey lets kube-apiservers keep running when they move to the standby.
+func (w writer) addCompactionKey(ctx context.Context) error {
+	keys := rangeOf(database.KubernetesPrefix)
+	found, err := call(ctx, w.target, "reading from", w.target.kv.Range,
+		&pb.RangeRequest{Key: keys.start, RangeEnd: keys.end, Limit: 1, KeysOnly: true})
+	if err != nil || len(found.Kvs) == 0 {
+		return err
+	}
+	put := &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte(compactionKey), Value: []byte("0")}}}
+	return w.commit(ctx, &pb.RequestOp{Request: &pb.RequestOp_RequestTxn{RequestTxn: &pb.TxnRequest{
+		Compare: []*pb.Compare{modifiedAt(compactionKey, 0)}, Success: []*pb.RequestOp{put},
+	}}})
 }

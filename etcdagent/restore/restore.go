@@ -38,6 +38,7 @@ func Open(storage Storage) (*Backup, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.Store = blob.WithRetries(s.Store)
 	return &Backup{s}, nil
 }
 
@@ -68,12 +69,21 @@ func (r Request) describe(origin format.Origin) (Result, error) {
 	}
 	if result.Foreign = want != "" && got != want; result.Foreign && !r.AllowForeign {
 		return result, agentapi.Refuse(agentapi.ReasonForeign,
-			"the backup belongs to %q, not to %q; check the prefix, or set allowForeign", got, want)
+			"the backup belongs to %q, not to %q; %s", got, want, r.foreignRemedy(origin))
 	}
 	return result, nil
 }
 
-// Restore writes the verified database to path, which it removes again on failure. The file is not synced.
+// foreignRemedy recognizes a cluster that was deleted and created again, which allowForeign would leave with new CAs.
+func (r Request) foreignRemedy(origin format.Origin) string {
+	if r.Cluster == "" || r.Cluster != origin.Cluster {
+		return "check the prefix, or set allowForeign"
+	}
+	return "an earlier cluster with this name wrote it. To get its CAs and keys back too, delete this cluster and create it " +
+		"with initialData: Restore. allowForeign restores only the data, so its nodes, kubeconfigs and tokens stay invalid"
+}
+
+// Restore writes the verified database, without more than a little history, to path, which it removes again on failure. The file is not synced.
 func (b *Backup) Restore(ctx context.Context, request Request, path string) (result Result, err error) {
 	start := time.Now()
 	plan, err := b.plan(ctx, request)
@@ -113,7 +123,13 @@ func (b *Backup) build(ctx context.Context, request Request, plan *plan, path st
 	result.DataTime, result.EtcdVersion = replayed.time, plan.snapshot.EtcdVersion
 	result.Hash, result.VerifiedRevision = summary.Hash, summary.VerifiedRevision
 	result.Keys, result.SizeBytes = summary.Keys, summary.SizeBytes
-	return os.Truncate(path, summary.SizeBytes) // bbolt may have grown the file ahead of its use.
+	if summary.SizeBytes > summary.LiveBytes+summary.LiveBytes/5 {
+		request.report("removing the history")
+		if result.SizeBytes, err = database.Compact(ctx, path); err != nil {
+			return err
+		}
+	}
+	return os.Truncate(path, result.SizeBytes) // bbolt may have grown the file ahead of its use.
 }
 
 func (b *Backup) download(ctx context.Context, snapshot store.Snapshot, path string) error {
@@ -192,18 +208,25 @@ func (b *Backup) Export(ctx context.Context, request Request, path string) (Resu
 		return Result{}, fmt.Errorf("cannot write %s: %w", path, err)
 	}
 	defer os.Remove(file.Name())
-	defer file.Close()
+	file.Close()
 	result, err := b.Restore(ctx, request, file.Name())
 	if err != nil {
 		return Result{}, err
 	}
-	sum := sha256.New()
-	if _, err := io.Copy(sum, file); err != nil {
-		return Result{}, err
-	}
-	_, err = file.Write(sum.Sum(nil))
-	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
+	if err := appendChecksum(file.Name()); err != nil {
 		return Result{}, blob.NameNoSpace(err)
 	}
 	return result, os.Rename(file.Name(), path)
+}
+
+func appendChecksum(path string) error {
+	file, err := os.OpenFile(path, os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	sum := sha256.New()
+	if _, err = io.Copy(sum, file); err == nil {
+		_, err = file.Write(sum.Sum(nil))
+	}
+	return errors.Join(err, file.Sync(), file.Close())
 }

@@ -143,6 +143,11 @@ func bootstrap(o Options, dir, path string, revision int64) (clusterID string, e
 	if err := database.Rebase(path, template, revision); err != nil {
 		return "", err
 	}
+	if revision > 0 {
+		if err := database.AddCompactionKey(path, revision, o.Kubernetes); err != nil {
+			return "", err
+		}
+	}
 	err = errors.Join(os.Rename(path, template), os.Rename(datadir.ToMemberDir(output), datadir.ToMemberDir(dir)),
 		os.Remove(output), os.Remove(empty))
 	if err != nil {

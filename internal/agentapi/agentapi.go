@@ -151,7 +151,7 @@ type Result struct {
 	Seconds   float64   `json:"seconds,omitempty"`
 	// Hash is the hash of the restored keys and values.
 	Hash string `json:"hash,omitempty"`
-	// VerifiedRevision is the revision at which the data matched a hash computed by the live cluster, or 0.
+	// VerifiedRevision is the revision at which the data matched a hash recorded during the backup, or 0.
 	VerifiedRevision int64  `json:"verifiedRevision,omitempty"`
 	Keys             int64  `json:"keys,omitempty"`
 	SizeBytes        int64  `json:"sizeBytes,omitempty"`

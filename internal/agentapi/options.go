@@ -65,7 +65,7 @@ type BackupOptions struct {
 	EtcdCredentialsDir string
 	// BundleFile is stored whenever it changes, if it exists and Storage.KeyFile is set.
 	BundleFile string
-	// ScratchDir is writable, with space for one snapshot.
+	// ScratchDir is writable, with space for four times the database: a snapshot, and the chain to compare it with.
 	ScratchDir string
 	Schedule   string
 	// DeltaInterval 0 disables deltas, and HashInterval 0 the hashes between snapshots.
@@ -74,9 +74,6 @@ type BackupOptions struct {
 	Chains int
 	MaxAge time.Duration
 }
-
-// DefaultHashInterval is a suitable BackupOptions.HashInterval.
-const DefaultHashInterval = 30 * time.Minute
 
 // Register adds the flags, with the current values as defaults.
 func (o *BackupOptions) Register(f *pflag.FlagSet) {
@@ -90,11 +87,11 @@ func (o *BackupOptions) Register(f *pflag.FlagSet) {
 	f.StringVar(&o.EtcdCredentialsDir, "etcd-credentials-dir", o.EtcdCredentialsDir,
 		"directory with any of ca.crt, tls.crt, tls.key, username and password")
 	f.StringVar(&o.BundleFile, "bundle-file", o.BundleFile, "credentials bundle to store; ignored without --key-file")
-	f.StringVar(&o.ScratchDir, "scratch-dir", o.ScratchDir, "writable directory with space for one snapshot")
+	f.StringVar(&o.ScratchDir, "scratch-dir", o.ScratchDir, "writable directory with space for four times the database")
 	f.StringVar(&o.Schedule, "schedule", o.Schedule, "cron schedule of full snapshots, in UTC")
 	f.DurationVar(&o.DeltaInterval, "delta-interval", o.DeltaInterval, "time between uploads of changes; 0s disables them")
 	f.DurationVar(&o.HashInterval, "hash-interval", o.HashInterval,
-		"time between recordings of etcd's content hash; 0s records it only with snapshots")
+		"time between calls of etcd's HashKV, which blocks the member's writes; 0s hashes only snapshots, offline")
 	f.IntVar(&o.Chains, "chains", o.Chains, "number of chains to keep; 0 keeps all")
 	f.DurationVar(&o.MaxAge, "max-age", o.MaxAge, "remove chains whose last change is older; 0s disables this")
 }
@@ -165,6 +162,8 @@ type SeedOptions struct {
 	Name, PeerURL string
 	// MinRevision is the highest revision that the caller has seen.
 	MinRevision int64
+	// Kubernetes is true if kube-apiservers use the cluster.
+	Kubernetes bool
 	// DryRun reports a survivor's RaftTerm and RaftIndex, and its Revision if etcd is stopped. It writes nothing.
 	DryRun     bool
 	ResultFile string
@@ -180,6 +179,7 @@ func (o *SeedOptions) Register(f *pflag.FlagSet) {
 	f.StringVar(&o.Name, "name", o.Name, "name of the member")
 	f.StringVar(&o.PeerURL, "peer-url", o.PeerURL, "peer URL of the member")
 	f.Int64Var(&o.MinRevision, "min-revision", o.MinRevision, "highest revision that the cluster is known to have had")
+	f.BoolVar(&o.Kubernetes, "kubernetes", o.Kubernetes, "add the key that running kube-apiservers need, also to empty data")
 	f.BoolVar(&o.DryRun, "dry-run", o.DryRun, "describe a survivor's data and change nothing")
 	f.StringVar(&o.ResultFile, "result-file", o.ResultFile, resultFileUsage)
 }

@@ -133,7 +133,7 @@ func agentSpec(s *state, c Config, size corev1.ResourceRequirements) corev1.PodS
 		Server: pod.Serve(secretName(b), apiPrefix), Storage: pod.MountStorage(b.Spec.Storage, clusterKey(b), false),
 		EtcdCredentialsDir: pod.MountSecret("etcd", secretName(b)), ScratchDir: pod.MountScratch(),
 		Owner: identity.ID, Cluster: clusterKey(b).String(), ClusterID: identity.ClusterID,
-		Schedule: b.Spec.Schedule, DeltaInterval: plan.DeltaInterval(b), HashInterval: agentapi.DefaultHashInterval,
+		Schedule: b.Spec.Schedule, DeltaInterval: plan.DeltaInterval(b),
 		Chains: int(b.Spec.Retention.Chains), MaxAge: cmp.Or(b.Spec.Retention.MaxAge, &metav1.Duration{}).Duration,
 	}
 	// The desired members, unlike the current voters, do not change and restart the agent while one is replaced.

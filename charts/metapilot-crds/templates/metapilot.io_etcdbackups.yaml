@@ -114,8 +114,9 @@ spec:
                 properties:
                   chains:
                     default: 8
-                    description: Chains is the number of chains to keep. Defaults
-                      to 8.
+                    description: |-
+                      Chains is the number of chains to keep. Snapshots besides the scheduled ones add to it, so they do not shorten
+                      the history. Defaults to 8.
                     format: int32
                     minimum: 1
                     type: integer

@@ -85,7 +85,7 @@ func (t *trial) run(ctx context.Context) (err error) {
 func (t *trial) startBackup(ctx context.Context) (err error) {
 	o := agentapi.BackupOptions{
 		Storage: t.storage, Owner: "bench", Endpoints: []string{t.source.url}, ScratchDir: t.dir, Chains: 1,
-		DeltaInterval: 2 * time.Second, HashInterval: agentapi.DefaultHashInterval,
+		DeltaInterval: 2 * time.Second,
 	}
 	if o.Server, t.api, err = t.newServer(); err != nil {
 		return err

@@ -118,6 +118,11 @@ func (b bucket) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 }
 
 func (b bucket) List(ctx context.Context, folder, prefix, after string) ([]Object, error) {
+	objects, err := b.list(ctx, folder, prefix, after)
+	return objects, b.nameError(err)
+}
+
+func (b bucket) list(ctx context.Context, folder, prefix, after string) ([]Object, error) {
 	folder = b.key(folder) + "/"
 	options := minio.ListObjectsOptions{Prefix: folder + prefix}
 	if after != "" {
@@ -126,7 +131,7 @@ func (b bucket) List(ctx context.Context, folder, prefix, after string) ([]Objec
 	var objects []Object
 	for object := range b.client.ListObjectsIter(ctx, b.name, options) {
 		if object.Err != nil {
-			return nil, b.nameError(object.Err)
+			return nil, object.Err
 		}
 		if name := strings.TrimPrefix(object.Key, folder); name > after && !strings.Contains(name, "/") {
 			objects = append(objects, Object{name, object.Size})

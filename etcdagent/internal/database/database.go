@@ -88,8 +88,7 @@ func Revision(path string) (revision int64, err error) {
 }
 
 func currentRevision(tx *bolt.Tx) int64 {
-	last, _ := tx.Bucket(keyBucket).Cursor().Last()
-	return max(1, mainRevision(last), compactRevision(tx))
+	return max(1, mainRevisionOfLast(tx), compactRevision(tx))
 }
 
 func compactRevision(tx *bolt.Tx) int64 {

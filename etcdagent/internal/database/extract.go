@@ -43,9 +43,9 @@ func Extract(ctx context.Context, path string, e Extraction) (err error) {
 					compactions[string(key)] = mainRevision(from.Bucket(metaBucket).Get(key))
 				}
 			}
-			keep := func(value []byte) bool { return len(value) > 0 && e.Keep(userKey(value)) }
+			keep := func(_, value []byte) bool { return len(value) > 0 && e.Keep(userKey(value)) }
 			return errors.Join(copyEntries(ctx, from, db, keyBucket, keep),
-				copyEntries(ctx, from, db, leaseBucket, func([]byte) bool { return true }))
+				copyEntries(ctx, from, db, leaseBucket, func(_, _ []byte) bool { return true }))
 		})
 	}
 	if err != nil {
@@ -66,7 +66,7 @@ func (e Extraction) finish(tx *bolt.Tx, compactions map[string]int64) error {
 	return errors.Join(errs...)
 }
 
-func copyEntries(ctx context.Context, from *bolt.Tx, to *bolt.DB, name []byte, keep func(value []byte) bool) error {
+func copyEntries(ctx context.Context, from *bolt.Tx, to *bolt.DB, name []byte, keep func(key, value []byte) bool) error {
 	if from.Bucket(name) == nil {
 		return nil
 	}
@@ -75,8 +75,8 @@ func copyEntries(ctx context.Context, from *bolt.Tx, to *bolt.DB, name []byte, k
 		err := to.Update(func(tx *bolt.Tx) error {
 			bucket, err := tx.CreateBucketIfNotExists(name)
 			for read := 0; err == nil && k != nil && read < extractBatchBytes; k, v = cursor.Next() {
-				bucket.FillPercent = 0.9
-				if read += len(k) + len(v); keep(v) {
+				bucket.FillPercent = 1 // etcd only appends.
+				if read += len(k) + len(v); keep(k, v) {
 					err = bucket.Put(k, v)
 				}
 			}

@@ -1,13 +1,12 @@
 package database
 
 import (
-	"bytes"
+	"cmp"
 	"fmt"
 	"hash/crc32"
 
 	"github.com/cespare/xxhash/v2"
 	bolt "go.etcd.io/bbolt"
-	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
 	"github.com/metapilot/metapilot/internal/agentapi"
@@ -16,24 +15,40 @@ import (
 // Summary describes the content of a database.
 type Summary struct {
 	Revision, Keys, SizeBytes int64
+	// LiveBytes is the size of the current keys and values.
+	LiveBytes int64
 	// Hash covers the current keys with their values, revisions and leases. Compaction does not change it.
 	Hash string
 	// VerifiedRevision is that of the checkpoint that matched, or 0 if none could be compared.
 	VerifiedRevision int64
 }
 
-// latest has the bucket keys of a key's latest entries: at the checkpoint, and at the end.
-type latest struct{ atCheckpoint, atEnd []byte }
-
 // Summarize hashes the database, and compares it with the newest checkpoint that applies to it.
 func Summarize(path string, checkpoints []format.Checkpoint) (summary Summary, err error) {
 	err = transact(path, false, func(tx *bolt.Tx) error {
-		summary = Summary{Revision: currentRevision(tx), SizeBytes: tx.Size()}
-		checkpoint := newestApplicable(checkpoints, summary.Revision, compactRevision(tx))
-		keys := tx.Bucket(keyBucket)
-		return summary.hash(keys, index(keys, checkpoint.Revision), checkpoint)
+		recorded := newestApplicable(checkpoints, currentRevision(tx), compactRevision(tx))
+		var found format.Checkpoint
+		switch summary, found = summarize(tx, recorded); {
+		case found.Revision == 0:
+		case found != recorded:
+			return agentapi.Refuse(agentapi.ReasonHashMismatch, "at revision %d the restored data has the hash %d, but the "+
+				"live cluster had %d; restore an earlier revision", recorded.Revision, found.Hash, recorded.Hash)
+		default:
+			summary.VerifiedRevision = recorded.Revision
+		}
+		return nil
 	})
 	return summary, err
+}
+
+// Fingerprint hashes a snapshot, and returns what etcd's HashKV would have, which blocks the member's writes.
+func Fingerprint(path string) (summary Summary, checkpoint format.Checkpoint, err error) {
+	err = transact(path, false, func(tx *bolt.Tx) error {
+		at := format.Checkpoint{Revision: currentRevision(tx), CompactRevision: cmp.Or(compactRevision(tx), -1)}
+		summary, checkpoint = summarize(tx, at)
+		return nil
+	})
+	return summary, checkpoint, err
 }
 
 // newestApplicable skips checkpoints that cover entries which the database does not have, or no longer has.
@@ -46,57 +61,25 @@ func newestApplicable(checkpoints []format.Checkpoint, revision, compacted int64
 	return newest
 }
 
-func index(keys *bolt.Bucket, checkpoint int64) map[string]*latest {
-	byKey, cursor := map[string]*latest{}, keys.Cursor()
-	for k, v := cursor.First(); k != nil; k, v = cursor.Next() {
-		entry := byKey[string(userKey(v))]
-		if entry == nil {
-			entry = &latest{}
-			byKey[string(userKey(v))] = entry
+// summarize also computes the hash of a checkpoint as etcd does: a CRC of the entries after the compaction, and of older
+// ones that are live. Without live keys there is none, because etcd then hashes whatever it has not removed yet.
+func summarize(tx *bolt.Tx, at format.Checkpoint) (Summary, format.Checkpoint) {
+	s := Summary{Revision: currentRevision(tx), SizeBytes: tx.Size()}
+	table, content, anyLive := crc32.MakeTable(crc32.Castagnoli), xxhash.New(), false
+	at.Hash = crc32.Checksum(keyBucket, table)
+	index := indexKeys(tx, at.Revision)
+	for e := range entries(tx) {
+		live, liveAtEnd := index.isLive(e)
+		if main := mainRevision(e.key); live || main > at.CompactRevision && main <= at.Revision {
+			at.Hash, anyLive = crc32.Update(crc32.Update(at.Hash, table, e.key), table, e.value), anyLive || live
 		}
-		if entry.atEnd = k; mainRevision(k) <= checkpoint {
-			entry.atCheckpoint = k
-		}
-	}
-	return byKey
-}
-
-// hash computes what etcd's HashKV does: a CRC of the entries after the compaction, and of older ones that are live.
-func (s *Summary) hash(keys *bolt.Bucket, byKey map[string]*latest, checkpoint format.Checkpoint) error {
-	table := crc32.MakeTable(crc32.Castagnoli)
-	crc, content, anyLive := crc32.Checksum(keyBucket, table), xxhash.New(), false
-	cursor := keys.Cursor()
-	for k, v := cursor.First(); k != nil; k, v = cursor.Next() {
-		entry, main := byKey[string(userKey(v))], mainRevision(k)
-		live := isLive(k, entry.atCheckpoint)
-		if live || main > checkpoint.CompactRevision && main <= checkpoint.Revision {
-			crc, anyLive = crc32.Update(crc32.Update(crc, table, k), table, v), anyLive || live
-		}
-		if isLive(k, entry.atEnd) && len(v) > 0 { // An empty entry marks a revision bump.
-			_, _ = content.Write(v) // It never fails.
-			s.Keys++
+		if liveAtEnd && len(e.value) > 0 { // An empty entry marks a revision bump.
+			_, _ = content.Write(e.value) // It never fails.
+			s.Keys, s.LiveBytes = s.Keys+1, s.LiveBytes+int64(len(e.key)+len(e.value))
 		}
 	}
-	s.Hash = fmt.Sprintf("%016x", content.Sum64())
-	if !anyLive { // Without live keys, etcd hashes whatever its compaction has not removed yet.
-		return nil
+	if s.Hash = fmt.Sprintf("%016x", content.Sum64()); !anyLive {
+		return s, format.Checkpoint{}
 	}
-	if crc != checkpoint.Hash {
-		return agentapi.Refuse(agentapi.ReasonHashMismatch, "at revision %d the restored data has the hash %d, but the "+
-			"live cluster had %d; restore an earlier revision", checkpoint.Revision, crc, checkpoint.Hash)
-	}
-	s.VerifiedRevision = checkpoint.Revision
-	return nil
-}
-
-func isLive(key, latest []byte) bool { return !isTombstone(key) && bytes.Equal(key, latest) }
-
-// userKey returns the first field of an encoded mvccpb.KeyValue, without copying the value.
-func userKey(value []byte) []byte {
-	number, kind, n := protowire.ConsumeTag(value)
-	if n < 0 || number != 1 || kind != protowire.BytesType {
-		return nil
-	}
-	key, _ := protowire.ConsumeBytes(value[n:])
-	return key
+	return s, at
 }

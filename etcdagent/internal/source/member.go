@@ -69,6 +69,9 @@ func Connect(ctx context.Context, endpoint, credentialsDir string) (*Member, err
 	return m, nil
 }
 
+// Endpoint returns the member's client URL.
+func (m *Member) Endpoint() string { return m.endpoint }
+
 // Close ends the connection.
 func (m *Member) Close() { m.client.Close() }
 

@@ -14,6 +14,8 @@ const abandonedAfter = time.Hour
 type Retention struct {
 	Chains int
 	MaxAge time.Duration
+	// MinAge keeps a chain beyond Chains for this long after its end. MaxAge takes precedence.
+	MinAge time.Duration
 }
 
 // keep returns the snapshots to keep, newest first. The caller has verified latest, which is always kept. Damaged
@@ -27,7 +29,8 @@ func (r Retention) keep(snapshots []Snapshot, latest Snapshot, now time.Time) []
 		// After a restore, the old cluster's last chain is the way back. It stays until the next snapshot.
 		wayBack := len(kept) == 1 && snapshot.ClusterID != latest.ClusterID
 		expired := r.MaxAge > 0 && now.Sub(next.Time) > r.MaxAge
-		if !wayBack && (expired || r.Chains > 0 && len(kept) >= r.Chains) {
+		surplus := r.Chains > 0 && len(kept) >= r.Chains && now.Sub(next.Time) >= r.MinAge
+		if !wayBack && (expired || surplus) {
 			break
 		}
 		kept, next = append(kept, snapshot), snapshot

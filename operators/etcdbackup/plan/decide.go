@@ -24,8 +24,8 @@ const (
 	refusalGrace = time.Minute
 	// lagGrace is how far the backup may be behind, in addition to two delta intervals.
 	lagGrace = 30 * time.Second
-	// snapshotGrace is how late a snapshot may be if there are no deltas.
-	snapshotGrace = 30 * time.Minute
+	// snapshotGrace is how late a snapshot may be. The agents spread theirs over half of that.
+	snapshotGrace = time.Hour
 )
 
 // Decide returns what to run and what to report.
@@ -120,7 +120,7 @@ func reportProblem(o Observed, report *Report) agentpod.Problem {
 	if interval > 0 && o.Now.Sub(report.BackedUpUntil) > lagGrace+2*interval {
 		return waiting(BehindReason, "recent changes are not stored yet; if this persists, check the agent's log")
 	}
-	if interval == 0 && o.Now.Sub(o.SnapshotDue) > snapshotGrace {
+	if !o.SnapshotDue.IsZero() && o.Now.Sub(o.SnapshotDue) > snapshotGrace {
 		return waiting(BehindReason, "the scheduled snapshot is overdue; check the agent's log")
 	}
 	return agentpod.Problem{}

@@ -98,6 +98,9 @@ cases:
 - name: an agent that falls behind
   given: {now: "2026-01-01T12:01:00Z"}
   want: Reconciling/Behind agent=Run drill=
+- name: an overdue snapshot while the deltas are current
+  given: {snapshotDue: "2026-01-01T10:50:00Z"}
+  want: Reconciling/Behind agent=Run drill=
 - name: without deltas only the schedule counts
   given: {now: "2026-01-01T12:20:00Z", snapshotDue: "2026-01-01T12:00:00Z", backup: {spec: {deltaInterval: 0s}}}
   want: Ready/BackedUp agent=Run drill=

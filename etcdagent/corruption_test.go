@@ -1,0 +1,77 @@
+package etcdagent_test
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"go.etcd.io/etcd/server/v3/storage/datadir"
+
+	"github.com/metapilot/metapilot/etcdagent/backup"
+	"github.com/metapilot/metapilot/etcdagent/internal/format"
+	"github.com/metapilot/metapilot/etcdagent/restore"
+	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/internal/etcdtest"
+)
+
+func TestDamagedMemberDoesNotDisplaceTheGoodChain(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, etcdtest.Options{})
+	r.options.Chains, r.options.Schedule = 1, "@every 1s"
+	stored := r.put("setting", "value-GOOD-0001")
+	want := liveContent(t, r.Client, 0)["setting"]
+	agent := r.startAgent()
+	agent.catchUp()
+	compared := r.put("other", "a snapshot with this write matches the chain")
+	agent.waitFor(func(s backup.Status) bool { return s.LastSnapshot != nil && s.LastSnapshot.Revision == compared })
+
+	member := r.etcd.Members[0]
+	member.Stop()
+	path := datadir.ToBackendFileName(member.DataDir)
+	data, err := os.ReadFile(path)
+	must(t, err)
+	must(t, os.WriteFile(path, bytes.ReplaceAll(data, []byte("GOOD"), []byte("BAD!")), 0o600))
+	member.Start()
+	member.WaitReady()
+	r.put("other", "written after the damage")
+	agent.waitRefusal(agentapi.ReasonHashMismatch)
+
+	last := r.put("last", "still stored")
+	if status := agent.waitFor(func(s backup.Status) bool { return s.Revision == last }); status.Refusal == nil {
+		t.Errorf("the mismatch is no longer reported: %+v", status)
+	}
+	restored := filepath.Join(t.TempDir(), "db")
+	result, err := r.backup().Restore(t.Context(), restore.Request{}, restored)
+	must(t, err)
+	if got := fileContent(t, restored)["setting"]; got != want || result.Revision != last {
+		t.Errorf("revision %d has %s, want revision %d with %s from revision %d", result.Revision, got, last, want, stored)
+	}
+}
+
+// The agent compares a backup that ends with a snapshot with etcd's own hash when it starts.
+func TestOfflineHashIsThatOfEtcd(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, etcdtest.Options{})
+	r.put("a", "first")
+	r.put("a", "second")
+	for _, compact := range []bool{false, true} {
+		_, err := r.Delete(t.Context(), "a")
+		must(t, err)
+		if revision := r.put("b", "live"); compact {
+			_, err = r.Compact(t.Context(), revision-1)
+			must(t, err)
+		}
+		r.put("a", "again")
+		r.options.Storage.Dir = t.TempDir()
+		r.startAgent().catchUpAndStop()
+		r.startAgent().catchUpAndStop()
+		hash, err := r.HashKV(t.Context(), r.Endpoints()[0], 0)
+		must(t, err)
+		(&fixture{rig: r}).editHead(func(h *format.Head) {
+			if c := h.Checkpoint; c.Hash != hash.Hash || c.CompactRevision != hash.CompactRevision {
+				t.Errorf("the agent has recorded %+v, and etcd has %+v", c, hash)
+			}
+		})
+	}
+}

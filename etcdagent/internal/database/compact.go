@@ -1,0 +1,69 @@
+package database
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"os"
+
+	bolt "go.etcd.io/bbolt"
+)
+
+// Compact replaces the file with one that has only the current keys, and is marked as compacted. It returns the new
+// size, and needs that much space beside the old file.
+func Compact(ctx context.Context, path string) (size int64, err error) {
+	compacted := path + ".compacted"
+	defer os.Remove(compacted)
+	if err := os.RemoveAll(compacted); err != nil {
+		return 0, err
+	}
+	// The freelist is stored, because bbolt otherwise reads the whole file when it is next opened for writing.
+	db, err := bolt.Open(compacted, 0o600, &bolt.Options{Timeout: lockTimeout, NoSync: true, NoGrowSync: true})
+	if err != nil {
+		return 0, err
+	}
+	err = transact(path, false, func(from *bolt.Tx) error { return copyCurrent(ctx, from, db) })
+	if err == nil {
+		err = db.View(func(tx *bolt.Tx) error {
+			size = tx.Size()
+			return nil
+		})
+	}
+	if err = errors.Join(err, db.Close()); err != nil {
+		return 0, err
+	}
+	return size, os.Rename(compacted, path)
+}
+
+func copyCurrent(ctx context.Context, from *bolt.Tx, db *bolt.DB) error {
+	if err := db.Update(func(to *bolt.Tx) error { return copyMetadata(from, to) }); err != nil {
+		return err
+	}
+	index, last, number := indexKeys(from, 0), mainRevisionOfLast(from), uint32(0)
+	return copyEntries(ctx, from, db, keyBucket, func(key, value []byte) bool {
+		number++
+		_, live := index.isLive(entry{number, key, value})
+		return live || mainRevision(key) == last // etcd's own compaction keeps the last revision whole, too.
+	})
+}
+
+func mainRevisionOfLast(tx *bolt.Tx) int64 {
+	last, _ := tx.Bucket(keyBucket).Cursor().Last()
+	return mainRevision(last)
+}
+
+// copyMetadata copies every bucket but the keys, and records a compaction at the current revision.
+func copyMetadata(from, to *bolt.Tx) error {
+	err := from.ForEach(func(name []byte, _ *bolt.Bucket) error {
+		if bytes.Equal(name, keyBucket) {
+			_, err := to.CreateBucket(name)
+			return err
+		}
+		return copyBucket(from, to, name)
+	})
+	if err != nil {
+		return err
+	}
+	meta, revision := to.Bucket(metaBucket), revisionKey(currentRevision(from), 0)
+	return errors.Join(meta.Put(scheduledCompactKey, revision), meta.Put(finishedCompactKey, revision))
+}

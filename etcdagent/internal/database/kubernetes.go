@@ -1,0 +1,38 @@
+package database
+
+import (
+	"bytes"
+
+	bolt "go.etcd.io/bbolt"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+)
+
+// CompactionKey tells kube-apiservers the compacted revision. One that has seen it panics if it disappears.
+const CompactionKey = "compact_rev_key"
+
+// KubernetesPrefix is where kube-apiserver stores objects.
+const KubernetesPrefix = "/registry/"
+
+// AddCompactionKey writes CompactionKey at the revision to which the database was rebased, unless it exists. It does so
+// only if the database is known to be that of Kubernetes, or has its keys.
+func AddCompactionKey(path string, revision int64, kubernetes bool) error {
+	exists := false
+	err := transact(path, false, func(tx *bolt.Tx) error {
+		for e := range entries(tx) {
+			key := userKey(e.value)
+			if kubernetes = kubernetes || bytes.HasPrefix(key, []byte(KubernetesPrefix)); string(key) == CompactionKey {
+				exists = !isTombstone(e.key)
+			}
+		}
+		return nil
+	})
+	if err != nil || exists || !kubernetes {
+		return err
+	}
+	kv := mvccpb.KeyValue{Key: []byte(CompactionKey), Value: []byte("0"), CreateRevision: revision, ModRevision: revision, Version: 1}
+	value, err := kv.Marshal()
+	if err != nil {
+		return err
+	}
+	return transact(path, true, func(tx *bolt.Tx) error { return tx.Bucket(keyBucket).Put(revisionKey(revision, 1), value) })
+}
