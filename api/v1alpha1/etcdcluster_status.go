@@ -64,6 +64,16 @@ type EtcdClusterStatus struct {
 	//
 	// +optional
 	ReadyMembers string `json:"readyMembers,omitempty"`
+	// DesiredMembers is the number of members that the cluster is working toward.
+	//
+	// +optional
+	DesiredMembers int32 `json:"desiredMembers,omitempty"`
+	// Disruption is the change that takes a member out of service now: ScalingUp, ScalingDown, ReplacingMember or
+	// Defragmenting. Rollouts and resizes restart no healthy member while it is set.
+	//
+	// +kubebuilder:validation:Enum=ScalingUp;ScalingDown;ReplacingMember;Defragmenting
+	// +optional
+	Disruption string `json:"disruption,omitempty"`
 	// Leader is the name of the leader.
 	//
 	// +optional

@@ -15,7 +15,10 @@ import (
 
 // DesiredMembers returns the number of members that a cluster reports to be working toward, or 0.
 func DesiredMembers(ec *v1alpha1.EtcdCluster) int {
-	_, desired, _ := strings.Cut(ec.Status.ReadyMembers, "/")
+	if n := ec.Status.DesiredMembers; n > 0 {
+		return int(n)
+	}
+	_, desired, _ := strings.Cut(ec.Status.ReadyMembers, "/") // An older master-operator has written the status.
 	n, _ := strconv.Atoi(desired)
 	return n
 }

@@ -33,6 +33,7 @@ func TestController(t *testing.T) {
 	shared := startController(t)
 	for name, test := range map[string]func(*fixture){
 		"members": testMembers, "tenant": testTenant, "imported": testImported, "volumes": testVolumes,
+		"inconsistency": testInconsistency,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -54,6 +54,11 @@ func (s *session) probe(ctx context.Context, o plan.Observed) []plan.Probe {
 		})
 	}
 	group.Wait()
+	if s.hasInconsistentMember(o, probes) {
+		s.addDigests(ctx, probes)
+	} else {
+		s.state.digests = digests{}
+	}
 	return probes
 }
 

@@ -25,8 +25,9 @@ type state struct {
 	// statusWritten is when the status was last written, or when this process first saw the cluster.
 	statusWritten time.Time
 	// inputs summarizes the spec and the reconcile request that were last seen.
-	inputs string
-	series map[series]float64
+	inputs  string
+	series  map[series]float64
+	digests digests
 
 	workload plan.Workload
 	// workloadRead is when the workload was read, and zero unless the cluster was at rest then.

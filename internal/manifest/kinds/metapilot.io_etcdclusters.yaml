@@ -686,6 +686,21 @@ spec:
                 - expected
                 - revision
                 type: object
+              desiredMembers:
+                description: DesiredMembers is the number of members that the cluster
+                  is working toward.
+                format: int32
+                type: integer
+              disruption:
+                description: |-
+                  Disruption is the change that takes a member out of service now: ScalingUp, ScalingDown, ReplacingMember or
+                  Defragmenting. Rollouts and resizes restart no healthy member while it is set.
+                enum:
+                - ScalingUp
+                - ScalingDown
+                - ReplacingMember
+                - Defragmenting
+                type: string
               endpoints:
                 description: Endpoints are the client URLs of the voting members.
                 items:

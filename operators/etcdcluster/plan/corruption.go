@@ -7,9 +7,13 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// corruption handles a CORRUPT alarm. etcd's periodic check blames a follower even if the leader is the one that
-// differs, so the members' digests decide which is replaced.
+// corruption handles members that have different data. Their digests decide which is replaced.
 func (c *cluster) corruption() step {
+	return firstOf(c.inconsistency, c.corruptAlarm)
+}
+
+// corruptAlarm handles a CORRUPT alarm. etcd's periodic check blames a follower even if the leader is the one that differs.
+func (c *cluster) corruptAlarm() step {
 	alarms := c.alarms(CorruptAlarm)
 	if len(alarms) == 0 {
 		return step{}
@@ -59,9 +63,13 @@ func (c *cluster) unverifiable(compared int) step {
 	if compared < len(c.voters()) {
 		return progress(ClearingAlarmReason, "etcd has raised a CORRUPT alarm; waiting for all members to report their hash")
 	}
-	return stall(v1alpha1.CorruptReason, fmt.Sprintf("etcd has raised a CORRUPT alarm and rejects writes, and no majority of "+
-		"members confirms which data is right; create an EtcdRestore in namespace %s with spec.clusterRef.name: %s and either "+
-		"spec.backup.name: <EtcdBackup>, or spec.survivor.member: <a member that you trust>", c.Cluster.Namespace, c.Cluster.Name))
+	return stall(v1alpha1.CorruptReason, "etcd has raised a CORRUPT alarm and rejects writes, and no majority of "+
+		"members confirms which data is right; "+c.corruptionRemedy())
+}
+
+func (c *cluster) corruptionRemedy() string {
+	return fmt.Sprintf("create an EtcdRestore in namespace %s with spec.clusterRef.name: %s and either spec.backup.name: "+
+		"<EtcdBackup>, or spec.survivor.member: <a member that you trust>", c.Cluster.Namespace, c.Cluster.Name)
 }
 
 func (c *cluster) replaceCorrupt(m member, agreeing []member, why string) step {

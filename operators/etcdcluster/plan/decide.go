@@ -17,6 +17,11 @@ const (
 	quickPeriod = 3 * time.Minute
 )
 
+// disruptions are the steps that status.disruption announces, also while another problem is reported.
+var disruptions = []string{
+	v1alpha1.ScalingUpReason, v1alpha1.ScalingDownReason, v1alpha1.ReplacingMemberReason, v1alpha1.DefragmentingReason,
+}
+
 // Decide returns the status of a cluster and the next actions.
 func Decide(o Observed) Plan {
 	c := newCluster(o)
@@ -73,6 +78,9 @@ func (c *cluster) nextChange() step {
 	var reported step
 	for _, concern := range concerns {
 		s := c.unlessPaused(concern())
+		if slices.Contains(disruptions, s.Reason) && (c.disruption == "" || len(s.actions) > 0) {
+			c.disruption = s.Reason
+		}
 		if len(s.actions) > 0 {
 			if reported.Stalled {
 				s.Problem = reported.Problem

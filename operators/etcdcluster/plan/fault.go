@@ -16,6 +16,8 @@ const (
 	EmptyVolume Fault = "EmptyVolume"
 	// DamagedData means that etcd cannot use its WAL or database.
 	DamagedData Fault = "DamagedData"
+	// InconsistentData means that a peer has other data than this member. Either may be the wrong one.
+	InconsistentData Fault = "InconsistentData"
 	// DiskFull means that etcd could not write to its volume.
 	DiskFull Fault = "DiskFull"
 	// OtherFault is any other exit, such as an invalid flag or an OOM kill. It implies nothing about the data.
@@ -34,10 +36,11 @@ var signatures = []struct {
 		"error setting up initial cluster", "has already been bootstrapped", "couldn't find local name",
 		"cannot fetch cluster info from peer urls", "error validating peerURLs",
 	}},
+	{InconsistentData, []string{"found data inconsistency with peers"}},
 	{DamagedData, []string{
 		"crc mismatch", "wal: ", "walpb: ", "failed to open WAL", "failed to read WAL", "failed to repair WAL",
 		"failed to open database", "failed to recover v3 backend", "of the backend is missing",
-		"does not match with snapshot", "found data inconsistency with peers", "failed to unmarshal mvccpb.KeyValue",
+		"does not match with snapshot", "failed to unmarshal mvccpb.KeyValue",
 		"Was the raft log corrupted", "cannot use none as id", "(*raftLog).commitTo", "(*raft).loadState",
 		"backend.newBackend", "etcdserver.recoverSnapshot", "etcdserver.openWALFromSnapshot", "go.etcd.io/bbolt.",
 	}},

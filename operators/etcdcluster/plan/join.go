@@ -72,6 +72,8 @@ func (c *cluster) joinFailure(m member) string {
 		return ""
 	case c.hasElapsed(m.unhealthySince, max(joinTimeout, c.replaceAfter())):
 		return "it has not caught up in time"
+	case isInconsistent(m):
+		return "its data differs from that of the voters"
 	case m.Name != "": // etcd's leader remembers what a learner has stored, so it cannot start empty a second time.
 		return c.neverReturns(m)
 	case c.isGranted(m) && m.Pod.crashedWith(DamagedData):

@@ -96,7 +96,7 @@ func (c *cluster) withoutQuorum() step {
 	if c.source != nil {
 		return step{}
 	}
-	return firstOf(c.notStarted, c.beyondRepair, c.stillBeyondRepair, c.unavailable)
+	return firstOf(c.notStarted, c.beyondRepair, c.noMajority, c.stillBeyondRepair, c.unavailable)
 }
 
 func (c *cluster) notStarted() step {

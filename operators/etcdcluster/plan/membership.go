@@ -25,7 +25,7 @@ func (c *cluster) membership() step {
 		return progress(UnknownMemberReason, fmt.Sprintf("member %s has no pod in this cluster, so no members are added or "+
 			"removed; remove it with: etcdctl member remove %s", unknown.name, hex(unknown.ID)))
 	}
-	if len(c.healthyVoters()) < c.quorum() {
+	if len(c.healthyVoters()) < c.quorum() || c.inconsistency().isSet() {
 		return step{}
 	}
 	if len(c.alarms(CorruptAlarm)) > 0 { // A new member might copy corrupt data, and then outvote the good copy.
@@ -131,9 +131,8 @@ func (c *cluster) addLearner() step {
 
 // joinReason distinguishes the second half of a replacement from a scale-up.
 func (c *cluster) joinReason() string {
-	stored := apimeta.FindStatusCondition(c.Cluster.Status.Conditions, v1alpha1.ReconcilingCondition)
-	if stored != nil && stored.Reason == v1alpha1.ReplacingMemberReason {
-		return stored.Reason
+	if c.Cluster.Status.Disruption == v1alpha1.ReplacingMemberReason {
+		return v1alpha1.ReplacingMemberReason
 	}
 	return v1alpha1.ScalingUpReason
 }

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	apimeta "k8s.io/apimachinery/pkg/api/meta"
-
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/drainapi"
 	"github.com/metapilot/metapilot/internal/rollout"
@@ -44,9 +42,8 @@ func (c *cluster) evict(m member, request drainapi.Move, why string) step {
 		return progress(WaitingToMoveReason, fmt.Sprintf("%s has to move, because %s; %s", m.name, why, wait))
 	}
 	s := progress(v1alpha1.ReplacingMemberReason, fmt.Sprintf("moving %s, because %s", m.name, why))
-	stored := apimeta.FindStatusCondition(c.Cluster.Status.Conditions, v1alpha1.ReconcilingCondition)
 	switch {
-	case stored == nil || stored.Reason != s.Reason: // The reason stops resizes and rollouts, once they have seen it.
+	case c.Cluster.Status.Disruption != s.Reason: // It stops resizes and rollouts, once they have seen it.
 	case c.isLeader(m):
 		s.actions = []Action{moveLeader(m, c.successorOf(m))}
 	default:

@@ -8,6 +8,9 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/drainapi"
 	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
 )
@@ -68,6 +71,18 @@ func TestRequestedMoveWaitsForHealthAndRollouts(t *testing.T) {
 	wantMove(t, w, "")
 	w.rollingOut = false
 	wantMove(t, w, replaceLeader)
+}
+
+func TestRequestedMoveOfAClusterWithAnInvalidSpec(t *testing.T) {
+	w := requestMove(3, drainapi.Move{Replace: true})
+	w.cluster.Spec = v1alpha1.EtcdClusterSpec{Managed: &v1alpha1.ManagedEtcd{}}
+	w.cluster.Status.Conditions = append(w.cluster.Status.Conditions, metav1.Condition{
+		Type: v1alpha1.WorkloadReadyCondition, Status: metav1.ConditionFalse, Reason: "InvalidExtraArgs", ObservedGeneration: 1,
+	})
+	wantMove(t, w, replaceLeader)
+	if reason := w.stalledReason(); reason != "InvalidExtraArgs" {
+		t.Errorf("the cluster is stalled with %q", reason)
+	}
 }
 
 func TestRequestedMoveOffADeadNodeNeedsNoEviction(t *testing.T) {

@@ -135,7 +135,8 @@ type Probe struct {
 	Quota   int64
 	Alarms  []Alarm
 	Members []Member
-	// Digest summarizes the member's data. It is set only during a CORRUPT alarm, which blocks all writes.
+	// Digest summarizes the member's data. It is set only during a CORRUPT alarm, and while a member refuses to start
+	// because of InconsistentData.
 	Digest string
 }
 

@@ -38,6 +38,7 @@ func (c *cluster) report(p *Plan, s step) {
 	status.Version, p.Quota = lowestVersion(versions), c.smallestQuota()
 	p.HealthyMembers, p.DesiredMembers = len(c.healthyVoters()), c.desiredCount()
 	status.ReadyMembers = fmt.Sprintf("%d/%d", p.HealthyMembers, p.DesiredMembers)
+	status.DesiredMembers, status.Disruption = int32(p.DesiredMembers), c.disruption
 	if c.imported() {
 		status.Endpoints = slices.Clone(c.Cluster.Spec.Imported.Endpoints)
 	} else {
@@ -105,6 +106,8 @@ func whyNotRunning(m member) string {
 		return "its pod is terminating"
 	case m.Pod.crashedWith(DiskFull):
 		return "its volume is full"
+	case isInconsistent(m):
+		return "it refuses to start because a peer has different data"
 	case !m.Pod.running():
 		return "its pod is not running: " + m.Pod.State
 	}

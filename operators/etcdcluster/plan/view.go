@@ -24,6 +24,8 @@ type cluster struct {
 	source *Probe
 	// members is etcd's member list, or without quorum the last known one.
 	members []member
+	// disruption is set by nextChange.
+	disruption string
 }
 
 // member is a member with everything that is known about it.

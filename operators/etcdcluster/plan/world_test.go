@@ -51,6 +51,8 @@ type slot struct {
 	node      plan.Node
 	// crashing makes etcd exit whatever its data, as a bad flag does.
 	crashing, partitioned, lagging bool
+	// inconsistent is the result of etcd's initial corruption check.
+	inconsistent bool
 }
 
 type disk struct {
@@ -184,6 +186,7 @@ func (w *world) runKubelet(i int32) {
 		}
 		s.pod.RunningSince = w.now
 		w.joinIfEmpty(i)
+		s.inconsistent = w.differsFromAPeer(i)
 	}
 	if fault := w.faultOf(i); fault != plan.NoFault {
 		s.pod.RunningSince, s.pod.Fault, s.pod.State = time.Time{}, fault, "etcd exited with code 1 (Error)"
@@ -203,6 +206,13 @@ func (w *world) joinIfEmpty(i int32) {
 	s.disk = disk{memberID: m.ID, damaged: m.Name != ""} // A second empty start panics.
 }
 
+func (w *world) differsFromAPeer(i int32) bool {
+	own := w.slots[i].disk
+	return own.revision > 0 && slices.ContainsFunc(w.members, func(m plan.Member) bool {
+		return ordinalOf(m) != i && w.isUp(m) && w.slots[ordinalOf(m)].disk.corrupt != own.corrupt
+	})
+}
+
 func (w *world) faultOf(i int32) plan.Fault {
 	switch s, m := &w.slots[i], w.memberAt(i); {
 	case s.crashing:
@@ -215,6 +225,8 @@ func (w *world) faultOf(i int32) plan.Fault {
 		return plan.DamagedData
 	case m == nil || m.ID != s.disk.memberID:
 		return plan.OtherFault
+	case s.inconsistent:
+		return plan.InconsistentData
 	}
 	return plan.NoFault
 }

@@ -13,6 +13,13 @@ import (
 
 const podName = "$(POD_NAME)"
 
+const (
+	// FeatureGates make etcd 3.6 compare its members when one starts, and at each compaction, which reads the data anyway.
+	FeatureGates = "CompactHashCheck=true,InitialCorruptCheck=true"
+	// LivenessPath leaves out the read, which a defragmentation blocks for longer than the probe waits.
+	LivenessPath = "/livez?exclude=serializable_read"
+)
+
 // Env returns the variables that the flags refer to, besides those of EnvFrom.
 func Env() []corev1.EnvVar {
 	return []corev1.EnvVar{{Name: "POD_NAME", ValueFrom: &corev1.EnvVarSource{

@@ -52,11 +52,17 @@ func forVersion(flags map[string]string, version string) map[string]string {
 }
 
 // args returns the command line of a member, with the user's flags in place of the defaults.
-func args(ec *v1alpha1.EtcdCluster) ([]string, problem) {
+func args(ec *v1alpha1.EtcdCluster, r revision) ([]string, problem) {
 	spec := ec.Spec.Managed
 	flags := forVersion(etcdpod.Cluster(Names(ec)).Flags(Names(ec).ClusterToken(), serverDir, peerDir), spec.Version)
+	managed := maps.Clone(flags)
+	if r >= revisionIntegrity {
+		if flags["auto-compaction-retention"] = "1h"; minorOf(spec.Version) >= 6 {
+			flags["feature-gates"] = etcdpod.FeatureGates
+		}
+	}
 	for _, arg := range spec.ExtraArgs {
-		if wrong := checkArg(arg.Name, spec.Version, flags); wrong != "" {
+		if wrong := checkArg(arg.Name, spec.Version, managed); wrong != "" {
 			return nil, problem{InvalidExtraArgsReason, "spec.managed.extraArgs: " + wrong}
 		}
 		flags[arg.Name] = arg.Value

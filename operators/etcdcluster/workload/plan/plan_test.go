@@ -135,7 +135,7 @@ func TestRestartOrder(t *testing.T) {
 			rollout.Step{Wait: "keeping db-1, because its volume is being deleted"},
 		},
 		"defragmenting": {func(o *Observed) {
-			o.Cluster.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ReconcilingCondition, Reason: "Defragmenting"}}
+			o.Cluster.Status.Disruption = v1alpha1.DefragmentingReason
 		}, rollout.Step{Wait: membership}},
 		"broken member while scaling": {func(o *Observed) {
 			o.Cluster.Spec.Managed.Members, o.Pods[2].Ready, o.Pods[2].Running = 5, false, false
@@ -166,7 +166,7 @@ func TestVersionChanges(t *testing.T) {
 		if p.Condition.Reason != tc.reason || etcd.Image != "registry.k8s.io/etcd:"+tc.image+"-0" {
 			t.Errorf("%s to %s: got %s with image %s", tc.from, tc.to, p.Condition.Reason, etcd.Image)
 		}
-		if gates := slices.Contains(etcd.Args, "--feature-gates=InitialCorruptCheck=true"); gates != (minorOf(tc.image) == 6) {
+		if gates := slices.Contains(etcd.Args, "--feature-gates=CompactHashCheck=true,InitialCorruptCheck=true"); gates != (minorOf(tc.image) == 6) {
 			t.Errorf("etcd %s gets %v", tc.image, etcd.Args)
 		}
 	}

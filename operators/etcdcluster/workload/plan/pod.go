@@ -23,11 +23,29 @@ const (
 	userID    = int64(65532)
 )
 
-// podTemplate returns the template that the spec asks for. A change to what it renders restarts every standalone
-// cluster when Metapilot is upgraded.
+// revision identifies how a release of Metapilot renders the pod template. Upgrading Metapilot must restart no member,
+// so a change of the template needs a new revision, and older ones must render the same bytes for good.
+type revision int
+
+const (
+	revisionInitial revision = iota
+	// revisionIntegrity compacts the history, compares the members then, and is alive while it defragments.
+	revisionIntegrity
+)
+
+// podTemplate returns the template that the spec asks for. An older revision is kept until the pods change anyway.
 func podTemplate(o Observed, c Config) (corev1.PodTemplateSpec, problem) {
+	t, invalid := templateAt(o, c, revisionInitial)
+	hash, rejected := t.Annotations[etcdpod.HashAnnotation], templateHistory(o).Rejected
+	if invalid != (problem{}) || hash == deployedHash(o) || rejected != nil && hash == rejected.Hash {
+		return t, invalid
+	}
+	return templateAt(o, c, revisionIntegrity)
+}
+
+func templateAt(o Observed, c Config, r revision) (corev1.PodTemplateSpec, problem) {
 	ec := o.Cluster
-	flags, invalidArgs := args(ec)
+	flags, invalidArgs := args(ec, r)
 	image, noImage := imageOf(ec.Spec.Managed, c)
 	if invalid := cmp.Or(versionProblem(o), invalidArgs, noImage); invalid != (problem{}) {
 		return corev1.PodTemplateSpec{}, invalid
@@ -44,6 +62,9 @@ func podTemplate(o Observed, c Config) (corev1.PodTemplateSpec, problem) {
 				secretVolume("server", Names(ec).ServerSecret()), secretVolume("peer", Names(ec).PeerSecret()),
 			},
 		},
+	}
+	if r >= revisionIntegrity {
+		t.Spec.Containers[0].LivenessProbe.HTTPGet.Path = etcdpod.LivenessPath
 	}
 	raw, _ := json.Marshal(t) // A pod template always encodes.
 	t.Annotations[etcdpod.HashAnnotation] = digest(raw)

@@ -4,9 +4,6 @@ import (
 	"slices"
 	"time"
 
-	apimeta "k8s.io/apimachinery/pkg/api/meta"
-
-	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/rollout"
 	"github.com/metapilot/metapilot/operators/internal/etcdpod"
 )
@@ -14,11 +11,6 @@ import (
 // slowMemberGrace is how long a running member may be unready before it counts as broken. Until then it may only be
 // slow, and still vote.
 const slowMemberGrace = 5 * time.Minute
-
-// maintenanceReasons are those of the Reconciling condition while the membership controller changes a member.
-var maintenanceReasons = []string{
-	v1alpha1.ScalingUpReason, v1alpha1.ScalingDownReason, v1alpha1.ReplacingMemberReason, v1alpha1.DefragmentingReason,
-}
 
 func deployedHash(o Observed) string {
 	if o.StatefulSet == nil {
@@ -61,7 +53,6 @@ func rolloutMembers(o Observed, hash string, count int32) (all []rollout.Member)
 
 func underMaintenance(o Observed, count int32) bool {
 	status := o.Cluster.Status
-	c := apimeta.FindStatusCondition(status.Conditions, v1alpha1.ReconcilingCondition)
 	scaling := status.Replicas != nil && count != o.Cluster.Spec.Managed.Members && !o.Cluster.Spec.Maintenance.Paused
-	return scaling || c != nil && slices.Contains(maintenanceReasons, c.Reason)
+	return scaling || status.Disruption != ""
 }
