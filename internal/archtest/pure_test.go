@@ -29,6 +29,7 @@ var valueLibraries = []string{
 	"k8s.io/apimachinery/pkg/api/resource",
 	"k8s.io/apimachinery/pkg/apis/meta/v1/validation",
 	"k8s.io/apimachinery/pkg/util/validation/field",
+	"k8s.io/apimachinery/pkg/util/version",
 	"k8s.io/apimachinery/pkg/labels",
 	"k8s.io/component-helpers/resource", "k8s.io/component-helpers/storage/volume", // the scheduler's predicates
 	"k8s.io/component-helpers/scheduling/corev1", "k8s.io/component-helpers/scheduling/corev1/nodeaffinity",

@@ -76,6 +76,7 @@ func (r *Reconciler) newSeedPod(s *state, ordinal int32, revisionFloor int64) *c
 	options := agentapi.SeedOptions{
 		From: agentapi.FromEmpty, RestoreID: string(s.Restore.UID), DataDir: etcdnames.DataDir,
 		Name: s.Names.PodName(ordinal), PeerURL: s.Names.PeerURL(ordinal), MinRevision: revisionFloor,
+		Kubernetes: s.Cluster != nil && s.Cluster.Spec.Tenant != nil,
 	}
 	switch {
 	case spec.Survivor != nil:

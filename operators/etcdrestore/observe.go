@@ -163,6 +163,7 @@ func (r *Reconciler) observeWorkload(ctx context.Context, s *state) (err error) 
 	} else if w != nil {
 		s.Workload = plan.Workload{Exists: true, Stopped: *w.Spec.Replicas == 0 && w.Status.ObservedGeneration >= w.Generation}
 	}
+	s.observeLimits()
 	for i := range int32(etcdnames.MaxMembers) {
 		if err := r.observeMember(ctx, s, i); err != nil {
 			return err

@@ -106,7 +106,7 @@ func (d *decision) checkQuorum() phase.Outcome {
 	case d.Cluster.Status.Hibernated:
 		return d.fail(ClusterUnavailableReason, "the tenant hibernates, so its members cannot be compared; wake it, "+
 			"and create a new EtcdRestore if the quorum does not return")
-	case !d.hasLeader() && !d.clusterReady():
+	case !d.hasLeader() && !d.clusterReady(), d.spec.Survivor.Member != "" && d.isCorrupt():
 		return phase.Proceed()
 	case !d.hasLeader() && d.settling():
 		return d.wait("no member reports a leader; waiting for the EtcdCluster to confirm that quorum is lost")
@@ -161,4 +161,10 @@ func (d *decision) awaitsRestore() bool {
 	hasData := func(m Member) bool { return m.Revision > 0 || m.RestoredBy != "" }
 	return d.InitialData == v1alpha1.InitialDataRestore && d.Cluster.Status.Identity == nil &&
 		!slices.ContainsFunc(d.Members[:], hasData)
+}
+
+// isCorrupt reports whether the members have different data, and only a user can tell which is right.
+func (d *decision) isCorrupt() bool {
+	stalled := apimeta.FindStatusCondition(d.Cluster.Status.Conditions, v1alpha1.StalledCondition)
+	return stalled != nil && stalled.Reason == v1alpha1.CorruptReason
 }

@@ -96,6 +96,10 @@ type Workload struct {
 	Exists bool `json:"exists"`
 	// Stopped is true if its controller has seen that it has zero replicas.
 	Stopped bool `json:"stopped"`
+	// EtcdVersion, QuotaBytes and VolumeBytes are zero if they are unknown.
+	EtcdVersion string `json:"etcdVersion"`
+	QuotaBytes  int64  `json:"quotaBytes"`
+	VolumeBytes int64  `json:"volumeBytes"`
 }
 
 // Member is the pod and the volume of one ordinal, and what its etcd reports.
@@ -142,6 +146,8 @@ type Result struct {
 	OwnerName      string `json:"ownerName"` // NAMESPACE/NAME
 	LatestRevision int64  `json:"latestRevision"`
 	HasCredentials bool   `json:"hasCredentials"`
+	EtcdVersion    string `json:"etcdVersion"`
+	SizeBytes      int64  `json:"sizeBytes"`
 
 	// Of seed only.
 	ClusterID   string `json:"clusterID"`

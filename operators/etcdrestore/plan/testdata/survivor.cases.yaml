@@ -43,6 +43,12 @@ cases:
 - name: the cluster has quorum
   given: {members: [{}, {hasLeader: true}]}
   want: Failed Stalled/ClusterHasQuorum []
+- name: a user chooses among members with different data
+  given:
+    cluster: {status: {conditions: [{type: Stalled, status: "True", reason: Corrupt}]}}
+    members: [{}, {hasLeader: true, revision: 120, clusterID: a1, hasClaim: true}]
+    restore: {spec: {survivor: {member: etcd-1}, dryRun: true}}
+  want: Succeeded Ready/DryRunSucceeded []
 - name: quorum returns before the lock is taken
   given: {members: [{}, {hasLeader: true}], restore: {spec: {dryRun: false}, status: {phase: Stopping}}}
   want: Failed Stalled/ClusterHasQuorum []

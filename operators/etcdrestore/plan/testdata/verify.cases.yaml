@@ -34,6 +34,19 @@ cases:
 - name: a seed pod that would be rejected keeps the cluster running
   given: {seedRefused: {reason: FailedCreate}}
   want: Verifying Stalled/FailedCreate []
+- name: a backup of a newer etcd
+  given: {workload: {etcdVersion: v3.6.14}, prepare: {result: {etcdVersion: 3.7.1}}}
+  want: Failed Stalled/NewerEtcdVersion []
+- name: a backup of an older etcd that fits
+  given: {workload: {etcdVersion: v3.6.14, quotaBytes: 2000, volumeBytes: 8000}, prepare: {result: {etcdVersion: 3.5.21, sizeBytes: 1000}}}
+  want: Stopping Reconciling/Stopping []
+- name: a dry run finds a backup above the quota
+  given: {restore: {spec: {dryRun: true}}, workload: {quotaBytes: 134217728}, prepare: {result: {sizeBytes: 209715200}}}
+  want: Failed Stalled/DoesNotFit []
+  message: takes 200 MiB, and the cluster's quota is 128 MiB
+- name: a backup that is larger than the volume
+  given: {workload: {volumeBytes: 134217728}, prepare: {result: {sizeBytes: 209715200}}}
+  want: Failed Stalled/DoesNotFit []
 - name: a foreign backup
   given: {prepare: {result: {ownerID: other}}}
   want: Failed Stalled/ForeignBackup []
