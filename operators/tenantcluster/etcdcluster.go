@@ -34,7 +34,7 @@ var etcdClusterChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) b
 
 func relevantStatus(o client.Object) v1alpha1.EtcdClusterStatus {
 	s := o.(*v1alpha1.EtcdCluster).Status
-	relevant := v1alpha1.EtcdClusterStatus{Replicas: s.Replicas, Lock: s.Lock, Hibernated: s.Hibernated}
+	relevant := v1alpha1.EtcdClusterStatus{Replicas: s.Replicas, Lock: s.Lock, Hibernated: s.Hibernated, Disruption: s.Disruption}
 	if s.Identity != nil {
 		relevant.Identity = &v1alpha1.EtcdIdentity{ClusterID: s.Identity.ClusterID}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -61,6 +62,24 @@ func (r *Reconciler) observeSplits(ctx context.Context, obs *plan.Observed, _ *v
 		}
 		if err == nil && m.Spec.Resource == string(s.Resource) && m.Spec.Source.Name == tc.Name && (!s.Routed || len(m.Finalizers) > 0) {
 			obs.Split.Migrations[s.Resource] = m
+		}
+	}
+	return r.observeTargets(ctx, obs)
+}
+
+// observeTargets reads the clusters to which whole etcds of the tenant were migrated.
+func (r *Reconciler) observeTargets(ctx context.Context, obs *plan.Observed) error {
+	obs.Split.Targets = map[string]*v1alpha1.EtcdCluster{}
+	names := []string{obs.EtcdCluster.RoutedTo("")}
+	for _, dedicated := range obs.DedicatedEtcd.Clusters {
+		names = append(names, dedicated.Cluster.RoutedTo(""))
+	}
+	for _, name := range slices.DeleteFunc(names, func(name string) bool { return name == "" }) {
+		target := &v1alpha1.EtcdCluster{}
+		if err := r.Client.Get(ctx, client.ObjectKey{Namespace: obs.Tenant.Namespace, Name: name}, target); err == nil {
+			obs.Split.Targets[name] = target
+		} else if client.IgnoreNotFound(err) != nil {
+			return err
 		}
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/etcdpod"
 )
 
 // Flags that are used in several places.
@@ -70,6 +71,9 @@ func componentArgs(o Observed, component string) []string {
 
 func argsAt(o Observed, component string, r revision) []string {
 	all, user := ours(o, component).values(), userFlags(o.Tenant, component)
+	if component == Etcd && r >= revisionIntegrity {
+		all[featureGatesFlag] = []string{etcdpod.FeatureGates}
+	}
 	if r < revisionWorkers { // A user's flag replaced Metapilot's, and the kubelet expanded variables in it.
 		for name, values := range user {
 			all[name] = values

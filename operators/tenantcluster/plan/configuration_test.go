@@ -111,7 +111,7 @@ func TestUserFlagsAreMerged(t *testing.T) {
 		{ControllerManager, "controllers=namespace", "controllers", "namespace,bootstrapsigner,tokencleaner"},
 		{Scheduler, "authorization-always-allow-paths=/metrics", "authorization-always-allow-paths", "/healthz,/readyz,/livez,/metrics"},
 		{Etcd, "feature-gates=CompactHashCheck=true", featureGatesFlag, "CompactHashCheck=true,InitialCorruptCheck=true"},
-		{Etcd, "feature-gates=InitialCorruptCheck=false", featureGatesFlag, "InitialCorruptCheck=false"},
+		{Etcd, "feature-gates=InitialCorruptCheck=false", featureGatesFlag, "CompactHashCheck=true,InitialCorruptCheck=false"},
 	} {
 		t.Run(test.args, func(t *testing.T) {
 			w := configuredWorld(t, withArgs(test.component, strings.Fields(test.args)...))

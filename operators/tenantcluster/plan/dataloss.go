@@ -19,6 +19,9 @@ func dataLoss(o Observed) fault {
 	if restoreLock(o) != nil || !etcdInitialized(o) {
 		return fault{}
 	}
+	if movedTo(o) != "" {
+		return targetFault(o)
+	}
 	t := o.Tenant
 	if f := etcdClusterFault(o); f.reason == v1alpha1.DataLostReason {
 		return f

@@ -127,7 +127,7 @@ func describeBlockedLeases(o Observed) string {
 
 // restartForRoles returns the zero value unless the API servers are to be replaced now.
 func restartForRoles(o Observed) finding.Restart {
-	etcdServes := isTrue(etcdClusterStatus(o).Conditions, v1alpha1.ReadyCondition) && dataLoss(o).reason == ""
+	etcdServes := isTrue(servingStatus(o).Conditions, v1alpha1.ReadyCondition) && dataLoss(o).reason == ""
 	// The condition is stored first, so that its time tells whether a restart has made a difference.
 	reported := isFalse(o.Tenant.Status.Conditions, v1alpha1.PermissionsIntactCondition)
 	if !lacksPermissions(o) || !reported || !etcdServes || shouldSleep(o) || restartedInVain(o) {

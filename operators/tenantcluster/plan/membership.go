@@ -49,7 +49,7 @@ func etcdClusterStatus(o Observed) v1alpha1.EtcdClusterStatus {
 	return v1alpha1.EtcdClusterStatus{}
 }
 
-func restoreLock(o Observed) *v1alpha1.EtcdLock { return etcdClusterStatus(o).Lock }
+func restoreLock(o Observed) *v1alpha1.EtcdLock { return servingStatus(o).Lock }
 
 // etcdClusterFault passes on why the tenant's EtcdCluster is stalled.
 func etcdClusterFault(o Observed) fault {
@@ -64,6 +64,9 @@ func etcdClusterFault(o Observed) fault {
 	stalled := findCondition(etcdClusterStatus(o).Conditions, v1alpha1.StalledCondition)
 	if stalled == nil || stalled.Status != metav1.ConditionTrue {
 		return fault{}
+	}
+	if stalled.Reason == v1alpha1.DataLostReason && movedTo(o) != "" {
+		return unusedEtcdLost(o)
 	}
 	return fault{stalled.Reason, "EtcdCluster " + etcdClusterName(o) + ": " + stalled.Message}
 }
@@ -135,13 +138,7 @@ func MayRestartMember(t *v1alpha1.TenantCluster, c *v1alpha1.EtcdCluster, broken
 	if status.Replicas != nil && *status.Replicas != t.Spec.Etcd.Members {
 		return false
 	}
-	busy := []string{
-		v1alpha1.ScalingUpReason, v1alpha1.ScalingDownReason, v1alpha1.ReplacingMemberReason, v1alpha1.DefragmentingReason,
-	}
-	if r := findCondition(status.Conditions, v1alpha1.ReconcilingCondition); r != nil && slices.Contains(busy, r.Reason) {
-		return false
-	}
-	return !slices.ContainsFunc(status.Members, func(m v1alpha1.EtcdMember) bool { return m.Role == learnerRole })
+	return status.Disruption == "" && !slices.ContainsFunc(status.Members, func(m v1alpha1.EtcdMember) bool { return m.Role == learnerRole })
 }
 
 // etcdServers is the number of members that API servers should connect to. They leave members before those are removed,

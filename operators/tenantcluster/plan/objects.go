@@ -82,7 +82,7 @@ func canStart(o Observed, component string) bool {
 	}
 	return !slices.ContainsFunc(allEtcds(o), func(e Observed) bool {
 		// No client may write while an empty member could still bootstrap.
-		return isRouted(e) && (readyPods(e, Etcd) < quorum(e) || e.BootstrapExists || dataLoss(e) != fault{})
+		return isRouted(e) && (movedTo(e) == "" && readyPods(e, Etcd) < quorum(e) || e.BootstrapExists || dataLoss(e) != fault{})
 	})
 }
 

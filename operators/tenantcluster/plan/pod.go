@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/etcdpod"
 )
 
 // HashAnnotation on a pod template and its pods is the digest of the template: one a component, so that nothing but a change of that
@@ -118,6 +119,9 @@ func templateAt(o Observed, c Config, component string, r revision) (corev1.PodT
 	if component == Etcd && r >= revisionEtcdFleet {
 		t.Spec.TopologySpreadConstraints = append(t.Spec.TopologySpreadConstraints, spread(Etcd, corev1.LabelTopologyZone))
 		forbidEmptyStart(o.Tenant, &t)
+	}
+	if component == Etcd && r >= revisionIntegrity {
+		t.Spec.Containers[0].LivenessProbe.HTTPGet.Path = etcdpod.LivenessPath
 	}
 	if err := addFeaturesToPod(o, c, component, r, &t); err != nil {
 		return t, err

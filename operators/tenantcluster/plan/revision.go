@@ -23,11 +23,11 @@ const (
 	// revisionWorkers allows privileged pods, and leaves the endpoint of an exposed tenant to the operator. It
 	// merges list flags, escapes variables in users' flags, and keeps etcd members apart on nodes without a zone.
 	revisionWorkers
-	// revisionSignersByContent mounts the cluster CA and the service account key from Secrets that are named after their
-	// content also without a rotation.
-	revisionSignersByContent
+	// revisionIntegrity mounts the cluster CA and the service account key from Secrets that are named after their
+	// content also without a rotation. etcd compares its members at each compaction, and is alive while it defragments.
+	revisionIntegrity
 
-	latestRevision = revisionSignersByContent
+	latestRevision = revisionIntegrity
 )
 
 // outageBeforeUpgrade is how long a component that used to work must fail to start before it gets the latest revision.

@@ -53,6 +53,9 @@ func withClusterIDs(o Observed, e keyring.Encryption) (_ keyring.Encryption, res
 	for _, dedicated := range o.Tenant.Status.DedicatedEtcds {
 		identities[dedicated.Name] = dedicated.Identity
 	}
+	for name, target := range o.Split.Targets { // The migration itself brings no old data back.
+		identities["EtcdCluster/"+name] = target.Status.Identity
+	}
 	for component, identity := range identities {
 		if len(e.Keys) == 0 || identity == nil || identity.ClusterID == e.ClusterIDs[component] {
 			continue
@@ -68,12 +71,18 @@ func withClusterIDs(o Observed, e keyring.Encryption) (_ keyring.Encryption, res
 // withAcceptedLosses records the losses that a user has accepted, and reports whether there is a new one. Its data may
 // come from a snapshot of the volumes, and be as old as a backup.
 func withAcceptedLosses(o Observed, e keyring.Encryption) (_ keyring.Encryption, accepted bool) {
+	clusters := map[string]*v1alpha1.EtcdCluster{}
 	for _, view := range allEtcds(o) {
-		if len(e.Keys) == 0 || !ownsEtcdCluster(view) {
-			continue
+		if ownsEtcdCluster(view) {
+			clusters[EtcdNames(view).Name] = view.EtcdCluster
 		}
-		component, token := EtcdNames(view).Name, view.EtcdCluster.Annotations[v1alpha1.AcceptDataLossAnnotation]
-		if token != "" && token != e.AcceptedLosses[component] {
+	}
+	for name, target := range o.Split.Targets {
+		clusters["EtcdCluster/"+name] = target
+	}
+	for component, cluster := range clusters {
+		token := cluster.Annotations[v1alpha1.AcceptDataLossAnnotation]
+		if len(e.Keys) > 0 && token != "" && token != e.AcceptedLosses[component] {
 			tokens := map[string]string{}
 			maps.Copy(tokens, e.AcceptedLosses)
 			tokens[component], e.AcceptedLosses, accepted = token, tokens, true

@@ -107,7 +107,7 @@ func mountedSecrets(o Observed, at revision) map[string]*corev1.Secret {
 		s.Labels[MountedLabel], all[volume] = "true", s
 	}
 	byContent := func(name string) bool {
-		return usable(o, name) && len(o.Rotation.Signers[name]) > 0 && (at >= revisionSignersByContent || rotationOf(o, name).Newest() != "")
+		return usable(o, name) && len(o.Rotation.Signers[name]) > 0 && (at >= revisionIntegrity || rotationOf(o, name).Newest() != "")
 	}
 	if data := o.Rotation.Signers[CA]; byContent(CA) {
 		add(CA, data[corev1.TLSCertKey], data)

@@ -26,6 +26,8 @@ const maxEtcdClusterName = 57
 type SplitState struct {
 	// Migrations are those of the dedicated etcds, except the finished ones of routed etcds.
 	Migrations map[v1alpha1.DedicatedResource]*v1alpha1.EtcdMigration
+	// Targets are the EtcdClusters to which a whole etcd of the tenant was migrated, by name. A missing one has no entry.
+	Targets map[string]*v1alpha1.EtcdCluster
 
 	removing []v1alpha1.DedicatedEtcdStatus // set by adjustForSplits
 }

@@ -95,6 +95,9 @@ func certificates(o Observed, p Plan) metav1.Condition {
 }
 
 func etcdHealthy(o Observed) metav1.Condition {
+	if movedTo(o) != "" {
+		return targetHealthy(o)
+	}
 	wanted, said := int(o.Tenant.Spec.Etcd.Members), etcdStatus(o).ReadyMembers
 	var ill []string
 	alarm := ""
@@ -125,7 +128,7 @@ func available(o Observed) metav1.Condition {
 			fmt.Sprintf("%s %s is replacing the data", lock.Kind, lock.Name))
 	case lost.reason != "": // An empty etcd passes the canary.
 		return conditionFalse(v1alpha1.AvailableCondition, lost.reason, lost.message)
-	case failing && readyPods(o, Etcd) < quorum(o): // API servers cannot work without it
+	case failing && movedTo(o) == "" && readyPods(o, Etcd) < quorum(o): // API servers cannot work without it
 		return conditionFalse(v1alpha1.AvailableCondition, "EtcdNotReady", notReady(o, Etcd))
 	case !o.Function.Asked:
 		return conditionFalse(v1alpha1.AvailableCondition, "APIServerNotReady", notReady(o, APIServer))

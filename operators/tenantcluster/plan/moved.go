@@ -1,0 +1,75 @@
+package plan
+
+import (
+	"fmt"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// After a migration of a whole etcd, its gateway sends all requests to the target. The tenant's data, and whatever
+// happens to it, is then the target's.
+
+const (
+	targetMissingReason  = "EtcdClusterMissing"
+	unusedEtcdLostReason = "UnusedEtcdLost"
+)
+
+// movedTo names the EtcdCluster that serves in place of one of the tenant's; "" if there is none.
+func movedTo(o Observed) string {
+	if !ownsEtcdCluster(o) {
+		return ""
+	}
+	return o.EtcdCluster.RoutedTo("")
+}
+
+// servingStatus is the status of the EtcdCluster that has the data.
+func servingStatus(o Observed) v1alpha1.EtcdClusterStatus {
+	name := movedTo(o)
+	if name == "" {
+		return etcdClusterStatus(o)
+	}
+	if target := o.Split.Targets[name]; target != nil {
+		return target.Status
+	}
+	return v1alpha1.EtcdClusterStatus{}
+}
+
+// targetFault reports a target that cannot serve until someone acts.
+func targetFault(o Observed) fault {
+	name := movedTo(o)
+	if o.Split.Targets[name] == nil {
+		return fault{targetMissingReason, fmt.Sprintf("the tenant's data was migrated to EtcdCluster %s, which does not "+
+			"exist; create it again, and restore it if its volumes are gone", name)}
+	}
+	status := servingStatus(o)
+	stalled := findCondition(status.Conditions, v1alpha1.StalledCondition)
+	if stalled == nil || stalled.Reason != v1alpha1.DataLostReason && isTrue(status.Conditions, v1alpha1.AvailableCondition) {
+		return fault{}
+	}
+	return fault{stalled.Reason, "EtcdCluster " + name + ", which has the tenant's data: " + stalled.Message}
+}
+
+func unusedEtcdLost(o Observed) fault {
+	return fault{unusedEtcdLostReason, fmt.Sprintf("EtcdCluster %[1]s has lost its volumes, but the tenant's data is in %[2]s; "+
+		"start it again with \"metapilot etcd restore %[1]s --namespace %[3]s --empty\"", etcdClusterName(o), movedTo(o), o.Tenant.Namespace)}
+}
+
+func targetHealthy(o Observed) metav1.Condition {
+	const conditionType = v1alpha1.EtcdClusterHealthyCondition
+	status, prefix := servingStatus(o), "EtcdCluster "+movedTo(o)+", which has the tenant's data"
+	members := findCondition(status.Conditions, v1alpha1.MembersHealthyCondition)
+	switch {
+	case members == nil:
+		return conditionFalse(conditionType, "NotReady", prefix+", reports no members")
+	case members.Status != metav1.ConditionTrue:
+		return conditionFalse(conditionType, "MemberDown", prefix+": "+members.Message)
+	}
+	for _, m := range status.Members {
+		if len(m.Alarms) > 0 {
+			return conditionFalse(conditionType, "Alarm", prefix+", has an active alarm: "+m.Alarms[0])
+		}
+	}
+	return conditionTrue(conditionType, "Healthy", prefix+": "+members.Message)
+}
