@@ -77,6 +77,7 @@ linters:
             - github.com/metapilot/metapilot/internal/nodeplan
             - k8s.io/apimachinery/pkg/apis/meta/v1/validation$
             - k8s.io/apimachinery/pkg/util/validation/field$
+            - k8s.io/apimachinery/pkg/util/version$
             - k8s.io/autoscaler/vertical-pod-autoscaler/pkg/apis/autoscaling.k8s.io/v1$
             - k8s.io/autoscaler/vertical-pod-autoscaler/pkg/recommender/util$
             - github.com/metapilot/metapilot/api/v1alpha1
