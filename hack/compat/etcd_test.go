@@ -115,7 +115,7 @@ func (e etcd) contentFacts(path string, withRevisions bool) (facts []string) {
 	response, err := e.Get(e.t.Context(), "", clientv3.WithPrefix())
 	must(e.t, err)
 	for _, kv := range response.Kvs {
-		if strings.HasPrefix(string(kv.Key), "/metapilot.io/") {
+		if strings.HasPrefix(string(kv.Key), "/metapilot.io/") || string(kv.Key) == "compact_rev_key" { // The agents write these.
 			continue
 		}
 		facts = append(facts, path+": "+describeKey(kv, withRevisions))

@@ -24,13 +24,12 @@ func (tc tenant) must(err error) {
 }
 
 // inside runs kubectl as the tenant's admin.
-func (tc tenant) inside(args ...string) string {
+func (tc tenant) inside(args ...string) {
 	tc.Helper()
 	out, err := tc.Cluster.KubectlFor(tc.Context(), tc.KubeconfigFile(), args...).CombinedOutput()
 	if err != nil {
 		tc.Fatalf("kubectl %s in the tenant: %v: %s", strings.Join(args, " "), err, out)
 	}
-	return string(out)
 }
 
 func (tc tenant) metapilot(args ...string) string {
