@@ -96,7 +96,8 @@ var longMessage = strings.TrimSpace(strings.Repeat("a message of some length ", 
 func checkWidth(t *testing.T, name, output string) {
 	t.Helper()
 	for line := range strings.Lines(output) {
-		if width := utf8.RuneCountInString(strings.TrimRight(line, "\n")); width > render.DefaultWidth {
+		sentence := strings.HasPrefix(line, "Status:") || strings.HasPrefix(line, "Reason:") // It is wrapped only for a terminal.
+		if width := utf8.RuneCountInString(strings.TrimRight(line, "\n")); width > render.DefaultWidth && !sentence {
 			t.Errorf("%s: a line has %d columns:\n%s", name, width, line)
 		}
 	}
@@ -146,7 +147,7 @@ func TestCommandsOnAnAPIServer(t *testing.T) {
 
 func testTables(t *testing.T, run cli) {
 	for args, onlyWide := range map[string]string{
-		"status -A":               "stalled, but still serving: InvalidExtraArgs: " + longMessage,
+		"status -A":               "needs manual action (InvalidExtraArgs): " + longMessage,
 		"status checkout":         "ip-10-120-33-201",
 		"records -A":              "0.5s",
 		"scale-downs":             "0.60 cores",

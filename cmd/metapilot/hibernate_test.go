@@ -33,7 +33,7 @@ func TestHibernateAndWake(t *testing.T) {
 		{`{}`, "hibernate demo --wait=false", "Tenant demo will hibernate.", true},
 		{`{}`, "hibernate demo --timeout 1s", "stopped waiting for tenant demo", true},
 		{`{"hibernation":{"phase":"Hibernated","since":` + since + `}}`, "hibernate demo", "is hibernated.", true},
-		{`{}`, "status", "hibernated", true},
+		{`{}`, "status", "Hibernated", true},
 		{`{}`, "explain demo", "Hibernated: ", true},
 		{only("Stalled"), "wake demo", "tenant demo is stalled: Cause: why", false},
 		{only("Available"), "wake demo", "Tenant demo is awake.", false},
