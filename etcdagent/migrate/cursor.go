@@ -19,6 +19,8 @@ const (
 	// page above maxPageBytes unread. That is more than the largest value for which etcd can be configured sensibly.
 	pageBytes, maxPageBytes    = 2 << 20, 12 << 20
 	firstPageKeys, maxPageKeys = 64, 10_000
+	// etcd counts all keys in a request's range, whatever the limit. Beyond maxCountedKeys the range is narrowed.
+	maxCountedKeys = 50_000
 )
 
 // scope is the prefix of the keys that move.
@@ -42,12 +44,17 @@ type cursor struct {
 	request pb.RangeRequest
 	page    []*mvccpb.KeyValue
 	done    bool
+	// The requests are for the keys in folder, a prefix within the scope. end is that of the scope.
+	folder scope
+	end    []byte
 }
 
 // newCursor reads at a revision; 0 is the current one.
 func (c *cluster) newCursor(s scope, revision int64) *cursor {
 	key, end := s.span()
-	return &cursor{cluster: c, request: pb.RangeRequest{Key: key, RangeEnd: end, Revision: revision, Limit: firstPageKeys}}
+	return &cursor{
+		cluster: c, folder: s, end: end, request: pb.RangeRequest{Key: key, RangeEnd: end, Revision: revision, Limit: firstPageKeys},
+	}
 }
 
 // next returns nil after the last key.
@@ -77,12 +84,35 @@ func (c *cursor) fetch(ctx context.Context) error {
 	if c.request.Revision == 0 {
 		c.request.Revision = response.Header.Revision
 	}
-	if c.done = !response.More; response.More {
-		c.request.Key = keyAfter(response.Kvs[len(response.Kvs)-1].Key)
-		c.request.Limit = max(1, min(c.request.Limit*pageBytes/int64(response.Size()), 4*c.request.Limit, maxPageKeys))
-	}
+	c.advance(response)
 	c.page = slices.DeleteFunc(response.Kvs, func(kv *mvccpb.KeyValue) bool { return isState(kv.Key) })
 	return nil
+}
+
+// advance prepares the request that follows a response.
+func (c *cursor) advance(response *pb.RangeResponse) {
+	switch {
+	case response.More:
+		first, last := response.Kvs[0].Key, response.Kvs[len(response.Kvs)-1].Key
+		c.request.Key = keyAfter(last)
+		c.request.Limit = max(1, min(c.request.Limit*pageBytes/int64(response.Size()), 4*c.request.Limit, maxPageKeys))
+		if shared := commonPrefix(first, last); response.Count > maxCountedKeys && len(shared) > len(c.folder) {
+			c.folder = scope(shared)
+		}
+	case bytes.Equal(c.request.RangeEnd, c.end):
+		c.done = true
+	default:
+		c.request.Key, c.folder = c.request.RangeEnd, c.folder[:len(c.folder)-1]
+	}
+	_, c.request.RangeEnd = c.folder.span()
+}
+
+func commonPrefix(a, b []byte) []byte {
+	n := 0
+	for n < min(len(a), len(b)) && a[n] == b[n] {
+		n++
+	}
+	return a[:n]
 }
 
 func keyAfter(key []byte) []byte { return append(bytes.Clone(key), 0) }
