@@ -138,7 +138,9 @@ var scenarios = []struct {
 	}},
 	{"certificate-expiry", "NotApplicable", func(d *Data, _ *Member) { d.Certificates = nil }},
 	{"certificate-expiry", "Unknown", func(d *Data, _ *Member) { d.Certificates, d.CertificateErrors = nil, []string{"refused"} }},
-	{"version-skew", "Passed, Info", func(_ *Data, m *Member) { m.Version = "3.6.0-rc.1" }},
+	{"version-skew", "Passed, Info", func(_ *Data, m *Member) { m.Version = "3.6.15-rc.1" }},
+	{"version-skew", "Passed, Info, Info 3.6.8", func(_ *Data, m *Member) { m.Version = "3.6.8" }},
+	{"version-skew", "Failed, Warning 3.6.4, Info", func(_ *Data, m *Member) { m.Version = "3.6.4" }},
 	{"version-skew", "Failed, Warning, Warning 3.5.2", func(_ *Data, m *Member) { m.Version = "3.5.2" }},
 	{"version-skew", "Unknown", func(_ *Data, m *Member) { m.Version = "next" }},
 }

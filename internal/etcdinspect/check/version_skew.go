@@ -41,5 +41,17 @@ func checkVersion(o *outcome, name string, v version) {
 	case v.major == 3 && v.minor == 5 && v.patch < 3:
 		o.add(warning, name, "etcd 3.5.0 to 3.5.2 can lose writes on a member that crashes under load",
 			"upgrade to the latest patch release of 3.5")
+	case v.major == 3 && v.minor == 6:
+		checkPatchOf36(o, name, v.patch)
+	}
+}
+
+func checkPatchOf36(o *outcome, name string, patch int) {
+	const remedy = "upgrade to the latest patch release of 3.6"
+	switch {
+	case patch < 5:
+		o.add(warning, name, "etcd 3.6.0 to 3.6.4 can corrupt data if a member receives a snapshot while it defragments", remedy)
+	case patch < 9:
+		o.add(info, name, "etcd before 3.6.9 can answer a linearizable read with stale data", remedy)
 	}
 }
