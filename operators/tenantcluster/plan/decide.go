@@ -46,7 +46,7 @@ func Decide(o Observed, c Config) Plan {
 	p.Objects, wrong = render(o, c, p.Preflight)
 	_, unwanted := featureObjects(o, c)
 	p.Unwanted = slices.Concat(unwanted,
-		unwantedBudgets(o), unwantedPreflights(o, check), unwantedPullSecrets(o, c))
+		unwantedBudgets(o), unwantedPreflights(o, check), unwantedPullSecrets(o, c), backedOffPods(o))
 	if p.Preflight == nil { // no restart into a template that is about to change
 		p.Restart = restart(o)
 	}

@@ -1,0 +1,24 @@
+package plan
+
+import (
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// longBackOffRestarts is the number of restarts after which the kubelet waits longer than a new pod needs.
+const longBackOffRestarts = 3
+
+// backedOffPods are those that crashed for want of etcd or the API server, which is back. The kubelet would leave them
+// stopped for up to five minutes. A pod that lacks memory stays, because the sizer resizes it in place.
+func backedOffPods(o Observed) (pods []metav1.Object) {
+	for _, component := range []string{APIServer, ControllerManager, Scheduler} {
+		for _, pod := range activePods(o, component) {
+			waitsLong := pod.Waiting == "CrashLoopBackOff" && pod.Restarts >= longBackOffRestarts && !pod.LastExit.StartedAt.IsZero()
+			killed := pod.LastExit.Reason == "OOMKilled" || pod.LastExit.Code == exitKilled
+			if waitsLong && !killed && dependencyReady(o, component, o.Now) && !dependencyReady(o, component, pod.LastExit.StartedAt) {
+				pods = append(pods, &corev1.Pod{TypeMeta: typeMeta("v1", "Pod"), ObjectMeta: meta(o.Tenant, pod.Name, "")})
+			}
+		}
+	}
+	return pods
+}

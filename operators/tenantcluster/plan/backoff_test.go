@@ -1,0 +1,31 @@
+package plan
+
+import (
+	"testing"
+	"time"
+)
+
+func TestPodInBackOffIsReplacedOnceItsDependencyIsBack(t *testing.T) {
+	for name, tc := range map[string]struct {
+		change func(apiServer, controller *Pod)
+		want   int
+	}{
+		"the API server is back":        {func(_, _ *Pod) {}, 1},
+		"the API server is still down":  {func(a, _ *Pod) { a.Ready = false }, 0},
+		"it crashes with an API server": {func(a, c *Pod) { c.LastExit.StartedAt = a.Since.Add(time.Second) }, 0},
+		"its back-off is short":         {func(_, c *Pod) { c.Restarts = 2 }, 0},
+		"it lacks memory":               {func(_, c *Pod) { c.LastExit.Reason = "OOMKilled" }, 0},
+		"it runs again":                 {func(_, c *Pod) { c.Waiting = "" }, 0},
+	} {
+		o := newWorld().o
+		o.Pods = []Pod{
+			{Name: "api", Component: APIServer, Ready: true, Since: o.Now.Add(-10 * time.Second)},
+			{Name: "controller", Component: ControllerManager, Waiting: "CrashLoopBackOff", Restarts: 6,
+				LastExit: Exit{Reason: "Error", Code: 1, StartedAt: o.Now.Add(-time.Minute)}},
+		}
+		tc.change(&o.Pods[0], &o.Pods[1])
+		if got := backedOffPods(o); len(got) != tc.want || len(got) > 0 && got[0].GetName() != "controller" {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}
