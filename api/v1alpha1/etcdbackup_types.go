@@ -62,7 +62,8 @@ type EtcdBackupSpec struct {
 	// +kubebuilder:validation:MaxLength=100
 	// +optional
 	Schedule string `json:"schedule,omitempty"`
-	// DeltaInterval is how often changes are uploaded; 0s disables deltas. Defaults to 2s.
+	// DeltaInterval is how often changes are uploaded; 0s disables deltas. Defaults to 2s. Changes of Leases and
+	// Events alone are uploaded every two minutes.
 	//
 	// +kubebuilder:default="2s"
 	// +kubebuilder:validation:XValidation:rule="duration(self) == duration('0s') || duration(self) >= duration('100ms')",message="must be 0s, or a duration of at least 100ms"
@@ -145,6 +146,24 @@ type S3Storage struct {
 	//
 	// +optional
 	SecretRef *SecretRef `json:"secretRef,omitempty"`
+	// ServiceAccountName is the ServiceAccount of the pods that use the bucket, for web identity or EKS Pod Identity.
+	//
+	// +kubebuilder:validation:MaxLength=253
+	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$`
+	// +optional
+	ServiceAccountName string `json:"serviceAccountName,omitempty"`
+	// KMSKeyID is the ID, alias or ARN of the key with which the bucket encrypts new objects (SSE-KMS).
+	//
+	// +kubebuilder:validation:MaxLength=2048
+	// +kubebuilder:validation:Pattern=`^[!-~]+$`
+	// +optional
+	KMSKeyID string `json:"kmsKeyID,omitempty"`
+	// Addressing puts the bucket's name in the URL's path (Path) or in its host (VirtualHosted). Defaults to
+	// VirtualHosted for Amazon, Google and Alibaba, and to Path elsewhere.
+	//
+	// +kubebuilder:validation:Enum=Path;VirtualHosted
+	// +optional
+	Addressing string `json:"addressing,omitempty"`
 }
 
 // VolumeStorage is a volume that holds backups.
@@ -165,7 +184,19 @@ type BackupRetention struct {
 	// +kubebuilder:validation:Minimum=1
 	// +optional
 	Chains int32 `json:"chains,omitempty"`
-	// MaxAge also removes chains whose last change is older.
+	// Daily also keeps the first snapshot of each of this many past days, without its deltas. Days are in UTC.
+	//
+	// +kubebuilder:validation:Minimum=0
+	// +kubebuilder:validation:Maximum=366
+	// +optional
+	Daily int32 `json:"daily,omitempty"`
+	// Weekly also keeps the first snapshot of each of this many past weeks, without its deltas. Weeks start on Monday.
+	//
+	// +kubebuilder:validation:Minimum=0
+	// +kubebuilder:validation:Maximum=520
+	// +optional
+	Weekly int32 `json:"weekly,omitempty"`
+	// MaxAge also removes chains whose last change is older, and daily and weekly snapshots that are.
 	//
 	// +kubebuilder:validation:XValidation:rule="duration(self) > duration('0s')",message="must be a positive duration, such as 168h"
 	// +optional
@@ -187,12 +218,12 @@ type EtcdBackupStatus struct {
 	//
 	// +optional
 	Revision int64 `json:"revision,omitempty"`
-	// BackedUpUntil is the time up to which all changes are stored. While the backup is healthy, it and the revision
-	// are updated every five minutes; the metrics are more recent.
+	// BackedUpUntil is the time up to which all changes but those of Leases and Events are stored. While the backup is
+	// healthy, it and the revision are updated every five minutes; the metrics are more recent.
 	//
 	// +optional
 	BackedUpUntil *metav1.Time `json:"backedUpUntil,omitempty"`
-	// OldestRevision is the earliest revision that can be restored.
+	// OldestRevision is the revision at which the oldest chain starts. Daily and weekly snapshots may be older.
 	//
 	// +optional
 	OldestRevision int64 `json:"oldestRevision,omitempty"`

@@ -91,8 +91,10 @@ func checkOptions(o Options) string {
 		return "--owner is required"
 	case len(o.Endpoints) == 0:
 		return "--endpoints is required"
-	case o.DeltaInterval < 0 || o.HashInterval < 0 || o.MaxAge < 0 || o.Chains < 0:
-		return "--delta-interval, --hash-interval, --max-age and --chains must not be negative"
+	case min(o.DeltaInterval, o.IdleInterval, o.HashInterval, o.MaxAge) < 0:
+		return "--delta-interval, --idle-interval, --hash-interval and --max-age must not be negative"
+	case min(o.Chains, o.Daily, o.Weekly) < 0:
+		return "--chains, --daily and --weekly must not be negative"
 	}
 	return ""
 }
@@ -194,7 +196,8 @@ func (a *Agent) reportHead(head format.Head, latest format.Manifest) {
 	a.locked(func() {
 		a.status.ClusterID, a.status.HandledRequest = latest.ClusterID, head.Request
 		a.status.IncludesCredentials = head.Credentials
-		a.status.Revision, a.status.BackedUpUntil = max(head.Revision, latest.Revision), later(head.Until, latest.Until)
+		a.status.Revision = max(head.Revision, latest.Revision)
+		a.status.BackedUpUntil = later(a.status.BackedUpUntil, later(head.Until, latest.Until)) // It may cover held changes.
 		a.status.LastSnapshot = &agentapi.Snapshot{Time: latest.Time, Revision: latest.Revision, SizeBytes: latest.SizeBytes}
 		if a.status.OldestRevision == 0 {
 			a.status.OldestRevision = latest.Revision

@@ -11,6 +11,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
 	"github.com/metapilot/metapilot/etcdagent/internal/source"
+	"github.com/metapilot/metapilot/etcdagent/internal/store"
 )
 
 const (
@@ -115,7 +116,9 @@ func (s *session) auditAgain(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.bundle = nil // Store it again.
+	if s.bundle != nil && s.store.ReadObject(ctx, store.BundleName, s.origin.Owner, nil) != nil {
+		s.bundle = nil // Store it again.
+	}
 	intact, err := s.audit(ctx, catalog)
 	if err == nil && !intact {
 		s.log.Warn("the latest chain is incomplete; a new snapshot follows")

@@ -46,5 +46,6 @@ func (a *Agent) retention() store.Retention {
 	period := a.period()
 	return store.Retention{
 		Chains: a.options.Chains, MaxAge: a.options.MaxAge, MinAge: time.Duration(a.options.Chains-1)*period - period/10,
+		Daily: a.options.Daily, Weekly: a.options.Weekly,
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/metapilot/metapilot/internal/agentapi"
 )
 
-// takeoverDelay is how long another agent's head must be unchanged before a displaced agent writes again.
+// takeoverDelay is how long another agent's head must be unchanged, besides the idle interval, before a displaced agent writes again.
 const takeoverDelay = 30 * time.Second
 
 // errRestart ends a session without a failure.
@@ -137,7 +137,7 @@ func (s *session) checkRival() error {
 	if !s.head.Written.Equal(s.rival.written) {
 		s.rival.written, s.rival.seenAt = s.head.Written, time.Now()
 	}
-	if time.Since(s.rival.seenAt) < takeoverDelay {
+	if time.Since(s.rival.seenAt) < takeoverDelay+s.options.IdleInterval {
 		return s.conflict()
 	}
 	return nil
@@ -149,8 +149,8 @@ func (s *session) conflict() error {
 
 // audit reports whether the objects that the head needs are all there.
 func (s *session) audit(ctx context.Context, catalog *store.Catalog) (bool, error) {
-	if readable := catalog.Readable(); len(readable) > 0 {
-		s.locked(func() { s.status.OldestRevision = readable[0].Revision })
+	if chains := catalog.Chains(); len(chains) > 0 {
+		s.locked(func() { s.status.OldestRevision = chains[0].Revision })
 	}
 	latest, found := catalog.Find(catalog.Head.Snapshot)
 	if !found || latest.StoredBytes != latest.SizeBytes {
@@ -192,7 +192,9 @@ func (s *session) claim(ctx context.Context) error {
 }
 
 func (s *session) putHead(ctx context.Context, head format.Head) error {
-	head.Writer, head.Written = s.writerID, time.Now().UTC()
+	if head.Writer, head.Written, head.Next = s.writerID, time.Now().UTC(), (time.Time{}); s.options.IdleInterval > 0 {
+		head.Next = head.Written.Add(s.options.IdleInterval)
+	}
 	if err := s.store.PutDocument(ctx, store.HeadName, head); err != nil {
 		return err
 	}

@@ -136,7 +136,9 @@ func (s *session) upload(ctx context.Context, file *os.File, manifest *format.Ma
 // prune applies retention. Its failure does not stop the backup: a bucket may forbid deletion on purpose.
 func (s *session) prune(ctx context.Context) error {
 	_, latest := s.state()
-	if err := s.store.Prune(ctx, s.retention(), latest.ID, time.Now()); err != nil && ctx.Err() == nil {
+	s.bundle = nil // Stored again, it is as young as the snapshot for the bucket's lifecycle rules.
+	recordFirstChain := func(id string) error { return s.updateHead(ctx, func(head *format.Head) { head.FirstChain = id }) }
+	if err := s.store.Prune(ctx, s.retention(), latest.ID, time.Now(), recordFirstChain); err != nil && ctx.Err() == nil {
 		s.metrics.failures.WithLabelValues("RetentionFailed").Inc()
 		s.log.Warn("cannot remove old chains; retrying after the next snapshot", "error", err)
 	}

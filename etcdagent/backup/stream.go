@@ -30,6 +30,8 @@ const (
 type cut struct {
 	position format.Position
 	segment  *segment
+	// held is true if the position is not to be stored yet. There is no segment then.
+	held bool
 }
 
 // streamer turns the watch into deltas. It runs in one goroutine.
@@ -46,7 +48,10 @@ type streamer struct {
 	leases   map[int64]int64
 	recorded format.Checkpoint
 
-	lastCut, lastEvent time.Time
+	// urgent is true if the segment has more than routine changes, and holding if the last cut was held.
+	urgent, holding bool
+
+	lastCut, lastUpload, lastEvent time.Time
 }
 
 // keepStreaming outlasts a slow etcd or storage while a snapshot is under way, which the end of the session would cancel.
@@ -77,12 +82,13 @@ func (s *session) stream(ctx context.Context, from format.Position) error {
 	})
 	group.Go(func() error { return s.makeMarks(ctx, from.Revision, marks) })
 	group.Go(func() error { return s.uploadCuts(ctx, cuts) })
-	group.Go(func() error {
-		r := &streamer{session: s, position: from, digest: s.store.Keys.NewDigest(), leases: map[int64]int64{}}
-		r.lastEvent = time.Now()
-		return r.run(ctx, batches, marks, cuts)
-	})
-	return group.Wait()
+	r := &streamer{session: s, position: from, digest: s.store.Keys.NewDigest(), leases: map[int64]int64{}, lastEvent: time.Now()}
+	group.Go(func() error { return r.run(ctx, batches, marks, cuts) })
+	err := group.Wait()
+	if r.flush(ctx); r.segment != nil {
+		r.segment.file.Close()
+	}
+	return err
 }
 
 func send[T any](ctx context.Context, to chan<- T, value T) error {
@@ -116,11 +122,6 @@ func (s *session) makeMarks(ctx context.Context, revision int64, marks chan<- so
 }
 
 func (r *streamer) run(ctx context.Context, batches <-chan source.Batch, marks <-chan source.Mark, cuts chan<- cut) error {
-	defer func() {
-		if r.segment != nil {
-			r.segment.file.Close()
-		}
-	}()
 	for {
 		var err error
 		select {
@@ -172,19 +173,31 @@ func (r *streamer) cutIsDue(confirmed bool) bool {
 
 // cut hands the delta to the uploader, and waits until that has finished the previous one.
 func (r *streamer) cut(ctx context.Context, cuts chan<- cut) error {
+	c := cut{position: r.position, held: r.mayHold()}
+	if !c.held {
+		c = r.finishCut()
+	}
+	if err := send(ctx, cuts, c); err != nil {
+		return err
+	}
+	if r.holding, r.lastCut, r.lastEvent = c.held, time.Now(), time.Now(); !c.held {
+		r.segment, r.urgent, r.lastUpload = nil, false, r.lastCut
+	}
+	return nil
+}
+
+func (r *streamer) finishCut() cut {
 	if r.segment != nil {
 		r.segment.delta.Last, r.position.Digest = r.position.Revision, hex.EncodeToString(r.digest.Sum(nil))
 	}
-	if err := send(ctx, cuts, cut{r.position, r.segment}); err != nil {
-		return err
-	}
-	r.segment, r.lastCut, r.lastEvent = nil, time.Now(), time.Now()
-	return nil
+	return cut{position: r.position, segment: r.segment}
 }
 
 func (r *streamer) addBatch(ctx context.Context, batch source.Batch) error {
 	seen := time.Now()
+	r.partial = true
 	for _, event := range batch.Events {
+		r.urgent = r.urgent || !isRoutine(event.Kv.Key)
 		if event.Kv.ModRevision != r.position.Revision {
 			if err := r.startRevision(event.Kv.ModRevision, seen); err != nil {
 				return err
@@ -270,6 +283,20 @@ func (s *session) uploadCuts(ctx context.Context, cuts <-chan cut) error {
 }
 
 func (s *session) uploadCut(ctx context.Context, c cut) error {
+	if c.held {
+		s.reportHeld(c)
+		return nil
+	}
+	if err := s.storeCut(ctx, c); err != nil {
+		return err
+	}
+	if head, _ := s.state(); head.Timeline == c.position.Timeline {
+		s.reportProgress()
+	}
+	return nil
+}
+
+func (s *session) storeCut(ctx context.Context, c cut) error {
 	if g := c.segment; g != nil {
 		defer g.file.Close()
 		if err := g.finish(); err != nil {
@@ -281,11 +308,5 @@ func (s *session) uploadCut(ctx context.Context, c cut) error {
 		s.metrics.uploaded.WithLabelValues("delta").Add(float64(g.delta.Size))
 		s.chainBytes.Add(int64(g.rawBytes))
 	}
-	if err := s.updateHead(ctx, func(*format.Head) { s.streamed = c.position }); err != nil {
-		return err
-	}
-	if head, _ := s.state(); head.Timeline == c.position.Timeline {
-		s.reportProgress()
-	}
-	return nil
+	return s.updateHead(ctx, func(*format.Head) { s.streamed = c.position })
 }

@@ -3,6 +3,7 @@ package prepare
 
 import (
 	"context"
+	"encoding/json"
 	"log/slog"
 	"net/http"
 	"os"
@@ -78,6 +79,13 @@ func (p *preparer) prepare(ctx context.Context) error {
 		}
 	}
 	result.Done, result.HasBundle = true, bundle != nil
+	var tenant struct {
+		KubernetesVersion string `json:"kubernetesVersion"`
+		ServiceCIDRs      string `json:"serviceCIDRs"`
+	}
+	if json.Unmarshal(bundle, &tenant) == nil { // The controller that installs the bundle validates it.
+		result.KubernetesVersion, result.ServiceCIDRs = tenant.KubernetesVersion, tenant.ServiceCIDRs
+	}
 	p.log.Info("verified the backup", "revision", result.Revision, "hash", result.Hash)
 	p.setState(result, bundle)
 	return nil

@@ -58,7 +58,7 @@ func (b *Backup) List(ctx context.Context) ([]Chain, error) {
 func newChain(p *plan, later []store.Snapshot) Chain {
 	snapshot, end := p.snapshot, p.end
 	for _, next := range later {
-		if next.Timeline == snapshot.Timeline {
+		if next.Timeline == snapshot.Timeline && !p.archived {
 			end = next.Position
 			break
 		}

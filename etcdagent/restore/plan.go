@@ -17,6 +17,7 @@ import (
 // plan is a snapshot and the deltas that follow it.
 type plan struct {
 	snapshot store.Snapshot
+	archived bool
 	// deltas lead to the revision reached without a gap.
 	deltas  []store.Delta
 	reached int64
@@ -48,7 +49,7 @@ func (b *Backup) plan(ctx context.Context, request Request) (*plan, error) {
 	if request.Revision < 0 || request.Revision > 0 && !request.Time.IsZero() {
 		return nil, agentapi.Refuse(agentapi.ReasonInvalidConfig, "set either a positive revision or a time")
 	}
-	catalog, err := b.catalog(ctx)
+	catalog, err := b.catalogUntil(ctx, request)
 	if err != nil {
 		return nil, err
 	}
@@ -113,7 +114,11 @@ func (b *Backup) follow(ctx context.Context, catalog *store.Catalog, snapshot st
 }
 
 func newPlan(catalog *store.Catalog, snapshot store.Snapshot, deltas []store.Delta) *plan {
-	p := &plan{snapshot: snapshot, end: catalog.End(snapshot.Timeline)}
+	p := &plan{snapshot: snapshot, archived: catalog.Archived(snapshot), end: catalog.End(snapshot.Timeline)}
+	if p.archived {
+		p.end, deltas = snapshot.Position, nil
+		p.end.Until = snapshot.Time
+	}
 	p.deltas, p.reached = store.Contiguous(deltas, snapshot.Revision)
 	if len(deltas) > 0 {
 		p.end.Revision = max(p.end.Revision, deltas[len(deltas)-1].Last)
@@ -165,7 +170,9 @@ func outOfRange(catalog *store.Catalog, request Request) error {
 		if snapshot.Damage != nil { // The point may be in this chain.
 			return snapshot.Damage
 		}
-		if end := catalog.End(snapshot.Timeline); !seen[snapshot.Timeline] {
+		if catalog.Archived(snapshot) {
+			ranges = append(ranges, fmt.Sprintf("%d (%s)", snapshot.Revision, timestamp(snapshot.Time)))
+		} else if end := catalog.End(snapshot.Timeline); !seen[snapshot.Timeline] {
 			seen[snapshot.Timeline] = true
 			ranges = append(ranges, fmt.Sprintf("%d to %d (%s to %s)",
 				snapshot.Revision, end.Revision, timestamp(snapshot.Time), timestamp(end.Until)))

@@ -86,14 +86,17 @@ func (r Request) foreignRemedy(origin format.Origin) string {
 // Restore writes the verified database, without more than a little history, to path, which it removes again on failure. The file is not synced.
 func (b *Backup) Restore(ctx context.Context, request Request, path string) (result Result, err error) {
 	start := time.Now()
-	plan, err := b.plan(ctx, request)
+	switch plan, planErr := b.plan(ctx, request); {
+	case isNoBackup(planErr):
+		result, err = b.restoreStock(ctx, request, path, planErr)
+	case planErr != nil:
+		return Result{}, planErr
+	default:
+		if result, err = request.describe(plan.snapshot.Origin); err == nil {
+			err = b.build(ctx, request, plan, path, &result)
+		}
+	}
 	if err != nil {
-		return Result{}, err
-	}
-	if result, err = request.describe(plan.snapshot.Origin); err != nil {
-		return Result{}, err
-	}
-	if err := b.build(ctx, request, plan, path, &result); err != nil {
 		_ = os.Remove(path) // It may not exist.
 		return Result{}, blob.NameNoSpace(err)
 	}
@@ -119,8 +122,13 @@ func (b *Backup) build(ctx context.Context, request Request, plan *plan, path st
 		return format.Corrupt(store.SnapshotName(plan.snapshot.ID),
 			fmt.Sprintf("it leads to revision %d instead of %d", summary.Revision, replayed.revision))
 	}
-	result.Revision, result.HighestRevision = summary.Revision, max(plan.highest, summary.Revision)
-	result.DataTime, result.EtcdVersion = replayed.time, plan.snapshot.EtcdVersion
+	result.HighestRevision, result.DataTime, result.EtcdVersion = plan.highest, replayed.time, plan.snapshot.EtcdVersion
+	return finish(ctx, request, path, summary, result)
+}
+
+// finish completes the result, and removes the database's history.
+func finish(ctx context.Context, request Request, path string, summary database.Summary, result *Result) (err error) {
+	result.Revision, result.HighestRevision = summary.Revision, max(result.HighestRevision, summary.Revision)
 	result.Hash, result.VerifiedRevision = summary.Hash, summary.VerifiedRevision
 	result.Keys, result.SizeBytes = summary.Keys, summary.SizeBytes
 	if summary.SizeBytes > summary.LiveBytes+summary.LiveBytes/5 {
@@ -159,9 +167,19 @@ func (w cancelableWriter) Write(p []byte) (int, error) {
 // Bundle returns the stored credentials bundle, or nil if the backup has none.
 func (b *Backup) Bundle(ctx context.Context, request Request) ([]byte, Result, error) {
 	catalog, err := b.catalog(ctx)
-	if err != nil {
+	if isNoBackup(err) {
+		in, result, err := b.openStock(ctx, request, err)
+		if err == nil {
+			in.Close()
+		}
+		return nil, result, err
+	} else if err != nil {
 		return nil, Result{}, err
 	}
+	return b.readBundle(ctx, request, catalog)
+}
+
+func (b *Backup) readBundle(ctx context.Context, request Request, catalog *store.Catalog) ([]byte, Result, error) {
 	origin := catalog.Head.Origin
 	if readable := catalog.Readable(); catalog.HeadDamage != nil && len(readable) > 0 {
 		origin = readable[len(readable)-1].Origin

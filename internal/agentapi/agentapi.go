@@ -118,7 +118,8 @@ type BackupStatus struct {
 	ClusterID      string `json:"clusterID,omitempty"`
 	Revision       int64  `json:"revision,omitempty"`
 	OldestRevision int64  `json:"oldestRevision,omitempty"`
-	// BackedUpUntil is a time such that every write acknowledged before it is stored.
+	// BackedUpUntil is a time such that every write acknowledged before it is stored, but those that wait for the
+	// IdleInterval.
 	BackedUpUntil       time.Time `json:"backedUpUntil,omitzero"`
 	LastSnapshot        *Snapshot `json:"lastSnapshot,omitempty"`
 	IncludesCredentials bool      `json:"includesCredentials,omitempty"`
@@ -157,6 +158,9 @@ type Result struct {
 	SizeBytes        int64  `json:"sizeBytes,omitempty"`
 	EtcdVersion      string `json:"etcdVersion,omitempty"`
 	HasBundle        bool   `json:"hasBundle,omitempty"`
+	// KubernetesVersion and ServiceCIDRs are those of the tenant, if its credentials bundle records them.
+	KubernetesVersion string `json:"kubernetesVersion,omitempty"`
+	ServiceCIDRs      string `json:"serviceCIDRs,omitempty"`
 	// KeepRevision tells seed to start the cluster at Revision, with its history. A migrate agent sets it.
 	KeepRevision bool `json:"keepRevision,omitempty"`
 

@@ -12,11 +12,15 @@ import (
 type Storage struct {
 	Dir                      string
 	Bucket, Endpoint, Region string
+	// Addressing is Path or VirtualHosted. If it is empty, the endpoint's name decides.
+	Addressing string
 	// CredentialsDir has AccessKeyIDFile and SecretAccessKeyFile, and optionally SessionTokenFile and CAFile.
 	CredentialsDir string
 	Prefix         string
 	// KeyFile has age identities, one per line.
 	KeyFile string
+	// KMSKeyID makes the bucket encrypt new objects with SSE-KMS. Only a backup agent has a flag for it.
+	KMSKeyID string
 }
 
 // Register adds the flags, with the current values as defaults.
@@ -25,6 +29,7 @@ func (s *Storage) Register(f *pflag.FlagSet) {
 	f.StringVar(&s.Bucket, "s3-bucket", s.Bucket, "bucket that holds the backups")
 	f.StringVar(&s.Endpoint, "s3-endpoint", s.Endpoint, "URL of the S3 service; defaults to Amazon S3")
 	f.StringVar(&s.Region, "s3-region", s.Region, "region of the bucket")
+	f.StringVar(&s.Addressing, "s3-addressing", s.Addressing, "Path or VirtualHosted; by default the endpoint's name decides")
 	f.StringVar(&s.CredentialsDir, "s3-credentials-dir", s.CredentialsDir,
 		"directory with the files accessKeyID, secretAccessKey and optionally ca.crt; defaults to the AWS_* variables")
 	f.StringVar(&s.Prefix, "prefix", s.Prefix, "folder in the bucket or directory")
@@ -70,9 +75,13 @@ type BackupOptions struct {
 	Schedule   string
 	// DeltaInterval 0 disables deltas, and HashInterval 0 the hashes between snapshots.
 	DeltaInterval, HashInterval time.Duration
+	// IdleInterval is how long an upload may wait while only Leases, Events and the tenant's canary change.
+	IdleInterval time.Duration
 	// Chains 0 and MaxAge 0 mean no limit.
 	Chains int
 	MaxAge time.Duration
+	// Daily and Weekly are the numbers of past days and weeks of which one snapshot is kept.
+	Daily, Weekly int
 }
 
 // Register adds the flags, with the current values as defaults.
@@ -90,6 +99,11 @@ func (o *BackupOptions) Register(f *pflag.FlagSet) {
 	f.StringVar(&o.ScratchDir, "scratch-dir", o.ScratchDir, "writable directory with space for four times the database")
 	f.StringVar(&o.Schedule, "schedule", o.Schedule, "cron schedule of full snapshots, in UTC")
 	f.DurationVar(&o.DeltaInterval, "delta-interval", o.DeltaInterval, "time between uploads of changes; 0s disables them")
+	f.DurationVar(&o.IdleInterval, "idle-interval", o.IdleInterval,
+		"time between uploads while only Leases, Events and the tenant's canary change; 0s means --delta-interval")
+	f.StringVar(&o.Storage.KMSKeyID, "s3-kms-key-id", o.Storage.KMSKeyID, "key with which the bucket encrypts objects (SSE-KMS)")
+	f.IntVar(&o.Daily, "daily", o.Daily, "number of past days of which one snapshot is kept")
+	f.IntVar(&o.Weekly, "weekly", o.Weekly, "number of past weeks of which one snapshot is kept")
 	f.DurationVar(&o.HashInterval, "hash-interval", o.HashInterval,
 		"time between calls of etcd's HashKV, which blocks the member's writes; 0s hashes only snapshots, offline")
 	f.IntVar(&o.Chains, "chains", o.Chains, "number of chains to keep; 0 keeps all")

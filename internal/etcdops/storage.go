@@ -37,7 +37,7 @@ func Storage(
 		return s, fmt.Errorf("EtcdBackup %s is stored on a volume; mount or copy it, and pass its path with --dir", eb.Name)
 	}
 	s.Bucket, s.Region = cmp.Or(s.Bucket, stored.S3.Bucket), cmp.Or(s.Region, stored.S3.Region)
-	s.Endpoint = cmp.Or(s.Endpoint, stored.S3.Endpoint)
+	s.Endpoint, s.Addressing = cmp.Or(s.Endpoint, stored.S3.Endpoint), cmp.Or(s.Addressing, stored.S3.Addressing)
 	if s.CredentialsDir != "" || stored.S3.SecretRef == nil {
 		return s, nil
 	}

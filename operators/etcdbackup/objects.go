@@ -33,6 +33,9 @@ const (
 	startAnnotation    = "metapilot.io/started-at"
 	retryAnnotation    = "metapilot.io/retry"
 	retryPeriod        = 30 * time.Second
+
+	// idleInterval gives one PUT a minute: a delta and the head. It is shorter than the history that API servers keep.
+	idleInterval = 2 * time.Minute
 )
 
 func agentName(b *v1alpha1.EtcdBackup) string  { return auxiliary.BackupAgent(b.Name).Deployment }
@@ -133,7 +136,8 @@ func agentSpec(s *state, c Config, size corev1.ResourceRequirements) corev1.PodS
 		Server: pod.Serve(secretName(b), apiPrefix), Storage: pod.MountStorage(b.Spec.Storage, clusterKey(b), false),
 		EtcdCredentialsDir: pod.MountSecret("etcd", secretName(b)), ScratchDir: pod.MountScratch(),
 		Owner: identity.ID, Cluster: clusterKey(b).String(), ClusterID: identity.ClusterID,
-		Schedule: b.Spec.Schedule, DeltaInterval: plan.DeltaInterval(b),
+		Schedule: b.Spec.Schedule, DeltaInterval: plan.DeltaInterval(b), IdleInterval: idleInterval,
+		Daily: int(b.Spec.Retention.Daily), Weekly: int(b.Spec.Retention.Weekly),
 		Chains: int(b.Spec.Retention.Chains), MaxAge: cmp.Or(b.Spec.Retention.MaxAge, &metav1.Duration{}).Duration,
 	}
 	// The desired members, unlike the current voters, do not change and restart the agent while one is replaced.

@@ -135,6 +135,14 @@ spec:
                       s3:
                         description: S3 is a bucket of S3-compatible storage.
                         properties:
+                          addressing:
+                            description: |-
+                              Addressing puts the bucket's name in the URL's path (Path) or in its host (VirtualHosted). Defaults to
+                              VirtualHosted for Amazon, Google and Alibaba, and to Path elsewhere.
+                            enum:
+                            - Path
+                            - VirtualHosted
+                            type: string
                           bucket:
                             description: Bucket is the name of an existing bucket.
                             maxLength: 63
@@ -148,6 +156,12 @@ spec:
                             x-kubernetes-validations:
                             - message: must have the form https://host or https://host:port
                               rule: self.matches('^https?://[^/@?# ]+/?$')
+                          kmsKeyID:
+                            description: KMSKeyID is the ID, alias or ARN of the key
+                              with which the bucket encrypts new objects (SSE-KMS).
+                            maxLength: 2048
+                            pattern: ^[!-~]+$
+                            type: string
                           region:
                             description: Region is the bucket's region.
                             maxLength: 64
@@ -162,6 +176,13 @@ spec:
                             required:
                             - name
                             type: object
+                          serviceAccountName:
+                            description: ServiceAccountName is the ServiceAccount
+                              of the pods that use the bucket, for web identity or
+                              EKS Pod Identity.
+                            maxLength: 253
+                            pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                            type: string
                         required:
                         - bucket
                         type: object

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/encrypt"
 	"github.com/minio/minio-go/v7/pkg/s3utils"
 	"golang.org/x/sync/errgroup"
 
@@ -35,17 +36,29 @@ const (
 type bucket struct {
 	client       *minio.Client
 	name, prefix string
+	// encryption is nil for the bucket's default.
+	encryption encrypt.ServerSide
 }
 
 func openBucket(o agentapi.Storage, prefix string) (Store, error) {
+	transport, err := newTransport(o.CredentialsDir)
+	if err != nil {
+		return nil, err
+	}
+	return newBucket(o, prefix, transport)
+}
+
+func newBucket(o agentapi.Storage, prefix string, transport http.RoundTripper) (Store, error) {
 	endpoint, err := url.Parse(cmp.Or(o.Endpoint, "https://s3.amazonaws.com"))
 	if err != nil || !isServiceURL(endpoint) {
 		return nil, agentapi.Refuse(agentapi.ReasonInvalidConfig,
 			"the S3 endpoint must have the form https://HOST[:PORT] or http://HOST[:PORT]")
 	}
-	transport, err := newTransport(o.CredentialsDir)
-	if err != nil {
-		return nil, err
+	lookup, known := map[string]minio.BucketLookupType{
+		"": minio.BucketLookupAuto, "Path": minio.BucketLookupPath, "VirtualHosted": minio.BucketLookupDNS,
+	}[o.Addressing]
+	if !known {
+		return nil, agentapi.Refuse(agentapi.ReasonInvalidConfig, "the S3 addressing is %q; use Path or VirtualHosted", o.Addressing)
 	}
 	credentials, err := newCredentials(o)
 	if err != nil {
@@ -53,11 +66,16 @@ func openBucket(o agentapi.Storage, prefix string) (Store, error) {
 	}
 	client, err := minio.New(endpoint.Host, &minio.Options{
 		Creds: credentials, Secure: endpoint.Scheme == "https", Region: o.Region, Transport: transport, MaxRetries: 3,
+		BucketLookup: lookup,
 	})
 	if err != nil {
 		return nil, agentapi.Refuse(agentapi.ReasonInvalidConfig, "invalid S3 endpoint: %v", err)
 	}
-	return bucket{client, o.Bucket, prefix}, nil
+	b := bucket{client: client, name: o.Bucket, prefix: prefix}
+	if o.KMSKeyID != "" {
+		b.encryption, err = encrypt.NewSSEKMS(o.KMSKeyID, nil)
+	}
+	return b, err
 }
 
 func isServiceURL(u *url.URL) bool {
@@ -104,7 +122,7 @@ func (b bucket) Put(ctx context.Context, name string, content io.Reader, size in
 	// Cloud Storage, minio sends a stream in one request and rejects the option. Snapshots are read back in any case.
 	sendMD5 := size >= 0 || !s3utils.IsGoogleEndpoint(*b.client.EndpointURL())
 	_, err := b.client.PutObject(ctx, b.name, b.key(name), content, size, minio.PutObjectOptions{
-		PartSize: partSize, SendContentMd5: sendMD5, DisableContentSha256: true,
+		PartSize: partSize, SendContentMd5: sendMD5, DisableContentSha256: true, ServerSideEncryption: b.encryption,
 	})
 	return b.nameError(err)
 }

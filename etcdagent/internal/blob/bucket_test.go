@@ -11,9 +11,13 @@ import (
 )
 
 // recorder is a transport that accepts every request, without a network.
-type recorder struct{ body []byte }
+type recorder struct {
+	request *http.Request
+	body    []byte
+}
 
 func (r *recorder) RoundTrip(request *http.Request) (response *http.Response, err error) {
+	r.request = request
 	r.body, err = io.ReadAll(request.Body)
 	return &http.Response{StatusCode: http.StatusOK, Header: http.Header{}, Body: http.NoBody}, err
 }
@@ -27,7 +31,7 @@ func TestStreamToGoogleCloudStorage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = bucket{client, "backups", "prefix"}.Put(t.Context(), "snapshot", strings.NewReader("content"), -1)
+	err = bucket{client: client, name: "backups", prefix: "prefix"}.Put(t.Context(), "snapshot", strings.NewReader("content"), -1)
 	if err != nil || string(transport.body) != "content" {
 		t.Errorf("sent %q: %v", transport.body, err)
 	}

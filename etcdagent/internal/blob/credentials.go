@@ -13,8 +13,8 @@ import (
 	"github.com/metapilot/metapilot/internal/agentapi"
 )
 
-// newCredentials uses the mounted Secret, else keys in the environment, else web identity. It deliberately avoids
-// minio's IAM provider, which would fall back to the node's instance metadata.
+// newCredentials uses the mounted Secret, else keys in the environment, else web identity or EKS Pod Identity.
+// minio's IAM provider is used only for the last, because it would fall back to the node's instance metadata.
 func newCredentials(o agentapi.Storage) (*credentials.Credentials, error) {
 	files := secretFiles(o.CredentialsDir)
 	value, err := files.Retrieve()
@@ -27,9 +27,11 @@ func newCredentials(o agentapi.Storage) (*credentials.Credentials, error) {
 		return credentials.NewEnvAWS(), nil
 	case os.Getenv("AWS_WEB_IDENTITY_TOKEN_FILE") != "":
 		return newWebIdentity(o.Region), nil
+	case os.Getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI") != "" && os.Getenv("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE") != "":
+		return credentials.New(&credentials.IAM{Client: &http.Client{Timeout: stallTimeout}}), nil
 	default:
 		return nil, agentapi.Refuse(agentapi.ReasonAccessDenied, "there are no S3 credentials; provide a Secret with "+
-			"accessKeyID and secretAccessKey, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or web identity")
+			"accessKeyID and secretAccessKey, AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or a ServiceAccount with a role")
 	}
 }
 

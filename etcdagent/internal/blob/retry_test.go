@@ -40,7 +40,7 @@ func flakyBucket(t *testing.T, handle http.HandlerFunc) Store {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return WithRetries(bucket{client, "backups", "prefix"})
+	return WithRetries(bucket{client: client, name: "backups", prefix: "prefix"})
 }
 
 func TestReadsOutlastThrottlingAndCutConnections(t *testing.T) {

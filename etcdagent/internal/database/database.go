@@ -95,3 +95,14 @@ func compactRevision(tx *bolt.Tx) int64 {
 	meta := tx.Bucket(metaBucket)
 	return max(mainRevision(meta.Get(scheduledCompactKey)), mainRevision(meta.Get(finishedCompactKey)))
 }
+
+// ClusterVersion returns the version that all members supported, such as 3.6.0, or "" if the file does not record it.
+func ClusterVersion(path string) (version string, err error) {
+	err = transact(path, false, func(tx *bolt.Tx) error {
+		if cluster := tx.Bucket([]byte("cluster")); cluster != nil {
+			version = string(cluster.Get([]byte("clusterVersion")))
+		}
+		return nil
+	})
+	return version, err
+}

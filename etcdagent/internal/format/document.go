@@ -52,6 +52,10 @@ type Head struct {
 	// Writer identifies the agent process, and Written is when it wrote.
 	Writer  string    `json:"writer"`
 	Written time.Time `json:"written"`
+	// Next is when the writer writes again at the latest, if it holds routine changes back.
+	Next time.Time `json:"next,omitzero"`
+	// FirstChain is the oldest snapshot whose deltas are kept, if there have been older ones without.
+	FirstChain string `json:"firstChain,omitempty"`
 }
 
 // Manifest describes a snapshot, and commits it.

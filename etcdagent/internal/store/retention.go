@@ -16,6 +16,8 @@ type Retention struct {
 	MaxAge time.Duration
 	// MinAge keeps a chain beyond Chains for this long after its end. MaxAge takes precedence.
 	MinAge time.Duration
+	// Daily and Weekly are the numbers of past days and weeks of which one snapshot stays. Zero means none.
+	Daily, Weekly int
 }
 
 // keep returns the snapshots to keep, newest first. The caller has verified latest, which is always kept. Damaged
@@ -40,7 +42,8 @@ func (r Retention) keep(snapshots []Snapshot, latest Snapshot, now time.Time) []
 
 // Prune removes the chains that retention does not keep, and the remains of interrupted snapshots. The caller must
 // have verified the snapshot with the ID latest. Manifests go first, so an interruption leaves no broken chain.
-func (s *Store) Prune(ctx context.Context, r Retention, latest string, now time.Time) error {
+// Before a snapshot that stays loses its deltas, recordFirstChain must store the head's FirstChain.
+func (s *Store) Prune(ctx context.Context, r Retention, latest string, now time.Time, recordFirstChain func(string) error) error {
 	catalog, err := s.Catalog(ctx)
 	if err != nil {
 		return err
@@ -49,8 +52,13 @@ func (s *Store) Prune(ctx context.Context, r Retention, latest string, now time.
 	if !found || catalog.Head.Snapshot != latest {
 		return errors.New("the latest snapshot has changed")
 	}
-	kept := r.keep(catalog.Readable(), verified, now)
-	manifests, data := expiredSnapshots(catalog, kept)
+	kept, archived := r.keep(catalog.Chains(), verified, now), r.archive(catalog.Readable(), now)
+	if first := kept[len(kept)-1].ID; len(archived) > 0 && archived[0] < first {
+		if err := recordFirstChain(first); err != nil {
+			return err
+		}
+	}
+	manifests, data := expiredSnapshots(catalog, kept, archived)
 	deltas, err := s.expiredDeltas(ctx, kept)
 	if err != nil {
 		return err
@@ -64,10 +72,10 @@ func (s *Store) Prune(ctx context.Context, r Retention, latest string, now time.
 	return errors.Join(s.Sweep(ctx, snapshotFolder, before), s.Sweep(ctx, deltaFolder, before))
 }
 
-func expiredSnapshots(catalog *Catalog, kept []Snapshot) (manifests, data []string) {
+func expiredSnapshots(catalog *Catalog, kept []Snapshot, archived []string) (manifests, data []string) {
 	latest, oldest := kept[0], kept[len(kept)-1]
 	for _, snapshot := range catalog.Snapshots {
-		if snapshot.ID < oldest.ID && (snapshot.Damage != nil || snapshot.Owner == latest.Owner) {
+		if snapshot.ID < oldest.ID && !slices.Contains(archived, snapshot.ID) && (snapshot.Damage != nil || snapshot.Owner == latest.Owner) {
 			manifests, data = append(manifests, ManifestName(snapshot.ID)), append(data, SnapshotName(snapshot.ID))
 		}
 	}

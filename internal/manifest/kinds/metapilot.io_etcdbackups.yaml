@@ -87,8 +87,9 @@ spec:
                   rule: self == oldSelf
               deltaInterval:
                 default: 2s
-                description: DeltaInterval is how often changes are uploaded; 0s disables
-                  deltas. Defaults to 2s.
+                description: |-
+                  DeltaInterval is how often changes are uploaded; 0s disables deltas. Defaults to 2s. Changes of Leases and
+                  Events alone are uploaded every two minutes.
                 type: string
                 x-kubernetes-validations:
                 - message: must be 0s, or a duration of at least 100ms
@@ -120,12 +121,27 @@ spec:
                     format: int32
                     minimum: 1
                     type: integer
+                  daily:
+                    description: Daily also keeps the first snapshot of each of this
+                      many past days, without its deltas. Days are in UTC.
+                    format: int32
+                    maximum: 366
+                    minimum: 0
+                    type: integer
                   maxAge:
-                    description: MaxAge also removes chains whose last change is older.
+                    description: MaxAge also removes chains whose last change is older,
+                      and daily and weekly snapshots that are.
                     type: string
                     x-kubernetes-validations:
                     - message: must be a positive duration, such as 168h
                       rule: duration(self) > duration('0s')
+                  weekly:
+                    description: Weekly also keeps the first snapshot of each of this
+                      many past weeks, without its deltas. Weeks start on Monday.
+                    format: int32
+                    maximum: 520
+                    minimum: 0
+                    type: integer
                 type: object
               schedule:
                 default: 0 */6 * * *
@@ -158,6 +174,14 @@ spec:
                   s3:
                     description: S3 is a bucket of S3-compatible storage.
                     properties:
+                      addressing:
+                        description: |-
+                          Addressing puts the bucket's name in the URL's path (Path) or in its host (VirtualHosted). Defaults to
+                          VirtualHosted for Amazon, Google and Alibaba, and to Path elsewhere.
+                        enum:
+                        - Path
+                        - VirtualHosted
+                        type: string
                       bucket:
                         description: Bucket is the name of an existing bucket.
                         maxLength: 63
@@ -171,6 +195,12 @@ spec:
                         x-kubernetes-validations:
                         - message: must have the form https://host or https://host:port
                           rule: self.matches('^https?://[^/@?# ]+/?$')
+                      kmsKeyID:
+                        description: KMSKeyID is the ID, alias or ARN of the key with
+                          which the bucket encrypts new objects (SSE-KMS).
+                        maxLength: 2048
+                        pattern: ^[!-~]+$
+                        type: string
                       region:
                         description: Region is the bucket's region.
                         maxLength: 64
@@ -185,6 +215,12 @@ spec:
                         required:
                         - name
                         type: object
+                      serviceAccountName:
+                        description: ServiceAccountName is the ServiceAccount of the
+                          pods that use the bucket, for web identity or EKS Pod Identity.
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                        type: string
                     required:
                     - bucket
                     type: object
@@ -215,8 +251,8 @@ spec:
             properties:
               backedUpUntil:
                 description: |-
-                  BackedUpUntil is the time up to which all changes are stored. While the backup is healthy, it and the revision
-                  are updated every five minutes; the metrics are more recent.
+                  BackedUpUntil is the time up to which all changes but those of Leases and Events are stored. While the backup is
+                  healthy, it and the revision are updated every five minutes; the metrics are more recent.
                 format: date-time
                 type: string
               conditions:
@@ -352,7 +388,8 @@ spec:
                 format: int64
                 type: integer
               oldestRevision:
-                description: OldestRevision is the earliest revision that can be restored.
+                description: OldestRevision is the revision at which the oldest chain
+                  starts. Daily and weekly snapshots may be older.
                 format: int64
                 type: integer
               revision:

@@ -154,6 +154,7 @@ func (p *Pod) MountStorage(s v1alpha1.BackupStorage, cluster types.NamespacedNam
 	}
 	if s.S3 != nil {
 		flags.Bucket, flags.Endpoint, flags.Region = s.S3.Bucket, s.S3.Endpoint, s.S3.Region
+		flags.Addressing, flags.KMSKeyID, p.ServiceAccountName = s.S3.Addressing, s.S3.KMSKeyID, s.S3.ServiceAccountName
 		if s.S3.SecretRef != nil {
 			flags.CredentialsDir = p.MountSecret("s3", s.S3.SecretRef.Name)
 		}
