@@ -100,6 +100,7 @@ func (r *Reconciler) observeTenant(ctx context.Context, s *state) (err error) {
 		return err
 	}
 	s.InitialData = s.tenant.Spec.InitialData
+	s.Workload.KubernetesVersion, s.Workload.ServiceCIDRs = s.tenant.Spec.Version, v1alpha1.JoinCIDRs(s.tenant.Spec.Network.ServiceCIDRs)
 	if stalled := apimeta.FindStatusCondition(s.tenant.Status.Conditions, v1alpha1.StalledCondition); stalled != nil {
 		s.OwnerProblem = "the TenantCluster is stalled: " + stalled.Message
 	}
@@ -161,7 +162,7 @@ func (r *Reconciler) observeWorkload(ctx context.Context, s *state) (err error) 
 		s.workload, s.OwnerProblem = nil, fmt.Sprintf("StatefulSet %s does not belong to this cluster", w.Name)
 		return nil
 	} else if w != nil {
-		s.Workload = plan.Workload{Exists: true, Stopped: *w.Spec.Replicas == 0 && w.Status.ObservedGeneration >= w.Generation}
+		s.Workload.Exists, s.Workload.Stopped = true, *w.Spec.Replicas == 0 && w.Status.ObservedGeneration >= w.Generation
 	}
 	s.observeLimits()
 	for i := range int32(etcdnames.MaxMembers) {

@@ -1,6 +1,7 @@
 package tenantcluster
 
 import (
+	"cmp"
 	"context"
 	"crypto"
 	"encoding/json"
@@ -32,6 +33,9 @@ type bundle struct {
 	Secrets   secretsData `json:"secrets"`
 	// DedicatedEtcds tell a rebuilt tenant which resources the backup of its main etcd lacks.
 	DedicatedEtcds []v1alpha1.DedicatedEtcd `json:"dedicatedEtcds,omitempty"`
+	// KubernetesVersion and ServiceCIDRs, joined by commas, let a restore refuse data that does not suit its tenant.
+	KubernetesVersion string `json:"kubernetesVersion,omitempty"`
+	ServiceCIDRs      string `json:"serviceCIDRs,omitempty"`
 }
 
 // bundledNames are the Secrets that a bundle has copies of.
@@ -203,6 +207,7 @@ func (r *Reconciler) storeBundle(ctx context.Context, tc *v1alpha1.TenantCluster
 func (v *vault) encodeBundle(tc *v1alpha1.TenantCluster, identity *v1alpha1.TenantIdentity) ([]byte, error) {
 	b := bundle{
 		Version: bundleVersion, Fleet: tc.Namespace, Tenant: tc.Name, Namespace: plan.Namespace(tc), Secrets: secretsData{},
+		KubernetesVersion: cmp.Or(tc.Status.Version, tc.Spec.Version), ServiceCIDRs: v1alpha1.JoinCIDRs(tc.Spec.Network.ServiceCIDRs),
 	}
 	for _, name := range bundledNames(v.secrets[v1alpha1.KeyringSecret] != nil) {
 		b.Secrets[name] = v.data(name)

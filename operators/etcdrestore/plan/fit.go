@@ -7,9 +7,11 @@ import (
 )
 
 const (
-	doesNotFitReason   = "DoesNotFit"
-	newerVersionReason = "NewerEtcdVersion"
-	mebibyte           = 1 << 20
+	doesNotFitReason      = "DoesNotFit"
+	newerVersionReason    = "NewerEtcdVersion"
+	newerKubernetesReason = "NewerKubernetesVersion"
+	otherNetworkReason    = "OtherServiceCIDRs"
+	mebibyte              = 1 << 20
 )
 
 // checkFit refuses a backup with which the members would not start, or accept no write.
@@ -29,6 +31,37 @@ func (d *decision) checkFit() phase.Outcome {
 			"size first. The cluster was not changed", size, w.VolumeBytes/mebibyte)
 	}
 	return phase.Proceed()
+}
+
+// checkTenant refuses objects that the tenant's API servers cannot read, or whose Services they cannot reach.
+func (d *decision) checkTenant() phase.Outcome {
+	switch source, w := d.Prepare.Result, d.Workload; {
+	case d.spec.Backup.CredentialsOnly:
+	case hasNewerMinor(source.KubernetesVersion, w.KubernetesVersion):
+		return d.fail(newerKubernetesReason, "the backup is from Kubernetes %s, and the tenant has %s; raise its "+
+			"spec.version first. The cluster was not changed", source.KubernetesVersion, w.KubernetesVersion)
+	case source.ServiceCIDRs != "" && w.ServiceCIDRs != "" && source.ServiceCIDRs != w.ServiceCIDRs:
+		return d.fail(otherNetworkReason, "the backup's Services are in %s, and the tenant's in %s, so pods could not verify "+
+			"their API server; create the tenant with the backup's spec.network.serviceCIDRs. The cluster was not changed",
+			source.ServiceCIDRs, w.ServiceCIDRs)
+	}
+	return phase.Proceed()
+}
+
+// credentialsReport says whose CAs and keys a tenant has after the restore of a backup.
+func (d *decision) credentialsReport() string {
+	switch source := d.Prepare.Result; {
+	case !d.isTenant() || d.Cluster.Spec.Tenant.Resource != "":
+		return ""
+	case d.Workload.Exists && d.foreign():
+		return "; the tenant keeps its own CAs, so the nodes, kubeconfigs and tokens of the backup's cluster do not work"
+	case d.Workload.Exists || !source.HasCredentials:
+		return "; the tenant keeps its CAs"
+	case d.foreign():
+		return "; the tenant gets the CAs and keys of " + source.OwnerName + ", so each accepts the other's kubeconfigs " +
+			"and tokens. For CAs of its own, create it with initialData: Empty"
+	}
+	return "; the tenant gets its former CAs and keys from the backup"
 }
 
 // hasNewerMinor is false if either version is unknown.

@@ -100,6 +100,9 @@ type Workload struct {
 	EtcdVersion string `json:"etcdVersion"`
 	QuotaBytes  int64  `json:"quotaBytes"`
 	VolumeBytes int64  `json:"volumeBytes"`
+	// KubernetesVersion and ServiceCIDRs are the tenant's, also before it has a StatefulSet.
+	KubernetesVersion string `json:"kubernetesVersion"`
+	ServiceCIDRs      string `json:"serviceCIDRs"`
 }
 
 // Member is the pod and the volume of one ordinal, and what its etcd reports.
@@ -148,6 +151,9 @@ type Result struct {
 	HasCredentials bool   `json:"hasCredentials"`
 	EtcdVersion    string `json:"etcdVersion"`
 	SizeBytes      int64  `json:"sizeBytes"`
+	// KubernetesVersion and ServiceCIDRs are empty unless the backup has a tenant's credentials.
+	KubernetesVersion string `json:"kubernetesVersion"`
+	ServiceCIDRs      string `json:"serviceCIDRs"`
 
 	// Of seed only.
 	ClusterID   string `json:"clusterID"`

@@ -117,7 +117,7 @@ func apiServerIdentity(o Observed) flags {
 		"advertise-address":           o.Address,
 		"secure-port":                 fmt.Sprint(apiPort),
 		"etcd-servers":                strings.Join(etcdnames.ForTenant(Namespace(t)).ClientURLs(etcdServers(o)), ","),
-		"service-cluster-ip-range":    cidrs(t.Spec.Network.ServiceCIDRs),
+		"service-cluster-ip-range":    v1alpha1.JoinCIDRs(t.Spec.Network.ServiceCIDRs),
 		"authorization-mode":          "Node,RBAC",
 		"enable-admission-plugins":    "NodeRestriction",
 		"enable-bootstrap-token-auth": "true",
@@ -191,8 +191,8 @@ func controllerFlags(t *v1alpha1.TenantCluster) flags {
 		"use-service-account-credentials":  "true",
 		"controllers":                      "*,bootstrapsigner,tokencleaner",
 		"allocate-node-cidrs":              "true",
-		"cluster-cidr":                     cidrs(t.Spec.Network.PodCIDRs),
-		"service-cluster-ip-range":         cidrs(t.Spec.Network.ServiceCIDRs),
+		"cluster-cidr":                     v1alpha1.JoinCIDRs(t.Spec.Network.PodCIDRs),
+		"service-cluster-ip-range":         v1alpha1.JoinCIDRs(t.Spec.Network.ServiceCIDRs),
 		"flex-volume-plugin-dir":           tmpFolder + "/flex", // the default one is not writable here
 	})
 }
@@ -220,12 +220,4 @@ func kubeconfigFlags() flags {
 		"kubeconfig": file, "authentication-kubeconfig": file, "authorization-kubeconfig": file,
 		"leader-elect": "true",
 	}
-}
-
-func cidrs(all []v1alpha1.CIDR) string {
-	var text []string
-	for _, c := range all {
-		text = append(text, string(c))
-	}
-	return strings.Join(text, ",")
 }

@@ -58,7 +58,7 @@ networking:
   podSubnet: %q
   serviceSubnet: %q
 `, t.Name, t.AddonVersion(), hostPort(t.Spec.ControlPlaneEndpoint),
-		network.ClusterDomain, joinCIDRs(network.PodCIDRs), joinCIDRs(network.ServiceCIDRs))
+		network.ClusterDomain, v1alpha1.JoinCIDRs(network.PodCIDRs), v1alpha1.JoinCIDRs(network.ServiceCIDRs))
 }
 
 // kubeletConfiguration leaves serverTLSBootstrap off: nothing here can verify the addresses that a node claims.
@@ -84,7 +84,7 @@ func kubeletConfiguration(t *v1alpha1.TenantCluster, dns string) (string, error)
 
 // dnsAddress is the tenth address of the primary Service range, as in kubeadm.
 func dnsAddress(t *v1alpha1.TenantCluster) (string, error) {
-	primary, _, _ := strings.Cut(joinCIDRs(t.Spec.Network.ServiceCIDRs), ",")
+	primary, _, _ := strings.Cut(v1alpha1.JoinCIDRs(t.Spec.Network.ServiceCIDRs), ",")
 	prefix, err := netip.ParsePrefix(primary)
 	if err != nil {
 		return "", fmt.Errorf("spec.network.serviceCIDRs is invalid: %w", err)
@@ -98,12 +98,4 @@ func dnsAddress(t *v1alpha1.TenantCluster) (string, error) {
 			"create the tenant with a larger one", prefix)
 	}
 	return address.String(), nil
-}
-
-func joinCIDRs(all []v1alpha1.CIDR) string {
-	texts := make([]string, 0, len(all))
-	for _, cidr := range all {
-		texts = append(texts, string(cidr))
-	}
-	return strings.Join(texts, ",")
 }

@@ -80,7 +80,7 @@ func kubeProxyConfiguration(t *v1alpha1.TenantCluster) (string, error) {
 		user = c.Raw
 	}
 	return configuration("kubeproxy.config.k8s.io/v1alpha1", "KubeProxyConfiguration",
-		map[string]any{"clusterCIDR": joinCIDRs(t.Spec.Network.PodCIDRs), "mode": "iptables"}, user)
+		map[string]any{"clusterCIDR": v1alpha1.JoinCIDRs(t.Spec.Network.PodCIDRs), "mode": "iptables"}, user)
 }
 
 func previousImage(t *v1alpha1.TenantCluster, name string) string {

@@ -47,6 +47,15 @@ cases:
 - name: a backup that is larger than the volume
   given: {workload: {volumeBytes: 134217728}, prepare: {result: {sizeBytes: 209715200}}}
   want: Failed Stalled/DoesNotFit []
+- name: a backup of a newer Kubernetes
+  given: {workload: {kubernetesVersion: v1.35.7}, prepare: {result: {kubernetesVersion: v1.36.3}}}
+  want: Failed Stalled/NewerKubernetesVersion []
+- name: a backup with other Service addresses
+  given: {workload: {serviceCIDRs: 10.50.0.0/16}, prepare: {result: {serviceCIDRs: 10.96.0.0/16}}}
+  want: Failed Stalled/OtherServiceCIDRs []
+- name: a backup that does not record its Service addresses
+  given: {workload: {serviceCIDRs: 10.50.0.0/16, kubernetesVersion: v1.36.3}, prepare: {result: {kubernetesVersion: v1.35.7}}}
+  want: Stopping Reconciling/Stopping []
 - name: a foreign backup
   given: {prepare: {result: {ownerID: other}}}
   want: Failed Stalled/ForeignBackup []
@@ -75,7 +84,18 @@ cases:
 - name: a dry run installs nothing and names the confirmation
   given: {restore: {spec: {dryRun: true, replaceClusterID: ""}}, prepare: {result: {hasCredentials: true}}}
   want: Succeeded Ready/DryRunSucceeded []
-  message: 'revision 90 would be restored; the cluster had reached revision 130; the restore needs spec.replaceClusterID: "a1"'
+  message: 'revision 90 would be restored; the cluster had reached revision 130; the restore needs spec.replaceClusterID: "a1"; the tenant keeps its CAs'
+- name: a dry run of another cluster's backup says that its clients will not work
+  given: {restore: {spec: {dryRun: true, backup: {allowForeign: true}}}, prepare: {result: {ownerID: other, hasCredentials: true}}}
+  want: Succeeded Ready/DryRunSucceeded []
+  message: the tenant keeps its own CAs
+- name: a dry run of a clone says whose CAs it gets
+  given:
+    restore: {spec: {dryRun: true, backup: {allowForeign: true}}}
+    workload: {exists: false}
+    prepare: {result: {ownerID: other, ownerName: fleet/source, hasCredentials: true}}
+  want: Succeeded Ready/DryRunSucceeded []
+  message: the tenant gets the CAs and keys of fleet/source
 
 - name: a live cluster needs a confirmation
   given: {restore: {spec: {replaceClusterID: ""}}}
