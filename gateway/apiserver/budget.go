@@ -87,6 +87,13 @@ type claim struct {
 	cost             int64
 	lane             lane
 	first, running   bool
+	// scan is the part of the cost that a slow reader's list also has in scanLane.
+	scan int64
+}
+
+// scanLane is where a list in a slow lane waits for etcd, which does not care who is going to read the result.
+func (c *claim) scanLane() (_ lane, needed bool) {
+	return lane{large: c.lane.large}, c.lane.slow && !c.cached
 }
 
 var errOverBudget = &rejection{"budget", "too many expensive lists are waiting in the API gateway", time.Second}
@@ -186,6 +193,10 @@ func (b *budgets) dispatch() {
 		if b.lanes[c.lane] += c.cost; c.first {
 			b.measuring[c.family] = c
 		}
+		if scanLane, needed := c.scanLane(); needed {
+			c.scan = c.cost
+			b.lanes[scanLane] += c.scan
+		}
 		b.dequeue(c, true)
 	}
 	b.cutOffSlowReaders(wanted)
@@ -195,6 +206,12 @@ func (b *budgets) dispatch() {
 // overtakes one that waits for the same lane.
 func (b *budgets) next() (_ *claim, wanted map[lane]bool) {
 	full, wanted := map[lane]bool{}, map[lane]bool{}
+	hasRoom := func(c *claim, in lane) bool {
+		if full[in] || !c.fits(b.lanes[in]) {
+			full[in], wanted[in] = true, true
+		}
+		return !full[in]
+	}
 	for _, q := range slices.SortedFunc(maps.Keys(b.waiting), byTurn) {
 		c := b.head(q)
 		if c == nil {
@@ -203,12 +220,13 @@ func (b *budgets) next() (_ *claim, wanted map[lane]bool) {
 		c.cost, c.first = b.costs.estimate(&c.listShape, c.budget)
 		c.cost, c.lane = c.place(time.Since(q.slow) < slownessValid)
 		c.first = c.first && !c.lane.slow
+		scanLane, scans := c.scanLane()
 		switch measured := b.measuring[c.family]; {
 		case !c.fits(q.inFlight):
 		case c.first && measured != nil:
 			wanted[measured.lane] = true
-		case full[c.lane], !c.fits(b.lanes[c.lane]):
-			full[c.lane], wanted[c.lane] = true, true
+		case !hasRoom(c, c.lane):
+		case scans && !hasRoom(c, scanLane):
 		default:
 			return c, nil
 		}
@@ -249,6 +267,21 @@ func (b *budgets) endMeasuring(c *claim) {
 	}
 }
 
+// scanned reports that a response has begun, so that etcd's work is done.
+func (b *budgets) scanned(c *claim) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if c.scan > 0 {
+		b.endScan(c)
+		b.dispatch()
+	}
+}
+
+func (b *budgets) endScan(c *claim) {
+	scanLane, _ := c.scanLane()
+	b.lanes[scanLane], c.scan = b.lanes[scanLane]-c.scan, 0
+}
+
 // finish ends a list. The cost is zero unless it is known, and left is when the client gave up, or zero.
 func (b *budgets) finish(c *claim, cost int64, left time.Time) {
 	b.mu.Lock()
@@ -266,6 +299,7 @@ func (b *budgets) finish(c *claim, cost int64, left time.Time) {
 	c.running, b.stalled = false, slices.DeleteFunc(b.stalled, func(s *claim) bool { return s == c })
 	c.queue.inFlight -= c.cost
 	b.lanes[c.lane] -= c.cost
+	b.endScan(c)
 	b.endMeasuring(c)
 	b.dispatch()
 }

@@ -116,7 +116,7 @@ func (l *list) roundTrip(t http.RoundTripper, r *http.Request) (*http.Response, 
 func (l *list) meter(response *http.Response) {
 	l.status, l.responded = response.StatusCode, time.Now()
 	if c, budgets := l.claim, l.gateway.budgets; c != nil {
-		response.Body = newTimedBody(response.Body, func() { budgets.readsSlowly(c) })
+		response.Body = newTimedBody(response.Body, func() { budgets.scanned(c) }, func() { budgets.readsSlowly(c) })
 	}
 	l.body = &meteredBody{ReadCloser: response.Body, gzipped: response.Header.Get("Content-Encoding") == "gzip"}
 }

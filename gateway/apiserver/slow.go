@@ -3,6 +3,7 @@ package apiserver
 import (
 	"io"
 	"slices"
+	"sync"
 	"time"
 )
 
@@ -51,20 +52,24 @@ func (b *budgets) cutOffSlowReaders(wanted map[lane]bool) {
 	})
 }
 
-// timedBody calls a function once the time between its reads, which is spent sending to the client, adds up to
-// slowReader.
+// timedBody calls one function when its first read returns, and another once the time between its reads, which is spent
+// sending to the client, adds up to slowReader.
 type timedBody struct {
 	io.ReadCloser
+	begun func()
 	timer *time.Timer // nil once it has fired
 	left  time.Duration
 	since time.Time
 }
 
-func newTimedBody(body io.ReadCloser, slow func()) *timedBody {
-	return &timedBody{ReadCloser: body, timer: time.AfterFunc(slowReader, slow), left: slowReader, since: time.Now()}
+func newTimedBody(body io.ReadCloser, begun, slow func()) *timedBody {
+	return &timedBody{
+		ReadCloser: body, begun: sync.OnceFunc(begun), timer: time.AfterFunc(slowReader, slow), left: slowReader, since: time.Now(),
+	}
 }
 
 func (b *timedBody) Read(p []byte) (int, error) {
+	defer b.begun()
 	if b.timer == nil || !b.timer.Stop() {
 		b.timer = nil
 		return b.ReadCloser.Read(p)

@@ -53,6 +53,30 @@ func TestScansRunOneAtATime(t *testing.T) {
 	}
 }
 
+func TestSlowReadersScanDoesNotRunBesideAnother(t *testing.T) {
+	b := newBudgets()
+	start := func(user string) *claim {
+		c := &claim{listShape: listShape{family: family{resource: "events"}}, principal: user, budget: 32 << 20}
+		b.enqueue(c)
+		return c
+	}
+	first := start("slow")
+	b.readsSlowly(first)
+	b.finish(first, 50<<20, time.Time{})
+
+	other, slow := start("other"), start("slow")
+	if !other.running || slow.running {
+		t.Fatal("the slow reader's list scans etcd beside another")
+	}
+	b.finish(other, 50<<20, time.Time{})
+	if other = start("other"); other.running || !slow.running {
+		t.Fatal("a list scans etcd beside the slow reader's")
+	}
+	if b.scanned(slow); !other.running {
+		t.Error("a list waits for the slow reader")
+	}
+}
+
 func TestAbandonedListKeepsItsBudget(t *testing.T) {
 	t.Parallel()
 	arrived, release := make(chan struct{}, 2), make(chan struct{})
