@@ -117,6 +117,7 @@ func (b *budgets) readSlowly(ctx context.Context, user string, cached bool, open
 		return false
 	}
 	defer b.finish(c, 0, time.Time{})
+	b.scanned(c)
 	open.Add(1)
 	defer open.Add(-1)
 	defer time.AfterFunc(slowReader, func() { b.readsSlowly(c) }).Stop()
