@@ -26,8 +26,8 @@ func kubeconfigCommand(o *options) *cobra.Command {
 		Long: `Print a kubeconfig for a tenant: the admin's, a user's, or one that logs in by OIDC.
 
 With --user, the tenant signs a certificate for a new key. It cannot be revoked, so keep --ttl
-short. With --oidc, the kubeconfig holds no secret, and all users can share it. Neither grants any
-permission: bind roles to the user or a group in the tenant.`,
+short. With --oidc, the kubeconfig holds no secret, and all users can share it. Neither binds a
+role: the permissions are those that the tenant's RBAC gives the user and the groups.`,
 		Example: `  metapilot kubeconfig demo -n fleet > demo.kubeconfig
   metapilot kubeconfig demo -n fleet --user ci --group deployers --ttl 1h > ci.kubeconfig
   metapilot kubeconfig demo -n fleet --oidc --oidc-scope groups > team.kubeconfig`,

@@ -57,6 +57,16 @@ func (u *userOptions) check(f *pflag.FlagSet) error {
 	return checkCertificateTTL(u.ttl)
 }
 
+// reservedName returns the user or a group if it belongs to Kubernetes or Metapilot.
+func (u *userOptions) reservedName() string {
+	for _, name := range append([]string{u.user}, u.groups...) {
+		if strings.HasPrefix(name, "system:") || strings.HasPrefix(name, "metapilot:") {
+			return name
+		}
+	}
+	return ""
+}
+
 func checkCertificateTTL(ttl time.Duration) error {
 	if ttl < userconfig.MinTTL || ttl > userconfig.MaxTTL {
 		return fmt.Errorf("invalid --ttl %s: must be between 10m and 8760h", ttl)
@@ -95,6 +105,10 @@ func (u *userOptions) kubeconfig(cmd *cobra.Command, o *options, c client.Client
 	}
 	fmt.Fprintf(cmd.ErrOrStderr(), "Valid until %s. It has the permissions that the tenant's RBAC gives its user and groups.\n",
 		formatTime(expires))
+	if name := u.reservedName(); name != "" {
+		fmt.Fprintf(cmd.ErrOrStderr(), "Warning: %q may have built-in bindings, which come back when they are removed. "+
+			"Only a CA rotation ends this certificate early.\n", name)
+	}
 	return userconfig.Write(tc.Namespace+"/"+tc.Name, server, u.user, credentials)
 }
 

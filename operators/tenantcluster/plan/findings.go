@@ -82,7 +82,7 @@ func deniedComponents(o Observed) []string {
 func permissionsIntact(o Observed) metav1.Condition {
 	if denied := deniedComponents(o); len(denied) > 0 {
 		return conditionFalse(v1alpha1.PermissionsIntactCondition, v1alpha1.PermissionsLostReason,
-			"default permissions are missing for "+strings.Join(denied, ", ")+"; new API servers restore them")
+			"default permissions are missing for "+strings.Join(denied, ", ")+"; new API servers restore them, unless Stalled names a remedy")
 	}
 	return conditionTrue(v1alpha1.PermissionsIntactCondition, "Intact", "the control plane has its default permissions")
 }
@@ -115,7 +115,7 @@ func retiredCAsRemoved(o Observed) metav1.Condition {
 func canaryAdmitted(o Observed) metav1.Condition {
 	if why := o.Function.Findings.CanaryRefused; why != "" {
 		return conditionFalse(v1alpha1.CanaryAdmittedCondition, "Refused", "the API works, but watches are not checked: "+why+
-			"; in the tenant, exempt that ConfigMap from admission policies and webhooks, or delete it if it was edited")
+			"; in the tenant, exempt that ConfigMap from admission policies, webhooks and quotas, or delete it if it was edited")
 	}
 	return conditionTrue(v1alpha1.CanaryAdmittedCondition, "Admitted", "the canary ConfigMap can be written")
 }
