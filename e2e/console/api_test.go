@@ -324,7 +324,7 @@ func pages(t *testing.T, w *world, owner user) {
 		must(t, fixture.Apply(t.Context(), w, fmt.Sprintf(`{apiVersion: metapilot.io/v1alpha1, kind: TenantCluster,
 			metadata: {namespace: search, name: extra-%02d}, spec: {version: v1.36.3}}`, i)))
 	}
-	owner.await(t, "fleet?q=extra", http.StatusOK, `"total":52`, "Not autoscaled")
+	owner.await(t, "fleet?q=extra", http.StatusOK, `"total":52`, "In progress: the TenantCluster is new")
 	if got := names(t, owner, "fleet?q=extra&page=2"); got != "extra-50 extra-51" {
 		t.Errorf("the second page has %s", got)
 	}
