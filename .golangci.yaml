@@ -52,7 +52,7 @@ linters:
             - "${config-path}/scaler/{model,plan,estimator,cause,fleet,policy,replay}/**.go"
             - "${config-path}/scaler/internal/{boost,convert}/**.go"
             - "${config-path}/kvass/assign/**.go"
-            - "${config-path}/internal/{auxiliary,drainapi,etcdnames,nodefit,nodeplan,rollout,units}/**.go"
+            - "${config-path}/internal/{contract/auxiliary,contract/drainapi,etcd/etcdnames,node/nodefit,node/nodeplan,rollout,units}/**.go"
             - "${config-path}/e2e/metacluster/supervisor/plan/**.go"
             - "!$test"
           allow:
@@ -71,17 +71,17 @@ linters:
             - k8s.io/api/networking/v1$
             - k8s.io/component-helpers
             - k8s.io/klog/v2$
-            - github.com/metapilot/metapilot/internal/auxiliary
-            - github.com/metapilot/metapilot/internal/drainapi
-            - github.com/metapilot/metapilot/internal/nodefit
-            - github.com/metapilot/metapilot/internal/nodeplan
+            - github.com/metapilot/metapilot/internal/contract/auxiliary
+            - github.com/metapilot/metapilot/internal/contract/drainapi
+            - github.com/metapilot/metapilot/internal/node/nodefit
+            - github.com/metapilot/metapilot/internal/node/nodeplan
             - k8s.io/apimachinery/pkg/apis/meta/v1/validation$
             - k8s.io/apimachinery/pkg/util/validation/field$
             - k8s.io/apimachinery/pkg/util/version$
             - k8s.io/autoscaler/vertical-pod-autoscaler/pkg/apis/autoscaling.k8s.io/v1$
             - k8s.io/autoscaler/vertical-pod-autoscaler/pkg/recommender/util$
             - github.com/metapilot/metapilot/api/v1alpha1
-            - github.com/metapilot/metapilot/internal/etcdnames
+            - github.com/metapilot/metapilot/internal/etcd/etcdnames
             - github.com/metapilot/metapilot/internal/render
             - github.com/metapilot/metapilot/internal/rollout
             - github.com/metapilot/metapilot/internal/units

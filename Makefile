@@ -9,7 +9,7 @@ export GOFLAGS := $(filter-out -trimpath -gcflags=% -vet=%,$(GOFLAGS)) -trimpath
 # Omit the cloud SDKs of kvass, which take minutes to compile. Images, releases and make test-discovery have them.
 GOFLAGS += -tags=remove_all_sd
 
-# One seed per run, for all randomized tests (internal/testseed). SEED=<n> repeats a run.
+# One seed per run, for all randomized tests (internal/testing/testseed). SEED=<n> repeats a run.
 ifeq ($(SEED),)
 override SEED := $(shell echo $$((RANDOM << 15 | RANDOM)))
 endif
@@ -34,11 +34,11 @@ NO_RACE := hack/compat hack/doccheck internal/archtest
 # Decisions as pure functions. They start no goroutine, and their property tests are many times slower with the detector.
 NO_RACE += $(addsuffix /plan,scaler $(addprefix operators/,etcdbackup etcdcluster etcdcluster/workload etcdmigration etcdmirror \
 	etcdrestore nodegroup nodeoperation tenantcluster tenantworkers upgradepolicy))
-NO_RACE += kvass/assign recommender/estimator recommender/model internal/nodefit internal/nodeplan internal/rollout \
-	internal/etcdinspect/check $(addprefix scaler/,estimator fit fleet model policy record sizetable)
+NO_RACE += kvass/assign recommender/estimator recommender/model internal/node/nodefit internal/node/nodeplan internal/rollout \
+	internal/etcd/etcdinspect/check $(addprefix scaler/,estimator fit fleet model policy record sizetable)
 # Parsers, renderers and reports that start no goroutine.
 NO_RACE += forecast gitops/proposal gitops/report kvass/config scaler/explain scaler/report \
-	$(addprefix internal/,conditions etcdgatewayapi etcdkeys etcdnames jointoken pki render) \
+	$(addprefix internal/,conditions contract/etcdgatewayapi etcd/etcdkeys etcd/etcdnames jointoken pki render) \
 	$(addprefix operators/internal/,agentpod etcdpod phase)
 # Offline tools, whose tests keep the CPU busy with rendering charts or replaying weeks of usage.
 NO_RACE += cmd/metapilot gitops scaler/replay scaler/simulate

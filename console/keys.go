@@ -8,9 +8,9 @@ import (
 	"k8s.io/klog/v2"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/etcdaccess"
-	"github.com/metapilot/metapilot/internal/etcdkeys"
-	"github.com/metapilot/metapilot/internal/etcdops"
+	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
+	"github.com/metapilot/metapilot/internal/etcd/etcdkeys"
+	"github.com/metapilot/metapilot/internal/etcd/etcdops"
 )
 
 // connectEtcd uses the console's credentials, not the viewer's: a viewer who could connect could also read Secrets.

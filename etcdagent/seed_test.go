@@ -24,9 +24,9 @@ import (
 	"github.com/metapilot/metapilot/etcdagent/prepare"
 	"github.com/metapilot/metapilot/etcdagent/restore"
 	"github.com/metapilot/metapilot/etcdagent/seed"
-	"github.com/metapilot/metapilot/internal/agentapi"
-	"github.com/metapilot/metapilot/internal/etcdtest"
-	"github.com/metapilot/metapilot/internal/testseed"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
+	"github.com/metapilot/metapilot/internal/testing/etcdtest"
+	"github.com/metapilot/metapilot/internal/testing/testseed"
 )
 
 func seedOptions(m *etcdtest.Member, from, id string) seed.Options {

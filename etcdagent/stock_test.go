@@ -10,8 +10,8 @@ import (
 
 	"github.com/metapilot/metapilot/etcdagent/prepare"
 	"github.com/metapilot/metapilot/etcdagent/restore"
-	"github.com/metapilot/metapilot/internal/agentapi"
-	"github.com/metapilot/metapilot/internal/etcdtest"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
+	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 )
 
 func TestSnapshotOfEtcdctlIsRestored(t *testing.T) {

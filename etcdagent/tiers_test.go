@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/etcdagent/restore"
-	"github.com/metapilot/metapilot/internal/agentapi"
-	"github.com/metapilot/metapilot/internal/etcdtest"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
+	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 )
 
 func TestDailySnapshotOutlivesItsDeltas(t *testing.T) {

@@ -19,7 +19,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/gitops"
 	"github.com/metapilot/metapilot/gitops/report"
-	"github.com/metapilot/metapilot/internal/testseed"
+	"github.com/metapilot/metapilot/internal/testing/testseed"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/simulate"
 	"github.com/metapilot/metapilot/scaler/snapshot"

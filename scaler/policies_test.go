@@ -16,8 +16,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/doctest"
-	"github.com/metapilot/metapilot/internal/testenv"
+	"github.com/metapilot/metapilot/internal/testing/doctest"
+	"github.com/metapilot/metapilot/internal/testing/testenv"
 )
 
 // On a real API server: what ScalingPolicies say reaches ClusterScalers, and everybody is told of it.

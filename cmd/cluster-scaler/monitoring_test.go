@@ -6,7 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
-	"github.com/metapilot/metapilot/internal/monitoringtest"
+	"github.com/metapilot/metapilot/internal/testing/monitoringtest"
 	"github.com/metapilot/metapilot/scaler"
 )
 

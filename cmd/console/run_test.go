@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/metapilot/metapilot/internal/etcdtest"
+	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 )
 
 // arguments point the console at an API server that has nothing.

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/metapilot/metapilot/etcdagent/migrate"
-	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
 // migrateMemoryLimit leaves space below 128 MiB for the program's text and the mapped pages of a snapshot.

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/metapilot/metapilot/etcdagent/mirror"
-	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
 // mirrorMemoryLimit makes the garbage collector work harder before the agent passes 128 MiB.

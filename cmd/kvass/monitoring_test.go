@@ -7,7 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/metapilot/metapilot/internal/monitoringtest"
+	"github.com/metapilot/metapilot/internal/testing/monitoringtest"
 	"github.com/metapilot/metapilot/kvass/coordinator"
 	"github.com/metapilot/metapilot/kvass/coordinator/discovery"
 )

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/metapilot/metapilot/etcdagent/restore"
-	"github.com/metapilot/metapilot/internal/etcdops"
+	"github.com/metapilot/metapilot/internal/etcd/etcdops"
 	"github.com/metapilot/metapilot/internal/render"
 )
 

@@ -11,8 +11,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/etcdinspect/check"
-	"github.com/metapilot/metapilot/internal/etcdops"
+	"github.com/metapilot/metapilot/internal/etcd/etcdinspect/check"
+	"github.com/metapilot/metapilot/internal/etcd/etcdops"
 	"github.com/metapilot/metapilot/internal/render"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/conditions"
-	"github.com/metapilot/metapilot/internal/etcdtest"
+	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 )
 
 // testPromote stands in for the controller, which operators/etcdmirror tests.

@@ -12,8 +12,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/etcdinspect/check"
-	"github.com/metapilot/metapilot/internal/etcdops"
+	"github.com/metapilot/metapilot/internal/etcd/etcdinspect/check"
+	"github.com/metapilot/metapilot/internal/etcd/etcdops"
 	"github.com/metapilot/metapilot/internal/render"
 )
 

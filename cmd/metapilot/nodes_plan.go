@@ -17,8 +17,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/nodeplan"
-	"github.com/metapilot/metapilot/internal/nodesnapshot"
+	"github.com/metapilot/metapilot/internal/node/nodeplan"
+	"github.com/metapilot/metapilot/internal/node/nodesnapshot"
 	"github.com/metapilot/metapilot/internal/render"
 	"github.com/metapilot/metapilot/scaler/fleetreport"
 )

@@ -23,8 +23,8 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/console"
 	"github.com/metapilot/metapilot/e2e/console/fixture"
-	"github.com/metapilot/metapilot/internal/etcdtest"
 	"github.com/metapilot/metapilot/internal/promclient"
+	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 	"github.com/metapilot/metapilot/scaler/fleetreport"
 )
 

@@ -29,7 +29,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/charts"
 	"github.com/metapilot/metapilot/e2e/console/fixture"
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
-	"github.com/metapilot/metapilot/internal/testenv"
+	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/scaler/fleetreport"
 )
 

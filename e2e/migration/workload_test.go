@@ -16,8 +16,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/metapilot/metapilot/e2e/migration/rig"
-	"github.com/metapilot/metapilot/internal/etcdtest"
-	"github.com/metapilot/metapilot/internal/testseed"
+	"github.com/metapilot/metapilot/internal/testing/etcdtest"
+	"github.com/metapilot/metapilot/internal/testing/testseed"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/testseed"
+	"github.com/metapilot/metapilot/internal/testing/testseed"
 )
 
 // settings returns a small fleet and its seeds: SEEDS fixed ones and the seed of the run. FLEET=full runs a thousand

@@ -9,7 +9,7 @@ import (
 
 	"github.com/metapilot/metapilot/etcdagent/internal/source"
 	"github.com/metapilot/metapilot/etcdagent/internal/store"
-	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
 // history is how etcd's history relates to the backup's.

@@ -12,7 +12,7 @@ import (
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
 	"github.com/metapilot/metapilot/etcdagent/internal/source"
 	"github.com/metapilot/metapilot/etcdagent/internal/store"
-	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
 // takeoverDelay is how long another agent's head must be unchanged, besides the idle interval, before a displaced agent writes again.

@@ -12,7 +12,7 @@ import (
 	"github.com/metapilot/metapilot/etcdagent/internal/database"
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
 	"github.com/metapilot/metapilot/etcdagent/internal/store"
-	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
 // snapshotWithBackoff takes a snapshot. If startTimeline is not nil, the snapshot starts a new timeline, and the

@@ -4,7 +4,7 @@ import (
 	"net/http"
 
 	"github.com/metapilot/metapilot/etcdagent/internal/server"
-	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
 func (a *agent) routes() http.Handler {

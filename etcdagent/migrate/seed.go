@@ -10,7 +10,7 @@ import (
 
 	"github.com/metapilot/metapilot/etcdagent/internal/blob"
 	"github.com/metapilot/metapilot/etcdagent/internal/database"
-	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
 // revisionBump puts a seed that is not exact above the source. It is small, because a rollback has to raise the source

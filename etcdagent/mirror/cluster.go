@@ -19,7 +19,7 @@ import (
 
 	"github.com/metapilot/metapilot/etcdagent/internal/mounted"
 	"github.com/metapilot/metapilot/etcdagent/internal/source"
-	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
 const (

@@ -13,9 +13,9 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/metapilot/metapilot/etcdagent/seed"
-	"github.com/metapilot/metapilot/internal/agentapi"
-	"github.com/metapilot/metapilot/internal/etcdtest"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
 	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 )
 
 func login(t *testing.T, endpoint, user string) (c *clientv3.Client) {

@@ -23,7 +23,7 @@ import (
 	"go.uber.org/zap/zapcore"
 
 	"github.com/metapilot/metapilot/etcdagent/internal/database"
-	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
 // describeSurvivor reads the end of the WAL. If etcd is running, it does not read the database.

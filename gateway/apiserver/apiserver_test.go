@@ -27,10 +27,10 @@ import (
 	"golang.org/x/net/websocket"
 	"k8s.io/apimachinery/pkg/apis/asn1"
 
-	"github.com/metapilot/metapilot/internal/gatewayapi"
+	"github.com/metapilot/metapilot/internal/contract/gatewayapi"
 	"github.com/metapilot/metapilot/internal/listcost"
 	"github.com/metapilot/metapilot/internal/pki"
-	"github.com/metapilot/metapilot/internal/testenv"
+	"github.com/metapilot/metapilot/internal/testing/testenv"
 )
 
 const (

@@ -19,7 +19,7 @@ import (
 	"github.com/metapilot/metapilot/gateway/etcd/internal/backend"
 	"github.com/metapilot/metapilot/gateway/etcd/internal/certs"
 	"github.com/metapilot/metapilot/gateway/etcd/internal/routing"
-	"github.com/metapilot/metapilot/internal/etcdgatewayapi"
+	"github.com/metapilot/metapilot/internal/contract/etcdgatewayapi"
 )
 
 const reloadInterval = time.Second

@@ -18,10 +18,10 @@ import (
 	"go.uber.org/zap"
 	"sigs.k8s.io/yaml"
 
-	"github.com/metapilot/metapilot/internal/etcdaccess"
-	"github.com/metapilot/metapilot/internal/etcdgatewayapi"
-	"github.com/metapilot/metapilot/internal/etcdtest"
+	"github.com/metapilot/metapilot/internal/contract/etcdgatewayapi"
+	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 )
 
 // fixture is a gateway in the test's process, before real etcd members.

@@ -17,7 +17,7 @@ import (
 	"github.com/metapilot/metapilot/gateway/etcd/internal/certs"
 	"github.com/metapilot/metapilot/gateway/etcd/internal/qos"
 	"github.com/metapilot/metapilot/gateway/etcd/internal/routing"
-	"github.com/metapilot/metapilot/internal/etcdgatewayapi"
+	"github.com/metapilot/metapilot/internal/contract/etcdgatewayapi"
 )
 
 const pollInterval = 50 * time.Millisecond

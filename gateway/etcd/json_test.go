@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/etcdtest"
+	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 )
 
 var patroniPython = flag.String("patroni-python", "", "a Python interpreter that has Patroni")

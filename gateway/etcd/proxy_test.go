@@ -25,9 +25,9 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/metapilot/metapilot/gateway/etcd/internal/wire"
-	"github.com/metapilot/metapilot/internal/etcdtest"
 	"github.com/metapilot/metapilot/internal/pki"
-	"github.com/metapilot/metapilot/internal/testenv"
+	"github.com/metapilot/metapilot/internal/testing/etcdtest"
+	"github.com/metapilot/metapilot/internal/testing/testenv"
 )
 
 func TestRequestsPassUnchanged(t *testing.T) {

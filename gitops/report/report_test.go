@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/testseed"
+	"github.com/metapilot/metapilot/internal/testing/testseed"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write golden files anew")

@@ -15,7 +15,7 @@ import (
 
 	"github.com/metapilot/metapilot/etcdagent/backup"
 	"github.com/metapilot/metapilot/etcdagent/restore"
-	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
 const backupFolder, backupOwner = "backups", "released"

@@ -15,8 +15,8 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/metapilot/metapilot/etcdagent/seed"
-	"github.com/metapilot/metapilot/internal/agentapi"
-	"github.com/metapilot/metapilot/internal/etcdtest"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
+	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 )
 
 const (

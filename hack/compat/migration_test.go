@@ -9,9 +9,9 @@ import (
 
 	"github.com/metapilot/metapilot/etcdagent/migrate"
 	"github.com/metapilot/metapilot/etcdagent/seed"
-	"github.com/metapilot/metapilot/internal/agentapi"
-	"github.com/metapilot/metapilot/internal/etcdtest"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
 	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 )
 
 // The databases of one source, of a target that is to get all keys and lags behind, and of the sealed target of a split.

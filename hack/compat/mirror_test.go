@@ -6,7 +6,7 @@ import (
 
 	"github.com/metapilot/metapilot/etcdagent/mirror"
 	"github.com/metapilot/metapilot/etcdagent/seed"
-	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
 // The databases of a source and of its standby, which lags behind.

@@ -247,9 +247,9 @@ func TestWhatTheHouseAllows(t *testing.T) {
 			"internal/pki/pki_test.go":   functions(9, "func a()", 50),
 		},
 		"lean binary whose tests are not lean": {
-			"cmd/kvass/main.go":               source("main", "~/kvass/coordinator"),
-			"kvass/coordinator/loop_test.go":  source("coordinator", "~/internal/testenv"),
-			"internal/testenv/environment.go": source("testenv", "sigs.k8s.io/controller-runtime/pkg/envtest"),
+			"cmd/kvass/main.go":                       source("main", "~/kvass/coordinator"),
+			"kvass/coordinator/loop_test.go":          source("coordinator", "~/internal/testenv"),
+			"internal/testing/testenv/environment.go": source("testenv", "sigs.k8s.io/controller-runtime/pkg/envtest"),
 		},
 		"values in pure rooms": {
 			"scaler/plan/plan.go": source("plan", "fmt", "net/netip", "time", "~/scaler/cause", "~/internal/units",

@@ -15,8 +15,8 @@ var pureRooms = []string{
 	"scaler/model", "scaler/plan", "scaler/estimator", "scaler/cause", "scaler/fleet", "scaler/report", "scaler/sizetable", "scaler/fit", "scaler/replay", "scaler/policy", "scaler/record",
 	"scaler/internal/boost", "scaler/internal/convert",
 	"kvass/assign", "gitops/report", "internal/render", "internal/effect", "internal/private",
-	"internal/auxiliary", "internal/rollout", "internal/units", "internal/etcdnames", "internal/etcdinspect/check",
-	"internal/drainapi", "internal/nodefit", "internal/nodeplan",
+	"internal/contract/auxiliary", "internal/rollout", "internal/units", "internal/etcd/etcdnames", "internal/etcd/etcdinspect/check",
+	"internal/contract/drainapi", "internal/node/nodefit", "internal/node/nodeplan",
 	"e2e/metacluster/supervisor/plan",
 }
 

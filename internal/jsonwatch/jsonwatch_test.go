@@ -32,7 +32,7 @@ import (
 	"sigs.k8s.io/randfill"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/testenv"
+	"github.com/metapilot/metapilot/internal/testing/testenv"
 )
 
 func must(t *testing.T, err error) {

@@ -15,7 +15,7 @@ import (
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/metapilot/metapilot/internal/testenv"
+	"github.com/metapilot/metapilot/internal/testing/testenv"
 )
 
 func must(t *testing.T, err error) {

@@ -9,7 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/metapilot/metapilot/internal/testenv"
+	"github.com/metapilot/metapilot/internal/testing/testenv"
 )
 
 func TestLeaseFollowsFlags(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/metapilot/metapilot/internal/testseed"
+	"github.com/metapilot/metapilot/internal/testing/testseed"
 )
 
 // From any state in which every restarted member comes back healthy and up to date, all members get there, the leader last, and never do fewer

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/testseed"
+	"github.com/metapilot/metapilot/internal/testing/testseed"
 )
 
 // The test runs small fleets of many seeds and a larger one. FLEET=full runs 200,000 targets on up to 300 shards, which takes minutes.

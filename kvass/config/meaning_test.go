@@ -17,7 +17,7 @@ import (
 	_ "github.com/prometheus/prometheus/discovery/http"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/metapilot/metapilot/internal/testseed"
+	"github.com/metapilot/metapilot/internal/testing/testseed"
 	"github.com/metapilot/metapilot/kvass/config"
 )
 

@@ -16,7 +16,7 @@ import (
 	"github.com/prometheus/prometheus/model/labels"
 	"github.com/prometheus/prometheus/scrape"
 
-	"github.com/metapilot/metapilot/internal/testseed"
+	"github.com/metapilot/metapilot/internal/testing/testseed"
 	shard "github.com/metapilot/metapilot/kvass/config"
 	"github.com/metapilot/metapilot/kvass/wire"
 )

@@ -19,7 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
 
 	"github.com/metapilot/metapilot/internal/pki"
-	"github.com/metapilot/metapilot/internal/testenv"
+	"github.com/metapilot/metapilot/internal/testing/testenv"
 )
 
 // TestProgramsShowMetricsAndNothingElse to Prometheus as the jobs describe it. The programs are real ones, with the flags about trust that a tenant's have.

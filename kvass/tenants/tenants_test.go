@@ -23,7 +23,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/pki"
-	"github.com/metapilot/metapilot/internal/testenv"
+	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/kvass/config"
 	_ "github.com/metapilot/metapilot/kvass/coordinator/discovery" // which discoveries a configuration may have
 )

@@ -27,9 +27,9 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/conditions/conditionstest"
-	"github.com/metapilot/metapilot/internal/etcdtest"
 	"github.com/metapilot/metapilot/internal/pki"
-	"github.com/metapilot/metapilot/internal/testenv"
+	"github.com/metapilot/metapilot/internal/testing/etcdtest"
+	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
 )
 

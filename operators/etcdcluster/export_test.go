@@ -1,5 +1,5 @@
 package etcdcluster
 
-import "github.com/metapilot/metapilot/internal/etcdnames"
+import "github.com/metapilot/metapilot/internal/etcd/etcdnames"
 
 func (r *Reconciler) SetPeerURL(peerURL func(etcdnames.Cluster, int32) string) { r.peerURL = peerURL }

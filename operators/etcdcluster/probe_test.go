@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/metapilot/metapilot/internal/etcdaccess"
-	"github.com/metapilot/metapilot/internal/etcdtest"
+	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
+	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
 )
 

@@ -22,9 +22,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/etcdaccess"
-	"github.com/metapilot/metapilot/internal/etcdinspect"
-	"github.com/metapilot/metapilot/internal/etcdinspect/check"
+	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
+	"github.com/metapilot/metapilot/internal/etcd/etcdinspect"
+	"github.com/metapilot/metapilot/internal/etcd/etcdinspect/check"
 )
 
 const (

@@ -27,9 +27,9 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/conditions/conditionstest"
-	"github.com/metapilot/metapilot/internal/etcdinspect/check"
-	"github.com/metapilot/metapilot/internal/etcdtest"
-	"github.com/metapilot/metapilot/internal/testenv"
+	"github.com/metapilot/metapilot/internal/etcd/etcdinspect/check"
+	"github.com/metapilot/metapilot/internal/testing/etcdtest"
+	"github.com/metapilot/metapilot/internal/testing/testenv"
 )
 
 func must(t *testing.T, err error) {

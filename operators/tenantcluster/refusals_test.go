@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"github.com/metapilot/metapilot/internal/doctest"
+	"github.com/metapilot/metapilot/internal/testing/doctest"
 )
 
 // refusals checks that the API server rejects every row of the TenantCluster table in the manual, with its message.

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/testseed"
+	"github.com/metapilot/metapilot/internal/testing/testseed"
 )
 
 // used is a container with some days of use by several replicas, a kill and faults.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/testseed"
+	"github.com/metapilot/metapilot/internal/testing/testseed"
 	"github.com/metapilot/metapilot/internal/units"
 	"github.com/metapilot/metapilot/scaler/estimator"
 	"github.com/metapilot/metapilot/scaler/model"

@@ -53,7 +53,7 @@ func measure(ctx context.Context, metacluster, folder string, runs int) error {
 
 // testenvStart is what an integration test waits for. Go's own benchmark measures it, because the helper is one for tests.
 func testenvStart(ctx context.Context, checkout string, runs int) (bench.Row, error) {
-	cmd := exec.CommandContext(ctx, "go", "test", "./internal/testenv", "-run", "^$", "-bench", "Start", "-benchtime", "1x", "-count", strconv.Itoa(runs))
+	cmd := exec.CommandContext(ctx, "go", "test", "./internal/testing/testenv", "-run", "^$", "-bench", "Start", "-benchtime", "1x", "-count", strconv.Itoa(runs))
 	cmd.Dir = checkout
 	out, err := cmd.CombinedOutput()
 	if err != nil {
@@ -73,7 +73,7 @@ func testenvStart(ctx context.Context, checkout string, runs int) (bench.Row, er
 		return bench.Row{}, fmt.Errorf("measuring testenv printed no result: %s", out)
 	}
 	return bench.AtMost("testenv_start_seconds", "s", bench.Median(seconds), aimTestenvSeconds,
-		fmt.Sprintf("median of %d, etcd and kube-apiserver of internal/testenv", runs)), nil
+		fmt.Sprintf("median of %d, etcd and kube-apiserver of internal/testing/testenv", runs)), nil
 }
 
 func upFromNothing(ctx context.Context, metacluster string) (seconds float64, err error) {

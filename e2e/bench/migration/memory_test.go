@@ -9,8 +9,8 @@ import (
 
 	"github.com/metapilot/metapilot/e2e/bench"
 	"github.com/metapilot/metapilot/e2e/migration/rig"
-	"github.com/metapilot/metapilot/internal/agentapi"
-	"github.com/metapilot/metapilot/internal/etcdtest"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
+	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 )
 
 var dataMiB = flag.Int("data", 512, "MiB of data with which the agent's memory is measured")

@@ -24,8 +24,8 @@ import (
 	"k8s.io/client-go/tools/cache"
 
 	"github.com/metapilot/metapilot/e2e/migration/rig"
-	"github.com/metapilot/metapilot/internal/etcdtest"
 	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 )
 
 const (

@@ -21,7 +21,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/e2e/bench"
-	"github.com/metapilot/metapilot/internal/nodeplan"
+	"github.com/metapilot/metapilot/internal/node/nodeplan"
 	"github.com/metapilot/metapilot/operators/nodefleet"
 )
 

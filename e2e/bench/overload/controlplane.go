@@ -16,7 +16,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
-	"github.com/metapilot/metapilot/internal/gatewayapi"
+	"github.com/metapilot/metapilot/internal/contract/gatewayapi"
 	"github.com/metapilot/metapilot/internal/pki"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/e2e/bench/trace"
-	"github.com/metapilot/metapilot/internal/testseed"
+	"github.com/metapilot/metapilot/internal/testing/testseed"
 	"github.com/metapilot/metapilot/recommender/estimator"
 	"github.com/metapilot/metapilot/recommender/model"
 )

@@ -14,11 +14,11 @@ import (
 	"go.uber.org/zap"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/metapilot/metapilot/internal/agentapi"
-	"github.com/metapilot/metapilot/internal/etcdaccess"
-	"github.com/metapilot/metapilot/internal/etcdgatewayapi"
-	"github.com/metapilot/metapilot/internal/etcdtest"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
+	"github.com/metapilot/metapilot/internal/contract/etcdgatewayapi"
+	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 )
 
 // Etcd is a cluster of one member.

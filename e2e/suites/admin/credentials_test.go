@@ -16,7 +16,7 @@ import (
 
 	"github.com/metapilot/metapilot/e2e/scenario"
 	"github.com/metapilot/metapilot/e2e/scenario/hosted"
-	"github.com/metapilot/metapilot/internal/etcdops"
+	"github.com/metapilot/metapilot/internal/etcd/etcdops"
 )
 
 var signers = []string{"ca", "etcd-client-ca", "etcd-peer-ca", "front-proxy-ca", "service-account"}

@@ -22,7 +22,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
 	"github.com/metapilot/metapilot/e2e/metacluster/supervisor"
 	"github.com/metapilot/metapilot/e2e/scenario"
-	"github.com/metapilot/metapilot/internal/testseed"
+	"github.com/metapilot/metapilot/internal/testing/testseed"
 )
 
 // state is the state folder; the suite does not run with another.

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
 // put returns the request with which an object is stored.

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
 // Object is an entry of a listing.

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
 const partialPrefix = ".partial-"

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/etcdagent/internal/mounted"
-	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
 // Origin is the cluster that was backed up.

@@ -11,7 +11,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/metapilot/metapilot/etcdagent/internal/mounted"
-	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
 // Keys are age identities. The first encrypts, and all decrypt. Without any, objects are written unencrypted.

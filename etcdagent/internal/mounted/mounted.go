@@ -14,7 +14,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
-	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
 // Decode converts text that starts with a byte order mark, as Windows tools write it, to plain UTF-8.

@@ -6,7 +6,7 @@ import (
 	"io/fs"
 
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
-	"github.com/metapilot/metapilot/internal/agentapi"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
 // Snapshot is a committed snapshot. If Damage is set, only its ID is known.

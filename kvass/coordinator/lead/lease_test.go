@@ -9,7 +9,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/rest"
 
-	"github.com/metapilot/metapilot/internal/testenv"
+	"github.com/metapilot/metapilot/internal/testing/testenv"
 	"github.com/metapilot/metapilot/kvass/coordinator/lead"
 )
 

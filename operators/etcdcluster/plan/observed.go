@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/etcdnames"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 )
 
 // Observed is the input of Decide. The caller reads Cluster before it probes the members: a recorded revision can only

@@ -8,8 +8,8 @@ import (
 	"k8s.io/client-go/util/cert"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/metapilot/metapilot/internal/agentapi"
-	"github.com/metapilot/metapilot/internal/etcdaccess"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
+	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 )
 
 // An agent's client certificate is renewed daily, which lets it outlast an outage of the operator.

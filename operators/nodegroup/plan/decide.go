@@ -10,8 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/nodefit"
-	"github.com/metapilot/metapilot/internal/nodeplan"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
+	"github.com/metapilot/metapilot/internal/node/nodeplan"
 )
 
 // Observed is the input of a decision. It is not modified.

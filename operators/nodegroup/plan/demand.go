@@ -12,9 +12,9 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/auxiliary"
-	"github.com/metapilot/metapilot/internal/drainapi"
-	"github.com/metapilot/metapilot/internal/nodefit"
+	"github.com/metapilot/metapilot/internal/contract/auxiliary"
+	"github.com/metapilot/metapilot/internal/contract/drainapi"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 )
 
 // nodeCapacityGuard is the guard of the cluster-scaler that blocks growth beyond the capacity of a pod's node.

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/nodefit"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 )
 
 // placement simulates the scheduling of all demand on existing and future nodes.

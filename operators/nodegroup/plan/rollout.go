@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/nodefit"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 )
 
 // rollOut brings the template's labels and taints to the nodes: a new revision in batches, a stable one at once.

@@ -7,7 +7,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/metapilot/metapilot/internal/nodefit"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 )
 
 // unreadyGrace is how long a pod on an updated node may be unready, as when a new label starts a DaemonSet.

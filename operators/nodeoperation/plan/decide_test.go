@@ -14,8 +14,8 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/conditions"
-	"github.com/metapilot/metapilot/internal/drainapi"
-	"github.com/metapilot/metapilot/internal/nodetest"
+	"github.com/metapilot/metapilot/internal/contract/drainapi"
+	"github.com/metapilot/metapilot/internal/testing/nodetest"
 	"github.com/metapilot/metapilot/operators/nodeoperation/plan"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/gatewayapi"
+	"github.com/metapilot/metapilot/internal/contract/gatewayapi"
 )
 
 func worldWithAPIGateway() *world {

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/etcdnames"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 )
 
 // Folders inside the containers.

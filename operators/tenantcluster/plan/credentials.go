@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/etcdnames"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 )
 
 // Authorities and the signing key; each is a Secret of the tenant's namespace.

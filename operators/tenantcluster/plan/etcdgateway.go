@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/etcdnames"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 )
 
 // Reasons of the condition EtcdGatewayReady, besides "Gateway" followed by the gateway's phase.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/doctest"
+	"github.com/metapilot/metapilot/internal/testing/doctest"
 )
 
 var allPresets = []v1alpha1.Preset{v1alpha1.PresetS, v1alpha1.PresetM, v1alpha1.PresetL, v1alpha1.PresetXL}

@@ -4,7 +4,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 
-	"github.com/metapilot/metapilot/internal/auxiliary"
+	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 )
 
 // sizeSidecar sets the resources and GOMEMLIMIT of a sidecar in the API server's pod template. As for the API server

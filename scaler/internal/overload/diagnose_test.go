@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/gatewayapi"
+	"github.com/metapilot/metapilot/internal/contract/gatewayapi"
 	"github.com/metapilot/metapilot/internal/listcost"
 	"github.com/metapilot/metapilot/scaler/model"
 )

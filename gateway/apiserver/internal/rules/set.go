@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/gatewayapi"
+	"github.com/metapilot/metapilot/internal/contract/gatewayapi"
 )
 
 // Rule is a valid rule and its origin.

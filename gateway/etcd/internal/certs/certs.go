@@ -14,7 +14,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/metapilot/metapilot/internal/etcdgatewayapi"
+	"github.com/metapilot/metapilot/internal/contract/etcdgatewayapi"
 )
 
 // Credentials are the contents of one set of files. Each file is optional.

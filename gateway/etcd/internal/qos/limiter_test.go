@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/metapilot/metapilot/gateway/etcd/internal/wire"
-	"github.com/metapilot/metapilot/internal/etcdgatewayapi"
+	"github.com/metapilot/metapilot/internal/contract/etcdgatewayapi"
 )
 
 func configure(t *testing.T, l *Limiter, text string) *Limiter {

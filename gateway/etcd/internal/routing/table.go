@@ -12,7 +12,7 @@ import (
 
 	"github.com/metapilot/metapilot/gateway/etcd/internal/backend"
 	"github.com/metapilot/metapilot/gateway/etcd/internal/wire"
-	"github.com/metapilot/metapilot/internal/etcdgatewayapi"
+	"github.com/metapilot/metapilot/internal/contract/etcdgatewayapi"
 )
 
 var errSpansRoutes = status.Error(codes.FailedPrecondition,

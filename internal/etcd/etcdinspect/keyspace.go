@@ -1,0 +1,133 @@
+package etcdinspect
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/metapilot/metapilot/internal/etcd/etcdinspect/check"
+	"github.com/metapilot/metapilot/internal/etcd/etcdkeys"
+	"github.com/metapilot/metapilot/internal/render"
+)
+
+// Limits of what is kept about keys, whose names the cluster's users choose.
+const (
+	maxResources     = 2000
+	maxResourceBytes = 200
+	maxKeyBytes      = 600
+)
+
+// scanKeys reads all keys and values from one member, page by page.
+func (c *collection) scanKeys(ctx context.Context) check.Keyspace {
+	m := c.source()
+	if m == nil {
+		return check.Keyspace{Error: errNoMember.Error()}
+	}
+	ctx, cancel := context.WithTimeout(ctx, c.ScanTimeout)
+	defer cancel()
+	t := tally{prefix: c.keyPrefix, Keyspace: check.Keyspace{Resources: map[string]check.Usage{}}}
+	err := etcdkeys.Scan(ctx, m.client, etcdkeys.Range{}, t.add)
+	switch deadline, _ := ctx.Deadline(); {
+	case err != nil && !time.Now().Before(deadline):
+		t.Error = fmt.Sprintf("the scan timed out after %s and %s", c.ScanTimeout, render.Count(t.keys, "key"))
+	case err != nil:
+		t.Error = m.Name + ": " + err.Error()
+	}
+	return t.Keyspace
+}
+
+// tally summarizes keys in constant memory.
+type tally struct {
+	check.Keyspace
+	prefix string
+	keys   int64
+	// The latest run of Events about one object.
+	object string
+	events int64
+}
+
+func (t *tally) add(kv *mvccpb.KeyValue) bool {
+	key, size := string(kv.Key), int64(len(kv.Value))
+	resource := resourceIn(t.Resources, key, t.prefix)
+	usage := t.Resources[resource]
+	t.Resources[resource] = check.Usage{Keys: usage.Keys + 1, Bytes: usage.Bytes + size + int64(len(key))}
+	t.keys++
+	if i := slices.IndexFunc(t.Largest, func(o check.Object) bool { return o.Bytes < size }); i >= 0 {
+		t.Largest = slices.Insert(t.Largest, i, check.Object{Key: shorten(key, maxKeyBytes), Bytes: size})
+		t.Largest = t.Largest[:min(len(t.Largest), check.MaxFindings)]
+	} else if len(t.Largest) < check.MaxFindings {
+		t.Largest = append(t.Largest, check.Object{Key: shorten(key, maxKeyBytes), Bytes: size})
+	}
+	if check.IsEvents(resource) {
+		t.addEvent(key)
+	}
+	return true
+}
+
+// addEvent relies on client-go naming an Event OBJECT.TIMESTAMP, which makes the Events of an object adjacent.
+func (t *tally) addEvent(key string) {
+	dot := strings.LastIndexByte(key, '.')
+	if dot < strings.LastIndexByte(key, '/') {
+		return
+	}
+	if key[:dot] != t.object {
+		t.object, t.events = key[:dot], 0
+	}
+	if t.events++; t.events > t.NoisiestObjectEvents {
+		t.NoisiestObject, t.NoisiestObjectEvents = shorten(t.object, maxKeyBytes), t.events
+	}
+}
+
+// resourceIn returns the entry of a map that counts the key. Once the map is full, new resources share one entry;
+// Events always have their own.
+func resourceIn[T any](counts map[string]T, key, prefix string) string {
+	resource := shorten(etcdkeys.Resource(key, prefix), maxResourceBytes)
+	if _, known := counts[resource]; !known && len(counts) >= maxResources && resource != "events" {
+		return etcdkeys.OtherResource
+	}
+	return resource
+}
+
+// shorten returns a printable copy of limited size.
+func shorten(key string, limit int) string {
+	if len(key) > limit {
+		key = key[:limit] + "..."
+	}
+	return strings.Clone(etcdkeys.Quote(key))
+}
+
+// sampleWrites watches all keys from now on. It does not replay history, which would load the member.
+func (c *collection) sampleWrites(ctx context.Context, window time.Duration) check.Writes {
+	m := c.source()
+	if m == nil {
+		return check.Writes{Error: errNoMember.Error()}
+	}
+	ctx, cancel := context.WithTimeout(clientv3.WithRequireLeader(ctx), requestTimeout+window)
+	defer cancel()
+	responses := m.client.Watch(ctx, "", clientv3.WithPrefix(), clientv3.WithCreatedNotify())
+	rates := map[string]float64{}
+	var end <-chan time.Time
+	for {
+		select {
+		case <-end:
+			return check.Writes{PerSecond: rates}
+		case response, open := <-responses:
+			if !open || response.Err() != nil {
+				return check.Writes{Error: "cannot watch " + m.Name + ": " +
+					describe(cmp.Or(response.Err(), ctx.Err(), error(context.Canceled)))}
+			}
+			if end == nil {
+				end = time.After(window)
+			}
+			for _, event := range response.Events {
+				rates[resourceIn(rates, string(event.Kv.Key), c.keyPrefix)] += 1 / window.Seconds()
+			}
+		}
+	}
+}

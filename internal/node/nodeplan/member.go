@@ -1,0 +1,79 @@
+package nodeplan
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/drainapi"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
+)
+
+// DesiredMembers returns the number of members that a cluster reports to be working toward, or 0.
+func DesiredMembers(ec *v1alpha1.EtcdCluster) int {
+	if n := ec.Status.DesiredMembers; n > 0 {
+		return int(n)
+	}
+	_, desired, _ := strings.Cut(ec.Status.ReadyMembers, "/") // An older master-operator has written the status.
+	n, _ := strconv.Atoi(desired)
+	return n
+}
+
+// chooseMemberStrategy assumes that the volume can follow the member, until place finds that it cannot.
+func (p *Planner) chooseMemberStrategy(m *Move, node *corev1.Node) {
+	m.Etcd, m.Strategy = p.etcdOf(m.Pod), v1alpha1.MoveMemberStrategy
+	if m.Pod.UID == "" {
+		m.block(v1alpha1.LocalDataReason, "the etcd member is stopped, and its volume is local to the node; wake or restore "+
+			"its cluster, or delete the claim if the data is no longer needed")
+	}
+	if m.Etcd == nil {
+		m.block(v1alpha1.EtcdUnavailableReason, "the etcd member has no EtcdCluster that could move it; check its tenant")
+		return
+	}
+	request := drainapi.MoveOf(m.Etcd)
+	switch {
+	case DesiredMembers(m.Etcd) == 1 || (request != nil && request.Grow):
+		m.Strategy, m.volumes = v1alpha1.GrowAndMoveStrategy, nil
+	case !nodefit.IsReady(node): // Its pod would terminate, and hold the volume, until the node returns.
+		m.Strategy, m.volumes = v1alpha1.ReplaceMemberStrategy, nil
+	}
+	checkCluster(m)
+}
+
+func checkCluster(m *Move) {
+	name := m.Etcd.Namespace + "/" + m.Etcd.Name
+	available := apimeta.IsStatusConditionTrue(m.Etcd.Status.Conditions, v1alpha1.AvailableCondition)
+	switch {
+	case m.Etcd.Spec.Maintenance.Paused:
+		m.block(v1alpha1.EtcdUnavailableReason, "EtcdCluster %s has spec.maintenance.paused set; unset it", name)
+	case !available && m.Pod.Spec.NodeName == "":
+		m.block(v1alpha1.EtcdUnavailableReason, "EtcdCluster %s has no quorum without this member, whose volume is local to "+
+			"the node; cancel the drain and uncordon the node, so that the member starts again", name)
+	case !available:
+		m.block(v1alpha1.EtcdUnavailableReason, "EtcdCluster %s has no quorum; repair or restore it first", name)
+	}
+}
+
+// placeGrown needs capacity for the temporary members too, and keeps only that of the member itself.
+func (p *Planner) placeGrown(m *Move) {
+	mark := p.fit.Mark()
+	var why string
+	for i := 1; i < drainapi.GrownMembers && why == "" && drainapi.MoveOf(m.Etcd) == nil; i++ {
+		extra := *m.Pod
+		extra.Name = fmt.Sprintf("%s+%d", m.Pod.Name, i)
+		_, why = p.fit.Place(&extra)
+	}
+	if why == "" {
+		m.Destination, why = p.fit.Place(m.Pod)
+	}
+	if p.fit.Rollback(mark); why != "" {
+		m.block(v1alpha1.NoCapacityReason, "moving a single etcd member needs capacity for %d members (%s); add a node, or "+
+			"select fewer", drainapi.GrownMembers, why)
+		return
+	}
+	p.fit.Add(m.Pod, m.Destination)
+}
