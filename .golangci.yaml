@@ -46,13 +46,13 @@ linters:
           list-mode: strict
           files:
             - "${config-path}/operators/*/plan/**.go"
-            - "${config-path}/operators/internal/{agentpod,etcdpod,phase}/**.go"
+            - "${config-path}/operators/internal/{agentpod,etcdset,phase}/**.go"
             - "${config-path}/internal/etcdinspect/check/**.go"
             - "${config-path}/recommender/{model,estimator}/**.go"
             - "${config-path}/scaler/{model,plan,estimator,cause,fleet,policy,replay}/**.go"
             - "${config-path}/scaler/internal/{boost,convert}/**.go"
             - "${config-path}/kvass/assign/**.go"
-            - "${config-path}/internal/{contract/auxiliary,contract/drainapi,etcd/etcdnames,node/nodefit,node/nodeplan,rollout,units}/**.go"
+            - "${config-path}/internal/{contract/auxiliary,contract/drainapi,etcd/etcdnames,node/nodefit,node/nodeplan,disruption,units}/**.go"
             - "${config-path}/e2e/metacluster/supervisor/plan/**.go"
             - "!$test"
           allow:
@@ -83,7 +83,7 @@ linters:
             - github.com/metapilot/metapilot/api/v1alpha1
             - github.com/metapilot/metapilot/internal/etcd/etcdnames
             - github.com/metapilot/metapilot/internal/render
-            - github.com/metapilot/metapilot/internal/rollout
+            - github.com/metapilot/metapilot/internal/disruption
             - github.com/metapilot/metapilot/internal/units
             - github.com/metapilot/metapilot/kvass/assign
             - github.com/metapilot/metapilot/operators # the pure ones of them; allow has no patterns, so archtest tells which

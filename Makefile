@@ -34,12 +34,12 @@ NO_RACE := hack/compat hack/doccheck internal/archtest
 # Decisions as pure functions. They start no goroutine, and their property tests are many times slower with the detector.
 NO_RACE += $(addsuffix /plan,scaler $(addprefix operators/,etcdbackup etcdcluster etcdcluster/workload etcdmigration etcdmirror \
 	etcdrestore nodegroup nodeoperation tenantcluster tenantworkers upgradepolicy))
-NO_RACE += kvass/assign recommender/estimator recommender/model internal/node/nodefit internal/node/nodeplan internal/rollout \
+NO_RACE += kvass/assign recommender/estimator recommender/model internal/node/nodefit internal/node/nodeplan internal/disruption \
 	internal/etcd/etcdinspect/check $(addprefix scaler/,estimator fit fleet model policy record sizetable)
 # Parsers, renderers and reports that start no goroutine.
 NO_RACE += forecast gitops/proposal gitops/report kvass/config scaler/explain scaler/report \
 	$(addprefix internal/,conditions contract/etcdgatewayapi etcd/etcdkeys etcd/etcdnames jointoken pki render) \
-	$(addprefix operators/internal/,agentpod etcdpod phase)
+	$(addprefix operators/internal/,agentpod etcdset phase)
 # Offline tools, whose tests keep the CPU busy with rendering charts or replaying weeks of usage.
 NO_RACE += cmd/metapilot gitops scaler/replay scaler/simulate
 # Single-threaded simulations and parsers, and long scenarios that run the same goroutines as each package's TestOnAPIServer.

@@ -39,6 +39,10 @@ type ManagedEtcd struct {
 	//
 	// +optional
 	Resources Resources `json:"resources,omitzero"`
+	// Placement decides where the members and their agents run.
+	//
+	// +optional
+	Placement *Placement `json:"placement,omitempty"`
 	// InitialData is Restore for a cluster that is rebuilt from a backup. If unset, a new cluster starts empty.
 	//
 	// +optional

@@ -74,6 +74,15 @@ type EtcdClusterStatus struct {
 	// +kubebuilder:validation:Enum=ScalingUp;ScalingDown;ReplacingMember;Defragmenting
 	// +optional
 	Disruption string `json:"disruption,omitempty"`
+	// RollingOut is true while members of a standalone cluster have an outdated pod template.
+	//
+	// +optional
+	RollingOut bool `json:"rollingOut,omitempty"`
+	// Serves is the TenantCluster whose data a migration has moved to this cluster. The cluster hibernates with that
+	// tenant, and its backups include the tenant's CAs and keys.
+	//
+	// +optional
+	Serves string `json:"serves,omitempty"`
 	// Leader is the name of the leader.
 	//
 	// +optional

@@ -150,3 +150,12 @@ func (c *EtcdCluster) TenantName() string {
 	}
 	return strings.TrimSuffix(c.Name, c.Spec.Tenant.Resource.ClusterName(""))
 }
+
+// ServingEtcdCluster returns the name of the EtcdCluster that has the data of a dedicated etcd, or of the main one for
+// no resource. After a migration that is the target.
+func (t *TenantCluster) ServingEtcdCluster(resource DedicatedResource) string {
+	if resource == "" {
+		return cmp.Or(t.Status.Etcd.ServedBy, t.Name)
+	}
+	return cmp.Or(t.DedicatedEtcdStatus(resource).ServedBy, resource.ClusterName(t.Name))
+}

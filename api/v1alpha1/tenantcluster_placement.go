@@ -1,6 +1,6 @@
 package v1alpha1
 
-// Placement decides where and how a tenant's pods run in the meta cluster.
+// Placement decides where and how the pods of a tenant or of a standalone etcd run in the meta cluster.
 type Placement struct {
 	// NodeSelector lists labels that a node must have.
 	//

@@ -144,6 +144,14 @@ type EtcdStatus struct {
 	//
 	// +optional
 	ReadyMembers string `json:"readyMembers,omitempty"`
+	// RollingOut is true while members have an outdated pod template.
+	//
+	// +optional
+	RollingOut bool `json:"rollingOut,omitempty"`
+	// ServedBy is the EtcdCluster that has the data in place of this etcd, after a migration.
+	//
+	// +optional
+	ServedBy string `json:"servedBy,omitempty"`
 	// MembersInUse is the number of members that API servers connect to. A scale-down waits for it to drop.
 	//
 	// +optional

@@ -56,7 +56,7 @@ const (
 
 // UpgradeCheck names a precondition of an upgrade.
 //
-// +kubebuilder:validation:Enum=NodeSkew;RemovedAPIs;Webhooks;ControlPlaneHealth;EtcdHealth;EtcdAlarms;EtcdQuota;Flags;Images;SurgePod;Restore;Rotation;Hibernation;Backup
+// +kubebuilder:validation:Enum=NodeSkew;RemovedAPIs;Webhooks;ControlPlaneHealth;EtcdHealth;EtcdAlarms;EtcdQuota;Flags;Images;SurgePod;Restore;Rotation;Hibernation;Backup;Migration
 type UpgradeCheck string
 
 const (
@@ -78,6 +78,8 @@ const (
 	CheckFlags UpgradeCheck = "Flags"
 	// CheckImages fails if an image of the new version is not configured or cannot be pulled.
 	CheckImages UpgradeCheck = "Images"
+	// CheckMigration fails while a migration or a split moves the tenant's data, until its soak has ended.
+	CheckMigration UpgradeCheck = "Migration"
 	// CheckSurgePod fails if admission rejects the additional pod that a rollout needs.
 	CheckSurgePod UpgradeCheck = "SurgePod"
 	// CheckRestore fails while etcd's data is being replaced.

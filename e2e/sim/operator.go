@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/metapilot/metapilot/internal/rollout"
+	"github.com/metapilot/metapilot/internal/disruption"
 )
 
 // rolling is how long pods may take to be replaced before it is tried again (package scaler).
@@ -42,17 +42,17 @@ func (f *fleet) waits(c *component, p *pod) bool {
 	return p.node == nil && p.size != c.size || !p.running && f.now.Before(p.wakes) && (p.size != c.size || below)
 }
 
-// roll replaces one outdated member of a quorum, as internal/rollout says.
+// roll replaces one outdated member of a quorum, as internal/disruption says.
 func (f *fleet) roll(c *component) {
-	var members []rollout.Member
+	var members []disruption.Member
 	leads := slices.IndexFunc(c.pods, func(p *pod) bool { return p.ready(f.now) })
 	for i, p := range c.pods {
 		ready := p.ready(f.now)
-		members = append(members, rollout.Member{
+		members = append(members, disruption.Member{
 			Name: p.name, Outdated: p.created.Before(c.restartedAt), Healthy: ready, Broken: !p.running, Leader: i == leads,
 		})
 	}
-	if step := rollout.Next(members); step.Restart != "" {
+	if step := disruption.Next(members); step.Restart != "" {
 		i := slices.IndexFunc(c.pods, func(p *pod) bool { return p.name == step.Restart })
 		f.judgeReplacement(c, c.pods[i])
 		c.pods[i].leave()

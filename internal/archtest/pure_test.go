@@ -9,13 +9,13 @@ import (
 // pureRooms are the folders, and all below them, whose code is a function of its arguments: same input, same bytes. part and addon of
 // the meta cluster are not among them although they only render: they name types of network, supervisor and pki, which do real work.
 var pureRooms = []string{
-	"operators/*/plan", "operators/*/*/plan", "operators/internal/etcdpod", "operators/internal/agentpod", "operators/internal/phase",
+	"operators/*/plan", "operators/*/*/plan", "operators/internal/etcdset", "operators/internal/agentpod", "operators/internal/phase",
 	"operators/tenantcluster/internal/finding",
 	"recommender/model", "recommender/estimator",
 	"scaler/model", "scaler/plan", "scaler/estimator", "scaler/cause", "scaler/fleet", "scaler/report", "scaler/sizetable", "scaler/fit", "scaler/replay", "scaler/policy", "scaler/record",
 	"scaler/internal/boost", "scaler/internal/convert",
 	"kvass/assign", "gitops/report", "internal/render", "internal/effect", "internal/private",
-	"internal/contract/auxiliary", "internal/rollout", "internal/units", "internal/etcd/etcdnames", "internal/etcd/etcdinspect/check",
+	"internal/contract/auxiliary", "internal/disruption", "internal/units", "internal/etcd/etcdnames", "internal/etcd/etcdinspect/check",
 	"internal/contract/drainapi", "internal/node/nodefit", "internal/node/nodeplan",
 	"e2e/metacluster/supervisor/plan",
 }

@@ -3,15 +3,12 @@ package etcdbackup
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"time"
 
-	"github.com/fluxcd/pkg/runtime/jitter"
 	"github.com/fluxcd/pkg/runtime/predicates"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -28,14 +25,11 @@ import (
 	"github.com/metapilot/metapilot/operators/etcdbackup/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
+	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/internal/templatesize"
 )
 
-const (
-	clusterIndex = "spec.clusterRef.name"
-	// conflictRetry follows a status write from a stale cache, and refusalRetry a write that admission has rejected.
-	conflictRetry, refusalRetry = 100 * time.Millisecond, 10 * time.Second
-)
+const clusterIndex = "spec.clusterRef.name"
 
 // Config holds the operator's settings for agent pods.
 type Config = agentrun.Config
@@ -114,16 +108,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	}
 	p := plan.Decide(s.Observed)
 	actErr := r.act(ctx, s, p)
-	reportErr := r.report(ctx, backup, p, actErr)
-	switch {
-	case apierrors.IsConflict(reportErr):
-		return reconcile.Result{RequeueAfter: conflictRetry}, nil
-	case agentrun.IsRefused(actErr) && reportErr == nil:
-		return reconcile.Result{RequeueAfter: refusalRetry}, nil
-	case actErr != nil || reportErr != nil:
-		return reconcile.Result{}, errors.Join(actErr, reportErr)
-	}
-	return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(p.Recheck)}, nil
+	return agentrun.Result(p.Recheck, actErr, r.report(ctx, backup, p, actErr))
 }
 
 func (r *Reconciler) report(ctx context.Context, before *v1alpha1.EtcdBackup, p plan.Plan, actErr error) error {
@@ -135,5 +120,9 @@ func (r *Reconciler) report(ctx context.Context, before *v1alpha1.EtcdBackup, p 
 	}
 	conditions.Set(after, r.Clock.Now(), p.Conditions...)
 	measure(after, p.Latest)
-	return agentrun.PatchStatus(ctx, r.Client, r.Recorder, before, after)
+	err := status.Report(ctx, r.Client, r.Recorder, before, after)
+	if err == nil && apimeta.IsStatusConditionFalse(after.Status.Conditions, v1alpha1.DrillSucceededCondition) {
+		status.Announce(r.Recorder, before, after, v1alpha1.DrillSucceededCondition, corev1.EventTypeWarning)
+	}
+	return err
 }

@@ -1,13 +1,13 @@
 package etcdbackup
 
 import (
+	"cmp"
 	"context"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/contract/agentapi"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 )
@@ -15,41 +15,15 @@ import (
 // apiPrefix marks the keys of the agent's Secret that secure its own API. The others are for etcd.
 const apiPrefix = "api-"
 
-var tlsFiles = []string{agentapi.CAFile, agentapi.CertFile, agentapi.KeyFile}
-
-// apiTLS returns the part of the agent's Secret that agentrun.NewTLS made.
-func apiTLS(secret map[string][]byte) map[string][]byte {
-	data := map[string][]byte{}
-	for _, file := range tlsFiles {
-		if value := secret[apiPrefix+file]; len(value) > 0 {
-			data[file] = value
-		}
-	}
-	return data
-}
-
 // secretData returns the contents of the agent's Secret. What is still good in the stored one is kept.
-func (r *Reconciler) secretData(ctx context.Context, s *state) (map[string][]byte, error) {
-	var stored map[string][]byte
-	if s.secret != nil {
-		stored = s.secret.Data
+func (r *Reconciler) secretData(ctx context.Context, s *state) (agentrun.Files, error) {
+	stored := agentrun.Stored(s.secret)
+	data, err := agentrun.NewFiles(stored, apiPrefix, s.Now)
+	if err == nil {
+		err = data.AddCluster(ctx, r.credentialsReader(s.target), "", s.target, stored, s.Now)
 	}
-	data, err := agentrun.EtcdCredentials(ctx, r.credentialsReader(s.target), s.target, stored, s.Now)
-	if err != nil {
-		return nil, err
-	}
-	tls := apiTLS(stored)
-	if len(tls) < len(tlsFiles) {
-		if tls, err = agentrun.NewTLS(s.Now); err != nil {
-			return nil, err
-		}
-	}
-	for file, value := range tls {
-		data[apiPrefix+file] = value
-	}
-	bundle, err := r.bundle(ctx, s)
-	if len(bundle) > 0 {
-		data[v1alpha1.CredentialsBundleKey] = bundle
+	if err == nil && s.hasBundle() {
+		err = r.addBundle(ctx, s, data)
 	}
 	return data, err
 }
@@ -62,19 +36,33 @@ func (r *Reconciler) credentialsReader(t etcdaccess.Target) client.Reader {
 	return r.Direct
 }
 
-// bundle returns the cluster's CAs and keys, but only if they will be encrypted.
-func (r *Reconciler) bundle(ctx context.Context, s *state) ([]byte, error) {
-	switch reader := r.credentialsReader(s.target); {
-	case s.Backup.Spec.Storage.EncryptionSecretRef == nil || s.target.Imported:
-		return nil, nil
-	case s.target.Tenant == nil:
-		return agentrun.ReadCABundle(ctx, reader, s.target.Cluster)
-	default:
-		key := client.ObjectKey{Namespace: s.target.Namespace, Name: v1alpha1.CredentialsBundleSecret}
-		secret, err := agentrun.Find[corev1.Secret](ctx, reader, key)
-		if secret == nil {
-			return nil, err
+// keyOwner is the tenant whose CAs and keys belong with the cluster's data, or nil.
+func (s *state) keyOwner() *v1alpha1.TenantCluster { return cmp.Or(s.target.Tenant, s.target.Serves) }
+
+// hasBundle reports whether there are CAs and keys to store. They are stored only encrypted.
+func (s *state) hasBundle() bool {
+	return s.Backup.Spec.Storage.EncryptionSecretRef != nil && (!s.target.Imported || s.keyOwner() != nil)
+}
+
+// addBundle adds the CAs of a standalone cluster, those of a tenant, or both for the target of a tenant's migration.
+func (r *Reconciler) addBundle(ctx context.Context, s *state, data agentrun.Files) (err error) {
+	var own, tenants []byte
+	if s.Cluster.Spec.Managed != nil {
+		if own, err = agentrun.ReadCABundle(ctx, r.Direct, s.target.Cluster); own == nil {
+			return err
 		}
-		return secret.Data[v1alpha1.CredentialsBundleKey], nil
 	}
+	if t := s.keyOwner(); t != nil {
+		key := client.ObjectKey{Namespace: t.Status.Namespace, Name: v1alpha1.CredentialsBundleSecret}
+		secret, err := agentrun.Find[corev1.Secret](ctx, r.Client, key)
+		if tenants = agentrun.Stored(secret)[v1alpha1.CredentialsBundleKey]; len(tenants) == 0 {
+			return err // The stored bundle must not be replaced by one without the tenant's keys.
+		}
+	}
+	bundle := agentrun.JoinBundles(own, tenants)
+	if tenants != nil {
+		s.tenantDigests = map[string]string{v1alpha1.CredentialsDigest(bundle): v1alpha1.CredentialsDigest(tenants)}
+	}
+	data[v1alpha1.CredentialsBundleKey] = bundle
+	return nil
 }

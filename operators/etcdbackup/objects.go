@@ -3,7 +3,6 @@ package etcdbackup
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"path"
 	"time"
@@ -20,8 +19,8 @@ import (
 	"github.com/metapilot/metapilot/operators/etcdbackup/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/podspec"
 	"github.com/metapilot/metapilot/operators/internal/templatesize"
-	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
 const (
@@ -67,11 +66,11 @@ func (r *Reconciler) render(ctx context.Context, s *state) (err error) {
 	if s.SetupProblem = cmp.Or(invalid, s.SetupProblem, s.inputs.Problem); s.SetupProblem.Reason != "" {
 		return nil
 	}
-	var data map[string][]byte
+	var data agentrun.Files
 	if s.target, err = etcdaccess.Resolve(ctx, r.Client, s.Cluster); err == nil {
 		data, err = r.secretData(ctx, s)
 	}
-	if errors.Is(err, etcdaccess.ErrPending) || errors.Is(err, etcdaccess.ErrInvalid) {
+	if etcdaccess.IsUnresolved(err) {
 		s.SetupProblem = agentpod.Problem{
 			Reason: plan.ClusterUnavailableReason, Message: err.Error() + "; see the status of the EtcdCluster",
 		}
@@ -95,14 +94,12 @@ func (r *Reconciler) render(ctx context.Context, s *state) (err error) {
 	return nil
 }
 
-func deployment(s *state, c Config, size corev1.ResourceRequirements, secret map[string][]byte) *appsv1.Deployment {
+func deployment(s *state, c Config, size corev1.ResourceRequirements, secret agentrun.Files) *appsv1.Deployment {
 	b, spec := s.Backup, agentSpec(s, c, size)
 	// The agent reloads its renewed certificate and the bundle. Any other change of a Secret restarts it.
 	fixed := maps.Clone(secret)
-	if !s.target.Imported {
-		delete(fixed, agentapi.CertFile)
-		delete(fixed, agentapi.KeyFile)
-		delete(fixed, v1alpha1.CredentialsBundleKey)
+	if delete(fixed, v1alpha1.CredentialsBundleKey); !s.target.Imported {
+		fixed = fixed.WithoutCertificates("")
 	}
 	d := &appsv1.Deployment{
 		ObjectMeta: agentrun.OwnedMeta(b, kind, agentName(b), labels(b, backupRole)),
@@ -130,22 +127,17 @@ func agentSpec(s *state, c Config, size corev1.ResourceRequirements) corev1.PodS
 	pod := agentrun.NewPod(c, nil)
 	templatesize.Set(pod.Container(), size)
 	pod.RestartPolicy = corev1.RestartPolicyAlways
-	tenantplan.Place(s.target.Tenant, &pod.PodSpec)
+	podspec.Place(s.target.Placement, &pod.PodSpec)
 	_, pod.ImagePullSecrets = s.inputs.PullSecrets(secretMeta(b), s.target.Tenant)
 	options := agentapi.BackupOptions{
 		Server: pod.Serve(secretName(b), apiPrefix), Storage: pod.MountStorage(b.Spec.Storage, clusterKey(b), false),
 		EtcdCredentialsDir: pod.MountSecret("etcd", secretName(b)), ScratchDir: pod.MountScratch(),
-		Owner: identity.ID, Cluster: clusterKey(b).String(), ClusterID: identity.ClusterID,
+		Endpoints: s.target.StableEndpoints(), Owner: identity.ID, Cluster: clusterKey(b).String(), ClusterID: identity.ClusterID,
 		Schedule: b.Spec.Schedule, DeltaInterval: plan.DeltaInterval(b), IdleInterval: idleInterval,
 		Daily: int(b.Spec.Retention.Daily), Weekly: int(b.Spec.Retention.Weekly),
 		Chains: int(b.Spec.Retention.Chains), MaxAge: cmp.Or(b.Spec.Retention.MaxAge, &metav1.Duration{}).Duration,
 	}
-	// The desired members, unlike the current voters, do not change and restart the agent while one is replaced.
-	options.Endpoints = s.target.ClientURLs(s.target.Members)
-	if s.target.Imported {
-		options.Endpoints = s.target.Endpoints()
-	}
-	if b.Spec.Storage.EncryptionSecretRef != nil && !s.target.Imported {
+	if s.hasBundle() {
 		options.BundleFile = path.Join(options.EtcdCredentialsDir, v1alpha1.CredentialsBundleKey)
 	}
 	pod.SetArgs(options.Args())
@@ -156,7 +148,7 @@ func drillPod(s *state, c Config, node string) *corev1.Pod {
 	b := s.Backup
 	pod := agentrun.NewPod(c, b.Spec.MemoryLimit)
 	pod.PinToNode(node)
-	tenantplan.Place(s.target.Tenant, &pod.PodSpec)
+	podspec.Place(s.target.Placement, &pod.PodSpec)
 	_, pod.ImagePullSecrets = s.inputs.PullSecrets(secretMeta(b), s.target.Tenant)
 	pod.SetArgs(agentapi.PrepareOptions{
 		Storage: pod.MountStorage(b.Spec.Storage, clusterKey(b), true), ScratchDir: pod.MountScratch(),

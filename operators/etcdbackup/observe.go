@@ -1,6 +1,7 @@
 package etcdbackup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,7 +14,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -40,6 +40,8 @@ type state struct {
 	desired  []client.Object
 	template string // hash of the agent's pod template
 	newDrill *corev1.Pod
+	// tenantDigests maps the digest of the current bundle to that of the tenant's part, for which a rotation waits.
+	tenantDigests map[string]string
 }
 
 func (r *Reconciler) observe(ctx context.Context, b *v1alpha1.EtcdBackup) (s *state, err error) {
@@ -53,8 +55,8 @@ func (r *Reconciler) observe(ctx context.Context, b *v1alpha1.EtcdBackup) (s *st
 			return nil, err
 		}
 	}
-	tenant := s.target.Tenant // A dedicated etcd has no Secrets, and a rebuild takes the keys from the main one's backup.
-	s.EncryptedAtRest = tenant != nil && tenant.Spec.Encryption != nil && b.Spec.ClusterRef.Name == tenant.Name
+	tenant := s.keyOwner() // A dedicated etcd has no Secrets, and a rebuild takes the keys from the main one's backup.
+	s.EncryptedAtRest = tenant != nil && tenant.Spec.Encryption != nil && b.Spec.ClusterRef.Name == tenant.ServingEtcdCluster("")
 	return s, nil
 }
 
@@ -63,37 +65,19 @@ func (r *Reconciler) observeObjects(ctx context.Context, s *state) (err error) {
 	if s.deployment, err = findOwn[appsv1.Deployment](ctx, r, s, agentName(b)); err != nil {
 		return err
 	}
-	if s.secret, err = findOwn[corev1.Secret](ctx, r, s, secretName(b)); err != nil || s.deployment == nil {
-		return err
-	}
-	for _, c := range s.deployment.Status.Conditions {
-		if c.Type == appsv1.DeploymentReplicaFailure && c.Status == corev1.ConditionTrue {
-			s.CreateProblem = agentpod.Refused("the agent's pod is rejected: " + c.Message)
-		}
-	}
-	return nil
+	s.CreateProblem = agentrun.CreateProblem(s.deployment)
+	s.secret, err = findOwn[corev1.Secret](ctx, r, s, secretName(b))
+	return err
 }
 
 // findOwn reads one of the agent's objects. The cache can lag and hides users' objects of the same name, so a miss is
 // confirmed by the API server before anything is created.
-func findOwn[T any, P interface {
-	*T
-	client.Object
-}](ctx context.Context, r *Reconciler, s *state, name string) (*T, error) {
-	key := client.ObjectKey{Namespace: s.Backup.Namespace, Name: name}
-	object, err := agentrun.Find[T, P](ctx, r.Cache, key)
+func findOwn[T any, P agentrun.Object[T]](ctx context.Context, r *Reconciler, s *state, name string) (*T, error) {
+	object, err := agentrun.FindOwned[T, P](ctx, r.Cache, s.Backup, kind, name, &s.SetupProblem)
 	if object == nil && err == nil && s.active() {
-		object, err = agentrun.Find[T, P](ctx, r.Direct, key)
+		return agentrun.FindOwned[T, P](ctx, r.Direct, s.Backup, kind, name, &s.SetupProblem)
 	}
-	if object == nil {
-		return nil, err
-	}
-	if owner := metav1.GetControllerOf(P(object)); owner == nil || owner.Kind != kind || owner.Name != s.Backup.Name {
-		s.SetupProblem = agentpod.Problem{Reason: plan.NameConflictReason, Message: fmt.Sprintf(
-			"the agent needs the name %s for a %T, but another object has it; rename that or the EtcdBackup", name, *object)}
-		return nil, nil
-	}
-	return object, nil
+	return object, err
 }
 
 // active reports whether an agent should run.
@@ -119,28 +103,21 @@ func (r *Reconciler) observeAgent(ctx context.Context, s *state) error {
 		s.Agent.Problem = agentrun.AsProblem(refusal)
 	}
 	if s.Agent.Running && s.secret != nil {
-		if err := r.poll(ctx, s, &pod); err != nil {
-			ctrl.LoggerFrom(ctx).V(1).Info("The agent does not respond", "pod", pod.Name, "error", err.Error())
-		}
+		r.poll(ctx, s, &pod)
 	}
 	return nil
 }
 
-func (r *Reconciler) poll(ctx context.Context, s *state, pod *corev1.Pod) (err error) {
-	if s.agent, err = r.Locate.Connect(pod, apiTLS(s.secret.Data)); err != nil {
-		return err
+func (r *Reconciler) poll(ctx context.Context, s *state, pod *corev1.Pod) {
+	agent, status, ok := agentrun.Poll(ctx, r.Locate, pod, agentrun.Stored(s.secret).Section(apiPrefix), (*agentapi.Client).Status)
+	if s.agent = agent; !ok {
+		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, agentrun.CallTimeout)
-	defer cancel()
-	status, err := s.agent.Status(ctx)
-	if err != nil {
-		return err
-	}
+	status.CredentialsDigest = cmp.Or(s.tenantDigests[status.CredentialsDigest], status.CredentialsDigest)
 	s.Agent.Report = reportOf(status)
 	if schedule, problem := parseSchedule("schedule", s.Backup.Spec.Schedule); problem.Reason == "" && status.LastSnapshot != nil {
 		s.SnapshotDue = schedule.Next(status.LastSnapshot.Time.UTC())
 	}
-	return nil
 }
 
 func reportOf(status agentapi.BackupStatus) *plan.Report {

@@ -22,6 +22,7 @@ import (
 
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
+	"github.com/metapilot/metapilot/operators/internal/member"
 )
 
 const (
@@ -75,7 +76,7 @@ func (s *session) run(ctx context.Context, p plan.Plan, action plan.Action) erro
 	case !isNotYet(err):
 		ctrl.LoggerFrom(ctx).Error(err, "Failed to change the etcd cluster", "operation", operation, "subject", action.Name)
 		s.Recorder.Eventf(s.cluster, nil, corev1.EventTypeWarning, operation+"Failed", operation, "%s",
-			shorten(action.Name+": "+describeError(err)))
+			shorten(action.Name+": "+member.DescribeError(err)))
 	}
 	return err
 }
@@ -100,7 +101,7 @@ func (s *state) record(action plan.Action, err error, now time.Time) {
 	default:
 	}
 	if h.LastError = ""; err != nil {
-		h.LastError = fmt.Sprintf("%s %s: %s", action.Operation, action.Name, describeError(err))
+		h.LastError = fmt.Sprintf("%s %s: %s", action.Operation, action.Name, member.DescribeError(err))
 	}
 }
 
@@ -120,6 +121,8 @@ func (s *session) execute(ctx context.Context, action plan.Action) error {
 			grace = 0
 		}
 		return client.IgnoreNotFound(s.Client.Delete(ctx, &corev1.Pod{ObjectMeta: object}, same, grace))
+	case plan.MoveLeader:
+		return s.access.MoveLeader(ctx, action.Endpoint, action.MemberID)
 	case plan.EvictPod:
 		return s.evict(ctx, object, action.UID)
 	case plan.ExpandClaim:
@@ -155,7 +158,7 @@ func (s *session) request(ctx context.Context, action plan.Action) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	c, err := s.connect(ctx, action.Endpoint)
+	c, err := s.access.Connect(ctx, action.Endpoint)
 	if err != nil {
 		return err
 	}
@@ -173,8 +176,6 @@ func send(ctx context.Context, c *clientv3.Client, action plan.Action) (err erro
 		_, err = c.MemberPromote(ctx, action.MemberID)
 	case plan.RemoveMember:
 		_, err = c.MemberRemove(ctx, action.MemberID)
-	case plan.MoveLeader:
-		_, err = c.MoveLeader(ctx, action.MemberID)
 	case plan.Disarm:
 		alarm := etcdserverpb.AlarmType(etcdserverpb.AlarmType_value[action.Value])
 		_, err = c.AlarmDisarm(ctx, &clientv3.AlarmMember{MemberID: action.MemberID, Alarm: alarm})

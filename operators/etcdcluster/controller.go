@@ -21,6 +21,7 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
+	"github.com/metapilot/metapilot/operators/internal/member"
 )
 
 const (
@@ -84,10 +85,10 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 type session struct {
 	*Reconciler
 
-	cluster     *v1alpha1.EtcdCluster
-	state       *state
-	target      etcdaccess.Target
-	credentials etcdaccess.Credentials
+	cluster *v1alpha1.EtcdCluster
+	state   *state
+	target  etcdaccess.Target
+	access  member.Access
 }
 
 // decide uses the remembered workload only to confirm that a cluster is still at rest. Anything else is decided from

@@ -67,7 +67,7 @@ func (s *session) readDigests(ctx context.Context, serving []plan.Probe) map[uin
 func (s *session) hashAt(ctx context.Context, endpoint string, revision int64) (*etcdserverpb.HashKVResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, hashTimeout)
 	defer cancel()
-	c, err := s.connect(ctx, endpoint)
+	c, err := s.access.Connect(ctx, endpoint)
 	if err != nil {
 		return nil, err
 	}

@@ -5,22 +5,17 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/disruption"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
-)
-
-// The operator's client certificate exists only in memory, and outlasts the longest action.
-const (
-	commonName          = "metapilot-operator"
-	certificateValidity = time.Hour
+	"github.com/metapilot/metapilot/operators/internal/exclusive"
+	"github.com/metapilot/metapilot/operators/internal/member"
 )
 
 // observe reads everything but the workload and the members.
@@ -30,13 +25,16 @@ func (s *session) observe(ctx context.Context) (plan.Observed, error) {
 	if o.LockAbandoned, err = s.isLockAbandoned(ctx); err != nil {
 		return o, err
 	}
+	if o.Cluster, err = s.withRelations(ctx); err != nil {
+		return o, err
+	}
 	workload := apimeta.FindStatusCondition(s.cluster.Status.Conditions, v1alpha1.WorkloadReadyCondition)
 	if workload != nil && workload.Reason == plan.NameConflictReason { // The objects belong to something else.
 		o.Unresolved = &plan.Problem{Reason: workload.Reason, Message: workload.Message, Stalled: true}
 		return o, nil
 	}
-	if s.target, err = etcdaccess.Resolve(ctx, s.Client, s.cluster); err == nil {
-		s.credentials, err = etcdaccess.LoadCredentials(ctx, s.cached(), s.target, commonName, certificateValidity)
+	if s.target, err = etcdaccess.Resolve(ctx, s.Client, o.Cluster); err == nil {
+		s.access, err = member.AccessTo(ctx, s.cached(), s.target, s.Dialer)
 	}
 	switch {
 	case errors.Is(err, etcdaccess.ErrPending):
@@ -48,11 +46,25 @@ func (s *session) observe(ctx context.Context) (plan.Observed, error) {
 	}
 	s.noteInputs()
 	o.History = s.state.history
-	s.describeTarget(&o, workload)
+	s.describeTarget(&o)
 	return o, nil
 }
 
-func (s *session) describeTarget(o *plan.Observed, workload *metav1.Condition) {
+// withRelations returns the cluster with the tenant that it serves, and without the claims of objects that are gone.
+func (s *session) withRelations(ctx context.Context) (_ *v1alpha1.EtcdCluster, err error) {
+	ec := *s.cluster
+	if ec.Status.Operations, err = exclusive.Live(ctx, s.Direct, s.cluster); err != nil || ec.Spec.Tenant != nil {
+		return &ec, err
+	}
+	var tenants v1alpha1.TenantClusterList
+	err = s.Client.List(ctx, &tenants, client.InNamespace(ec.Namespace), client.MatchingFields{clusterIndex: ec.Name})
+	if ec.Status.Serves = ""; len(tenants.Items) > 0 {
+		ec.Status.Serves = tenants.Items[0].Name
+	}
+	return &ec, err
+}
+
+func (s *session) describeTarget(o *plan.Observed) {
 	t := s.target
 	o.Names, o.Desired, o.VolumeBytes = t.Cluster, t.Members, t.Storage.Size.Value()
 	o.AwaitsRestore = t.InitialData == v1alpha1.InitialDataRestore
@@ -63,13 +75,12 @@ func (s *session) describeTarget(o *plan.Observed, workload *metav1.Condition) {
 			own := tc.DedicatedEtcdStatus(resource)
 			o.IdentityCopy, o.HadData, o.MembersInUse = own.Identity, own.Initialized, own.MembersInUse
 		}
-		o.RollingOut = apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.RollingOutCondition)
 	} else if s.cluster.Spec.Managed != nil {
-		digest := sha256.Sum256(s.credentials.CA)
+		digest := sha256.Sum256(s.access.Credentials.CA)
 		o.NewIdentityID = fmt.Sprintf("%s/%s/%x", t.Namespace, t.Name, digest[:8])
-		o.RollingOut = workload == nil || workload.ObservedGeneration != s.cluster.Generation ||
-			workload.Reason == plan.RollingOutReason || workload.Reason == plan.ProgressingReason
+		o.Hibernate = t.Serves != nil && stopsEtcd(t.Serves)
 	}
+	o.RollingOut = disruption.Of(t.Tenant, s.cluster)[disruption.Rollout] != ""
 }
 
 func stopsEtcd(tc *v1alpha1.TenantCluster) bool {

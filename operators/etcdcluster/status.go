@@ -19,6 +19,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/conditions"
 	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
+	"github.com/metapilot/metapilot/operators/internal/status"
 )
 
 const (
@@ -38,8 +39,7 @@ func (s *session) report(ctx context.Context, p plan.Plan) error {
 	}
 	switch {
 	case s.needsWrite(after.Status):
-		patch := client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})
-		if err = s.Client.Status().Patch(ctx, after, patch); err == nil {
+		if _, err = status.Write(ctx, s.Client, before, after); err == nil {
 			s.state.statusWritten = s.Clock.Now()
 			s.emitEvents(before, after)
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
@@ -21,7 +22,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
 )
 
-// clusterIndex indexes EtcdBackups and EtcdInspections by the cluster that they refer to.
+// clusterIndex indexes EtcdBackups and EtcdInspections by their cluster, and tenants by those that they were migrated to.
 const clusterIndex = "etcdcluster.clusterRef"
 
 // SetupWithManager registers the controller.
@@ -39,6 +40,9 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 		}
 		b = b.Watches(kind, handler.EnqueueRequestsFromMapFunc(clusterOfFeature),
 			onChange(func(o client.Object) any { return []string{featureOf(o).cluster, featureOf(o).state} }))
+	}
+	if err := m.GetFieldIndexer().IndexField(context.Background(), &v1alpha1.TenantCluster{}, clusterIndex, targetsOf); err != nil {
+		return fmt.Errorf("indexing TenantClusters: %w", err)
 	}
 	return b.Complete(r)
 }
@@ -58,18 +62,30 @@ func clusterInputs(ec *v1alpha1.EtcdCluster) any {
 }
 
 func tenantInputs(tc *v1alpha1.TenantCluster) any {
-	inputs := []any{tc.Spec.Etcd, tc.Status.Namespace, tc.Status.Etcd.MembersInUse, stopsEtcd(tc)}
+	inputs := []any{tc.Spec.Etcd, tc.Status.Namespace, tc.Status.Etcd.MembersInUse, tc.Status.Etcd.RollingOut, stopsEtcd(tc), targetsOf(tc)}
 	for _, dedicated := range tc.Status.DedicatedEtcds {
-		inputs = append(inputs, dedicated.DedicatedEtcd, dedicated.MembersInUse)
+		inputs = append(inputs, dedicated.DedicatedEtcd, dedicated.MembersInUse, dedicated.RollingOut)
 	}
 	return inputs
 }
 
-func clustersOfTenant(_ context.Context, o client.Object) []reconcile.Request {
-	requests := []reconcile.Request{{NamespacedName: client.ObjectKeyFromObject(o)}}
+// targetsOf names the EtcdClusters to which whole etcds of a tenant were migrated.
+func targetsOf(o client.Object) []string {
+	s := &o.(*v1alpha1.TenantCluster).Status
+	names := []string{s.Etcd.ServedBy}
+	for _, dedicated := range s.DedicatedEtcds {
+		names = append(names, dedicated.ServedBy)
+	}
+	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
+}
+
+func clustersOfTenant(_ context.Context, o client.Object) (requests []reconcile.Request) {
+	names := append(targetsOf(o), o.GetName())
 	for _, dedicated := range o.(*v1alpha1.TenantCluster).Status.DedicatedEtcds {
-		key := client.ObjectKey{Namespace: o.GetNamespace(), Name: dedicated.Resource.ClusterName(o.GetName())}
-		requests = append(requests, reconcile.Request{NamespacedName: key})
+		names = append(names, dedicated.Resource.ClusterName(o.GetName()))
+	}
+	for _, name := range names {
+		requests = append(requests, reconcile.Request{NamespacedName: client.ObjectKey{Namespace: o.GetNamespace(), Name: name}})
 	}
 	return requests
 }

@@ -14,7 +14,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/clock"
@@ -34,6 +33,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
+	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/internal/templatesize"
 )
 
@@ -153,24 +153,19 @@ func (g *gateway) note(err error) error {
 	return err
 }
 
-func (r *Reconciler) report(ctx context.Context, before *v1alpha1.EtcdCluster, status *v1alpha1.EtcdGatewayStatus) error {
-	last := before.Status.Gateway
-	if equality.Semantic.DeepEqual(last, status) {
-		return nil
-	}
-	after := before.DeepCopy()
-	after.Status.Gateway = status
-	patch := client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})
-	if err := r.Client.Status().Patch(ctx, after, patch, client.FieldOwner(agentrun.FieldManager)); err != nil {
+func (r *Reconciler) report(ctx context.Context, before *v1alpha1.EtcdCluster, next *v1alpha1.EtcdGatewayStatus) error {
+	last, after := before.Status.Gateway, before.DeepCopy()
+	after.Status.Gateway = next
+	if written, err := status.Write(ctx, r.Client, before, after); !written {
 		return client.IgnoreNotFound(err)
 	}
-	if status != nil && last != nil && last.Phase != status.Phase {
+	if next != nil && last != nil && last.Phase != next.Phase {
 		kind := corev1.EventTypeNormal
-		if status.Phase == v1alpha1.EtcdGatewayPending || status.Phase == v1alpha1.EtcdGatewayDegraded {
+		if next.Phase == v1alpha1.EtcdGatewayPending || next.Phase == v1alpha1.EtcdGatewayDegraded {
 			kind = corev1.EventTypeWarning
 		}
-		r.Recorder.Eventf(after, nil, kind, "Gateway"+string(status.Phase), "Reconcile", "%s",
-			cmp.Or(status.Message, "the gateway is ready"))
+		r.Recorder.Eventf(after, nil, kind, "Gateway"+string(next.Phase), "Reconcile", "%s",
+			cmp.Or(next.Message, "the gateway is ready"))
 	}
 	return nil
 }

@@ -54,7 +54,7 @@ func (g *gateway) lostSpec() bool {
 }
 
 func isUnresolved(err error) bool {
-	return errors.Is(err, etcdaccess.ErrPending) || errors.Is(err, etcdaccess.ErrInvalid)
+	return etcdaccess.IsUnresolved(err)
 }
 
 // findOwn reads one of the gateway's objects. It ignores another object that has the same name.

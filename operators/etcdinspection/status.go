@@ -10,7 +10,6 @@ import (
 
 	fluxmeta "github.com/fluxcd/pkg/apis/meta"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -20,6 +19,7 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/internal/etcd/etcdinspect/check"
 	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/operators/internal/status"
 )
 
 // Reasons of the Ready condition.
@@ -107,15 +107,11 @@ func (r *Reconciler) report(ctx context.Context, before, ei *v1alpha1.EtcdInspec
 		ei.Status.LastHandledReconcileAt = request
 	}
 	exported.set(ei)
-	if equality.Semantic.DeepEqual(before.Status, ei.Status) {
-		return nil
+	written, err := status.Write(ctx, r.Client, before, ei)
+	if written {
+		r.emitEvents(before, ei)
 	}
-	patch := client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})
-	if err := r.Client.Status().Patch(ctx, ei, patch); err != nil {
-		return client.IgnoreNotFound(err)
-	}
-	r.emitEvents(before, ei)
-	return nil
+	return client.IgnoreNotFound(err)
 }
 
 // emitEvents emits at most one event for each check: for its most severe new finding, or when it passes again. The

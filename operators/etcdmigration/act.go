@@ -44,10 +44,10 @@ func (r *Reconciler) actions(ctx context.Context, s *state, a plan.Action) map[p
 		plan.DeletePod:     func() error { return agentrun.DeletePod(ctx, r.Client, s.pods[a.Role], s.Pods[a.Role].Overdue) },
 		plan.RenewSecret:   func() error { return r.storeSecret(ctx, s) },
 		plan.DeleteSecrets: func() error { return r.deleteSecrets(ctx, s) },
-		plan.CreateRestore: func() error { return r.create(ctx, newRestore(s)) },
-		plan.DeleteRestore: func() error { return r.delete(ctx, s.Restore) },
-		plan.CopyBackups:   func() error { return each(ctx, s.missingBackups, r.create) },
-		plan.DeleteBackups: func() error { return each(ctx, s.copiedBackups, r.delete) },
+		plan.CreateRestore: func() error { return agentrun.Create(ctx, r.Client, newRestore(s)) },
+		plan.DeleteRestore: func() error { return agentrun.Delete(ctx, r.Client, s.Restore) },
+		plan.CopyBackups:   func() error { return agentrun.Create(ctx, r.Client, s.missingBackups...) },
+		plan.DeleteBackups: func() error { return agentrun.Delete(ctx, r.Client, s.copiedBackups...) },
 		plan.EnableGateway: func() error { return r.enableGateway(ctx, s.Gateway.Cluster) },
 		plan.AddBackend:    route(s.addBackend),
 		plan.RemoveBackend: route(func(routing *etcdgatewayapi.Routing) { removeUnusedBackend(routing, s.destinationBackend()) }),
@@ -58,14 +58,8 @@ func (r *Reconciler) actions(ctx context.Context, s *state, a plan.Action) map[p
 	}
 }
 
-func optimistic(before client.Object) client.Patch {
-	return client.MergeFromWithOptions(before.DeepCopyObject().(client.Object), client.MergeFromWithOptimisticLock{})
-}
-
 func (r *Reconciler) editFinalizers(ctx context.Context, m *v1alpha1.EtcdMigration, edit func(client.Object, string) bool) error {
-	patch := optimistic(m)
-	edit(m, plan.Finalizer)
-	return r.Client.Patch(ctx, m, patch, client.FieldOwner(agentrun.FieldManager))
+	return agentrun.Edit(ctx, r.Client, m, func() bool { return edit(m, plan.Finalizer) })
 }
 
 // claim leaves a conflict to the next observation.
@@ -96,25 +90,6 @@ func (s *state) seal(ctx context.Context, id string) error {
 	case fence != nil:
 		s.SealProblem = agentpod.Truncate(err.Error())
 		return nil
-	}
-	return err
-}
-
-func (r *Reconciler) create(ctx context.Context, object client.Object) error {
-	return r.Client.Create(ctx, object, client.FieldOwner(agentrun.FieldManager))
-}
-
-func (r *Reconciler) delete(ctx context.Context, object client.Object) error {
-	var options []client.DeleteOption
-	if uid := object.GetUID(); uid != "" {
-		options = append(options, client.Preconditions{UID: &uid})
-	}
-	return client.IgnoreNotFound(r.Client.Delete(ctx, object, options...))
-}
-
-func each[T client.Object](ctx context.Context, objects []T, write func(context.Context, client.Object) error) (err error) {
-	for _, object := range objects {
-		err = errors.Join(err, client.IgnoreAlreadyExists(write(ctx, object)))
 	}
 	return err
 }

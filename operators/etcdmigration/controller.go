@@ -5,7 +5,6 @@ package etcdmigration
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	fluxmeta "github.com/fluxcd/pkg/apis/meta"
@@ -25,6 +24,7 @@ import (
 	"github.com/metapilot/metapilot/operators/etcdgateway"
 	"github.com/metapilot/metapilot/operators/etcdmigration/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
 )
 
@@ -139,8 +139,8 @@ func (r *Reconciler) report(ctx context.Context, s *state, p plan.Plan) error {
 		p.Conditions = before.Status.Conditions
 	}
 	conditions.Set(after, r.Clock.Now(), p.Conditions...)
-	if err := agentrun.PatchStatus(ctx, r.Client, r.Recorder, before, after); err != nil {
-		return fmt.Errorf("writing the status: %w", err)
+	if err := status.Report(ctx, r.Client, r.Recorder, before, after); err != nil {
+		return err
 	}
 	s.statusChanged = after.ResourceVersion != before.ResourceVersion
 	if s.statusChanged || !p.Urgent { // A status that was not stored, because the object is gone, must not be acted on.

@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"sigs.k8s.io/controller-runtime/pkg/client"
-
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/etcdgatewayapi"
 	"github.com/metapilot/metapilot/operators/etcdgateway"
@@ -155,7 +153,5 @@ func moveRoutes(routing *etcdgatewayapi.Routing, from string, next etcdgatewayap
 }
 
 func (r *Reconciler) enableGateway(ctx context.Context, ec *v1alpha1.EtcdCluster) error {
-	patch := optimistic(ec)
-	ec.Spec.Gateway = &v1alpha1.EtcdGateway{}
-	return r.Client.Patch(ctx, ec, patch, client.FieldOwner(agentrun.FieldManager))
+	return agentrun.Edit(ctx, r.Client, ec, func() bool { ec.Spec.Gateway = &v1alpha1.EtcdGateway{}; return true })
 }

@@ -1,20 +1,18 @@
 package etcdmigration
 
 import (
+	"cmp"
 	"context"
-	"maps"
-	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
-	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/operators/etcdgateway"
 	"github.com/metapilot/metapilot/operators/etcdmigration/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
-	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
+	"github.com/metapilot/metapilot/operators/internal/podspec"
 )
 
 // maxOwnedName is the limit of the names of EtcdRestores and EtcdBackups.
@@ -45,17 +43,17 @@ func newRestore(s *state) *v1alpha1.EtcdRestore {
 
 func (r *Reconciler) createPod(ctx context.Context, s *state, role plan.Role) error {
 	copies, refs := s.pullSecrets()
-	if err := each(ctx, copies, r.create); err != nil {
+	if err := agentrun.Create(ctx, r.Client, copies...); err != nil {
 		return err
 	}
 	if err := r.storeSecret(ctx, s); err != nil {
 		return err
 	}
 	pod := agentrun.NewPod(r.Config, s.Migration.Spec.MemoryLimit)
-	tenantplan.Place(s.source.Tenant, &pod.PodSpec)
+	podspec.Place(cmp.Or(s.source.Placement, s.target.Placement), &pod.PodSpec)
 	pod.ImagePullSecrets = refs
 	pod.SetArgs(s.agentArgs(pod, role))
-	return r.create(ctx, &corev1.Pod{ObjectMeta: s.meta(plan.PodName(s.Migration, role), role), Spec: pod.PodSpec})
+	return agentrun.Create(ctx, r.Client, &corev1.Pod{ObjectMeta: s.meta(plan.PodName(s.Migration, role), role), Spec: pod.PodSpec})
 }
 
 // agentArgs also adds to the pod what the arguments refer to.
@@ -63,7 +61,8 @@ func (s *state) agentArgs(pod *agentrun.Pod, role plan.Role) []string {
 	m := s.Migration
 	options := agentapi.MigrateOptions{Migration: agentapi.Migration{
 		ID: string(m.UID), Prefix: plan.Prefix(m),
-		Source: s.mountEtcd(pod, sourcePrefix, s.source), Target: s.mountEtcd(pod, targetPrefix, s.target),
+		Source: pod.MountCluster(secretName(m), s.secretData, agentrun.SourcePrefix, s.source.StableEndpoints()),
+		Target: pod.MountCluster(secretName(m), s.secretData, agentrun.TargetPrefix, s.target.StableEndpoints()),
 	}}
 	switch role {
 	case plan.CleanupRole:
@@ -85,20 +84,4 @@ func (s *state) agentArgs(pod *agentrun.Pod, role plan.Role) []string {
 		pod.RestartPolicy, options.Server = corev1.RestartPolicyAlways, pod.Serve(secretName(m), "")
 	}
 	return options.Args()
-}
-
-// mountEtcd names the desired members, which do not change while one is replaced or the target is seeded.
-func (s *state) mountEtcd(pod *agentrun.Pod, prefix string, t etcdaccess.Target) agentapi.Etcd {
-	etcd := agentapi.Etcd{Endpoints: t.Endpoints()}
-	if !t.Imported {
-		etcd.Endpoints = t.ClientURLs(t.Members)
-	}
-	var items []corev1.KeyToPath
-	for _, name := range slices.Sorted(maps.Keys(s.files(prefix))) {
-		items = append(items, corev1.KeyToPath{Key: prefix + name, Path: name})
-	}
-	if len(items) > 0 {
-		etcd.CredentialsDir = pod.MountSecret(prefix+"etcd", secretName(s.Migration), items...)
-	}
-	return etcd
 }

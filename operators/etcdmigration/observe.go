@@ -8,7 +8,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -31,7 +30,7 @@ type state struct {
 	inputs         agentrun.Inputs
 	secret         *corev1.Secret
 	// secretData is what the Secret should have.
-	secretData map[string][]byte
+	secretData agentrun.Files
 	pods       map[plan.Role]*corev1.Pod
 	agent      *agentapi.Client
 	// missingBackups are to be created, and copiedBackups were created earlier.
@@ -65,7 +64,7 @@ func (r *Reconciler) observe(ctx context.Context, s *state) error {
 
 // noteUnresolved records an error that is about a cluster's objects, and returns any other.
 func noteUnresolved(c *plan.Cluster, err error) error {
-	if errors.Is(err, etcdaccess.ErrPending) || errors.Is(err, etcdaccess.ErrInvalid) {
+	if etcdaccess.IsUnresolved(err) {
 		c.Problem = err.Error()
 		return nil
 	}
@@ -127,9 +126,7 @@ func (r *Reconciler) observePods(ctx context.Context, s *state) error {
 	}
 	role := plan.AgentRole(s.Migration)
 	if task := s.Pods[role]; task.Running && !task.Terminating && s.secret != nil {
-		if err := r.pollAgent(ctx, s, s.pods[role]); err != nil {
-			ctrl.LoggerFrom(ctx).V(1).Info("The agent does not respond", "error", err.Error())
-		}
+		r.pollAgent(ctx, s, s.pods[role])
 	}
 	return nil
 }
@@ -159,15 +156,10 @@ func (s *state) taskOf(pod *corev1.Pod) plan.Task {
 	return task
 }
 
-func (r *Reconciler) pollAgent(ctx context.Context, s *state, pod *corev1.Pod) (err error) {
-	if s.agent, err = r.Locate.Connect(pod, s.secret.Data); err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, agentrun.CallTimeout)
-	defer cancel()
-	status, err := s.agent.MigrateStatus(ctx)
-	if err != nil {
-		return err
+func (r *Reconciler) pollAgent(ctx context.Context, s *state, pod *corev1.Pod) {
+	agent, status, ok := agentrun.Poll(ctx, r.Locate, pod, s.secret.Data, (*agentapi.Client).MigrateStatus)
+	if s.agent = agent; !ok {
+		return
 	}
 	s.Agent = &plan.Report{
 		Step: string(status.Phase), Refusal: problemOf(status.Refusal), Notice: agentpod.Truncate(status.Notice),
@@ -179,7 +171,6 @@ func (r *Reconciler) pollAgent(ctx context.Context, s *state, pod *corev1.Pod) (
 	if status.Seal != nil {
 		s.Agent.Seal = sealOf(*status.Seal)
 	}
-	return nil
 }
 
 func sealOf(s agentapi.Seal) plan.Seal {

@@ -3,8 +3,8 @@ package etcdmigration
 import (
 	"bytes"
 	"context"
+	"errors"
 	"maps"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -14,9 +14,6 @@ import (
 	"github.com/metapilot/metapilot/operators/etcdmigration/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 )
-
-// The agents' Secret has the files of their own API without a prefix, and those for the clusters with these.
-const sourcePrefix, targetPrefix = "source-", "target-"
 
 func secretName(m *v1alpha1.EtcdMigration) string {
 	return m.Name + "-migration-" + agentrun.Digest(m.UID)[:8]
@@ -30,37 +27,19 @@ func (r *Reconciler) observeSecret(ctx context.Context, s *state) (err error) {
 	if s.inputs, err = agentrun.ReadInputs(ctx, r.Direct, r.Config, s.Migration.Namespace, v1alpha1.BackupStorage{}); err != nil {
 		return err
 	}
-	if s.SetupProblem = s.inputs.Problem; s.secret != nil {
-		s.secretData = maps.Clone(s.secret.Data)
-	} else if s.secretData, err = agentrun.NewTLS(s.Now); err != nil {
+	s.SetupProblem = s.inputs.Problem
+	stored := agentrun.Stored(s.secret)
+	if s.secretData, err = agentrun.NewFiles(stored, "", s.Now); err != nil {
 		return err
 	}
-	if err := r.addCredentials(ctx, s, sourcePrefix, &s.Source, s.source); err != nil {
-		return err
-	}
-	return r.addCredentials(ctx, s, targetPrefix, &s.Target, s.target)
-}
-
-func (r *Reconciler) addCredentials(ctx context.Context, s *state, prefix string, c *plan.Cluster, t etcdaccess.Target) error {
-	if c.Object == nil || c.Problem != "" {
-		return nil
-	}
-	files, err := agentrun.EtcdCredentials(ctx, r.Direct, t, s.files(prefix), s.Now)
-	for name, content := range files {
-		s.secretData[prefix+name] = content
-	}
-	return noteUnresolved(c, err)
-}
-
-// files returns the credentials of one cluster.
-func (s *state) files(prefix string) map[string][]byte {
-	files := map[string][]byte{}
-	for key, content := range s.secretData {
-		if name, found := strings.CutPrefix(key, prefix); found {
-			files[name] = content
+	add := func(prefix string, c *plan.Cluster, t etcdaccess.Target) error {
+		s.secretData.Add(prefix, stored.Section(prefix)) // A running agent keeps them if they cannot be renewed.
+		if c.Object == nil || c.Problem != "" {
+			return nil
 		}
+		return noteUnresolved(c, s.secretData.AddCluster(ctx, r.Direct, prefix, t, stored, s.Now))
 	}
-	return files
+	return errors.Join(add(agentrun.SourcePrefix, &s.Source, s.source), add(agentrun.TargetPrefix, &s.Target, s.target))
 }
 
 func (r *Reconciler) storeSecret(ctx context.Context, s *state) error {
@@ -71,7 +50,7 @@ func (r *Reconciler) storeSecret(ctx context.Context, s *state) error {
 			return err
 		}
 		s.secret = &corev1.Secret{ObjectMeta: s.meta(secretName(s.Migration), plan.MigrateRole), Data: s.secretData}
-		return r.create(ctx, s.secret)
+		return r.Client.Create(ctx, s.secret, client.FieldOwner(agentrun.FieldManager))
 	case maps.EqualFunc(s.secret.Data, s.secretData, bytes.Equal):
 		return nil
 	}
@@ -85,8 +64,5 @@ func (s *state) pullSecrets() ([]*corev1.Secret, []corev1.LocalObjectReference) 
 
 func (r *Reconciler) deleteSecrets(ctx context.Context, s *state) error {
 	secrets, _ := s.pullSecrets()
-	if s.secret != nil {
-		secrets = append(secrets, s.secret)
-	}
-	return each(ctx, secrets, r.delete)
+	return agentrun.Delete(ctx, r.Client, append(secrets, s.secret)...)
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/exclusive"
+	"github.com/metapilot/metapilot/operators/internal/member"
 )
 
 func (r *Reconciler) act(ctx context.Context, s *state, p *plan.Plan) error {
@@ -35,7 +36,7 @@ func (r *Reconciler) act(ctx context.Context, s *state, p *plan.Plan) error {
 		return errors.Join(r.remove(ctx, s), r.leaveSource(ctx, s, p))
 	}
 	if p.Restore != nil {
-		return client.IgnoreAlreadyExists(r.Client.Create(ctx, s.newRestore(p.Restore)))
+		return agentrun.Create(ctx, r.Client, s.newRestore(p.Restore))
 	}
 	return nil
 }
@@ -82,7 +83,7 @@ func (r *Reconciler) runLearner(ctx context.Context, s *state, p *plan.Plan, sec
 		return err
 	}
 	if s.volume == nil && p.Workload == plan.Run {
-		if err := r.Client.Create(ctx, s.newVolume()); client.IgnoreAlreadyExists(err) != nil {
+		if err := agentrun.Create(ctx, r.Client, s.newVolume()); err != nil {
 			return err
 		}
 	}
@@ -102,8 +103,8 @@ func (r *Reconciler) runLearner(ctx context.Context, s *state, p *plan.Plan, sec
 // replaceOutdated deletes the learner's pod once the StatefulSet would create it from the current template.
 func (r *Reconciler) replaceOutdated(ctx context.Context, s *state, hash string) (err error) {
 	for i, pod := range s.pods {
-		if pod.Annotations[templateAnnotation] != hash && s.learner.Status.ObservedGeneration == s.learner.Generation {
-			err = errors.Join(err, agentrun.DeletePod(ctx, r.Client, &s.pods[i], false))
+		if pod.Annotations[templateAnnotation] != hash && s.learner.Status.ObservedGeneration == s.learner.Generation && pod.DeletionTimestamp == nil {
+			err = errors.Join(err, member.Access{}.Restart(ctx, r.Client, r.Direct, member.Restart{Pod: &s.pods[i]}))
 		}
 	}
 	return err
@@ -111,23 +112,13 @@ func (r *Reconciler) replaceOutdated(ctx context.Context, s *state, hash string)
 
 func (r *Reconciler) remove(ctx context.Context, s *state) error {
 	errs := []error{
-		deleteIfExists(ctx, r.Client, s.deployment), deleteIfExists(ctx, r.Client, s.learner),
-		deleteIfExists(ctx, r.Client, s.service), deleteIfExists(ctx, r.Client, s.secret),
+		agentrun.Delete(ctx, r.Client, s.deployment), agentrun.Delete(ctx, r.Client, s.learner),
+		agentrun.Delete(ctx, r.Client, s.service), agentrun.Delete(ctx, r.Client, s.secret),
 	}
 	for _, c := range s.claims() {
 		errs = append(errs, exclusive.Release(ctx, r.Client, c.cluster, c.claim.UID))
 	}
 	return errors.Join(errs...)
-}
-
-func deleteIfExists[T any, P interface {
-	*T
-	client.Object
-}](ctx context.Context, c client.Client, object P) error {
-	if object == nil {
-		return nil
-	}
-	return client.IgnoreNotFound(c.Delete(ctx, object))
 }
 
 // leaveSource does not return the error of an unreachable source, which is usual after a promotion.
@@ -158,11 +149,11 @@ func (r *Reconciler) removeLearner(ctx context.Context, s *state) error {
 	if err != nil {
 		return err
 	}
-	credentials, err := etcdaccess.LoadCredentials(ctx, r.Direct, source, operatorUser, 2*agentrun.CallTimeout)
+	access, err := member.AccessTo(ctx, r.Direct, source, nil)
 	if err != nil {
 		return err
 	}
-	c, err := etcdaccess.Connect(credentials, source.Endpoints(), etcdaccess.WithContext(ctx))
+	c, err := access.Connect(ctx, source.Endpoints()...)
 	if err != nil {
 		return err
 	}
@@ -181,11 +172,8 @@ func (r *Reconciler) removeLearner(ctx context.Context, s *state) error {
 
 // changeFinalizer updates m in place, so that the status is written at the new resource version.
 func (r *Reconciler) changeFinalizer(ctx context.Context, m *v1alpha1.EtcdMirror, change func(client.Object, string) bool) error {
-	patch := client.MergeFromWithOptions(m.DeepCopy(), client.MergeFromWithOptimisticLock{})
-	if !change(m, plan.Finalizer) {
-		return nil
-	}
-	if err := r.Client.Patch(ctx, m, patch); !apierrors.IsNotFound(err) || m.DeletionTimestamp == nil {
+	err := agentrun.Edit(ctx, r.Client, m, func() bool { return change(m, plan.Finalizer) })
+	if !apierrors.IsNotFound(err) || m.DeletionTimestamp == nil {
 		return err
 	}
 	return nil

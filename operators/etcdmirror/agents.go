@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -27,7 +26,7 @@ func (r *Reconciler) observeAgents(ctx context.Context, s *state) error {
 	if err := r.Cache.List(ctx, &pods, client.InNamespace(s.Mirror.Namespace), client.MatchingLabels(labels(s.Mirror))); err != nil {
 		return fmt.Errorf("listing agent pods: %w", err)
 	}
-	s.pods, s.clients = pods.Items, map[string]*agentapi.Client{}
+	s.pods = pods.Items
 	slices.SortFunc(s.pods, func(a, b corev1.Pod) int { return strings.Compare(a.Name, b.Name) })
 	s.Agents = make([]plan.Agent, len(s.pods))
 	var polls sync.WaitGroup
@@ -40,37 +39,27 @@ func (r *Reconciler) observeAgents(ctx context.Context, s *state) error {
 		if !agent.Running || agent.Terminating || s.secret == nil {
 			continue
 		}
-		if c, err := r.Locate.Connect(pod, s.secret.Data); err == nil { // The plan reports an agent without a report.
-			s.clients[pod.Name] = c
-			polls.Go(func() { agent.Report = poll(ctx, c, pod.Name) })
-		}
+		polls.Go(func() {
+			c, status, ok := agentrun.Poll(ctx, r.Locate, pod, s.secret.Data, (*agentapi.Client).MirrorStatus)
+			if ok { // The plan reports an agent without a report.
+				agent.Report = reportOf(status)
+				s.clients.Store(pod.Name, c)
+			}
+		})
 	}
 	polls.Wait()
-	s.Agents = append(s.Agents, rejectedPods(s.deployment)...)
+	if problem := agentrun.CreateProblem(s.deployment); problem.Reason != "" { // It stands in for the missing pods.
+		s.Agents = append(s.Agents, plan.Agent{State: agentpod.State{Problem: problem}})
+	}
 	return nil
 }
 
-// rejectedPods stands in for the pods that admission has kept the Deployment from creating.
-func rejectedPods(d *appsv1.Deployment) (all []plan.Agent) {
-	if d == nil {
-		return nil
-	}
-	for _, c := range d.Status.Conditions {
-		if c.Type == appsv1.DeploymentReplicaFailure && c.Status == corev1.ConditionTrue {
-			all = append(all, plan.Agent{State: agentpod.State{Problem: agentpod.Refused("an agent's pod is rejected: " + c.Message)}})
-		}
-	}
-	return all
+func (s *state) client(pod string) *agentapi.Client {
+	c, _ := s.clients.Load(pod)
+	return c.(*agentapi.Client)
 }
 
-func poll(ctx context.Context, c *agentapi.Client, pod string) *plan.Report {
-	ctx, cancel := context.WithTimeout(ctx, agentrun.CallTimeout)
-	defer cancel()
-	status, err := c.MirrorStatus(ctx)
-	if err != nil {
-		ctrl.LoggerFrom(ctx).V(1).Info("The agent does not respond", "pod", pod, "error", err.Error())
-		return nil
-	}
+func reportOf(status agentapi.MirrorStatus) *plan.Report {
 	report := &plan.Report{
 		Refusal: agentrun.AsProblem(status.Refusal), Started: status.Started, Leader: status.Leader,
 		Complete: status.Complete, Promoted: status.Promoted, SourceReachable: status.SourceReachable,
@@ -110,9 +99,9 @@ func sendRequests(ctx context.Context, s *state, p *plan.Plan) {
 	var err error
 	switch spec := s.Mirror.Spec; {
 	case p.Promote != "":
-		err = s.clients[p.Promote].PromoteMirror(ctx, spec.Promote != nil && spec.Promote.Force)
+		err = s.client(p.Promote).PromoteMirror(ctx, spec.Promote != nil && spec.Promote.Force)
 	case p.Check != "":
-		err = s.clients[p.Check].CheckMirror(ctx, s.Request, consistencyCheck(s.Mirror).Revision)
+		err = s.client(p.Check).CheckMirror(ctx, s.Request, consistencyCheck(s.Mirror).Revision)
 	}
 	if err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "Failed to send a request to the agent")

@@ -3,11 +3,8 @@ package etcdmirror
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"time"
 
-	"github.com/fluxcd/pkg/runtime/jitter"
 	"github.com/fluxcd/pkg/runtime/predicates"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -28,11 +25,9 @@ import (
 	"github.com/metapilot/metapilot/operators/etcdmirror/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
+	"github.com/metapilot/metapilot/operators/internal/status"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
-
-// conflictRetry follows a write that lost a race, and refusalRetry one that admission has rejected.
-const conflictRetry, refusalRetry = 100 * time.Millisecond, 10 * time.Second
 
 // Reconciler reconciles EtcdMirrors.
 type Reconciler struct {
@@ -89,18 +84,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	p := plan.Decide(s.Observed)
 	actErr := r.act(ctx, s, &p)
 	if apierrors.IsConflict(actErr) {
-		return reconcile.Result{RequeueAfter: conflictRetry}, nil
+		return agentrun.Result(0, actErr, nil)
 	}
-	reportErr := r.report(ctx, mirror, p, actErr)
-	switch {
-	case apierrors.IsConflict(reportErr):
-		return reconcile.Result{RequeueAfter: conflictRetry}, nil
-	case agentrun.IsRefused(actErr) && reportErr == nil:
-		return reconcile.Result{RequeueAfter: refusalRetry}, nil
-	case actErr != nil || reportErr != nil:
-		return reconcile.Result{}, errors.Join(actErr, reportErr)
-	}
-	return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(p.Recheck)}, nil
+	return agentrun.Result(p.Recheck, actErr, r.report(ctx, mirror, p, actErr))
 }
 
 func (r *Reconciler) report(ctx context.Context, before *v1alpha1.EtcdMirror, p plan.Plan, actErr error) error {
@@ -115,5 +101,5 @@ func (r *Reconciler) report(ctx context.Context, before *v1alpha1.EtcdMirror, p 
 	}
 	conditions.Set(after, r.Clock.Now(), p.Conditions...)
 	measure(after)
-	return agentrun.PatchStatus(ctx, r.Client, r.Recorder, before, after)
+	return status.Report(ctx, r.Client, r.Recorder, before, after)
 }

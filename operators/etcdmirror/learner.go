@@ -8,22 +8,20 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/resource"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/etcdmirror/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/internal/member"
+	"github.com/metapilot/metapilot/operators/internal/podspec"
 )
 
 const (
-	// operatorUser is the name in the certificates with which the EtcdCluster controller manages members.
-	operatorUser = "metapilot-operator"
-	peerDir      = "/etc/metapilot/pki/peer"
-	socketDir    = "/run/etcd"
+	peerDir   = "/etc/metapilot/pki/peer"
+	socketDir = "/run/etcd"
 )
 
 var learnerMetricsURL = fmt.Sprint("http://127.0.0.1:", etcdnames.MetricsPort)
@@ -45,57 +43,39 @@ func (s *state) newLearner(c agentrun.Config, p *plan.Plan) *appsv1.StatefulSet 
 	claim := &corev1.PersistentVolumeClaimVolumeSource{ClaimName: workloadName(m)}
 	pod.Mount(etcdnames.DataVolume, etcdnames.MountPath, false, corev1.VolumeSource{PersistentVolumeClaim: claim})
 	pod.SetArgs(agentapi.LearnerOptions{
-		Server: pod.Serve(secretName(m), ""), Source: s.mountAccess(pod, sourcePrefix), Target: s.mountAccess(pod, targetPrefix),
+		Server: pod.Serve(secretName(m), ""), Source: s.mountAccess(pod, agentrun.SourcePrefix), Target: s.mountAccess(pod, agentrun.TargetPrefix),
 		Name: workloadName(m), PeerURL: peerURL(m), DataDir: etcdnames.DataDir, MetricsURL: learnerMetricsURL,
-		AdminUser: operatorUser, Promote: p.Workload == plan.Serve,
+		AdminUser: member.User, Promote: p.Workload == plan.Serve,
 	}.Args())
 	if learner := p.Status.Learner; learner != nil && p.Workload == plan.Run && s.etcdImage != "" {
 		s.addEtcd(pod, cmp.Or(learner.InitialCluster, workloadName(m)+"="+peerURL(m)))
 	}
-	return &appsv1.StatefulSet{ObjectMeta: meta(m, workloadName(m)), Spec: appsv1.StatefulSetSpec{
-		Replicas: new(int32(1)), ServiceName: workloadName(m), RevisionHistoryLimit: new(int32(1)),
-		UpdateStrategy: appsv1.StatefulSetUpdateStrategy{Type: appsv1.OnDeleteStatefulSetStrategyType},
-		Selector:       &metav1.LabelSelector{MatchLabels: labels(m)}, Template: s.template(pod),
-	}}
+	set := s.learnerSet().StatefulSet(1, s.template(pod))
+	etcdset.KeepScaledResources(set, s.learner, s.targetSpec().Resources)
+	return set
+}
+
+func (s *state) learnerSet() etcdset.Set {
+	set := etcdset.Set{Meta: meta(s.Mirror, workloadName(s.Mirror)), Selector: labels(s.Mirror)}
+	if s.learner != nil {
+		set.Deployed = &s.learner.Spec
+	}
+	return set
 }
 
 // addEtcd adds the learner, with the image and resources of the target's members.
 func (s *state) addEtcd(pod *agentrun.Pod, initialCluster string) {
-	m, managed := s.Mirror, s.Target.Spec.Managed
-	etcd := corev1.Container{
-		Name: etcdnames.Container, Image: s.etcdImage, ImagePullPolicy: corev1.PullIfNotPresent, Command: []string{"etcd"},
-		Args: etcdArgs(m, initialCluster), SecurityContext: pod.Container().SecurityContext,
-		TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
-		Ports:                    []corev1.ContainerPort{{Name: "peer", ContainerPort: etcdnames.PeerPort, Protocol: corev1.ProtocolTCP}},
-		Resources:                resources(managed.Resources),
-		VolumeMounts: []corev1.VolumeMount{
-			{Name: etcdnames.DataVolume, MountPath: etcdnames.MountPath}, {Name: "socket", MountPath: socketDir},
-		},
-	}
-	pod.Volumes = append(pod.Volumes, corev1.Volume{Name: "socket", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}})
-	if ref := m.Spec.Learner.PeerSecretRef; ref != nil {
-		secret := &corev1.SecretVolumeSource{SecretName: ref.Name, DefaultMode: new(int32(0o440))}
-		pod.Volumes = append(pod.Volumes, corev1.Volume{Name: "peer", VolumeSource: corev1.VolumeSource{Secret: secret}})
+	etcd := etcdset.Container(s.etcdImage, etcdArgs(s.Mirror, initialCluster), s.targetSpec().Resources, "peer")
+	etcd.VolumeMounts = append(etcd.VolumeMounts, corev1.VolumeMount{Name: "socket", MountPath: socketDir})
+	pod.Volumes = append(pod.Volumes, podspec.EmptyDir("socket"))
+	if ref := s.Mirror.Spec.Learner.PeerSecretRef; ref != nil {
+		pod.Volumes = append(pod.Volumes, podspec.SecretVolume("peer", ref.Name))
 		etcd.VolumeMounts = append(etcd.VolumeMounts, corev1.VolumeMount{Name: "peer", MountPath: peerDir, ReadOnly: true})
 	}
-	for _, ref := range managed.ImagePullSecrets {
+	for _, ref := range s.targetSpec().ImagePullSecrets {
 		pod.ImagePullSecrets = append(pod.ImagePullSecrets, corev1.LocalObjectReference{Name: ref.Name})
 	}
 	pod.Containers = append(pod.Containers, etcd)
-}
-
-func resources(r v1alpha1.Resources) corev1.ResourceRequirements {
-	memory := *cmp.Or(r.Requests.Memory, r.Limits.Memory, new(resource.MustParse("256Mi")))
-	all := corev1.ResourceRequirements{Limits: corev1.ResourceList{}, Requests: corev1.ResourceList{
-		corev1.ResourceCPU: *cmp.Or(r.Requests.CPU, r.Limits.CPU, new(resource.MustParse("100m"))), corev1.ResourceMemory: memory,
-	}}
-	if r.Limits.CPU != nil {
-		all.Limits[corev1.ResourceCPU] = *r.Limits.CPU
-	}
-	if r.Limits.Memory != nil {
-		all.Limits[corev1.ResourceMemory] = *r.Limits.Memory
-	}
-	return all
 }
 
 func etcdArgs(m *v1alpha1.EtcdMirror, initialCluster string) []string {
@@ -122,26 +102,12 @@ func etcdArgs(m *v1alpha1.EtcdMirror, initialCluster string) []string {
 }
 
 func (s *state) newService() *corev1.Service {
-	return &corev1.Service{ObjectMeta: meta(s.Mirror, workloadName(s.Mirror)), Spec: corev1.ServiceSpec{
-		Selector: labels(s.Mirror), PublishNotReadyAddresses: true,
-		Ports: []corev1.ServicePort{{
-			Name: "peer", Port: etcdnames.PeerPort, TargetPort: intstr.FromInt32(etcdnames.PeerPort), Protocol: corev1.ProtocolTCP,
-		}},
-	}}
+	service := s.learnerSet().Service(false, "peer")
+	service.Spec.PublishNotReadyAddresses = true
+	return service
 }
 
 // newVolume has no labels, so that nothing takes it for a volume of the target.
 func (s *state) newVolume() *corev1.PersistentVolumeClaim {
-	storage := s.Target.Spec.Managed.Storage
-	claim := &corev1.PersistentVolumeClaim{
-		ObjectMeta: agentrun.OwnedMeta(s.Mirror, kind, workloadName(s.Mirror), nil),
-		Spec: corev1.PersistentVolumeClaimSpec{
-			AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
-			Resources:   corev1.VolumeResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceStorage: storage.Size}},
-		},
-	}
-	if storage.Class != "" {
-		claim.Spec.StorageClassName = &storage.Class
-	}
-	return claim
+	return new(etcdset.Claim(agentrun.OwnedMeta(s.Mirror, kind, workloadName(s.Mirror), nil), s.targetSpec().Storage))
 }

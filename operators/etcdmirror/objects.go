@@ -13,6 +13,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/podspec"
 )
 
 const (
@@ -51,26 +52,22 @@ func consistencyCheck(m *v1alpha1.EtcdMirror) *v1alpha1.MirrorConsistencyCheck {
 	return cmp.Or(m.Spec.ConsistencyCheck, &v1alpha1.MirrorConsistencyCheck{})
 }
 
+// targetSpec is empty unless the target is a standalone cluster.
+func (s *state) targetSpec() *v1alpha1.ManagedEtcd {
+	return cmp.Or(cmp.Or(s.Target, &v1alpha1.EtcdCluster{}).Spec.Managed, &v1alpha1.ManagedEtcd{})
+}
+
 func (s *state) newPod(c agentrun.Config) *agentrun.Pod {
 	pod := agentrun.NewPod(c, cmp.Or(s.Mirror.Spec.MemoryLimit, new(resource.MustParse("256Mi"))))
 	pod.RestartPolicy = corev1.RestartPolicyAlways
+	podspec.Place(s.targetSpec().Placement, &pod.PodSpec)
 	_, pod.ImagePullSecrets = s.inputs.PullSecrets(meta(s.Mirror, secretName(s.Mirror)), nil)
 	return pod
 }
 
 // mountAccess mounts a cluster's credentials, and returns the matching flags.
 func (s *state) mountAccess(pod *agentrun.Pod, prefix string) agentapi.Etcd {
-	access := agentapi.Etcd{Endpoints: strings.Split(string(s.secretData[prefix+endpointsKey]), ",")}
-	var items []corev1.KeyToPath
-	for _, file := range append([]string{agentapi.UsernameFile, agentapi.PasswordFile}, tlsFiles...) {
-		if s.secretData[prefix+file] != nil {
-			items = append(items, corev1.KeyToPath{Key: prefix + file, Path: file})
-		}
-	}
-	if len(items) > 0 {
-		access.CredentialsDir = pod.MountSecret(strings.TrimSuffix(prefix, "-"), secretName(s.Mirror), items...)
-	}
-	return access
+	return pod.MountCluster(secretName(s.Mirror), s.secretData, prefix, strings.Split(string(s.secretData[prefix+endpointsKey]), ","))
 }
 
 func (s *state) template(pod *agentrun.Pod) corev1.PodTemplateSpec {
@@ -84,13 +81,9 @@ func (s *state) template(pod *agentrun.Pod) corev1.PodTemplateSpec {
 func (s *state) newDeployment(c agentrun.Config) *appsv1.Deployment {
 	m, pod := s.Mirror, s.newPod(c)
 	selector, check := &metav1.LabelSelector{MatchLabels: labels(m)}, consistencyCheck(m)
-	pod.Affinity = &corev1.Affinity{PodAntiAffinity: &corev1.PodAntiAffinity{
-		PreferredDuringSchedulingIgnoredDuringExecution: []corev1.WeightedPodAffinityTerm{{
-			Weight: 100, PodAffinityTerm: corev1.PodAffinityTerm{TopologyKey: corev1.LabelHostname, LabelSelector: selector},
-		}},
-	}}
+	podspec.Avoid(&pod.PodSpec, labels(m), corev1.LabelHostname)
 	pod.SetArgs(agentapi.MirrorOptions{
-		Server: pod.Serve(secretName(m), ""), Source: s.mountAccess(pod, sourcePrefix), Target: s.mountAccess(pod, targetPrefix),
+		Server: pod.Serve(secretName(m), ""), Source: s.mountAccess(pod, agentrun.SourcePrefix), Target: s.mountAccess(pod, agentrun.TargetPrefix),
 		// Not the UID, so that an EtcdMirror that is recreated from Git or a backup resumes.
 		ID: m.Namespace + "/" + m.Name, Prefixes: m.Spec.Prefixes, Workers: int(m.Spec.Workers), Repair: check.Repair,
 		CheckInterval: cmp.Or(check.Interval, &metav1.Duration{Duration: defaultCheckInterval}).Duration,

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"sync"
 
 	fluxmeta "github.com/fluxcd/pkg/apis/meta"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -30,11 +30,11 @@ type state struct {
 	service    *corev1.Service
 	volume     *corev1.PersistentVolumeClaim
 	pods       []corev1.Pod
-	clients    map[string]*agentapi.Client // by pod
+	clients    sync.Map // of the agents that have reported, by pod
 
 	// What the agents need. It is complete unless there is a SetupProblem.
 	inputs     agentrun.Inputs
-	secretData map[string][]byte
+	secretData agentrun.Files
 	etcdImage  string
 }
 
@@ -99,41 +99,24 @@ func (r *Reconciler) observeClusters(ctx context.Context, s *state) (err error) 
 
 func (r *Reconciler) observeObjects(ctx context.Context, s *state) (err error) {
 	m := s.Mirror
-	if s.secret, err = findOwn[corev1.Secret](ctx, r, s, secretName(m)); err != nil {
+	if s.secret, err = agentrun.FindOwned[corev1.Secret](ctx, r.Direct, m, kind, secretName(m), &s.SetupProblem); err != nil {
 		return err
 	}
 	if m.Status.Phase == v1alpha1.MirrorPreflight || m.Status.Phase == v1alpha1.MirrorPromoting {
-		if s.Restore, err = findOwn[v1alpha1.EtcdRestore](ctx, r, s, restoreName(m)); err != nil {
+		if s.Restore, err = agentrun.FindOwned[v1alpha1.EtcdRestore](ctx, r.Direct, m, kind, restoreName(m), &s.SetupProblem); err != nil {
 			return err
 		}
 	}
 	if m.Spec.Learner == nil {
-		s.deployment, err = findOwn[appsv1.Deployment](ctx, r, s, workloadName(m))
+		s.deployment, err = agentrun.FindOwned[appsv1.Deployment](ctx, r.Direct, m, kind, workloadName(m), &s.SetupProblem)
 		return err
 	}
-	if s.learner, err = findOwn[appsv1.StatefulSet](ctx, r, s, workloadName(m)); err != nil {
+	if s.learner, err = agentrun.FindOwned[appsv1.StatefulSet](ctx, r.Direct, m, kind, workloadName(m), &s.SetupProblem); err != nil {
 		return err
 	}
-	if s.service, err = findOwn[corev1.Service](ctx, r, s, workloadName(m)); err != nil {
+	if s.service, err = agentrun.FindOwned[corev1.Service](ctx, r.Direct, m, kind, workloadName(m), &s.SetupProblem); err != nil {
 		return err
 	}
-	s.volume, err = findOwn[corev1.PersistentVolumeClaim](ctx, r, s, workloadName(m))
+	s.volume, err = agentrun.FindOwned[corev1.PersistentVolumeClaim](ctx, r.Direct, m, kind, workloadName(m), &s.SetupProblem)
 	return err
-}
-
-// findOwn returns nil for another owner's object, which is therefore neither overwritten nor deleted.
-func findOwn[T any, P interface {
-	*T
-	client.Object
-}](ctx context.Context, r *Reconciler, s *state, name string) (*T, error) {
-	object, err := agentrun.Find[T, P](ctx, r.Direct, s.key(name))
-	if object == nil {
-		return nil, err
-	}
-	if owner := metav1.GetControllerOf(P(object)); owner == nil || owner.Kind != kind || owner.Name != s.Mirror.Name {
-		s.reject(plan.NameConflictReason, "the mirror needs the name %s for a %T, but another object has it; rename that "+
-			"or the EtcdMirror", name, *object)
-		return nil, nil
-	}
-	return object, nil
 }

@@ -2,7 +2,6 @@ package etcdrestore
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
@@ -15,6 +14,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/etcdrestore/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/status"
 )
 
 // act runs the actions in order, and stops at the first that fails.
@@ -55,27 +55,19 @@ func (r *Reconciler) actions(ctx context.Context, s *state, p plan.Plan, ordinal
 			claim := s.claims[ordinal]
 			return r.patch(ctx, claim, func() { metav1.SetMetaDataAnnotation(&claim.ObjectMeta, plan.UIDAnnotation, uid) })
 		},
-		plan.DeleteClaim:      func() error { return r.delete(ctx, s.claims[ordinal]) },
+		plan.DeleteClaim:      func() error { return agentrun.Delete(ctx, r.Client, s.claims[ordinal]) },
 		plan.ForceDeletePod:   func() error { return agentrun.DeletePod(ctx, r.Client, s.pods[ordinal], true) },
 		plan.DeleteConfigMaps: func() error { return r.deleteConfigMaps(ctx, s) },
 	}
 }
 
-func optimistic(before client.Object) client.Patch {
-	return client.MergeFromWithOptions(before.DeepCopyObject().(client.Object), client.MergeFromWithOptimisticLock{})
-}
-
 func (r *Reconciler) patch(ctx context.Context, object client.Object, change func()) error {
-	patch := optimistic(object)
-	change()
-	return r.Client.Patch(ctx, object, patch, client.FieldOwner(agentrun.FieldManager))
+	return agentrun.Edit(ctx, r.Client, object, func() bool { change(); return true })
 }
 
 // patchCluster changes the EtcdCluster's status, unless it has changed since it was observed.
 func (r *Reconciler) patchCluster(ctx context.Context, s *state, change func(*v1alpha1.EtcdClusterStatus)) error {
-	patch := optimistic(s.Cluster)
-	change(&s.Cluster.Status)
-	return r.Client.Status().Patch(ctx, s.Cluster, patch, client.FieldOwner(agentrun.FieldManager))
+	return status.Change(ctx, r.Client, s.Cluster, func() { change(&s.Cluster.Status) })
 }
 
 func (r *Reconciler) lock(ctx context.Context, s *state) error {
@@ -101,14 +93,6 @@ func (r *Reconciler) create(ctx context.Context, object client.Object) error {
 	return r.Client.Create(ctx, object, client.FieldOwner(agentrun.FieldManager))
 }
 
-func (r *Reconciler) delete(ctx context.Context, object client.Object) error {
-	var options []client.DeleteOption
-	if uid := object.GetUID(); uid != "" {
-		options = append(options, client.Preconditions{UID: &uid})
-	}
-	return client.IgnoreNotFound(r.Client.Delete(ctx, object, options...))
-}
-
 func (r *Reconciler) createPrepare(ctx context.Context, s *state) error {
 	secrets, _ := s.pullSecrets()
 	if s.tls == nil && !s.Restore.Spec.DryRun {
@@ -119,10 +103,8 @@ func (r *Reconciler) createPrepare(ctx context.Context, s *state) error {
 		meta := s.meta(s.Restore.Namespace, secretName(s.Restore), prepareRole)
 		secrets = append(secrets, &corev1.Secret{ObjectMeta: meta, Data: data})
 	}
-	for _, secret := range secrets {
-		if err := client.IgnoreAlreadyExists(r.create(ctx, secret)); err != nil {
-			return err
-		}
+	if err := agentrun.Create(ctx, r.Client, secrets...); err != nil {
+		return err
 	}
 	return r.create(ctx, r.newPreparePod(s))
 }
@@ -167,18 +149,12 @@ func (r *Reconciler) deleteSecrets(ctx context.Context, s *state) error {
 			secrets = append(secrets, &corev1.Secret{ObjectMeta: s.meta(namespace, secretName(s.Restore), seedRole)})
 		}
 	}
-	var errs []error
-	for _, secret := range secrets {
-		errs = append(errs, r.delete(ctx, secret))
-	}
-	return errors.Join(errs...)
+	return agentrun.Delete(ctx, r.Client, secrets...)
 }
 
 func (r *Reconciler) deleteConfigMaps(ctx context.Context, s *state) error {
-	var errs []error
-	for _, name := range []string{s.Names.BootstrapConfigMap(), s.Names.JoinConfigMap()} {
-		meta := metav1.ObjectMeta{Namespace: s.Names.Namespace, Name: name}
-		errs = append(errs, r.delete(ctx, &corev1.ConfigMap{ObjectMeta: meta}))
+	named := func(name string) *corev1.ConfigMap {
+		return &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: s.Names.Namespace, Name: name}}
 	}
-	return errors.Join(errs...)
+	return agentrun.Delete(ctx, r.Client, named(s.Names.BootstrapConfigMap()), named(s.Names.JoinConfigMap()))
 }

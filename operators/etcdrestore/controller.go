@@ -5,7 +5,6 @@ package etcdrestore
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	fluxmeta "github.com/fluxcd/pkg/apis/meta"
@@ -25,6 +24,7 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/operators/etcdrestore/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/status"
 )
 
 // A failed write is retried at a fixed interval: a growing back-off would keep a cluster stopped after the cause is gone.
@@ -111,8 +111,5 @@ func (r *Reconciler) report(ctx context.Context, before *v1alpha1.EtcdRestore, p
 	}
 	conditions.Set(after, r.Clock.Now(), p.Conditions...)
 	measure(after)
-	if err := agentrun.PatchStatus(ctx, r.Client, r.Recorder, before, after); err != nil {
-		return fmt.Errorf("writing the status: %w", err)
-	}
-	return nil
+	return status.Report(ctx, r.Client, r.Recorder, before, after)
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/etcdrestore/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
-	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
+	"github.com/metapilot/metapilot/operators/internal/podspec"
 )
 
 const (
@@ -48,7 +48,7 @@ func (r *Reconciler) newPreparePod(s *state) *corev1.Pod {
 	spec, from := s.Restore.Spec, s.Restore.Spec.Backup
 	pod := agentrun.NewPod(r.Config, spec.MemoryLimit)
 	pod.PinToNode(s.volumeNode)
-	tenantplan.Place(s.tenant, &pod.PodSpec)
+	podspec.Place(s.placement, &pod.PodSpec)
 	_, pod.ImagePullSecrets = s.pullSecrets()
 	options := agentapi.PrepareOptions{
 		Storage: pod.MountStorage(s.storage, s.clusterKey(), true), ScratchDir: pod.MountScratch(),
@@ -76,7 +76,7 @@ func (r *Reconciler) newSeedPod(s *state, ordinal int32, revisionFloor int64) *c
 	options := agentapi.SeedOptions{
 		From: agentapi.FromEmpty, RestoreID: string(s.Restore.UID), DataDir: etcdnames.DataDir,
 		Name: s.Names.PodName(ordinal), PeerURL: s.Names.PeerURL(ordinal), MinRevision: revisionFloor,
-		Kubernetes: s.Cluster != nil && s.Cluster.Spec.Tenant != nil,
+		Kubernetes: s.Cluster != nil && (s.Cluster.Spec.Tenant != nil || s.Cluster.Status.Serves != ""),
 	}
 	switch {
 	case spec.Survivor != nil:
@@ -98,9 +98,7 @@ func placeLike(pod *agentrun.Pod, member corev1.PodSpec) {
 	if member.SecurityContext != nil && member.SecurityContext.RunAsNonRoot != nil {
 		pod.SecurityContext = member.SecurityContext
 	}
-	pod.ImagePullSecrets, pod.NodeSelector = member.ImagePullSecrets, member.NodeSelector
-	pod.Tolerations, pod.PriorityClassName = member.Tolerations, member.PriorityClassName
-	pod.RuntimeClassName = member.RuntimeClassName
+	podspec.PlaceLike(&pod.PodSpec, member)
 	if member.Affinity != nil && member.Affinity.NodeAffinity != nil {
 		pod.Affinity = &corev1.Affinity{NodeAffinity: member.Affinity.NodeAffinity}
 	}

@@ -3,7 +3,6 @@ package etcdrestore
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
+	"github.com/metapilot/metapilot/internal/disruption"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/etcdrestore/plan"
@@ -29,11 +29,12 @@ type state struct {
 	plan.Observed
 
 	// target is nil unless the members are run by Metapilot and their namespace is known.
-	target   *etcdaccess.Target
-	tenant   *v1alpha1.TenantCluster
-	workload *appsv1.StatefulSet
-	pods     [etcdnames.MaxMembers]*corev1.Pod
-	claims   [etcdnames.MaxMembers]*corev1.PersistentVolumeClaim
+	target    *etcdaccess.Target
+	tenant    *v1alpha1.TenantCluster
+	placement *v1alpha1.Placement
+	workload  *appsv1.StatefulSet
+	pods      [etcdnames.MaxMembers]*corev1.Pod
+	claims    [etcdnames.MaxMembers]*corev1.PersistentVolumeClaim
 
 	storage    v1alpha1.BackupStorage
 	inputs     agentrun.Inputs
@@ -77,14 +78,14 @@ func (r *Reconciler) observeCluster(ctx context.Context, s *state) (err error) {
 		return err
 	}
 	target, err := etcdaccess.Resolve(ctx, r.Direct, s.Cluster)
-	if errors.Is(err, etcdaccess.ErrPending) || errors.Is(err, etcdaccess.ErrInvalid) {
+	if etcdaccess.IsUnresolved(err) {
 		s.OwnerProblem = err.Error()
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	s.target, s.Names, s.InitialData = &target, target.Cluster, target.InitialData
+	s.target, s.Names, s.InitialData, s.placement = &target, target.Cluster, target.InitialData, target.Placement
 	workload := apimeta.FindStatusCondition(s.Cluster.Status.Conditions, v1alpha1.WorkloadReadyCondition)
 	if workload != nil && workload.Status == metav1.ConditionFalse {
 		s.OwnerProblem = workload.Message
@@ -99,7 +100,7 @@ func (r *Reconciler) observeTenant(ctx context.Context, s *state) (err error) {
 	if s.tenant, err = agentrun.Find[v1alpha1.TenantCluster](ctx, r.Direct, s.key(s.Cluster.TenantName())); s.tenant == nil {
 		return err
 	}
-	s.InitialData = s.tenant.Spec.InitialData
+	s.InitialData, s.placement = s.tenant.Spec.InitialData, s.tenant.Spec.Placement
 	s.Workload.KubernetesVersion, s.Workload.ServiceCIDRs = s.tenant.Spec.Version, v1alpha1.JoinCIDRs(s.tenant.Spec.Network.ServiceCIDRs)
 	if stalled := apimeta.FindStatusCondition(s.tenant.Status.Conditions, v1alpha1.StalledCondition); stalled != nil {
 		s.OwnerProblem = "the TenantCluster is stalled: " + stalled.Message
@@ -141,13 +142,9 @@ func (r *Reconciler) observeOperations(ctx context.Context, s *state) error {
 	if s.Cluster == nil {
 		return nil
 	}
-	claims, err := exclusive.Live(ctx, r.Direct, s.Cluster)
 	owner := cmp.Or(metav1.GetControllerOf(s.Restore), &metav1.OwnerReference{})
-	for _, claim := range claims {
-		if !claim.ReadOnly && claim.UID != string(owner.UID) {
-			s.Writer = claim.Kind + " " + claim.Name
-		}
-	}
+	others, err := exclusive.Others(ctx, r.Direct, s.Cluster, string(owner.UID))
+	s.Writer = others.Without(disruption.Restore).Blocker(disruption.Restore) // The plan decides between restores.
 	return err
 }
 

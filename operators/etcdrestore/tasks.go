@@ -5,7 +5,6 @@ import (
 	"errors"
 
 	corev1 "k8s.io/api/core/v1"
-	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -73,11 +72,8 @@ func (r *Reconciler) observePrepare(ctx context.Context, s *state) (err error) {
 	}
 	s.Prepare.Result = nil // Only a running agent serves the data.
 	s.Prepare.Foreign = s.Prepare.Foreign || secret == nil
-	if s.Prepare.Running && !s.Prepare.Foreign && !s.Prepare.Terminating {
-		if err := r.pollPrepare(ctx, s); err != nil {
-			ctrl.LoggerFrom(ctx).V(1).Info("The prepare agent does not respond", "error", err.Error())
-			s.Prepare.Problem = agentpod.Unreachable(s.preparePod.Name, s.Now.Sub(s.Prepare.Since))
-		}
+	if s.Prepare.Running && !s.Prepare.Foreign && !s.Prepare.Terminating && !r.pollPrepare(ctx, s) {
+		s.Prepare.Problem = agentpod.Unreachable(s.preparePod.Name, s.Now.Sub(s.Prepare.Since))
 	}
 	return nil
 }
@@ -94,26 +90,19 @@ func (r *Reconciler) observeAgent(ctx context.Context, s *state) error {
 		return errors.Join(podErr, err)
 	}
 	s.preparePod, s.Prepare.State, s.tls = pod, agentpod.StateOf(pod, s.Now), map[string][]byte{}
-	for _, file := range []string{agentapi.CAFile, agentapi.CertFile, agentapi.KeyFile} {
+	for _, file := range agentrun.TLSFiles {
 		s.tls[file] = secret.Data[file]
 	}
 	if s.Prepare.Running && !s.Prepare.Terminating {
-		if err := r.pollPrepare(ctx, s); err != nil {
-			ctrl.LoggerFrom(ctx).V(1).Info("The agent does not respond", "error", err.Error())
-		}
+		r.pollPrepare(ctx, s)
 	}
 	return nil
 }
 
-func (r *Reconciler) pollPrepare(ctx context.Context, s *state) (err error) {
-	if s.prepare, err = r.Locate.Connect(s.preparePod, s.tls); err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, agentrun.CallTimeout)
-	defer cancel()
-	result, err := s.prepare.Result(ctx)
-	s.Prepare.Result = resultOf(result)
-	return err
+func (r *Reconciler) pollPrepare(ctx context.Context, s *state) bool {
+	agent, result, ok := agentrun.Poll(ctx, r.Locate, s.preparePod, s.tls, (*agentapi.Client).Result)
+	s.prepare, s.Prepare.Result = agent, resultOf(result)
+	return ok
 }
 
 func (r *Reconciler) observeSeed(ctx context.Context, s *state) (err error) {

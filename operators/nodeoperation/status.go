@@ -2,17 +2,16 @@ package nodeoperation
 
 import (
 	"context"
-	"fmt"
 
 	fluxmeta "github.com/fluxcd/pkg/apis/meta"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/conditions"
+	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/nodeoperation/plan"
 )
 
@@ -35,29 +34,22 @@ func (r *Reconciler) setFinalizer(ctx context.Context, op *v1alpha1.NodeOperatio
 
 // report stores a status with an optimistic lock, and emits an event when its reason changes.
 func (r *Reconciler) report(ctx context.Context, report plan.Report) error {
-	op, before := report.Operation, report.Operation.Status
+	op, before := report.Operation, report.Operation.DeepCopy()
 	op.Status = report.Status
 	op.Status.ObservedGeneration = op.Generation
 	op.Status.LastHandledReconcileAt, _ = fluxmeta.ReconcileAnnotationValue(op.Annotations)
 	conditions.Set(op, r.Clock.Now(), report.Conditions...)
-	if equality.Semantic.DeepEqual(before, op.Status) {
-		return nil
-	}
-	if err := r.Client.Status().Update(ctx, op); err != nil {
-		return fmt.Errorf("updating the status of NodeOperation %s: %w", op.Name, err)
+	if written, err := status.Write(ctx, r.Client, before, op); !written {
+		return err
 	}
 	for _, m := range report.Started {
 		movesStarted.WithLabelValues(string(m.Strategy)).Inc()
 	}
-	previous := apimeta.FindStatusCondition(before.Conditions, v1alpha1.ReadyCondition)
-	ready := apimeta.FindStatusCondition(op.Status.Conditions, v1alpha1.ReadyCondition)
-	if previous == nil || previous.Reason != ready.Reason {
-		eventType := corev1.EventTypeNormal
-		if isStalled(op) {
-			eventType = corev1.EventTypeWarning
-		}
-		r.Recorder.Eventf(op, nil, eventType, ready.Reason, "Drain", "%.1000s", ready.Message)
+	eventType := corev1.EventTypeNormal
+	if isStalled(op) {
+		eventType = corev1.EventTypeWarning
 	}
+	status.Announce(r.Recorder, before, op, v1alpha1.ReadyCondition, eventType)
 	return nil
 }
 

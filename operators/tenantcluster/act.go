@@ -16,6 +16,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
+	"github.com/metapilot/metapilot/operators/internal/member"
+	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -37,7 +40,7 @@ func (r *Reconciler) act(ctx context.Context, tc *v1alpha1.TenantCluster, v *vau
 		return false, r.release(ctx, v)
 	}
 	if err := r.record(ctx, tc, p.Record); err != nil {
-		return true, ignoreConflict(err)
+		return true, status.IgnoreConflict(err)
 	}
 	for _, repair := range []func(context.Context, *v1alpha1.TenantCluster, *vault) (bool, error){r.rescue, r.mark} {
 		if changed, err = repair(ctx, tc, v); changed || err != nil {
@@ -48,7 +51,7 @@ func (r *Reconciler) act(ctx context.Context, tc *v1alpha1.TenantCluster, v *vau
 		return changed, err
 	}
 	if err := r.setBootstrap(ctx, tc, p); err != nil {
-		return true, ignoreConflict(err)
+		return true, status.IgnoreConflict(err)
 	}
 	more, err := r.converge(ctx, tc, v, p)
 	return changed || more || p.EndBootstrap, err
@@ -117,19 +120,23 @@ func (r *Reconciler) restart(ctx context.Context, tc *v1alpha1.TenantCluster, v 
 	if p.Restart == nil {
 		return nil
 	}
-	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: p.Namespace, Name: p.Restart.Pod}}
-	if holds, err := holdsDeletedClaim(ctx, r.Direct, pod); holds || err != nil {
-		return err
-	}
 	if admitted, err := r.replacementAdmitted(ctx, tc, p.Restart.Pod); !admitted {
 		return err
 	}
+	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: p.Namespace, Name: p.Restart.Pod, UID: types.UID(p.Restart.UID)}}
+	restart := member.Restart{Pod: pod}
+	access, err := r.etcdAccess(v)
 	if p.Restart.MoveLeader {
-		if err := r.moveLeader(ctx, tc, v, p.Restart.Pod); err != nil {
+		if restart.Leader = endpointOf(pod); err != nil {
 			return err
 		}
 	}
-	ctrl.LoggerFrom(ctx).Info("Restarting etcd member", "pod", pod.Name, "reason", p.Restart.Reason)
-	uid := types.UID(p.Restart.UID) // not the one that has come since
-	return client.IgnoreNotFound(r.Client.Delete(ctx, pod, client.Preconditions{UID: &uid}))
+	return access.Restart(ctx, r.Client, r.Direct, restart)
+}
+
+// endpointOf returns the client URL of a member's pod.
+func endpointOf(pod *corev1.Pod) string {
+	names := etcdnames.ForTenantPod(pod.Namespace, pod.Name)
+	ordinal, _ := names.Ordinal(pod.Name)
+	return names.ClientURL(ordinal)
 }

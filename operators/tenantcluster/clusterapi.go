@@ -20,6 +20,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/conditions"
+	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -142,7 +143,7 @@ func (r *Reconciler) writeClusterSecret(ctx context.Context, tc *v1alpha1.Tenant
 	case !equality.Semantic.DeepEqual(before, secret):
 		err = r.Client.Update(ctx, secret, client.FieldOwner(Owner))
 	}
-	if ignoreConflict(err) != nil {
+	if status.IgnoreConflict(err) != nil {
 		return fmt.Errorf("writing Secret %s: %w", at, err)
 	}
 	return nil

@@ -17,7 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
@@ -40,16 +40,21 @@ func (r *Reconciler) configurationFeature() feature {
 func (r *Reconciler) scaleHeldDeployments(
 	ctx context.Context, _ *v1alpha1.TenantCluster, _ *vault, p plan.Plan,
 ) (changed bool, problem error) {
-	for name, replicas := range p.Configuration.Scale {
-		ctrl.LoggerFrom(ctx).Info("Scaling Deployment whose pod template is held", "deployment", name, "replicas", replicas)
+	return r.scale(ctx, p.Namespace, p.Configuration.Scale)
+}
+
+// scale sets the replicas of Deployments, and leaves their pod templates as they are.
+func (r *Reconciler) scale(ctx context.Context, namespace string, deployments map[string]int32) (changed bool, problem error) {
+	for name, replicas := range deployments {
+		ctrl.LoggerFrom(ctx).Info("Scaling Deployment", "deployment", name, "replicas", replicas)
 		d := &appsv1.Deployment{}
-		d.Namespace, d.Name = p.Namespace, name
+		d.Namespace, d.Name = namespace, name
 		patch := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"spec":{"replicas":%d}}`, replicas))
 		if err := r.Client.Patch(ctx, d, patch, client.FieldOwner(Owner)); client.IgnoreNotFound(err) != nil {
 			problem = errors.Join(problem, fmt.Errorf("scaling Deployment %s to %d: %w", name, replicas, err))
 		}
 	}
-	return len(p.Configuration.Scale) > 0, problem
+	return len(deployments) > 0, problem
 }
 
 func (r *Reconciler) observeConfiguration(ctx context.Context, obs *plan.Observed, _ *vault) error {
@@ -127,7 +132,7 @@ func mountedCopies(pods []corev1.Pod, deployments []appsv1.Deployment, sets []ap
 	}
 	for i := range sets {
 		volumes = append(volumes, sets[i].Spec.Template.Spec.Volumes...)
-		if good := etcdpod.ReadHistory(sets[i].Annotations).Good; good != nil {
+		if good := etcdset.ReadHistory(sets[i].Annotations).Good; good != nil {
 			volumes = append(volumes, good.Spec.Volumes...)
 		}
 	}

@@ -28,6 +28,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/apply"
+	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -169,23 +170,15 @@ func (r *Reconciler) finish(
 	measureFeatures(tc)
 	if isRefusal(actErr) {
 		ctrl.LoggerFrom(ctx).Error(actErr, "Admission rejected an object")
-		return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(refusalRetry)}, ignoreConflict(reportErr)
+		return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(refusalRetry)}, status.IgnoreConflict(reportErr)
 	}
-	if err := errors.Join(actErr, ignoreConflict(reportErr)); err != nil {
+	if err := errors.Join(actErr, status.IgnoreConflict(reportErr)); err != nil {
 		return reconcile.Result{}, err
 	}
 	if changed || reportErr != nil { // what was made is seen by its watch; what needed it comes next
 		return reconcile.Result{RequeueAfter: settle}, nil
 	}
 	return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(p.Recheck)}, nil
-}
-
-// ignoreConflict: somebody was faster, and the next round sees what they wrote.
-func ignoreConflict(err error) error {
-	if apierrors.IsConflict(err) {
-		return nil
-	}
-	return err
 }
 
 func (r *Reconciler) applier() apply.Applier {

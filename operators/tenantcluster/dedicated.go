@@ -3,7 +3,6 @@ package tenantcluster
 import (
 	"context"
 	"errors"
-	"slices"
 	"strings"
 	"sync"
 
@@ -13,7 +12,8 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
-	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -75,7 +75,7 @@ func (r *Reconciler) findDedicatedEtcd(
 	err = r.Client.List(ctx, &pods, client.InNamespace(names.Namespace),
 		client.MatchingLabels{v1alpha1.ComponentLabel: names.Name}, client.UnsafeDisableDeepCopy)
 	for i := range pods.Items {
-		seen.Pods = append(seen.Pods, etcdpod.ReadPod(&pods.Items[i]))
+		seen.Pods = append(seen.Pods, etcdset.ReadPod(&pods.Items[i]))
 	}
 	return seen, err
 }
@@ -104,16 +104,9 @@ func (r *Reconciler) findDedicatedClaims(ctx context.Context, obs *plan.Observed
 func (r *Reconciler) probeViews(ctx context.Context, v *vault, views []*plan.Observed) {
 	var work sync.WaitGroup
 	defer work.Wait()
+	access, err := r.etcdAccess(v)
 	for _, view := range views {
-		if !slices.ContainsFunc(view.EtcdPods, func(p etcdpod.Pod) bool { return p.Running }) {
-			continue
-		}
-		trust, err := r.identify(v, plan.EtcdClientCA, etcdIdentity)
-		if err != nil { // The tenant's conditions report the CA.
-			return
-		}
-		count := max(view.Tenant.Spec.Etcd.Members, plan.EtcdReplicas(*view))
-		work.Go(func() { view.Function.Members = probeMembers(ctx, plan.EtcdNames(*view), count, trust) })
+		work.Go(func() { view.Function.Members = probeMembers(ctx, *view, access, err) })
 	}
 }
 
@@ -121,7 +114,7 @@ func (r *Reconciler) actOnDedicatedEtcds(
 	ctx context.Context, tc *v1alpha1.TenantCluster, v *vault, p plan.Plan,
 ) (changed bool, problem error) {
 	for _, steps := range p.DedicatedEtcd.Clusters {
-		problem = errors.Join(problem, ignoreConflict(r.setEtcdBootstrap(ctx, tc, steps)),
+		problem = errors.Join(problem, status.IgnoreConflict(r.setEtcdBootstrap(ctx, tc, steps)),
 			r.createEtcdCluster(ctx, steps.EtcdCluster),
 			r.restart(ctx, tc, v, plan.Plan{Namespace: p.Namespace, Restart: steps.Restart}))
 		changed = changed || steps.EndBootstrap

@@ -22,7 +22,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
-	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -35,6 +35,7 @@ var etcdClusterChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) b
 func relevantStatus(o client.Object) v1alpha1.EtcdClusterStatus {
 	s := o.(*v1alpha1.EtcdCluster).Status
 	relevant := v1alpha1.EtcdClusterStatus{Replicas: s.Replicas, Lock: s.Lock, Hibernated: s.Hibernated, Disruption: s.Disruption}
+	relevant.Operations = s.Operations
 	if s.Identity != nil {
 		relevant.Identity = &v1alpha1.EtcdIdentity{ClusterID: s.Identity.ClusterID}
 	}
@@ -50,8 +51,11 @@ func relevantStatus(o client.Object) v1alpha1.EtcdClusterStatus {
 	return relevant
 }
 
-// tenantOfEtcdCluster also maps a cluster that only takes a name which a tenant needs.
+// tenantOfEtcdCluster also maps a migration's target, and a cluster that only takes a name which a tenant needs.
 func tenantOfEtcdCluster(_ context.Context, o client.Object) (requests []reconcile.Request) {
+	if ec, isCluster := o.(*v1alpha1.EtcdCluster); isCluster && ec.Status.Serves != "" {
+		requests = append(requests, reconcile.Request{NamespacedName: client.ObjectKey{Namespace: ec.Namespace, Name: ec.Status.Serves}})
+	}
 	for _, resource := range allEtcdResources() {
 		if name, found := strings.CutSuffix(o.GetName(), resource.ClusterName("")); found {
 			requests = append(requests, reconcile.Request{NamespacedName: client.ObjectKey{Namespace: o.GetNamespace(), Name: name}})
@@ -154,7 +158,7 @@ var errStaleTenant = errors.New("it has been initialized meanwhile")
 // also protects them against pruning, which the immutable claim template of an older StatefulSet does not.
 func (r *Reconciler) observeClaims(ctx context.Context, obs *plan.Observed) error {
 	tc := obs.Tenant
-	allReady := len(obs.EtcdPods) > 0 && !slices.ContainsFunc(obs.EtcdPods, func(p etcdpod.Pod) bool { return !p.Ready })
+	allReady := len(obs.EtcdPods) > 0 && !slices.ContainsFunc(obs.EtcdPods, func(p etcdset.Pod) bool { return !p.Ready })
 	if !plan.HasHadData(tc) || allReady && obs.Etcd.Spec != nil && tc.Status.Identity != nil {
 		return nil
 	}
@@ -194,16 +198,4 @@ func (r *Reconciler) protectClaim(ctx context.Context, claim *corev1.PersistentV
 	if client.IgnoreNotFound(err) != nil { // It must not hold up repairs.
 		ctrl.LoggerFrom(ctx).Error(err, "Failed to annotate a claim against pruning", "claim", client.ObjectKeyFromObject(claim))
 	}
-}
-
-// holdsDeletedClaim reports whether an etcd pod is all that keeps its deleted claim, and with it the data, from being
-// removed. Only the membership controller may delete such a pod, once other members have the data.
-func holdsDeletedClaim(ctx context.Context, reader client.Reader, pod *corev1.Pod) (bool, error) {
-	key := client.ObjectKey{Namespace: pod.Namespace, Name: etcdnames.DataVolume + "-" + pod.Name}
-	claim := &corev1.PersistentVolumeClaim{}
-	if err := reader.Get(ctx, key, claim); err != nil || claim.DeletionTimestamp.IsZero() {
-		return false, client.IgnoreNotFound(err)
-	}
-	ctrl.LoggerFrom(ctx).Info("Keeping etcd pod, because its claim is being deleted", "pod", client.ObjectKeyFromObject(pod))
-	return true, nil
 }

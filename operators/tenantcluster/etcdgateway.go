@@ -78,7 +78,7 @@ func (r *Reconciler) etcdCADigest(ctx context.Context, obs *plan.Observed) (stri
 	if err == nil {
 		credentials, err = etcdaccess.LoadCredentials(ctx, r.Client, target, Owner, time.Minute)
 	}
-	if errors.Is(err, etcdaccess.ErrPending) || errors.Is(err, etcdaccess.ErrInvalid) {
+	if etcdaccess.IsUnresolved(err) {
 		err = nil // The digest of no CA matches no gateway.
 	}
 	return etcdgatewayapi.CredentialsDigest(credentials.CA, nil), err

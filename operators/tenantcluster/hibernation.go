@@ -9,7 +9,6 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -64,15 +63,7 @@ func (r *Reconciler) actOnHibernation(
 			ctrl.LoggerFrom(ctx).Error(err, "Failed to release the leader Leases; waking will wait for them to expire")
 		}
 	}
-	for name, replicas := range p.Hibernation.Scale {
-		ctrl.LoggerFrom(ctx).Info("Scaling Deployment for hibernation", "deployment", name, "replicas", replicas)
-		d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: p.Namespace, Name: name}}
-		patch := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"spec":{"replicas":%d}}`, replicas))
-		if err := r.Client.Patch(ctx, d, patch, client.FieldOwner(Owner)); client.IgnoreNotFound(err) != nil {
-			problem = errors.Join(problem, fmt.Errorf("scaling Deployment %s to %d: %w", name, replicas, err))
-		}
-	}
-	return len(p.Hibernation.Scale) > 0, problem
+	return r.scale(ctx, p.Namespace, p.Hibernation.Scale)
 }
 
 // releaseLeases deletes the leader Leases of components that have no pods left.

@@ -152,6 +152,7 @@ func (g grant) binding() *rbacv1.ClusterRoleBinding {
 var operatorRules = []rbacv1.PolicyRule{
 	{APIGroups: []string{""}, Resources: []string{"configmaps"}, Verbs: []string{"create"}},
 	{APIGroups: []string{""}, Resources: []string{"configmaps"}, ResourceNames: []string{canaryName}, Verbs: []string{"get", "update", "watch"}},
+	{APIGroups: []string{""}, Resources: []string{"secrets"}, ResourceNames: []string{canaryName}, Verbs: []string{"get"}},
 	{APIGroups: []string{"coordination.k8s.io"}, Resources: []string{"leases"}, ResourceNames: []string{plan.ControllerManager, plan.Scheduler}, Verbs: []string{"get"}},
 	{APIGroups: []string{"authorization.k8s.io"}, Resources: []string{"subjectaccessreviews"}, Verbs: []string{"create"}},
 }

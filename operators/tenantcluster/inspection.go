@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/finding"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/inspect"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
@@ -183,7 +184,7 @@ func (r *Reconciler) restartAPIServers(ctx context.Context, tc *v1alpha1.TenantC
 	metav1.SetMetaDataAnnotation(&after.Spec.Template.ObjectMeta, finding.RestartAnnotation, p.RestoreRoles.String())
 	patch := client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})
 	if err := r.Client.Patch(ctx, after, patch, client.FieldOwner(Owner)); err != nil {
-		return true, ignoreConflict(fmt.Errorf("restarting the API servers: %w", err))
+		return true, status.IgnoreConflict(fmt.Errorf("restarting the API servers: %w", err))
 	}
 	r.Recorder.Eventf(tc, nil, corev1.EventTypeWarning, v1alpha1.PermissionsLostReason, "Restart",
 		"replacing the API servers one at a time, because they restore the default roles and bindings when they start")

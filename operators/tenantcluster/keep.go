@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -71,7 +72,7 @@ func (r *Reconciler) mark(ctx context.Context, tc *v1alpha1.TenantCluster, v *va
 			continue
 		}
 		// The cache can show a Secret without its finalizer that a rotation has replaced since.
-		if err := ignoreConflict(client.IgnoreNotFound(r.Client.Update(ctx, have, client.FieldOwner(Owner)))); err != nil {
+		if err := status.IgnoreConflict(client.IgnoreNotFound(r.Client.Update(ctx, have, client.FieldOwner(Owner)))); err != nil {
 			return changed, fmt.Errorf("restoring the metadata of Secret %s: %w", client.ObjectKeyFromObject(s), err)
 		}
 		changed = true

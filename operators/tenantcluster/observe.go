@@ -10,7 +10,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/podresize"
-	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -106,7 +106,7 @@ func (r *Reconciler) observeEtcd(ctx context.Context, obs *plan.Observed) error 
 	obs.EtcdHash = s.Spec.Template.Annotations[plan.HashAnnotation]
 	obs.Etcd = plan.StatefulSet{
 		Version: s.Spec.Template.Annotations[plan.VersionAnnotation], StartDigest: plan.StartDigest(s.Spec.Template.Spec),
-		CreateFailure: r.etcdCreateFailure(ctx, obs, &s), Spec: &s.Spec, History: etcdpod.ReadHistory(s.Annotations),
+		CreateFailure: r.etcdCreateFailure(ctx, obs, &s), Spec: &s.Spec, History: etcdset.ReadHistory(s.Annotations),
 	}
 	return nil
 }
@@ -126,7 +126,7 @@ func (r *Reconciler) observePods(ctx context.Context, obs *plan.Observed) error 
 				pod.Unsized = unsized(&list.Items[i], component, plan.EffectiveSize(obs.Tenant, component).Requirements())
 			}
 			if component == plan.Etcd {
-				member := etcdpod.ReadPod(&list.Items[i])
+				member := etcdset.ReadPod(&list.Items[i])
 				pod.Empty, obs.EtcdPods = member.Empty, append(obs.EtcdPods, member)
 			}
 			obs.Pods = append(obs.Pods, pod)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
 	"github.com/metapilot/metapilot/internal/podresize"
-	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -43,9 +43,9 @@ func podOf(p *corev1.Pod, component string) plan.Pod {
 		pod.Completed = own.State.Terminated != nil && own.State.Terminated.ExitCode == 0
 	}
 	if status == nil || own == nil || status.Name == own.Name {
-		pod.Why = whyNotReady(pod, etcdpod.Truncate(detail))
+		pod.Why = whyNotReady(pod, etcdset.Truncate(detail))
 	} else {
-		pod.Why = whySidecarNotReady(pod, status, own.Ready, etcdpod.Truncate(detail))
+		pod.Why = whySidecarNotReady(pod, status, own.Ready, etcdset.Truncate(detail))
 	}
 	return pod
 }
@@ -89,7 +89,7 @@ func readContainer(pod *plan.Pod, status *corev1.ContainerStatus) string {
 			pod.LastExit.StartedAt = end.FinishedAt.Time
 		}
 		if end.Reason != "OOMKilled" { // the log says nothing about an OOM kill
-			pod.LastExit.Message = etcdpod.ErrorLine(end.Message)
+			pod.LastExit.Message = etcdset.ErrorLine(end.Message)
 		}
 	}
 	if waiting := status.State.Waiting; waiting != nil {

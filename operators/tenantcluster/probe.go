@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -17,7 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/inspect"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
@@ -43,10 +42,8 @@ var (
 func (r *Reconciler) try(ctx context.Context, obs plan.Observed, v *vault) plan.Function {
 	var members []plan.Member
 	var work sync.WaitGroup
-	if slices.ContainsFunc(obs.Pods, func(p plan.Pod) bool { return p.Component == plan.Etcd && p.Running }) {
-		count := max(obs.Tenant.Spec.Etcd.Members, plan.EtcdReplicas(obs))
-		work.Go(func() { members = r.askMembers(ctx, obs.Tenant, v, count) })
-	}
+	access, err := r.etcdAccess(v)
+	work.Go(func() { members = probeMembers(ctx, obs, access, err) })
 	var f plan.Function
 	if obs.Deployments[plan.APIServer].Ready > 0 && obs.Tenant.Spec.ControlPlaneEndpoint != nil {
 		f = r.use(ctx, obs.Tenant, v)
@@ -67,7 +64,7 @@ func (r *Reconciler) use(whole context.Context, tc *v1alpha1.TenantCluster, v *v
 	}
 	defer api.Close()
 	start := r.Clock.Now()
-	err = r.sing(ctx, tc, v, api)
+	err = r.runCanary(ctx, tc, v, api)
 	f.Took = r.Clock.Since(start)
 	if errors.Is(err, errCanaryWrite) { // A webhook may have used up the time.
 		ctx, cancel = context.WithTimeout(whole, probeLimit)
@@ -80,9 +77,9 @@ func (r *Reconciler) use(whole context.Context, tc *v1alpha1.TenantCluster, v *v
 	othersWrite := errors.Is(err, errCanaryWrite) && (controller.After(start) || scheduler.After(start))
 	switch {
 	case inspect.IsRefusal(err), errors.Is(err, errCanaryChanged), othersWrite:
-		f.Findings.CanaryRefused = etcdpod.Truncate(err.Error())
+		f.Findings.CanaryRefused = etcdset.Truncate(err.Error())
 	case err != nil:
-		f.Fault, f.NoDefaultRoles = etcdpod.Truncate(err.Error()), errors.Is(err, errNoDefaultRoles)
+		f.Fault, f.NoDefaultRoles = etcdset.Truncate(err.Error()), errors.Is(err, errNoDefaultRoles)
 	}
 	if f.Fault == "" {
 		f.Prober = r.admit(whole, tc, v, api)
@@ -90,11 +87,20 @@ func (r *Reconciler) use(whole context.Context, tc *v1alpha1.TenantCluster, v *v
 	return f
 }
 
-// sing has the canary sing; where the operator has no rights yet it takes them first.
-func (r *Reconciler) sing(ctx context.Context, tc *v1alpha1.TenantCluster, v *vault, api *tenant) error {
-	err := canary(ctx, api, r.Clock.Now())
-	if !apierrors.IsForbidden(err) || inspect.IsRefusal(err) {
-		return err
+// runCanary creates the operator's roles and the canary Secret if they are missing.
+func (r *Reconciler) runCanary(ctx context.Context, tc *v1alpha1.TenantCluster, v *vault, api *tenant) error {
+	// Only a read from etcd shows whether the API servers have the keys for the stored Secrets.
+	_, err := api.CoreV1().Secrets(system).Get(ctx, canaryName, metav1.GetOptions{})
+	if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsForbidden(err) {
+		return fmt.Errorf("reading canary Secret %s/%s in the tenant: %w", system, canaryName, err)
+	}
+	if apierrors.IsNotFound(err) {
+		defer r.createCanarySecret(ctx, tc, v)
+	}
+	if !apierrors.IsForbidden(err) {
+		if err = canary(ctx, api, r.Clock.Now()); !apierrors.IsForbidden(err) || inspect.IsRefusal(err) {
+			return err
+		}
 	}
 	root, err := r.dial(tc, v, bootstrapIdentity)
 	if err != nil {
@@ -107,7 +113,19 @@ func (r *Reconciler) sing(ctx context.Context, tc *v1alpha1.TenantCluster, v *va
 	if err := bootstrap(ctx, root); err != nil {
 		return fmt.Errorf("creating RBAC bindings for the admin user and the operator: %w", err)
 	}
+	defer r.createCanarySecret(ctx, tc, v)
 	return canary(ctx, api, r.Clock.Now())
+}
+
+// createCanarySecret ignores a failure: the tenant's admin may refuse the Secret, and the next probe tries again.
+func (r *Reconciler) createCanarySecret(ctx context.Context, tc *v1alpha1.TenantCluster, v *vault) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	if root, err := r.dial(tc, v, bootstrapIdentity); err == nil {
+		defer root.Close()
+		secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: canaryName}}
+		_, _ = root.CoreV1().Secrets(system).Create(ctx, secret, metav1.CreateOptions{FieldManager: Owner})
+	}
 }
 
 // canary writes an object, reads it and sees the write through a watch that was opened before; and the administrator's rights are there.

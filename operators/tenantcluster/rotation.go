@@ -14,6 +14,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/pki"
+	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
 )
@@ -121,7 +122,7 @@ func (r *Reconciler) writeKeyring(ctx context.Context, _ *v1alpha1.TenantCluster
 		return false, err
 	}
 	if err := r.Client.Update(ctx, s, client.FieldOwner(Owner)); err != nil {
-		return true, ignoreConflict(fmt.Errorf("updating Secret %s: %w", client.ObjectKeyFromObject(s), err))
+		return true, status.IgnoreConflict(fmt.Errorf("updating Secret %s: %w", client.ObjectKeyFromObject(s), err))
 	}
 	for name, rotation := range next.Rotations {
 		if rotation.Step() != v.keyring().Rotation(name).Step() {

@@ -12,6 +12,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/conditions"
 	"github.com/metapilot/metapilot/internal/secretscope"
+	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -35,5 +36,5 @@ func (r *Reconciler) reportNoSecretAccess(
 		conditions.IsNot(v1alpha1.ReadyCondition, v1alpha1.NamespaceNotAllowedReason, cause.Error()))
 	measure(tc, plan.Function{})
 	result := reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(refusalRetry)}
-	return result, ignoreConflict(r.patchStatus(ctx, before, tc))
+	return result, status.IgnoreConflict(r.patchStatus(ctx, before, tc))
 }

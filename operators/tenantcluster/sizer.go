@@ -23,6 +23,7 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 	"github.com/metapilot/metapilot/internal/podresize"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
+	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -105,7 +106,7 @@ func (s *Sizer) Reconcile(ctx context.Context, request reconcile.Request) (recon
 		problem = errors.Join(problem, s.admit(ctx, tc, c), s.checkOverride(ctx, c))
 	}
 	if err := s.store(ctx, tc, &ns, components); err != nil {
-		return reconcile.Result{}, errors.Join(problem, ignoreConflict(err)) // the newer namespace wakes us
+		return reconcile.Result{}, errors.Join(problem, status.IgnoreConflict(err)) // the newer namespace wakes us
 	}
 	var result reconcile.Result
 	disrupted := map[types.UID]bool{} // workloads of which a pod is being replaced

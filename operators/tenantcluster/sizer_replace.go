@@ -12,8 +12,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/disruption"
+	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/internal/podresize"
-	"github.com/metapilot/metapilot/internal/rollout"
+	"github.com/metapilot/metapilot/operators/internal/member"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -40,25 +42,34 @@ func (s *Sizer) replace(
 		if disrupted[c.owner.GetUID()] = true; wait && isRunning(pod, c.container) {
 			continue
 		}
-		if keep, err := s.mustKeep(ctx, c, pod); keep || err != nil {
-			problem = errors.Join(problem, err)
-			continue
-		}
-		deleted, err := podresize.Replace(ctx, s.Client, pod, r, now, atOnce)
-		if deleted {
-			ctrl.LoggerFrom(ctx).Info("Recreating pod", "pod", client.ObjectKeyFromObject(pod), "reason", c.progress[pod.Name].Reason)
-		}
-		problem = errors.Join(problem, err)
+		problem = errors.Join(problem, s.restart(ctx, c, pod, func() error {
+			deleted, err := podresize.Replace(ctx, s.Client, pod, r, now, atOnce)
+			if deleted {
+				ctrl.LoggerFrom(ctx).Info("Recreating pod", "pod", client.ObjectKeyFromObject(pod), "reason", c.progress[pod.Name].Reason)
+			}
+			return err
+		}))
 	}
 	return problem
 }
 
-// mustKeep reports whether deleting the pod would delete data.
-func (s *Sizer) mustKeep(ctx context.Context, c *sizedComponent, pod *corev1.Pod) (bool, error) {
+// restart deletes a pod. An etcd member that serves hands over its leadership first, if it can.
+func (s *Sizer) restart(ctx context.Context, c *sizedComponent, pod *corev1.Pod, remove func() error) error {
 	if !plan.IsEtcd(c.name) {
-		return false, nil
+		return remove()
 	}
-	return holdsDeletedClaim(ctx, cmp.Or[client.Reader](s.direct, s.Client), pod)
+	var access member.Access
+	restart := member.Restart{Pod: pod, Urgent: true, Delete: remove}
+	if isReady(pod) && c.replicas > 1 && c.etcdCluster != nil {
+		target, err := etcdaccess.Resolve(ctx, s.Client, c.etcdCluster)
+		if err == nil {
+			access, err = member.AccessTo(ctx, s.Client, target, nil)
+		}
+		if err == nil {
+			restart.Leader = endpointOf(pod)
+		}
+	}
+	return access.Restart(ctx, s.Client, cmp.Or[client.Reader](s.direct, s.Client), restart)
 }
 
 // reportRefusal records a refusal of the decided size on the pods that could get it only by being replaced. The
@@ -79,32 +90,42 @@ func (s *Sizer) reportRefusal(ctx context.Context, c *sizedComponent) (problem e
 }
 
 // toReplace returns the pods that need a replacement and may be deleted now. A container that does not run serves
-// nobody, and neither does a stuck one, unless it is an etcd member that the others need. Pods that run are in doubt,
-// and are replaced one at a time. etcd members wait for a restore, and running ones also for a membership change.
-func (c *sizedComponent) toReplace(tc *v1alpha1.TenantCluster) (all []*corev1.Pod) {
-	doubtful, r := map[string]bool{}, c.replacement()
-	for i := range c.pods {
+// nobody, and neither does a stuck one, unless it is an etcd member that the others need: replacing those is a rescue.
+// Other pods are replaced one at a time.
+func (c *sizedComponent) toReplace(tc *v1alpha1.TenantCluster) (rescued []*corev1.Pod) {
+	running, r := disruption.Running{}, c.replacement()
+	if c.etcdCluster != nil && c.etcdCluster.Spec.Tenant != nil {
+		running = disruption.Of(tc, c.etcdCluster)
+	}
+	members := make([]disruption.Member, max(len(c.pods), c.replicas))
+	for i := range members {
+		if members[i].Ending = true; i >= len(c.pods) { // Its pod is missing.
+			continue
+		}
 		pod, p := &c.pods[i], c.progress[c.pods[i].Name]
-		running := isRunning(pod, c.container)
-		switch {
-		case p.Step != podresize.Recreate || r.Covers(pod):
-		case !plan.MayRestartMember(tc, c.etcdCluster, !running):
-		case !running:
-			all = append(all, pod)
-		case p.Stuck && (!plan.IsEtcd(c.name) || c.quorumSurvivesWithout(pod)):
-			all = append(all, pod)
-		default:
-			doubtful[pod.Name] = true
+		members[i] = c.member(pod, p.Step == podresize.Recreate && !r.Covers(pod))
+		useless := !isRunning(pod, c.container) || p.Stuck && (!plan.IsEtcd(c.name) || c.quorumSurvivesWithout(pod))
+		if members[i].Outdated && useless && running.Wait(disruption.Rescue) == "" {
+			rescued = append(rescued, pod)
 		}
 	}
-	if len(all) > 0 {
-		return all
+	next := running.Next(disruption.Resize, members).Restart
+	if i := slices.IndexFunc(c.pods, func(pod corev1.Pod) bool { return pod.Name == next }); i >= 0 && rescued == nil {
+		return []*corev1.Pod{&c.pods[i]}
 	}
-	current := *tc
-	if plan.IsEtcd(c.name) {
-		current.Spec.Etcd.Members = int32(c.replicas)
+	return rescued
+}
+
+// member counts a ready pod as healthy, unless its EtcdCluster has found otherwise.
+func (c *sizedComponent) member(pod *corev1.Pod, outdated bool) disruption.Member {
+	m := disruption.Member{Name: pod.Name, Outdated: outdated, Healthy: isReady(pod), Ending: !pod.DeletionTimestamp.IsZero()}
+	if ec := c.etcdCluster; ec != nil {
+		m.Leader = ec.Status.Leader == pod.Name
+		m.Healthy = m.Healthy && !slices.ContainsFunc(ec.Status.Members, func(s v1alpha1.EtcdMember) bool {
+			return s.Name == pod.Name && !s.Healthy
+		})
 	}
-	return replaceable(&current, c.pods, doubtful)
+	return m
 }
 
 func isRunning(pod *corev1.Pod, container string) bool {
@@ -125,31 +146,6 @@ func (c *sizedComponent) quorumSurvivesWithout(pod *corev1.Pod) bool {
 		first = first && (!c.progress[other.Name].Stuck || other.Name >= pod.Name)
 	}
 	return ready > c.replicas/2 || ready == 0 && first && c.active() == c.replicas
-}
-
-// replaceable are the pods, one of a component at most, that are in doubt and that the others of their component can do without.
-func replaceable(tc *v1alpha1.TenantCluster, pods []corev1.Pod, doubtful map[string]bool) (all []*corev1.Pod) {
-	members, byName := map[string][]rollout.Member{}, map[string]*corev1.Pod{}
-	for i := range pods {
-		pod := &pods[i]
-		if podresize.Finished(pod) {
-			continue // it stays for people to read, and serves nobody
-		}
-		component := pod.Labels[v1alpha1.ComponentLabel]
-		byName[pod.Name] = pod
-		members[component] = append(members[component], rollout.Member{
-			Name: pod.Name, Outdated: doubtful[pod.Name], Healthy: isReady(pod), Ending: !pod.DeletionTimestamp.IsZero(),
-		})
-	}
-	for component, some := range members {
-		for range int(plan.PodCount(tc, component)) - len(some) {
-			some = append(some, rollout.Member{Ending: true}) // until its pod is there
-		}
-		if pod := byName[rollout.Next(some).Restart]; pod != nil {
-			all = append(all, pod)
-		}
-	}
-	return all
 }
 
 func isReady(pod *corev1.Pod) bool {

@@ -19,6 +19,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
+	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -92,7 +93,7 @@ func (r *Reconciler) actOnSplits(ctx context.Context, tc *v1alpha1.TenantCluster
 		}
 	}
 	for _, m := range p.Split.Update {
-		problem = errors.Join(problem, ignoreConflict(r.Client.Update(ctx, m, client.FieldOwner(Owner))))
+		problem = errors.Join(problem, status.IgnoreConflict(r.Client.Update(ctx, m, client.FieldOwner(Owner))))
 	}
 	for _, resource := range p.Split.Remove {
 		problem = errors.Join(problem, r.removeDedicatedEtcd(ctx, tc, resource))

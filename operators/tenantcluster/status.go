@@ -6,13 +6,13 @@ import (
 
 	fluxmeta "github.com/fluxcd/pkg/apis/meta"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/conditions"
+	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -47,8 +47,8 @@ func isApplyingSpec(tc *v1alpha1.TenantCluster, actErr error) bool {
 	if apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.StalledCondition) {
 		return false
 	}
-	waking := !tc.Spec.Hibernate && tc.Status.Hibernation != nil // Changes are held until then.
-	return actErr != nil || waking || tc.Status.Upgrade.Pending() ||
+	wakingOrWaiting := tc.Spec.Hibernate == (tc.Status.Hibernation == nil) // Changes are held during a wake.
+	return actErr != nil || wakingOrWaiting || tc.Status.Upgrade.Pending() ||
 		apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.RollingOutCondition)
 }
 
@@ -63,14 +63,9 @@ func (r *Reconciler) reportDeleting(ctx context.Context, tc *v1alpha1.TenantClus
 	return r.patchStatus(ctx, before, tc)
 }
 
-// patchStatus writes the status if it changed. The optimistic lock rejects a status computed from a stale cache, so
-// that no event is emitted twice. conditions.Patch would retry instead, and would advance the generation of Ready.
+// patchStatus writes the status if it changed, and then emits its events.
 func (r *Reconciler) patchStatus(ctx context.Context, before, after *v1alpha1.TenantCluster) error {
-	if equality.Semantic.DeepEqual(before.Status, after.Status) {
-		return nil
-	}
-	patch := client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})
-	if err := r.Client.Status().Patch(ctx, after, patch); err != nil {
+	if written, err := status.Write(ctx, r.Client, before, after); !written {
 		return client.IgnoreNotFound(err)
 	}
 	r.emitReadyEvent(before, after)

@@ -5,14 +5,12 @@ import (
 	"errors"
 	"fmt"
 
-	"k8s.io/apimachinery/pkg/api/equality"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/client-go/util/retry"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
 	"github.com/metapilot/metapilot/operators/tenantworkers/plan"
 )
@@ -53,20 +51,5 @@ func (r *Reconciler) setCondition(s *v1alpha1.TenantClusterStatus, generation in
 func (r *Reconciler) patchStatus(
 	ctx context.Context, tc *v1alpha1.TenantCluster, edit func(*v1alpha1.TenantClusterStatus),
 ) error {
-	before := tc
-	return client.IgnoreNotFound(retry.RetryOnConflict(retry.DefaultRetry, func() error {
-		if before == nil {
-			before = &v1alpha1.TenantCluster{}
-			if err := r.Direct.Get(ctx, client.ObjectKeyFromObject(tc), before); err != nil || before.UID != tc.UID {
-				return err
-			}
-		}
-		after := before.DeepCopy()
-		if edit(&after.Status); equality.Semantic.DeepEqual(before.Status, after.Status) {
-			return nil
-		}
-		patch := client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{})
-		before = nil
-		return r.Client.Status().Patch(ctx, after, patch)
-	}))
+	return status.Merge(ctx, r.Client, r.Direct, tc, func(tc *v1alpha1.TenantCluster) { edit(&tc.Status) })
 }

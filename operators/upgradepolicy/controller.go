@@ -11,10 +11,7 @@ import (
 
 	fluxmeta "github.com/fluxcd/pkg/apis/meta"
 	"github.com/fluxcd/pkg/runtime/predicates"
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/client-go/util/workqueue"
 	"k8s.io/utils/clock"
@@ -28,6 +25,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/conditions"
+	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/upgradepolicy/plan"
 )
 
@@ -132,26 +130,11 @@ func hasSeen(t *v1alpha1.TenantCluster, admitted v1alpha1.AdmittedUpgrade) bool 
 }
 
 // report stores a policy's status with an optimistic lock, and emits an event when its reason changes.
-func (r *Reconciler) report(ctx context.Context, before *v1alpha1.UpgradePolicy, status v1alpha1.UpgradePolicyStatus) error {
+func (r *Reconciler) report(ctx context.Context, before *v1alpha1.UpgradePolicy, next v1alpha1.UpgradePolicyStatus) error {
 	after := before.DeepCopy()
-	after.Status = status
+	after.Status = next
 	after.Status.Conditions, after.Status.ObservedGeneration = before.Status.Conditions, before.Generation
 	after.Status.LastHandledReconcileAt, _ = fluxmeta.ReconcileAnnotationValue(before.Annotations)
-	conditions.Set(after, r.Clock.Now(), status.Conditions...)
-	if equality.Semantic.DeepEqual(before.Status, after.Status) {
-		return nil
-	}
-	if err := r.Client.Status().Update(ctx, after); err != nil {
-		return fmt.Errorf("updating the status of UpgradePolicy %s: %w", before.Name, err)
-	}
-	previous := apimeta.FindStatusCondition(before.Status.Conditions, v1alpha1.ReadyCondition)
-	ready := apimeta.FindStatusCondition(after.Status.Conditions, v1alpha1.ReadyCondition)
-	if previous == nil || previous.Reason != ready.Reason {
-		eventType := corev1.EventTypeNormal
-		if apimeta.IsStatusConditionTrue(after.Status.Conditions, v1alpha1.StalledCondition) {
-			eventType = corev1.EventTypeWarning
-		}
-		r.Recorder.Eventf(after, nil, eventType, ready.Reason, "Admit", "%.1000s", ready.Message)
-	}
-	return nil
+	conditions.Set(after, r.Clock.Now(), next.Conditions...)
+	return status.Report(ctx, r.Client, r.Recorder, before, after)
 }

@@ -6,7 +6,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/metapilot/metapilot/internal/rollout"
+	"github.com/metapilot/metapilot/internal/disruption"
 )
 
 func TestSlowMemberIsNotReplacedWhileAnotherIsDown(t *testing.T) {
@@ -20,10 +20,10 @@ func TestSlowMemberIsNotReplacedWhileAnotherIsDown(t *testing.T) {
 	slow := unready("etcd-0", corev1.ContainerState{Running: &corev1.ContainerStateRunning{}})
 	down := unready("etcd-1", corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{}})
 	set := &appsv1.StatefulSet{}
-	if step := rollout.Next([]rollout.Member{member(set, slow, "etcd", true), member(set, down, "etcd", false)}); step.Restart != "" {
+	if step := disruption.Next([]disruption.Member{member(set, slow, "etcd", true), member(set, down, "etcd", false)}); step.Restart != "" {
 		t.Errorf("%s is replaced while it may be needed for the quorum", step.Restart)
 	}
-	if step := rollout.Next([]rollout.Member{member(set, slow, "etcd", true), member(set, down, "etcd", true)}); step.Restart != down.Name {
+	if step := disruption.Next([]disruption.Member{member(set, slow, "etcd", true), member(set, down, "etcd", true)}); step.Restart != down.Name {
 		t.Errorf("got %+v, want the member that is down to be replaced", step)
 	}
 }

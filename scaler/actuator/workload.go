@@ -18,8 +18,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/disruption"
 	"github.com/metapilot/metapilot/internal/podresize"
-	"github.com/metapilot/metapilot/internal/rollout"
 )
 
 // Workload writes the size of a plain Deployment or StatefulSet.
@@ -87,7 +87,7 @@ func (a Workload) Resize(
 		next.Size.Requests[corev1.ResourceCPU] = *a.BoostedFrom
 	}
 	now := a.Clock.Now()
-	var members []rollout.Member
+	var members []disruption.Member
 	for _, pod := range pods {
 		progress, err := podresize.Advance(ctx, a.Client, pod, container, Requirements(size), now)
 		problem = errors.Join(problem, client.IgnoreNotFound(err), podresize.Expedite(ctx, a.Client, pod, next, now))
@@ -97,10 +97,13 @@ func (a Workload) Resize(
 		outdated := progress.Step == podresize.Recreate && benefits(pod, next, now)
 		members = append(members, member(workload, pod, container, outdated))
 	}
-	for range Replicas(workload) - len(members) {
-		members = append(members, rollout.Member{Ending: true}) // until its pod is there
+	if l := workload.GetLabels(); l[v1alpha1.EtcdClusterLabel] != "" && l["app.kubernetes.io/name"] == "etcd" {
+		return again, problem // The master-operator restarts the members of an EtcdCluster.
 	}
-	restart := rollout.Next(members).Restart
+	for range Replicas(workload) - len(members) {
+		members = append(members, disruption.Member{Ending: true}) // until its pod is there
+	}
+	restart := disruption.Next(members).Restart
 	if i := slices.IndexFunc(pods, func(pod *corev1.Pod) bool { return pod.Name == restart }); i >= 0 {
 		_, err := podresize.Replace(ctx, a.Client, pods[i], next, now)
 		problem = errors.Join(problem, err)
@@ -157,8 +160,8 @@ func Replicas(workload client.Object) int {
 
 // member describes a pod for a rollout. An unready member of a StatefulSet that still runs may be voting in a quorum, so
 // it is replaced only while all others are ready.
-func member(workload client.Object, pod *corev1.Pod, container string, outdated bool) rollout.Member {
-	m := rollout.Member{Name: pod.Name, Outdated: outdated, Ending: pod.DeletionTimestamp != nil}
+func member(workload client.Object, pod *corev1.Pod, container string, outdated bool) disruption.Member {
+	m := disruption.Member{Name: pod.Name, Outdated: outdated, Ending: pod.DeletionTimestamp != nil}
 	for _, c := range pod.Status.Conditions {
 		if c.Type == corev1.PodReady {
 			m.Healthy, m.Broken = c.Status == corev1.ConditionTrue, c.Status == corev1.ConditionFalse

@@ -2621,6 +2621,7 @@ spec:
                       - Rotation
                       - Hibernation
                       - Backup
+                      - Migration
                       type: string
                     maxItems: 16
                     type: array
@@ -2971,10 +2972,18 @@ spec:
                       - statefulsets
                       maxLength: 22
                       type: string
+                    rollingOut:
+                      description: RollingOut is true while members have an outdated
+                        pod template.
+                      type: boolean
                     routed:
                       description: Routed is true if the API servers store the resource
                         in this cluster.
                       type: boolean
+                    servedBy:
+                      description: ServedBy is the EtcdCluster that has the data in
+                        place of this etcd, after a migration.
+                      type: string
                     version:
                       description: Version is the etcd version that the members run
                         or are being updated to.
@@ -3026,6 +3035,14 @@ spec:
                   readyMembers:
                     description: ReadyMembers is the number of healthy and desired
                       members, such as "3/3".
+                    type: string
+                  rollingOut:
+                    description: RollingOut is true while members have an outdated
+                      pod template.
+                    type: boolean
+                  servedBy:
+                    description: ServedBy is the EtcdCluster that has the data in
+                      place of this etcd, after a migration.
                     type: string
                   version:
                     description: Version is the etcd version that the members run
@@ -3405,6 +3422,7 @@ spec:
                           - Rotation
                           - Hibernation
                           - Backup
+                          - Migration
                           type: string
                       required:
                       - message
@@ -3475,6 +3493,7 @@ spec:
                           - Rotation
                           - Hibernation
                           - Backup
+                          - Migration
                           type: string
                       required:
                       - message
@@ -3541,6 +3560,7 @@ spec:
                           - Rotation
                           - Hibernation
                           - Backup
+                          - Migration
                           type: string
                       required:
                       - message
@@ -3588,6 +3608,7 @@ spec:
                           - Rotation
                           - Hibernation
                           - Backup
+                          - Migration
                           type: string
                       required:
                       - message

@@ -41,6 +41,10 @@ type Target struct {
 	ExtraArgs []v1alpha1.Arg
 	// Tenant is set for a tenant's cluster.
 	Tenant *v1alpha1.TenantCluster
+	// Serves is the tenant whose data a migration has moved to this cluster, or nil.
+	Serves *v1alpha1.TenantCluster
+	// Placement is where the members and their agents run, or nil.
+	Placement *v1alpha1.Placement
 	// Imported is true for a cluster that runs elsewhere.
 	Imported bool
 	// Writable is false for an imported cluster that Metapilot may only read.
@@ -54,8 +58,31 @@ type Target struct {
 // members as last observed, or of the desired members before that.
 func (t Target) Endpoints() []string { return slices.Clone(t.endpoints) }
 
+// StableEndpoints are like Endpoints, but do not change, and so restart no agent, while a member is replaced.
+func (t Target) StableEndpoints() []string {
+	if t.Imported {
+		return t.Endpoints()
+	}
+	return t.ClientURLs(t.Members)
+}
+
 // Resolve finds out where the members of an EtcdCluster are. For a tenant it reads the TenantCluster and its Namespace.
 func Resolve(ctx context.Context, reader client.Reader, ec *v1alpha1.EtcdCluster) (Target, error) {
+	t, err := resolve(ctx, reader, ec)
+	if err != nil || ec.Status.Serves == "" {
+		return t, err
+	}
+	tc := &v1alpha1.TenantCluster{}
+	if err = reader.Get(ctx, client.ObjectKey{Namespace: ec.Namespace, Name: ec.Status.Serves}, tc); err == nil {
+		t.Serves = tc
+	}
+	return t, client.IgnoreNotFound(err)
+}
+
+// IsUnresolved reports whether an error is ErrPending or ErrInvalid.
+func IsUnresolved(err error) bool { return errors.Is(err, ErrPending) || errors.Is(err, ErrInvalid) }
+
+func resolve(ctx context.Context, reader client.Reader, ec *v1alpha1.EtcdCluster) (Target, error) {
 	own := etcdnames.Cluster{Namespace: ec.Namespace, Name: ec.Name}
 	switch spec := ec.Spec; {
 	case spec.Imported != nil:
@@ -64,7 +91,7 @@ func Resolve(ctx context.Context, reader client.Reader, ec *v1alpha1.EtcdCluster
 		m := spec.Managed
 		t := Target{
 			Cluster: own, Members: drainapi.Members(ec, m.Members), Storage: m.Storage, InitialData: m.InitialData,
-			ExtraArgs: m.ExtraArgs,
+			ExtraArgs: m.ExtraArgs, Placement: m.Placement,
 		}
 		return t.withMembers(ec.Status.Endpoints), nil
 	case spec.Tenant != nil:
@@ -132,7 +159,7 @@ func resolveTenant(ctx context.Context, reader client.Reader, ec *v1alpha1.EtcdC
 	t := Target{
 		Cluster: etcdnames.ForTenantComponent(namespace.Name, resource.Component()),
 		Members: drainapi.Members(ec, tc.Spec.Etcd.Members), Storage: tc.Spec.Etcd.Storage,
-		InitialData: tc.Spec.InitialData, ExtraArgs: tc.Spec.Etcd.ExtraArgs, Tenant: tc,
+		InitialData: tc.Spec.InitialData, ExtraArgs: tc.Spec.Etcd.ExtraArgs, Tenant: tc, Placement: tc.Spec.Placement,
 	}
 	return t.withMembers(ec.Status.Endpoints), nil
 }

@@ -426,6 +426,88 @@ spec:
                     x-kubernetes-validations:
                     - message: must be 1, 3 or 5
                       rule: self in [1, 3, 5]
+                  placement:
+                    description: Placement decides where the members and their agents
+                      run.
+                    properties:
+                      nodeSelector:
+                        additionalProperties:
+                          type: string
+                        description: NodeSelector lists labels that a node must have.
+                        maxProperties: 16
+                        type: object
+                      nodeSpread:
+                        description: NodeSpread is how strictly the pods of a component
+                          are spread over nodes. Defaults to Preferred.
+                        enum:
+                        - Preferred
+                        - Required
+                        type: string
+                      priorityClassName:
+                        description: PriorityClassName is the name of a PriorityClass.
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                        type: string
+                      runtimeClassName:
+                        description: RuntimeClassName is the name of a RuntimeClass.
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$
+                        type: string
+                      tolerations:
+                        description: Tolerations let the pods run on tainted nodes.
+                        items:
+                          description: Toleration is a toleration as in a pod spec.
+                          properties:
+                            effect:
+                              description: Effect is the effect of the taint. If unset,
+                                all effects are tolerated.
+                              enum:
+                              - NoSchedule
+                              - PreferNoSchedule
+                              - NoExecute
+                              type: string
+                            key:
+                              description: Key is the key of the taint. If unset,
+                                operator Exists tolerates every taint.
+                              maxLength: 317
+                              type: string
+                            operator:
+                              description: Operator is Equal or Exists. If unset,
+                                it is Equal.
+                              enum:
+                              - Equal
+                              - Exists
+                              type: string
+                            tolerationSeconds:
+                              description: TolerationSeconds is how long a pod stays
+                                on a node with a NoExecute taint. If unset, it stays.
+                              format: int64
+                              type: integer
+                            value:
+                              description: Value is the value of the taint.
+                              maxLength: 63
+                              type: string
+                          type: object
+                          x-kubernetes-validations:
+                          - message: operator Exists takes no value, and operator
+                              Equal needs a key
+                            rule: 'self.?operator.orValue(''Equal'') == ''Exists''
+                              ? !has(self.value) || self.value.size() == 0 : has(self.key)
+                              && self.key.size() > 0'
+                          - message: tolerationSeconds needs effect NoExecute
+                            rule: '!has(self.tolerationSeconds) || has(self.effect)
+                              && self.effect == ''NoExecute'''
+                        maxItems: 16
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      zoneSpread:
+                        description: ZoneSpread is how strictly the pods of a component
+                          are spread over zones. Defaults to Preferred.
+                        enum:
+                        - Preferred
+                        - Required
+                        type: string
+                    type: object
                   resources:
                     description: |-
                       Resources are the requests and limits of each member. Requests default to 100m CPU and 256Mi of memory; there are
@@ -995,6 +1077,15 @@ spec:
                   at a time, and is 0 while a restore replaces the data.
                 format: int32
                 type: integer
+              rollingOut:
+                description: RollingOut is true while members of a standalone cluster
+                  have an outdated pod template.
+                type: boolean
+              serves:
+                description: |-
+                  Serves is the TenantCluster whose data a migration has moved to this cluster. The cluster hibernates with that
+                  tenant, and its backups include the tenant's CAs and keys.
+                type: string
               version:
                 description: Version is the lowest version among the members.
                 type: string

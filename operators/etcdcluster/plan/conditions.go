@@ -63,7 +63,7 @@ func (c *cluster) ready(s step) metav1.Condition {
 	case workload.Reason == ProgressingReason && c.isNew(): // Applications have no credentials yet.
 		return isNot(v1alpha1.ReadyCondition, workload.Reason, workload.Message)
 	}
-	return is(v1alpha1.ReadyCondition, ServingReason, "etcd has quorum and its data")
+	return is(v1alpha1.ReadyCondition, ServingReason, "etcd has quorum and its data"+c.note)
 }
 
 // isNew reports whether the cluster is on its way to being ready for the first time.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
-	"github.com/metapilot/metapilot/internal/rollout"
+	"github.com/metapilot/metapilot/internal/disruption"
 )
 
 // EvictPod evicts the pod of a voter, which its PodDisruptionBudget may refuse for now.
@@ -58,14 +58,20 @@ func (c *cluster) whyNotEvict(m member, request drainapi.Move) string {
 		return "waiting for the cluster to have three members"
 	case request.Replace && !c.Workload.Joinable:
 		return c.waitForTemplate().Message
-	case c.RollingOut && !request.Grow: // A grown cluster counts as rolling out, and restarts no member.
-		return "waiting for the rollout to finish"
 	}
-	var gate []rollout.Member
+	op := disruption.Drain
+	if request.Grow {
+		op = disruption.DrainSingle
+	}
+	// The drain has been admitted, so a migration that came later waits for it.
+	if wait := c.running().Without(disruption.Drain, disruption.DrainSingle, disruption.Migration).Wait(op); wait != "" {
+		return wait
+	}
+	var gate []disruption.Member
 	for _, other := range c.members {
-		gate = append(gate, rollout.Member{Name: other.name, Outdated: other.ID == m.ID, Healthy: other.healthy})
+		gate = append(gate, disruption.Member{Name: other.name, Outdated: other.ID == m.ID, Healthy: other.healthy})
 	}
-	return rollout.Next(gate).Wait
+	return disruption.Next(gate).Wait
 }
 
 // successorOf prefers a member on another node, which will not have to hand over again.

@@ -9,7 +9,7 @@ import (
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/rollout"
+	"github.com/metapilot/metapilot/internal/disruption"
 )
 
 const (
@@ -30,29 +30,39 @@ func (c *cluster) readOnly() bool { return c.imported() && !c.Cluster.Spec.Impor
 
 // defragmentation defragments members whose database file is mostly unused.
 func (c *cluster) defragmentation() step {
-	// A migration must not meet a blocked member, and defragments its source itself.
-	migrating := slices.ContainsFunc(c.Cluster.Status.Operations, func(o v1alpha1.EtcdOperationClaim) bool {
-		return o.Kind == "EtcdMigration"
-	})
-	if migrating || c.readOnly() || c.RollingOut || !c.isComplete() || len(c.source.Alarms) > 0 {
+	if c.readOnly() || !c.isComplete() || len(c.source.Alarms) > 0 {
 		return step{}
 	}
 	percent := int64(cmp.Or(c.Cluster.Spec.Maintenance.DefragmentAbovePercent, defaultWastePercent))
-	return c.defragmentNext(c.members, func(m member) bool {
+	next := c.defragmentNext(c.members, func(m member) bool {
 		waste := m.probe.Size - m.probe.SizeInUse
 		return waste >= minWaste && waste*100 > m.probe.Size*percent && hasSpaceToDefragment(m) &&
 			c.hasElapsed(c.History.Defragmented[m.ID], defragmentRetry)
 	})
+	if wait := c.running().Wait(disruption.Defragmentation); wait != "" && next.isSet() {
+		c.note = "; a defragmentation is " + wait
+		return step{}
+	}
+	return next
+}
+
+// running is what other controllers do to the cluster. This one orders its own steps in nextChange.
+func (c *cluster) running() disruption.Running {
+	r := disruption.Of(nil, c.Cluster).Without(disruption.Membership, disruption.Defragmentation, disruption.Hibernation)
+	if c.RollingOut {
+		r[disruption.Rollout] = "the rollout"
+	}
+	return r
 }
 
 // defragmentNext defragments one of the healthy members that is due, and the leader last: a member serves nothing while
 // it is defragmented, as if it were restarted.
 func (c *cluster) defragmentNext(members []member, due func(member) bool) step {
-	var gate []rollout.Member
+	var gate []disruption.Member
 	for _, m := range members {
-		gate = append(gate, rollout.Member{Name: hex(m.ID), Outdated: due(m), Healthy: m.healthy, Leader: c.isLeader(m)})
+		gate = append(gate, disruption.Member{Name: hex(m.ID), Outdated: due(m), Healthy: m.healthy, Leader: c.isLeader(m)})
 	}
-	next := rollout.Next(gate)
+	next := disruption.Next(gate)
 	m, found := c.find(func(m member) bool { return hex(m.ID) == next.Restart })
 	if !found {
 		return step{}

@@ -26,6 +26,8 @@ type cluster struct {
 	members []member
 	// disruption is set by nextChange.
 	disruption string
+	// note extends the message of Ready.
+	note string
 }
 
 // member is a member with everything that is known about it.

@@ -13,7 +13,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/events"
@@ -30,7 +29,9 @@ import (
 	"github.com/metapilot/metapilot/internal/apply"
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
+	"github.com/metapilot/metapilot/internal/podresize"
 	"github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
 )
 
@@ -76,7 +77,7 @@ func affectsWorkload(e event.UpdateEvent) bool {
 		ec := o.(*v1alpha1.EtcdCluster)
 		return []any{
 			ec.UID, ec.Generation, ec.Annotations[fluxmeta.ReconcileRequestAnnotation], drainapi.IsGuarded(ec),
-			ec.Status.Replicas, ec.Status.Lock, ec.Status.Identity != nil,
+			ec.Status.Replicas, ec.Status.Lock, ec.Status.Hibernated, ec.Status.Identity != nil,
 			apimeta.FindStatusCondition(ec.Status.Conditions, v1alpha1.WorkloadReadyCondition) != nil,
 		}
 	}
@@ -101,15 +102,15 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	}
 	p := plan.Decide(s.Observed, r.Config)
 	actErr := r.act(ctx, s, p)
-	if isRefusal(actErr) {
+	if agentrun.IsRefused(actErr) {
 		p.Condition.Status, p.Condition.Reason = metav1.ConditionFalse, v1alpha1.ObjectRefusedReason
 		p.Condition.Message = actErr.Error() + "; change the EtcdCluster, or the quota or policy that rejects it"
 		p.Recheck, actErr = refusalRetry, nil
 	}
-	if err := errors.Join(actErr, r.report(ctx, ec, p.Condition)); err != nil {
+	if err := errors.Join(actErr, r.report(ctx, ec, p.Condition, len(s.outdated) > 0)); err != nil {
 		return reconcile.Result{}, err
 	}
-	return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(p.Recheck)}, nil
+	return reconcile.Result{RequeueAfter: podresize.Sooner(s.resizeRecheck, jitter.JitteredIntervalDuration(p.Recheck))}, nil
 }
 
 // standaloneCluster returns nil for other clusters. It reads past the cache, which may not have the latest lock.
@@ -122,8 +123,4 @@ func (r *Reconciler) standaloneCluster(ctx context.Context, key client.ObjectKey
 		return nil, err
 	}
 	return &ec, nil
-}
-
-func isRefusal(err error) bool {
-	return apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err)
 }

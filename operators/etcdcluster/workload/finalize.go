@@ -16,6 +16,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
 )
 
 // finalizer is only on clusters whose data is to be deleted. Garbage collection removes the rest of any cluster.
@@ -31,16 +32,9 @@ func deletesData(ec *v1alpha1.EtcdCluster) bool {
 }
 
 func (r *Reconciler) setFinalizer(ctx context.Context, ec *v1alpha1.EtcdCluster, wanted bool) error {
-	if controllerutil.ContainsFinalizer(ec, finalizer) == wanted {
-		return nil
-	}
-	patch := client.MergeFromWithOptions(ec.DeepCopy(), client.MergeFromWithOptimisticLock{})
-	if wanted {
-		controllerutil.AddFinalizer(ec, finalizer)
-	} else {
-		controllerutil.RemoveFinalizer(ec, finalizer)
-	}
-	return r.Client.Patch(ctx, ec, patch, client.FieldOwner(fieldManager))
+	return agentrun.Edit(ctx, r.Client, ec, func() bool {
+		return wanted && controllerutil.AddFinalizer(ec, finalizer) || !wanted && controllerutil.RemoveFinalizer(ec, finalizer)
+	})
 }
 
 // finalize deletes all objects of the cluster and waits until they are gone, so that a new cluster of the same name
@@ -89,7 +83,7 @@ func (r *Reconciler) scaleToZero(ctx context.Context, ec *v1alpha1.EtcdCluster, 
 	return r.report(ctx, ec, metav1.Condition{
 		Type: v1alpha1.WorkloadReadyCondition, Status: metav1.ConditionFalse, Reason: plan.ProgressingReason,
 		Message: "waiting for StatefulSet " + set.Name + " to scale to 0 before its volumes are deleted",
-	})
+	}, false)
 }
 
 // gatewayUsing names an EtcdCluster whose gateway a migration has connected to ec, which may have the only current data.
@@ -118,7 +112,7 @@ func (r *Reconciler) reportInUse(ctx context.Context, ec *v1alpha1.EtcdCluster, 
 	if old := apimeta.FindStatusCondition(ec.Status.Conditions, c.Type); old == nil || old.Reason != c.Reason {
 		r.Recorder.Eventf(ec, nil, corev1.EventTypeWarning, c.Reason, "Delete", "%s", c.Message)
 	}
-	return r.report(ctx, ec, c)
+	return r.report(ctx, ec, c, false)
 }
 
 func (r *Reconciler) deleteAll(ctx context.Context, objects []client.Object) error {

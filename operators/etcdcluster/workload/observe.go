@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"time"
 
 	fluxmeta "github.com/fluxcd/pkg/apis/meta"
 	appsv1 "k8s.io/api/apps/v1"
@@ -14,10 +15,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/internal/podresize"
 	"github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
-	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/internal/member"
 )
 
 // snapshot is the input of the plan, with the objects that it was made from.
@@ -27,6 +30,10 @@ type snapshot struct {
 	objects []client.Object // all that belong to the cluster
 	secrets map[string]*corev1.Secret
 	pods    map[string]*corev1.Pod
+
+	outdated      []*corev1.Pod // members that have to be replaced
+	access        member.Access // set if there are any
+	resizeRecheck time.Duration
 }
 
 // readObjects reads, from the API server, every object that has one of the cluster's names.
@@ -45,12 +52,15 @@ func (r *Reconciler) readObjects(ctx context.Context, ec *v1alpha1.EtcdCluster) 
 	}
 	s.Bootstrap = read(names.BootstrapConfigMap(), &corev1.ConfigMap{})
 	s.Budget = read(ec.Name, &policyv1.PodDisruptionBudget{})
+	if pod := new(corev1.Pod); read(ec.Name+"-preflight", pod) {
+		s.Preflight = pod
+	}
 	read(names.JoinConfigMap(), &corev1.ConfigMap{})
 	read(ec.Name, &corev1.Service{})
 	read(plan.ClientService(ec), &corev1.Service{})
 	for i := range int32(etcdnames.MaxMembers) {
 		if pod := new(corev1.Pod); read(names.PodName(i), pod) {
-			s.pods[pod.Name], s.Pods = pod, append(s.Pods, etcdpod.ReadPod(pod))
+			s.pods[pod.Name], s.Pods = pod, append(s.Pods, etcdset.ReadPod(pod))
 		}
 		if claim := new(corev1.PersistentVolumeClaim); read(names.ClaimName(i), claim) {
 			s.Claims = append(s.Claims, i)
@@ -134,21 +144,46 @@ func (r *Reconciler) observeRollout(ctx context.Context, s *snapshot) (err error
 	if set == nil || len(set.Spec.Template.Spec.Containers) == 0 {
 		return nil
 	}
-	var replaced []*corev1.Pod
-	for _, pod := range s.Pods {
-		if pod.Hash != set.Spec.Template.Annotations[etcdpod.HashAnnotation] {
-			replaced = []*corev1.Pod{s.pods[pod.Name]}
-			s.Members = r.probeMembers(ctx, s)
-			break
+	etcd := set.Spec.Template.Spec.Containers[0]
+	for i := range s.Pods {
+		pod := &s.Pods[i]
+		if etcdset.IsScaled(set) { // The cluster-scaler resizes in place, and leaves the restarts to this controller.
+			progress := podresize.Assess(s.pods[pod.Name], etcd.Name, etcd.Resources, s.Now)
+			pod.NeedsResize, s.resizeRecheck = progress.Step == podresize.Recreate, podresize.Sooner(s.resizeRecheck, progress.RequeueAfter)
+		}
+		if pod.NeedsResize || pod.Hash != set.Spec.Template.Annotations[etcdset.HashAnnotation] {
+			s.outdated = append(s.outdated, s.pods[pod.Name])
 		}
 	}
-	if replaced == nil && len(s.Pods) >= int(*set.Spec.Replicas) {
+	if len(s.outdated) > 0 {
+		r.probeMembers(ctx, s)
+	} else if len(s.Pods) >= int(*set.Spec.Replicas) {
 		return nil
 	}
-	etcd := set.Spec.Template.Spec.Containers[0]
-	s.Refusal, err = podresize.CheckSize(ctx, uncached{r.Client, r.Direct}, replaced, 1,
+	s.Refusal, err = podresize.CheckSize(ctx, uncached{r.Client, r.Direct}, s.outdated[:min(1, len(s.outdated))], 1,
 		podresize.Replacement{Owner: set, Container: etcd.Name, Size: etcd.Resources})
 	return err
+}
+
+// probeMembers gets the state of the ready members. One that cannot be probed is not healthy.
+func (r *Reconciler) probeMembers(ctx context.Context, s *snapshot) {
+	target, err := etcdaccess.Resolve(ctx, r.Direct, s.Cluster)
+	if err == nil {
+		s.access, err = member.AccessTo(ctx, r.Direct, target, r.Dialer)
+	}
+	if err != nil {
+		return // The condition reports the CA.
+	}
+	var names, endpoints []string
+	for _, pod := range s.Pods {
+		if ordinal, _ := target.Ordinal(pod.Name); pod.Ready {
+			names, endpoints = append(names, pod.Name), append(endpoints, target.ClientURL(ordinal))
+		}
+	}
+	s.Members = map[string]plan.Member{}
+	for i, state := range s.access.Probe(ctx, endpoints) {
+		s.Members[names[i]] = plan.Member{Healthy: state.Linearized, Leader: state.Leads()}
+	}
 }
 
 // uncached is a client that reads from the API server. The manager's cache has only the pods of tenants.

@@ -8,13 +8,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/disruption"
 	"github.com/metapilot/metapilot/operators/internal/phase"
 )
 
 // preflight refuses what must not run. It writes to neither cluster.
 func (d *decision) preflight() phase.Outcome {
 	return phase.First(d.checkResource, d.checkExclusive, d.checkClusters, d.checkSplit, d.chooseGateway, d.checkTarget,
-		d.claim, d.checkServing, d.runPreflight)
+		d.awaitGate, d.claim, d.checkServing, d.runPreflight)
 }
 
 func refuse(reason, format string, args ...any) phase.Outcome {
@@ -125,6 +126,21 @@ func isReadOnly(c *v1alpha1.EtcdCluster) bool {
 
 func readOnlyMessage(c *v1alpha1.EtcdCluster) string {
 	return "Metapilot may only read EtcdCluster " + c.Name + "; set its spec.imported.allowMaintenance to true"
+}
+
+// awaitGate is repeated once the claims are held, because the tenant's controller may not have seen them in time.
+func (d *decision) awaitGate() phase.Outcome {
+	// checkExclusive has refused other claims, so those that are left are this migration's.
+	wait := disruption.Of(d.Tenant, d.Source.Object, d.Target.Object).
+		Without(disruption.Migration, disruption.Split, disruption.Mirror, disruption.MirrorSource).Wait(disruption.Migration)
+	switch {
+	case d.spec.DryRun:
+	case wait != "":
+		return phase.Wait(OperationInProgressReason, wait)
+	case d.status.Gateway != d.Migration.Status.Gateway: // Its tenant has yet to be observed.
+		return d.wait("checking both clusters")
+	}
+	return phase.Proceed()
 }
 
 func (d *decision) claim() phase.Outcome {

@@ -1,9 +1,11 @@
 package agentrun
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -41,6 +43,14 @@ func ReadCABundle(ctx context.Context, r client.Reader, cluster etcdnames.Cluste
 		return nil, nil
 	}
 	return json.Marshal(bundle)
+}
+
+// JoinBundles returns one JSON object that can be read as either of two bundles. One of them may be nil.
+func JoinBundles(cluster, tenant []byte) []byte {
+	if cluster == nil || tenant == nil {
+		return slices.Concat(cluster, tenant)
+	}
+	return slices.Concat(bytes.TrimSuffix(cluster, []byte("}")), []byte(","), bytes.TrimPrefix(tenant, []byte("{")))
 }
 
 // ParseCABundle is the inverse of ReadCABundle.

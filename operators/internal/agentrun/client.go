@@ -10,6 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
@@ -53,6 +54,22 @@ func (l Locator) Connect(pod *corev1.Pod, tls map[string][]byte) (*agentapi.Clie
 		return nil, errors.New("the agent pod has no IP address")
 	}
 	return agentapi.NewClient(l.URL(pod), tls[agentapi.CAFile], tls[agentapi.CertFile], tls[agentapi.KeyFile])
+}
+
+// Poll connects to the agent in a pod and makes one request. The client is nil only if the pod cannot be addressed.
+func Poll[T any](
+	ctx context.Context, l Locator, pod *corev1.Pod, tls Files, request func(*agentapi.Client, context.Context) (T, error),
+) (c *agentapi.Client, response T, ok bool) {
+	c, err := l.Connect(pod, tls)
+	if err == nil {
+		ctx, cancel := context.WithTimeout(ctx, CallTimeout)
+		defer cancel()
+		response, err = request(c, ctx)
+	}
+	if err != nil {
+		ctrl.LoggerFrom(ctx).V(1).Info("The agent does not respond", "pod", pod.Name, "error", err.Error())
+	}
+	return c, response, err == nil
 }
 
 // ExitResult returns the result with which the agent in a pod has exited, or the zero value.

@@ -10,7 +10,6 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -154,22 +153,6 @@ func uses(pod *corev1.Pod, claim string) bool {
 	return running && slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool {
 		return v.PersistentVolumeClaim != nil && v.PersistentVolumeClaim.ClaimName == claim
 	})
-}
-
-// Find reads an object, and returns nil if it does not exist.
-func Find[T any, P interface {
-	*T
-	client.Object
-}](ctx context.Context, r client.Reader, key client.ObjectKey) (*T, error) {
-	object := new(T)
-	err := r.Get(ctx, key, P(object))
-	if apierrors.IsNotFound(err) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, fmt.Errorf("reading %T %s: %w", *object, key, err)
-	}
-	return object, nil
 }
 
 // Digest returns a short hash of values that can be encoded as JSON.

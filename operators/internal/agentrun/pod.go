@@ -15,6 +15,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
+	"github.com/metapilot/metapilot/operators/internal/podspec"
 )
 
 // FieldManager is the name under which the backup and restore controllers write.
@@ -37,7 +38,6 @@ const (
 	storageDir    = "/backups"
 	storageVolume = "backups"
 	encryptionKey = "key"
-	userID        = 65532
 	// nodeLossSeconds replaces the default of five minutes for which a pod stays on a node that is down.
 	nodeLossSeconds = 30
 )
@@ -89,12 +89,8 @@ func NewPod(c Config, memoryLimit *resource.Quantity) *Pod {
 	if limit.Cmp(request) < 0 {
 		request = limit
 	}
-	security := &corev1.PodSecurityContext{
-		RunAsNonRoot: new(true), SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault},
-	}
+	security := podspec.Security(c.OmitUserIDs)
 	if !c.OmitUserIDs {
-		id := int64(userID)
-		security.RunAsUser, security.RunAsGroup, security.FSGroup = &id, &id, &id
 		security.FSGroupChangePolicy = new(corev1.FSGroupChangeOnRootMismatch)
 	}
 	return &Pod{corev1.PodSpec{
@@ -108,10 +104,7 @@ func NewPod(c Config, memoryLimit *resource.Quantity) *Pod {
 				Requests: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("20m"), corev1.ResourceMemory: request},
 				Limits:   corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("2"), corev1.ResourceMemory: limit},
 			},
-			SecurityContext: &corev1.SecurityContext{
-				AllowPrivilegeEscalation: new(false), ReadOnlyRootFilesystem: new(true),
-				Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
-			},
+			SecurityContext: podspec.ContainerSecurity(),
 		}},
 	}}
 }
@@ -136,8 +129,7 @@ func (p *Pod) Mount(name, dir string, readOnly bool, source corev1.VolumeSource)
 
 // MountSecret mounts the given keys of a Secret, or all of them, and returns the directory.
 func (p *Pod) MountSecret(name, secret string, items ...corev1.KeyToPath) string {
-	source := &corev1.SecretVolumeSource{SecretName: secret, Items: items, DefaultMode: new(int32(0o440))}
-	return p.Mount(name, path.Join(mountRoot, name), true, corev1.VolumeSource{Secret: source})
+	return p.Mount(name, path.Join(mountRoot, name), true, podspec.SecretVolume(name, secret, items...).VolumeSource)
 }
 
 // MountScratch mounts an emptyDir and returns its directory.
@@ -168,7 +160,7 @@ func (p *Pod) MountStorage(s v1alpha1.BackupStorage, cluster types.NamespacedNam
 // Serve exposes the agent's ports, and returns the matching flags. The Secret has the keys of NewTLS with a prefix.
 func (p *Pod) Serve(secret, keyPrefix string) agentapi.Server {
 	var items []corev1.KeyToPath
-	for _, file := range []string{agentapi.CAFile, agentapi.CertFile, agentapi.KeyFile} {
+	for _, file := range TLSFiles {
 		items = append(items, corev1.KeyToPath{Key: keyPrefix + file, Path: file})
 	}
 	c := p.Container()

@@ -1,4 +1,4 @@
-// Package exclusive allows one operation at a time on an EtcdCluster: a migration, a mirror or a restore.
+// Package exclusive records the migrations and mirrors that use an EtcdCluster, as far as package disruption allows.
 //
 // Migrations and mirrors record a claim in the cluster's status, and a restore takes its lock. Both are written with an
 // optimistic lock, so of two operations that start at once, one gets a conflict and then sees the other.
@@ -14,7 +14,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/internal/disruption"
+	"github.com/metapilot/metapilot/operators/internal/status"
 )
 
 // Reason is the condition reason of an operation that is refused because of another.
@@ -38,16 +39,15 @@ func Conflict(
 	if Holds(ec, claim) {
 		return "", nil
 	}
-	if lock := ec.Status.Lock; lock != nil {
-		return lock.Kind + " " + lock.Name, nil
-	}
-	others, err := Live(ctx, direct, ec)
-	for _, other := range others {
-		if other.UID != claim.UID && (!other.ReadOnly || !claim.ReadOnly) {
-			return other.Kind + " " + other.Name, nil
-		}
-	}
-	return "", err
+	others, err := Others(ctx, direct, ec, claim.UID)
+	return others.Blocker(disruption.OfClaim(claim)), err
+}
+
+// Others returns the restore, migrations and mirrors that use a cluster, except the one with this UID.
+func Others(ctx context.Context, direct client.Reader, ec *v1alpha1.EtcdCluster, uid string) (disruption.Running, error) {
+	live, err := Live(ctx, direct, ec)
+	claimed := &v1alpha1.EtcdCluster{Status: v1alpha1.EtcdClusterStatus{Lock: ec.Status.Lock, Operations: without(live, uid)}}
+	return disruption.Of(nil, claimed), err
 }
 
 // Live returns the cluster's claims whose objects still exist.
@@ -97,7 +97,5 @@ func without(claims []v1alpha1.EtcdOperationClaim, uid string) []v1alpha1.EtcdOp
 }
 
 func store(ctx context.Context, c client.Client, ec *v1alpha1.EtcdCluster, claims []v1alpha1.EtcdOperationClaim) error {
-	patch := client.MergeFromWithOptions(ec.DeepCopy(), client.MergeFromWithOptimisticLock{})
-	ec.Status.Operations = claims
-	return c.Status().Patch(ctx, ec, patch, client.FieldOwner(agentrun.FieldManager))
+	return status.Change(ctx, c, ec, func() { ec.Status.Operations = claims })
 }

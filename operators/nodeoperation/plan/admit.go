@@ -8,7 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/contract/drainapi"
+	"github.com/metapilot/metapilot/internal/disruption"
 	"github.com/metapilot/metapilot/internal/node/nodeplan"
 )
 
@@ -57,35 +57,21 @@ func (r *run) whyWait(m nodeplan.Move, start v1alpha1.MoveStart) string {
 
 // whyEtcdIsBusy only keeps a move from taking a slot in vain. The EtcdCluster's controller probes before it evicts.
 func (r *run) whyEtcdIsBusy(m nodeplan.Move) string {
-	s, name := m.Etcd.Status, keyOf(m.Etcd)
-	switch {
-	case r.usage.etcds[name] || drainapi.MoveOf(m.Etcd) != nil:
+	s, name, op := m.Etcd.Status, keyOf(m.Etcd), disruption.Drain
+	if m.Strategy == v1alpha1.GrowAndMoveStrategy {
+		op = disruption.DrainSingle
+	}
+	switch wait := disruption.Of(r.planner.Tenant(m.Tenant), m.Etcd).Wait(op); {
+	case r.usage.etcds[name]:
 		return "waiting for another member of EtcdCluster " + name + " to move"
-	case s.Lock != nil || slices.ContainsFunc(s.Operations, func(c v1alpha1.EtcdOperationClaim) bool {
-		return c.Kind == "EtcdMigration"
-	}):
-		return "waiting for the restore or migration of EtcdCluster " + name
+	case wait != "":
+		return wait
 	case len(s.Members) != nodeplan.DesiredMembers(m.Etcd) || memberNamed(m.Etcd, m.Name) == nil:
 		return "waiting for EtcdCluster " + name + " to have its members"
 	case !othersVote(m.Etcd, m.Name):
 		return "waiting for the other members of EtcdCluster " + name + " to be healthy"
-	case m.Strategy == v1alpha1.GrowAndMoveStrategy && holdsTemplates(r.planner.Tenant(m.Tenant)):
-		return "waiting for the upgrade or rotation of TenantCluster " + m.Tenant
 	}
 	return ""
-}
-
-// holdsTemplates is true while a tenant's API servers could not be pointed at further members.
-func holdsTemplates(t *v1alpha1.TenantCluster) bool {
-	if t == nil {
-		return false
-	}
-	upgrading := t.Status.Upgrade != nil && !slices.Contains([]v1alpha1.UpgradePhase{
-		v1alpha1.UpgradePreflight, v1alpha1.UpgradeQueued, v1alpha1.UpgradeCompleted, v1alpha1.UpgradeCanceled,
-	}, t.Status.Upgrade.Phase)
-	return upgrading || slices.ContainsFunc(t.Status.Rotations, func(r v1alpha1.RotationStatus) bool {
-		return r.Phase != v1alpha1.RotationCompleted
-	})
 }
 
 func keyOf(o metav1.Object) string { return o.GetNamespace() + "/" + o.GetName() }

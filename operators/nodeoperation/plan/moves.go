@@ -55,7 +55,7 @@ func (r *run) memberHasMoved(m *v1alpha1.ActiveMove) bool {
 		return true
 	}
 	complete := len(ec.Status.Members) == nodeplan.DesiredMembers(ec) && othersVote(ec, "")
-	if m.Shrinking { // Without Reconciling, the temporary members' pods and volumes are gone too.
+	if m.Shrinking { // The scale-down ends when the temporary members' pods are gone too.
 		return complete && drainapi.MoveOf(ec) == nil && r.hasShrunk(*m, ec)
 	}
 	if !complete || !r.runsElsewhere(*m, ec) {
@@ -83,8 +83,7 @@ func (r *run) hasShrunk(m v1alpha1.ActiveMove, ec *v1alpha1.EtcdCluster) bool {
 	} else if ec.Spec.Managed != nil {
 		specified = ec.Spec.Managed.Members
 	}
-	return len(ec.Status.Members) == int(specified) &&
-		!apimeta.IsStatusConditionTrue(ec.Status.Conditions, v1alpha1.ReconcilingCondition)
+	return len(ec.Status.Members) == int(specified) && ec.Status.Disruption == ""
 }
 
 // runsElsewhere is also true if the member was dropped by a scale-down.

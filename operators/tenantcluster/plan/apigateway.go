@@ -48,13 +48,6 @@ type APIGatewaySteps struct {
 	Annotate []string // pods whose APIGatewayRulesAnnotation is to be set to Rules
 }
 
-func apiGatewayFeature() feature {
-	return feature{
-		flags: apiGatewayFlags, pod: addAPIGateway, objects: apiGatewayObjects, finish: deliverAPIGatewayRules,
-		status: apiGatewayStatus, recheck: apiGatewayRecheck,
-	}
-}
-
 // APIGatewayRules returns the content of the gateways' rules file. Gateways that are being removed get no rules.
 func APIGatewayRules(t *v1alpha1.TenantCluster) (string, error) {
 	text, err := json.Marshal(cmp.Or(t.Spec.APIGateway, &v1alpha1.APIGateway{}))
@@ -64,14 +57,7 @@ func APIGatewayRules(t *v1alpha1.TenantCluster) (string, error) {
 	return string(text), err
 }
 
-// apiGatewayFlags lets the gateway pass on the UID of a client certificate.
-func apiGatewayFlags(o Observed, component string, f flags) {
-	if component == APIServer && o.Tenant.Spec.APIGateway != nil {
-		f["requestheader-uid-headers"] = "X-Remote-Uid"
-	}
-}
-
-func apiGatewayObjects(o Observed, _ Config) (wanted, unwanted []metav1.Object) {
+func apiGatewayObjects(o Observed) (wanted, unwanted []metav1.Object) {
 	rules, err := APIGatewayRules(o.Tenant)
 	configMap := &corev1.ConfigMap{
 		TypeMeta: typeMeta("v1", "ConfigMap"), ObjectMeta: meta(o.Tenant, apiGatewayRules, APIServer),
@@ -86,10 +72,10 @@ func apiGatewayObjects(o Observed, _ Config) (wanted, unwanted []metav1.Object) 
 	return []metav1.Object{configMap}, nil
 }
 
-func deliverAPIGatewayRules(o Observed, _ Config, p *Plan) fault {
+func deliverAPIGatewayRules(o Observed, p *Plan) fault {
 	rules, err := APIGatewayRules(o.Tenant)
 	if err != nil {
-		return fault{"InvalidAPIGateway", fmt.Sprintf("spec.apiGateway is not applied because %v; remove some rules", err)}
+		return stallWith("InvalidAPIGateway", fmt.Sprintf("spec.apiGateway is not applied because %v; remove some rules", err))
 	}
 	for _, pod := range o.APIGateway.Pods {
 		if pod.Rules != rules {
@@ -99,9 +85,9 @@ func deliverAPIGatewayRules(o Observed, _ Config, p *Plan) fault {
 	return fault{}
 }
 
-func apiGatewayStatus(o Observed, _ Plan, s *v1alpha1.TenantClusterStatus, desired []metav1.Condition) []metav1.Condition {
-	if s.APIGateway = nil; o.Tenant.Spec.APIGateway == nil {
-		return desired
+func apiGatewayStatus(o Observed) *v1alpha1.APIGatewayStatus {
+	if o.Tenant.Spec.APIGateway == nil {
+		return nil
 	}
 	status := &v1alpha1.APIGatewayStatus{}
 	for _, pod := range o.APIGateway.Pods {
@@ -119,12 +105,11 @@ func apiGatewayStatus(o Observed, _ Plan, s *v1alpha1.TenantClusterStatus, desir
 	slices.Sort(status.Errors)
 	status.Errors = slices.Compact(status.Errors)
 	status.Errors = status.Errors[:min(len(status.Errors), maxAPIGatewayErrors)]
-	s.APIGateway = status
-	return desired
+	return status
 }
 
 // apiGatewayRecheck polls while new rules are on their way, since a gateway that loads them changes no object.
-func apiGatewayRecheck(o Observed, _ Plan) time.Duration {
+func apiGatewayRecheck(o Observed) time.Duration {
 	if _, err := APIGatewayRules(o.Tenant); err != nil {
 		return 0
 	}

@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/podspec"
 )
 
 const (
@@ -20,9 +21,9 @@ const (
 
 // addAPIGateway adds the sidecar, and moves the port name "api" to it. It is an ordinary container because Services and
 // NetworkPolicies do not resolve the port names of init containers everywhere; it waits for the API server's exit itself.
-func addAPIGateway(o Observed, c Config, component string, _ revision, t *corev1.PodTemplateSpec) error {
+func addAPIGateway(o Observed, c Config, t *corev1.PodTemplateSpec) error {
 	spec := o.Tenant.Spec.APIGateway
-	if component != APIServer || spec == nil {
+	if spec == nil {
 		return nil
 	}
 	if c.APIGatewayImage == "" {
@@ -61,7 +62,7 @@ func apiGatewayContainer(image string, args []string) corev1.Container {
 	container := corev1.Container{
 		Name: v1alpha1.APIGatewayComponent, Image: image, ImagePullPolicy: corev1.PullIfNotPresent, Args: args,
 		Ports:           []corev1.ContainerPort{{Name: "api", ContainerPort: apiGatewayPort, Protocol: corev1.ProtocolTCP}},
-		SecurityContext: confined(),
+		SecurityContext: podspec.ContainerSecurity(),
 		VolumeMounts: []corev1.VolumeMount{
 			{Name: apiServerServing, MountPath: path.Join(pkiFolder, apiServerServing), ReadOnly: true},
 			{Name: frontProxyClient, MountPath: path.Join(pkiFolder, frontProxyClient), ReadOnly: true},

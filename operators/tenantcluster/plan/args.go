@@ -6,14 +6,13 @@ import (
 	"strings"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
 // Folders inside the containers.
 const (
 	pkiFolder  = "/etc/metapilot/pki"  // one folder a Secret below it
 	confFolder = "/etc/metapilot/conf" // kubeconfig of the controller manager and the scheduler
-	etcdFolder = "/var/lib/etcd"
 	tmpFolder  = "/tmp"
 )
 
@@ -45,15 +44,10 @@ func (f flags) add(more flags) flags {
 	return f
 }
 
-// ours are the flags that Metapilot sets; some depend on the address of the Service.
-func ours(o Observed, component string) flags {
-	return withFeatureFlags(o, component, baseFlags(o, component))
-}
-
 func baseFlags(o Observed, component string) flags {
 	switch component {
 	case Etcd:
-		return etcdFlags(o.Tenant)
+		return etcdFlags(o)
 	case APIServer:
 		return apiServerIdentity(o).add(apiServerPresetS())
 	case ControllerManager:
@@ -73,40 +67,31 @@ func extra(t *v1alpha1.TenantCluster, component string) []v1alpha1.Arg {
 // POD_NAME is expanded by the kubelet from the container's environment.
 const podName = "$(POD_NAME)"
 
-// etcdFlags are the flags that the released templates were hashed with. forbidEmptyStart replaces two of them.
-func etcdFlags(t *v1alpha1.TenantCluster) flags {
-	return etcdAddresses(t).add(etcdTrust()).add(etcdPresetS()).add(flags{"name": podName, "data-dir": etcdFolder + "/data"})
+// etcdFlags are the flags that the first release's templates were hashed with. forbidEmptyStart replaces two of them.
+func etcdFlags(o Observed) flags {
+	names := EtcdNames(o)
+	f := etcdset.Cluster(names).Flags(names.ClusterToken(), path.Join(pkiFolder, etcdServer), path.Join(pkiFolder, etcdPeer))
+	f["initial-cluster"], f["initial-cluster-state"] = names.InitialCluster(o.Tenant.Spec.Etcd.Members), "new"
+	return f
 }
 
-func etcdAddresses(t *v1alpha1.TenantCluster) flags {
-	own := podName + "." + serviceHost(t, Etcd)
-	return flags{
-		"listen-client-urls":          fmt.Sprintf("https://0.0.0.0:%d", clientPort),
-		"advertise-client-urls":       fmt.Sprintf("https://%s:%d", own, clientPort),
-		"listen-peer-urls":            fmt.Sprintf("https://0.0.0.0:%d", peerPort),
-		"initial-advertise-peer-urls": fmt.Sprintf("https://%s:%d", own, peerPort),
-		"listen-metrics-urls":         fmt.Sprintf("http://0.0.0.0:%d", metricsPort),
-		"initial-cluster":             etcdnames.ForTenant(Namespace(t)).InitialCluster(t.Spec.Etcd.Members),
-		"initial-cluster-state":       "new",
-		"initial-cluster-token":       Namespace(t),
+// addEtcdServers points the API servers at the members or the gateway of each etcd that they use.
+func addEtcdServers(o Observed, f flags) {
+	servers := func(view Observed) []string {
+		if usesEtcdGateway(view) {
+			return []string{EtcdGatewayURL(EtcdNames(view))}
+		}
+		return EtcdNames(view).ClientURLs(etcdServers(view))
 	}
-}
-
-func etcdTrust() flags {
-	return flags{
-		"client-cert-auth": "true", "trusted-ca-file": caFile(etcdServer), "cert-file": certFile(etcdServer), "key-file": keyFile(etcdServer),
-		"peer-client-cert-auth": "true", "peer-trusted-ca-file": caFile(etcdPeer), "peer-cert-file": certFile(etcdPeer), "peer-key-file": keyFile(etcdPeer),
-		// The authority signs nothing but members; a reverse lookup only adds a way to fail.
-		"peer-skip-client-san-verification": "true",
-		"tls-min-version":                   "TLS1.2",
+	f["etcd-servers"] = strings.Join(servers(o), ",")
+	var overrides []string
+	for _, view := range dedicatedViews(o) {
+		if isRouted(view) {
+			overrides = append(overrides, overrideKey(view.DedicatedEtcd.viewed)+"#"+strings.Join(servers(view), ";"))
+		}
 	}
-}
-
-// etcdPresetS are the flags of preset S; the times are etcd's own defaults for members near each other.
-func etcdPresetS() flags {
-	return flags{
-		"quota-backend-bytes": fmt.Sprint(quotaS), "snapshot-count": "10000", "watch-progress-notify-interval": "5s",
-		"heartbeat-interval": "100", "election-timeout": "1000", "feature-gates": "InitialCorruptCheck=true",
+	if len(overrides) > 0 {
+		f[overridesFlag] = strings.Join(overrides, ",")
 	}
 }
 
@@ -116,7 +101,6 @@ func apiServerIdentity(o Observed) flags {
 	return apiServerTrust().add(frontProxyFlags()).add(serviceAccountFlags(t)).add(flags{
 		"advertise-address":           o.Address,
 		"secure-port":                 fmt.Sprint(apiPort),
-		"etcd-servers":                strings.Join(etcdnames.ForTenant(Namespace(t)).ClientURLs(etcdServers(o)), ","),
 		"service-cluster-ip-range":    v1alpha1.JoinCIDRs(t.Spec.Network.ServiceCIDRs),
 		"authorization-mode":          "Node,RBAC",
 		"enable-admission-plugins":    "NodeRestriction",
@@ -220,4 +204,24 @@ func kubeconfigFlags() flags {
 		"kubeconfig": file, "authentication-kubeconfig": file, "authorization-kubeconfig": file,
 		"leader-elect": "true",
 	}
+}
+
+func componentArgs(o Observed, component string) []string {
+	return argsAt(o, component, latestRevision)
+}
+
+func argsAt(o Observed, component string, r revision) []string {
+	own := ours(o, component)
+	if component == Etcd && r >= revisionIntegrity {
+		own[featureGatesFlag] = etcdset.FeatureGates
+	}
+	if r < revisionWorkers {
+		return replacedArgs(configOf(o, component), own)
+	}
+	return mergedArgs(configOf(o, component), own)
+}
+
+// checkArgs returns what is wrong with the first of the user's flags that the component would not start with.
+func checkArgs(o Observed, component string) string {
+	return checkFlags(configOf(o, component), ours(o, component))
 }

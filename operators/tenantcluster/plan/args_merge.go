@@ -1,11 +1,11 @@
 package plan
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/operators/internal/etcdpod"
 )
 
 // Flags that are used in several places.
@@ -64,24 +64,19 @@ func userFlags(t *v1alpha1.TenantCluster, component string) flagValues {
 	return all
 }
 
-// componentArgs are Metapilot's flags together with the user's, which checkArgs has to accept.
-func componentArgs(o Observed, component string) []string {
-	return argsAt(o, component, latestRevision)
+// replacedArgs is mergedArgs as earlier releases had it: a user's flag replaced Metapilot's, and the kubelet expanded
+// variables in it.
+func replacedArgs(in componentConfig, own flags) []string {
+	all := own.values()
+	maps.Copy(all, userFlags(in.Tenant, in.Name))
+	return all.args()
 }
 
-func argsAt(o Observed, component string, r revision) []string {
-	all, user := ours(o, component).values(), userFlags(o.Tenant, component)
-	if component == Etcd && r >= revisionIntegrity {
-		all[featureGatesFlag] = []string{etcdpod.FeatureGates}
-	}
-	if r < revisionWorkers { // A user's flag replaced Metapilot's, and the kubelet expanded variables in it.
-		for name, values := range user {
-			all[name] = values
-		}
-		return all.args()
-	}
+// mergedArgs are Metapilot's flags together with the user's, which checkFlags has to accept.
+func mergedArgs(in componentConfig, own flags) []string {
+	all, user := own.values(), userFlags(in.Tenant, in.Name)
 	for name := range user {
-		all[name] = literals(mergedValues(o, name, all[name], user))
+		all[name] = literals(mergedValues(in, name, all[name], user))
 	}
 	if slices.Contains(user.entries(disablePluginsFlag), nodeRestriction) { // No plugin may be in both lists.
 		enabled := slices.DeleteFunc(all.entries(enablePluginsFlag), func(p string) bool { return p == nodeRestriction })
@@ -100,7 +95,7 @@ var mergedFlags = []string{
 }
 
 // mergedValues returns the values of a flag that the user gives. own are those that Metapilot would give it.
-func mergedValues(o Observed, name string, own []string, user flagValues) []string {
+func mergedValues(in componentConfig, name string, own []string, user flagValues) []string {
 	ourEntries, theirs := splitEntries(own...), user.entries(name)
 	switch name {
 	case enablePluginsFlag:
@@ -112,11 +107,11 @@ func mergedValues(o Observed, name string, own []string, user flagValues) []stri
 	case featureGatesFlag:
 		return mergeGates(slices.Concat(ourEntries, theirs))
 	case "api-audiences": // Without the flag the issuers are the audiences, which existing tokens therefore have.
-		return joinEntries(theirs, ourEntries, issuers(o))
+		return joinEntries(theirs, ourEntries, issuers(in))
 	case "authorization-always-allow-paths":
 		return joinEntries([]string{"/healthz", "/readyz", "/livez"}, ourEntries, theirs)
 	case issuerFlag:
-		return issuers(o)
+		return issuers(in)
 	case "service-account-key-file":
 		return slices.Concat(own, user[name])
 	}

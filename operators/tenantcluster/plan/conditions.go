@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -62,3 +63,19 @@ func conditionTrue(conditionType, reason, message string) metav1.Condition {
 func conditionFalse(conditionType, reason, message string) metav1.Condition {
 	return metav1.Condition{Type: conditionType, Status: metav1.ConditionFalse, Reason: reason, Message: message}
 }
+
+// findCondition returns nil if there is no condition of the type.
+func findCondition(all []metav1.Condition, conditionType string) *metav1.Condition {
+	return apimeta.FindStatusCondition(all, conditionType)
+}
+
+// isTrue is false for a condition that is absent.
+func isTrue(all []metav1.Condition, conditionType string) bool {
+	return apimeta.IsStatusConditionTrue(all, conditionType)
+}
+
+// fault is why a tenant is Stalled. The zero value is none.
+type fault struct{ reason, message string }
+
+// stallWith returns a fault. Its message names the cause and the remedy.
+func stallWith(reason, message string) fault { return fault{reason: reason, message: message} }

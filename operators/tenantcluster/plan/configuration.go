@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -21,8 +20,13 @@ type ConfigurationState struct {
 	APIServerArgs []string
 	// Pods are the components' pods that may still serve.
 	Pods []ConfiguredPod
+}
 
-	requestedVersion string // spec.version, before an upgrade that has to wait adjusts it
+// componentConfig is what decides the flags and files of a component, besides Metapilot's own flags.
+type componentConfig struct {
+	Tenant        *v1alpha1.TenantCluster
+	Name, Version string
+	State         ConfigurationState
 }
 
 // ConfiguredPod is how a pod runs.
@@ -39,31 +43,6 @@ type ConfigurationSteps struct {
 	Scale map[string]int32
 }
 
-func configurationFeature() feature {
-	return feature{
-		adjust: func(o Observed, _ Config) Observed {
-			o.Configuration.requestedVersion = o.Tenant.Spec.Version
-			return o
-		},
-		flags: addPresetFlags,
-		pod: func(o Observed, _ Config, component string, r revision, t *corev1.PodTemplateSpec) error {
-			mountFiles(o, component, &t.Spec)
-			placeComponent(o, component, r, &t.Spec)
-			return nil
-		},
-		hold: func(o Observed, _ Config, component string) (bool, fault) {
-			wrong := configurationFault(o, component)
-			return wrong != fault{}, wrong
-		},
-		objects: filesObjects,
-		finish: func(o Observed, _ Config, p *Plan) fault {
-			planHeldReplicas(o, p)
-			return firstConfigurationFault(o)
-		},
-		status: configurationStatus,
-	}
-}
-
 // configurationFault is why a component must not get the template of the spec.
 func configurationFault(o Observed, component string) fault {
 	if component != Etcd {
@@ -72,14 +51,15 @@ func configurationFault(o Observed, component string) fault {
 		}
 	}
 	if wrong := checkArgs(o, component); wrong != "" {
-		return fault{v1alpha1.InvalidExtraArgsReason, wrong}
+		return stallWith(v1alpha1.InvalidExtraArgsReason, wrong)
 	}
-	wrong := cmp.Or(placementFault(o.Tenant), filesFault(o, component), fileFlagsFault(o, component))
+	c := configOf(o, component)
+	wrong := cmp.Or(placementFault(o.Tenant), filesFault(c), fileFlagsFault(c))
 	switch component {
 	case Etcd:
 		return cmp.Or(wrong, quotaFault(o))
 	case APIServer:
-		return cmp.Or(wrong, issuerFault(o))
+		return cmp.Or(wrong, issuerFault(c))
 	}
 	return wrong
 }
@@ -88,13 +68,13 @@ func versionFault(version string) fault {
 	if SupportedVersion(version) {
 		return fault{}
 	}
-	return fault{v1alpha1.UnsupportedVersionReason, fmt.Sprintf("spec.version %s is not rolled out, because this release "+
-		"of Metapilot supports %s; set the previous version, or upgrade Metapilot", version, supportedVersions)}
+	return stallWith(v1alpha1.UnsupportedVersionReason, fmt.Sprintf("spec.version %s is not rolled out, because this release "+
+		"of Metapilot supports %s; set the previous version, or upgrade Metapilot", version, supportedVersions))
 }
 
 // firstConfigurationFault also covers the components of a new tenant that are not due yet.
 func firstConfigurationFault(o Observed) fault {
-	wrong := versionFault(o.Configuration.requestedVersion)
+	wrong := versionFault(cmp.Or(o.Upgrade.requested, o.Tenant).Spec.Version)
 	for _, component := range Components {
 		if _, deployed := o.Deployments[component]; wrong == (fault{}) && !deployed {
 			wrong = configurationFault(o, component)
@@ -103,16 +83,14 @@ func firstConfigurationFault(o Observed) fault {
 	return wrong
 }
 
-func configurationStatus(
-	o Observed, _ Plan, _ *v1alpha1.TenantClusterStatus, desired []metav1.Condition,
-) []metav1.Condition {
+func configurationStatus(o Observed, desired []metav1.Condition) []metav1.Condition {
 	for _, c := range []metav1.Condition{nodeRestrictionEnabled(o), quorumSpread(o), networkFitsPreset(o.Tenant)} {
 		if c.Status == metav1.ConditionFalse || findCondition(o.Tenant.Status.Conditions, c.Type) != nil {
 			desired = append(desired, c)
 		}
 	}
 	rolling, signing := findCondition(desired, v1alpha1.RollingOutCondition), desiredIssuers(o.Tenant)[0]
-	if rolling == nil || rolling.Status == metav1.ConditionTrue || issuers(o)[0] == signing ||
+	if rolling == nil || rolling.Status == metav1.ConditionTrue || issuers(configOf(o, APIServer))[0] == signing ||
 		!isTrue(desired, v1alpha1.ReadyCondition) {
 		return desired
 	}
@@ -133,4 +111,21 @@ func nodeRestrictionEnabled(o Observed) metav1.Condition {
 	}
 	return conditionFalse(v1alpha1.NodeRestrictionEnabledCondition, "Replaced", risk+"--enable-admission-plugins has "+
 		"replaced it; their next rollout adds it, and adding it to that flag in spec.apiServer.extraArgs starts one")
+}
+
+// filesObjects returns the copies that pods are to get, and those that none can need any more.
+func filesObjects(o Observed) (wanted, unwanted []metav1.Object) {
+	for _, component := range Components {
+		if secret := filesCopy(configOf(o, component)); secret != nil && configurationFault(o, component) == (fault{}) {
+			wanted = append(wanted, secret)
+		}
+	}
+	for _, old := range o.Configuration.Copies {
+		current := slices.ContainsFunc(wanted, func(w metav1.Object) bool { return w.GetName() == old.Name })
+		settled := old.Component == Etcd || o.Deployments[old.Component].rolled() // No old ReplicaSet creates pods.
+		if !current && !old.InUse && settled {
+			unwanted = append(unwanted, namedFilesCopy(o.Tenant, old.Component, old.Name))
+		}
+	}
+	return wanted, unwanted
 }

@@ -172,7 +172,7 @@ func (h *loopbackHost) localValue(t *testing.T, component string, c corev1.Conta
 	var content []byte
 	switch i := slices.IndexFunc(c.VolumeMounts, func(m corev1.VolumeMount) bool { return m.MountPath == value }); {
 	case i >= 0:
-		content = filesCopy(h.w.o, component).Data[c.VolumeMounts[i].SubPath]
+		content = filesCopy(configOf(h.w.o, component)).Data[c.VolumeMounts[i].SubPath]
 	case strings.HasPrefix(value, confFolder):
 		content = []byte(strings.NewReplacer(apiURL(h.w.o.Tenant), "https://"+h.addresses[APIServer],
 			pkiFolder+"/x/ca.crt", h.root+"/tls.crt", pkiFolder+"/x", h.root,

@@ -55,14 +55,14 @@ var configFormats = map[string]struct {
 }
 
 // contentFault checks the file that a flag names. The message quotes nothing of it, because it may be a Secret's.
-func contentFault(o Observed, component, flag string, f mountedFile) fault {
+func contentFault(in componentConfig, flag string, f mountedFile) fault {
 	format, checked := configFormats[flag]
 	if !checked {
 		return fault{}
 	}
-	version := programOf(o, component).version
+	version := in.Version
 	accepted := minors[minorSeries(version)].configVersions[format.kind]
-	content, _ := f.content(o)
+	content, _ := f.content(in)
 	var file configFile
 	var wrong string
 	switch err := yaml.Unmarshal(content, &file); {
@@ -73,14 +73,14 @@ func contentFault(o Observed, component, flag string, f mountedFile) fault {
 	case file.Kind != format.kind:
 		wrong = fmt.Sprintf("is not what --%s reads; use kind %s", flag, format.kind)
 	case !slices.Contains(accepted, file.APIVersion):
-		wrong = fmt.Sprintf("has an apiVersion that %s %s does not read; use %s", component, version, accepted[0])
+		wrong = fmt.Sprintf("has an apiVersion that %s %s does not read; use %s", in.Name, version, accepted[0])
 	default:
 		wrong = format.check(file)
 	}
 	if wrong == "" {
 		return fault{}
 	}
-	return fault{v1alpha1.FileInvalidReason, fmt.Sprintf("%s: key %s of %s %s", f.field, f.key, f.object, wrong)}
+	return stallWith(v1alpha1.FileInvalidReason, fmt.Sprintf("%s: key %s of %s %s", f.field, f.key, f.object, wrong))
 }
 
 // yamlLine returns the position of a syntax error, if the parser names one.

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/podspec"
 )
 
 // FilesLabel marks the Secrets that hold a copy of a component's files. Its value is the component.
@@ -67,8 +67,8 @@ func newMountedFile(at string, source v1alpha1.FileSource, field, flag string) m
 	return f
 }
 
-func (f mountedFile) content(o Observed) ([]byte, bool) {
-	content, found := o.Configuration.Sources[f.object.String()].Data[f.key]
+func (f mountedFile) content(in componentConfig) ([]byte, bool) {
+	content, found := in.State.Sources[f.object.String()].Data[f.key]
 	return content, found
 }
 
@@ -121,20 +121,20 @@ func FileObjects(t *v1alpha1.TenantCluster) (all []FileObject) {
 
 // filesCopy returns the Secret with a component's files; nil if it has none. The Secret is immutable and named after its
 // content. So a change reaches only the pods of a new template, and the old pods can still restart if it is bad.
-func filesCopy(o Observed, component string) *corev1.Secret {
-	files := mountedFiles(o.Tenant, component)
+func filesCopy(in componentConfig) *corev1.Secret {
+	files := mountedFiles(in.Tenant, in.Name)
 	if len(files) == 0 {
 		return nil
 	}
 	var identity []byte
 	data := map[string][]byte{}
 	for i, f := range files {
-		content, _ := f.content(o)
+		content, _ := f.content(in)
 		data[copyKey(i)] = append([]byte{}, content...) // A nil value would not be stored.
 		identity = fmt.Appendf(identity, "%q %q %q %x\n", f.path, f.object, f.key, sha256.Sum256(content))
 	}
 	sum := sha256.Sum256(identity)
-	secret := namedFilesCopy(o.Tenant, component, fmt.Sprintf("%s-files-%x", component, sum[:8]))
+	secret := namedFilesCopy(in.Tenant, in.Name, fmt.Sprintf("%s-files-%x", in.Name, sum[:8]))
 	secret.Type, secret.Immutable, secret.Data = corev1.SecretTypeOpaque, new(true), data
 	return secret
 }
@@ -147,56 +147,37 @@ func namedFilesCopy(t *v1alpha1.TenantCluster, component, name string) *corev1.S
 	return secret
 }
 
-func mountFiles(o Observed, component string, pod *corev1.PodSpec) {
-	secret := filesCopy(o, component)
+func mountFiles(in componentConfig, pod *corev1.PodSpec) {
+	secret := filesCopy(in)
 	if secret == nil {
 		return
 	}
-	pod.Volumes = append(pod.Volumes, corev1.Volume{Name: FilesVolume, VolumeSource: corev1.VolumeSource{
-		Secret: &corev1.SecretVolumeSource{SecretName: secret.Name, DefaultMode: new(int32(0o440))},
-	}})
-	for i, f := range mountedFiles(o.Tenant, component) {
+	pod.Volumes = append(pod.Volumes, podspec.SecretVolume(FilesVolume, secret.Name))
+	for i, f := range mountedFiles(in.Tenant, in.Name) {
 		pod.Containers[0].VolumeMounts = append(pod.Containers[0].VolumeMounts,
 			corev1.VolumeMount{Name: FilesVolume, MountPath: f.path, SubPath: copyKey(i), ReadOnly: true})
 	}
 }
 
-// filesObjects returns the copies that pods are to get, and those that none can need any more.
-func filesObjects(o Observed, _ Config) (wanted, unwanted []metav1.Object) {
-	for _, component := range Components {
-		if secret := filesCopy(o, component); secret != nil && configurationFault(o, component) == (fault{}) {
-			wanted = append(wanted, secret)
-		}
-	}
-	for _, old := range o.Configuration.Copies {
-		current := slices.ContainsFunc(wanted, func(w metav1.Object) bool { return w.GetName() == old.Name })
-		settled := old.Component == Etcd || o.Deployments[old.Component].rolled() // No old ReplicaSet creates pods.
-		if !current && !old.InUse && settled {
-			unwanted = append(unwanted, namedFilesCopy(o.Tenant, old.Component, old.Name))
-		}
-	}
-	return wanted, unwanted
-}
-
 // filesFault checks that a component's files exist and can be mounted.
-func filesFault(o Observed, component string) fault {
-	files, size := mountedFiles(o.Tenant, component), 0
+func filesFault(in componentConfig) fault {
+	files, size := mountedFiles(in.Tenant, in.Name), 0
 	for _, f := range files {
-		source := o.Configuration.Sources[f.object.String()]
-		content, found := f.content(o)
+		source := in.State.Sources[f.object.String()]
+		content, found := f.content(in)
 		size += len(content)
 		switch {
 		case source.Unusable != "":
-			return fault{v1alpha1.FileMissingReason, fmt.Sprintf("%s: %s %s", f.field, f.object, source.Unusable)}
+			return stallWith(v1alpha1.FileMissingReason, fmt.Sprintf("%s: %s %s", f.field, f.object, source.Unusable))
 		case !found:
-			return fault{v1alpha1.FileMissingReason, fmt.Sprintf("%s: %s has no key %s; add it, or use one of %.200s",
-				f.field, f.object, f.key, fmt.Sprint(sortedKeys(source.Data)))}
+			return stallWith(v1alpha1.FileMissingReason, fmt.Sprintf("%s: %s has no key %s; add it, or use one of %.200s",
+				f.field, f.object, f.key, fmt.Sprint(sortedKeys(source.Data))))
 		case size > corev1.MaxSecretSize:
-			return fault{v1alpha1.FileInvalidReason, fmt.Sprintf(
-				"%s: the files of %s do not fit into one Secret; reduce them to 1 MiB in all", f.field, component)}
+			return stallWith(v1alpha1.FileInvalidReason, fmt.Sprintf(
+				"%s: the files of %s do not fit into one Secret; reduce them to 1 MiB in all", f.field, in.Name))
 		case slices.ContainsFunc(files, func(g mountedFile) bool { return strings.HasPrefix(g.path, f.path+"/") }):
-			return fault{v1alpha1.FileInvalidReason, fmt.Sprintf(
-				"%s: %s is both a file and the directory of another; change one of the paths", f.field, f.path)}
+			return stallWith(v1alpha1.FileInvalidReason, fmt.Sprintf(
+				"%s: %s is both a file and the directory of another; change one of the paths", f.field, f.path))
 		}
 	}
 	return fault{}
@@ -218,20 +199,20 @@ func namedPaths(flag, value string) []string {
 }
 
 // fileFlagsFault checks the files that flags name.
-func fileFlagsFault(o Observed, component string) fault {
-	files, user := mountedFiles(o.Tenant, component), userFlags(o.Tenant, component)
+func fileFlagsFault(in componentConfig) fault {
+	files, user := mountedFiles(in.Tenant, in.Name), userFlags(in.Tenant, in.Name)
 	for _, flag := range sortedKeys(user) {
 		for _, value := range user[flag] {
 			for _, at := range namedPaths(flag, value) {
 				i := slices.IndexFunc(files, func(f mountedFile) bool { return f.path == path.Clean(at) })
-				if i < 0 && !mayExist(o, component, at) && !runsUnchanged(o, component, flag, value) {
-					return fault{v1alpha1.FileMissingReason, fmt.Sprintf("spec.%[1]s.extraArgs: --%[2]s names the file "+
-						"%.200[3]q, which the pods do not have; add it to spec.%[1]s.files", field[component], flag, at)}
+				if i < 0 && !mayExist(in, at) && !runsUnchanged(in, flag, value) {
+					return stallWith(v1alpha1.FileMissingReason, fmt.Sprintf("spec.%[1]s.extraArgs: --%[2]s names the file "+
+						"%.200[3]q, which the pods do not have; add it to spec.%[1]s.files", field[in.Name], flag, at))
 				}
 				if i < 0 {
 					continue
 				}
-				if wrong := contentFault(o, component, flag, files[i]); wrong != (fault{}) {
+				if wrong := contentFault(in, flag, files[i]); wrong != (fault{}) {
 					return wrong
 				}
 			}
@@ -241,8 +222,8 @@ func fileFlagsFault(o Observed, component string) fault {
 }
 
 // mayExist reports whether a file may come from one of Metapilot's volumes, or from the image.
-func mayExist(o Observed, component, file string) bool {
-	return imageOverride(o.Tenant, component) != "" ||
+func mayExist(in componentConfig, file string) bool {
+	return imageOverride(in.Tenant, in.Name) != "" ||
 		slices.ContainsFunc([]string{pkiFolder, confFolder, "/etc/ssl", "/dev"}, func(folder string) bool {
 			return strings.HasPrefix(path.Clean(file), folder+"/")
 		})
@@ -250,9 +231,9 @@ func mayExist(o Observed, component, file string) bool {
 
 // runsUnchanged reports whether a pod is ready with a flag, and owes that to none of the tenant's files. A mutating
 // webhook may have given it a volume, and what works is not refused.
-func runsUnchanged(o Observed, component, flag, value string) bool {
-	return slices.ContainsFunc(o.Configuration.Pods, func(p ConfiguredPod) bool {
-		return p.Component == component && p.Ready && !slices.Contains(p.Files, path.Clean(value)) &&
+func runsUnchanged(in componentConfig, flag, value string) bool {
+	return slices.ContainsFunc(in.State.Pods, func(p ConfiguredPod) bool {
+		return p.Component == in.Name && p.Ready && !slices.Contains(p.Files, path.Clean(value)) &&
 			slices.Contains(parseArgs(p.Args)[flag], value)
 	})
 }

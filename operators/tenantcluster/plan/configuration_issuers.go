@@ -21,9 +21,9 @@ func desiredIssuers(t *v1alpha1.TenantCluster) []string {
 }
 
 // deployedIssuer is the issuer that signs in the Deployment's template; empty if no token can depend on it.
-func deployedIssuer(o Observed) string {
-	deployed := parseArgs(o.Configuration.APIServerArgs)[issuerFlag]
-	if len(deployed) == 0 || !o.Tenant.Status.Initialization.ControlPlaneInitialized {
+func deployedIssuer(in componentConfig) string {
+	deployed := parseArgs(in.State.APIServerArgs)[issuerFlag]
+	if len(deployed) == 0 || !in.Tenant.Status.Initialization.ControlPlaneInitialized {
 		return ""
 	}
 	return deployed[0]
@@ -31,10 +31,10 @@ func deployedIssuer(o Observed) string {
 
 // issuers are the issuers for the API servers' template. A new one signs only once every API server accepts it, which
 // takes a rollout of its own: otherwise old pods would reject the tokens of new ones.
-func issuers(o Observed) []string {
-	desired, signing := desiredIssuers(o.Tenant), deployedIssuer(o)
+func issuers(in componentConfig) []string {
+	desired, signing := desiredIssuers(in.Tenant), deployedIssuer(in)
 	rejects := func(args []string) bool { return !slices.Contains(parseArgs(args)[issuerFlag], desired[0]) }
-	rejected := rejects(o.Configuration.APIServerArgs) || slices.ContainsFunc(o.Configuration.Pods, func(p ConfiguredPod) bool {
+	rejected := rejects(in.State.APIServerArgs) || slices.ContainsFunc(in.State.Pods, func(p ConfiguredPod) bool {
 		return p.Component == APIServer && rejects(p.Args)
 	})
 	if signing == "" || !rejected {
@@ -44,15 +44,25 @@ func issuers(o Observed) []string {
 }
 
 // issuerFault keeps a change of the spec from invalidating all tokens at once.
-func issuerFault(o Observed) fault {
-	if oidc := userFlags(o.Tenant, APIServer).last("oidc-issuer-url"); slices.Contains(desiredIssuers(o.Tenant), oidc) {
-		return fault{v1alpha1.IssuerInUseReason, fmt.Sprintf("%s is both the OIDC issuer and a service account issuer, "+
-			"with which API servers do not start; change one of them in spec.authentication", oidc)}
+func issuerFault(in componentConfig) fault {
+	if oidc := userFlags(in.Tenant, APIServer).last("oidc-issuer-url"); slices.Contains(desiredIssuers(in.Tenant), oidc) {
+		return stallWith(v1alpha1.IssuerInUseReason, fmt.Sprintf("%s is both the OIDC issuer and a service account issuer, "+
+			"with which API servers do not start; change one of them in spec.authentication", oidc))
 	}
-	signing := deployedIssuer(o)
-	if signing == "" || slices.Contains(desiredIssuers(o.Tenant), signing) {
+	signing := deployedIssuer(in)
+	if signing == "" || slices.Contains(desiredIssuers(in.Tenant), signing) {
 		return fault{}
 	}
-	return fault{v1alpha1.IssuerInUseReason, fmt.Sprintf("the service account issuer is not changed, because the tokens "+
-		"of %s would become invalid; add it to spec.authentication.acceptedIssuers until they have expired", signing)}
+	return stallWith(v1alpha1.IssuerInUseReason, fmt.Sprintf("the service account issuer is not changed, because the tokens "+
+		"of %s would become invalid; add it to spec.authentication.acceptedIssuers until they have expired", signing))
+}
+
+// encryptionFlag names the file with the keys for encryption at rest.
+const encryptionFlag = "encryption-provider-config"
+
+// encryptsItself reports whether API servers have, or are to get, an encryption configuration in their flags.
+func encryptsItself(in componentConfig) bool {
+	return userFlags(in.Tenant, APIServer).last(encryptionFlag) != "" || slices.ContainsFunc(in.State.Pods, func(p ConfiguredPod) bool {
+		return p.Component == APIServer && parseArgs(p.Args).last(encryptionFlag) != ""
+	})
 }

@@ -5,14 +5,11 @@ import appsv1 "k8s.io/api/apps/v1"
 // planHeldReplicas scales the Deployments whose pod template is held, and which the plan therefore does not apply. A
 // mistake in the spec, a rotation or an upgrade must not block an emergency scale-up.
 func planHeldReplicas(o Observed, p *Plan) {
-	if shouldSleep(o) || isWaking(o) { // Hibernation sets the replicas.
-		return
-	}
 	for _, component := range Components[1:] {
 		d, deployed := o.Deployments[component]
 		wanted := replicas(o.Tenant, component)
 		// Without its credentials, no new pod could start, and a running one could not be replaced.
-		if !deployed || d.Replicas == wanted || appliesDeployment(*p, component) || !trusted(o, programOf(o, component)) {
+		if !deployed || d.Replicas == wanted || appliesDeployment(*p, component) || !isTrusted(o, component) {
 			continue
 		}
 		if p.Configuration.Scale == nil {

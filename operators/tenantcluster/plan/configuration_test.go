@@ -208,14 +208,14 @@ func TestChangedFileGetsANewCopy(t *testing.T) {
 	w := configuredWorld(t, "{}")
 	w.configure(t, "audit: {policy: {configMap: {name: c, key: k}}}")
 	w.provideFile(goodAuditPolicy)
-	first, before := filesCopy(w.o, APIServer).Name, hashes(t, w)
+	first, before := filesCopy(configOf(w.o, APIServer)).Name, hashes(t, w)
 	w.o.Configuration.Copies = []FileCopy{{Name: first, Component: APIServer}}
 	has := func(objects []metav1.Object, name string) bool {
 		return slices.ContainsFunc(objects, func(o metav1.Object) bool { return o.GetName() == name })
 	}
 
 	w.provideFile(goodAuditPolicy + "\n")
-	second := filesCopy(w.o, APIServer).Name
+	second := filesCopy(configOf(w.o, APIServer)).Name
 	for component, hash := range hashes(t, w) {
 		if changed := hash != before[component]; changed != (component == APIServer) {
 			t.Errorf("the template of %s changed: %t", component, changed)
@@ -314,9 +314,9 @@ func TestPlacementReachesEveryPod(t *testing.T) {
 		}
 	}
 	for _, name := range append([]string{"preflight"}, Components...) {
-		const want = "pool=a,tolerates b Exists  ,priority c,runtime d"
-		if got := strings.Join(placementSummary(pods[name]), ","); !strings.HasPrefix(got, want) {
-			t.Errorf("%s has %q, want %q", name, got, want)
+		pod := pods[name]
+		if pod.NodeSelector["pool"] != "a" || pod.Tolerations[0].Key != "b" || pod.PriorityClassName != "c" || *pod.RuntimeClassName != "d" {
+			t.Errorf("%s lacks the placement: %+v", name, pod)
 		}
 	}
 }

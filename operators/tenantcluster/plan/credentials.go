@@ -9,6 +9,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
 )
 
 // Authorities and the signing key; each is a Secret of the tenant's namespace.
@@ -84,9 +85,32 @@ func (r Request) Key() string {
 	return fmt.Sprintf("%s|%s|%s|%s|%s|%t|%s|%s", r.Kind, r.Signer, r.CommonName, strings.Join(r.Organizations, ","), strings.Join(r.Hosts, ","), r.Client, r.Server, r.Validity)
 }
 
+// credentialInput is what decides a tenant's CAs, keys and certificates.
+type credentialInput struct {
+	Now    time.Time
+	Tenant *v1alpha1.TenantCluster
+	// Initialized is true once clients may have written to the tenant.
+	Initialized bool
+	// Credentials are the existing ones, by name.
+	Credentials map[string]Credential
+	// Copies are where a missing CA or signing key can be restored from, in the order of preference.
+	Copies []CredentialCopy
+	// Keyring is nil if the Secret is missing or invalid.
+	Keyring *keyring.Keyring
+	// Signers is the data of the Secrets of the cluster CA and of the service account key.
+	Signers map[string]map[string][]byte
+	// OtherNamespaces are further namespaces that are labeled as the tenant's.
+	OtherNamespaces []string
+	// Endpoint and APIHosts are nil until the API servers have their address.
+	Endpoint *v1alpha1.Endpoint
+	APIHosts []string
+	// Further are the certificates of optional parts.
+	Further []Request
+}
+
 // credentials lists all that the tenant needs, authorities first. Certificates for the API servers need their address.
-func credentials(o Observed) []Request {
-	t := o.Tenant
+func credentials(in credentialInput) []Request {
+	t := in.Tenant
 	all := []Request{
 		authority(t, CA), authority(t, FrontProxyCA), authority(t, EtcdClientCA), authority(t, EtcdPeerCA),
 		{Name: ServiceAccount, Kind: SigningKey},
@@ -100,23 +124,18 @@ func credentials(o Observed) []Request {
 		beside(client(t, scalerIdentity, CA, "cluster-scaler", monitoringGroup)),
 		beside(client(t, v1alpha1.ProbesSecret, CA, v1alpha1.ProbesUser)),
 	}
-	if expectsKeyring(o) {
+	if expectsKeyring(in) {
 		all = slices.Insert(all, 0, beside(Request{Name: v1alpha1.KeyringSecret, Kind: Keyring}))
 	}
-	if e := endpoint(o); e != nil {
+	if e := in.Endpoint; e != nil {
 		admin := client(t, Admin, CA, AdminUser, AdminGroup)
 		admin.Server = fmt.Sprintf("%s:%d", e.Host, e.Port)
 		all = append(all, admin)
 	}
-	if o.Address != "" {
-		all = append(all, server(t, apiServerServing, CA, apiHosts(o)))
+	if in.APIHosts != nil {
+		all = append(all, server(t, apiServerServing, CA, in.APIHosts))
 	}
-	return append(all, featureCredentials(o)...)
-}
-
-// Requests are the credentials of a tenant whose Secrets are there or will be, whatever is known of its address yet.
-func Requests(t *v1alpha1.TenantCluster) []Request {
-	return credentials(Observed{Tenant: t, Address: "0.0.0.0", NodePort: 1})
+	return append(all, in.Further...)
 }
 
 func authority(t *v1alpha1.TenantCluster, name string) Request {
@@ -147,7 +166,7 @@ func beside(r Request) Request {
 func etcdHosts(t *v1alpha1.TenantCluster) []string {
 	hosts := []string{"localhost", "127.0.0.1"}
 	for i := range int32(etcdnames.MaxMembers) {
-		hosts = append(hosts, memberHost(t, i))
+		hosts = append(hosts, etcdnames.ForTenant(Namespace(t)).Host(i))
 	}
 	for _, dedicated := range t.Status.DedicatedEtcds {
 		hosts = append(hosts, "*."+serviceHost(t, dedicated.Name))
@@ -157,11 +176,11 @@ func etcdHosts(t *v1alpha1.TenantCluster) []string {
 
 // toIssue are the requests whose credential is missing, cannot be used, was made for something else or ends soon. What a
 // new CA signed is reissued with it. Certificates are left alone while their CA is lost, invalid or being restored.
-func toIssue(o Observed) []Request {
+func toIssue(in credentialInput) []Request {
 	generated := map[string]bool{}
 	var all []Request
-	for _, r := range credentials(o) {
-		if r.Why, r.Renewal = whyIssue(o, r); r.Why == "" && generated[r.Signer] {
+	for _, r := range credentials(in) {
+		if r.Why, r.Renewal = whyIssue(in, r); r.Why == "" && generated[r.Signer] {
 			r.Why = "its CA " + r.Signer + " is new"
 		}
 		r.Renewal = r.Renewal || r.Beside
@@ -169,9 +188,9 @@ func toIssue(o Observed) []Request {
 		switch {
 		case r.Why == "":
 		case r.Kind == Leaf:
-			possible = generated[r.Signer] || canReissue(o, r)
+			possible = generated[r.Signer] || canReissue(in, r)
 		default:
-			r.From, possible = sourceOf(o, r.Name)
+			r.From, possible = sourceOf(in, r.Name)
 			generated[r.Name] = possible && r.From == ""
 		}
 		if possible {
@@ -182,19 +201,19 @@ func toIssue(o Observed) []Request {
 }
 
 // canReissue is false while it is unknown which CAs the certificate has to come from, or to come with.
-func canReissue(o Observed, r Request) bool {
-	return usable(o, r.Signer) && !wrongSigner(o, r.Signer) && !lacksKeyring(o) && !keepsKubeconfig(o, r)
+func canReissue(in credentialInput, r Request) bool {
+	return usable(in, r.Signer) && !wrongSigner(in, r.Signer) && !lacksKeyring(in) && !keepsKubeconfig(in, r)
 }
 
 // keepsKubeconfig protects a kubeconfig that may belong to the tenant's other namespace.
-func keepsKubeconfig(o Observed, r Request) bool {
-	return r.Name == Admin && len(o.OtherNamespaces) > 0 && o.Credentials[Admin].Fault != ""
+func keepsKubeconfig(in credentialInput, r Request) bool {
+	return r.Name == Admin && len(in.OtherNamespaces) > 0 && in.Credentials[Admin].Fault != ""
 }
 
-func whyIssue(o Observed, r Request) (why string, renewal bool) {
-	have, there := o.Credentials[r.Name]
+func whyIssue(in credentialInput, r Request) (why string, renewal bool) {
+	have, there := in.Credentials[r.Name]
 	switch {
-	case have.Fault == OutdatedFault, wrongSigner(o, r.Name) && have.Fault == "":
+	case have.Fault == OutdatedFault, wrongSigner(in, r.Name) && have.Fault == "":
 		return OutdatedFault, true
 	case !there:
 		return "it is missing", false
@@ -205,34 +224,36 @@ func whyIssue(o Observed, r Request) (why string, renewal bool) {
 	case have.Request != r.Key():
 		return "its subject, hosts or validity changed", true
 	}
-	if left := have.NotAfter.Sub(o.Now); left <= renewBefore(o.Tenant, have) {
+	if left := have.NotAfter.Sub(in.Now); left <= renewBefore(in.Tenant, have) {
 		return fmt.Sprintf("it expires in %s", left.Round(time.Second)), true
 	}
 	return "", false
 }
 
-// trusted is whether all authorities and signing keys that the program rests on are known: without them its template would be another one.
-func trusted(o Observed, p program) bool {
-	for _, r := range credentials(o) {
-		if r.Kind != Leaf && o.Credentials[r.Name].Digest == "" {
-			for _, secret := range p.secrets {
-				if signerOf(o, secret) == r.Name {
-					return false
-				}
-			}
-		}
-	}
-	return true
+// trusted reports whether the CAs and signing keys behind the given Secrets are known.
+func trusted(in credentialInput, secrets []string) bool {
+	return !slices.ContainsFunc(signersOf(in, secrets), func(name string) bool {
+		return slices.Contains(AuthorityNames(), name) && in.Credentials[name].Digest == ""
+	})
 }
 
-// signerOf is the authority of a Secret; of an authority or signing key itself.
-func signerOf(o Observed, secret string) string {
-	for _, r := range credentials(o) {
-		if r.Name == secret && r.Kind == Leaf {
-			return r.Signer
+// startupDigests identifies those CAs and keys. A component reads them only at startup, but reloads certificates.
+func startupDigests(in credentialInput, secrets []string) (digests string) {
+	for _, name := range signersOf(in, secrets) {
+		digests += in.Credentials[name].Digest
+	}
+	return digests
+}
+
+// signersOf replaces each certificate among the Secrets by its CA.
+func signersOf(in credentialInput, secrets []string) []string {
+	signers := slices.Clone(secrets)
+	for _, r := range credentials(in) {
+		if i := slices.Index(secrets, r.Name); i >= 0 && r.Kind == Leaf {
+			signers[i] = r.Signer
 		}
 	}
-	return secret
+	return signers
 }
 
 // renewBefore is a third of a certificate's own validity unless the spec says otherwise, so that a shorter one that was forced upon us is
@@ -245,21 +266,21 @@ func renewBefore(t *v1alpha1.TenantCluster, have Credential) time.Duration {
 }
 
 // nextRenewal is how long until the first certificate has to be replaced.
-func nextRenewal(o Observed) time.Duration {
-	wait := o.Tenant.Spec.Certificates.LeafValidity.Duration
-	for _, r := range credentials(o) {
-		if have, ok := o.Credentials[r.Name]; ok && r.Kind == Leaf {
-			wait = min(wait, have.NotAfter.Sub(o.Now)-renewBefore(o.Tenant, have))
+func nextRenewal(in credentialInput) time.Duration {
+	wait := in.Tenant.Spec.Certificates.LeafValidity.Duration
+	for _, r := range credentials(in) {
+		if have, ok := in.Credentials[r.Name]; ok && r.Kind == Leaf {
+			wait = min(wait, have.NotAfter.Sub(in.Now)-renewBefore(in.Tenant, have))
 		}
 	}
 	return max(wait, time.Second)
 }
 
 // certificateStatus is, for each authority, the certificate that ends first.
-func certificateStatus(o Observed) []v1alpha1.CertificateStatus {
+func certificateStatus(in credentialInput) []v1alpha1.CertificateStatus {
 	first := map[string]v1alpha1.CertificateStatus{}
-	for _, r := range credentials(o) {
-		have, ok := o.Credentials[r.Name]
+	for _, r := range credentials(in) {
+		have, ok := in.Credentials[r.Name]
 		if !ok || r.Kind != Leaf || have.NotAfter.IsZero() {
 			continue
 		}

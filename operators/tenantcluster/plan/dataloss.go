@@ -31,12 +31,12 @@ func dataLoss(o Observed) fault {
 	case cause == "":
 		return fault{}
 	case awaitsFirstRestore(t) && knownEtcdIdentity(o) == nil:
-		return fault{v1alpha1.WaitingForRestoreReason,
-			"spec.initialData is Restore, and etcd has no data yet; create an EtcdRestore for EtcdCluster " + etcdClusterName(o)}
+		return stallWith(v1alpha1.WaitingForRestoreReason,
+			"spec.initialData is Restore, and etcd has no data yet; create an EtcdRestore for EtcdCluster "+etcdClusterName(o))
 	}
-	return fault{v1alpha1.DataLostReason, fmt.Sprintf("the tenant has had data, but %s; restore the volumes, or create "+
+	return stallWith(v1alpha1.DataLostReason, fmt.Sprintf("the tenant has had data, but %s; restore the volumes, or create "+
 		"an EtcdRestore with \"metapilot etcd restore %s --namespace %s\"; add --empty to start again without data",
-		cause, etcdClusterName(o), t.Namespace)}
+		cause, etcdClusterName(o), t.Namespace))
 }
 
 // missingData describes an etcd that cannot start for lack of data.
@@ -116,4 +116,12 @@ func recordedEtcdIdentity(t *v1alpha1.TenantCluster) *v1alpha1.EtcdIdentity {
 		return nil
 	}
 	return t.Spec.Identity.Etcd
+}
+
+// initialized reports whether the tenant has, or has had, an etcd cluster that clients may have written to.
+func initialized(o Observed) bool {
+	_, hasClients := o.Deployments[APIServer]
+	// The EtcdCluster may get its identity before the last member has started.
+	hasIdentity := etcdClusterStatus(o).Identity != nil && !o.BootstrapExists
+	return HasHadData(o.Tenant) || hasClients || hasIdentity || formed(o)
 }

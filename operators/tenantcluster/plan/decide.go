@@ -2,61 +2,88 @@ package plan
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
-	apimeta "k8s.io/apimachinery/pkg/api/meta"
-
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/rollout"
 )
 
-// How often a tenant is looked at when nothing happens, in each state.
+// How often a tenant is reconciled when nothing happens, in each state.
 const (
-	probePeriod  = 30 * time.Second // a usable tenant is used again to see that it still is
-	startPeriod  = time.Second      // a tenant that is on its way: its own API tells us nothing until we ask
-	repairPeriod = 5 * time.Second  // a tenant that was usable and is not
+	probePeriod    = 30 * time.Second // it serves
+	startPeriod    = time.Second      // it is starting, and its own API sends no event
+	repairPeriod   = 5 * time.Second  // it has served, and does not now
+	diagnosePeriod = 10 * time.Second // it has no running component to probe
 )
 
-const (
-	// diagnosePeriod is how often a tenant is reconciled that has no running component to probe.
-	diagnosePeriod = 10 * time.Second
-	// slowMemberGrace is how long a running etcd member may be unready before a rollout treats it as broken.
-	slowMemberGrace = 5 * time.Minute
-)
-
-// Decide says what to do for a tenant that Locate has placed in its namespace.
+// Decide returns what to do for a tenant that Locate has placed in its namespace.
 func Decide(o Observed, c Config) Plan {
-	o = withoutChangedCredentials(adjustForFeatures(withEtcdVersion(o, c), c))
-	p := Plan{Namespace: Namespace(o.Tenant), Issue: toIssue(o), Endpoint: endpoint(o), Record: record(o)}
+	o = effective(o, c)
+	o.Credentials = withoutChangedCredentials(credentialsOf(o))
+	keys := credentialsOf(o)
+	p := Plan{Namespace: Namespace(o.Tenant), Issue: toIssue(keys), Endpoint: keys.Endpoint, Record: record(keys, identityOf(o))}
 	if o.Terminating {
 		p.Issue, p.Release = nil, true
-		p.Status = status(o, p, terminatingFault(o))
-		p.Recheck = repairPeriod
+		p.Status, p.Recheck = status(o, p, terminatingFault(o)), repairPeriod
 		return p
 	}
-	p.EtcdCluster, p.Bootstrap, p.EndBootstrap = missingEtcdCluster(o), bootstrap(o), o.BootstrapExists && initialized(o)
-	p.WriteBundle, p.DiscardRestored = initialized(o) && credentialsComplete(o), restoredIsSpent(o)
-	p.CreateNamespace = o.NamespaceMissing
-	var wrong fault
+	p.EtcdCluster, p.Bootstrap, p.EndBootstrap = missingEtcdCluster(o), bootstrap(o), o.BootstrapExists && keys.Initialized
+	if !hasUnmergedKeys(keys, o.Rotation.Copies) { // Otherwise a bundle may have the only copy of a key.
+		p.WriteBundle, p.DiscardRestored = keys.Initialized && credentialsComplete(keys), restoredIsSpent(keys)
+	}
+	p.CreateNamespace, p.RestoreRoles = o.NamespaceMissing, restartForRoles(o)
+	invalid := planWorkloads(o, c, &p)
+	dedicated := planDedicatedEtcds(o, &p)
+	var routes fault
+	p.Workers, routes = planRoutes(exposureOf(o))
+	rules := deliverAPIGatewayRules(o, &p)
+	blocked, split := planOperations(o, c, &p)
+	// The first fault is reported, so causes come before their effects.
+	p.Status = status(o, p, cmp.Or(
+		finalBackupFault(o), credentialsFault(keys), dataLoss(o), namespaceConflict(o), invalid, dedicated, split,
+		firstConfigurationFault(o), routes, rules, blocked, preflightFault(o, p.Preflight), etcdClusterFault(o),
+		blockedLeasesFirst(startFault(o), findingFault(o)), sizesFault(o.Sizing), findingFault(o)))
+	p.Recheck = cmp.Or(hibernatedRecheck(o, p), recheck(o, p))
+	return p
+}
+
+// effective returns the observation with the tenant as it is to run now, which may differ from its spec. Each step
+// copies the tenant, and the comments name what it needs from earlier ones.
+func effective(o Observed, c Config) Observed {
+	o = WithDedicatedEtcds(withEtcdVersion(o, c))
+	o = adjustForSplits(o)       // the set of dedicated etcds
+	o = adjustForEtcdGateways(o) // that set, without those that are being removed
+	o = withPermittedHibernation(o)
+	return withPermittedVersions(o) // the spec before any version is held back
+}
+
+// planWorkloads adds the objects, their replicas and the next restart of the main etcd. It returns what is invalid.
+func planWorkloads(o Observed, c Config, p *Plan) (invalid fault) {
 	check := requiredPreflight(o, c)
-	p.Preflight = pendingPreflight(o, check)
-	p.Objects, wrong = render(o, c, p.Preflight)
-	_, unwanted := featureObjects(o, c)
-	p.Unwanted = slices.Concat(unwanted,
-		unwantedBudgets(o), unwantedPreflights(o, check), unwantedPullSecrets(o, c), backedOffPods(o))
-	if p.Preflight == nil { // no restart into a template that is about to change
+	if p.Preflight = pendingPreflight(o, check); p.Preflight == nil { // no restart into a template that is about to change
 		p.Restart = restart(o)
 	}
-	featureFault := finishFeatures(o, c, &p)
-	protectFromDrains(o, c, &p)
-	p.Status = status(o, p, cmp.Or(
-		finalBackupFault(o), credentialsFault(o), dataLoss(o), namespaceConflict(o), wrong, featureFault,
-		preflightFault(o, p.Preflight), etcdClusterFault(o), blockedLeasesFirst(startFault(o), findingFault(o)), o.Sizing.fault(), findingFault(o)))
-	p.Recheck = cmp.Or(hibernatedRecheck(o, p), featureRecheck(o, p, recheck(o, p)))
-	return p
+	wanted, unwanted := supportingObjects(o, c)
+	p.Objects, invalid = render(o, c, p.Preflight, wanted)
+	p.Unwanted = slices.Concat(unwanted, unwantedBudgets(o), unwantedPreflights(o, check), unwantedPullSecrets(o, c), backedOffPods(o))
+	switch p.Hibernation.planned = true; {
+	case shouldSleep(o):
+		planSleep(o, p)
+	case isWaking(o):
+		planWake(o, p)
+	default:
+		planHeldReplicas(o, p)
+		protectFromDrains(o, c, p)
+	}
+	return invalid
+}
+
+func terminatingFault(o Observed) fault {
+	next := "the tenant will be recreated once it is gone"
+	if initialized(o) {
+		next = "the tenant's data and CAs are deleted with it, and have to be restored from a backup"
+	}
+	return stallWith("NamespaceTerminating", "namespace "+Namespace(o.Tenant)+" is being deleted; "+next)
 }
 
 // blockedLeasesFirst prefers the cause to its effect: a leader that loses its Lease exits.
@@ -67,28 +94,25 @@ func blockedLeasesFirst(start, found fault) fault {
 	return start
 }
 
-func terminatingFault(o Observed) fault {
-	next := "the tenant will be recreated once it is gone"
-	if initialized(o) {
-		next = "the tenant's data and CAs are deleted with it, and have to be restored from a backup"
-	}
-	return fault{"NamespaceTerminating", "namespace " + Namespace(o.Tenant) + " is being deleted; " + next}
-}
-
-// recheck: while nothing of the tenant can be asked, changes in the meta cluster wake the operator. Events, pull secrets
-// and the end of a grace period do not, so a tenant that does not serve is polled as well.
+// recheck polls for what no watch reports: the tenant's own API, events, pull secrets and the end of a grace period.
 func recheck(o Observed, p Plan) time.Duration {
-	wait := nextRenewal(o)
+	waits := []time.Duration{
+		nextRenewal(credentialsOf(o)), rotationRecheck(credentialsOf(o)), apiGatewayRecheck(o), upgradeRecheck(o, p),
+		wakeRecheck(o, p), findingsRecheck(o, p),
+	}
 	if o.Function.Asked || len(o.Function.Members) > 0 {
-		wait = min(wait, askAgain(p.Status))
+		waits = append(waits, nextProbe(p.Status))
 	}
 	if !Serving(p.Status.Conditions) || AwaitsFinalBackup(o.Tenant) {
-		wait = min(wait, diagnosePeriod)
+		waits = append(waits, diagnosePeriod)
 	}
-	return wait
+	if q := o.StartQueue; len(p.Split.records) > 0 || q.Position > 0 && q.Position <= q.Slots {
+		waits = append(waits, startPeriod)
+	}
+	return slices.Min(slices.DeleteFunc(waits, func(d time.Duration) bool { return d == 0 }))
 }
 
-func askAgain(s v1alpha1.TenantClusterStatus) time.Duration {
+func nextProbe(s v1alpha1.TenantClusterStatus) time.Duration {
 	switch {
 	case !s.Initialization.ControlPlaneInitialized:
 		return startPeriod
@@ -97,86 +121,4 @@ func askAgain(s v1alpha1.TenantClusterStatus) time.Duration {
 		return repairPeriod
 	}
 	return probePeriod
-}
-
-// restart replaces outdated etcd pods, one at a time.
-func restart(o Observed) *Restart {
-	step := rollout.Next(members(o))
-	if step.Restart == "" || !MayRestartMember(o.Tenant, o.EtcdCluster, member(o, step.Restart).Broken) {
-		return nil
-	}
-	r := &Restart{Pod: step.Restart, MoveLeader: step.MoveLeader, Reason: "its pod template changed"}
-	for _, pod := range o.Pods {
-		if pod.Name == r.Pod {
-			r.UID = pod.UID
-		}
-	}
-	return r
-}
-
-// members joins what Kubernetes says of etcd's pods with what etcd says of its members.
-func members(o Observed) []rollout.Member {
-	var all []rollout.Member
-	for i := range EtcdReplicas(o) {
-		all = append(all, member(o, EtcdNames(o).PodName(i)))
-	}
-	return all
-}
-
-func member(o Observed, name string) rollout.Member {
-	m := rollout.Member{Name: name, Ending: true} // until its pod is there
-	ready := false
-	for _, pod := range o.Pods {
-		if pod.Name == name {
-			m.Ending, m.Outdated, ready = pod.Terminating, pod.Hash != o.EtcdHash, pod.Ready
-			// A running member that is unready may only be slow, and still counts towards the quorum.
-			m.Broken = !m.Ending && !ready && (!pod.Running || o.Now.Sub(pod.Since) >= slowMemberGrace) || predatesCA(o, pod)
-		}
-	}
-	for _, said := range o.Function.Members {
-		if said.Pod == name {
-			m.Healthy, m.Leader = said.Healthy && ready, said.Leader
-		}
-	}
-	return m
-}
-
-// predatesCA reports whether a member has been ready since before one of etcd's CAs was generated. etcd reads its CAs
-// only at startup, so the member rejects the operator or every restarted peer, and a rollout cannot wait for its health.
-func predatesCA(o Observed, pod Pod) bool {
-	return pod.Ready && !pod.Since.IsZero() &&
-		(pod.Since.Before(o.Credentials[EtcdClientCA].NotBefore) || pod.Since.Before(o.Credentials[EtcdPeerCA].NotBefore))
-}
-
-var (
-	isTrue        = apimeta.IsStatusConditionTrue
-	findCondition = apimeta.FindStatusCondition
-)
-
-// fault is why the tenant cannot become what its spec says until somebody changes something.
-type fault struct{ reason, message string }
-
-// notReady says of the pods of a component that are not ready, why.
-func notReady(o Observed, component string) string {
-	var why []string
-	pods := 0
-	for _, pod := range o.Pods {
-		if pod.Component != component {
-			continue
-		}
-		if pods++; !pod.Ready && !pod.Terminating {
-			why = append(why, strings.TrimSuffix(pod.Name+": "+pod.Why, ": "))
-		}
-	}
-	if f := createFailure(o, component); f.Message != "" {
-		why = append(why, component+" cannot create a pod: "+f.Message)
-	}
-	slices.Sort(why)
-	switch {
-	case len(why) > 0:
-		return strings.Join(why, "; ")
-	case pods == 0:
-		return component + " has no pod yet"
-	}
-	return fmt.Sprintf("%s has %d pod(s) and has not been probed yet", component, pods)
 }

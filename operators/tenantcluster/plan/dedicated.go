@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
 const overridesFlag = "etcd-servers-overrides"
@@ -33,7 +33,7 @@ type ObservedEtcd struct {
 
 	StatefulSet     StatefulSet
 	Hash            string
-	Pods            []etcdpod.Pod
+	Pods            []etcdset.Pod
 	Cluster         *v1alpha1.EtcdCluster
 	BootstrapExists bool
 	Claims          *Claims
@@ -54,29 +54,6 @@ type EtcdSteps struct {
 	Restart      *Restart
 }
 
-func dedicatedEtcdFeature() feature {
-	return feature{
-		adjust: func(o Observed, _ Config) Observed { return WithDedicatedEtcds(o) },
-		flags:  addOverrides, objects: dedicatedBudgets, finish: finishDedicatedEtcds, status: dedicatedStatus,
-	}
-}
-
-func addOverrides(o Observed, component string, f flags) {
-	if component != APIServer {
-		return
-	}
-	var overrides []string
-	for _, view := range dedicatedViews(o) {
-		if isRouted(view) {
-			servers := strings.Join(EtcdNames(view).ClientURLs(etcdServers(view)), ";")
-			overrides = append(overrides, overrideKey(view.DedicatedEtcd.viewed)+"#"+servers)
-		}
-	}
-	if len(overrides) > 0 {
-		f[overridesFlag] = strings.Join(overrides, ",")
-	}
-}
-
 // countOverrideServers returns the number of members to which an API server's arguments route a resource.
 func countOverrideServers(args []string, resource v1alpha1.DedicatedResource) int32 {
 	for _, arg := range args {
@@ -90,7 +67,7 @@ func countOverrideServers(args []string, resource v1alpha1.DedicatedResource) in
 	return 0
 }
 
-func dedicatedBudgets(o Observed, _ Config) (wanted, unwanted []metav1.Object) {
+func dedicatedBudgets(o Observed) (wanted, unwanted []metav1.Object) {
 	for _, view := range dedicatedViews(o) {
 		if pdb := budget(o.Tenant, EtcdNames(view).Name, voters(view)); voters(view) > 1 {
 			wanted = append(wanted, pdb)
@@ -128,7 +105,6 @@ func dedicatedTemplate(o, view Observed, c Config) *corev1.PodTemplateSpec {
 	if main == nil || pods == nil {
 		return nil
 	}
-	pods = renameEtcdTemplate(view, pods)
 	good, deployed := o.Etcd.History.Good, view.Etcd.Spec
 	unproven := good == nil || StartDigest(good.Spec) != StartDigest(main.Spec)
 	if unproven && deployed != nil && readyPods(view, Etcd) > 0 && !startsAlike(deployed.Template.Spec, pods.Spec) {
@@ -142,7 +118,7 @@ func startsAlike(a, b corev1.PodSpec) bool {
 		slices.Equal(a.Containers[0].Args, b.Containers[0].Args)
 }
 
-func finishDedicatedEtcds(o Observed, _ Config, p *Plan) fault {
+func planDedicatedEtcds(o Observed, p *Plan) fault {
 	var lost, other fault
 	for _, view := range dedicatedViews(o) {
 		steps := EtcdSteps{

@@ -86,7 +86,7 @@ func recoveredRecord(o Observed, resource v1alpha1.DedicatedResource) (v1alpha1.
 
 // leftNoTrace reports whether a tenant is rebuilt from nothing but its manifest.
 func leftNoTrace(o Observed) bool {
-	_, restored := restoredCopy(o)
+	_, restored := restoredCopy(credentialInput{Copies: o.Copies})
 	return o.NamespaceMissing && !restored && recordedDigests(o.Tenant)[EtcdClientCA] == ""
 }
 
@@ -157,6 +157,6 @@ func dedicatedSetFault(t *v1alpha1.TenantCluster) fault {
 	if !lacks {
 		return fault{}
 	}
-	return fault{v1alpha1.DedicatedEtcdsFixedReason, fmt.Sprintf("spec.etcd.dedicated is not applied, because a resource "+
-		"cannot move back into the main etcd; include [%s] in it, or remove it", strings.Join(names, ", "))}
+	return stallWith(v1alpha1.DedicatedEtcdsFixedReason, fmt.Sprintf("spec.etcd.dedicated is not applied, because a resource "+
+		"cannot move back into the main etcd; include [%s] in it, or remove it", strings.Join(names, ", ")))
 }

@@ -7,7 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/rollout"
+	"github.com/metapilot/metapilot/internal/disruption"
 )
 
 // dedicatedStatus extends the conditions about etcd to the dedicated ones.
@@ -44,7 +44,7 @@ func dedicatedConditions(view Observed, p Plan, desired []metav1.Condition) (all
 		all = append(all, c)
 	}
 	if dedicatedRollingOut(view, p) && !isTrue(desired, v1alpha1.RollingOutCondition) {
-		all = append(all, conditionTrue(v1alpha1.RollingOutCondition, "RollingOut", "rolling out its members"))
+		all = append(all, conditionTrue(v1alpha1.RollingOutCondition, "RollingOut", "rolling out its members"+etcdWait(view, disruption.Rollout)))
 	}
 	if len(activePods(view, Etcd)) < int(view.Tenant.Spec.Etcd.Members) && isTrue(desired, v1alpha1.SizeAppliedCondition) {
 		all = append(all, sizeApplied(view))
@@ -59,7 +59,7 @@ func blamesEtcd(available metav1.Condition) bool {
 }
 
 func dedicatedRollingOut(view Observed, p Plan) bool {
-	if scaling(view) || slices.ContainsFunc(members(view), func(m rollout.Member) bool { return m.Outdated || m.Ending }) {
+	if scaling(view) || slices.ContainsFunc(members(view), func(m disruption.Member) bool { return m.Outdated || m.Ending }) {
 		return true
 	}
 	return slices.ContainsFunc(p.Objects, func(object metav1.Object) bool {

@@ -3,14 +3,10 @@ package plan
 import (
 	"maps"
 	"slices"
-	"strings"
-
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
-	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
 // EtcdView returns the observation with a dedicated etcd in the place of the main one: its pods have the component Etcd.
@@ -24,7 +20,7 @@ func EtcdView(o Observed, resource v1alpha1.DedicatedResource) Observed {
 	for i, pod := range o.Pods {
 		if pod.Component == component {
 			o.Pods[i].Component = Etcd
-			o.Pods[i].Empty = slices.ContainsFunc(seen.Pods, func(p etcdpod.Pod) bool { return p.Name == pod.Name && p.Empty })
+			o.Pods[i].Empty = slices.ContainsFunc(seen.Pods, func(p etcdset.Pod) bool { return p.Name == pod.Name && p.Empty })
 		}
 	}
 	stored := StoredSizes{}
@@ -88,38 +84,4 @@ func etcdInitialized(o Observed) bool {
 func isRouted(o Observed) bool {
 	resource := o.DedicatedEtcd.viewed
 	return resource == "" || o.Tenant.DedicatedEtcdStatus(resource).Routed
-}
-
-// renameEtcdTemplate turns a template that was rendered for a view into that of its dedicated etcd. The hash stays.
-func renameEtcdTemplate(view Observed, pods *corev1.PodTemplateSpec) *corev1.PodTemplateSpec {
-	names, pods := EtcdNames(view), pods.DeepCopy()
-	maps.Copy(pods.Labels, labels(view.Tenant, names.Name))
-	for _, s := range labelSelectors(&pods.Spec) {
-		if s != nil && s.MatchLabels[v1alpha1.ComponentLabel] == Etcd {
-			s.MatchLabels[v1alpha1.ComponentLabel] = names.Name
-		}
-	}
-	c := &pods.Spec.Containers[0]
-	c.Name = names.Name
-	hosts := strings.NewReplacer(podName+"."+serviceHost(view.Tenant, Etcd), podName+"."+names.ServiceHost())
-	for i, arg := range c.Args {
-		if c.Args[i] = hosts.Replace(arg); strings.HasPrefix(arg, "--initial-cluster-token=") {
-			c.Args[i] = "--initial-cluster-token=" + names.ClusterToken()
-		}
-	}
-	c.EnvFrom = etcdpod.Cluster(names).EnvFrom()
-	return pods
-}
-
-// labelSelectors are those by which a pod is spread.
-func labelSelectors(pod *corev1.PodSpec) (all []*metav1.LabelSelector) {
-	for _, constraint := range pod.TopologySpreadConstraints {
-		all = append(all, constraint.LabelSelector)
-	}
-	if pod.Affinity != nil && pod.Affinity.PodAntiAffinity != nil {
-		for _, term := range pod.Affinity.PodAntiAffinity.PreferredDuringSchedulingIgnoredDuringExecution {
-			all = append(all, term.PodAffinityTerm.LabelSelector)
-		}
-	}
-	return all
 }

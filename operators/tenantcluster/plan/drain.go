@@ -14,7 +14,7 @@ import (
 // protectFromDrains keeps components with a single pod available while a node is drained. It edits the rendered plan,
 // and changes no pod template.
 func protectFromDrains(o Observed, c Config, p *Plan) {
-	if _, deployed := o.Deployments[APIServer]; !deployed || shouldSleep(o) || isWaking(o) {
+	if _, deployed := o.Deployments[APIServer]; !deployed {
 		return
 	}
 	protectAPIServer(o, c, p)
@@ -47,7 +47,7 @@ func scaleAPIServers(o Observed, p *Plan, count int32) {
 			return
 		}
 	}
-	if o.Deployments[APIServer].Replicas != count && trusted(o, programOf(o, APIServer)) { // Its template is held.
+	if o.Deployments[APIServer].Replicas != count && isTrusted(o, APIServer) { // Its template is held.
 		if p.Configuration.Scale == nil {
 			p.Configuration.Scale = map[string]int32{}
 		}

@@ -52,10 +52,6 @@ func EtcdGatewayURL(c etcdnames.Cluster) string {
 	return fmt.Sprintf("https://%s:%d", EtcdGatewayHost(c), clientPort)
 }
 
-func etcdGatewayFeature() feature {
-	return feature{adjust: adjustForEtcdGateways, flags: etcdGatewayFlags, status: etcdGatewayStatus}
-}
-
 func etcdGatewayOf(view Observed) ObservedEtcdGateway {
 	return view.EtcdGateway.Gateways[EtcdNames(view).Name]
 }
@@ -84,24 +80,9 @@ func usesEtcdGateway(view Observed) bool {
 	return len(seen.Pods) > 0 || phase == v1alpha1.EtcdGatewayReady || phase == v1alpha1.EtcdGatewayDegraded
 }
 
-func etcdGatewayFlags(o Observed, component string, f flags) {
-	if component != APIServer {
-		return
-	}
-	if usesEtcdGateway(o) {
-		f["etcd-servers"] = EtcdGatewayURL(EtcdNames(o))
-	}
-	for _, view := range dedicatedViews(o) {
-		if names := EtcdNames(view); f[overridesFlag] != "" && usesEtcdGateway(view) {
-			members := strings.Join(names.ClientURLs(etcdServers(view)), ";")
-			f[overridesFlag] = strings.Replace(f[overridesFlag], members, EtcdGatewayURL(names), 1)
-		}
-	}
-}
-
 // adjustForEtcdGateways makes an API server behind a gateway count as a client of the members that the gateway uses,
 // and makes a CA rotation wait for the gateways.
-func adjustForEtcdGateways(o Observed, _ Config) Observed {
+func adjustForEtcdGateways(o Observed) Observed {
 	if len(o.EtcdGateway.Gateways) == 0 {
 		return o
 	}
@@ -150,7 +131,7 @@ func withOverrideServers(o Observed, gateway, members string) Observed {
 }
 
 // etcdGatewayStatus reports the first gateway that is not ready, or that an API server bypasses.
-func etcdGatewayStatus(o Observed, _ Plan, _ *v1alpha1.TenantClusterStatus, desired []metav1.Condition) []metav1.Condition {
+func etcdGatewayStatus(o Observed, desired []metav1.Condition) []metav1.Condition {
 	const kind = v1alpha1.EtcdGatewayReadyCondition
 	c := metav1.Condition{
 		Type: kind, Status: metav1.ConditionUnknown, Reason: etcdGatewayDisabledReason, Message: "no etcd has a gateway",

@@ -43,7 +43,7 @@ func TestAPIServersSwitchToAndFromTheEtcdGateway(t *testing.T) {
 		w.o.Tenant.Spec.Etcd.Members = 3
 		w.run()
 		w.o.EtcdCluster, w.o.EtcdGateway.Gateways = c.cluster, map[string]ObservedEtcdGateway{Etcd: c.seen}
-		servers := ours(adjustForFeatures(w.o, w.c), APIServer)["etcd-servers"]
+		servers := ours(effective(w.o, w.c), APIServer)["etcd-servers"]
 		if c.uses != (servers == EtcdGatewayURL(EtcdNames(w.o))) || !c.uses && strings.Count(servers, ",") != 2 {
 			t.Errorf("%s: --etcd-servers=%s", name, servers)
 		}
@@ -71,7 +71,7 @@ func TestDedicatedEtcdHasItsOwnGateway(t *testing.T) {
 	}
 	w.o.Configuration.APIServerArgs = []string{"--" + overridesFlag + "=" + want}
 	w.o.EtcdGateway.Gateways = map[string]ObservedEtcdGateway{"etcd-events": {Deployed: true, InTemplate: true}}
-	if n := dedicatedEtcdStatus(EtcdView(adjustForEtcdGateways(w.o, w.c), events.Resource)).MembersInUse; n != 5 {
+	if n := dedicatedEtcdStatus(EtcdView(adjustForEtcdGateways(w.o), events.Resource)).MembersInUse; n != 5 {
 		t.Errorf("%d members are in use, want the gateway's 5", n)
 	}
 }
@@ -83,7 +83,7 @@ func TestRotationWaitsForTheEtcdGateway(t *testing.T) {
 	w.o.EtcdGateway.Gateways = map[string]ObservedEtcdGateway{Etcd: {Deployed: true, CADigest: "new"}}
 	for loaded, waits := range map[string]bool{"": true, "old": true, "new": false} {
 		w.o.EtcdCluster.Status.Gateway.CADigest = loaded
-		if why := awaitedPods(adjustForEtcdGateways(w.o, w.c)); strings.Contains(why, "etcd-gateway") != waits {
+		if why := awaitedPods(rotationsOf(adjustForEtcdGateways(w.o))); strings.Contains(why, "etcd-gateway") != waits {
 			t.Errorf("with the CAs %q: %q", loaded, why)
 		}
 	}

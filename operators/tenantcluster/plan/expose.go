@@ -19,6 +19,14 @@ type ServiceState struct {
 	Addresses []string // of its load balancer
 }
 
+// exposeInput is what decides how clients reach a tenant.
+type exposeInput struct {
+	Tenant   *v1alpha1.TenantCluster
+	Address  string // cluster IP of the API servers' Service; empty before there is one
+	NodePort int32
+	Workers  WorkersState
+}
+
 // ReadService summarizes a Service with one port. A Service without a name does not exist.
 func ReadService(s *corev1.Service) ServiceState {
 	state := ServiceState{Exists: s.Name != ""}
@@ -104,19 +112,19 @@ func nodePort(t *v1alpha1.TenantCluster) int32 {
 }
 
 // endpoint is where clients reach the tenant, once it is known.
-func endpoint(o Observed) *v1alpha1.Endpoint {
-	t := o.Tenant
+func endpoint(in exposeInput) *v1alpha1.Endpoint {
+	t := in.Tenant
 	switch {
 	case t.Spec.ControlPlaneEndpoint != nil:
 		return t.Spec.ControlPlaneEndpoint
-	case o.Address == "":
+	case in.Address == "":
 		return nil
 	case UsesRoute(t):
 		return &v1alpha1.Endpoint{Host: t.Spec.Expose.Hostname, Port: routePort(t)}
 	case t.Spec.Expose.Type == v1alpha1.ExposeLoadBalancer:
-		return endpointAt(cmp.Or(t.Spec.Expose.Hostname, o.Workers.API.firstAddress()), apiPort)
+		return endpointAt(cmp.Or(t.Spec.Expose.Hostname, in.Workers.API.firstAddress()), apiPort)
 	case t.Spec.Expose.Type == v1alpha1.ExposeNodePort:
-		return endpointAt(t.Spec.Expose.Hostname, o.NodePort)
+		return endpointAt(t.Spec.Expose.Hostname, in.NodePort)
 	}
 	return ServiceEndpoint(t)
 }
@@ -130,10 +138,10 @@ func endpointAt(host string, port int32) *v1alpha1.Endpoint {
 }
 
 // apiHosts are all names under which the API servers are reached: from inside the tenant, from the meta cluster, from outside.
-func apiHosts(o Observed) []string {
-	t := o.Tenant
+func apiHosts(in exposeInput) []string {
+	t := in.Tenant
 	hosts := []string{
-		"localhost", "127.0.0.1", o.Address, APIServer, APIServer + "." + Namespace(t), serviceHost(t, APIServer),
+		"localhost", "127.0.0.1", in.Address, APIServer, APIServer + "." + Namespace(t), serviceHost(t, APIServer),
 		"kubernetes", "kubernetes.default", "kubernetes.default.svc", "kubernetes.default.svc." + t.Spec.Network.ClusterDomain,
 	}
 	for _, cidr := range t.Spec.Network.ServiceCIDRs {
@@ -146,7 +154,7 @@ func apiHosts(o Observed) []string {
 	}
 	if e := t.Spec.ControlPlaneEndpoint; e != nil {
 		hosts = append(hosts, e.Host)
-	} else if e := endpoint(o); e != nil {
+	} else if e := endpoint(in); e != nil {
 		hosts = append(hosts, e.Host)
 	}
 	if address := t.Spec.Expose.AdvertiseAddress; address != "" {

@@ -71,21 +71,21 @@ func route(t *v1alpha1.TenantCluster, service, host, portName string, port int64
 	return r
 }
 
-// planRoutes adds the routes to the plan, or stalls the tenant if the meta cluster cannot have them.
-func planRoutes(o Observed, _ Config, p *Plan) fault {
-	t := o.Tenant
+// planRoutes returns the routes, or a fault if the meta cluster cannot have them.
+func planRoutes(in exposeInput) (steps WorkersSteps, _ fault) {
+	t := in.Tenant
 	switch {
-	case !UsesRoute(t), o.Workers.RoutesMayRecover:
-		return fault{}
-	case o.Workers.RoutesUnavailable != "":
-		return fault{routesUnavailableReason, o.Workers.RoutesUnavailable}
+	case !UsesRoute(t), in.Workers.RoutesMayRecover:
+		return steps, fault{}
+	case in.Workers.RoutesUnavailable != "":
+		return steps, stallWith(routesUnavailableReason, in.Workers.RoutesUnavailable)
 	case HasTunnel(t) && tunnelHostname(t) == t.Spec.Expose.Hostname:
-		return fault{"InvalidTunnelHostname",
-			"spec.expose.route.tunnelHostname equals spec.expose.hostname; give the tunnel a name of its own"}
+		return steps, stallWith("InvalidTunnelHostname",
+			"spec.expose.route.tunnelHostname equals spec.expose.hostname; give the tunnel a name of its own")
 	}
-	p.Workers.Routes = routes(t)
-	if _, exists := o.Workers.Routes[TunnelService]; exists && !HasTunnel(t) {
-		p.Workers.UnwantedRoutes = []Route{{Meta: meta(t, TunnelService, "")}}
+	if _, exists := in.Workers.Routes[TunnelService]; exists && !HasTunnel(t) {
+		steps.UnwantedRoutes = []Route{{Meta: meta(t, TunnelService, "")}}
 	}
-	return fault{}
+	steps.Routes = routes(t)
+	return steps, fault{}
 }

@@ -13,15 +13,15 @@ import (
 const routesUnavailableReason = "RouteAPIUnavailable"
 
 // withExposed adds the Exposed condition. While the tenant has no endpoint, it is also the reason for Ready=False.
-func withExposed(o Observed, p Plan, desired []metav1.Condition) []metav1.Condition {
-	if UsesRoute(o.Tenant) {
-		return append(desired, routesExposed(o))
+func withExposed(in exposeInput, desired []metav1.Condition) []metav1.Condition {
+	if UsesRoute(in.Tenant) {
+		return append(desired, routesExposed(in))
 	}
-	if o.Tenant.Spec.Expose.Type != v1alpha1.ExposeLoadBalancer {
+	if in.Tenant.Spec.Expose.Type != v1alpha1.ExposeLoadBalancer {
 		return desired
 	}
-	exposed := loadBalancersExposed(o)
-	if p.Endpoint == nil && !isTrue(desired, v1alpha1.StalledCondition) {
+	exposed := loadBalancersExposed(in)
+	if endpoint(in) == nil && !isTrue(desired, v1alpha1.StalledCondition) {
 		for i, c := range desired {
 			if c.Type == v1alpha1.ReadyCondition || c.Type == v1alpha1.ReconcilingCondition {
 				desired[i].Reason, desired[i].Message = exposed.Reason, exposed.Message
@@ -31,8 +31,8 @@ func withExposed(o Observed, p Plan, desired []metav1.Condition) []metav1.Condit
 	return append(desired, exposed)
 }
 
-func loadBalancersExposed(o Observed) metav1.Condition {
-	t, api := o.Tenant, o.Workers.API
+func loadBalancersExposed(in exposeInput) metav1.Condition {
+	t, api := in.Tenant, in.Workers.API
 	pending := func(service string) metav1.Condition {
 		return conditionFalse(v1alpha1.ExposedCondition, "LoadBalancerPending", fmt.Sprintf(
 			"Service %s/%s has no load balancer address yet; if this lasts, check its events and spec.expose.loadBalancer",
@@ -45,7 +45,7 @@ func loadBalancersExposed(o Observed) metav1.Condition {
 		return conditionFalse(v1alpha1.ExposedCondition, "AddressChanged", fmt.Sprintf(
 			"the load balancer has address %s, but kubeconfigs refer to %s; request that address with "+
 				"spec.expose.loadBalancer.annotations", api.firstAddress(), t.Spec.ControlPlaneEndpoint.Host))
-	case HasTunnel(t) && len(o.Workers.Tunnel.Addresses) == 0:
+	case HasTunnel(t) && len(in.Workers.Tunnel.Addresses) == 0:
 		return pending(TunnelService)
 	}
 	return conditionTrue(v1alpha1.ExposedCondition, "LoadBalancerReady", "the load balancer has address "+api.firstAddress())
@@ -62,13 +62,13 @@ func addressChanged(t *v1alpha1.TenantCluster, api ServiceState) bool {
 	return err == nil && !slices.Contains(api.Addresses, e.Host)
 }
 
-func routesExposed(o Observed) metav1.Condition {
-	if why := o.Workers.RoutesUnavailable; why != "" {
+func routesExposed(in exposeInput) metav1.Condition {
+	if why := in.Workers.RoutesUnavailable; why != "" {
 		return conditionFalse(v1alpha1.ExposedCondition, routesUnavailableReason, why)
 	}
-	for _, r := range routes(o.Tenant) {
+	for _, r := range routes(in.Tenant) {
 		name := fmt.Sprintf("route %s/%s", r.Meta.Namespace, r.Meta.Name)
-		switch state := o.Workers.Routes[r.Meta.Name]; {
+		switch state := in.Workers.Routes[r.Meta.Name]; {
 		case state.Rejected != "":
 			return conditionFalse(v1alpha1.ExposedCondition, "RouteRejected", name+" was rejected: "+state.Rejected)
 		case !state.Accepted:

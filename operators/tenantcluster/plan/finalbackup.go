@@ -22,9 +22,18 @@ func AwaitsFinalBackup(t *v1alpha1.TenantCluster) bool {
 // FinalBackupRequest is the value of the reconcile request annotation that asks an EtcdBackup for the last snapshot.
 func FinalBackupRequest(t *v1alpha1.TenantCluster) string { return "deletion-of-" + string(t.UID) }
 
-// ActiveBackups selects the EtcdBackups of all of a tenant's etcds that take snapshots.
+// servingClusterNames are the EtcdClusters that have the tenant's data, the main one first.
+func servingClusterNames(t *v1alpha1.TenantCluster) []string {
+	all := []string{t.ServingEtcdCluster("")}
+	for _, resource := range dedicatedResourcesOf(t) {
+		all = append(all, t.ServingEtcdCluster(resource))
+	}
+	return all
+}
+
+// ActiveBackups selects the EtcdBackups that take snapshots of a tenant's data.
 func ActiveBackups(t *v1alpha1.TenantCluster, all []v1alpha1.EtcdBackup) []v1alpha1.EtcdBackup {
-	clusters := EtcdClusterNames(t)
+	clusters := servingClusterNames(t)
 	return slices.DeleteFunc(slices.Clone(all), func(b v1alpha1.EtcdBackup) bool {
 		return !slices.Contains(clusters, b.Spec.ClusterRef.Name) || b.Spec.Suspend || !b.DeletionTimestamp.IsZero()
 	})
@@ -42,7 +51,7 @@ func FinalBackupStored(t *v1alpha1.TenantCluster, active []v1alpha1.EtcdBackup) 
 // keyBackups selects the EtcdBackups from which a rebuild gets the tenant's keys.
 func keyBackups(t *v1alpha1.TenantCluster, active []v1alpha1.EtcdBackup) []v1alpha1.EtcdBackup {
 	return slices.DeleteFunc(slices.Clone(active), func(b v1alpha1.EtcdBackup) bool {
-		return b.Spec.ClusterRef.Name != t.Name || b.Spec.Storage.EncryptionSecretRef == nil
+		return b.Spec.ClusterRef.Name != t.ServingEtcdCluster("") || b.Spec.Storage.EncryptionSecretRef == nil
 	})
 }
 
@@ -53,7 +62,7 @@ func storedFinalSnapshot(t *v1alpha1.TenantCluster, b v1alpha1.EtcdBackup) bool 
 
 // clusterWithoutBackup names the first of the tenant's EtcdClusters to which no active EtcdBackup refers.
 func clusterWithoutBackup(t *v1alpha1.TenantCluster, active []v1alpha1.EtcdBackup) string {
-	for _, name := range EtcdClusterNames(t) {
+	for _, name := range servingClusterNames(t) {
 		if !slices.ContainsFunc(active, func(b v1alpha1.EtcdBackup) bool { return b.Spec.ClusterRef.Name == name }) {
 			return name
 		}
@@ -68,9 +77,9 @@ func finalBackupFault(o Observed) fault {
 		return fault{}
 	}
 	blocked := func(cause, remedy string) fault {
-		return fault{v1alpha1.FinalBackupFailedReason, fmt.Sprintf(
+		return stallWith(v1alpha1.FinalBackupFailedReason, fmt.Sprintf(
 			"the deletion is blocked, because spec.deletionPolicy is BackupAndDelete and %s; %s, or set "+
-				"spec.deletionPolicy to Retain or Delete", cause, remedy)}
+				"spec.deletionPolicy to Retain or Delete", cause, remedy))
 	}
 	if len(o.Backups) == 0 {
 		return blocked("the tenant has no EtcdBackup that is not suspended", "create or resume one")
@@ -80,7 +89,7 @@ func finalBackupFault(o Observed) fault {
 	}
 	if mayHaveEncryptedData(t) && len(keyBackups(t, o.Backups)) == 0 {
 		return blocked("no EtcdBackup stores the keys with which the tenant's Secrets are encrypted",
-			"set spec.storage.encryptionSecretRef on an EtcdBackup of EtcdCluster "+t.Name)
+			"set spec.storage.encryptionSecretRef on an EtcdBackup of EtcdCluster "+t.ServingEtcdCluster(""))
 	}
 	if name, cause := failedFinalBackup(o); name != "" {
 		return blocked("EtcdBackup "+name+" has not stored the final snapshot"+cause, "repair that EtcdBackup")

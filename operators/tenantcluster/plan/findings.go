@@ -19,26 +19,16 @@ const (
 	webhookGrace = 90 * time.Second
 	// rolesRetry is when the API servers restart again for permissions that their last restart did not restore.
 	rolesRetry = time.Hour
-	// requestAnnotation is Flux's, for a reconcile on request.
-	requestAnnotation = "reconcile.fluxcd.io/requestedAt"
 )
 
 // usableConditions make a tenant that serves not Ready while they are false. They block none of its operations.
 var usableConditions = []string{v1alpha1.PermissionsIntactCondition, v1alpha1.PodsAdmittedCondition}
 
-func findingsFeature() feature {
-	return feature{
-		finish: func(o Observed, _ Config, p *Plan) fault {
-			p.RestoreRoles = restartForRoles(o)
-			return fault{}
-		},
-		recheck: func(o Observed, p Plan) time.Duration {
-			if o.Function.Findings.Pending || slices.ContainsFunc(usableConditions, func(t string) bool { return isFalse(p.Status.Conditions, t) }) {
-				return repairPeriod
-			}
-			return 0
-		},
+func findingsRecheck(o Observed, p Plan) time.Duration {
+	if o.Function.Findings.Pending || slices.ContainsFunc(usableConditions, func(t string) bool { return isFalse(p.Status.Conditions, t) }) {
+		return repairPeriod
 	}
+	return 0
 }
 
 func isFalse(conditions []metav1.Condition, conditionType string) bool {
@@ -143,7 +133,7 @@ func lacksPermissions(o Observed) bool {
 }
 
 func restartCause(o Observed) string {
-	return keyring.Digest(fmt.Append(nil, deniedComponents(o), o.Tenant.Annotations[requestAnnotation]))
+	return keyring.Digest(fmt.Append(nil, deniedComponents(o), o.Tenant.Annotations[requestedAtAnnotation]))
 }
 
 func restartedInVain(o Observed) bool {
@@ -162,15 +152,15 @@ func findingFault(o Observed) fault {
 	switch {
 	case shouldSleep(o):
 	case lacksPermissions(o) && restartedInVain(o):
-		return fault{v1alpha1.PermissionsLostReason, "new API servers have not restored the default permissions of " +
-			strings.Join(deniedComponents(o), ", ") + "; in the tenant, remove the annotation " +
-			"rbac.authorization.kubernetes.io/autoupdate=false from their roles and bindings, and exempt those from admission " +
-			"policies; then set the TenantCluster's annotation " + requestAnnotation + " to retry"}
+		return stallWith(v1alpha1.PermissionsLostReason, "new API servers have not restored the default permissions of "+
+			strings.Join(deniedComponents(o), ", ")+"; in the tenant, remove the annotation "+
+			"rbac.authorization.kubernetes.io/autoupdate=false from their roles and bindings, and exempt those from admission "+
+			"policies; then set the TenantCluster's annotation "+requestedAtAnnotation+" to retry")
 	case found.LeasesBlocked != "" && cmp.Or(o.Function.Controller, o.Function.Scheduler) != "" &&
 		lasts(v1alpha1.ControlPlaneComponentsHealthyCondition):
-		return fault{v1alpha1.LeasesBlockedReason, describeBlockedLeases(o)}
+		return stallWith(v1alpha1.LeasesBlockedReason, describeBlockedLeases(o))
 	case lasts(v1alpha1.PodsAdmittedCondition) && isFalse(findingConditions(o), v1alpha1.PodsAdmittedCondition):
-		return fault{v1alpha1.WebhookFailingReason, findCondition(findingConditions(o), v1alpha1.PodsAdmittedCondition).Message}
+		return stallWith(v1alpha1.WebhookFailingReason, findCondition(findingConditions(o), v1alpha1.PodsAdmittedCondition).Message)
 	}
 	return fault{}
 }

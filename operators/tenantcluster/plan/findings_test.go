@@ -44,7 +44,7 @@ func TestWarningsLeaveATenantReady(t *testing.T) {
 	warnings := []string{"CanaryAdmitted", "RetiredCAsRemoved", "IssuersReachable", "EtcdFeaturesHealthy"}
 	p := w.expect(t, time.Hour, "Ready")
 	for _, c := range warnings {
-		if !isFalse(p.Status.Conditions, c) || awaitedHealth(w.o) != "" {
+		if !isFalse(p.Status.Conditions, c) || !isTrue(p.Status.Conditions, v1alpha1.AvailableCondition) {
 			t.Errorf("%s is not false, or rotations wait", c)
 		}
 	}
@@ -98,7 +98,7 @@ func TestAPIServersRestartOnceForLostPermissions(t *testing.T) {
 	restarts(time.Minute, "Reconciling PermissionsLost", false) // The finding predates the new pods.
 	found.Started = w.o.Now
 	restarts(time.Second, "Stalled PermissionsLost", false)
-	w.o.Tenant.Annotations = map[string]string{requestAnnotation: "1"}
+	w.o.Tenant.Annotations = map[string]string{requestedAtAnnotation: "1"}
 	restarts(time.Second, "Reconciling PermissionsLost", true)
 	found.Started, found.Denied = w.o.Now.Add(time.Minute), nil
 	restarts(time.Minute, "Ready", false)

@@ -5,18 +5,18 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
 // tunable are flags that Metapilot sets and users may set otherwise; the rest of what it sets holds a tenant together.
 var tunable = map[string][]string{
-	Etcd:              append(sortedKeys(etcdPresetS()), "tls-min-version"),
+	Etcd:              sortedKeys(etcdset.TunableFlags()),
 	APIServer:         sortedKeys(apiServerPresetS()),
 	ControllerManager: append(sortedKeys(controllerPresetS()), "endpoint-updates-batch-period", "endpointslice-updates-batch-period"),
 	Scheduler:         {"kube-api-qps", "kube-api-burst", "profiling"},
 }
 
-// dangerous are flags that no tenant survives. etcdpod has those of etcd.
+// dangerous are flags that no tenant survives. etcdset has those of etcd.
 var dangerous = map[string]map[string]string{
 	APIServer: {
 		"etcd-prefix":            "hides all existing data",
@@ -26,43 +26,42 @@ var dangerous = map[string]map[string]string{
 	Scheduler: {"write-config-to": "makes kube-scheduler exit"},
 }
 
-// checkArgs says what is wrong with the first extra flag that the component would not start with; empty if nothing is.
-func checkArgs(o Observed, component string) string {
-	p, user := programOf(o, component), userFlags(o.Tenant, component)
-	if len(user) == 0 && SupportedVersion(p.version) {
+// checkFlags returns what is wrong with the first of the user's flags that the component would not start with.
+func checkFlags(in componentConfig, own flags) string {
+	user := userFlags(in.Tenant, in.Name)
+	if len(user) == 0 && SupportedVersion(in.Version) {
 		return ""
 	}
-	types, err := knownTable(component, p.version)
+	types, err := knownTable(in.Name, in.Version)
 	if err != nil {
 		return err.Error()
 	}
 	wrong := ""
 	for _, name := range sortedKeys(user) {
-		wrong = cmp.Or(wrong, checkArg(o, p, name, types), checkValues(o, p, name, types[name], user[name]))
+		wrong = cmp.Or(wrong, checkArg(in, own, name, types), checkValues(in, name, types[name], user[name]))
 	}
-	if component == ControllerManager {
-		wrong = cmp.Or(wrong, checkNodeMasks(parsedCIDRs(o.Tenant.Spec.Network.PodCIDRs), user))
+	if in.Name == ControllerManager {
+		wrong = cmp.Or(wrong, checkNodeMasks(parsedCIDRs(in.Tenant.Spec.Network.PodCIDRs), user))
 	}
 	if wrong == "" {
 		return ""
 	}
-	return fmt.Sprintf("spec.%s.extraArgs: %s", field[component], wrong)
+	return fmt.Sprintf("spec.%s.extraArgs: %s", field[in.Name], wrong)
 }
 
-func checkArg(o Observed, p program, name string, types map[string]string) string {
-	component := p.component
+func checkArg(in componentConfig, own flags, name string, types map[string]string) string {
 	if _, exists := types[name]; !exists {
-		return fmt.Sprintf("%s %s has no flag --%s%s", component, p.version, name, didYouMean(name, sortedKeys(types)))
+		return fmt.Sprintf("%s %s has no flag --%s%s", in.Name, in.Version, name, didYouMean(name, sortedKeys(types)))
 	}
-	why := dangerous[component][name]
-	if component == Etcd {
-		why = etcdpod.ForbiddenFlag(name)
+	why := dangerous[in.Name][name]
+	if in.Name == Etcd {
+		why = etcdset.ForbiddenFlag(name)
 	}
 	if why != "" {
 		return fmt.Sprintf("--%s is not allowed because it %s; remove it", name, why)
 	}
-	if _, set := ours(o, component)[name]; set && !slices.Contains(slices.Concat(tunable[component], mergedFlags), name) {
-		return fmt.Sprintf("--%s of %s is managed by Metapilot and cannot be overridden; remove it", name, component)
+	if _, set := own[name]; set && !slices.Contains(slices.Concat(tunable[in.Name], mergedFlags), name) {
+		return fmt.Sprintf("--%s of %s is managed by Metapilot and cannot be overridden; remove it", name, in.Name)
 	}
 	return ""
 }

@@ -92,7 +92,7 @@ func checkGateSyntax(value string) string {
 }
 
 // checkValues returns what is wrong with the values of a flag; empty if nothing is known to be.
-func checkValues(o Observed, p program, name, flagType string, values []string) string {
+func checkValues(in componentConfig, name, flagType string, values []string) string {
 	if len(values) > 1 && !slices.Contains(listTypes, flagType) {
 		return fmt.Sprintf("--%s takes one value, and is set %d times by extraArgs or by a field of the spec; keep one",
 			name, len(values))
@@ -101,30 +101,30 @@ func checkValues(o Observed, p program, name, flagType string, values []string) 
 		if expected := expectedValue(flagType, value); expected != "" {
 			return fmt.Sprintf("--%s has the invalid value %.80q; use %s", name, value, expected)
 		}
-		if rule := valueRules[name]; rule != nil && !runsUnchanged(o, p.component, name, value) {
+		if rule := valueRules[name]; rule != nil && !runsUnchanged(in, name, value) {
 			if why := rule(value); why != "" {
 				return fmt.Sprintf("--%s cannot be %.80q: %s", name, value, why)
 			}
 		}
 	}
-	return checkNames(o, p, name, splitEntries(values...))
+	return checkNames(in, name, splitEntries(values...))
 }
 
 // checkNames looks up feature gates and admission plugins. An image of the user's may have further ones.
-func checkNames(o Observed, p program, flag string, entries []string) string {
+func checkNames(in componentConfig, flag string, entries []string) string {
 	kind := map[string]string{featureGatesFlag: "gate", enablePluginsFlag: "plugin", disablePluginsFlag: "plugin"}[flag]
-	if kind == "" || p.component == Etcd || imageOverride(o.Tenant, p.component) != "" {
+	if kind == "" || in.Name == Etcd || imageOverride(in.Tenant, in.Name) != "" {
 		return ""
 	}
-	names := knownNames(minorSeries(p.version), kind)
+	names := knownNames(minorSeries(in.Version), kind)
 	for _, entry := range entries {
 		name, _ := splitGate(entry)
-		if !slices.Contains(names, name) && !mayBeBackported(p.version, kind, name) {
+		if !slices.Contains(names, name) && !mayBeBackported(in.Version, kind, name) {
 			hint := "check its documentation, or remove it"
 			if near := nearestName(name, names); near != "" {
 				hint = "did you mean " + near + "?"
 			}
-			return fmt.Sprintf("--%s: %s %s has no %s %.80q; %s", flag, p.component, p.version, kind, name, hint)
+			return fmt.Sprintf("--%s: %s %s has no %s %.80q; %s", flag, in.Name, in.Version, kind, name, hint)
 		}
 	}
 	return ""

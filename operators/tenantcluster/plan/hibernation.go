@@ -2,10 +2,6 @@ package plan
 
 import (
 	"slices"
-
-	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // HibernationSteps are the actions of the hibernation feature.
@@ -17,10 +13,6 @@ type HibernationSteps struct {
 	Scale map[string]int32
 
 	planned bool // false if the tenant's workloads were not observed
-}
-
-func hibernationFeature() feature {
-	return feature{finish: finishHibernation, status: hibernationStatus, recheck: wakeRecheck}
 }
 
 // shouldSleep lets a new tenant serve once first, so that it has its data and its kubeconfig.
@@ -41,29 +33,17 @@ func heldForHibernation(o Observed, component string) bool {
 		deployed = o.Etcd.Spec != nil
 	}
 	// An API server without the keys of restored data would run, but never become ready.
-	needsKeys := component == APIServer && encryptionOf(o).Restored
+	needsKeys := component == APIServer && encryptionOf(credentialsOf(o)).Restored
 	return deployed && (shouldSleep(o) || isWaking(o) && !needsKeys && len(problems(o, component)) == 0)
 }
 
-func finishHibernation(o Observed, _ Config, p *Plan) fault {
-	p.Hibernation.planned = true
-	switch {
-	case shouldSleep(o):
-		planSleep(o, p)
-	case isWaking(o):
-		planWake(o, p)
-	}
-	return fault{}
+// staysStopped reports whether a Deployment must not be applied, which would start it.
+func staysStopped(o Observed, component string) bool {
+	return component != Etcd && (shouldSleep(o) || isWaking(o) && o.Deployments[component].Replicas == 0 && !canStart(o, component))
 }
 
 // planSleep stops the controller manager first, so that it never sees nodes that cannot reach their API server.
 func planSleep(o Observed, p *Plan) {
-	p.Restart = nil
-	for i := range p.DedicatedEtcd.Clusters {
-		p.DedicatedEtcd.Clusters[i].Restart = nil
-	}
-	cancelPreflight(o, p)
-	withoutDeployments(p, Components[1:]...)
 	if revertRollouts(o, p) {
 		return
 	}
@@ -72,19 +52,6 @@ func planSleep(o Observed, p *Plan) {
 	if isStopped(o, ControllerManager) && isStopped(o, Scheduler) {
 		p.Hibernation.scale(o, APIServer, 0)
 		p.Hibernation.ReleaseLeases = o.Deployments[APIServer].Replicas > 0 && o.Deployments[APIServer].Ready > 0
-	}
-	if !shouldStopEtcd(o) {
-		return
-	}
-	for _, object := range p.Objects {
-		switch w := object.(type) {
-		case *appsv1.Deployment: // such as a gateway before etcd
-			w.Spec.Replicas = new(int32)
-		case *appsv1.StatefulSet:
-			if slices.ContainsFunc(allEtcds(o), func(e Observed) bool { return EtcdNames(e).Name == w.Name && mayStop(e) }) {
-				w.Spec.Replicas = new(int32)
-			}
-		}
 	}
 }
 
@@ -103,14 +70,9 @@ func revertRollouts(o Observed, p *Plan) (reverting bool) {
 
 // planWake starts each Deployment when a new tenant would get it. Nothing holds etcd back.
 func planWake(o Observed, p *Plan) {
-	if heldForHibernation(o, Etcd) {
-		cancelPreflight(o, p)
-	}
 	for _, component := range Components[1:] {
-		if o.Deployments[component].Replicas > 0 || canStart(o, component) {
+		if !staysStopped(o, component) {
 			p.Hibernation.scale(o, component, replicas(o.Tenant, component))
-		} else {
-			withoutDeployments(p, component)
 		}
 	}
 }
@@ -123,23 +85,6 @@ func (s *HibernationSteps) scale(o Observed, component string, replicas int32) {
 		s.Scale = map[string]int32{}
 	}
 	s.Scale[component] = replicas
-}
-
-func withoutDeployments(p *Plan, components ...string) {
-	p.Objects = slices.DeleteFunc(p.Objects, func(object metav1.Object) bool {
-		_, isDeployment := object.(*appsv1.Deployment)
-		return isDeployment && slices.Contains(components, object.GetName())
-	})
-}
-
-func cancelPreflight(o Observed, p *Plan) {
-	if p.Preflight == nil {
-		return
-	}
-	if pod, exists := observedPreflight(o, p.Preflight.Pod.Name); exists && !pod.Terminating {
-		p.Unwanted = append(p.Unwanted, &corev1.Pod{TypeMeta: typeMeta("v1", "Pod"), ObjectMeta: meta(o.Tenant, pod.Name, "")})
-	}
-	p.Preflight = nil
 }
 
 // isStopped reports whether a Deployment has no pods left, not even terminating ones, and will get none.

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -25,6 +26,8 @@ func hibernationStatus(o Observed, p Plan, s *v1alpha1.TenantClusterStatus, desi
 		return sleepStatus(o, s, desired)
 	case isWaking(o):
 		return wakeStatus(o, s, desired)
+	case o.hibernationWait != "" && !isTrue(desired, v1alpha1.StalledCondition):
+		return reconciling(desired, "HibernationWaiting", "the hibernation is "+o.hibernationWait)
 	}
 	return desired
 }
@@ -53,7 +56,7 @@ func sleepStatus(o Observed, s *v1alpha1.TenantClusterStatus, desired []metav1.C
 	} {
 		*findCondition(desired, c.Type) = c
 	}
-	if o.Sizing.refusal().reason == "" {
+	if sizeRefusal(o.Sizing).reason == "" {
 		*findCondition(desired, v1alpha1.SizeAppliedCondition) = conditionTrue(v1alpha1.SizeAppliedCondition, reason,
 			"pods get the desired size when the tenant wakes")
 	}
@@ -64,6 +67,12 @@ func sleepStatus(o Observed, s *v1alpha1.TenantClusterStatus, desired []metav1.C
 		return append(withoutSummary(desired), conditionTrue(v1alpha1.ReadyCondition, reason, message))
 	}
 	return inProgress(desired, reason, message)
+}
+
+// reconciling replaces that condition, and leaves Ready as it is.
+func reconciling(desired []metav1.Condition, reason, message string) []metav1.Condition {
+	apimeta.RemoveStatusCondition(&desired, v1alpha1.ReconcilingCondition)
+	return append(desired, conditionTrue(v1alpha1.ReconcilingCondition, reason, message))
 }
 
 func inProgress(desired []metav1.Condition, reason, message string) []metav1.Condition {
@@ -88,6 +97,9 @@ func pendingStop(o Observed) string {
 		if pods := remainingPods(e, Etcd); len(pods) > 0 || deployedEtcdReplicas(e) > 0 {
 			return stopping(EtcdNames(e).Name, pods)
 		}
+	}
+	if name := runningTarget(o); name != "" {
+		return stopping("EtcdCluster "+name, nil)
 	}
 	return ""
 }
@@ -131,7 +143,7 @@ func hibernatedRecheck(o Observed, p Plan) time.Duration {
 	if h := p.Status.Hibernation; h == nil || h.Phase != v1alpha1.PhaseHibernated || o.StartQueue.Position > 0 {
 		return 0
 	}
-	return min(nextRenewal(o), hibernatedPeriod)
+	return min(nextRenewal(credentialsOf(o)), hibernatedPeriod)
 }
 
 // wakeRecheck probes a waking tenant as often as a new one, and goes on at once when it has woken.

@@ -53,17 +53,17 @@ func AuthorityNames() []string {
 
 // protectedNames are the Secrets that the identity records, and that are never replaced silently. The keyring comes
 // first, because it explains changes of the others.
-func protectedNames(o Observed) []string {
-	if expectsKeyring(o) {
+func protectedNames(in credentialInput) []string {
+	if expectsKeyring(in) {
 		return append([]string{v1alpha1.KeyringSecret}, AuthorityNames()...)
 	}
 	return AuthorityNames()
 }
 
 // matchesIdentity reports whether a CA or key with this digest is the recorded one, or has replaced it in a rotation.
-func matchesIdentity(o Observed, name, digest string) bool {
-	recorded := recordedDigests(o.Tenant)[name]
-	return digest == recorded || rotationOf(o, name).Replaces(recorded, digest)
+func matchesIdentity(in credentialInput, name, digest string) bool {
+	recorded := recordedDigests(in.Tenant)[name]
+	return digest == recorded || rotationOf(in, name).Replaces(recorded, digest)
 }
 
 // HasHadData reports whether the TenantCluster itself shows that the tenant must never start empty.
@@ -71,14 +71,6 @@ func HasHadData(t *v1alpha1.TenantCluster) bool {
 	return t.Spec.Identity != nil || t.Status.Identity != nil || t.Status.Etcd.Identity != nil ||
 		t.Status.Initialization.ControlPlaneInitialized || t.Spec.InitialData == v1alpha1.InitialDataRestore ||
 		Namespace(t) != derivedNamespace(t)
-}
-
-// initialized reports whether the tenant has, or has had, an etcd cluster that clients may have written to.
-func initialized(o Observed) bool {
-	_, hasClients := o.Deployments[APIServer]
-	// The EtcdCluster may get its identity before the last member has started.
-	hasIdentity := etcdClusterStatus(o).Identity != nil && !o.BootstrapExists
-	return HasHadData(o.Tenant) || hasClients || hasIdentity || formed(o)
 }
 
 // awaitsFirstRestore reports whether the tenant was created to be restored, and has not served yet.
@@ -109,48 +101,48 @@ func toRegenerate(t *v1alpha1.TenantCluster) []string {
 
 // withoutChangedCredentials marks the CAs and keys that contradict the identity as invalid, so that nothing is signed
 // or rolled out with them.
-func withoutChangedCredentials(o Observed) Observed {
-	recorded, allowed := recordedDigests(o.Tenant), toRegenerate(o.Tenant)
-	o.Credentials = maps.Clone(o.Credentials)
-	for _, name := range protectedNames(o) {
-		changed := usable(o, name) && recorded[name] != "" && !matchesIdentity(o, name, o.Credentials[name].Digest)
+func withoutChangedCredentials(in credentialInput) map[string]Credential {
+	recorded, allowed := recordedDigests(in.Tenant), toRegenerate(in.Tenant)
+	in.Credentials = maps.Clone(in.Credentials)
+	for _, name := range protectedNames(in) {
+		changed := usable(in, name) && recorded[name] != "" && !matchesIdentity(in, name, in.Credentials[name].Digest)
 		if changed && !slices.Contains(allowed, name) {
-			o.Credentials[name] = Credential{Fault: changedFault}
+			in.Credentials[name] = Credential{Fault: changedFault}
 		}
 	}
-	return o
+	return in.Credentials
 }
 
-func usable(o Observed, name string) bool {
-	c, exists := o.Credentials[name]
+func usable(in credentialInput, name string) bool {
+	c, exists := in.Credentials[name]
 	return exists && c.Fault == ""
 }
 
-func credentialsComplete(o Observed) bool {
-	return !slices.ContainsFunc(protectedNames(o), func(name string) bool { return !usable(o, name) })
+func credentialsComplete(in credentialInput) bool {
+	return !slices.ContainsFunc(protectedNames(in), func(name string) bool { return !usable(in, name) })
 }
 
-// identity is the tenant's identity; nil before it is initialized.
-func identity(o Observed) *v1alpha1.TenantIdentity {
-	if !initialized(o) {
+// identity is the tenant's identity without that of its etcd; nil before it is initialized.
+func identity(in credentialInput) *v1alpha1.TenantIdentity {
+	if !in.Initialized {
 		return nil
 	}
-	digests := recordedDigests(o.Tenant)
-	for _, name := range protectedNames(o) {
-		if usable(o, name) {
-			digests[name] = o.Credentials[name].Digest
+	digests := recordedDigests(in.Tenant)
+	for _, name := range protectedNames(in) {
+		if usable(in, name) {
+			digests[name] = in.Credentials[name].Digest
 		}
 	}
-	current := &v1alpha1.TenantIdentity{Namespace: Namespace(o.Tenant), Credentials: digests, Etcd: etcdIdentityInSpec(o)}
-	for _, dedicated := range o.Tenant.Status.DedicatedEtcds { // The dedicatedEtcd feature has brought them up to date.
+	current := &v1alpha1.TenantIdentity{Namespace: Namespace(in.Tenant), Credentials: digests}
+	for _, dedicated := range in.Tenant.Status.DedicatedEtcds {
 		current.DedicatedEtcds = append(current.DedicatedEtcds, dedicated.DedicatedEtcd)
 	}
 	return current
 }
 
 // record returns nil if the spec has the current identity.
-func record(o Observed) *Record {
-	t, current := o.Tenant, identity(o)
+func record(in credentialInput, current *v1alpha1.TenantIdentity) *Record {
+	t := in.Tenant
 	if current == nil {
 		return nil
 	}
@@ -167,79 +159,79 @@ func record(o Observed) *Record {
 
 // sourceOf returns the copy from which a missing CA or signing key is restored, or "" if it is generated. It returns
 // false if neither is possible.
-func sourceOf(o Observed, name string) (source string, possible bool) {
-	if rotationOf(o, name).Overlaps() {
+func sourceOf(in credentialInput, name string) (source string, possible bool) {
+	if rotationOf(in, name).Overlaps() {
 		return SourceKeyring, true
 	}
-	if slices.Contains(toRegenerate(o.Tenant), name) {
+	if slices.Contains(toRegenerate(in.Tenant), name) {
 		return "", true
 	}
-	recorded := recordedDigests(o.Tenant)[name]
-	for _, c := range o.Copies {
+	recorded := recordedDigests(in.Tenant)[name]
+	for _, c := range in.Copies {
 		digest := c.Digests[name]
-		if digest != "" && (matchesIdentity(o, name, digest) || recorded == "" && c.Namespace == Namespace(o.Tenant)) {
+		if digest != "" && (matchesIdentity(in, name, digest) || recorded == "" && c.Namespace == Namespace(in.Tenant)) {
 			return c.Source, true
 		}
 	}
-	return "", !initialized(o) || name == v1alpha1.KeyringSecret && recorded == ""
+	return "", !in.Initialized || name == v1alpha1.KeyringSecret && recorded == ""
 }
 
 // lostCredentials lists the missing CAs and keys that can be neither restored nor generated.
-func lostCredentials(o Observed) []string {
-	return slices.DeleteFunc(protectedNames(o), func(name string) bool {
-		_, exists := o.Credentials[name]
-		_, possible := sourceOf(o, name)
+func lostCredentials(in credentialInput) []string {
+	return slices.DeleteFunc(protectedNames(in), func(name string) bool {
+		_, exists := in.Credentials[name]
+		_, possible := sourceOf(in, name)
 		return exists || possible
 	})
 }
 
-func restoredCopy(o Observed) (CredentialCopy, bool) {
-	if i := slices.IndexFunc(o.Copies, func(c CredentialCopy) bool { return c.Source == SourceRestored }); i >= 0 {
-		return o.Copies[i], true
+func restoredCopy(in credentialInput) (CredentialCopy, bool) {
+	if i := slices.IndexFunc(in.Copies, func(c CredentialCopy) bool { return c.Source == SourceRestored }); i >= 0 {
+		return in.Copies[i], true
 	}
 	return CredentialCopy{}, false
 }
 
 // restoredIsSpent reports whether restored credentials exist, and nothing will need them after this plan.
-func restoredIsSpent(o Observed) bool {
-	_, exists := restoredCopy(o)
-	return exists && credentialsFault(o) == fault{}
+func restoredIsSpent(in credentialInput) bool {
+	_, exists := restoredCopy(in)
+	return exists && credentialsFault(in) == fault{}
 }
 
 // credentialsFault explains a CA or signing key that is lost, changed or invalid. Only a user can decide to give up
 // everything that depends on it.
-func credentialsFault(o Observed) fault {
-	t := o.Tenant
-	if lost := lostCredentials(o); len(lost) > 0 {
-		if restored, exists := restoredCopy(o); exists {
+func credentialsFault(in credentialInput) fault {
+	t := in.Tenant
+	if lost := lostCredentials(in); len(lost) > 0 {
+		if restored, exists := restoredCopy(in); exists {
 			return rejectedFault(t, cmp.Or(restored.Fault, "they do not have this tenant's "+strings.Join(lost, ", ")))
 		}
-		return fault{v1alpha1.CredentialsLostReason, fmt.Sprintf(
+		return stallWith(v1alpha1.CredentialsLostReason, fmt.Sprintf(
 			"namespace %s lacks the Secrets %s, and an initialized tenant gets no new CAs or keys by itself; restore "+
 				"the Secrets, or create an EtcdRestore from an encrypted backup with spec.backup.credentialsOnly; or %s",
-			Namespace(t), strings.Join(lost, ", "), regenerateRemedy(t, lost))}
+			Namespace(t), strings.Join(lost, ", "), regenerateRemedy(t, lost)))
 	}
-	for _, name := range protectedNames(o) {
-		switch why := o.Credentials[name].Fault; why {
+	for _, name := range protectedNames(in) {
+		switch why := in.Credentials[name].Fault; why {
 		case "":
 		case changedFault:
-			return fault{v1alpha1.CredentialsChangedReason, fmt.Sprintf(
+			return stallWith(v1alpha1.CredentialsChangedReason, fmt.Sprintf(
 				"Secret %s in %s has changed: %s; delete it to have the recorded one restored from its copy or a backup, "+
 					"or accept it with the annotation %s=%s on the TenantCluster",
-				name, Namespace(t), why, v1alpha1.RegenerateCredentialsAnnotation, name)}
+				name, Namespace(t), why, v1alpha1.RegenerateCredentialsAnnotation, name))
 		default:
-			return fault{"AuthorityBroken", fmt.Sprintf(
+			return stallWith("AuthorityBroken", fmt.Sprintf(
 				"Secret %s in %s is invalid (%s); delete it to have it restored from its copy or a backup",
-				name, Namespace(t), why)}
+				name, Namespace(t), why))
 		}
 	}
 	return fault{}
 }
 
 func rejectedFault(t *v1alpha1.TenantCluster, why string) fault {
-	return fault{v1alpha1.RestoredCredentialsRejectedReason, fmt.Sprintf(
+	return stallWith(v1alpha1.RestoredCredentialsRejectedReason, fmt.Sprintf(
 		"the credentials in Secret %s are rejected: %s; delete the Secret and restore from this tenant's own backup",
-		v1alpha1.RestoredCredentialsSecret(t.Name), why)}
+		v1alpha1.RestoredCredentialsSecret(t.Name), why))
 }
 
 func regenerateRemedy(t *v1alpha1.TenantCluster, names []string) string {

@@ -222,14 +222,14 @@ func TestLocate(t *testing.T) {
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			tc := tenant()
+			tc := testTenant()
 			if test.change != nil {
 				test.change(tc)
 			}
 			l := Locate(tc, test.evidence, test.state)
 			got := "new " + l.Namespace
 			if l.Stalled() {
-				got = l.stall.reason
+				got = stallOf(l).reason
 			} else if l.Identity != nil {
 				got = "adopt " + l.Namespace
 			}

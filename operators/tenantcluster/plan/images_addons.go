@@ -11,8 +11,7 @@ import (
 
 // Names of the images that run on workers, besides TunnelAgent.
 const (
-	CoreDNS   = "coredns"
-	KubeProxy = "kube-proxy"
+	CoreDNS = "coredns"
 )
 
 // addonImages are the paths and default versions in registry.k8s.io. CoreDNS is what kubeadm 1.36.3 installs.

@@ -52,6 +52,9 @@ type Location struct {
 // Stalled reports whether the tenant cannot be placed. Its plan then comes from Unplaced instead of Decide.
 func (l Location) Stalled() bool { return l.stall.reason != "" }
 
+// stallOf returns why a tenant cannot be placed.
+func stallOf(l Location) fault { return l.stall }
+
 var namespaceSuffix = regexp.MustCompile(fmt.Sprintf(`^[0-9a-f]{%d}$`, uidInName))
 
 // IsNamespaceName reports whether a tenant with this name can have a namespace of the given name.
@@ -129,9 +132,9 @@ func Locate(t *v1alpha1.TenantCluster, e Evidence, state NamespaceState) Locatio
 	case state == NamespaceForeign || !IsNamespaceName(t, name):
 		return Location{stall: notOwnedFault(t, e, name)}
 	case knownNamespace(t, e) == "" && len(e.Namespaces) > 1:
-		return Location{stall: fault{v1alpha1.NamespaceConflictReason, fmt.Sprintf(
+		return Location{stall: stallWith(v1alpha1.NamespaceConflictReason, fmt.Sprintf(
 			"namespaces %s are all labeled as this tenant's; set spec.identity.namespace to the one with its data",
-			strings.Join(slices.Sorted(slices.Values(e.Namespaces)), ", "))}}
+			strings.Join(slices.Sorted(slices.Values(e.Namespaces)), ", ")))}
 	case state == NamespaceMissing && !existedBefore(t, e):
 		return Location{Namespace: name}
 	case state == NamespaceMissing && !hasCredentialsSource(t, e):
@@ -173,8 +176,8 @@ func notOwnedFault(t *v1alpha1.TenantCluster, e Evidence, name string) fault {
 	if !IsNamespaceName(t, name) {
 		remedy = "a tenant can be adopted only under its original name"
 	}
-	return fault{v1alpha1.NamespaceNotOwnedReason,
-		fmt.Sprintf("namespace %s does not belong to this TenantCluster; %s; %s", name, remedy, startOverRemedy(t))}
+	return stallWith(v1alpha1.NamespaceNotOwnedReason,
+		fmt.Sprintf("namespace %s does not belong to this TenantCluster; %s; %s", name, remedy, startOverRemedy(t)))
 }
 
 func lostNamespaceFault(t *v1alpha1.TenantCluster, e Evidence) fault {
@@ -183,13 +186,13 @@ func lostNamespaceFault(t *v1alpha1.TenantCluster, e Evidence) fault {
 	case e.Restored != nil:
 		return rejectedFault(t, e.Restored.Fault)
 	case awaitsFirstRestore(t):
-		return fault{v1alpha1.WaitingForRestoreReason,
-			"spec.initialData is Restore; create an EtcdRestore for EtcdCluster " + t.Name + "; " + withoutCredentials}
+		return stallWith(v1alpha1.WaitingForRestoreReason,
+			"spec.initialData is Restore; create an EtcdRestore for EtcdCluster "+t.Name+"; "+withoutCredentials)
 	}
-	return fault{v1alpha1.NamespaceLostReason, fmt.Sprintf(
+	return stallWith(v1alpha1.NamespaceLostReason, fmt.Sprintf(
 		"the tenant has existed before, but its namespace %s is missing; restore the namespace, or create an "+
 			"EtcdRestore for EtcdCluster %s; %s; %s",
-		cmp.Or(knownNamespace(t, e), "tc-"+t.Name+"-*"), t.Name, withoutCredentials, startOverRemedy(t))}
+		cmp.Or(knownNamespace(t, e), "tc-"+t.Name+"-*"), t.Name, withoutCredentials, startOverRemedy(t)))
 }
 
 func startOverRemedy(t *v1alpha1.TenantCluster) string {
@@ -201,7 +204,7 @@ func startOverRemedy(t *v1alpha1.TenantCluster) string {
 // refers to. Only Now, Tenant, EtcdCluster and Backups have to be observed.
 func Unplaced(o Observed, l Location) Plan {
 	p := Plan{EtcdCluster: missingEtcdCluster(o), Recheck: diagnosePeriod}
-	p.Status = status(o, p, cmp.Or(finalBackupFault(o), l.stall))
+	p.Status = status(o, p, cmp.Or(finalBackupFault(o), stallOf(l)))
 	p.Status.Namespace, p.Status.Identity = l.Namespace, o.Tenant.Status.Identity
 	return p
 }
@@ -212,8 +215,8 @@ func namespaceConflict(o Observed) fault {
 	if len(o.OtherNamespaces) == 0 {
 		return fault{}
 	}
-	return fault{v1alpha1.NamespaceConflictReason, fmt.Sprintf(
+	return stallWith(v1alpha1.NamespaceConflictReason, fmt.Sprintf(
 		"the tenant runs in namespace %s, but %s is also labeled as its own and may hold its data; delete that one or "+
 			"remove its label %s; to adopt it instead, delete this TenantCluster with its namespace and create it again",
-		Namespace(o.Tenant), strings.Join(slices.Sorted(slices.Values(o.OtherNamespaces)), ", "), v1alpha1.TenantLabel)}
+		Namespace(o.Tenant), strings.Join(slices.Sorted(slices.Values(o.OtherNamespaces)), ", "), v1alpha1.TenantLabel))
 }

@@ -2,7 +2,6 @@ package plan
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 )
 
 // claimSettle is how long after the newest of too few claims a stopped etcd waits for the others. A restore creates them
@@ -41,12 +41,16 @@ func ownsEtcdCluster(o Observed) bool {
 	return c != nil && c.Spec.Tenant != nil && c.Spec.Tenant.Resource == o.DedicatedEtcd.viewed
 }
 
+func ownEtcdCluster(o Observed) *v1alpha1.EtcdCluster {
+	if ownsEtcdCluster(o) {
+		return o.EtcdCluster
+	}
+	return nil
+}
+
 // etcdClusterStatus is empty unless the tenant has its EtcdCluster.
 func etcdClusterStatus(o Observed) v1alpha1.EtcdClusterStatus {
-	if ownsEtcdCluster(o) {
-		return o.EtcdCluster.Status
-	}
-	return v1alpha1.EtcdClusterStatus{}
+	return cmp.Or(ownEtcdCluster(o), &v1alpha1.EtcdCluster{}).Status
 }
 
 func restoreLock(o Observed) *v1alpha1.EtcdLock { return servingStatus(o).Lock }
@@ -54,12 +58,12 @@ func restoreLock(o Observed) *v1alpha1.EtcdLock { return servingStatus(o).Lock }
 // etcdClusterFault passes on why the tenant's EtcdCluster is stalled.
 func etcdClusterFault(o Observed) fault {
 	if c := o.EtcdCluster; c != nil && c.Spec.Tenant == nil {
-		return fault{v1alpha1.EtcdClusterConflictReason, "EtcdCluster " + c.Name + " is a managed or imported one, so " +
-			"the tenant's etcd is neither repaired nor backed up; recreate that EtcdCluster under another name"}
+		return stallWith(v1alpha1.EtcdClusterConflictReason, "EtcdCluster "+c.Name+" is a managed or imported one, so "+
+			"the tenant's etcd is neither repaired nor backed up; recreate that EtcdCluster under another name")
 	}
 	if c := o.EtcdCluster; c != nil && !ownsEtcdCluster(o) {
-		return fault{v1alpha1.EtcdClusterConflictReason, "EtcdCluster " + c.Name + " belongs to TenantCluster " +
-			c.TenantName() + ", so this etcd is neither repaired nor backed up; recreate one tenant under another name"}
+		return stallWith(v1alpha1.EtcdClusterConflictReason, "EtcdCluster "+c.Name+" belongs to TenantCluster "+
+			c.TenantName()+", so this etcd is neither repaired nor backed up; recreate one tenant under another name")
 	}
 	stalled := findCondition(etcdClusterStatus(o).Conditions, v1alpha1.StalledCondition)
 	if stalled == nil || stalled.Status != metav1.ConditionTrue {
@@ -68,7 +72,7 @@ func etcdClusterFault(o Observed) fault {
 	if stalled.Reason == v1alpha1.DataLostReason && movedTo(o) != "" {
 		return unusedEtcdLost(o)
 	}
-	return fault{stalled.Reason, "EtcdCluster " + etcdClusterName(o) + ": " + stalled.Message}
+	return stallWith(stalled.Reason, "EtcdCluster "+etcdClusterName(o)+": "+stalled.Message)
 }
 
 // EtcdReplicas is the number of pods that etcd's StatefulSet needs now. The membership controller sets the pace.
@@ -125,22 +129,6 @@ func scaling(o Observed) bool {
 	return EtcdReplicas(o) != members || etcdServers(o) != members
 }
 
-// MayRestartMember reports whether an etcd pod may be deleted without getting in the way of the membership controller
-// or a restore. A broken member serves nobody, and may need a new pod to finish joining. The cluster may be nil.
-func MayRestartMember(t *v1alpha1.TenantCluster, c *v1alpha1.EtcdCluster, broken bool) bool {
-	var status v1alpha1.EtcdClusterStatus
-	if c != nil && c.Spec.Tenant != nil {
-		status = c.Status
-	}
-	if status.Lock != nil || broken {
-		return status.Lock == nil
-	}
-	if status.Replicas != nil && *status.Replicas != t.Spec.Etcd.Members {
-		return false
-	}
-	return status.Disruption == "" && !slices.ContainsFunc(status.Members, func(m v1alpha1.EtcdMember) bool { return m.Role == learnerRole })
-}
-
 // etcdServers is the number of members that API servers should connect to. They leave members before those are removed,
 // and get new ones in one rollout, once all of them vote.
 func etcdServers(o Observed) int32 {
@@ -177,4 +165,13 @@ func CountEtcdServers(spec corev1.PodSpec) int32 {
 		}
 	}
 	return 0
+}
+
+// MemberURLs are the client URLs of all etcd members, by pod.
+func MemberURLs(t *v1alpha1.TenantCluster) map[string]string {
+	names, urls := etcdnames.ForTenant(Namespace(t)), map[string]string{}
+	for i := range t.Spec.Etcd.Members {
+		urls[names.PodName(i)] = names.ClientURL(i)
+	}
+	return urls
 }

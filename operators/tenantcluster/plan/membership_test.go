@@ -10,7 +10,7 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
 func (w *world) deploy(set *appsv1.StatefulSet) {
@@ -18,14 +18,14 @@ func (w *world) deploy(set *appsv1.StatefulSet) {
 	w.o.EtcdHash = pods.Annotations[HashAnnotation]
 	w.o.Etcd = StatefulSet{
 		Version: pods.Annotations[VersionAnnotation], StartDigest: StartDigest(pods.Spec),
-		Spec: &set.Spec, History: etcdpod.ReadHistory(set.Annotations),
+		Spec: &set.Spec, History: etcdset.ReadHistory(set.Annotations),
 	}
 }
 
 func (w *world) syncEtcdPods() {
 	w.o.EtcdPods = nil
 	for _, p := range activePods(w.o, Etcd) {
-		w.o.EtcdPods = append(w.o.EtcdPods, etcdpod.Pod{
+		w.o.EtcdPods = append(w.o.EtcdPods, etcdset.Pod{
 			Name: p.Name, Hash: p.Hash, Ready: p.Ready, Running: p.Running, Since: p.Since, Problem: p.Why, Failing: p.Restarts >= 2,
 		})
 	}
@@ -37,7 +37,7 @@ func (w *world) setMembers(replicas, voting int32) {
 	status.Replicas, status.Members, w.o.Function.Members = &replicas, nil, nil
 	var pods []Pod
 	for i := range replicas {
-		name, role := memberPod(i), "Follower"
+		name, role := fmt.Sprint("etcd-", i), "Follower"
 		if i >= voting {
 			role = "Learner"
 		}
@@ -121,7 +121,7 @@ func TestAllMembersRestartAfterTheirCAIsRegenerated(t *testing.T) {
 		w.step()
 		for i := range 3 {
 			r := w.step().Restart
-			if r == nil || r.Pod != memberPod(int32(i)) {
+			if r == nil || r.Pod != fmt.Sprint("etcd-", int32(i)) {
 				t.Fatalf("new %s: restart %d is %+v", ca, i, r)
 			}
 			// A restarted member cannot rejoin those with the old CA.

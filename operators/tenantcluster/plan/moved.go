@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -24,6 +25,36 @@ func movedTo(o Observed) string {
 	return o.EtcdCluster.RoutedTo("")
 }
 
+// servedBy is movedTo for the status. A recreated EtcdCluster has no routes yet, while its gateway still has them.
+func servedBy(o Observed) string {
+	if etcdClusterStatus(o).Gateway == nil && etcdGatewayOf(o).Deployed {
+		return o.Tenant.Status.Etcd.ServedBy
+	}
+	return movedTo(o)
+}
+
+// hasQuorum reports whether clients can use an etcd, or the target that serves in its place.
+func hasQuorum(o Observed) bool {
+	if movedTo(o) == "" {
+		return readyPods(o, Etcd) >= quorum(o)
+	}
+	s := servingStatus(o)
+	healthy := slices.DeleteFunc(slices.Clone(s.Members), func(m v1alpha1.EtcdMember) bool { return !m.Healthy })
+	return !s.Hibernated && len(healthy) > len(s.Members)/2
+}
+
+// runningTarget names a standalone target that has not stopped for the tenant's hibernation.
+func runningTarget(o Observed) string {
+	for _, name := range sortedKeys(o.Split.Targets) {
+		target := o.Split.Targets[name]
+		serves := slices.ContainsFunc(target.Status.Members, func(m v1alpha1.EtcdMember) bool { return m.Healthy })
+		if target.Spec.Managed != nil && (!target.Status.Hibernated || serves) {
+			return name
+		}
+	}
+	return ""
+}
+
 // servingStatus is the status of the EtcdCluster that has the data.
 func servingStatus(o Observed) v1alpha1.EtcdClusterStatus {
 	name := movedTo(o)
@@ -40,20 +71,20 @@ func servingStatus(o Observed) v1alpha1.EtcdClusterStatus {
 func targetFault(o Observed) fault {
 	name := movedTo(o)
 	if o.Split.Targets[name] == nil {
-		return fault{targetMissingReason, fmt.Sprintf("the tenant's data was migrated to EtcdCluster %s, which does not "+
-			"exist; create it again, and restore it if its volumes are gone", name)}
+		return stallWith(targetMissingReason, fmt.Sprintf("the tenant's data was migrated to EtcdCluster %s, which does not "+
+			"exist; create it again, and restore it if its volumes are gone", name))
 	}
 	status := servingStatus(o)
 	stalled := findCondition(status.Conditions, v1alpha1.StalledCondition)
 	if stalled == nil || stalled.Reason != v1alpha1.DataLostReason && isTrue(status.Conditions, v1alpha1.AvailableCondition) {
 		return fault{}
 	}
-	return fault{stalled.Reason, "EtcdCluster " + name + ", which has the tenant's data: " + stalled.Message}
+	return stallWith(stalled.Reason, "EtcdCluster "+name+", which has the tenant's data: "+stalled.Message)
 }
 
 func unusedEtcdLost(o Observed) fault {
-	return fault{unusedEtcdLostReason, fmt.Sprintf("EtcdCluster %[1]s has lost its volumes, but the tenant's data is in %[2]s; "+
-		"start it again with \"metapilot etcd restore %[1]s --namespace %[3]s --empty\"", etcdClusterName(o), movedTo(o), o.Tenant.Namespace)}
+	return stallWith(unusedEtcdLostReason, fmt.Sprintf("EtcdCluster %[1]s has lost its volumes, but the tenant's data is in %[2]s; "+
+		"start it again with \"metapilot etcd restore %[1]s --namespace %[3]s --empty\"", etcdClusterName(o), movedTo(o), o.Tenant.Namespace))
 }
 
 func targetHealthy(o Observed) metav1.Condition {

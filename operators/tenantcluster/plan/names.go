@@ -14,6 +14,8 @@ const (
 	APIServer         = "kube-apiserver"
 	ControllerManager = "kube-controller-manager"
 	Scheduler         = "kube-scheduler"
+	// KubeProxy runs on the workers.
+	KubeProxy = "kube-proxy"
 )
 
 // Components are all components in starting order.
@@ -85,22 +87,6 @@ func ServiceEndpoint(t *v1alpha1.TenantCluster) *v1alpha1.Endpoint {
 	return &v1alpha1.Endpoint{Host: serviceHost(t, APIServer), Port: apiPort}
 }
 
-func memberPod(i int32) string { return fmt.Sprintf("%s-%d", Etcd, i) }
-
-// memberHost is the name of an etcd member, which follows its pod from node to node.
-func memberHost(t *v1alpha1.TenantCluster, i int32) string {
-	return memberPod(i) + "." + serviceHost(t, Etcd)
-}
-
-// MemberURLs are the client URLs of all etcd members, by pod.
-func MemberURLs(t *v1alpha1.TenantCluster) map[string]string {
-	urls := map[string]string{}
-	for i := range t.Spec.Etcd.Members {
-		urls[memberPod(i)] = fmt.Sprintf("https://%s:%d", memberHost(t, i), clientPort)
-	}
-	return urls
-}
-
 // KeepAnnotations keep Argo CD from pruning an object. Its label-based tracking takes every object with the label
 // app.kubernetes.io/instance for part of the Application of that name.
 func KeepAnnotations() map[string]string {
@@ -109,3 +95,6 @@ func KeepAnnotations() map[string]string {
 		"argocd.argoproj.io/compare-options": "IgnoreExtraneous",
 	}
 }
+
+// requestedAtAnnotation requests a reconcile, a retry or a snapshot.
+const requestedAtAnnotation = "reconcile.fluxcd.io/requestedAt"

@@ -28,15 +28,13 @@ func namespace(t *v1alpha1.TenantCluster, c Config) *corev1.Namespace {
 	return ns
 }
 
-func quotaFeature() feature {
-	return feature{objects: func(o Observed, c Config) (wanted, unwanted []metav1.Object) {
-		quota := []metav1.Object{&corev1.ResourceQuota{
-			TypeMeta: typeMeta("v1", "ResourceQuota"), ObjectMeta: meta(o.Tenant, quotaName, ""),
-			Spec: corev1.ResourceQuotaSpec{Hard: c.NamespaceQuota},
-		}}
-		if len(c.NamespaceQuota) == 0 {
-			return nil, quota
-		}
-		return quota, nil
+func quotaObjects(o Observed, c Config) (wanted, unwanted []metav1.Object) {
+	quota := []metav1.Object{&corev1.ResourceQuota{
+		TypeMeta: typeMeta("v1", "ResourceQuota"), ObjectMeta: meta(o.Tenant, quotaName, ""),
+		Spec: corev1.ResourceQuotaSpec{Hard: c.NamespaceQuota},
 	}}
+	if len(c.NamespaceQuota) == 0 {
+		return nil, quota
+	}
+	return quota, nil
 }

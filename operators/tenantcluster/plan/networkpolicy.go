@@ -44,27 +44,29 @@ const (
 	etcdAgentPolicy   = "etcd-agent"
 )
 
-func networkPolicyFeature() feature {
-	return feature{
-		objects: networkPolicyObjects,
-		// No pod is created without the policies that its tenant specifies.
-		hold: func(o Observed, _ Config, component string) (bool, fault) {
-			spec := o.Tenant.Spec.NetworkPolicy
-			wrong := networkPolicyFault(spec)
-			unprotected := spec != nil && deployedHash(o, component) == "" && !slices.Contains(o.NetworkPolicy.Existing, denyPolicy)
-			return wrong != fault{} || unprotected, wrong
-		},
-	}
+// networkPolicyInput is what the policies of a tenant are made from.
+type networkPolicyInput struct {
+	Tenant *v1alpha1.TenantCluster
+	State  NetworkPolicyState
+	// Backends are the clusters to which migrations have connected the tenant's gateways.
+	Backends []v1alpha1.EtcdGatewayBackend
+	// BackendsUnknown is true while a recreated EtcdCluster has no status, although its gateway still routes.
+	BackendsUnknown bool
+}
+
+// awaitsPolicies reports whether no pod may be created yet, because the tenant lacks the policies that it specifies.
+func awaitsPolicies(in networkPolicyInput) bool {
+	return in.Tenant.Spec.NetworkPolicy != nil && !slices.Contains(in.State.Existing, denyPolicy)
 }
 
 // networkPolicyObjects applies the default deny last and deletes it first. Every other policy allows all that its pods
 // need, so no intermediate state drops legitimate traffic.
-func networkPolicyObjects(o Observed, _ Config) (wanted, unwanted []metav1.Object) {
-	spec := o.Tenant.Spec.NetworkPolicy
+func networkPolicyObjects(in networkPolicyInput) (wanted, unwanted []metav1.Object) {
+	spec := in.Tenant.Spec.NetworkPolicy
 	if spec == nil {
 		for _, name := range []string{denyPolicy, APIServer, Etcd, controllersPolicy, etcdGatewayPolicy, etcdAgentPolicy} {
-			if slices.Contains(o.NetworkPolicy.Existing, name) {
-				unwanted = append(unwanted, denyAll(o, name))
+			if slices.Contains(in.State.Existing, name) {
+				unwanted = append(unwanted, denyAll(in, name))
 			}
 		}
 		return nil, unwanted
@@ -73,13 +75,13 @@ func networkPolicyObjects(o Observed, _ Config) (wanted, unwanted []metav1.Objec
 		return nil, nil
 	}
 	return []metav1.Object{
-		apiServerNetworkPolicy(o), etcdNetworkPolicy(o), controllersNetworkPolicy(o), etcdGatewayNetworkPolicy(o),
-		etcdAgentNetworkPolicy(o), denyAll(o, denyPolicy),
+		apiServerNetworkPolicy(in), etcdNetworkPolicy(in), controllersNetworkPolicy(in), etcdGatewayNetworkPolicy(in),
+		etcdAgentNetworkPolicy(in), denyAll(in, denyPolicy),
 	}, nil
 }
 
-func apiServerNetworkPolicy(o Observed) *networkingv1.NetworkPolicy {
-	spec, p := o.Tenant.Spec.NetworkPolicy, allowBasics(o, APIServer, componentPods(APIServer))
+func apiServerNetworkPolicy(in networkPolicyInput) *networkingv1.NetworkPolicy {
+	spec, p := in.Tenant.Spec.NetworkPolicy, allowBasics(in, APIServer, componentPods(APIServer))
 	p.Spec.Ingress = append(p.Spec.Ingress, networkingv1.NetworkPolicyIngressRule{
 		From: userPeers(spec.APISources), Ports: tcpPorts(apiPort, policyGatewayPort, policyTunnelPort),
 	})
@@ -92,47 +94,47 @@ func apiServerNetworkPolicy(o Observed) *networkingv1.NetworkPolicy {
 	return p
 }
 
-func etcdNetworkPolicy(o Observed) *networkingv1.NetworkPolicy {
-	p := allowBasics(o, Etcd, allEtcdPods())
-	allowFrom(p, append(localPeers(componentPods(APIServer), namedPods(etcdGatewayPolicy)), fleetAgents(o)), clientPort)
+func etcdNetworkPolicy(in networkPolicyInput) *networkingv1.NetworkPolicy {
+	p := allowBasics(in, Etcd, allEtcdPods())
+	allowFrom(p, append(localPeers(componentPods(APIServer), namedPods(etcdGatewayPolicy)), fleetAgents(in)), clientPort)
 	allowFrom(p, localPeers(allEtcdPods()), peerPort)
-	allowFrom(p, userPeers(o.Tenant.Spec.NetworkPolicy.MetricsSources), metricsPort)
+	allowFrom(p, userPeers(in.Tenant.Spec.NetworkPolicy.MetricsSources), metricsPort)
 	allowTo(p, localPeers(allEtcdPods()), peerPort)
 	return p
 }
 
-func controllersNetworkPolicy(o Observed) *networkingv1.NetworkPolicy {
-	p := allowBasics(o, controllersPolicy, componentPods(ControllerManager, Scheduler))
-	allowFrom(p, userPeers(o.Tenant.Spec.NetworkPolicy.MetricsSources), controllerPort, schedulerPort)
+func controllersNetworkPolicy(in networkPolicyInput) *networkingv1.NetworkPolicy {
+	p := allowBasics(in, controllersPolicy, componentPods(ControllerManager, Scheduler))
+	allowFrom(p, userPeers(in.Tenant.Spec.NetworkPolicy.MetricsSources), controllerPort, schedulerPort)
 	allowTo(p, localPeers(componentPods(APIServer)), apiPort, policyGatewayPort)
 	return p
 }
 
-func etcdGatewayNetworkPolicy(o Observed) *networkingv1.NetworkPolicy {
-	p := allowBasics(o, etcdGatewayPolicy, namedPods(etcdGatewayPolicy))
+func etcdGatewayNetworkPolicy(in networkPolicyInput) *networkingv1.NetworkPolicy {
+	p := allowBasics(in, etcdGatewayPolicy, namedPods(etcdGatewayPolicy))
 	allowFrom(p, localPeers(componentPods(APIServer)), clientPort)
-	allowFrom(p, userPeers(o.Tenant.Spec.NetworkPolicy.MetricsSources), metricsPort)
+	allowFrom(p, userPeers(in.Tenant.Spec.NetworkPolicy.MetricsSources), metricsPort)
 	allowTo(p, localPeers(allEtcdPods()), clientPort)
 	return p
 }
 
 // etcdAgentNetworkPolicy lets the seed pod of a restore download from the prepare pod.
-func etcdAgentNetworkPolicy(o Observed) *networkingv1.NetworkPolicy {
-	p := allowBasics(o, etcdAgentPolicy, namedPods(etcdAgentPolicy))
-	allowTo(p, []networkingv1.NetworkPolicyPeer{fleetAgents(o)}, policyAgentPort)
+func etcdAgentNetworkPolicy(in networkPolicyInput) *networkingv1.NetworkPolicy {
+	p := allowBasics(in, etcdAgentPolicy, namedPods(etcdAgentPolicy))
+	allowTo(p, []networkingv1.NetworkPolicyPeer{fleetAgents(in)}, policyAgentPort)
 	return p
 }
 
 // fleetAgents are the backup and prepare pods, which run next to the TenantCluster.
-func fleetAgents(o Observed) networkingv1.NetworkPolicyPeer {
+func fleetAgents(in networkPolicyInput) networkingv1.NetworkPolicyPeer {
 	return networkingv1.NetworkPolicyPeer{
-		NamespaceSelector: namespaceNamed(o.Tenant.Namespace), PodSelector: namedPods(etcdAgentPolicy),
+		NamespaceSelector: namespaceNamed(in.Tenant.Namespace), PodSelector: namedPods(etcdAgentPolicy),
 	}
 }
 
-func denyAll(o Observed, name string) *networkingv1.NetworkPolicy {
+func denyAll(in networkPolicyInput, name string) *networkingv1.NetworkPolicy {
 	return &networkingv1.NetworkPolicy{
-		TypeMeta: typeMeta("networking.k8s.io/v1", "NetworkPolicy"), ObjectMeta: meta(o.Tenant, name, ""),
+		TypeMeta: typeMeta("networking.k8s.io/v1", "NetworkPolicy"), ObjectMeta: meta(in.Tenant, name, ""),
 		Spec: networkingv1.NetworkPolicySpec{
 			PolicyTypes: []networkingv1.PolicyType{networkingv1.PolicyTypeIngress, networkingv1.PolicyTypeEgress},
 		},
@@ -140,14 +142,14 @@ func denyAll(o Observed, name string) *networkingv1.NetworkPolicy {
 }
 
 // allowBasics allows DNS, and connections from Metapilot's namespace: reconciles, probes and scrapes.
-func allowBasics(o Observed, name string, pods *metav1.LabelSelector) *networkingv1.NetworkPolicy {
-	p := denyAll(o, name)
+func allowBasics(in networkPolicyInput, name string, pods *metav1.LabelSelector) *networkingv1.NetworkPolicy {
+	p := denyAll(in, name)
 	p.Spec.PodSelector = *pods
-	if system := o.NetworkPolicy.SystemNamespace; system != "" {
+	if system := in.State.SystemNamespace; system != "" {
 		allowFrom(p, []networkingv1.NetworkPolicyPeer{{NamespaceSelector: namespaceNamed(system)}})
 	}
 	servers := []networkingv1.NetworkPolicyPeer{{NamespaceSelector: namespaceNamed(metav1.NamespaceSystem)}}
-	for _, address := range o.NetworkPolicy.Nameservers {
+	for _, address := range in.State.Nameservers {
 		block := &networkingv1.IPBlock{CIDR: netip.PrefixFrom(address, address.BitLen()).String()}
 		servers = append(servers, networkingv1.NetworkPolicyPeer{IPBlock: block})
 	}

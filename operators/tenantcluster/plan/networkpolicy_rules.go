@@ -106,8 +106,8 @@ func networkPolicyFault(spec *v1alpha1.TenantNetworkPolicy) fault {
 	if len(problems) == 0 {
 		return fault{}
 	}
-	return fault{v1alpha1.InvalidNetworkPolicyReason,
-		fmt.Sprintf("%v; NetworkPolicies and pods stay as they are until it is corrected", problems[0])}
+	return stallWith(v1alpha1.InvalidNetworkPolicyReason,
+		fmt.Sprintf("%v; NetworkPolicies and pods stay as they are until it is corrected", problems[0]))
 }
 
 func validatePeer(peer v1alpha1.NetworkPeer, path *fieldpath.Path) fieldpath.ErrorList {

@@ -64,7 +64,7 @@ func TestNetworkPoliciesAllowOnlyTheNeededFlows(t *testing.T) {
 		MetricsSources: []v1alpha1.NetworkPeer{{NamespaceName: "monitoring", PodLabels: map[string]string{"app": "a"}}},
 		Egress:         []v1alpha1.NetworkEgress{{To: v1alpha1.NetworkPeer{CIDR: "192.0.2.7/24"}, Ports: []int32{443}}},
 	}
-	policies, _ := networkPolicyObjects(w.o, w.c)
+	policies, _ := networkPolicyObjects(policiesOf(w.o))
 	home := Namespace(w.o.Tenant)
 	named := func(name string) map[string]string { return map[string]string{"app.kubernetes.io/name": name} }
 	ends := map[string]flowEnd{
@@ -128,7 +128,7 @@ func TestInvalidNetworkPolicyChangesNothing(t *testing.T) {
 		if stalled == nil || !strings.Contains(stalled.Message, "spec.networkPolicy.egress[0].to."+want) {
 			t.Errorf("%v: got Stalled %v, want %q", peer, stalled, want)
 		}
-		if wanted, unwanted := networkPolicyObjects(w.o, w.c); len(wanted)+len(unwanted) > 0 {
+		if wanted, unwanted := networkPolicyObjects(policiesOf(w.o)); len(wanted)+len(unwanted) > 0 {
 			t.Errorf("%v: policies are changed", peer)
 		}
 	}

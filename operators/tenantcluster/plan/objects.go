@@ -15,25 +15,23 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
-
-const dataVolume = "data"
 
 // render lists the objects that have to be there now, in the order of applying: first what others need to be rendered at all. A component
 // whose spec is wrong is left as it is; the first fault is returned.
-func render(o Observed, c Config, pending *Preflight) ([]metav1.Object, fault) {
+func render(o Observed, c Config, pending *Preflight, supporting []metav1.Object) ([]metav1.Object, fault) {
 	t := o.Tenant
 	all := []metav1.Object{namespace(t, c), apiService(t)}
 	for _, e := range allEtcds(o) {
-		all = append(all, etcdService(t, EtcdNames(e).Name))
+		all = append(all, etcdSet(t, EtcdNames(e).Name).Service(true, "client", "peer"))
 	}
 	if o.Address == "" || !o.Sized && !c.SizeInTemplate { // certificates and flags need the one, pods the other
 		return all, fault{}
 	}
 	all = append(all, kubeconfig(t, ControllerManager, controllerIdentity), kubeconfig(t, Scheduler, schedulerIdentity))
 	secrets, first := pullSecretCopies(o, c)
-	wanted, _ := featureObjects(o, c)
-	all = slices.Concat(all, secrets, wanted)
+	all = slices.Concat(all, secrets, supporting)
 	for _, component := range Components {
 		object, wrong := workload(o, c, component, pending)
 		if object != nil {
@@ -47,8 +45,13 @@ func render(o Observed, c Config, pending *Preflight) ([]metav1.Object, fault) {
 
 // heldBack reports whether a component's pod template has to stay as it is for now.
 func heldBack(o Observed, component string, pending *Preflight) bool {
-	return component == Etcd && pending != nil || awaitsAPIServers(o, component) || !trusted(o, programOf(o, component)) ||
-		heldForHibernation(o, component)
+	return component == Etcd && pending != nil || awaitsAPIServers(o, component) || !isTrusted(o, component) ||
+		heldForHibernation(o, component) || staysStopped(o, component)
+}
+
+// isTrusted is false while a CA or key of a component is unknown, without which its template would be another.
+func isTrusted(o Observed, component string) bool {
+	return trusted(credentialsOf(o), programOf(o, component).secrets)
 }
 
 const (
@@ -82,7 +85,7 @@ func canStart(o Observed, component string) bool {
 	}
 	return !slices.ContainsFunc(allEtcds(o), func(e Observed) bool {
 		// No client may write while an empty member could still bootstrap.
-		return isRouted(e) && (movedTo(e) == "" && readyPods(e, Etcd) < quorum(e) || e.BootstrapExists || dataLoss(e) != fault{})
+		return isRouted(e) && (!hasQuorum(e) || e.BootstrapExists || dataLoss(e) != fault{})
 	})
 }
 
@@ -120,10 +123,10 @@ func workload(o Observed, c Config, component string, pending *Preflight) (metav
 func checkedTemplate(o Observed, c Config, component string) (*corev1.PodTemplateSpec, fault) {
 	pods, err := template(o, c, component)
 	if err != nil {
-		return nil, fault{"ImageUnknown", err.Error()}
+		return nil, stallWith("ImageUnknown", err.Error())
 	}
 	if wrong := checkArgs(o, component); wrong != "" {
-		return nil, fault{"InvalidExtraArgs", wrong}
+		return nil, stallWith("InvalidExtraArgs", wrong)
 	}
 	return &pods, fault{}
 }
@@ -132,18 +135,8 @@ func meta(t *v1alpha1.TenantCluster, name, component string) metav1.ObjectMeta {
 	return metav1.ObjectMeta{Name: name, Namespace: Namespace(t), Labels: labels(t, component), Annotations: KeepAnnotations()}
 }
 
-// etcdService gives each member its name, before it is ready as well: members find each other by it.
-func etcdService(t *v1alpha1.TenantCluster, component string) *corev1.Service {
-	return &corev1.Service{
-		TypeMeta: typeMeta("v1", "Service"), ObjectMeta: meta(t, component, component),
-		Spec: corev1.ServiceSpec{
-			ClusterIP: corev1.ClusterIPNone, PublishNotReadyAddresses: true, Selector: selector(component),
-			Ports: []corev1.ServicePort{
-				{Name: "client", Port: clientPort, TargetPort: intstr.FromString("client"), Protocol: corev1.ProtocolTCP},
-				{Name: "peer", Port: peerPort, TargetPort: intstr.FromString("peer"), Protocol: corev1.ProtocolTCP},
-			},
-		},
-	}
+func etcdSet(t *v1alpha1.TenantCluster, name string) etcdset.Set {
+	return etcdset.Set{Meta: meta(t, name, name), Selector: selector(name)}
 }
 
 // kubeconfig names files, not their content: a client reloads the files when they change.
@@ -167,21 +160,6 @@ current-context: tenant
 	}
 }
 
-func claim(t *v1alpha1.TenantCluster, component string) corev1.PersistentVolumeClaim {
-	pvc := corev1.PersistentVolumeClaim{
-		TypeMeta:   typeMeta("v1", "PersistentVolumeClaim"),
-		ObjectMeta: metav1.ObjectMeta{Name: dataVolume, Labels: labels(t, component), Annotations: KeepAnnotations()},
-		Spec: corev1.PersistentVolumeClaimSpec{
-			AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
-			Resources:   corev1.VolumeResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceStorage: t.Spec.Etcd.Storage.Size}},
-		},
-	}
-	if class := t.Spec.Etcd.Storage.Class; class != "" {
-		pvc.Spec.StorageClassName = &class
-	}
-	return pvc
-}
-
 func deployment(t *v1alpha1.TenantCluster, pods corev1.PodTemplateSpec, component string) *appsv1.Deployment {
 	count, surge, unavailable, history := replicas(t, component), intstr.FromInt32(1), intstr.FromInt32(0), int32(2)
 	return &appsv1.Deployment{
@@ -197,8 +175,7 @@ func deployment(t *v1alpha1.TenantCluster, pods corev1.PodTemplateSpec, componen
 	}
 }
 
-// budgets keep drains from taking too much at once. A whole number for etcd: a percentage or maxUnavailable would be counted anew from the
-// pods that are left (cozystack/etcd-operator#351). A single pod has none, or its node could never be drained.
+// budgets keep drains from taking too much at once. A single pod has none, or its node could never be drained.
 func budgets(o Observed) []metav1.Object {
 	var all []metav1.Object
 	for _, component := range Components {
@@ -237,10 +214,10 @@ func PodCount(t *v1alpha1.TenantCluster, component string) int32 {
 }
 
 func budget(t *v1alpha1.TenantCluster, component string, pods int32) *policyv1.PodDisruptionBudget {
-	available, unhealthy := intstr.FromInt32(pods-1), policyv1.AlwaysAllow
 	if IsEtcd(component) {
-		available, unhealthy = intstr.FromInt32(pods/2+1), policyv1.IfHealthyBudget
+		return etcdSet(t, component).Budget(pods)
 	}
+	available, unhealthy := intstr.FromInt32(pods-1), policyv1.AlwaysAllow
 	return &policyv1.PodDisruptionBudget{
 		TypeMeta: typeMeta("policy/v1", "PodDisruptionBudget"), ObjectMeta: meta(t, component, component),
 		Spec: policyv1.PodDisruptionBudgetSpec{

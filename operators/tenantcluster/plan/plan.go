@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/finding"
 )
 
@@ -58,7 +58,7 @@ type Observed struct {
 	// EtcdCluster is the EtcdCluster with the tenant's name, of whatever mode; nil if there is none.
 	EtcdCluster *v1alpha1.EtcdCluster
 	// EtcdPods are the members' pods, as the rollback needs them.
-	EtcdPods []etcdpod.Pod
+	EtcdPods []etcdset.Pod
 	// BootstrapExists is true while the ConfigMap exists that lets empty members form a cluster.
 	BootstrapExists bool
 	// Claims are etcd's PersistentVolumeClaims; nil if they were not read, because all members are ready.
@@ -72,7 +72,7 @@ type Observed struct {
 	// Backups are the tenant's EtcdBackups. They are read only while its deletion waits for them.
 	Backups []v1alpha1.EtcdBackup
 
-	// What the features have observed.
+	// What was observed of the optional parts.
 	StartQueue    StartQueueState
 	DedicatedEtcd DedicatedEtcdState
 	Split         SplitState
@@ -83,6 +83,8 @@ type Observed struct {
 	APIGateway    APIGatewayState
 	NetworkPolicy NetworkPolicyState
 	Upgrade       UpgradeState
+
+	hibernationWait string // why spec.hibernate does not apply yet
 }
 
 // Claims summarizes etcd's PersistentVolumeClaims.
@@ -99,7 +101,7 @@ type StatefulSet struct {
 	CreateFailure CreateFailure
 
 	Spec    *appsv1.StatefulSetSpec
-	History etcdpod.History
+	History etcdset.History
 }
 
 // Credential is what a Secret of the tenant holds, as far as it was checked.
@@ -215,7 +217,7 @@ type Plan struct {
 	// RestoreRoles replaces the API servers, unless it is the zero value.
 	RestoreRoles finding.Restart
 
-	// The actions of the features.
+	// The actions for the optional parts.
 	DedicatedEtcd DedicatedEtcdSteps
 	Split         SplitSteps
 	Configuration ConfigurationSteps

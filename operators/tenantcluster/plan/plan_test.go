@@ -19,7 +19,7 @@ import (
 var start = time.Date(2026, 11, 23, 3, 0, 0, 0, time.UTC)
 
 // tenant is what the API server makes of the shortest spec.
-func tenant() *v1alpha1.TenantCluster {
+func testTenant() *v1alpha1.TenantCluster {
 	one := int32(1)
 	return &v1alpha1.TenantCluster{
 		ObjectMeta: metav1.ObjectMeta{Name: "demo", Namespace: "fleet", UID: "0d3c5ab1-7c1e-4b0a-9a53-3f1f5f0a2b11", Generation: 1},
@@ -42,14 +42,14 @@ type world struct {
 
 func newWorld() *world {
 	return &world{
-		o: Observed{Now: start, Sized: true, Tenant: tenant(), Credentials: map[string]Credential{}, Deployments: map[string]Deployment{}},
+		o: Observed{Now: start, Sized: true, Tenant: testTenant(), Credentials: map[string]Credential{}, Deployments: map[string]Deployment{}},
 		c: Config{Images: Images{Repository: "registry.k8s.io"}},
 	}
 }
 
 // issueAll stands for the operator's hand.
 func (w *world) issueAll() {
-	for _, r := range toIssue(w.o) {
+	for _, r := range toIssue(credentialsOf(w.o)) {
 		c := Credential{Request: r.Key(), Digest: r.Name + "-" + w.o.Now.Format("0102"), NotBefore: w.o.Now}
 		if r.Kind != SigningKey {
 			c.NotAfter = w.o.Now.Add(r.Validity)

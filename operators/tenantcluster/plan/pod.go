@@ -1,10 +1,10 @@
 package plan
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"fmt"
 	"path"
 	"time"
 
@@ -13,26 +13,26 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/internal/podspec"
 )
 
 // HashAnnotation on a pod template and its pods is the digest of the template: one a component, so that nothing but a change of that
 // component replaces its pods.
-const HashAnnotation = "metapilot.io/template-hash"
-
-// user is the one that runs in the containers: nobody's, and never root.
-const user = 65532
+const HashAnnotation = etcdset.HashAnnotation
 
 // program is what differs between the components' pods.
 type program struct {
 	component string
+	name      string // of its workload and container; the component, except for a dedicated etcd
 	version   string
 	secrets   []string // mounted below pkiFolder
 	config    string   // ConfigMap mounted at confFolder
 	ports     map[string]int32
 	probe     probes
 	grace     int64 // seconds
-	data      bool  // the volume claim is mounted at etcdFolder
+	data      bool  // the volume claim is mounted at etcdnames.MountPath
 }
 
 type probes struct {
@@ -43,15 +43,17 @@ type probes struct {
 }
 
 func programOf(o Observed, component string) program {
-	return map[string]func(Observed) program{
+	p := map[string]func(Observed) program{
 		Etcd: etcdProgram, APIServer: apiServerProgram, ControllerManager: controllerProgram, Scheduler: schedulerProgram,
 	}[component](o)
+	p.name = cmp.Or(p.name, component)
+	return p
 }
 
 func etcdProgram(o Observed) program {
 	return program{
-		component: Etcd, version: o.Tenant.Spec.Etcd.Version, secrets: []string{etcdServer, etcdPeer}, data: true, grace: 30,
-		ports: map[string]int32{"client": clientPort, "peer": peerPort, "metrics": metricsPort},
+		component: Etcd, name: EtcdNames(o).Name, version: o.Tenant.Spec.Etcd.Version, secrets: []string{etcdServer, etcdPeer}, data: true, grace: 30,
+		ports: etcdset.Ports,
 		probe: probes{metricsPort, corev1.URISchemeHTTP, "/livez", "/readyz", 600, 60},
 	}
 }
@@ -97,42 +99,58 @@ func followers(o Observed) string {
 	return o.Tenant.Spec.Version
 }
 
-// templateAt is the pod template of a component in a revision, with its hash.
+// templateAt is the pod template of a component in a revision, with its hash. A dedicated etcd has the hash that it
+// would have under the main one's name.
 func templateAt(o Observed, c Config, component string, r revision) (corev1.PodTemplateSpec, error) {
-	p := programOf(o, component)
+	t, err := unhashedTemplate(o, c, component, r)
+	hashed := t
+	if err == nil && o.DedicatedEtcd.viewed != "" {
+		o.DedicatedEtcd.viewed = ""
+		hashed, err = unhashedTemplate(o, c, component, r)
+	}
+	if err != nil {
+		return t, err
+	}
+	raw, _ := json.Marshal(hashed) // A pod template always encodes.
+	sum := sha256.Sum256(append(raw, startupDigests(credentialsOf(o), programOf(o, component).secrets)...))
+	t.Annotations[HashAnnotation] = hex.EncodeToString(sum[:8])
+	return t, nil
+}
+
+func unhashedTemplate(o Observed, c Config, component string, r revision) (corev1.PodTemplateSpec, error) {
+	p, placement := programOf(o, component), o.Tenant.Spec.Placement
 	image, err := imageOf(o.Tenant, c.Images, p)
 	if err != nil {
 		return corev1.PodTemplateSpec{}, err
 	}
-	t := corev1.PodTemplateSpec{
-		ObjectMeta: metav1.ObjectMeta{Labels: labels(o.Tenant, component), Annotations: templateMarks(o.Tenant, p)},
-		Spec:       podSpec(p),
+	spread := func(key string) corev1.TopologySpreadConstraint {
+		return podspec.SpreadOver(key, "", selector(p.name), false)
 	}
-	t.Spec.Containers = []corev1.Container{container(o, c, p, r, image)}
-	t.Spec.ImagePullSecrets = pullSecretRefs(o.Tenant, c)
-	if s := t.Spec.SecurityContext; c.OmitUserIDs {
-		s.RunAsUser, s.RunAsGroup, s.FSGroup = nil, nil, nil
+	t := corev1.PodTemplateSpec{
+		ObjectMeta: metav1.ObjectMeta{Labels: labels(o.Tenant, p.name), Annotations: templateMarks(o.Tenant, p)},
+		Spec: corev1.PodSpec{
+			AutomountServiceAccountToken: new(false), EnableServiceLinks: new(false), TerminationGracePeriodSeconds: &p.grace,
+			SecurityContext: podspec.Security(c.OmitUserIDs), Volumes: volumes(p), ImagePullSecrets: pullSecretRefs(o.Tenant, c),
+			Containers:                []corev1.Container{container(o, c, p, r, image)},
+			TopologySpreadConstraints: []corev1.TopologySpreadConstraint{spread(corev1.LabelHostname)},
+		},
 	}
 	if r >= revisionPlatforms {
 		adaptToPlatforms(&t.Spec.Containers[0])
 	}
 	if component == Etcd && r >= revisionEtcdFleet {
-		t.Spec.TopologySpreadConstraints = append(t.Spec.TopologySpreadConstraints, spread(Etcd, corev1.LabelTopologyZone))
+		t.Spec.TopologySpreadConstraints = append(t.Spec.TopologySpreadConstraints, spread(corev1.LabelTopologyZone))
 		forbidEmptyStart(o.Tenant, &t)
 	}
+	if component == Etcd && r >= revisionWorkers {
+		podspec.Avoid(&t.Spec, selector(p.name), corev1.LabelHostname)
+	}
 	if component == Etcd && r >= revisionIntegrity {
-		t.Spec.Containers[0].LivenessProbe.HTTPGet.Path = etcdpod.LivenessPath
+		t.Spec.Containers[0].LivenessProbe.HTTPGet.Path = etcdset.LivenessPath
 	}
-	if err := addFeaturesToPod(o, c, component, r, &t); err != nil {
-		return t, err
-	}
-	raw, err := json.Marshal(t)
-	if err != nil {
-		return t, fmt.Errorf("encoding the pod template of %s: %w", component, err)
-	}
-	sum := sha256.Sum256(append(raw, authorities(o, p)...))
-	t.Annotations[HashAnnotation] = hex.EncodeToString(sum[:8])
-	return t, nil
+	podspec.Place(placement, &t.Spec)
+	podspec.Spread(placement, &t.Spec, selector(p.name), component == Etcd)
+	return t, completePod(o, c, component, r, &t)
 }
 
 // VersionAnnotation on a pod template is the version of its program.
@@ -146,50 +164,14 @@ func templateMarks(t *v1alpha1.TenantCluster, p program) map[string]string {
 	return marks
 }
 
-// authorities are the digests of what programs read once, at start: authorities and signing keys. Certificates they reload by themselves.
-func authorities(o Observed, p program) (digests string) {
-	for _, secret := range p.secrets {
-		digests += o.Credentials[signerOf(o, secret)].Digest
-	}
-	return digests
-}
-
-func podSpec(p program) corev1.PodSpec {
-	no := false
-	return corev1.PodSpec{
-		AutomountServiceAccountToken: &no, EnableServiceLinks: &no, TerminationGracePeriodSeconds: &p.grace,
-		SecurityContext: unprivileged(), Volumes: volumes(p),
-		TopologySpreadConstraints: []corev1.TopologySpreadConstraint{spread(p.component, corev1.LabelHostname)},
-	}
-}
-
-func unprivileged() *corev1.PodSecurityContext {
-	id, yes := int64(user), true
-	return &corev1.PodSecurityContext{
-		RunAsNonRoot: &yes, RunAsUser: &id, RunAsGroup: &id, FSGroup: &id,
-		SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault},
-	}
-}
-
-// spread puts pods of a component on different nodes, or in different zones, where there are enough.
-func spread(component, topologyKey string) corev1.TopologySpreadConstraint {
-	return corev1.TopologySpreadConstraint{
-		MaxSkew: 1, TopologyKey: topologyKey, WhenUnsatisfiable: corev1.ScheduleAnyway,
-		LabelSelector: &metav1.LabelSelector{MatchLabels: selector(component)},
-	}
-}
-
 func volumes(p program) []corev1.Volume {
-	mode := int32(0o440)
-	all := []corev1.Volume{{Name: "tmp", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}}}
+	all := []corev1.Volume{podspec.EmptyDir("tmp")}
 	for _, s := range p.secrets {
-		all = append(all, corev1.Volume{Name: s, VolumeSource: corev1.VolumeSource{
-			Secret: &corev1.SecretVolumeSource{SecretName: s, DefaultMode: &mode},
-		}})
+		all = append(all, podspec.SecretVolume(s, s))
 	}
 	if p.config != "" {
 		all = append(all, corev1.Volume{Name: "conf", VolumeSource: corev1.VolumeSource{ConfigMap: &corev1.ConfigMapVolumeSource{
-			LocalObjectReference: corev1.LocalObjectReference{Name: kubeconfigMap(p.component)}, DefaultMode: &mode,
+			LocalObjectReference: corev1.LocalObjectReference{Name: kubeconfigMap(p.component)}, DefaultMode: new(int32(0o440)),
 		}}})
 	}
 	return all
@@ -198,12 +180,12 @@ func volumes(p program) []corev1.Volume {
 func container(o Observed, c Config, p program, r revision, image string) corev1.Container {
 	size := InitialSize(o.Tenant, p.component)
 	if c.SizeInTemplate {
-		size = o.Sizing.templateSize(o.Tenant, p.component)
+		size = templateSize(o.Sizing, o.Tenant, p.component)
 	}
 	return corev1.Container{
-		Name: p.component, Image: image, ImagePullPolicy: corev1.PullIfNotPresent,
+		Name: p.name, Image: image, ImagePullPolicy: corev1.PullIfNotPresent,
 		Command: []string{p.component}, Args: argsAt(o, p.component, r), Env: environment(p, size), Ports: ports(p),
-		Resources: size.requirements(), ResizePolicy: inPlace, VolumeMounts: mounts(p), SecurityContext: confined(),
+		Resources: size.Requirements(), ResizePolicy: inPlace, VolumeMounts: mounts(p), SecurityContext: podspec.ContainerSecurity(),
 		StartupProbe:   p.probe.get(p.probe.live, 1, p.probe.startup),
 		LivenessProbe:  p.probe.get(p.probe.live, 10, p.probe.failing),
 		ReadinessProbe: p.probe.get(p.probe.ready, 1, 3),
@@ -238,25 +220,15 @@ var inPlace = []corev1.ContainerResizePolicy{
 	{ResourceName: corev1.ResourceMemory, RestartPolicy: corev1.NotRequired},
 }
 
-func confined() *corev1.SecurityContext {
-	no, yes := false, true
-	return &corev1.SecurityContext{
-		AllowPrivilegeEscalation: &no, ReadOnlyRootFilesystem: &yes, Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
-	}
-}
-
 // environment: an API server's soft limit follows its size, which the admission policy gives to pods that are made.
 func environment(p program, size Size) []corev1.EnvVar {
 	switch p.component {
 	case APIServer:
 		return []corev1.EnvVar{{Name: goMemLimit, Value: softLimit(size)}}
 	case Etcd:
-	default:
-		return nil
+		return podspec.PodNameEnv()
 	}
-	return []corev1.EnvVar{{Name: "POD_NAME", ValueFrom: &corev1.EnvVarSource{
-		FieldRef: &corev1.ObjectFieldSelector{APIVersion: "v1", FieldPath: "metadata.name"},
-	}}}
+	return nil
 }
 
 func ports(p program) []corev1.ContainerPort {
@@ -276,7 +248,7 @@ func mounts(p program) []corev1.VolumeMount {
 		all = append(all, corev1.VolumeMount{Name: "conf", MountPath: confFolder, ReadOnly: true})
 	}
 	if p.data {
-		all = append(all, corev1.VolumeMount{Name: dataVolume, MountPath: etcdFolder})
+		all = append(all, corev1.VolumeMount{Name: etcdnames.DataVolume, MountPath: etcdnames.MountPath})
 	}
 	return all
 }
@@ -290,23 +262,5 @@ func (p probes) get(path string, period, giveUp int32) *corev1.Probe {
 		PeriodSeconds: period, TimeoutSeconds: min(5, max(1, giveUp/2)), FailureThreshold: max(giveUp/period, 1), SuccessThreshold: 1,
 	}
 }
-
-func (s Size) requirements() corev1.ResourceRequirements {
-	return corev1.ResourceRequirements{Requests: s.Requests.list(), Limits: s.Limits.list()}
-}
-
-func (a Amounts) list() corev1.ResourceList {
-	list := corev1.ResourceList{}
-	if !a.CPU.IsZero() {
-		list[corev1.ResourceCPU] = a.CPU
-	}
-	if !a.Memory.IsZero() {
-		list[corev1.ResourceMemory] = a.Memory
-	}
-	return list
-}
-
-// Requirements is the size in the API's words.
-func (s Size) Requirements() corev1.ResourceRequirements { return s.requirements() }
 
 func kubeconfigMap(component string) string { return component + "-kubeconfig" }

@@ -31,15 +31,15 @@ func quotaFault(o Observed) fault {
 		return fault{}
 	}
 	if volume := t.Spec.Etcd.Storage.Size; presetQuota != "" && volume.Value()/2 < quota {
-		return fault{v1alpha1.QuotaDoesNotFitReason, fmt.Sprintf("etcd's quota of %s (preset %s) needs a volume of twice "+
+		return stallWith(v1alpha1.QuotaDoesNotFitReason, fmt.Sprintf("etcd's quota of %s (preset %s) needs a volume of twice "+
 			"that size, and spec.etcd.storage.size is %s; raise it, or lower --%s in spec.etcd.extraArgs",
-			binaryBytes(quota), t.Spec.Preset, &volume, quotaFlag)}
+			binaryBytes(quota), t.Spec.Preset, &volume, quotaFlag))
 	}
 	for _, m := range o.Function.Members {
 		if m.DBSize >= quota && quota < deployedQuota(o) {
-			return fault{v1alpha1.QuotaDoesNotFitReason, fmt.Sprintf("etcd's quota is not lowered to %s, because %s has "+
+			return stallWith(v1alpha1.QuotaDoesNotFitReason, fmt.Sprintf("etcd's quota is not lowered to %s, because %s has "+
 				"%d MiB of data and would refuse writes; keep the preset, or set --%s in spec.etcd.extraArgs",
-				binaryBytes(quota), m.Pod, m.DBSize>>20, quotaFlag)}
+				binaryBytes(quota), m.Pod, m.DBSize>>20, quotaFlag))
 		}
 	}
 	return fault{}

@@ -66,9 +66,9 @@ func startFault(o Observed) fault {
 			if !p.needsUser(o.Now) {
 				continue
 			}
-			own := fault{p.reason, p.cause + "; " + p.remedy}
+			own := stallWith(p.reason, p.cause+"; "+p.remedy)
 			if p.capacity || p.reason == v1alpha1.FailedCreateReason {
-				return cmp.Or(o.Sizing.refusal(), own)
+				return cmp.Or(sizeRefusal(o.Sizing), own)
 			}
 			return own
 		}
@@ -200,4 +200,29 @@ func admissionRemedy(refusal string) string {
 		}
 	}
 	return "change the admission webhook or policy that refuses it, or exempt the tenant's namespace"
+}
+
+// notReady explains why the pods of a component are not ready.
+func notReady(o Observed, component string) string {
+	var why []string
+	pods := 0
+	for _, pod := range o.Pods {
+		if pod.Component != component {
+			continue
+		}
+		if pods++; !pod.Ready && !pod.Terminating {
+			why = append(why, strings.TrimSuffix(pod.Name+": "+pod.Why, ": "))
+		}
+	}
+	if f := createFailure(o, component); f.Message != "" {
+		why = append(why, component+" cannot create a pod: "+f.Message)
+	}
+	slices.Sort(why)
+	switch {
+	case len(why) > 0:
+		return strings.Join(why, "; ")
+	case pods == 0:
+		return component + " has no pod yet"
+	}
+	return fmt.Sprintf("%s has %d pod(s) and has not been probed yet", component, pods)
 }

@@ -43,11 +43,11 @@ func pullSecretCopies(o Observed, c Config) (copies []metav1.Object, wrong fault
 	for _, s := range PullSecrets(o.Tenant, c) {
 		switch source := o.PullSecrets[s.Name]; {
 		case source == nil:
-			wrong = fault{v1alpha1.PullSecretInvalidReason, fmt.Sprintf(
-				"image pull secret %s does not exist; create it, or remove the reference to it", s.Source)}
+			wrong = stallWith(v1alpha1.PullSecretInvalidReason, fmt.Sprintf(
+				"image pull secret %s does not exist; create it, or remove the reference to it", s.Source))
 		case source.Type != corev1.SecretTypeDockerConfigJson && source.Type != corev1.SecretTypeDockercfg:
-			wrong = fault{v1alpha1.PullSecretInvalidReason, fmt.Sprintf(
-				"image pull secret %s has type %s; recreate it with kubectl create secret docker-registry", s.Source, source.Type)}
+			wrong = stallWith(v1alpha1.PullSecretInvalidReason, fmt.Sprintf(
+				"image pull secret %s has type %s; recreate it with kubectl create secret docker-registry", s.Source, source.Type))
 		default:
 			secret := pullSecretCopy(o.Tenant, s.Name)
 			secret.Type, secret.Data = source.Type, source.Data

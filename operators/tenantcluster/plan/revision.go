@@ -104,3 +104,21 @@ func cannotStart(o Observed, component string) bool {
 		return !p.capacity && o.Now.Sub(p.since) >= outageBeforeUpgrade
 	})
 }
+
+// outdatedTemplates lists the components whose deployed template is that of an older revision, and differs.
+func outdatedTemplates(o Observed, c Config) (outdated []string) {
+	o.Upgrade.latestTemplates = nil
+	for _, component := range Components {
+		deployed := deployedHash(o, component)
+		if deployed == "" {
+			continue
+		}
+		if latest, err := templateAt(o, c, component, latestRevision); err != nil || latest.Annotations[HashAnnotation] == deployed {
+			continue
+		}
+		if kept, err := template(o, c, component); err == nil && kept.Annotations[HashAnnotation] == deployed {
+			outdated = append(outdated, component)
+		}
+	}
+	return outdated
+}

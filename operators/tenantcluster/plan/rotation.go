@@ -3,10 +3,10 @@ package plan
 import (
 	"maps"
 	"reflect"
-	"slices"
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/finding"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
 )
 
@@ -57,51 +57,22 @@ type RotationSteps struct {
 	Generate []v1alpha1.Credential
 }
 
-func rotationFeature() feature {
-	return feature{
-		flags: encryptionFlags, pod: addRotationsToPod, hold: holdForRotation, objects: rotationObjects,
-		finish: advanceRotations, status: rotationStatus, recheck: rotationRecheck,
-	}
-}
-
-// UsesKeyring reports whether the TenantCluster itself shows that the tenant has a keyring, or needs one.
-func UsesKeyring(t *v1alpha1.TenantCluster) bool {
-	requested := t.Spec.Rotation != nil && len(t.Spec.Rotation.Requests) > 0
-	return requested || t.Spec.Encryption != nil || recordedDigests(t)[v1alpha1.KeyringSecret] != ""
-}
-
-func expectsKeyring(o Observed) bool {
-	_, exists := o.Credentials[v1alpha1.KeyringSecret]
-	return exists || UsesKeyring(o.Tenant) ||
-		slices.ContainsFunc(o.Copies, func(c CredentialCopy) bool { return c.Digests[v1alpha1.KeyringSecret] != "" })
-}
-
-// keyringOf returns the tenant's keyring; nil if it has none that can be used.
-func keyringOf(o Observed) *keyring.Keyring {
-	if !usable(o, v1alpha1.KeyringSecret) {
-		return nil
-	}
-	return o.Rotation.Keyring
-}
-
-// lacksKeyring reports whether the tenant has had a keyring that cannot be used now. What is trusted is then unknown.
-func lacksKeyring(o Observed) bool {
-	if !expectsKeyring(o) || usable(o, v1alpha1.KeyringSecret) {
-		return false
-	}
-	_, exists := o.Credentials[v1alpha1.KeyringSecret]
-	source, possible := sourceOf(o, v1alpha1.KeyringSecret)
-	return exists || source != "" || !possible
-}
-
-func rotationOf(o Observed, name string) keyring.Rotation {
-	return keyringOf(o).Rotation(v1alpha1.Credential(name))
-}
-
-// wrongSigner reports whether the Secret of a CA or signing key has yet to be replaced by the other generation.
-func wrongSigner(o Observed, name string) bool {
-	r := rotationOf(o, name)
-	return r.Overlaps() && o.Credentials[name].Digest != keyring.Digest(r.Signer().Public)
+// rotationInput is what decides whether rotations go on.
+type rotationInput struct {
+	Now    time.Time
+	Tenant *v1alpha1.TenantCluster
+	Keys   credentialInput
+	State  RotationState
+	// Wait is why no rotation may start now, and Unhealthy why none may enter its next phase.
+	Wait, Unhealthy string
+	// Unsettled are the components that are not ready, or are being rolled out.
+	Unsettled []string
+	Findings  finding.Set
+	// HasAPIServer is true if one runs or is deployed. UserEncryption is true if its flags configure encryption.
+	HasAPIServer, UserEncryption bool
+	// Identities and AcceptedLosses show which etcds have been restored. Their keys are stored in the keyring.
+	Identities     map[string]*v1alpha1.EtcdIdentity
+	AcceptedLosses map[string]string
 }
 
 func requestFor(t *v1alpha1.TenantCluster, name v1alpha1.Credential) v1alpha1.RotationRequest {
@@ -116,46 +87,43 @@ func requestFor(t *v1alpha1.TenantCluster, name v1alpha1.Credential) v1alpha1.Ro
 }
 
 // isRequested reports whether the spec has a request that has not been started.
-func isRequested(o Observed, name v1alpha1.Credential) bool {
-	id := requestFor(o.Tenant, name).ID
-	return id != "" && id != keyringOf(o).Rotation(name).ID
+func isRequested(in rotationInput, name v1alpha1.Credential) bool {
+	id := requestFor(in.Tenant, name).ID
+	return id != "" && id != keyringOf(in.Keys).Rotation(name).ID
 }
 
 // advanceRotations moves each rotation by at most one phase. Adjacent phases are compatible with each other.
-func advanceRotations(o Observed, _ Config, p *Plan) fault {
-	if hasUnmergedKeys(o) { // The copy may be the only one.
-		p.WriteBundle, p.DiscardRestored = false, false
-	}
-	observed := keyringOf(o)
+func advanceRotations(in rotationInput) RotationSteps {
+	observed := keyringOf(in.Keys)
 	if observed == nil {
-		return fault{}
+		return RotationSteps{}
 	}
 	next := *observed
 	next.Rotations = maps.Clone(observed.Rotations)
 	steps := RotationSteps{Keyring: &next}
 	for _, name := range AuthorityNames() {
-		steps.advanceSigner(o, v1alpha1.Credential(name))
+		steps.advanceSigner(in, v1alpha1.Credential(name))
 	}
-	steps.advanceEncryption(o)
-	if !reflect.DeepEqual(observed, &next) {
-		p.Rotation = steps
+	steps.advanceEncryption(in)
+	if reflect.DeepEqual(observed, &next) {
+		return RotationSteps{}
 	}
-	return fault{}
+	return steps
 }
 
-func (s *RotationSteps) advanceSigner(o Observed, name v1alpha1.Credential) {
+func (s *RotationSteps) advanceSigner(in rotationInput, name v1alpha1.Credential) {
 	r := s.Keyring.Rotation(name)
 	switch {
-	case r.Running() && waitsFor(o, name) == "":
-		r = nextSignerPhase(r, name, o.Now)
-	case r.Running() || !isRequested(o, name):
+	case r.Running() && waitsFor(in, name) == "":
+		r = nextSignerPhase(r, name, in.Now)
+	case r.Running() || !isRequested(in, name):
 		return
-	case !initialized(o): // A new tenant's CAs and keys are new anyway.
-		r.ID = requestFor(o.Tenant, name).ID
-		r = r.Enter(v1alpha1.RotationCompleted, o.Now)
-	case cannotStartRotation(o) == "":
-		r.ID = requestFor(o.Tenant, name).ID
-		r, s.Generate = r.Enter(v1alpha1.RotationPreparing, o.Now), append(s.Generate, name)
+	case !in.Keys.Initialized: // A new tenant's CAs and keys are new anyway.
+		r.ID = requestFor(in.Tenant, name).ID
+		r = r.Enter(v1alpha1.RotationCompleted, in.Now)
+	case cannotStartRotation(in) == "":
+		r.ID = requestFor(in.Tenant, name).ID
+		r, s.Generate = r.Enter(v1alpha1.RotationPreparing, in.Now), append(s.Generate, name)
 	default:
 		return
 	}
@@ -179,10 +147,10 @@ func nextSignerPhase(r keyring.Rotation, name v1alpha1.Credential, now time.Time
 	return r.Enter(v1alpha1.RotationRetiring, now)
 }
 
-func rotationRecheck(o Observed, _ Plan) time.Duration {
+func rotationRecheck(in credentialInput) time.Duration {
 	for _, name := range v1alpha1.Credentials() {
-		r := keyringOf(o).Rotation(name)
-		if r.Running() && r.Phase != v1alpha1.RotationWaitingForClients && !isAsleep(o.Tenant) {
+		r := keyringOf(in).Rotation(name)
+		if r.Running() && r.Phase != v1alpha1.RotationWaitingForClients && !isAsleep(in.Tenant) {
 			return rotationPeriod
 		}
 	}

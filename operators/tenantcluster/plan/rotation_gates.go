@@ -10,7 +10,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
@@ -21,41 +20,36 @@ import (
 const propagationTime = 90 * time.Second
 
 // cannotStartRotation returns why no rotation may start now; "" if one may.
-func cannotStartRotation(o Observed) string {
-	switch {
-	case keyringOf(o) == nil || !credentialsComplete(o):
+func cannotStartRotation(in rotationInput) string {
+	if keyringOf(in.Keys) == nil || !credentialsComplete(in.Keys) {
 		return "waiting for the tenant's CAs and keys"
-	case isAsleep(o.Tenant):
-		return "waiting for the tenant to wake from hibernation"
-	case o.Tenant.Status.Upgrade.InProgress():
-		return "waiting for the upgrade to finish"
 	}
-	return ""
+	return in.Wait
 }
 
 // waitsFor returns what keeps a running rotation in its phase; "" if it may go on.
-func waitsFor(o Observed, name v1alpha1.Credential) string {
-	r := keyringOf(o).Rotation(name)
+func waitsFor(in rotationInput, name v1alpha1.Credential) string {
+	r := keyringOf(in.Keys).Rotation(name)
 	own := ""
 	switch {
 	case r.Phase == v1alpha1.RotationWaitingForClients:
-		own = awaitedClients(o, name, r)
-	case r.Phase == v1alpha1.RotationRewriting && !progressOf(o, name).Done:
-		own = cmp.Or(progressOf(o, name).Message, "rewriting objects")
-	case r.Phase == v1alpha1.RotationRetiring && awaitedPods(o) == "":
-		own = awaitedRemoval(o, name, r)
+		own = awaitedClients(in, name, r)
+	case r.Phase == v1alpha1.RotationRewriting && !progressOf(in, name).Done:
+		own = cmp.Or(progressOf(in, name).Message, "rewriting objects")
+	case r.Phase == v1alpha1.RotationRetiring && awaitedPods(in) == "":
+		own = awaitedRemoval(in, name, r)
 	}
-	if isAsleep(o.Tenant) {
+	if isAsleep(in.Tenant) {
 		return "waiting for the tenant to wake from hibernation"
 	}
 	// All rotations share these gates, so that those that started together restart pods together.
-	return cmp.Or(own, awaitedCredentials(o), awaitedPods(o), awaitedHealth(o), awaitedCopies(o), awaitedPropagation(o))
+	return cmp.Or(own, awaitedCredentials(in), awaitedPods(in), in.Unhealthy, awaitedCopies(in), awaitedPropagation(in))
 }
 
 // awaitedRemoval waits until the tenant no longer publishes a retired CA. Its admin must not be able to block a
 // rotation, so a refusal is only a warning.
-func awaitedRemoval(o Observed, name v1alpha1.Credential, r keyring.Rotation) string {
-	found := o.Function.Findings
+func awaitedRemoval(in rotationInput, name v1alpha1.Credential, r keyring.Rotation) string {
+	found := in.Findings
 	if name != CA && name != FrontProxyCA || found.Started.After(r.Since) && (found.TrustCurrent || found.TrustError != "") {
 		return ""
 	}
@@ -64,12 +58,12 @@ func awaitedRemoval(o Observed, name v1alpha1.Credential, r keyring.Rotation) st
 
 func isAsleep(t *v1alpha1.TenantCluster) bool { return t.Spec.Hibernate || !t.Awake() }
 
-func progressOf(o Observed, name v1alpha1.Credential) keyring.Progress {
-	return keyringOf(o).Progress(name, o.Rotation.Progress)
+func progressOf(in rotationInput, name v1alpha1.Credential) keyring.Progress {
+	return keyringOf(in.Keys).Progress(name, in.State.Progress)
 }
 
-func awaitedClients(o Observed, name v1alpha1.Credential, r keyring.Rotation) string {
-	t, request, progress := o.Tenant, requestFor(o.Tenant, name), progressOf(o, name)
+func awaitedClients(in rotationInput, name v1alpha1.Credential, r keyring.Rotation) string {
+	t, request, progress := in.Tenant, requestFor(in.Tenant, name), progressOf(in, name)
 	switch {
 	case request.Force == r.ID:
 		return ""
@@ -85,19 +79,19 @@ func awaitedClients(o Observed, name v1alpha1.Credential, r keyring.Rotation) st
 	if t.Spec.Rotation != nil && t.Spec.Rotation.ServiceAccountKeyOverlap != nil {
 		overlap = t.Spec.Rotation.ServiceAccountKeyOverlap.Duration
 	}
-	if end := r.Since.Add(overlap); o.Now.Before(end) {
+	if end := r.Since.Add(overlap); in.Now.Before(end) {
 		return "waiting until " + end.Format(time.RFC3339) + " for pods to refresh their tokens"
 	}
 	return ""
 }
 
-func awaitedCredentials(o Observed) string {
+func awaitedCredentials(in rotationInput) string {
 	var names []string
-	for _, r := range outdatedCredentials(o) {
+	for _, r := range outdatedCredentials(in.Keys) {
 		names = append(names, r.Name)
 	}
 	switch {
-	case !credentialsComplete(o):
+	case !credentialsComplete(in.Keys):
 		return "waiting for the tenant's CAs and keys"
 	case len(names) > 0:
 		return "reissuing " + strings.Join(names, ", ")
@@ -106,18 +100,16 @@ func awaitedCredentials(o Observed) string {
 }
 
 // awaitedPods looks for pods with the CAs and keys of an earlier phase. One that is terminating still serves requests.
-func awaitedPods(o Observed) string {
+func awaitedPods(in rotationInput) string {
 	marks := map[string]string{}
 	for _, name := range v1alpha1.Credentials() {
-		marks[string(name)] = rotationMark(o, string(name))
+		marks[string(name)] = rotationMark(in.Keys, string(name))
 	}
 	pending := map[string]bool{}
-	for _, component := range Components {
-		if readyPods(o, component) == 0 || component != Etcd && !o.Deployments[component].rolled() {
-			pending[component] = true
-		}
+	for _, component := range in.Unsettled {
+		pending[component] = true
 	}
-	for _, pod := range o.Rotation.Pods {
+	for _, pod := range in.State.Pods {
 		if slices.ContainsFunc(credentialsOfComponent(pod.Component), func(name string) bool {
 			return !pod.Ready || pod.Annotations[RotationAnnotationPrefix+name] != marks[name]
 		}) {
@@ -130,38 +122,29 @@ func awaitedPods(o Observed) string {
 	return "waiting for all pods of " + strings.Join(sortedKeys(pending), ", ") + " to be up to date and ready"
 }
 
-func awaitedHealth(o Observed) string {
-	for _, c := range []metav1.Condition{available(o), etcdHealthy(o)} {
-		if c.Status != metav1.ConditionTrue {
-			return fmt.Sprintf("waiting for the condition %s, which is false with reason %s", c.Type, c.Reason)
-		}
-	}
-	return ""
-}
-
 // awaitedCopies makes sure that nothing is signed or encrypted with a key that exists only once.
-func awaitedCopies(o Observed) string {
+func awaitedCopies(in rotationInput) string {
 	switch {
-	case !o.Rotation.BundleCurrent:
+	case !in.State.BundleCurrent:
 		return "waiting for Secret " + v1alpha1.CredentialsBundleSecret + " to be updated"
-	case len(o.Rotation.BackupsBehind) > 0:
-		return "waiting for EtcdBackup " + strings.Join(o.Rotation.BackupsBehind, ", ") +
+	case len(in.State.BackupsBehind) > 0:
+		return "waiting for EtcdBackup " + strings.Join(in.State.BackupsBehind, ", ") +
 			" to store the new keys; if it is failing, repair or suspend it"
 	}
 	return ""
 }
 
-func awaitedPropagation(o Observed) string {
-	if r, workers := rotationOf(o, CA), o.Tenant.Status.Workers; r.Running() && workers != nil && workers.CABundleDigest != "" {
-		sum := sha256.Sum256(r.Trust(o.Rotation.Signers[CA][corev1.TLSCertKey]))
+func awaitedPropagation(in rotationInput) string {
+	if r, workers := rotationOf(in.Keys, CA), in.Tenant.Status.Workers; r.Running() && workers != nil && workers.CABundleDigest != "" {
+		sum := sha256.Sum256(r.Trust(in.State.Signers[CA][corev1.TLSCertKey]))
 		if workers.CABundleDigest != hex.EncodeToString(sum[:]) {
 			return "waiting for the CAs to be published in the tenant's cluster-info; see status.workers"
 		}
 	}
 	for _, name := range []string{CA, FrontProxyCA, EtcdClientCA, EtcdPeerCA} {
-		r := rotationOf(o, name)
+		r := rotationOf(in.Keys, name)
 		reloads := r.Phase == v1alpha1.RotationPreparing || r.Phase == v1alpha1.RotationSwitching
-		if end := r.Since.Add(propagationTime); reloads && o.Now.Before(end) {
+		if end := r.Since.Add(propagationTime); reloads && in.Now.Before(end) {
 			return "waiting until " + end.Format(time.RFC3339) + " for clients to reload their certificates"
 		}
 	}

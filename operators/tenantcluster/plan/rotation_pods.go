@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/podspec"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
 )
 
@@ -41,14 +42,14 @@ func credentialsOfComponent(component string) []string {
 }
 
 // rotationMark is the value of a pod's annotation for a CA or key; "" if there is to be none.
-func rotationMark(o Observed, name string) string {
+func rotationMark(in credentialInput, name string) string {
 	if name == string(v1alpha1.CredentialEncryptionKey) {
-		if s := mountedSecrets(o, latestRevision)[encryptionVolume]; s != nil {
+		if s := mountedSecrets(in, true)[encryptionVolume]; s != nil {
 			return s.Name
 		}
 		return ""
 	}
-	switch r := rotationOf(o, name); {
+	switch r := rotationOf(in, name); {
 	case r.Newest() == "":
 		return ""
 	case r.Phase == v1alpha1.RotationPreparing:
@@ -61,84 +62,85 @@ func rotationMark(o Observed, name string) string {
 }
 
 // markRotations annotates a pod template, so that each phase of a rotation replaces its pods.
-func markRotations(o Observed, component string, t *corev1.PodTemplateSpec) {
+func markRotations(in credentialInput, component string, t *corev1.PodTemplateSpec) {
 	for _, name := range credentialsOfComponent(component) {
-		if mark := rotationMark(o, name); mark != "" {
+		if mark := rotationMark(in, name); mark != "" {
 			metav1.SetMetaDataAnnotation(&t.ObjectMeta, RotationAnnotationPrefix+name, mark)
 		}
 	}
 }
 
 // awaitsRotatedLeaves reports whether a pod that started now could mount certificates of the previous phase.
-func awaitsRotatedLeaves(o Observed) bool {
-	return lacksKeyring(o) || slices.ContainsFunc(outdatedCredentials(o), func(r Request) bool {
+func awaitsRotatedLeaves(in credentialInput) bool {
+	return lacksKeyring(in) || slices.ContainsFunc(outdatedCredentials(in), func(r Request) bool {
 		return !r.Beside && r.Name != Admin
 	})
 }
 
 // outdatedCredentials lists the CAs, keys and certificates that do not match the phase of their rotation yet.
-func outdatedCredentials(o Observed) []Request {
-	if keyringOf(o) == nil {
+func outdatedCredentials(in credentialInput) []Request {
+	if keyringOf(in) == nil {
 		return nil
 	}
-	return slices.DeleteFunc(credentials(o), func(r Request) bool {
+	return slices.DeleteFunc(credentials(in), func(r Request) bool {
 		if r.Kind != Leaf {
-			return !wrongSigner(o, r.Name)
+			return !wrongSigner(in, r.Name)
 		}
-		return !rotationOf(o, r.Signer).Running() || usable(o, r.Name)
+		return !rotationOf(in, r.Signer).Running() || usable(in, r.Name)
 	})
 }
 
-func holdForRotation(o Observed, _ Config, component string) (bool, fault) {
-	awaitsFirstKey := component == APIServer && hasNoAPIServer(o) && o.Tenant.Spec.Encryption != nil &&
-		len(encryptionOf(o).Keys) == 0
-	return awaitsFirstKey || awaitsRotatedLeaves(o), fault{}
+// awaitsKeys reports whether a component's new pods would lack a key or a certificate.
+func awaitsKeys(in credentialInput, component string, hasAPIServer bool) bool {
+	awaitsFirstKey := component == APIServer && !hasAPIServer && in.Tenant.Spec.Encryption != nil && len(encryptionOf(in).Keys) == 0
+	return awaitsFirstKey || awaitsRotatedLeaves(in)
 }
 
 // mountedSecrets returns, by volume, the Secrets with the keys that pods mount. They are named after their content:
 // a kubelet stops watching an immutable Secret, and would give a new pod the old content of one that was replaced.
-func mountedSecrets(o Observed, at revision) map[string]*corev1.Secret {
+// Without always, as in earlier releases, that applies to a CA or key only once it has been rotated.
+func mountedSecrets(in credentialInput, always bool) map[string]*corev1.Secret {
 	all := map[string]*corev1.Secret{}
 	add := func(volume string, distinguishing []byte, data map[string][]byte) {
 		s := &corev1.Secret{
-			TypeMeta: typeMeta("v1", "Secret"), ObjectMeta: meta(o.Tenant, volume+"-"+keyring.Digest(distinguishing), ""),
+			TypeMeta: typeMeta("v1", "Secret"), ObjectMeta: meta(in.Tenant, volume+"-"+keyring.Digest(distinguishing), ""),
 			Type: corev1.SecretTypeOpaque, Immutable: new(true), Data: data,
 		}
 		s.Labels[MountedLabel], all[volume] = "true", s
 	}
 	byContent := func(name string) bool {
-		return usable(o, name) && len(o.Rotation.Signers[name]) > 0 && (at >= revisionIntegrity || rotationOf(o, name).Newest() != "")
+		return usable(in, name) && len(in.Signers[name]) > 0 && (always || rotationOf(in, name).Newest() != "")
 	}
-	if data := o.Rotation.Signers[CA]; byContent(CA) {
+	if data := in.Signers[CA]; byContent(CA) {
 		add(CA, data[corev1.TLSCertKey], data)
 	}
-	if r := rotationOf(o, ServiceAccount); byContent(ServiceAccount) {
-		data := maps.Clone(o.Rotation.Signers[ServiceAccount])
+	if r := rotationOf(in, ServiceAccount); byContent(ServiceAccount) {
+		data := maps.Clone(in.Signers[ServiceAccount])
 		data[publicKeysFile] = r.Trust(data[publicKeysFile])
 		add(ServiceAccount, data[publicKeysFile], data)
 	}
-	if config := keyringOf(o).EncryptionConfiguration(); config != nil {
+	if config := keyringOf(in).EncryptionConfiguration(); config != nil {
 		add(encryptionVolume, config, map[string][]byte{encryptionFile: config})
 	}
 	return all
 }
 
-func encryptionFlags(o Observed, component string, f flags) {
-	if component == APIServer && len(encryptionOf(o).Affected()) > 0 {
+// encryptionFlags adds to the flags of an API server.
+func encryptionFlags(in credentialInput, f flags) {
+	if len(encryptionOf(in).Affected()) > 0 {
 		f[encryptionFlag] = path.Join(pkiFolder, encryptionVolume, encryptionFile)
 	}
 }
 
-func addRotationsToPod(o Observed, _ Config, component string, r revision, t *corev1.PodTemplateSpec) error {
-	if lacksKeyring(o) {
-		return nil
+// addRotationsToPod annotates a template, and gives it the Secrets of mountedSecrets.
+func addRotationsToPod(in credentialInput, component string, always bool, t *corev1.PodTemplateSpec) {
+	if lacksKeyring(in) {
+		return
 	}
-	markRotations(o, component, t)
-	mounted := mountedSecrets(o, r)
+	markRotations(in, component, t)
+	mounted := mountedSecrets(in, always)
 	if component == APIServer && mounted[encryptionVolume] != nil {
-		t.Spec.Volumes = append(t.Spec.Volumes, corev1.Volume{Name: encryptionVolume, VolumeSource: corev1.VolumeSource{
-			Secret: &corev1.SecretVolumeSource{SecretName: encryptionVolume, DefaultMode: new(int32(0o440))},
-		}})
+		t.Spec.Volumes = append(t.Spec.Volumes, podspec.SecretVolume(encryptionVolume, encryptionVolume))
 		c := &t.Spec.Containers[0]
 		c.VolumeMounts = append(c.VolumeMounts,
 			corev1.VolumeMount{Name: encryptionVolume, MountPath: path.Join(pkiFolder, encryptionVolume), ReadOnly: true})
@@ -148,29 +150,28 @@ func addRotationsToPod(o Observed, _ Config, component string, r revision, t *co
 			volume.Secret.SecretName = s.Name
 		}
 	}
-	return nil
 }
 
 // rotationObjects keeps the Secrets that pods mount, and deletes those that no pod can need again.
-func rotationObjects(o Observed, _ Config) (wanted, unwanted []metav1.Object) {
-	if lacksKeyring(o) {
+func rotationObjects(in rotationInput) (wanted, unwanted []metav1.Object) {
+	if lacksKeyring(in.Keys) {
 		return nil, nil
 	}
-	mounted, inUse := mountedSecrets(o, latestRevision), map[string]bool{}
+	mounted, inUse := mountedSecrets(in.Keys, true), map[string]bool{}
 	for _, volume := range sortedKeys(mounted) {
 		wanted, inUse[mounted[volume].Name] = append(wanted, mounted[volume]), true
 	}
-	if !credentialsComplete(o) || awaitedPods(o) != "" {
+	if !credentialsComplete(in.Keys) || awaitedPods(in) != "" {
 		return wanted, nil
 	}
-	for _, pod := range o.Rotation.Pods {
+	for _, pod := range in.State.Pods {
 		for _, name := range pod.Secrets {
 			inUse[name] = true
 		}
 	}
-	for _, name := range o.Rotation.Mounted {
+	for _, name := range in.State.Mounted {
 		if !inUse[name] {
-			unwanted = append(unwanted, &corev1.Secret{TypeMeta: typeMeta("v1", "Secret"), ObjectMeta: meta(o.Tenant, name, "")})
+			unwanted = append(unwanted, &corev1.Secret{TypeMeta: typeMeta("v1", "Secret"), ObjectMeta: meta(in.Tenant, name, "")})
 		}
 	}
 	return wanted, unwanted

@@ -10,37 +10,37 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-func rotationStatus(o Observed, _ Plan, s *v1alpha1.TenantClusterStatus, desired []metav1.Condition) []metav1.Condition {
-	if keyringOf(o) == nil {
-		s.Rotations = o.Tenant.Status.Rotations // Nothing is known until the keyring is back.
+func rotationStatus(in rotationInput, s *v1alpha1.TenantClusterStatus, desired []metav1.Condition) []metav1.Condition {
+	if keyringOf(in.Keys) == nil {
+		s.Rotations = in.Tenant.Status.Rotations // Nothing is known until the keyring is back.
 		return desired
 	}
 	for _, name := range v1alpha1.Credentials() {
-		if status := statusOfRotation(o, name); status.Phase != "" {
+		if status := statusOfRotation(in, name); status.Phase != "" {
 			s.Rotations = append(s.Rotations, status)
 		}
 	}
-	if o.Tenant.Spec.Encryption == nil && len(encryptionOf(o).Keys) == 0 &&
+	if in.Tenant.Spec.Encryption == nil && len(encryptionOf(in.Keys).Keys) == 0 &&
 		findCondition(s.Conditions, v1alpha1.EncryptedAtRestCondition) == nil {
 		return desired
 	}
-	return append(desired, encryptedAtRest(o))
+	return append(desired, encryptedAtRest(in))
 }
 
-func statusOfRotation(o Observed, name v1alpha1.Credential) v1alpha1.RotationStatus {
-	r, isEncryption := keyringOf(o).Rotation(name), name == v1alpha1.CredentialEncryptionKey
+func statusOfRotation(in rotationInput, name v1alpha1.Credential) v1alpha1.RotationStatus {
+	r, isEncryption := keyringOf(in.Keys).Rotation(name), name == v1alpha1.CredentialEncryptionKey
 	s := v1alpha1.RotationStatus{Name: name, ID: r.ID, Phase: r.Phase, Since: new(timeOf(r.Since))}
 	pending := v1alpha1.RotationStatus{
-		Name: name, ID: requestFor(o.Tenant, name).ID, Phase: v1alpha1.RotationPending,
-		Message: cmp.Or(cannotStartRotation(o), "starting"),
+		Name: name, ID: requestFor(in.Tenant, name).ID, Phase: v1alpha1.RotationPending,
+		Message: cmp.Or(cannotStartRotation(in), "starting"),
 	}
 	switch {
 	case r.Running():
-		s.Message = cmp.Or(waitsFor(o, name), "entering the next phase")
-	case isEncryption && encryptionChanges(o):
-		pending.Message = cmp.Or(cannotStartEncryption(o), pending.Message)
+		s.Message = cmp.Or(waitsFor(in, name), "entering the next phase")
+	case isEncryption && encryptionChanges(in):
+		pending.Message = cmp.Or(cannotStartEncryption(in), pending.Message)
 		return pending
-	case isRequested(o, name):
+	case isRequested(in, name):
 		if isEncryption {
 			pending.Message = "there is no key to rotate, because spec.encryption is not set"
 		}
@@ -49,9 +49,9 @@ func statusOfRotation(o Observed, name v1alpha1.Credential) v1alpha1.RotationSta
 	return s
 }
 
-func encryptedAtRest(o Observed) metav1.Condition {
+func encryptedAtRest(in rotationInput) metav1.Condition {
 	const condition = v1alpha1.EncryptedAtRestCondition
-	e, wanted := encryptionOf(o), encryptedResources(o.Tenant)
+	e, wanted := encryptionOf(in.Keys), encryptedResources(in.Tenant)
 	if wanted == nil {
 		return conditionFalse(condition, v1alpha1.EncryptionDisabledReason, "spec.encryption is not set")
 	}

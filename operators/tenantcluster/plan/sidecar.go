@@ -4,6 +4,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 
+	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 )
 
@@ -13,10 +14,19 @@ func sizeSidecar(o Observed, c Config, container *corev1.Container, memoryLimit 
 	sidecar := auxiliary.Sidecar(container.Name)
 	size := sidecar.InitialSize(memoryLimit)
 	if stored, found := o.Sizing.Stored[sidecar.Name]; c.SizeInTemplate && found {
-		size = stored.Size.requirements()
+		size = stored.Size.Requirements()
 	} else if c.SizeInTemplate {
 		size = sidecar.Size(o.Tenant, size)
 	}
 	softLimit := corev1.EnvVar{Name: goMemLimit, Value: sidecar.GoMemLimit(size.Limits.Memory().Value())}
 	container.Resources, container.Env = size, append([]corev1.EnvVar{softLimit}, container.Env...)
+}
+
+// Sizing is the ConfigMap with the decided size of each component's pods.
+func Sizing(t *v1alpha1.TenantCluster) *corev1.ConfigMap {
+	decided := StoredSizes{}
+	for _, component := range ComponentsOf(t) {
+		decided[component] = StoredSize{Size: EffectiveSize(t, component)}
+	}
+	return decided.ConfigMap(t)
 }

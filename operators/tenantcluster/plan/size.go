@@ -1,6 +1,7 @@
 package plan
 
 import (
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -119,4 +120,20 @@ func replicas(t *v1alpha1.TenantCluster, component string) int32 {
 		return *s.Replicas
 	}
 	return 1
+}
+
+// Requirements converts the size for a container.
+func (s Size) Requirements() corev1.ResourceRequirements {
+	return corev1.ResourceRequirements{Requests: s.Requests.list(), Limits: s.Limits.list()}
+}
+
+func (a Amounts) list() corev1.ResourceList {
+	list := corev1.ResourceList{}
+	if !a.CPU.IsZero() {
+		list[corev1.ResourceCPU] = a.CPU
+	}
+	if !a.Memory.IsZero() {
+		list[corev1.ResourceMemory] = a.Memory
+	}
+	return list
 }

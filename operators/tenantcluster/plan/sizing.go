@@ -18,15 +18,6 @@ const SizingConfigMap = "sizing"
 // goMemLimit tells a Go program at its start at which use of memory to collect garbage harder.
 const goMemLimit = "GOMEMLIMIT"
 
-// Sizing is the ConfigMap with the decided size of each component's pods.
-func Sizing(t *v1alpha1.TenantCluster) *corev1.ConfigMap {
-	decided := StoredSizes{}
-	for _, component := range ComponentsOf(t) {
-		decided[component] = StoredSize{Size: EffectiveSize(t, component)}
-	}
-	return decided.ConfigMap(t)
-}
-
 // ConfigMap mirrors the stored sizes.
 func (s StoredSizes) ConfigMap(t *v1alpha1.TenantCluster) *corev1.ConfigMap {
 	return &corev1.ConfigMap{TypeMeta: typeMeta("v1", "ConfigMap"), ObjectMeta: meta(t, SizingConfigMap, ""), Data: s.data()}
@@ -69,9 +60,9 @@ func softLimit(s Size) string {
 	return strconv.FormatInt(units.GoMemLimit(s.Limits.Memory.Value()), 10)
 }
 
-// sizes are what the status says of them.
-func sizes(t *v1alpha1.TenantCluster) (all []v1alpha1.ComponentSize) {
-	for _, component := range ComponentsOf(t) {
+// sizes are the sizes of the given components, for the status.
+func sizes(t *v1alpha1.TenantCluster, components []string) (all []v1alpha1.ComponentSize) {
+	for _, component := range components {
 		all = append(all, v1alpha1.ComponentSize{
 			Name: component, Replicas: PodCount(t, component),
 			Size: EffectiveSize(t, component).api(), Initial: InitialSize(t, presetComponent(component)).api(),

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
-	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/disruption"
 )
 
 // A split gives a resource of a running tenant its own etcd. The record of that etcd passes through these states:
@@ -42,26 +42,12 @@ type SplitSteps struct {
 
 	// records are stored besides those of the etcds that this plan renders.
 	records []v1alpha1.DedicatedEtcdStatus
-}
-
-func splitFeature() feature {
-	return feature{
-		adjust: adjustForSplits, objects: backendPolicyObjects, finish: finishSplits,
-		status: func(_ Observed, p Plan, s *v1alpha1.TenantClusterStatus, desired []metav1.Condition) []metav1.Condition {
-			s.DedicatedEtcds = append(s.DedicatedEtcds, p.Split.records...)
-			return desired
-		},
-		recheck: func(_ Observed, p Plan) time.Duration {
-			if len(p.Split.records) > 0 {
-				return startPeriod
-			}
-			return 0
-		},
-	}
+	// wait is why a split does not start yet.
+	wait string
 }
 
 // adjustForSplits advances the records, and hides the etcds that are being removed from the rest of the decision.
-func adjustForSplits(o Observed, _ Config) Observed {
+func adjustForSplits(o Observed) Observed {
 	t := *o.Tenant
 	t.Status.DedicatedEtcds = nil
 	for _, s := range o.Tenant.Status.DedicatedEtcds {
@@ -118,7 +104,7 @@ func isActive(m *v1alpha1.EtcdMigration) bool {
 	return m != nil && (!m.Finished() || len(m.Finalizers) > 0)
 }
 
-func finishSplits(o Observed, _ Config, p *Plan) (first fault) {
+func planSplits(o Observed, r disruption.Running, p *Plan) (first fault) {
 	for _, s := range o.Split.removing {
 		if hasLeftovers(o, s.Resource) {
 			p.Split.Remove, p.Split.records = append(p.Split.Remove, s.Resource), append(p.Split.records, s)
@@ -128,7 +114,9 @@ func finishSplits(o Observed, _ Config, p *Plan) (first fault) {
 		if m := o.Split.Migrations[view.DedicatedEtcd.viewed]; m != nil {
 			first = cmp.Or(first, followSplit(o.Tenant, m, p))
 		} else if p.Split.Create == nil && mayStartSplit(o, view) {
-			p.Split.Create = newSplit(o.Tenant, view.DedicatedEtcd.viewed)
+			if p.Split.wait = r.Wait(disruption.Split); p.Split.wait == "" {
+				p.Split.Create = newSplit(o.Tenant, view.DedicatedEtcd.viewed)
+			}
 		}
 	}
 	return cmp.Or(first, addSplitRecords(o, p))
@@ -154,8 +142,8 @@ func addSplitRecords(o Observed, p *Plan) fault {
 			continue
 		}
 		if name := resource.ClusterName(t.Name); len(name) > maxEtcdClusterName {
-			return fault{v1alpha1.SplitFailedReason, fmt.Sprintf("%s cannot be split, because the name %s of their "+
-				"EtcdCluster has more than %d characters; remove them from spec.etcd.dedicated", resource, name, maxEtcdClusterName)}
+			return stallWith(v1alpha1.SplitFailedReason, fmt.Sprintf("%s cannot be split, because the name %s of their "+
+				"EtcdCluster has more than %d characters; remove them from spec.etcd.dedicated", resource, name, maxEtcdClusterName))
 		}
 		p.Split.records = append(p.Split.records, v1alpha1.DedicatedEtcdStatus{
 			Name: resource.Component(), DedicatedEtcd: v1alpha1.DedicatedEtcd{Resource: resource},
@@ -164,14 +152,8 @@ func addSplitRecords(o Observed, p *Plan) fault {
 	return fault{}
 }
 
-// mayStartSplit lets one split run at a time, because a second one would be refused.
 func mayStartSplit(o, view Observed) bool {
 	s := o.Tenant.DedicatedEtcdStatus(view.DedicatedEtcd.viewed)
-	for _, other := range o.Split.Migrations {
-		if isActive(other) {
-			return false
-		}
-	}
 	return !s.Routed && !s.Moved && s.Initialized && !view.BootstrapExists && ownsEtcdCluster(view) &&
 		!isDropped(o.Tenant, s.Resource) && maySplit(o.Tenant)
 }
@@ -208,8 +190,8 @@ func followSplit(t *v1alpha1.TenantCluster, m *v1alpha1.EtcdMigration, p *Plan) 
 		return fault{}
 	}
 	ready := cmp.Or(findCondition(m.Status.Conditions, v1alpha1.ReadyCondition), &metav1.Condition{})
-	return fault{v1alpha1.SplitFailedReason, fmt.Sprintf("%s stay in the main etcd, because EtcdMigration %s has ended "+
-		"with %s: %s. Remove them from spec.etcd.dedicated, and add them again to retry", m.Spec.Resource, m.Name, ready.Reason, ready.Message)}
+	return stallWith(v1alpha1.SplitFailedReason, fmt.Sprintf("%s stay in the main etcd, because EtcdMigration %s has ended "+
+		"with %s: %s. Remove them from spec.etcd.dedicated, and add them again to retry", m.Spec.Resource, m.Name, ready.Reason, ready.Message))
 }
 
 // hasMovedData reports whether an etcd's gateway routes keys to another cluster, so that no client may go around it.

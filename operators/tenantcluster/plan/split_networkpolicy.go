@@ -16,22 +16,18 @@ const backendsPolicy = "etcd-gateway-backends"
 
 // backendPolicyObjects lets the gateways reach the clusters outside the tenant's namespace to which a migration has
 // connected them. Like every policy, it allows all else that its pods need.
-func backendPolicyObjects(o Observed, _ Config) (wanted, unwanted []metav1.Object) {
+func backendPolicyObjects(in networkPolicyInput) (wanted, unwanted []metav1.Object) {
 	var rules []networkingv1.NetworkPolicyEgressRule
-	for _, view := range allEtcds(o) {
-		for _, backend := range etcdGatewayStatusOf(view).Backends {
-			rules = append(rules, backendRules(o.Tenant, backend)...)
-		}
+	for _, backend := range in.Backends {
+		rules = append(rules, backendRules(in.Tenant, backend)...)
 	}
-	switch spec := o.Tenant.Spec.NetworkPolicy; {
+	switch spec := in.Tenant.Spec.NetworkPolicy; {
 	case spec == nil || len(rules) == 0:
-		// A recreated EtcdCluster has no status yet, while its gateway still routes.
-		unknown := spec != nil && len(o.EtcdGateway.Gateways) > 0 && etcdClusterStatus(o).Gateway == nil
-		if slices.Contains(o.NetworkPolicy.Existing, backendsPolicy) && !unknown {
-			unwanted = append(unwanted, denyAll(o, backendsPolicy))
+		if slices.Contains(in.State.Existing, backendsPolicy) && (spec == nil || !in.BackendsUnknown) {
+			unwanted = append(unwanted, denyAll(in, backendsPolicy))
 		}
 	case networkPolicyFault(spec) == fault{}:
-		p := etcdGatewayNetworkPolicy(o)
+		p := etcdGatewayNetworkPolicy(in)
 		p.Name, p.Spec.Egress = backendsPolicy, append(p.Spec.Egress, rules...)
 		wanted = append(wanted, p)
 	}

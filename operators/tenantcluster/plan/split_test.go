@@ -119,7 +119,7 @@ func TestGatewayMayReachItsBackends(t *testing.T) {
 	} {
 		w.o.EtcdCluster.Status.Gateway.Backends = []v1alpha1.EtcdGatewayBackend{{Cluster: "next", Endpoints: []string{endpoint}}}
 		got := ""
-		if wanted, _ := backendPolicyObjects(w.o, w.c); len(wanted) > 0 {
+		if wanted, _ := backendPolicyObjects(policiesOf(w.o)); len(wanted) > 0 {
 			rules := wanted[0].(*networkingv1.NetworkPolicy).Spec.Egress
 			got = fmt.Sprint(rules[len(rules)-1].To, rules[len(rules)-1].Ports[0].Port)
 		}

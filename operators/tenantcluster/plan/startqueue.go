@@ -2,7 +2,6 @@ package plan
 
 import (
 	"fmt"
-	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -18,27 +17,7 @@ type StartQueueState struct {
 	Slots    int // tenants that may start at the same time
 }
 
-func startQueueFeature() feature {
-	return feature{
-		adjust: func(o Observed, _ Config) Observed {
-			if o.StartQueue.Position > 0 && o.Tenant.Status.Hibernation != nil { // It sleeps until its turn.
-				o.Tenant = o.Tenant.DeepCopy()
-				o.Tenant.Spec.Hibernate = true
-			}
-			return o
-		},
-		hold: func(o Observed, _ Config, _ string) (bool, fault) { return o.StartQueue.Position > 0, fault{} },
-		recheck: func(o Observed, _ Plan) time.Duration {
-			if q := o.StartQueue; q.Position > 0 && q.Position <= q.Slots {
-				return startPeriod
-			}
-			return 0
-		},
-		status: startQueueStatus,
-	}
-}
-
-func startQueueStatus(o Observed, _ Plan, _ *v1alpha1.TenantClusterStatus, desired []metav1.Condition) []metav1.Condition {
+func startQueueStatus(o Observed, desired []metav1.Condition) []metav1.Condition {
 	if o.StartQueue.Position == 0 || isTrue(desired, v1alpha1.StalledCondition) {
 		return desired
 	}

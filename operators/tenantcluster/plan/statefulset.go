@@ -5,20 +5,16 @@ import (
 	"strings"
 	"time"
 
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
-	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
 // formationGrace is how long a new cluster that has a quorum waits for its other members. They then join as learners.
 const formationGrace = time.Minute
-
-// requestedAtAnnotation requests a reconcile. A new value also retries a template that was rolled back.
-const requestedAtAnnotation = "reconcile.fluxcd.io/requestedAt"
 
 // forbidEmptyStart makes a member without data start only while the bootstrap or the join ConfigMap permits it.
 func forbidEmptyStart(t *v1alpha1.TenantCluster, pods *corev1.PodTemplateSpec) {
@@ -30,10 +26,10 @@ func forbidEmptyStart(t *v1alpha1.TenantCluster, pods *corev1.PodTemplateSpec) {
 	c.Args = slices.DeleteFunc(c.Args, func(arg string) bool { return strings.HasPrefix(arg, "--initial-cluster-state=") })
 	for j, arg := range c.Args {
 		if strings.HasPrefix(arg, "--initial-cluster=") {
-			c.Args[j] = "--initial-cluster=$(" + etcdpod.InitialClusterKey + ")"
+			c.Args[j] = "--initial-cluster=$(" + etcdset.InitialClusterKey + ")"
 		}
 	}
-	c.EnvFrom = etcdpod.Cluster(etcdnames.ForTenantComponent(Namespace(t), c.Name)).EnvFrom()
+	c.EnvFrom = etcdset.Cluster(etcdnames.ForTenantComponent(Namespace(t), c.Name)).EnvFrom()
 	c.TerminationMessagePolicy = corev1.TerminationMessageFallbackToLogsOnError // The log shows that data is missing.
 }
 
@@ -57,7 +53,7 @@ func bootstrap(o Observed) *corev1.ConfigMap {
 		return nil
 	}
 	names := EtcdNames(o)
-	configMap := etcdpod.Cluster(names).BootstrapConfigMap(EtcdReplicas(o), labels(o.Tenant, names.Name))
+	configMap := etcdset.Cluster(names).BootstrapConfigMap(EtcdReplicas(o), labels(o.Tenant, names.Name))
 	configMap.Annotations = KeepAnnotations()
 	return configMap
 }
@@ -74,28 +70,22 @@ func etcdWorkload(o Observed, desired *corev1.PodTemplateSpec) (metav1.Object, f
 		forbidEmptyStart(t, desired)
 	}
 	replicas := EtcdReplicas(o)
-	pods, history := etcdpod.ChooseTemplate(etcdpod.Rollout{
+	pods, history := etcdset.ChooseTemplate(etcdset.Rollout{
 		Desired: *desired, History: o.Etcd.History, Pods: o.EtcdPods, Replicas: replicas,
 		RetryToken: t.Annotations[requestedAtAnnotation], Now: o.Now,
 	})
-	set := &appsv1.StatefulSet{
-		TypeMeta: typeMeta("apps/v1", "StatefulSet"), ObjectMeta: meta(t, name, name),
-		Spec: appsv1.StatefulSetSpec{
-			Replicas: &replicas, ServiceName: name, Selector: &metav1.LabelSelector{MatchLabels: selector(name)},
-			PodManagementPolicy:  appsv1.ParallelPodManagement,
-			UpdateStrategy:       appsv1.StatefulSetUpdateStrategy{Type: appsv1.OnDeleteStatefulSetStrategyType}, // see restart
-			Template:             pods,
-			VolumeClaimTemplates: []corev1.PersistentVolumeClaim{claim(t, name)},
-		},
+	if shouldStopEtcd(o) && mayStop(o) {
+		replicas = 0
 	}
-	set.Annotations[etcdpod.HistoryAnnotation] = history.Annotation()
-	if deployed != nil { // Claim templates are immutable. The membership controller expands the claims.
-		set.Spec.VolumeClaimTemplates = deployed.VolumeClaimTemplates
-	}
+	objects := etcdSet(t, name)
+	objects.Deployed = deployed
+	claim := metav1.ObjectMeta{Name: etcdnames.DataVolume, Labels: labels(t, name), Annotations: KeepAnnotations()}
+	set := objects.StatefulSet(replicas, pods, etcdset.Claim(claim, t.Spec.Etcd.Storage))
+	set.Annotations[etcdset.HistoryAnnotation] = history.Annotation()
 	if history.Rejected == nil {
 		return set, fault{}
 	}
-	return set, fault{v1alpha1.EtcdRolledBackReason, "etcd was rolled back to its previous image and flags, because a " +
-		"member did not start with the new ones: " + history.Rejected.Message + "; correct spec.etcd, or set the " +
-		"annotation " + requestedAtAnnotation + " to a new value to retry"}
+	return set, stallWith(v1alpha1.EtcdRolledBackReason, "etcd was rolled back to its previous image and flags, because a "+
+		"member did not start with the new ones: "+history.Rejected.Message+"; correct spec.etcd, or set the "+
+		"annotation "+requestedAtAnnotation+" to a new value to retry")
 }

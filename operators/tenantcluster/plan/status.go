@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/rollout"
+	"github.com/metapilot/metapilot/internal/disruption"
 )
 
 // status says how the tenant is. It keeps nothing in mind: conditions keep their times as long as their status stays.
@@ -23,9 +23,9 @@ func status(o Observed, p Plan, wrong fault) v1alpha1.TenantClusterStatus {
 		Replicas: o.Deployments[APIServer].Total, ReadyReplicas: o.Deployments[APIServer].Ready,
 		Selector: metav1.FormatLabelSelector(&metav1.LabelSelector{MatchLabels: selector(APIServer)}),
 		Etcd:     etcdStatus(o), Initialization: t.Status.Initialization, ExternalManagedControlPlane: true,
-		KubeconfigSecretRef: t.Status.KubeconfigSecretRef, Sizes: append(sizes(t), o.Sizing.Auxiliary...),
-		Certificates: certificateStatus(o),
-		Conditions:   slices.Clone(t.Status.Conditions), Identity: identity(o),
+		KubeconfigSecretRef: t.Status.KubeconfigSecretRef, Sizes: append(sizes(t, ComponentsOf(t)), o.Sizing.Auxiliary...),
+		Certificates: certificateStatus(credentialsOf(o)), APIGateway: apiGatewayStatus(o), Workers: t.Status.Workers,
+		Conditions: slices.Clone(t.Status.Conditions), Identity: identityOf(o),
 	}
 	if d := o.Deployments[APIServer]; d.rolled() {
 		s.Version = d.Version
@@ -33,7 +33,7 @@ func status(o Observed, p Plan, wrong fault) v1alpha1.TenantClusterStatus {
 	if kubeconfigDone(o, p) {
 		s.KubeconfigSecretRef = &v1alpha1.SecretRef{Name: KubeconfigSecret(t.Name)}
 	}
-	desired := featureStatus(o, p, &s, conditionsOf(o, p, wrong))
+	desired := withOptionalParts(o, p, &s, conditionsOf(o, p, wrong))
 	s.Conditions = slices.DeleteFunc(s.Conditions, func(c metav1.Condition) bool {
 		return (c.Type == v1alpha1.StalledCondition || c.Type == v1alpha1.ReconcilingCondition) && !isTrue(desired, c.Type)
 	})
@@ -43,6 +43,21 @@ func status(o Observed, p Plan, wrong fault) v1alpha1.TenantClusterStatus {
 	}
 	s.Initialization.ControlPlaneInitialized = s.Initialization.ControlPlaneInitialized || Serving(desired)
 	return s
+}
+
+// withOptionalParts fills in their fields, and adds to the desired conditions.
+func withOptionalParts(o Observed, p Plan, s *v1alpha1.TenantClusterStatus, desired []metav1.Condition) []metav1.Condition {
+	desired = dedicatedStatus(o, p, s, desired)
+	s.DedicatedEtcds = append(s.DedicatedEtcds, p.Split.records...)
+	desired = configurationStatus(o, desired)
+	desired = rotationStatus(rotationsOf(o), s, desired)
+	desired = etcdGatewayStatus(o, withExposed(exposureOf(o), desired))
+	// Each of the following replaces the message of Reconciling, so the last one that applies is reported.
+	if p.Split.wait != "" && isTrue(desired, v1alpha1.ReadyCondition) {
+		desired = reconciling(desired, "SplitWaiting", "the split is "+p.Split.wait)
+	}
+	desired = upgradeStatus(o, p, s, desired)
+	return startQueueStatus(o, hibernationStatus(o, p, s, desired))
 }
 
 func etcdStatus(o Observed) v1alpha1.EtcdStatus {
@@ -55,11 +70,12 @@ func etcdStatus(o Observed) v1alpha1.EtcdStatus {
 			leader = m.Pod
 		}
 	}
+	outdated := slices.ContainsFunc(members(o), func(m disruption.Member) bool { return m.Outdated })
 	members := o.Tenant.Spec.Etcd.Members
 	return v1alpha1.EtcdStatus{
 		Version: cmp.Or(o.Etcd.Version, o.Tenant.Status.Etcd.Version),
 		Members: members, ReadyMembers: fmt.Sprintf("%d/%d", healthy, members), Leader: leader,
-		MembersInUse: membersInUse(o), Identity: etcdIdentityCopy(o),
+		MembersInUse: membersInUse(o), Identity: etcdIdentityCopy(o), RollingOut: outdated, ServedBy: servedBy(o),
 	}
 }
 
@@ -82,7 +98,7 @@ func certificates(o Observed, p Plan) metav1.Condition {
 			lacking = append(lacking, r.Name)
 		}
 	}
-	switch lost := lostCredentials(o); {
+	switch lost := lostCredentials(credentialsOf(o)); {
 	case len(lost) > 0:
 		return conditionFalse(v1alpha1.CertificatesAvailableCondition, v1alpha1.CredentialsLostReason,
 			"missing CAs and keys: "+strings.Join(lost, ", "))
@@ -191,7 +207,7 @@ func kubeconfigReady(o Observed, p Plan) metav1.Condition {
 
 // sizeApplied: what is missing is on its way, or says what it waits for.
 func sizeApplied(o Observed) metav1.Condition {
-	if f := o.Sizing.refusal(); f.reason != "" {
+	if f := sizeRefusal(o.Sizing); f.reason != "" {
 		return conditionFalse(v1alpha1.SizeAppliedCondition, f.reason, f.message)
 	}
 	missing := slices.Clone(o.Sizing.Resizing)
@@ -208,7 +224,7 @@ func sizeApplied(o Observed) metav1.Condition {
 		return conditionTrue(v1alpha1.SizeAppliedCondition, "Applied", "all pods have the desired size")
 	}
 	slices.Sort(missing)
-	return conditionFalse(v1alpha1.SizeAppliedCondition, "Resizing", strings.Join(missing, "; "))
+	return conditionFalse(v1alpha1.SizeAppliedCondition, "Resizing", strings.Join(missing, "; ")+etcdWait(o, disruption.Resize))
 }
 
 // absentPods describes the components that have fewer pods than they should.
@@ -225,7 +241,7 @@ func absentPods(o Observed) (all []string) {
 // rollingOut lists the components that have pods of an older template.
 func rollingOut(o Observed, p Plan) metav1.Condition {
 	var rolling []string
-	outdated := slices.ContainsFunc(members(o), func(m rollout.Member) bool { return m.Outdated || m.Ending })
+	outdated := slices.ContainsFunc(members(o), func(m disruption.Member) bool { return m.Outdated || m.Ending })
 	if outdated || scaling(o) || p.Preflight != nil || templatePending(o, p, Etcd) {
 		rolling = append(rolling, Etcd)
 	}
@@ -237,7 +253,18 @@ func rollingOut(o Observed, p Plan) metav1.Condition {
 	if len(rolling) == 0 {
 		return conditionFalse(v1alpha1.RollingOutCondition, "Done", "all pods are up to date")
 	}
-	return conditionTrue(v1alpha1.RollingOutCondition, "RollingOut", "rolling out "+strings.Join(rolling, ", "))
+	return conditionTrue(v1alpha1.RollingOutCondition, "RollingOut", "rolling out "+strings.Join(rolling, ", ")+etcdWait(o, disruption.Rollout))
+}
+
+// etcdWait names what keeps an operation from restarting members that need it, as the end of a message.
+func etcdWait(o Observed, op disruption.Operation) string {
+	needed := slices.ContainsFunc(activePods(o, Etcd), func(p Pod) bool {
+		return op == disruption.Rollout && p.Hash != o.EtcdHash || op == disruption.Resize && p.Unsized != ""
+	})
+	if wait := disruption.Of(o.Tenant, ownEtcdCluster(o)).Wait(op); needed && wait != "" {
+		return "; " + wait
+	}
+	return ""
 }
 
 // templatePending reports whether the plan changes the pod template of a component's workload. Until that change has

@@ -113,22 +113,22 @@ type SizingState struct {
 }
 
 // templateSize is the size for a pod template, where no admission policy sets it.
-func (s SizingState) templateSize(t *v1alpha1.TenantCluster, component string) Size {
+func templateSize(s SizingState, t *v1alpha1.TenantCluster, component string) Size {
 	if stored, ok := s.Stored[component]; ok {
 		return stored.Size
 	}
 	return EffectiveSize(t, component)
 }
 
-// refusal is why a decided size is not applied.
-func (s SizingState) refusal() fault {
+// sizeRefusal is why a decided size is not applied.
+func sizeRefusal(s SizingState) fault {
 	return sizingFault("SizeRefused", s.Refused, "lower spec.sizing, or change the quota, policy or node that rejects it")
 }
 
-// fault is what an administrator has to fix about sizes.
-func (s SizingState) fault() fault {
+// sizesFault is what an administrator has to fix about sizes.
+func sizesFault(s SizingState) fault {
 	return cmp.Or(
-		s.refusal(),
+		sizeRefusal(s),
 		sizingFault("ReplacementRefused", s.Blocked, "the pod is kept until its replacement would be admitted"),
 		sizingFault("SizeOverridden", s.Overrides, "check that MutatingAdmissionPolicy sizing.metapilot.io and its binding "+
 			"exist, and that no mutating webhook changes the resources of this namespace's pods"),
@@ -139,5 +139,5 @@ func sizingFault(reason string, messages []string, remedy string) fault {
 	if len(messages) == 0 {
 		return fault{}
 	}
-	return fault{reason, strings.Join(append(slices.Sorted(slices.Values(messages)), remedy), "; ")}
+	return stallWith(reason, strings.Join(append(slices.Sorted(slices.Values(messages)), remedy), "; "))
 }

@@ -5,7 +5,10 @@ import (
 	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/disruption"
 )
 
 // upgradeHoldLimit is how long one phase may defer other changes of the components that come later.
@@ -53,13 +56,6 @@ var upgradePhaseOf = map[string]v1alpha1.UpgradePhase{
 	ControllerManager: v1alpha1.UpgradeControllers, Scheduler: v1alpha1.UpgradeControllers,
 }
 
-func upgradeFeature() feature {
-	return feature{
-		adjust: withPermittedVersions, hold: awaitsUpgradePhase, finish: planUpgrade, status: upgradeStatus,
-		recheck: upgradeRecheck,
-	}
-}
-
 // upgradeReached reports whether the stored phase permits a component to be upgraded. Acting only on a stored phase
 // makes every step resumable, and lets the status's optimistic lock decide a race with a change of the spec.
 func upgradeReached(u *v1alpha1.UpgradeStatus, component string) bool {
@@ -68,17 +64,17 @@ func upgradeReached(u *v1alpha1.UpgradeStatus, component string) bool {
 
 // upgradable is false for a new tenant, which follows its spec without phases.
 func upgradable(o Observed) bool {
-	return o.Tenant.Status.Initialization.ControlPlaneInitialized && deployedVersions(o).Kubernetes != ""
+	return o.Tenant.Status.Initialization.ControlPlaneInitialized && deployedVersions(versionsOf(o, Config{})).Kubernetes != ""
 }
 
 // withPermittedVersions gives each component the version that it has, until the upgrade reaches it. The rest of the
 // decision then works as if the spec had those versions.
-func withPermittedVersions(o Observed, _ Config) Observed {
+func withPermittedVersions(o Observed) Observed {
 	o.Upgrade.requested = o.Tenant
 	if !upgradable(o) {
 		return o
 	}
-	u, versions := o.Tenant.Status.Upgrade, deployedVersions(o)
+	u, versions := o.Tenant.Status.Upgrade, deployedVersions(versionsOf(o, Config{}))
 	if upgradeReached(u, Etcd) {
 		versions.Etcd = u.To.Etcd
 	}
@@ -151,16 +147,16 @@ func withoutNewerFlags(args []v1alpha1.Arg, component, version, wanted string) [
 
 // awaitsUpgradePhase defers other changes of a component that a running upgrade will soon replace. Flags that come with
 // a version then cost no second rollout. An upgrade that is blocked, queued, paused or slow defers nothing.
-func awaitsUpgradePhase(o Observed, c Config, component string) (bool, fault) {
+func awaitsUpgradePhase(o Observed, c Config, component string) bool {
 	if o.Upgrade.requested == nil || !upgradable(o) || deployedHash(o, component) == "" || !upgradeMayAdvance(o) {
-		return false, fault{}
+		return false
 	}
 	u := o.Tenant.Status.Upgrade
 	if !u.Pending() {
-		return changesComponent(o, component, nextVersions(o, c)), fault{}
+		return changesComponent(o, component, nextVersions(versionsOf(o, c)))
 	}
 	moving := len(u.BlockedBy) == 0 && u.Phase != v1alpha1.UpgradeQueued && o.Now.Sub(u.PhaseStartedAt.Time) < upgradeHoldLimit
-	return moving && !upgradeReached(u, component) && changesComponent(o, component, u.To), fault{}
+	return moving && !upgradeReached(u, component) && changesComponent(o, component, u.To)
 }
 
 // upgradeMayAdvance is false while something else must be able to change the workloads.
@@ -185,4 +181,41 @@ func upgradeSpec(t *v1alpha1.TenantCluster) v1alpha1.TenantUpgrade {
 		return v1alpha1.TenantUpgrade{}
 	}
 	return *t.Spec.Upgrade
+}
+
+// UpgradeSteps are the actions of the upgrade feature.
+type UpgradeSteps struct {
+	// CheckPods are to be created.
+	CheckPods []*corev1.Pod
+	// RequestSnapshot names the EtcdBackups whose reconcile request annotation is to be set to SnapshotRequest.
+	RequestSnapshot []string
+	SnapshotRequest string
+
+	decided  bool
+	status   *v1alpha1.UpgradeStatus
+	check    *v1alpha1.UpgradeCheckStatus
+	outdated []string
+}
+
+func planUpgrade(o Observed, c Config, r disruption.Running, p *Plan) fault {
+	p.Upgrade = UpgradeSteps{decided: true, status: o.Tenant.Status.Upgrade, outdated: outdatedTemplates(o, c), check: dryRunResult(o, c, r)}
+	planCheckPods(o, c, p)
+	if !upgradable(o) || !o.Tenant.DeletionTimestamp.IsZero() {
+		return fault{}
+	}
+	in := upgradeInput{
+		Now: o.Now, Versions: versionsOf(o, c), Outdated: p.Upgrade.outdated, LatestTemplates: o.Upgrade.PolicyTemplates,
+		WaitsFor: o.Upgrade.WaitsFor, Backups: o.Upgrade.Backups, Waking: isWaking(o), Inspected: o.Upgrade.Inspected,
+		RolledOut:   map[string]bool{Etcd: !slices.ContainsFunc(members(o), func(m disruption.Member) bool { return m.Outdated || m.Ending })},
+		EtcdHealthy: !slices.ContainsFunc(members(o), func(m disruption.Member) bool { return !m.Healthy }),
+	}
+	for _, component := range Components[1:] {
+		in.RolledOut[component] = o.Deployments[component].rolled() && !templatePending(o, *p, component)
+	}
+	if dryRunRequest(o) == "" {
+		in.Checks = func() upgradeCheckResult { return runUpgradeChecks(o, c, r) }
+	}
+	result := advanceUpgrade(in)
+	p.Upgrade.status, p.Upgrade.RequestSnapshot, p.Upgrade.SnapshotRequest = result.Status, result.Backups, result.Request
+	return result.Stall
 }

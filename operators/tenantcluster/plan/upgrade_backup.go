@@ -17,8 +17,8 @@ const upgradeBackupGrace = 10 * time.Minute
 const noBackupMessage = "the tenant has no EtcdBackup that is not suspended"
 
 // checkBackupExists fails for a tenant that requires a backup and cannot take one.
-func checkBackupExists(o Observed) []failedCheck {
-	if len(o.Upgrade.Backups) > 0 || !upgradeSpec(o.Tenant).RequireBackup {
+func checkBackupExists(t *v1alpha1.TenantCluster, backups []v1alpha1.EtcdBackup) []failedCheck {
+	if len(backups) > 0 || !upgradeSpec(t).RequireBackup {
 		return nil
 	}
 	return []failedCheck{stallingCheck(v1alpha1.CheckBackup,
@@ -29,8 +29,8 @@ func checkBackupExists(o Observed) []failedCheck {
 func (m *upgrader) backUp() {
 	request := fmt.Sprintf("upgrade-%d", m.u.Attempt)
 	var stored, waiting []string
-	failed := checkBackupExists(m.o)
-	for _, b := range m.o.Upgrade.Backups {
+	failed := checkBackupExists(m.t, m.in.Backups)
+	for _, b := range m.in.Backups {
 		if s := b.Status.LastSnapshot; s != nil && b.Status.LastHandledReconcileAt == request &&
 			!isTrue(b.Status.Conditions, v1alpha1.StalledCondition) {
 			stored = append(stored, fmt.Sprintf("EtcdBackup %s stored a snapshot of revision %d", b.Name, s.Revision))
@@ -38,10 +38,10 @@ func (m *upgrader) backUp() {
 		}
 		waiting, failed = append(waiting, b.Name), append(failed, m.snapshotFailure(b)...)
 		if b.Annotations[requestedAtAnnotation] != request {
-			m.p.Upgrade.RequestSnapshot, m.p.Upgrade.SnapshotRequest = append(m.p.Upgrade.RequestSnapshot, b.Name), request
+			m.result.Backups, m.result.Request = append(m.result.Backups, b.Name), request
 		}
 	}
-	switch skipped := skipsCheck(m.o.Tenant, v1alpha1.CheckBackup); {
+	switch skipped := skipsCheck(m.t, v1alpha1.CheckBackup); {
 	case skipped && len(failed) > 0:
 		m.u.Skipped = append(slices.DeleteFunc(m.u.Skipped, isBackupBlocker), blockersOf(failed)...)
 		m.beginRollout(append(stored, "the Backup check failed and was skipped"))
@@ -64,7 +64,7 @@ func (m *upgrader) beginRollout(backup []string) {
 }
 
 func (m *upgrader) snapshotFailure(b v1alpha1.EtcdBackup) []failedCheck {
-	if m.o.Now.Sub(m.u.PhaseStartedAt.Time) < upgradeBackupGrace && !isTrue(b.Status.Conditions, v1alpha1.StalledCondition) {
+	if m.in.Now.Sub(m.u.PhaseStartedAt.Time) < upgradeBackupGrace && !isTrue(b.Status.Conditions, v1alpha1.StalledCondition) {
 		return nil
 	}
 	cause := "EtcdBackup " + b.Name + " has not stored the snapshot"

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/disruption"
 )
 
 const (
@@ -63,14 +64,14 @@ func blockersOf(failed []failedCheck) (all []v1alpha1.UpgradeBlocker) {
 }
 
 // runUpgradeChecks evaluates all checks for the target that checkTarget returns.
-func runUpgradeChecks(o Observed, c Config) (result upgradeCheckResult) {
+func runUpgradeChecks(o Observed, c Config, r disruption.Running) (result upgradeCheckResult) {
 	target, _ := checkTarget(o)
-	all := checkOperations(o)
+	all := checkOperations(r)
 	if o.Upgrade.requested.Awake() {
 		podFailures, waiting := checkPodResults(o, c)
 		result.waiting = waiting
 		all = slices.Concat(all, checkControlPlane(o), checkEtcd(o), checkTargetTemplates(target, c), podFailures,
-			checkBackupExists(o), inspectionFindings(o))
+			checkBackupExists(o.Tenant, o.Upgrade.Backups), inspectionFindings(o))
 	}
 	var skipped []failedCheck
 	for _, f := range all {
@@ -84,35 +85,19 @@ func runUpgradeChecks(o Observed, c Config) (result upgradeCheckResult) {
 	return result
 }
 
-// checkOperations finds other operations that must end first.
-func checkOperations(o Observed) (failed []failedCheck) {
-	if !o.Upgrade.requested.Awake() {
-		failed = append(failed, failedCheck{name: v1alpha1.CheckHibernation, message: "the tenant is not awake; unset spec.hibernate, and wait for it"})
-	}
-	if lock := restoreLock(o); lock != nil {
-		failed = append(failed, failedCheck{
-			name: v1alpha1.CheckRestore, message: fmt.Sprintf("%s %s is replacing the data; wait for it", lock.Kind, lock.Name),
-		})
-	}
-	if running := runningRotations(o); len(running) > 0 {
-		failed = append(failed, failedCheck{
-			name: v1alpha1.CheckRotation, message: "the rotation of " + strings.Join(running, " and ") + " must finish first",
-		})
-	}
-	return failed
+// operationChecks name the check that an operation fails.
+var operationChecks = map[disruption.Operation]v1alpha1.UpgradeCheck{
+	disruption.Hibernation: v1alpha1.CheckHibernation, disruption.Restore: v1alpha1.CheckRestore,
+	disruption.Rotation: v1alpha1.CheckRotation, disruption.DrainSingle: v1alpha1.CheckEtcdHealth,
+	disruption.Migration: v1alpha1.CheckMigration, disruption.Split: v1alpha1.CheckMigration,
 }
 
-// runningRotations reads the keyring, which is ahead of the status, and the status, which outlasts a lost keyring.
-func runningRotations(o Observed) (names []string) {
-	for _, name := range v1alpha1.Credentials() {
-		reported := slices.ContainsFunc(o.Tenant.Status.Rotations, func(r v1alpha1.RotationStatus) bool {
-			return r.Name == name && r.Phase != v1alpha1.RotationPending && r.Phase != v1alpha1.RotationCompleted
-		})
-		if reported || keyringOf(o).Rotation(name).Running() {
-			names = append(names, string(name))
-		}
+// checkOperations finds other operations that must end first.
+func checkOperations(r disruption.Running) (failed []failedCheck) {
+	for _, op := range r.Blockers(disruption.Upgrade) {
+		failed = append(failed, failedCheck{name: operationChecks[op], message: r[op] + " must end first"})
 	}
-	return names
+	return failed
 }
 
 func checkControlPlane(o Observed) []failedCheck {
@@ -130,14 +115,21 @@ func checkEtcd(o Observed) (failed []failedCheck) {
 	for _, m := range o.Function.Members {
 		size, alarm = max(size, m.DBSize), cmp.Or(alarm, m.Alarm)
 	}
-	if unhealthy := unhealthyEtcd(o); unhealthy != "" {
+	quota, unhealthy := configuredEtcdQuota(componentArgs(o, Etcd)), unhealthyEtcd(o)
+	if target := o.Split.Targets[movedTo(o)]; target != nil {
+		size, alarm, quota = targetSpace(target)
+	}
+	if c := etcdHealthy(o); movedTo(o) != "" && c.Status != metav1.ConditionTrue && alarm == "" {
+		unhealthy = c.Message
+	}
+	if unhealthy != "" {
 		failed = append(failed, failedCheck{name: v1alpha1.CheckEtcdHealth, message: unhealthy})
 	}
 	if alarm != "" {
 		failed = append(failed, stallingCheck(v1alpha1.CheckEtcdAlarms,
 			"etcd has an active alarm: "+alarm+"; see the status of the tenant's EtcdCluster"))
 	}
-	if quota := configuredEtcdQuota(o); size > quota/100*upgradeQuotaPercent {
+	if quota > 0 && size > quota/100*upgradeQuotaPercent {
 		failed = append(failed, stallingCheck(v1alpha1.CheckEtcdQuota, fmt.Sprintf(
 			"etcd's database uses more than %d%% of its quota of %d MiB; delete objects, or raise --quota-backend-bytes",
 			upgradeQuotaPercent, quota>>20)))
@@ -151,7 +143,7 @@ func unhealthyEtcd(o Observed) string {
 	}
 	var unhealthy []string
 	for i := range EtcdReplicas(o) {
-		if m := member(o, memberPod(i)); !m.Healthy || m.Ending {
+		if m := member(o, EtcdNames(o).PodName(i)); !m.Healthy || m.Ending {
 			unhealthy = append(unhealthy, m.Name)
 		}
 	}
@@ -167,14 +159,24 @@ func unhealthyEtcd(o Observed) string {
 	return "unhealthy: " + strings.Join(slices.Compact(unhealthy), ", ")
 }
 
-func configuredEtcdQuota(o Observed) int64 {
-	for _, arg := range componentArgs(o, Etcd) {
-		value, found := strings.CutPrefix(arg, "--quota-backend-bytes=")
-		if quota, err := strconv.ParseInt(value, 10, 64); found && err == nil && quota > 0 {
-			return quota
-		}
+func configuredEtcdQuota(args []string) int64 {
+	quota, _ := strconv.ParseInt(parseArgs(args).last(quotaFlag), 10, 64)
+	return cmp.Or(max(quota, 0), quotaS)
+}
+
+// targetSpace returns the largest database and an alarm of a migration's target. An imported one has no known quota.
+func targetSpace(target *v1alpha1.EtcdCluster) (size int64, alarm string, quota int64) {
+	for _, m := range target.Status.Members {
+		size, alarm = max(size, m.DBSizeBytes), cmp.Or(alarm, strings.Join(m.Alarms, ", "))
 	}
-	return quotaS
+	if managed := target.Spec.Managed; managed != nil {
+		var args []string
+		for _, arg := range managed.ExtraArgs {
+			args = append(args, arg.Name+"="+arg.Value)
+		}
+		quota = configuredEtcdQuota(args)
+	}
+	return size, alarm, quota
 }
 
 // checkTargetTemplates renders each component at the target version. The reasons are those of any other invalid template.
@@ -221,7 +223,7 @@ func dryRunRequest(o Observed) string {
 func dryRunVersion(o Observed) (version, invalid string) {
 	version, _, _ = strings.Cut(dryRunRequest(o), " ")
 	minor, patch := minorAndPatch(version)
-	running := runningVersions(o).Kubernetes
+	running := runningVersions(versionsOf(o, Config{})).Kubernetes
 	switch steps := minor - minorNumber(running); {
 	case version != fmt.Sprintf("v1.%d.%d", minor, patch):
 		return "", fmt.Sprintf("%.40q is not a version such as v1.36.3", version)
@@ -236,7 +238,7 @@ func dryRunVersion(o Observed) (version, invalid string) {
 }
 
 // dryRunResult is the next status.upgradeCheck.
-func dryRunResult(o Observed, c Config) *v1alpha1.UpgradeCheckStatus {
+func dryRunResult(o Observed, c Config, r disruption.Running) *v1alpha1.UpgradeCheckStatus {
 	request := dryRunRequest(o)
 	if request == "" {
 		return o.Tenant.Status.UpgradeCheck
@@ -245,7 +247,7 @@ func dryRunResult(o Observed, c Config) *v1alpha1.UpgradeCheckStatus {
 	if _, s.Error = dryRunVersion(o); s.Error != "" {
 		return s
 	}
-	result := runUpgradeChecks(o, c)
+	result := runUpgradeChecks(o, c, r)
 	if result.waiting != "" {
 		return o.Tenant.Status.UpgradeCheck
 	}

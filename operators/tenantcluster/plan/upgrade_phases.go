@@ -6,8 +6,6 @@ import (
 	"strings"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
@@ -17,41 +15,49 @@ const addonRolloutLimit = 5 * time.Minute
 // bootstrapAddon is the add-on in status.workers that has the configuration for kubeadm.
 const bootstrapAddon = "bootstrap"
 
-// UpgradeSteps are the actions of the upgrade feature.
-type UpgradeSteps struct {
-	// CheckPods are to be created.
-	CheckPods []*corev1.Pod
-	// RequestSnapshot names the EtcdBackups whose reconcile request annotation is to be set to SnapshotRequest.
-	RequestSnapshot []string
-	SnapshotRequest string
-
-	decided  bool
-	status   *v1alpha1.UpgradeStatus
-	check    *v1alpha1.UpgradeCheckStatus
-	outdated []string
+// upgradeInput is what decides the next status.upgrade.
+type upgradeInput struct {
+	Now      time.Time
+	Versions versionsInput
+	// Outdated are the components whose template is that of an older release. LatestTemplates is true if a policy of the
+	// tenant asks for new ones.
+	Outdated        []string
+	LatestTemplates bool
+	// WaitsFor names the UpgradePolicies that have not admitted the current attempt.
+	WaitsFor []string
+	Backups  []v1alpha1.EtcdBackup
+	// RolledOut is true for a component whose pods all have their template, and are ready unless they are etcd's.
+	RolledOut   map[string]bool
+	EtcdHealthy bool
+	Waking      bool
+	// Checks runs the preflight checks; it is nil while a dry run uses the observations that they need. Inspected is true
+	// if those include a new inspection of the tenant.
+	Checks    func() upgradeCheckResult
+	Inspected bool
 }
 
-// upgrader computes the next status.upgrade from the stored one.
+// upgradeResult is the next status.upgrade, and what it needs.
+type upgradeResult struct {
+	Status *v1alpha1.UpgradeStatus
+	Stall  fault
+	// Backups names the EtcdBackups from which to request a snapshot, with the annotation's value Request.
+	Backups []string
+	Request string
+}
+
 type upgrader struct {
-	o     Observed
-	c     Config
-	p     *Plan
-	u     *v1alpha1.UpgradeStatus // a copy; nil if there has been no upgrade
-	stall fault
+	in     upgradeInput
+	result upgradeResult
+	t      *v1alpha1.TenantCluster
+	u      *v1alpha1.UpgradeStatus // a copy; nil if there has been no upgrade
 }
 
-func planUpgrade(o Observed, c Config, p *Plan) fault {
-	p.Upgrade = UpgradeSteps{decided: true, outdated: outdatedTemplates(o, c), check: dryRunResult(o, c)}
-	if starting := p.Rotation.Keyring; starting != nil { // A rotation that starts in this reconcile goes first.
-		o.Rotation.Keyring = starting
-	}
-	m := upgrader{o: o, c: c, p: p, u: o.Tenant.Status.Upgrade.DeepCopy()}
-	if upgradable(o) && o.Tenant.DeletionTimestamp.IsZero() {
-		m.advance()
-	}
-	p.Upgrade.status = m.u
-	planCheckPods(o, c, p)
-	return m.stall
+// advanceUpgrade takes one step from the stored status.
+func advanceUpgrade(in upgradeInput) upgradeResult {
+	m := upgrader{in: in, t: in.Versions.Tenant, u: in.Versions.Tenant.Status.Upgrade.DeepCopy()}
+	m.advance()
+	m.result.Status = m.u
+	return m.result
 }
 
 func (m *upgrader) advance() {
@@ -60,18 +66,20 @@ func (m *upgrader) advance() {
 		m.startIfRequested()
 	case !m.u.InProgress() || m.u.Phase == v1alpha1.UpgradeBackup:
 		m.prepare()
-	case m.o.Upgrade.requested.Awake():
+	case m.t.Awake():
 		m.followCorrection()
 		m.rollOut()
-	case isWaking(m.o): // Time in hibernation does not count toward the timeouts of a phase.
-		m.u.PhaseStartedAt = timeOf(m.o.Now)
+	case m.in.Waking: // Time in hibernation does not count toward the timeouts of a phase.
+		m.u.PhaseStartedAt = timeOf(m.in.Now)
 	}
 }
 
 // request returns what the spec and the policies ask for, and whether that differs from what is deployed.
 func (m *upgrader) request() (to v1alpha1.UpgradeVersions, templates, needed bool) {
-	to, templates = nextVersions(m.o, m.c), wantsLatestTemplates(m.o) && len(m.p.Upgrade.outdated) > 0
-	return to, templates, templates || to != deployedVersions(m.o)
+	own := upgradeSpec(m.t).PodTemplates
+	wantsLatest := own == v1alpha1.PodTemplatesLatest || own == "" && m.in.LatestTemplates
+	to, templates = nextVersions(m.in.Versions), wantsLatest && len(m.in.Outdated) > 0
+	return to, templates, templates || to != deployedVersions(m.in.Versions)
 }
 
 // startIfRequested begins a new attempt, which no policy has admitted.
@@ -86,20 +94,20 @@ func (m *upgrader) startIfRequested() {
 	}
 	// The time keeps attempts growing when the status is lost.
 	m.u = &v1alpha1.UpgradeStatus{
-		From: runningVersions(m.o), To: to, PodTemplates: templates, Attempt: max(last+1, m.o.Now.Unix()),
+		From: runningVersions(m.in.Versions), To: to, PodTemplates: templates, Attempt: max(last+1, m.in.Now.Unix()),
 	}
 	m.enter(v1alpha1.UpgradePreflight, "running the preflight checks")
 }
 
 func (m *upgrader) enter(phase v1alpha1.UpgradePhase, message string) {
-	m.u.Phase, m.u.Message, m.u.PhaseStartedAt, m.u.BlockedBy = phase, message, timeOf(m.o.Now), nil
+	m.u.Phase, m.u.Message, m.u.PhaseStartedAt, m.u.BlockedBy = phase, message, timeOf(m.in.Now), nil
 }
 
 // prepare runs the phases that change nothing, so that the request can still change freely.
 func (m *upgrader) prepare() {
 	to, templates, needed := m.request()
-	paused := upgradeSpec(m.o.Tenant).Paused
-	interrupted := m.u.Phase != v1alpha1.UpgradePreflight && (paused || !m.o.Upgrade.requested.Awake())
+	paused := upgradeSpec(m.t).Paused
+	interrupted := m.u.Phase != v1alpha1.UpgradePreflight && (paused || !m.t.Awake())
 	switch {
 	case !needed:
 		m.enter(v1alpha1.UpgradeCanceled, "the upgrade was withdrawn before it changed anything")
@@ -109,25 +117,25 @@ func (m *upgrader) prepare() {
 		m.u.Message, m.u.BlockedBy, m.u.CheckedAt = "paused before the preflight checks", nil, nil
 	case m.u.Phase == v1alpha1.UpgradeBackup:
 		m.backUp()
-	case m.u.Phase == v1alpha1.UpgradeQueued && len(m.o.Upgrade.WaitsFor) > 0:
-		m.u.Message = waitingForPolicies(m.o)
+	case m.u.Phase == v1alpha1.UpgradeQueued && len(m.in.WaitsFor) > 0:
+		m.u.Message = m.waitingForPolicies()
 	default:
 		m.preflight()
 	}
 }
 
-func waitingForPolicies(o Observed) string {
-	return "waiting for UpgradePolicy " + strings.Join(o.Upgrade.WaitsFor, " and ")
+func (m *upgrader) waitingForPolicies() string {
+	return "waiting for UpgradePolicy " + strings.Join(m.in.WaitsFor, " and ")
 }
 
 // preflight runs the checks: before the tenant is queued, and again once it is admitted.
 func (m *upgrader) preflight() {
-	if dryRunRequest(m.o) != "" { // This reconcile has observed for the dry run.
+	if m.in.Checks == nil {
 		return
 	}
-	result := runUpgradeChecks(m.o, m.c)
-	if m.o.Upgrade.Inspected {
-		m.u.CheckedAt = new(timeOf(m.o.Now))
+	result := m.in.Checks()
+	if m.in.Inspected {
+		m.u.CheckedAt = new(timeOf(m.in.Now))
 	}
 	switch {
 	case len(result.failed) > 0 && m.u.Phase == v1alpha1.UpgradeQueued:
@@ -137,11 +145,11 @@ func (m *upgrader) preflight() {
 		m.block(result.failed)
 	case result.waiting != "":
 		m.u.Message, m.u.BlockedBy = result.waiting, nil
-	case len(m.o.Upgrade.WaitsFor) > 0:
+	case len(m.in.WaitsFor) > 0:
 		m.u.Skipped = result.skipped
-		m.enter(v1alpha1.UpgradeQueued, waitingForPolicies(m.o))
+		m.enter(v1alpha1.UpgradeQueued, m.waitingForPolicies())
 	default:
-		m.u.Skipped, m.u.StartedAt = result.skipped, new(timeOf(m.o.Now))
+		m.u.Skipped, m.u.StartedAt = result.skipped, new(timeOf(m.in.Now))
 		m.enter(v1alpha1.UpgradeBackup, "requesting a snapshot")
 	}
 }
@@ -155,9 +163,9 @@ func (m *upgrader) block(failed []failedCheck) {
 	}
 	m.u.Message = "blocked by " + strings.Join(causes, " and ")
 	for _, f := range failed {
-		if f.reason != "" && m.o.Now.Sub(m.u.PhaseStartedAt.Time) >= f.grace {
-			m.stall = fault{f.reason, describeUpgrade(m.u) + " is " + m.u.Message +
-				"; to upgrade anyway, add the check to spec.upgrade.skipChecks"}
+		if f.reason != "" && m.in.Now.Sub(m.u.PhaseStartedAt.Time) >= f.grace {
+			m.result.Stall = stallWith(f.reason, describeUpgrade(m.u)+" is "+m.u.Message+
+				"; to upgrade anyway, add the check to spec.upgrade.skipChecks")
 			return
 		}
 	}
@@ -165,8 +173,8 @@ func (m *upgrader) block(failed []failedCheck) {
 
 // followCorrection lets a user correct the version of an upgrade that has stalled. Any other change waits for its end.
 func (m *upgrader) followCorrection() {
-	to := nextVersions(m.o, m.c)
-	if to == m.u.To || !isTrue(m.o.Tenant.Status.Conditions, v1alpha1.StalledCondition) {
+	to := nextVersions(m.in.Versions)
+	if to == m.u.To || !isTrue(m.t.Status.Conditions, v1alpha1.StalledCondition) {
 		return
 	}
 	if minorNumber(to.Kubernetes) != minorNumber(m.u.To.Kubernetes) {
@@ -194,7 +202,7 @@ func (m *upgrader) rollOut() {
 			continue
 		case phase == m.u.Phase:
 			m.u.Message = left
-		case upgradeSpec(m.o.Tenant).Paused:
+		case upgradeSpec(m.t).Paused:
 			m.u.Message = "paused before phase " + string(phase)
 		default:
 			m.enter(phase, left)
@@ -225,7 +233,7 @@ func (m *upgrader) remaining(phase v1alpha1.UpgradePhase) string {
 // remainingAddons waits until the add-ons are applied for the new version. The pods of kube-proxy get a limited time,
 // because a node that is down would keep them from ever being updated.
 func (m *upgrader) remainingAddons() string {
-	workers := m.o.Tenant.Status.Workers
+	workers := m.t.Status.Workers
 	if workers == nil || m.u.From.Kubernetes == m.u.To.Kubernetes {
 		return ""
 	}
@@ -236,7 +244,7 @@ func (m *upgrader) remainingAddons() string {
 	rolling := slices.ContainsFunc(workers.Addons, func(a v1alpha1.AddonStatus) bool {
 		return a.Name == KubeProxy && a.State == v1alpha1.AddonProgressing
 	})
-	if rolling && (m.u.Phase != v1alpha1.UpgradeAddons || m.o.Now.Sub(m.u.PhaseStartedAt.Time) < addonRolloutLimit) {
+	if rolling && (m.u.Phase != v1alpha1.UpgradeAddons || m.in.Now.Sub(m.u.PhaseStartedAt.Time) < addonRolloutLimit) {
 		return "rolling out kube-proxy " + m.u.To.Kubernetes
 	}
 	return ""
@@ -244,56 +252,47 @@ func (m *upgrader) remainingAddons() string {
 
 // stallOnFailedAddon reports an add-on that keeps the upgrade from ending, and with it rotations and further upgrades.
 func (m *upgrader) stallOnFailedAddon(addons []v1alpha1.AddonStatus) {
-	if m.u.Phase != v1alpha1.UpgradeAddons || m.o.Now.Sub(m.u.PhaseStartedAt.Time) < addonRolloutLimit {
+	if m.u.Phase != v1alpha1.UpgradeAddons || m.in.Now.Sub(m.u.PhaseStartedAt.Time) < addonRolloutLimit {
 		return
 	}
 	for _, a := range addons {
 		if a.State == v1alpha1.AddonFailed && (a.Name == KubeProxy || a.Name == bootstrapAddon) {
-			m.stall = fault{v1alpha1.UpgradeBlockedReason,
-				fmt.Sprintf("%s cannot finish, because add-on %s has failed: %s", describeUpgrade(m.u), a.Name, a.Message)}
+			m.result.Stall = stallWith(v1alpha1.UpgradeBlockedReason,
+				fmt.Sprintf("%s cannot finish, because add-on %s has failed: %s", describeUpgrade(m.u), a.Name, a.Message))
 			return
 		}
 	}
 }
 
 func (m *upgrader) upgraded(component string) bool {
-	if m.u.PodTemplates && slices.Contains(m.p.Upgrade.outdated, component) {
+	if m.u.PodTemplates && slices.Contains(m.in.Outdated, component) {
 		return false
 	}
 	if component == Etcd {
 		return m.etcdUpgraded()
 	}
-	d, to := m.o.Deployments[component], m.u.To.Kubernetes
+	to := m.u.To.Kubernetes
 	// A terminating pod counts: an old API server still answers while it drains.
-	old := slices.ContainsFunc(m.o.Upgrade.Pods, func(p VersionedPod) bool { return p.Component == component && p.Version != to })
-	if d.Version != to || old {
+	old := slices.ContainsFunc(m.in.Versions.Pods, func(p VersionedPod) bool { return p.Component == component && p.Version != to })
+	if m.in.Versions.Deployed[component] != to || old {
 		return false
 	}
-	return m.u.Phase != upgradePhaseOf[component] || d.rolled() && !templatePending(m.o, *m.p, component)
+	return m.u.Phase != upgradePhaseOf[component] || m.in.RolledOut[component]
 }
 
 // etcdUpgraded covers the dedicated etcds too. Health counts only if the members have been restarted.
 func (m *upgrader) etcdUpgraded() bool {
 	restarted := m.u.Phase == v1alpha1.UpgradeEtcd
-	needsHealth := restarted && !skipsCheck(m.o.Tenant, v1alpha1.CheckEtcdHealth)
-	for _, pod := range m.o.Upgrade.Pods {
+	needsHealth := restarted && !skipsCheck(m.t, v1alpha1.CheckEtcdHealth)
+	for _, pod := range m.in.Versions.Pods {
 		if isEtcdPod(pod) && (pod.Version != m.u.To.Etcd || needsHealth && !pod.Ready) {
 			return false
 		}
 	}
-	return deployedVersions(m.o).Etcd == m.u.To.Etcd && (!restarted || etcdSettled(m.o, needsHealth))
+	return deployedVersions(m.in.Versions).Etcd == m.u.To.Etcd && (!restarted || m.in.RolledOut[Etcd] && (!needsHealth || m.in.EtcdHealthy))
 }
 
 func isEtcdPod(pod VersionedPod) bool { return strings.HasPrefix(pod.Component, Etcd) }
-
-func etcdSettled(o Observed, needsHealth bool) bool {
-	for i := range EtcdReplicas(o) {
-		if m := member(o, memberPod(i)); m.Outdated || m.Ending || needsHealth && !m.Healthy {
-			return false
-		}
-	}
-	return true
-}
 
 // describeUpgrade names an upgrade in a sentence.
 func describeUpgrade(u *v1alpha1.UpgradeStatus) string {

@@ -39,13 +39,13 @@ func UpgradeNeeds(o Observed, c Config) (needs UpgradeRequirements) {
 	if dryRunRequest(o) == "" && !awaitsChecks(o) {
 		return UpgradeRequirements{Backups: u.Pending() && u.Phase == v1alpha1.UpgradeBackup}
 	}
-	o = adjustForFeatures(withEtcdVersion(o, c), c)
+	o = effective(o, c)
 	target, due := checkTarget(o)
 	if !due {
 		return needs
 	}
 	needs = UpgradeRequirements{
-		Backups: true, CheckPods: missingCheckPods(o, c), From: runningVersions(o).Kubernetes, To: target.Tenant.Spec.Version,
+		Backups: true, CheckPods: missingCheckPods(o, c), From: runningVersions(versionsOf(o, Config{})).Kubernetes, To: target.Tenant.Spec.Version,
 	}
 	if _, waiting := checkPodResults(o, c); waiting == "" && inspectionDue(o) {
 		needs.Inspect, needs.SurgePod = true, surgePod(target, c)
@@ -94,7 +94,7 @@ func wantedCheckPods(o Observed, c Config) (pods []*corev1.Pod) {
 func upgradeCheckPod(o Observed, component string, spec corev1.PodSpec) *corev1.Pod {
 	pod := preflightPod(o, spec)
 	container := &pod.Spec.Containers[0]
-	container.Name, container.Resources = component, checkPodSize.requirements()
+	container.Name, container.Resources = component, checkPodSize.Requirements()
 	pod.Spec.Affinity.PodAffinity = nil
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %v %v %v", container.Image, container.Args, spec.ImagePullSecrets,
 		spec.NodeSelector, len(spec.Tolerations)))

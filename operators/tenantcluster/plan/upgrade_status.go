@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -14,8 +13,7 @@ import (
 // upgradeStepDelay is the wait after a phase has been stored. A change of the status starts no reconcile.
 const upgradeStepDelay = 200 * time.Millisecond
 
-// upgradeStatus reports the upgrade. RollingOut keeps describing the pods only: defragmentation and rotations wait for
-// it, and have to work while an upgrade waits.
+// upgradeStatus reports the upgrade. RollingOut keeps describing the pods only.
 func upgradeStatus(o Observed, p Plan, s *v1alpha1.TenantClusterStatus, desired []metav1.Condition) []metav1.Condition {
 	stored := o.Tenant.Status
 	s.Upgrade, s.UpgradeCheck, s.OutdatedTemplates = stored.Upgrade, stored.UpgradeCheck, stored.OutdatedTemplates
@@ -34,8 +32,7 @@ func upgradeStatus(o Observed, p Plan, s *v1alpha1.TenantClusterStatus, desired 
 	case u.Phase == v1alpha1.UpgradeQueued, len(u.BlockedBy) > 0:
 		reason = v1alpha1.UpgradeWaitingReason
 	}
-	apimeta.RemoveStatusCondition(&desired, v1alpha1.ReconcilingCondition)
-	return append(desired, conditionTrue(v1alpha1.ReconcilingCondition, reason, describeUpgrade(u)+": "+u.Message))
+	return reconciling(desired, reason, describeUpgrade(u)+": "+u.Message)
 }
 
 // reportAPIServerVersions fills in the counters of the Cluster API contract.

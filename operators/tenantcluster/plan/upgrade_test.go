@@ -68,9 +68,9 @@ func TestUpgradeSkipsNoMinorVersion(t *testing.T) {
 		},
 		"the first release": {want: "v1.35.0"},
 	} {
-		o := Observed{Tenant: tenant()}
+		o := Observed{Tenant: testTenant()}
 		o.Upgrade.requested, o.Tenant.Status.Version, o.Tenant.Status.Upgrade = o.Tenant, "v1.34.2", test.stored
-		if got := nextVersions(o, Config{Images: Images{Exact: test.exact}}).Kubernetes; got != test.want {
+		if got := nextVersions(versionsOf(o, Config{Images: Images{Exact: test.exact}})).Kubernetes; got != test.want {
 			t.Errorf("%s: next version = %s, want %s", name, got, test.want)
 		}
 	}
@@ -119,7 +119,7 @@ func TestUpgradeChecksBlockUntilSkipped(t *testing.T) {
 }
 
 func TestUpgradeWaitsForOtherOperations(t *testing.T) {
-	o := Observed{Tenant: tenant(), EtcdCluster: &v1alpha1.EtcdCluster{
+	o := Observed{Tenant: testTenant(), EtcdCluster: &v1alpha1.EtcdCluster{
 		Spec:   v1alpha1.EtcdClusterSpec{Tenant: &v1alpha1.TenantEtcd{}},
 		Status: v1alpha1.EtcdClusterStatus{Lock: &v1alpha1.EtcdLock{Kind: "EtcdRestore", Name: "r"}},
 	}}
@@ -127,8 +127,8 @@ func TestUpgradeWaitsForOtherOperations(t *testing.T) {
 	o.Tenant.Status.Rotations = []v1alpha1.RotationStatus{
 		{Name: "ca", Phase: v1alpha1.RotationSwitching}, {Name: "encryption-key", Phase: v1alpha1.RotationCompleted},
 	}
-	got := blockersOf(checkOperations(o))
-	if len(got) != 3 || got[2].Message != "the rotation of ca must finish first" {
+	got := blockersOf(checkOperations(running(o)))
+	if len(got) != 3 || got[2].Message != "the rotation of ca must end first" {
 		t.Errorf("blockers = %v", got)
 	}
 }
@@ -251,8 +251,7 @@ func TestAddonsAreUpgradedLast(t *testing.T) {
 	if got := w.o.Tenant.AddonVersion(); got != "v1.35.4" {
 		t.Errorf("add-ons get %s before the controllers", got)
 	}
-	m := upgrader{o: w.o, c: w.c, u: w.status().Upgrade}
-	m.enter(v1alpha1.UpgradeAddons, "")
+	w.status().Upgrade.Phase, w.status().Upgrade.PhaseStartedAt = v1alpha1.UpgradeAddons, timeOf(w.o.Now)
 	for _, test := range []struct {
 		version string
 		state   v1alpha1.AddonState
@@ -263,16 +262,15 @@ func TestAddonsAreUpgradedLast(t *testing.T) {
 		{"v1.36.3", v1alpha1.AddonProgressing, time.Hour, false}, {"v1.35.4", v1alpha1.AddonFailed, time.Hour, true},
 		{"v1.36.3", v1alpha1.AddonWaitingForNodes, 0, false}, {"v1.36.3", v1alpha1.AddonUnmanaged, 0, false},
 	} {
-		m.o.Now = w.o.Now.Add(test.after)
-		m.o.Tenant.Status.Workers = &v1alpha1.WorkersStatus{
+		w.o.Tenant.Status.Workers = &v1alpha1.WorkersStatus{
 			Version: test.version, Addons: []v1alpha1.AddonStatus{{Name: KubeProxy, State: test.state}},
 		}
-		m.stall = fault{}
-		if got := m.remainingAddons(); (got != "") != test.waits {
-			t.Errorf("%+v: remaining = %q", test, got)
+		got := advanceUpgrade(upgradeInput{Now: w.o.Now.Add(test.after), Versions: versionsOf(w.o, w.c)})
+		if waits := got.Status.Phase == v1alpha1.UpgradeAddons; waits != test.waits {
+			t.Errorf("%+v: %+v", test, got.Status)
 		}
-		if stalled := m.stall.reason == v1alpha1.UpgradeBlockedReason; stalled != (test.state == v1alpha1.AddonFailed) {
-			t.Errorf("%+v: stall = %v", test, m.stall)
+		if stalled := got.Stall.reason == v1alpha1.UpgradeBlockedReason; stalled != (test.state == v1alpha1.AddonFailed) {
+			t.Errorf("%+v: stall = %v", test, got.Stall)
 		}
 	}
 }

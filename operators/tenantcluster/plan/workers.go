@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
@@ -33,23 +32,13 @@ type WorkersSteps struct {
 	Routes, UnwantedRoutes []Route
 }
 
-func workersFeature() feature {
-	return feature{
-		credentials: tunnelCredentials, flags: tunnelFlags, pod: workersPod, hold: workersHold, objects: tunnelObjects,
-		finish: planRoutes, status: workersStatus,
-	}
-}
-
-func workersPod(o Observed, c Config, component string, r revision, t *corev1.PodTemplateSpec) error {
-	if component != APIServer {
-		return nil
-	}
+func workersPod(o Observed, c Config, r revision, t *corev1.PodTemplateSpec) error {
 	if r >= revisionWorkers {
 		addDefaultArg(&t.Spec.Containers[0], "allow-privileged", "true")
 		if !canAdvertiseService(o) && addDefaultArg(&t.Spec.Containers[0], "endpoint-reconciler-type", "none") {
 			t.Annotations[ManagedEndpointAnnotation] = "true"
 		}
-		if e := endpoint(o); e != nil && IsExposed(o.Tenant) { // The default is at the advertised cluster IP.
+		if e := endpoint(exposureOf(o)); e != nil && IsExposed(o.Tenant) { // The default is at the advertised cluster IP.
 			addDefaultArg(&t.Spec.Containers[0], "service-account-jwks-uri", endpointURL(e)+"/openid/v1/jwks")
 		}
 	}
@@ -95,22 +84,9 @@ func HasIPv6Services(t *v1alpha1.TenantCluster) bool {
 
 // workersHold lets API servers start only with certificates that are final. A mounted Secret takes a minute or more to
 // update, and the konnectivity server reads its certificate only once.
-func workersHold(o Observed, _ Config, component string) (bool, fault) {
-	if component != APIServer {
-		return false, fault{}
-	}
+func workersHold(o Observed, component string) bool {
 	_, deployed := o.Deployments[APIServer]
-	if !deployed && o.Tenant.Spec.Expose.Type == v1alpha1.ExposeLoadBalancer && endpoint(o) == nil {
-		return true, fault{}
-	}
-	if !HasTunnel(o.Tenant) {
-		return false, fault{}
-	}
-	return o.Credentials[TunnelServer].Request != tunnelCertificate(o).Key(), fault{}
-}
-
-// workersStatus keeps what the tenantworkers controller has written.
-func workersStatus(o Observed, p Plan, s *v1alpha1.TenantClusterStatus, desired []metav1.Condition) []metav1.Condition {
-	s.Workers = o.Tenant.Status.Workers
-	return withExposed(o, p, desired)
+	lacksEndpoint := !deployed && o.Tenant.Spec.Expose.Type == v1alpha1.ExposeLoadBalancer && endpoint(exposureOf(o)) == nil
+	return component == APIServer &&
+		(lacksEndpoint || HasTunnel(o.Tenant) && o.Credentials[TunnelServer].Request != tunnelCertificate(o).Key())
 }

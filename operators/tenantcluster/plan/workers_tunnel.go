@@ -11,6 +11,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
+	"github.com/metapilot/metapilot/operators/internal/podspec"
 )
 
 // Names of the konnectivity tunnel.
@@ -65,13 +66,6 @@ func TunnelEndpoint(t *v1alpha1.TenantCluster, service ServiceState) *v1alpha1.E
 	return endpointAt(serviceHost(t, TunnelService), tunnelPort)
 }
 
-func tunnelCredentials(o Observed) []Request {
-	if !HasTunnel(o.Tenant) {
-		return nil
-	}
-	return []Request{tunnelCertificate(o)}
-}
-
 // tunnelCertificate serves agents, and authenticates the sidecar to its API server.
 func tunnelCertificate(o Observed) Request {
 	t, service := o.Tenant, o.Workers.Tunnel
@@ -84,8 +78,8 @@ func tunnelCertificate(o Observed) Request {
 	return r
 }
 
-func tunnelFlags(o Observed, component string, f flags) {
-	if component != APIServer || !HasTunnel(o.Tenant) {
+func tunnelFlags(o Observed, f flags) {
+	if !HasTunnel(o.Tenant) {
 		return
 	}
 	key := egressSelectorKey
@@ -113,7 +107,7 @@ func tunnelsURLWebhooks(t *v1alpha1.TenantCluster) bool {
 }
 
 // tunnelObjects keeps the objects of a disabled tunnel until the last API server that uses it is gone.
-func tunnelObjects(o Observed, _ Config) (wanted, unwanted []metav1.Object) {
+func tunnelObjects(o Observed) (wanted, unwanted []metav1.Object) {
 	t := o.Tenant
 	switch {
 	case HasTunnel(t):
@@ -186,15 +180,10 @@ func addTunnel(o Observed, c Config, t *corev1.PodTemplateSpec) error {
 		return err
 	}
 	const configVolume, socketVolume = "konnectivity-config", "konnectivity-socket"
-	mode := int32(0o440)
-	t.Spec.Volumes = append(t.Spec.Volumes,
-		corev1.Volume{Name: socketVolume, VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}},
+	t.Spec.Volumes = append(t.Spec.Volumes, podspec.EmptyDir(socketVolume),
 		corev1.Volume{Name: configVolume, VolumeSource: corev1.VolumeSource{ConfigMap: &corev1.ConfigMapVolumeSource{
-			LocalObjectReference: corev1.LocalObjectReference{Name: TunnelService}, DefaultMode: &mode,
-		}}},
-		corev1.Volume{Name: TunnelServer, VolumeSource: corev1.VolumeSource{
-			Secret: &corev1.SecretVolumeSource{SecretName: TunnelServer, DefaultMode: &mode},
-		}})
+			LocalObjectReference: corev1.LocalObjectReference{Name: TunnelService}, DefaultMode: new(int32(0o440)),
+		}}}, podspec.SecretVolume(TunnelServer, TunnelServer))
 	shared := []corev1.VolumeMount{
 		{Name: socketVolume, MountPath: tunnelSocketFolder},
 		{Name: configVolume, MountPath: tunnelConfigFolder, ReadOnly: true},
@@ -214,15 +203,11 @@ func tunnelSidecar(image string, apiReady *corev1.Probe) corev1.Container {
 	health := probes{port: tunnelHealthPort, scheme: corev1.URISchemeHTTP}
 	return corev1.Container{
 		Name: TunnelServer, Image: image, ImagePullPolicy: corev1.PullIfNotPresent, RestartPolicy: &always,
-		Args: tunnelServerFlags().args(),
-		Env: []corev1.EnvVar{
-			{Name: "POD_NAME", ValueFrom: &corev1.EnvVarSource{
-				FieldRef: &corev1.ObjectFieldSelector{APIVersion: "v1", FieldPath: "metadata.name"},
-			}},
-		},
+		Args:            tunnelServerFlags().args(),
+		Env:             podspec.PodNameEnv(),
 		Ports:           []corev1.ContainerPort{{Name: tunnelPortName, ContainerPort: tunnelPort, Protocol: corev1.ProtocolTCP}},
 		VolumeMounts:    []corev1.VolumeMount{{Name: TunnelServer, MountPath: path.Join(pkiFolder, TunnelServer), ReadOnly: true}},
-		SecurityContext: confined(), TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
+		SecurityContext: podspec.ContainerSecurity(), TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
 		LivenessProbe: health.get("/healthz", 10, 60), ReadinessProbe: agentHeadStart(apiReady),
 	}
 }

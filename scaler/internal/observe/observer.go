@@ -71,7 +71,11 @@ func (r *Observer) Observe(
 	if len(t.Components) == 0 {
 		return nil, nil
 	}
-	profiles, err := r.profiles.List(ctx, t.Components[0].Namespace)
+	home := t.Components[0].Namespace
+	if t.Tenant != nil {
+		home = t.Tenant.Status.Namespace
+	}
+	profiles, err := r.profiles.List(ctx, home)
 	if err != nil {
 		return nil, err
 	}
@@ -82,7 +86,7 @@ func (r *Observer) Observe(
 		*obs = newObservation(cs, t, c, now)
 		obs.Observed.Replaced = obs.Observed.Replaced || r.SizeInTemplate
 		candidates := profiles
-		if c.Namespace != t.Components[0].Namespace { // a backup agent
+		if c.Namespace != home { // a backup agent, or a migration's target
 			if candidates, err = r.profiles.List(ctx, c.Namespace, cache.ProfilesOf(c.WorkloadName)); err != nil {
 				return nil, err
 			}

@@ -44,6 +44,7 @@ func (r *Resolver) findTenant(ctx context.Context, cs *v1alpha1.ClusterScaler, n
 	if t.Hibernated = t.Tenant.Asleep(); !t.Hibernated {
 		t.Components, err = r.tenantComponents(ctx, t.Tenant)
 	}
+	t.CacheStale = slices.ContainsFunc(t.Components, func(c Component) bool { return c.Workload != nil && r.writes.CacheIsStale(c.Workload) })
 	return t, err
 }
 
@@ -100,6 +101,9 @@ func (r *Resolver) tenantComponents(ctx context.Context, tc *v1alpha1.TenantClus
 			ForeignManager: actuator.Foreign(tc, name),
 			RestartedAt:    actuator.RestartedAt(tc, name),
 		}
+		if err := r.followMigration(ctx, &c, tc); err != nil {
+			return nil, err
+		}
 		if aux, found := auxiliary.Parse(name); found {
 			if err := r.locateAuxiliary(ctx, &c, aux, tc, pods.Items); err != nil {
 				return nil, err
@@ -108,6 +112,22 @@ func (r *Resolver) tenantComponents(ctx context.Context, tc *v1alpha1.TenantClus
 		components = append(components, c)
 	}
 	return components, nil
+}
+
+// followMigration replaces an etcd by the standalone cluster to which it was migrated, which is scaled like a plain
+// workload. An imported cluster has none.
+func (r *Resolver) followMigration(ctx context.Context, c *Component, tc *v1alpha1.TenantCluster) error {
+	resource, isEtcd := v1alpha1.EtcdComponent(c.Name)
+	name := tc.ServingEtcdCluster(resource)
+	if !isEtcd || name == resource.ClusterName(tc.Name) {
+		return nil
+	}
+	target, err := r.findWorkload(ctx, tc.Namespace, v1alpha1.WorkloadRef{Kind: kindStatefulSet, Name: name, Container: Etcd})
+	if err == nil && target.Container != "" && target.Workload.GetLabels()[v1alpha1.EtcdClusterLabel] == name {
+		target.Name = c.Name
+		*c = target
+	}
+	return client.IgnoreNotFound(err)
 }
 
 // locateAuxiliary fills in what differs for a gateway, a tunnel server or a backup agent. pods are those of the tenant's

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -54,11 +54,11 @@ func forVersion(flags map[string]string, version string) map[string]string {
 // args returns the command line of a member, with the user's flags in place of the defaults.
 func args(ec *v1alpha1.EtcdCluster, r revision) ([]string, problem) {
 	spec := ec.Spec.Managed
-	flags := forVersion(etcdpod.Cluster(Names(ec)).Flags(Names(ec).ClusterToken(), serverDir, peerDir), spec.Version)
+	flags := forVersion(etcdset.Cluster(Names(ec)).Flags(Names(ec).ClusterToken(), serverDir, peerDir), spec.Version)
 	managed := maps.Clone(flags)
 	if r >= revisionIntegrity {
 		if flags["auto-compaction-retention"] = "1h"; minorOf(spec.Version) >= 6 {
-			flags["feature-gates"] = etcdpod.FeatureGates
+			flags["feature-gates"] = etcdset.FeatureGates
 		}
 	}
 	for _, arg := range spec.ExtraArgs {
@@ -75,11 +75,11 @@ func args(ec *v1alpha1.EtcdCluster, r revision) ([]string, problem) {
 }
 
 func checkArg(name, version string, defaults map[string]string) string {
-	if why := etcdpod.ForbiddenFlag(name); why != "" {
+	if why := etcdset.ForbiddenFlag(name); why != "" {
 		return fmt.Sprintf("--%s is not allowed because it %s; remove it", name, why)
 	}
 	_, set := defaults[name]
-	if _, tunable := forVersion(etcdpod.TunableFlags(), version)[name]; set && !tunable {
+	if _, tunable := forVersion(etcdset.TunableFlags(), version)[name]; set && !tunable {
 		return fmt.Sprintf("--%s is managed by Metapilot and cannot be overridden; remove it", name)
 	}
 	return tenantplan.UnknownEtcdFlag(version, name)

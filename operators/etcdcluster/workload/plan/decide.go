@@ -13,7 +13,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
-	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
 // Intervals between reconciles when no event arrives.
@@ -61,23 +61,28 @@ func (p *Plan) runWorkload(o Observed, c Config, isNew bool) problem {
 		}
 		desired = o.StatefulSet.Spec.Template
 	}
+	preflight := p.preflight(o, desired)
+	if preflight != (problem{}) {
+		desired = o.StatefulSet.Spec.Template
+	}
 	count := replicas(o, isNew)
-	template, templates := etcdpod.ChooseTemplate(etcdpod.Rollout{
+	template, templates := etcdset.ChooseTemplate(etcdset.Rollout{
 		Desired: desired, History: templateHistory(o), Pods: o.Pods, Replicas: count, RetryToken: o.RetryToken, Now: o.Now,
 	})
-	p.Apply = append(copies, headlessService(o.Cluster), clientService(o.Cluster))
+	p.Apply = append(append(copies, p.Apply...), etcdSet(o, o.Cluster.Name).Service(true, "client", "peer", "metrics"),
+		etcdSet(o, ClientService(o.Cluster)).Service(false, "client"))
 	if isNew {
 		p.Apply = append(p.Apply, bootstrapConfigMap(o.Cluster, count))
 	}
 	p.Apply = append(p.Apply, statefulSet(o, template, templates, count))
 	if needsBudget(o, c, count) {
-		p.Apply = append(p.Apply, budget(o.Cluster, count))
+		p.Apply = append(p.Apply, etcdSet(o, o.Cluster.Name).Budget(count))
 	} else if o.Budget { // It would block every drain of the single member's node.
 		p.Remove = append(p.Remove, &policyv1.PodDisruptionBudget{ObjectMeta: OwnedMeta(o.Cluster, o.Cluster.Name)})
 	}
-	hash := template.Annotations[etcdpod.HashAnnotation]
+	hash := template.Annotations[etcdset.HashAnnotation]
 	p.Restart = nextRestart(o, hash, count)
-	return cmp.Or(invalid, rollbackProblem(templates), admissionProblem(o, hash), startProblem(o, isNew),
+	return cmp.Or(invalid, rollbackProblem(templates), admissionProblem(o, hash), preflight, startProblem(o, isNew),
 		rolloutProblem(o, hash, templates, p.Restart))
 }
 
@@ -149,6 +154,8 @@ func (p *Plan) endBootstrap(o Observed) {
 // replicas leaves every change of the member count to the membership controller.
 func replicas(o Observed, isNew bool) int32 {
 	switch {
+	case o.Cluster.Status.Hibernated:
+		return 0
 	case o.Cluster.Status.Replicas != nil:
 		return *o.Cluster.Status.Replicas
 	case o.StatefulSet != nil && *o.StatefulSet.Spec.Replicas > 0:
@@ -159,11 +166,11 @@ func replicas(o Observed, isNew bool) int32 {
 	return o.Cluster.Spec.Managed.Members
 }
 
-func templateHistory(o Observed) etcdpod.History {
+func templateHistory(o Observed) etcdset.History {
 	if o.StatefulSet == nil {
-		return etcdpod.History{}
+		return etcdset.History{}
 	}
-	return etcdpod.ReadHistory(o.StatefulSet.Annotations)
+	return etcdset.ReadHistory(o.StatefulSet.Annotations)
 }
 
 func (p Plan) reporting(found problem) Plan {

@@ -10,8 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/rollout"
-	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+	"github.com/metapilot/metapilot/internal/disruption"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -40,7 +40,9 @@ type Observed struct {
 	// PullSecrets are the sources of Config.PullSecrets that exist.
 	PullSecrets map[types.NamespacedName]*corev1.Secret
 	StatefulSet *appsv1.StatefulSet
-	Pods        []etcdpod.Pod
+	Pods        []etcdset.Pod
+	// Preflight is the pod that tries a new image, flags or placement, or nil.
+	Preflight *corev1.Pod
 	// Claims are the ordinals that have a PersistentVolumeClaim, in ascending order.
 	Claims []int32
 	// DeletedClaims are the pods whose claim is being deleted. Its data is lost when the pod ends.
@@ -76,7 +78,7 @@ type Plan struct {
 	Remove          []metav1.Object
 	Issue           []Issue
 	Apply           []metav1.Object
-	Restart         rollout.Step
+	Restart         disruption.Step
 	// Condition is WorkloadReady.
 	Condition metav1.Condition
 	// Recheck is when to reconcile again if nothing changes.

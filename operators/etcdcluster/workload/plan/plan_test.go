@@ -12,8 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/rollout"
-	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+	"github.com/metapilot/metapilot/internal/disruption"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -51,7 +51,7 @@ func running(version string) Observed {
 	o.Members = map[string]Member{}
 	for i := range int32(3) {
 		name := Names(o.Cluster).PodName(i)
-		o.Pods = append(o.Pods, etcdpod.Pod{Name: name, Hash: deployedHash(o), Ready: true, Running: true, Since: now})
+		o.Pods = append(o.Pods, etcdset.Pod{Name: name, Hash: deployedHash(o), Ready: true, Running: true, Since: now})
 		o.Claims, o.Members[name] = append(o.Claims, i), Member{Healthy: true, Leader: i == 0}
 	}
 	deploy(&o)
@@ -68,7 +68,7 @@ func TestAnyEvidenceOfEarlierDataPreventsANewCluster(t *testing.T) {
 		func(o *Observed) { o.Cluster.Spec.Managed.InitialData = v1alpha1.InitialDataRestore },
 		func(o *Observed) { o.Backup = "nightly" },
 		func(o *Observed) { o.Claims = []int32{2} },
-		func(o *Observed) { o.Pods = []etcdpod.Pod{{Name: "db-1"}} },
+		func(o *Observed) { o.Pods = []etcdset.Pod{{Name: "db-1"}} },
 		func(o *Observed) { o.StatefulSet = set },
 		func(o *Observed) { o.Certificates["db-client-ca"] = valid },
 		func(o *Observed) { o.Certificates["db-peer-ca"] = valid },
@@ -115,31 +115,31 @@ func TestRestartOrder(t *testing.T) {
 	const membership = "waiting for the membership change or defragmentation to finish"
 	for name, tc := range map[string]struct {
 		change func(*Observed)
-		want   rollout.Step
+		want   disruption.Step
 	}{
-		"followers first": {func(*Observed) {}, rollout.Step{Restart: "db-1"}},
+		"followers first": {func(*Observed) {}, disruption.Step{Restart: "db-1"}},
 		"leader last": {
 			func(o *Observed) { o.Pods[1].Hash, o.Pods[2].Hash = deployedHash(*o), deployedHash(*o) },
-			rollout.Step{Restart: "db-0", MoveLeader: true},
+			disruption.Step{Restart: "db-0", MoveLeader: true},
 		},
 		"previous member has not caught up": {
 			func(o *Observed) { o.Pods[1].Hash, o.Members["db-1"] = deployedHash(*o), Member{} },
-			rollout.Step{Wait: "waiting for db-1 to be healthy before db-2 is restarted"},
+			disruption.Step{Wait: "waiting for db-1 to be healthy before db-2 is restarted"},
 		},
-		"locked":            {func(o *Observed) { o.Cluster.Status.Lock = &v1alpha1.EtcdLock{} }, rollout.Step{}},
-		"admission refuses": {func(o *Observed) { o.Refusal = "exceeded quota" }, rollout.Step{}},
-		"template unseen":   {func(o *Observed) { o.StatefulSet.Generation++ }, rollout.Step{}},
-		"scaling":           {func(o *Observed) { o.Cluster.Spec.Managed.Members = 5 }, rollout.Step{Wait: membership}},
+		"locked":            {func(o *Observed) { o.Cluster.Status.Lock = &v1alpha1.EtcdLock{} }, disruption.Step{}},
+		"admission refuses": {func(o *Observed) { o.Refusal = "exceeded quota" }, disruption.Step{}},
+		"template unseen":   {func(o *Observed) { o.StatefulSet.Generation++ }, disruption.Step{}},
+		"scaling":           {func(o *Observed) { o.Cluster.Spec.Managed.Members = 5 }, disruption.Step{Wait: membership}},
 		"its claim is being deleted": {
 			func(o *Observed) { o.DeletedClaims = []string{"db-1"} },
-			rollout.Step{Wait: "keeping db-1, because its volume is being deleted"},
+			disruption.Step{Wait: "keeping db-1, because its volume is being deleted"},
 		},
 		"defragmenting": {func(o *Observed) {
 			o.Cluster.Status.Disruption = v1alpha1.DefragmentingReason
-		}, rollout.Step{Wait: membership}},
+		}, disruption.Step{Wait: membership}},
 		"broken member while scaling": {func(o *Observed) {
 			o.Cluster.Spec.Managed.Members, o.Pods[2].Ready, o.Pods[2].Running = 5, false, false
-		}, rollout.Step{Restart: "db-2"}},
+		}, disruption.Step{Restart: "db-2"}},
 	} {
 		o := running("v3.6.8")
 		o.Cluster.Spec.Managed.Version = "v3.6.14"

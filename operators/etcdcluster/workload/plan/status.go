@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/rollout"
-	"github.com/metapilot/metapilot/operators/internal/etcdpod"
+	"github.com/metapilot/metapilot/internal/disruption"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
 )
 
 const (
@@ -27,7 +27,7 @@ func awaitsRestore(o Observed) bool {
 	return o.Cluster.Spec.Managed.InitialData == v1alpha1.InitialDataRestore && o.Cluster.Status.Identity == nil
 }
 
-func rollbackProblem(h etcdpod.History) problem {
+func rollbackProblem(h etcdset.History) problem {
 	if h.Rejected == nil {
 		return problem{}
 	}
@@ -49,7 +49,7 @@ func startProblem(o Observed, isNew bool) problem {
 	switch lock := o.Cluster.Status.Lock; {
 	case lock != nil:
 		return problem{ProgressingReason, fmt.Sprintf("%s %s has stopped the cluster", lock.Kind, lock.Name)}
-	case readyPods(o) > 0 && hasClientSecret:
+	case readyPods(o) > 0 && hasClientSecret, o.Cluster.Status.Hibernated:
 		return problem{}
 	case readyPods(o) > 0 && !isNew:
 		return problem{ProgressingReason, "creating Secret " + ClientSecret(o.Cluster)}
@@ -60,7 +60,7 @@ func startProblem(o Observed, isNew bool) problem {
 }
 
 func allEmpty(o Observed) bool {
-	return len(o.Pods) > 0 && !slices.ContainsFunc(o.Pods, func(p etcdpod.Pod) bool { return !p.Empty })
+	return len(o.Pods) > 0 && !slices.ContainsFunc(o.Pods, func(p etcdset.Pod) bool { return !p.Empty })
 }
 
 func noDataProblem(o Observed) problem {
@@ -95,14 +95,14 @@ func unreadyPods(o Observed) string {
 	return details.String()
 }
 
-func rolloutProblem(o Observed, hash string, h etcdpod.History, next rollout.Step) problem {
-	outdated := slices.ContainsFunc(o.Pods, func(p etcdpod.Pod) bool { return p.Hash != hash })
+func rolloutProblem(o Observed, hash string, h etcdset.History, next disruption.Step) problem {
+	outdated := slices.ContainsFunc(o.Pods, func(p etcdset.Pod) bool { return p.Hash != hash || p.NeedsResize })
 	switch {
 	case next.Restart != "":
 		return problem{RollingOutReason, "restarting " + next.Restart}
 	case outdated:
 		return problem{RollingOutReason, cmp.Or(next.Wait, "updating the StatefulSet") + unreadyPods(o)}
-	case h.Good != nil && h.Good.Annotations[etcdpod.HashAnnotation] != hash:
+	case !o.Cluster.Status.Hibernated && h.Good != nil && h.Good.Annotations[etcdset.HashAnnotation] != hash:
 		return problem{RollingOutReason, "waiting for all members to be ready" + unreadyPods(o)}
 	}
 	return problem{}

@@ -1,6 +1,6 @@
-// Package etcdpod holds what the pods of tenants' and standalone etcd clusters have in common: their flags, the
-// environment that keeps an empty member from starting, and the rollback of a pod template that does not start.
-package etcdpod
+// Package etcdset renders the objects of every etcd that Metapilot runs: a tenant's main and dedicated ones, standalone
+// clusters and learners. It also decides the preflight and the rollback of a pod template. It does no I/O.
+package etcdset
 
 import (
 	"strings"

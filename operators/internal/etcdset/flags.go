@@ -1,12 +1,10 @@
-package etcdpod
+package etcdset
 
 import (
 	"fmt"
 	"maps"
 	"path"
 	"strings"
-
-	corev1 "k8s.io/api/core/v1"
 
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 )
@@ -20,15 +18,8 @@ const (
 	LivenessPath = "/livez?exclude=serializable_read"
 )
 
-// Env returns the variables that the flags refer to, besides those of EnvFrom.
-func Env() []corev1.EnvVar {
-	return []corev1.EnvVar{{Name: "POD_NAME", ValueFrom: &corev1.EnvVarSource{
-		FieldRef: &corev1.ObjectFieldSelector{APIVersion: "v1", FieldPath: "metadata.name"},
-	}}}
-}
-
 // Flags returns the etcd 3.6 flags of a member by name, TunableFlags included. serverDir and peerDir are where the
-// Secrets with the server and peer certificates are mounted. The container also needs Env and EnvFrom.
+// Secrets with the server and peer certificates are mounted. The container also needs POD_NAME and EnvFrom.
 //
 // The result is part of pod templates, so a change restarts running clusters.
 func (c Cluster) Flags(token, serverDir, peerDir string) map[string]string {

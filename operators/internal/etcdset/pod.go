@@ -1,4 +1,4 @@
-package etcdpod
+package etcdset
 
 import (
 	"cmp"
@@ -10,6 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/metapilot/metapilot/internal/disruption"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 )
 
@@ -33,6 +34,20 @@ type Pod struct {
 	Empty bool
 	// OOMKilled is true if the member has not been ready since an OOM kill.
 	OOMKilled bool
+	// NeedsResize is true if the pod can get its size only by being replaced.
+	NeedsResize bool
+}
+
+// slowMemberGrace is how long a running member may be unready before it counts as broken. Until then it may only be
+// slow, and still vote.
+const slowMemberGrace = 5 * time.Minute
+
+// Member describes the pod to package disruption, for a rollout of the template with this hash.
+func (p Pod) Member(hash string, healthy, leader bool, now time.Time) disruption.Member {
+	return disruption.Member{
+		Name: p.Name, Outdated: p.Hash != hash || p.NeedsResize, Ending: p.Terminating, Healthy: p.Ready && healthy, Leader: leader,
+		Broken: !p.Terminating && !p.Ready && (!p.Running || now.Sub(p.Since) >= slowMemberGrace),
+	}
 }
 
 // ReadPod summarizes a member's pod.

@@ -1,4 +1,4 @@
-package etcdpod
+package etcdset
 
 import (
 	"encoding/json"
@@ -54,6 +54,11 @@ func (h History) Annotation() string {
 	return string(raw)
 }
 
+// Rejects reports whether a template has been rolled back. It has passed its preflight, and needs no other.
+func (h History) Rejects(template corev1.PodTemplateSpec) bool {
+	return h.Rejected != nil && h.Rejected.Hash == template.Annotations[HashAnnotation]
+}
+
 // Rollout is the input of ChooseTemplate.
 type Rollout struct {
 	// Desired is the template that the spec asks for. It has HashAnnotation.
@@ -70,7 +75,7 @@ type Rollout struct {
 // ChooseTemplate returns the template for the StatefulSet, and the history to store with it in the same write. That is
 // the desired template, unless a member has failed to start with it: then it is the last good one, and the history has
 // Rejected set, until the desired template or the retry token changes. The failed pod is then outdated and broken, so
-// that internal/rollout replaces it first.
+// that it is replaced first.
 func ChooseTemplate(r Rollout) (corev1.PodTemplateSpec, History) {
 	hash, good := r.Desired.Annotations[HashAnnotation], r.History.Good
 	if r.complete(hash) {

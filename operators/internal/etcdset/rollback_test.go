@@ -1,4 +1,4 @@
-package etcdpod
+package etcdset
 
 import (
 	"testing"

@@ -1,0 +1,70 @@
+package disruption
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// Member is one member of a quorum, such as an etcd pod.
+type Member struct {
+	Name     string
+	Outdated bool // it has to be restarted
+	Healthy  bool // it is known to serve
+	Broken   bool // it is known not to serve; a member that could not be probed is neither
+	Leader   bool
+	Ending   bool // it is already being replaced
+}
+
+// Step is the next thing to do. At most one of Restart and Wait is set; both are empty when nothing is left to do.
+type Step struct {
+	Restart    string // the member to restart
+	MoveLeader bool   // another member has to become the leader first
+	Wait       string // why nothing may be restarted now, for a status message
+}
+
+// Next picks the outdated member that goes next. A broken member is restarted whatever the others' health, because it
+// serves nobody and may need the restart to recover. Any other is restarted only while all the others are healthy.
+func Next(members []Member) Step {
+	outdated := slices.DeleteFunc(slices.Clone(members), func(m Member) bool { return !m.Outdated })
+	if len(outdated) == 0 {
+		return Step{}
+	}
+	next := slices.MinFunc(outdated, func(a, b Member) int {
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a.Name, b.Name))
+	})
+	for _, m := range members {
+		switch {
+		case m.Ending:
+			return Step{Wait: fmt.Sprintf("waiting for %s, which is being replaced", m.Name)}
+		case m.Name != next.Name && !m.Healthy && !next.Broken:
+			return Step{Wait: fmt.Sprintf("waiting for %s to be healthy before %s is restarted", m.Name, next.Name)}
+		}
+	}
+	return Step{Restart: next.Name, MoveLeader: next.Leader && !next.Broken && len(members) > 1}
+}
+
+// Next is like the function Next, for an operation that may have to wait. Restarting a broken member is a Rescue.
+func (r Running) Next(op Operation, members []Member) Step {
+	step := Next(members)
+	if slices.ContainsFunc(members, func(m Member) bool { return m.Name == step.Restart && m.Broken }) {
+		op = Rescue
+	}
+	if wait := r.Wait(op); wait != "" && step != (Step{}) {
+		return Step{Wait: wait}
+	}
+	return step
+}
+
+// rank puts broken members first and the leader last. A member of unknown health blocks all others, so it comes second.
+func rank(m Member) int {
+	switch {
+	case m.Broken:
+		return 0
+	case !m.Healthy:
+		return 1
+	case !m.Leader:
+		return 2
+	}
+	return 3
+}

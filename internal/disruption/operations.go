@@ -1,0 +1,95 @@
+// Package disruption decides which operations on a control plane exclude each other, and which etcd member is
+// disrupted next. It does no I/O, and reads typed fields only, never conditions.
+package disruption
+
+import "slices"
+
+// Operation is something that interrupts, restarts or moves a part of a control plane.
+type Operation string
+
+// The operations. docs/development/controllers.md describes them.
+const (
+	Rescue          Operation = "Rescue"
+	Resize          Operation = "Resize"
+	Rollout         Operation = "Rollout"
+	Defragmentation Operation = "Defragmentation"
+	Membership      Operation = "Membership"
+	Drain           Operation = "Drain"
+	DrainSingle     Operation = "DrainSingle"
+	Upgrade         Operation = "Upgrade"
+	Rotation        Operation = "Rotation"
+	Hibernation     Operation = "Hibernation"
+	Restore         Operation = "Restore"
+	Migration       Operation = "Migration"
+	Split           Operation = "Split"
+	Mirror          Operation = "Mirror"
+	MirrorSource    Operation = "MirrorSource"
+)
+
+// Rule lists the operations during which one does not start.
+type Rule struct {
+	Operation Operation
+	WaitsFor  []Operation
+}
+
+var (
+	moves  = []Operation{Migration, Split}
+	drains = []Operation{Drain, DrainSingle}
+	// A migration copies from and into a cluster that nothing else may change meanwhile.
+	beforeMove = slices.Concat([]Operation{Restore, Mirror, MirrorSource}, moves,
+		[]Operation{Hibernation, Upgrade, Rotation, Membership, Defragmentation, Rollout}, drains)
+)
+
+// Table has the rule of each operation. Rollouts and resizes go on during upgrades, rotations and migrations, which
+// need them: a migration's target may need a higher quota.
+var Table = []Rule{
+	{Rescue, []Operation{Restore}},
+	{Resize, []Operation{Restore, Hibernation, Membership, Defragmentation}},
+	{Rollout, []Operation{Restore, Hibernation, Membership, Defragmentation}},
+	{Defragmentation, slices.Concat([]Operation{Restore, Hibernation, Membership, Rollout}, moves, drains)},
+	{Membership, []Operation{Restore, Hibernation}},
+	{Drain, slices.Concat([]Operation{Restore, Hibernation, Membership, Defragmentation, Rollout}, moves, drains)},
+	// The API servers have to be pointed at further members, and an upgrade or a rotation holds their template.
+	{DrainSingle, slices.Concat([]Operation{Restore, Hibernation, Membership, Defragmentation, Upgrade, Rotation}, moves, drains)},
+	{Upgrade, slices.Concat([]Operation{Restore, Hibernation, Rotation, DrainSingle}, moves)},
+	{Rotation, slices.Concat([]Operation{Restore, Hibernation, Upgrade, DrainSingle}, moves)},
+	{Hibernation, moves},
+	{Restore, slices.Concat([]Operation{Restore, Mirror}, moves)},
+	{Migration, beforeMove},
+	{Split, beforeMove},
+	{Mirror, slices.Concat([]Operation{Restore, Mirror, MirrorSource}, moves)},
+	{MirrorSource, slices.Concat([]Operation{Restore, Mirror}, moves)},
+}
+
+// Running describes the operations that are under way, each as a noun phrase.
+type Running map[Operation]string
+
+// Blockers returns the running operations that keep one from starting, in the order of its rule.
+func (r Running) Blockers(op Operation) []Operation {
+	rule := Table[slices.IndexFunc(Table, func(rule Rule) bool { return rule.Operation == op })]
+	return slices.DeleteFunc(slices.Clone(rule.WaitsFor), func(other Operation) bool { return r[other] == "" })
+}
+
+// Blocker describes the first of Blockers; it is empty if the operation may start.
+func (r Running) Blocker(op Operation) string {
+	if blockers := r.Blockers(op); len(blockers) > 0 {
+		return r[blockers[0]]
+	}
+	return ""
+}
+
+// Wait is Blocker as a status message.
+func (r Running) Wait(op Operation) string {
+	if blocker := r.Blocker(op); blocker != "" {
+		return "waiting for " + blocker + " to end"
+	}
+	return ""
+}
+
+// Without removes the caller's own operations, and returns r.
+func (r Running) Without(own ...Operation) Running {
+	for _, op := range own {
+		delete(r, op)
+	}
+	return r
+}

@@ -1,0 +1,103 @@
+package disruption
+
+import (
+	"slices"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/drainapi"
+)
+
+// Of returns what is under way on a tenant and on etcd clusters that it uses. Any of them may be nil.
+func Of(t *v1alpha1.TenantCluster, clusters ...*v1alpha1.EtcdCluster) Running {
+	r := Running{}
+	for _, ec := range clusters {
+		if ec != nil {
+			r.addClaims(t, ec)
+			r.addMemberChanges(t, ec)
+		}
+	}
+	if t == nil {
+		return r
+	}
+	if t.Status.Hibernation != nil {
+		r[Hibernation] = "the tenant's hibernation"
+	}
+	if t.Status.Upgrade.InProgress() {
+		r[Upgrade] = "the tenant's upgrade"
+	}
+	for _, s := range t.Status.Rotations {
+		if s.Phase != v1alpha1.RotationPending && s.Phase != v1alpha1.RotationCompleted {
+			r[Rotation] = "the rotation of " + string(s.Name)
+		}
+	}
+	return r
+}
+
+// OfClaim returns the operation for which a claim stands, if it is not a split.
+func OfClaim(claim v1alpha1.EtcdOperationClaim) Operation {
+	switch {
+	case claim.Kind == "EtcdMigration":
+		return Migration
+	case claim.ReadOnly:
+		return MirrorSource
+	}
+	return Mirror
+}
+
+func (r Running) addClaims(t *v1alpha1.TenantCluster, ec *v1alpha1.EtcdCluster) {
+	if lock := ec.Status.Lock; lock != nil {
+		r[Restore] = lock.Kind + " " + lock.Name
+	}
+	for _, claim := range ec.Status.Operations {
+		op := OfClaim(claim)
+		isTarget := func(s v1alpha1.DedicatedEtcdStatus) bool { return s.Resource.ClusterName(t.Name) == claim.Name }
+		if op == Migration && t != nil && slices.ContainsFunc(t.Status.DedicatedEtcds, isTarget) {
+			op = Split
+		}
+		r[op] = claim.Kind + " " + claim.Name
+	}
+}
+
+func (r Running) addMemberChanges(t *v1alpha1.TenantCluster, ec *v1alpha1.EtcdCluster) {
+	of := " of EtcdCluster " + ec.Name
+	members, rollingOut := ownerState(t, ec)
+	if rollingOut {
+		r[Rollout] = "the rollout" + of
+	}
+	if ec.Status.Hibernated {
+		r[Hibernation] = "the tenant's hibernation"
+	}
+	if ec.Status.Disruption == v1alpha1.DefragmentingReason {
+		r[Defragmentation] = "the defragmentation" + of
+	} else if ec.Status.Disruption != "" || isScaling(ec, members) {
+		r[Membership] = "the membership change" + of
+	}
+	if move := drainapi.MoveOf(ec); move != nil && move.Grow {
+		r[DrainSingle] = "the move of the member" + of
+	} else if move != nil {
+		r[Drain] = "the move of a member" + of
+	}
+}
+
+// ownerState returns the number of members in the spec, or 0 if it is not known, and whether pods are being replaced.
+func ownerState(t *v1alpha1.TenantCluster, ec *v1alpha1.EtcdCluster) (members int32, rollingOut bool) {
+	switch {
+	case ec.Spec.Managed != nil:
+		return ec.Spec.Managed.Members, ec.Status.RollingOut
+	case ec.Spec.Tenant == nil || t == nil:
+		return 0, false
+	case ec.Spec.Tenant.Resource != "":
+		return t.Spec.Etcd.Members, t.DedicatedEtcdStatus(ec.Spec.Tenant.Resource).RollingOut
+	}
+	return t.Spec.Etcd.Members, t.Status.Etcd.RollingOut
+}
+
+// isScaling covers the time before a change is announced, and between its steps. A paused change blocks nothing.
+func isScaling(ec *v1alpha1.EtcdCluster, members int32) bool {
+	s := ec.Status
+	if ec.Spec.Maintenance.Paused || members == 0 || s.Lock != nil {
+		return false
+	}
+	return s.Replicas != nil && *s.Replicas != members ||
+		slices.ContainsFunc(s.Members, func(m v1alpha1.EtcdMember) bool { return m.Role == "Learner" })
+}

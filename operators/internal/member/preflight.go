@@ -1,0 +1,31 @@
+package member
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
+)
+
+// AdmitPreflight gives a preflight pod a size that admission accepts, or returns the refusal. The pod's own size suits a
+// tight quota; that of a member suits a LimitRange with a minimum.
+func AdmitPreflight(ctx context.Context, c client.Client, pod *corev1.Pod, member corev1.ResourceRequirements) (refusal string, _ error) {
+	resources := &pod.Spec.Containers[0].Resources
+	for _, size := range []corev1.ResourceRequirements{*resources, member} {
+		*resources = size
+		switch err := c.Create(ctx, pod.DeepCopy(), client.DryRunAll); {
+		case client.IgnoreAlreadyExists(err) == nil:
+			return "", nil
+		case apierrors.IsForbidden(err), apierrors.IsInvalid(err), apierrors.IsBadRequest(err):
+			refusal = cmp.Or(refusal, etcdset.Truncate(err.Error()))
+		default:
+			return "", fmt.Errorf("dry run of pod %s: %w", client.ObjectKeyFromObject(pod), err)
+		}
+	}
+	return refusal, nil
+}

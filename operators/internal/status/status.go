@@ -1,0 +1,88 @@
+// Package status writes the status of every kind that the master-operator reconciles.
+package status
+
+import (
+	"context"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/client-go/tools/events"
+	"k8s.io/client-go/util/retry"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/conditions"
+)
+
+const fieldManager = "master-operator"
+
+// Write stores the status of after, unless it equals before, and reports whether it did. It fails with a conflict if
+// the object has changed since before was read, so a decision from a stale cache is neither stored nor announced twice.
+func Write(ctx context.Context, c client.Client, before, after client.Object) (bool, error) {
+	if equality.Semantic.DeepEqual(before, after) {
+		return false, nil
+	}
+	if err := c.Status().Update(ctx, after, client.FieldOwner(fieldManager)); err != nil {
+		return false, fmt.Errorf("writing the status of %s: %w", after.GetName(), err)
+	}
+	return true, nil
+}
+
+// Change applies an edit to the status of an object, and stores it. The object then is the stored one.
+func Change(ctx context.Context, c client.Client, object client.Object, edit func()) error {
+	before := object.DeepCopyObject().(client.Object)
+	edit()
+	_, err := Write(ctx, c, before, object)
+	return err
+}
+
+// Merge is for a controller that owns a part of another's status. After a conflict it reads the object and repeats the
+// edit, which therefore must not depend on the rest. It ignores an object that was deleted or recreated.
+func Merge[T any, P interface {
+	*T
+	client.Object
+}](ctx context.Context, c client.Client, direct client.Reader, observed P, edit func(P)) error {
+	latest := observed.DeepCopyObject().(P)
+	return client.IgnoreNotFound(retry.RetryOnConflict(retry.DefaultRetry, func() error {
+		if latest == nil {
+			latest = new(T)
+			if err := direct.Get(ctx, client.ObjectKeyFromObject(observed), latest); err != nil || latest.GetUID() != observed.GetUID() {
+				return err
+			}
+		}
+		defer func() { latest = nil }()
+		return Change(ctx, c, latest, func() { edit(latest) })
+	}))
+}
+
+// Report is Write with an event for a new outcome: a warning for Stalled, or else the reason of Ready. It ignores an
+// object that was deleted.
+func Report(ctx context.Context, c client.Client, recorder events.EventRecorder, before, after conditions.Object) error {
+	written, err := Write(ctx, c, before, after)
+	if written && !Announce(recorder, before, after, v1alpha1.StalledCondition, corev1.EventTypeWarning) {
+		Announce(recorder, before, after, v1alpha1.ReadyCondition, corev1.EventTypeNormal)
+	}
+	return client.IgnoreNotFound(err)
+}
+
+// Announce emits an event if a condition has a new status or reason, and reports whether it did.
+func Announce(recorder events.EventRecorder, before, after conditions.Object, conditionType, eventType string) bool {
+	old := apimeta.FindStatusCondition(before.GetConditions(), conditionType)
+	c := apimeta.FindStatusCondition(after.GetConditions(), conditionType)
+	if c == nil || old != nil && old.Reason == c.Reason && old.Status == c.Status {
+		return false
+	}
+	recorder.Eventf(after, nil, eventType, c.Reason, c.Type, "%.1000s", c.Message)
+	return true
+}
+
+// IgnoreConflict is for a caller that the newer object will reconcile again.
+func IgnoreConflict(err error) error {
+	if apierrors.IsConflict(err) {
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,118 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/disruption"
+)
+
+// These functions select what each package of ../internal gets of an observation.
+
+func configOf(o Observed, component string) componentConfig {
+	return componentConfig{Tenant: o.Tenant, Name: component, Version: programOf(o, component).version, State: o.Configuration}
+}
+
+func exposureOf(o Observed) exposeInput {
+	return exposeInput{Tenant: o.Tenant, Address: o.Address, NodePort: o.NodePort, Workers: o.Workers}
+}
+
+func policiesOf(o Observed) networkPolicyInput {
+	in := networkPolicyInput{Tenant: o.Tenant, State: o.NetworkPolicy}
+	in.BackendsUnknown = len(o.EtcdGateway.Gateways) > 0 && etcdClusterStatus(o).Gateway == nil
+	for _, view := range allEtcds(o) {
+		in.Backends = append(in.Backends, etcdGatewayStatusOf(view).Backends...)
+	}
+	return in
+}
+
+func credentialsOf(o Observed) credentialInput {
+	in := credentialInput{
+		Now: o.Now, Tenant: o.Tenant, Credentials: o.Credentials, Copies: o.Copies, OtherNamespaces: o.OtherNamespaces,
+		Keyring: o.Rotation.Keyring, Signers: o.Rotation.Signers, Initialized: initialized(o), Endpoint: endpoint(exposureOf(o)),
+	}
+	if o.Address != "" {
+		in.APIHosts = apiHosts(exposureOf(o))
+	}
+	if HasTunnel(o.Tenant) {
+		in.Further = []Request{tunnelCertificate(o)}
+	}
+	return in
+}
+
+// Requests are the credentials of a tenant whose Secrets exist or will, whatever is known of its address yet.
+func Requests(t *v1alpha1.TenantCluster) []Request {
+	return credentials(credentialsOf(Observed{Tenant: t, Address: "0.0.0.0", NodePort: 1}))
+}
+
+// identityOf is nil until the tenant is initialized.
+func identityOf(o Observed) *v1alpha1.TenantIdentity {
+	current := identity(credentialsOf(o))
+	if current != nil {
+		current.Etcd = etcdIdentityInSpec(o)
+	}
+	return current
+}
+
+func rotationsOf(o Observed) rotationInput {
+	in := rotationInput{
+		Now: o.Now, Tenant: o.Tenant, Keys: credentialsOf(o), State: o.Rotation, Findings: o.Function.Findings,
+		HasAPIServer: hasAPIServer(o), UserEncryption: encryptsItself(configOf(o, APIServer)),
+		Identities: map[string]*v1alpha1.EtcdIdentity{Etcd: knownEtcdIdentity(o)}, AcceptedLosses: map[string]string{},
+	}
+	for _, component := range Components {
+		if readyPods(o, component) == 0 || component != Etcd && !o.Deployments[component].rolled() {
+			in.Unsettled = append(in.Unsettled, component)
+		}
+	}
+	if o.Rotation.Keyring == nil {
+		return in
+	}
+	in.Wait = running(o).Wait(disruption.Rotation)
+	for _, c := range []metav1.Condition{available(o), etcdHealthy(o)} {
+		if c.Status != metav1.ConditionTrue {
+			in.Unhealthy = cmp.Or(in.Unhealthy, fmt.Sprintf("waiting for the condition %s, which is false with reason %s", c.Type, c.Reason))
+		}
+	}
+	addEtcdHistory(o, &in)
+	return in
+}
+
+// addEtcdHistory adds what shows that an etcd has older data than before. A migration itself brings none back.
+func addEtcdHistory(o Observed, in *rotationInput) {
+	for _, dedicated := range o.Tenant.Status.DedicatedEtcds {
+		in.Identities[dedicated.Name] = dedicated.Identity
+	}
+	for _, view := range allEtcds(o) {
+		if ownsEtcdCluster(view) {
+			in.AcceptedLosses[EtcdNames(view).Name] = view.EtcdCluster.Annotations[v1alpha1.AcceptDataLossAnnotation]
+		}
+	}
+	for name, target := range o.Split.Targets {
+		key := "EtcdCluster/" + name
+		in.Identities[key], in.AcceptedLosses[key] = target.Status.Identity, target.Annotations[v1alpha1.AcceptDataLossAnnotation]
+	}
+}
+
+func hasAPIServer(o Observed) bool {
+	_, deployed := o.Deployments[APIServer]
+	return deployed || slices.ContainsFunc(o.Pods, func(p Pod) bool { return p.Component == APIServer })
+}
+
+func versionsOf(o Observed, c Config) versionsInput {
+	in := versionsInput{Tenant: cmp.Or(o.Upgrade.requested, o.Tenant), Pods: o.Upgrade.Pods, Deployed: map[string]string{Etcd: o.Etcd.Version}}
+	for component, d := range o.Deployments {
+		in.Deployed[component] = cmp.Or(in.Deployed[component], d.Version)
+	}
+	for key := range c.Images.Exact {
+		if name, version, _ := strings.Cut(key, "@"); name == "kubernetes" || name == APIServer {
+			in.Releases = append(in.Releases, version)
+		}
+	}
+	return in
+}

@@ -1,0 +1,119 @@
+package plan
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/disruption"
+	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
+)
+
+// running returns the operations that are under way on a tenant and on any of its etcds.
+func running(o Observed) disruption.Running {
+	clusters := slices.Collect(maps.Values(o.Split.Targets))
+	for _, view := range allEtcds(o) {
+		clusters = append(clusters, ownEtcdCluster(view))
+	}
+	r := disruption.Of(o.Tenant, clusters...)
+	for _, m := range o.Split.Migrations { // It may not have its claims yet.
+		if isActive(m) {
+			r[disruption.Split] = "EtcdMigration " + m.Name
+		}
+	}
+	if !o.Tenant.Awake() {
+		r[disruption.Hibernation] = "the tenant's hibernation"
+	}
+	return withRotations(r, o.Rotation.Keyring)
+}
+
+// planOperations advances rotations, the upgrade and splits. One that starts now is added to what is running, so a
+// single change of the spec starts only the first of those that exclude each other.
+func planOperations(o Observed, c Config, p *Plan) (blocked, split fault) {
+	p.Rotation = advanceRotations(rotationsOf(o))
+	r := withRotations(running(o), p.Rotation.Keyring)
+	if blocked = planUpgrade(o, c, r, p); p.Upgrade.status.InProgress() {
+		r[disruption.Upgrade] = "the tenant's upgrade"
+	}
+	return blocked, planSplits(o, r, p)
+}
+
+// withRotations reads a keyring, which may be nil, because it is ahead of the status.
+func withRotations(r disruption.Running, k *keyring.Keyring) disruption.Running {
+	for _, name := range v1alpha1.Credentials() {
+		if k.Rotation(name).Running() {
+			r[disruption.Rotation] = "the rotation of " + string(name)
+		}
+	}
+	return r
+}
+
+// withPermittedHibernation keeps a tenant asleep until its turn in the start queue, and awake while its data is moved.
+func withPermittedHibernation(o Observed) Observed {
+	t := *o.Tenant
+	if t.Status.Hibernation != nil {
+		t.Spec.Hibernate = t.Spec.Hibernate || o.StartQueue.Position > 0
+	} else if t.Spec.Hibernate {
+		o.hibernationWait = running(o).Wait(disruption.Hibernation)
+		t.Spec.Hibernate = o.hibernationWait == ""
+	}
+	o.Tenant = &t
+	return o
+}
+
+// rolloutStep is the next step in replacing the outdated pods of an etcd.
+func rolloutStep(o Observed) disruption.Step {
+	r := disruption.Of(o.Tenant, ownEtcdCluster(o))
+	if shouldSleep(o) {
+		r[disruption.Hibernation] = "the tenant's hibernation"
+	}
+	return r.Next(disruption.Rollout, members(o))
+}
+
+func restart(o Observed) *Restart {
+	step := rolloutStep(o)
+	i := slices.IndexFunc(o.Pods, func(p Pod) bool { return p.Name == step.Restart })
+	if step.Restart == "" || i < 0 {
+		return nil
+	}
+	return &Restart{Pod: step.Restart, UID: o.Pods[i].UID, MoveLeader: step.MoveLeader, Reason: "its pod template changed"}
+}
+
+// MayRestartMember reports whether an etcd pod may be deleted without getting in the way of another operation. A broken
+// member serves nobody, and may need a new pod to finish joining. The cluster may be nil.
+func MayRestartMember(t *v1alpha1.TenantCluster, c *v1alpha1.EtcdCluster, broken bool) bool {
+	m := disruption.Member{Name: Etcd, Outdated: true, Broken: broken}
+	return c == nil || c.Spec.Tenant == nil || disruption.Of(t, c).Next(disruption.Rollout, []disruption.Member{m}).Wait == ""
+}
+
+// members joins the state of etcd's pods with the probes of its members.
+func members(o Observed) (all []disruption.Member) {
+	for i := range EtcdReplicas(o) {
+		all = append(all, member(o, EtcdNames(o).PodName(i)))
+	}
+	return all
+}
+
+func member(o Observed, name string) disruption.Member {
+	i := slices.IndexFunc(o.Pods, func(p Pod) bool { return p.Name == name })
+	if i < 0 {
+		return disruption.Member{Name: name, Ending: true}
+	}
+	var probed Member
+	if j := slices.IndexFunc(o.Function.Members, func(m Member) bool { return m.Pod == name }); j >= 0 {
+		probed = o.Function.Members[j]
+	}
+	pod := o.Pods[i]
+	m := etcdset.Pod{Name: name, Hash: pod.Hash, Ready: pod.Ready, Running: pod.Running, Terminating: pod.Terminating, Since: pod.Since}.
+		Member(o.EtcdHash, probed.Healthy, probed.Leader, o.Now)
+	m.Broken = m.Broken || predatesCA(o, pod)
+	return m
+}
+
+// predatesCA reports whether a member has been ready since before one of etcd's CAs was generated. etcd reads its CAs
+// only at startup, so the member rejects the operator or every restarted peer, and a rollout cannot wait for its health.
+func predatesCA(o Observed, pod Pod) bool {
+	return pod.Ready && !pod.Since.IsZero() &&
+		(pod.Since.Before(o.Credentials[EtcdClientCA].NotBefore) || pod.Since.Before(o.Credentials[EtcdPeerCA].NotBefore))
+}
