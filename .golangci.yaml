@@ -46,7 +46,8 @@ linters:
           list-mode: strict
           files:
             - "${config-path}/operators/*/plan/**.go"
-            - "${config-path}/operators/internal/{agentpod,etcdset,phase}/**.go"
+            - "${config-path}/operators/internal/{agentpod,etcdset,phase,podspec}/**.go"
+            - "${config-path}/operators/tenantcluster/internal/{config,credential,expose,locate,netpol,podstate,rotation,sizing,tenant,upgrade}/**.go"
             - "${config-path}/internal/etcdinspect/check/**.go"
             - "${config-path}/recommender/{model,estimator}/**.go"
             - "${config-path}/scaler/{model,plan,estimator,cause,fleet,policy,replay}/**.go"
@@ -207,6 +208,10 @@ linters:
       - path: _test\.go$
         linters: [errcheck]
         text: Error return value of `([^`]*\.Wait|syscall\.Kill|syscall\.Unmount|os\.RemoveAll)`
+      # These names are documented where they are declared.
+      - path: ^operators/tenantcluster/plan/aliases\.go$
+        linters: [revive]
+        text: ^exported
       # A test is read from its name and its table.
       - path: _test\.go$
         linters: [revive]

@@ -10,7 +10,11 @@ import (
 // the meta cluster are not among them although they only render: they name types of network, supervisor and pki, which do real work.
 var pureRooms = []string{
 	"operators/*/plan", "operators/*/*/plan", "operators/internal/etcdset", "operators/internal/agentpod", "operators/internal/phase",
-	"operators/tenantcluster/internal/finding",
+	"operators/internal/podspec",
+	"operators/tenantcluster/internal/config", "operators/tenantcluster/internal/credential", "operators/tenantcluster/internal/expose",
+	"operators/tenantcluster/internal/finding", "operators/tenantcluster/internal/locate", "operators/tenantcluster/internal/netpol",
+	"operators/tenantcluster/internal/podstate", "operators/tenantcluster/internal/rotation", "operators/tenantcluster/internal/sizing",
+	"operators/tenantcluster/internal/tenant", "operators/tenantcluster/internal/upgrade",
 	"recommender/model", "recommender/estimator",
 	"scaler/model", "scaler/plan", "scaler/estimator", "scaler/cause", "scaler/fleet", "scaler/report", "scaler/sizetable", "scaler/fit", "scaler/replay", "scaler/policy", "scaler/record",
 	"scaler/internal/boost", "scaler/internal/convert",

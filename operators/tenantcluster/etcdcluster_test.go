@@ -30,12 +30,10 @@ func TestPodThatHoldsADeletedClaimIsKept(t *testing.T) {
 	sizer := &Sizer{direct: claimReader{}}
 	for name, want := range map[string]bool{"etcd-0": true, "etcd-1": false, "etcd-2": false} {
 		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name}}
-		if got, err := sizer.mustKeep(t.Context(), &sizedComponent{name: plan.Etcd}, pod); got != want || err != nil {
-			t.Errorf("%s is kept: %t, %v; want %t", name, got, err, want)
+		kept := true
+		err := sizer.restart(t.Context(), &sizedComponent{name: plan.Etcd}, pod, func() error { kept = false; return nil })
+		if kept != want || err != nil {
+			t.Errorf("%s is kept: %t, %v; want %t", name, kept, err, want)
 		}
-	}
-	r := &Reconciler{Direct: claimReader{}} // It has no Client, so any further step panics.
-	if err := r.restart(t.Context(), nil, nil, plan.Plan{Restart: &plan.Restart{Pod: "etcd-0"}}); err != nil {
-		t.Error(err)
 	}
 }

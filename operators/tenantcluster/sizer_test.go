@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/podresize"
 )
 
 // A pod that runs, and whose cgroup is in doubt, is replaced only while all others of its component are there and ready.
@@ -20,17 +21,26 @@ func TestOneMemberIsReplacedAtATime(t *testing.T) {
 		"another one is not ready":      {"etcd-0 doubtful, etcd-1, etcd-2 unready", ""},
 		"another one is being replaced": {"etcd-0 doubtful, etcd-1 ending, etcd-2", ""},
 		"another one is not there":      {"etcd-0 doubtful, etcd-1", ""},
-		"an evicted pod is left beside": {"etcd-0 doubtful, etcd-1, etcd-2, old evicted", "etcd-0"},
+		"the leader goes last":          {"a-leader doubtful, etcd-1 doubtful, etcd-2", "etcd-1"},
+		"another one has no quorum":     {"etcd-0 doubtful, etcd-1, isolated", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var pods []corev1.Pod
-			doubtful := map[string]bool{}
+			c := &sizedComponent{name: "etcd", container: "etcd", replicas: 3, progress: map[string]podresize.Progress{}}
+			c.etcdCluster = &v1alpha1.EtcdCluster{
+				Status: v1alpha1.EtcdClusterStatus{Leader: "a-leader", Members: []v1alpha1.EtcdMember{{Name: "isolated"}}},
+			}
 			for _, one := range strings.Split(test.pods, ", ") {
 				name, state, _ := strings.Cut(one, " ")
-				pods, doubtful[name] = append(pods, podIn(name, state)), state == "doubtful"
+				pod := podIn(name, state)
+				pod.Status.ContainerStatuses = []corev1.ContainerStatus{
+					{Name: "etcd", State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}},
+				}
+				if c.pods = append(c.pods, pod); state == "doubtful" {
+					c.progress[name] = podresize.Progress{Step: podresize.Recreate}
+				}
 			}
 			got := ""
-			for _, p := range replaceable(tc, pods, doubtful) {
+			for _, p := range c.toReplace(tc) {
 				got += p.Name
 			}
 			if got != test.want {
@@ -49,12 +59,9 @@ func podIn(name, state string) corev1.Pod {
 		ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{v1alpha1.ComponentLabel: "etcd"}},
 		Status:     corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: ready}}},
 	}
-	switch state {
-	case "ending":
+	if state == "ending" {
 		p.DeletionTimestamp = &metav1.Time{}
 		*p.DeletionTimestamp = metav1.Now()
-	case "evicted":
-		p.Status.Phase, p.Status.Conditions = corev1.PodFailed, nil
 	}
 	return p
 }

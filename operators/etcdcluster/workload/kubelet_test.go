@@ -98,6 +98,10 @@ func (k *kubelet) sync(ctx context.Context) {
 	}
 	for i := range pods.Items {
 		pod := &pods.Items[i]
+		if slices.Contains(pod.Spec.Containers[0].Args, "--version") {
+			k.runPreflight(ctx, pod)
+			continue
+		}
 		if k.processes[pod.Name] == nil {
 			k.processes[pod.Name] = &process{pod: pod.UID, log: filepath.Join(k.dir, pod.Name+".log")}
 			k.lock.Lock()
@@ -106,6 +110,20 @@ func (k *kubelet) sync(ctx context.Context) {
 		}
 		k.syncPod(ctx, pod, k.processes[pod.Name])
 	}
+}
+
+func (k *kubelet) runPreflight(ctx context.Context, pod *corev1.Pod) {
+	if len(pod.Status.ContainerStatuses) > 0 {
+		return
+	}
+	status := corev1.ContainerStatus{Name: "etcd", State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{}}}
+	pod.Status.Phase = corev1.PodSucceeded
+	if log, err := exec.CommandContext(ctx, k.binary, pod.Spec.Containers[0].Args...).CombinedOutput(); err != nil {
+		pod.Status.Phase, status.RestartCount = corev1.PodRunning, 1
+		*status.State.Terminated = corev1.ContainerStateTerminated{Reason: "Error", ExitCode: 2, Message: string(log[:min(len(log), 300)])}
+	}
+	pod.Status.ContainerStatuses = []corev1.ContainerStatus{status}
+	_ = k.client.Status().Update(ctx, pod) // The next sync retries.
 }
 
 // syncPod restarts an exited process twice, and then leaves it in CrashLoopBackOff.

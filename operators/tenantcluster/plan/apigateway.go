@@ -11,6 +11,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 const (
@@ -18,7 +20,7 @@ const (
 	// volume as soon as its pod changes, whereas a ConfigMap volume lags by a minute or more.
 	APIGatewayRulesAnnotation = "metapilot.io/api-gateway-rules"
 	// APIGatewayReader is the Secret with a client certificate that may read the gateways' status.
-	APIGatewayReader = scalerIdentity
+	APIGatewayReader = credential.ScalerIdentity
 
 	// apiGatewayRules is the ConfigMap with the same content, for a new pod that has no annotation yet.
 	apiGatewayRules = "api-gateway-rules"
@@ -60,7 +62,7 @@ func APIGatewayRules(t *v1alpha1.TenantCluster) (string, error) {
 func apiGatewayObjects(o Observed) (wanted, unwanted []metav1.Object) {
 	rules, err := APIGatewayRules(o.Tenant)
 	configMap := &corev1.ConfigMap{
-		TypeMeta: typeMeta("v1", "ConfigMap"), ObjectMeta: meta(o.Tenant, apiGatewayRules, APIServer),
+		TypeMeta: tenant.TypeMeta("v1", "ConfigMap"), ObjectMeta: tenant.Meta(o.Tenant, apiGatewayRules, APIServer),
 		Data: map[string]string{"rules.json": rules},
 	}
 	switch {
@@ -72,17 +74,17 @@ func apiGatewayObjects(o Observed) (wanted, unwanted []metav1.Object) {
 	return []metav1.Object{configMap}, nil
 }
 
-func deliverAPIGatewayRules(o Observed, p *Plan) fault {
+func deliverAPIGatewayRules(o Observed, p *Plan) tenant.Fault {
 	rules, err := APIGatewayRules(o.Tenant)
 	if err != nil {
-		return stallWith("InvalidAPIGateway", fmt.Sprintf("spec.apiGateway is not applied because %v; remove some rules", err))
+		return tenant.Stall("InvalidAPIGateway", fmt.Sprintf("spec.apiGateway is not applied because %v; remove some rules", err))
 	}
 	for _, pod := range o.APIGateway.Pods {
 		if pod.Rules != rules {
 			p.APIGateway.Rules, p.APIGateway.Annotate = rules, append(p.APIGateway.Annotate, pod.Name)
 		}
 	}
-	return fault{}
+	return tenant.Fault{}
 }
 
 func apiGatewayStatus(o Observed) *v1alpha1.APIGatewayStatus {

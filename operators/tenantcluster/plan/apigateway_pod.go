@@ -12,6 +12,9 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/podspec"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 const (
@@ -64,8 +67,8 @@ func apiGatewayContainer(image string, args []string) corev1.Container {
 		Ports:           []corev1.ContainerPort{{Name: "api", ContainerPort: apiGatewayPort, Protocol: corev1.ProtocolTCP}},
 		SecurityContext: podspec.ContainerSecurity(),
 		VolumeMounts: []corev1.VolumeMount{
-			{Name: apiServerServing, MountPath: path.Join(pkiFolder, apiServerServing), ReadOnly: true},
-			{Name: frontProxyClient, MountPath: path.Join(pkiFolder, frontProxyClient), ReadOnly: true},
+			{Name: credential.ApiServerServing, MountPath: path.Join(tenant.PKIFolder, credential.ApiServerServing), ReadOnly: true},
+			{Name: credential.FrontProxyClient, MountPath: path.Join(tenant.PKIFolder, credential.FrontProxyClient), ReadOnly: true},
 			{Name: apiGatewayRules, MountPath: apiGatewayFolder, ReadOnly: true},
 		},
 		StartupProbe:   health.get("/api-gateway/healthz", 1, 60),
@@ -78,14 +81,14 @@ func apiGatewayContainer(image string, args []string) corev1.Container {
 
 // apiGatewayArgs repeats those of the API server's flags that concern clients' connections, which now end here.
 func apiGatewayArgs(serverArgs []string, graceSeconds int64) []string {
-	f := flags{
-		"tls-cert-file": certFile(apiServerServing), "tls-private-key-file": keyFile(apiServerServing),
-		"client-ca-file":         caFile(apiServerServing),
-		"proxy-client-cert-file": certFile(frontProxyClient), "proxy-client-key-file": keyFile(frontProxyClient),
-		"upstream":                   fmt.Sprintf("https://127.0.0.1:%d", apiPort),
+	f := config.Flags{
+		"tls-cert-file": tenant.CertFile(credential.ApiServerServing), "tls-private-key-file": tenant.KeyFile(credential.ApiServerServing),
+		"client-ca-file":         tenant.CAFile(credential.ApiServerServing),
+		"proxy-client-cert-file": tenant.CertFile(credential.FrontProxyClient), "proxy-client-key-file": tenant.KeyFile(credential.FrontProxyClient),
+		"upstream":                   fmt.Sprintf("https://127.0.0.1:%d", tenant.APIPort),
 		"shutdown-wait-for-upstream": fmt.Sprintf("%ds", graceSeconds),
 	}
-	server := flags{}
+	server := config.Flags{}
 	for _, arg := range serverArgs {
 		name, value, _ := strings.Cut(strings.TrimPrefix(arg, "--"), "=")
 		server[name] = value
@@ -101,11 +104,11 @@ func apiGatewayArgs(serverArgs []string, graceSeconds int64) []string {
 	if uncached := uncachedResources(server); len(uncached) > 0 {
 		f["uncached-resources"] = strings.Join(uncached, ",")
 	}
-	return append(f.args(), "--rules-file="+apiGatewayFolder+"/annotation.json", "--rules-file="+apiGatewayFolder+"/rules.json")
+	return append(f.Args(), "--rules-file="+apiGatewayFolder+"/annotation.json", "--rules-file="+apiGatewayFolder+"/rules.json")
 }
 
 // uncachedResources are those for which the API server's flags disable the watch cache.
-func uncachedResources(server flags) (resources []string) {
+func uncachedResources(server config.Flags) (resources []string) {
 	if enabled, err := strconv.ParseBool(server["watch-cache"]); err == nil && !enabled {
 		return []string{"*"}
 	}

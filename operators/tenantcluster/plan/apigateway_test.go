@@ -9,6 +9,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/gatewayapi"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 func worldWithAPIGateway() *world {
@@ -70,7 +71,7 @@ func TestAPIGatewayRulesRestartNoPod(t *testing.T) {
 	}
 	w.o.Tenant.Spec.APIGateway.Rules[0].Users = []string{strings.Repeat("x", maxAPIGatewayRules)}
 	p = Decide(w.o, w.c)
-	if c := findCondition(p.Status.Conditions, v1alpha1.StalledCondition); c == nil || len(p.APIGateway.Annotate) > 0 {
+	if c := tenant.FindCondition(p.Status.Conditions, v1alpha1.StalledCondition); c == nil || len(p.APIGateway.Annotate) > 0 {
 		t.Errorf("oversized rules: %v, %+v", c, p.APIGateway.Annotate)
 	}
 }

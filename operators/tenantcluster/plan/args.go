@@ -7,76 +7,37 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
-// Folders inside the containers.
-const (
-	pkiFolder  = "/etc/metapilot/pki"  // one folder a Secret below it
-	confFolder = "/etc/metapilot/conf" // kubeconfig of the controller manager and the scheduler
-	tmpFolder  = "/tmp"
-)
-
-// quotaS is the database quota of preset S, in bytes (research: 2 GiB up to 100 nodes; etcd's own default).
-const quotaS = 2 << 30
-
-func certFile(secret string) string { return path.Join(pkiFolder, secret, "tls.crt") }
-func keyFile(secret string) string  { return path.Join(pkiFolder, secret, "tls.key") }
-func caFile(secret string) string   { return path.Join(pkiFolder, secret, "ca.crt") }
-
-// flags is a set of flags by name.
-type flags map[string]string
-
-func (f flags) values() flagValues {
-	all := flagValues{}
-	for name, value := range f {
-		all[name] = []string{value}
-	}
-	return all
-}
-
-// args lists the flags in a stable order.
-func (f flags) args() []string { return f.values().args() }
-
-func (f flags) add(more flags) flags {
-	for name, value := range more {
-		f[name] = value
-	}
-	return f
-}
-
-func baseFlags(o Observed, component string) flags {
+func baseFlags(o Observed, component string) config.Flags {
 	switch component {
 	case Etcd:
 		return etcdFlags(o)
 	case APIServer:
-		return apiServerIdentity(o).add(apiServerPresetS())
+		return apiServerIdentity(o).Add(config.APIServerDefaults())
 	case ControllerManager:
-		return controllerFlags(o.Tenant).add(controllerPresetS())
+		return controllerFlags(o.Tenant).Add(config.ControllerDefaults())
 	default:
 		return schedulerFlags()
 	}
-}
-
-func extra(t *v1alpha1.TenantCluster, component string) []v1alpha1.Arg {
-	return map[string][]v1alpha1.Arg{
-		Etcd: t.Spec.Etcd.ExtraArgs, APIServer: t.Spec.APIServer.ExtraArgs,
-		ControllerManager: t.Spec.ControllerManager.ExtraArgs, Scheduler: t.Spec.Scheduler.ExtraArgs,
-	}[component]
 }
 
 // POD_NAME is expanded by the kubelet from the container's environment.
 const podName = "$(POD_NAME)"
 
 // etcdFlags are the flags that the first release's templates were hashed with. forbidEmptyStart replaces two of them.
-func etcdFlags(o Observed) flags {
+func etcdFlags(o Observed) config.Flags {
 	names := EtcdNames(o)
-	f := etcdset.Cluster(names).Flags(names.ClusterToken(), path.Join(pkiFolder, etcdServer), path.Join(pkiFolder, etcdPeer))
+	f := etcdset.Cluster(names).Flags(names.ClusterToken(), path.Join(tenant.PKIFolder, credential.EtcdServer), path.Join(tenant.PKIFolder, credential.EtcdPeer))
 	f["initial-cluster"], f["initial-cluster-state"] = names.InitialCluster(o.Tenant.Spec.Etcd.Members), "new"
 	return f
 }
 
 // addEtcdServers points the API servers at the members or the gateway of each etcd that they use.
-func addEtcdServers(o Observed, f flags) {
+func addEtcdServers(o Observed, f config.Flags) {
 	servers := func(view Observed) []string {
 		if usesEtcdGateway(view) {
 			return []string{EtcdGatewayURL(EtcdNames(view))}
@@ -96,11 +57,11 @@ func addEtcdServers(o Observed, f flags) {
 }
 
 // apiServerIdentity are the flags that tie API servers to their tenant.
-func apiServerIdentity(o Observed) flags {
+func apiServerIdentity(o Observed) config.Flags {
 	t := o.Tenant
-	return apiServerTrust().add(frontProxyFlags()).add(serviceAccountFlags(t)).add(flags{
+	return apiServerTrust().Add(frontProxyFlags()).Add(serviceAccountFlags(t)).Add(config.Flags{
 		"advertise-address":           o.Address,
-		"secure-port":                 fmt.Sprint(apiPort),
+		"secure-port":                 fmt.Sprint(tenant.APIPort),
 		"service-cluster-ip-range":    v1alpha1.JoinCIDRs(t.Spec.Network.ServiceCIDRs),
 		"authorization-mode":          "Node,RBAC",
 		"enable-admission-plugins":    "NodeRestriction",
@@ -109,98 +70,61 @@ func apiServerIdentity(o Observed) flags {
 }
 
 // apiServerTrust: towards etcd, clients and kubelets.
-func apiServerTrust() flags {
-	return flags{
-		"etcd-cafile": caFile(apiServerEtcd), "etcd-certfile": certFile(apiServerEtcd), "etcd-keyfile": keyFile(apiServerEtcd),
-		"tls-cert-file": certFile(apiServerServing), "tls-private-key-file": keyFile(apiServerServing), "client-ca-file": caFile(apiServerServing),
-		"kubelet-client-certificate": certFile(apiServerKubelet), "kubelet-client-key": keyFile(apiServerKubelet),
+func apiServerTrust() config.Flags {
+	return config.Flags{
+		"etcd-cafile": tenant.CAFile(credential.ApiServerEtcd), "etcd-certfile": tenant.CertFile(credential.ApiServerEtcd), "etcd-keyfile": tenant.KeyFile(credential.ApiServerEtcd),
+		"tls-cert-file": tenant.CertFile(credential.ApiServerServing), "tls-private-key-file": tenant.KeyFile(credential.ApiServerServing), "client-ca-file": tenant.CAFile(credential.ApiServerServing),
+		"kubelet-client-certificate": tenant.CertFile(credential.ApiServerKubelet), "kubelet-client-key": tenant.KeyFile(credential.ApiServerKubelet),
 		"kubelet-preferred-address-types": "InternalIP,Hostname,ExternalIP",
 	}
 }
 
-func frontProxyFlags() flags {
-	return flags{
-		"requestheader-client-ca-file": caFile(frontProxyClient), "requestheader-allowed-names": frontProxyClient,
+func frontProxyFlags() config.Flags {
+	return config.Flags{
+		"requestheader-client-ca-file": tenant.CAFile(credential.FrontProxyClient), "requestheader-allowed-names": credential.FrontProxyClient,
 		"requestheader-username-headers": "X-Remote-User", "requestheader-group-headers": "X-Remote-Group",
 		"requestheader-extra-headers-prefix": "X-Remote-Extra-",
-		"proxy-client-cert-file":             certFile(frontProxyClient), "proxy-client-key-file": keyFile(frontProxyClient),
+		"proxy-client-cert-file":             tenant.CertFile(credential.FrontProxyClient), "proxy-client-key-file": tenant.KeyFile(credential.FrontProxyClient),
 	}
 }
 
-func serviceAccountFlags(t *v1alpha1.TenantCluster) flags {
-	return flags{
-		"service-account-issuer":           defaultIssuer(t),
-		"service-account-key-file":         path.Join(pkiFolder, ServiceAccount, "sa.pub"),
-		"service-account-signing-key-file": path.Join(pkiFolder, ServiceAccount, "sa.key"),
+func serviceAccountFlags(t *v1alpha1.TenantCluster) config.Flags {
+	return config.Flags{
+		"service-account-issuer":           config.DefaultIssuer(t),
+		"service-account-key-file":         path.Join(tenant.PKIFolder, ServiceAccount, "sa.pub"),
+		"service-account-signing-key-file": path.Join(tenant.PKIFolder, ServiceAccount, "sa.key"),
 	}
 }
 
-// apiServerPresetS are the flags of preset S, up to 100 nodes (docs/adr/0009): 400/200 in flight as Kubernetes' own default, 15 s for the
-// Service to stop sending clients to a pod that ends, the rest bounds what one client can hold.
-func apiServerPresetS() flags {
-	return flags{
-		"max-requests-inflight":                   "400",
-		"max-mutating-requests-inflight":          "200",
-		"goaway-chance":                           "0",
-		"event-ttl":                               "1h",
-		"min-request-timeout":                     "1800",
-		"request-timeout":                         "60s",
-		"delete-collection-workers":               "1",
-		"etcd-compaction-interval":                "5m",
-		"etcd-count-metric-poll-period":           "1m",
-		"storage-media-type":                      "application/vnd.kubernetes.protobuf",
-		"http2-max-streams-per-connection":        "1000",
-		"shutdown-delay-duration":                 fmt.Sprintf("%ds", shutdownDelay),
-		"shutdown-send-retry-after":               "true",
-		"shutdown-watch-termination-grace-period": fmt.Sprintf("%ds", watchDrain),
-		"profiling":                               "false",
-	}
-}
-
-// shutdownDelay and watchDrain, in seconds, are the steps of an API server's graceful end (hosted-control-planes report, section 4.3).
-const (
-	shutdownDelay = 15
-	watchDrain    = 25
-)
-
-func controllerFlags(t *v1alpha1.TenantCluster) flags {
-	return kubeconfigFlags().add(flags{
-		"secure-port":                      fmt.Sprint(controllerPort),
-		"client-ca-file":                   caFile(controllerIdentity),
+func controllerFlags(t *v1alpha1.TenantCluster) config.Flags {
+	return kubeconfigFlags().Add(config.Flags{
+		"secure-port":                      fmt.Sprint(tenant.ControllerPort),
+		"client-ca-file":                   tenant.CAFile(credential.ControllerIdentity),
 		"cluster-name":                     t.Name,
-		"cluster-signing-cert-file":        path.Join(pkiFolder, CA, "tls.crt"),
-		"cluster-signing-key-file":         path.Join(pkiFolder, CA, "tls.key"),
-		"root-ca-file":                     caFile(controllerIdentity),
-		"service-account-private-key-file": path.Join(pkiFolder, ServiceAccount, "sa.key"),
+		"cluster-signing-cert-file":        path.Join(tenant.PKIFolder, CA, "tls.crt"),
+		"cluster-signing-key-file":         path.Join(tenant.PKIFolder, CA, "tls.key"),
+		"root-ca-file":                     tenant.CAFile(credential.ControllerIdentity),
+		"service-account-private-key-file": path.Join(tenant.PKIFolder, ServiceAccount, "sa.key"),
 		"use-service-account-credentials":  "true",
 		"controllers":                      "*,bootstrapsigner,tokencleaner",
 		"allocate-node-cidrs":              "true",
 		"cluster-cidr":                     v1alpha1.JoinCIDRs(t.Spec.Network.PodCIDRs),
 		"service-cluster-ip-range":         v1alpha1.JoinCIDRs(t.Spec.Network.ServiceCIDRs),
-		"flex-volume-plugin-dir":           tmpFolder + "/flex", // the default one is not writable here
+		"flex-volume-plugin-dir":           tenant.TmpFolder + "/flex", // the default one is not writable here
 	})
 }
 
-func controllerPresetS() flags {
-	return flags{
-		"kube-api-qps": "50", "kube-api-burst": "100",
-		"concurrent-deployment-syncs": "5", "concurrent-replicaset-syncs": "5", "concurrent-service-endpoint-syncs": "5",
-		"concurrent-gc-syncs": "20", "concurrent-job-syncs": "5", "concurrent-namespace-syncs": "10",
-		"profiling": "false",
-	}
-}
-
 // schedulerFlags: the queries per second of preset S.
-func schedulerFlags() flags {
-	return kubeconfigFlags().add(flags{
-		"secure-port": fmt.Sprint(schedulerPort), "kube-api-qps": "100", "kube-api-burst": "100", "profiling": "false",
+func schedulerFlags() config.Flags {
+	return kubeconfigFlags().Add(config.Flags{
+		"secure-port": fmt.Sprint(tenant.SchedulerPort), "kube-api-qps": "100", "kube-api-burst": "100", "profiling": "false",
 	})
 }
 
 // kubeconfigFlags are those of a client of the tenant's API that also serves metrics.
-func kubeconfigFlags() flags {
-	file := path.Join(confFolder, "kubeconfig")
-	return flags{
+func kubeconfigFlags() config.Flags {
+	file := path.Join(tenant.ConfFolder, "kubeconfig")
+	return config.Flags{
 		"kubeconfig": file, "authentication-kubeconfig": file, "authorization-kubeconfig": file,
 		"leader-elect": "true",
 	}
@@ -213,15 +137,15 @@ func componentArgs(o Observed, component string) []string {
 func argsAt(o Observed, component string, r revision) []string {
 	own := ours(o, component)
 	if component == Etcd && r >= revisionIntegrity {
-		own[featureGatesFlag] = etcdset.FeatureGates
+		own[config.FeatureGatesFlag] = etcdset.FeatureGates
 	}
 	if r < revisionWorkers {
-		return replacedArgs(configOf(o, component), own)
+		return config.ReplacedArgs(configOf(o, component), own)
 	}
-	return mergedArgs(configOf(o, component), own)
+	return config.MergedArgs(configOf(o, component), own)
 }
 
 // checkArgs returns what is wrong with the first of the user's flags that the component would not start with.
 func checkArgs(o Observed, component string) string {
-	return checkFlags(configOf(o, component), ours(o, component))
+	return config.CheckFlags(configOf(o, component), ours(o, component))
 }

@@ -3,6 +3,9 @@ package plan
 import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/podstate"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // longBackOffRestarts is the number of restarts after which the kubelet waits longer than a new pod needs.
@@ -14,9 +17,9 @@ func backedOffPods(o Observed) (pods []metav1.Object) {
 	for _, component := range []string{APIServer, ControllerManager, Scheduler} {
 		for _, pod := range activePods(o, component) {
 			waitsLong := pod.Waiting == "CrashLoopBackOff" && pod.Restarts >= longBackOffRestarts && !pod.LastExit.StartedAt.IsZero()
-			killed := pod.LastExit.Reason == "OOMKilled" || pod.LastExit.Code == exitKilled
+			killed := pod.LastExit.Reason == "OOMKilled" || pod.LastExit.Code == podstate.ExitKilled
 			if waitsLong && !killed && dependencyReady(o, component, o.Now) && !dependencyReady(o, component, pod.LastExit.StartedAt) {
-				pods = append(pods, &corev1.Pod{TypeMeta: typeMeta("v1", "Pod"), ObjectMeta: meta(o.Tenant, pod.Name, "")})
+				pods = append(pods, &corev1.Pod{TypeMeta: tenant.TypeMeta("v1", "Pod"), ObjectMeta: tenant.Meta(o.Tenant, pod.Name, "")})
 			}
 		}
 	}

@@ -6,18 +6,23 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/netpol"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/rotation"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // These functions add the optional parts of a tenant. None may change anything for a tenant that does not use it:
 // otherwise upgrading Metapilot would restart that tenant.
 
 // ours are the flags that Metapilot sets, before the user's are merged in.
-func ours(o Observed, component string) flags {
+func ours(o Observed, component string) config.Flags {
 	f := baseFlags(o, component)
 	addPresetFlags(o, component, f)
 	if component == APIServer {
 		addEtcdServers(o, f)
-		encryptionFlags(credentialsOf(o), f)
+		rotation.EncryptionFlags(credentialsOf(o), f)
 		tunnelFlags(o, f)
 		if o.Tenant.Spec.APIGateway != nil { // The gateway passes on the UID of a client certificate.
 			f["requestheader-uid-headers"] = "X-Remote-Uid"
@@ -29,8 +34,8 @@ func ours(o Observed, component string) flags {
 // completePod edits a pod template before it is hashed. The component's own container is the first, and stays so. The
 // order of the volumes and containers is part of the hash.
 func completePod(o Observed, c Config, component string, r revision, t *corev1.PodTemplateSpec) error {
-	mountFiles(configOf(o, component), &t.Spec)
-	addRotationsToPod(credentialsOf(o), component, r >= revisionIntegrity, t)
+	config.MountFiles(configOf(o, component), &t.Spec)
+	rotation.AddToPod(credentialsOf(o), component, r >= revisionIntegrity, t)
 	if component != APIServer {
 		return nil
 	}
@@ -41,10 +46,10 @@ func completePod(o Observed, c Config, component string, r revision, t *corev1.P
 }
 
 // heldByFeature reports whether a component's pod template stays as it is, or its workload is not created yet.
-func heldByFeature(o Observed, c Config, component string) (held bool, invalid fault) {
-	invalid = cmp.Or(configurationFault(o, component), networkPolicyFault(o.Tenant.Spec.NetworkPolicy))
-	return invalid != fault{} || o.StartQueue.Position > 0 || awaitsKeys(credentialsOf(o), component, hasAPIServer(o)) ||
-		workersHold(o, component) || deployedHash(o, component) == "" && awaitsPolicies(policiesOf(o)) ||
+func heldByFeature(o Observed, c Config, component string) (held bool, invalid tenant.Fault) {
+	invalid = cmp.Or(configurationFault(o, component), netpol.Check(o.Tenant.Spec.NetworkPolicy))
+	return invalid != tenant.Fault{} || o.StartQueue.Position > 0 || rotation.AwaitsKeys(credentialsOf(o), component, hasAPIServer(o)) ||
+		workersHold(o, component) || deployedHash(o, component) == "" && netpol.AwaitsPolicies(policiesOf(o)) ||
 		awaitsUpgradePhase(o, c, component), invalid
 }
 
@@ -54,12 +59,12 @@ func supportingObjects(o Observed, c Config) (wanted, unwanted []metav1.Object) 
 		wanted, unwanted = slices.Concat(wanted, more), slices.Concat(unwanted, fewer)
 	}
 	add(dedicatedBudgets(o))
-	add(backendPolicyObjects(policiesOf(o)))
+	add(netpol.BackendObjects(policiesOf(o)))
 	add(filesObjects(o))
-	add(rotationObjects(rotationsOf(o)))
+	add(rotation.Objects(rotationsOf(o)))
 	add(tunnelObjects(o))
 	add(apiGatewayObjects(o))
-	add(networkPolicyObjects(policiesOf(o)))
+	add(netpol.Objects(policiesOf(o)))
 	add(quotaObjects(o, c))
 	return wanted, unwanted
 }

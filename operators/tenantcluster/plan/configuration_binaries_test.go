@@ -28,6 +28,8 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 var kubernetesDirs = flag.String("kubernetes", "",
@@ -67,13 +69,13 @@ func TestComponentsStartWithRenderedFlags(t *testing.T) {
 func startControlPlane(t *testing.T, version, binaries string, p v1alpha1.Preset) {
 	w := &world{o: observedWithPreset(p, version), c: newWorld().c}
 	w.configure(t, binariesSpec)
-	api := minors[minorSeries(version)].configVersions
+	api := config.Minors[config.MinorSeries(version)].ConfigVersions
 	w.o.Configuration.Sources = map[string]FileData{"ConfigMap c": {Data: map[string][]byte{
 		"audit": []byte("apiVersion: audit.k8s.io/v1\nkind: Policy\nrules: [{level: Metadata, nonResourceURLs: [/version]}]"),
 		"authn": fmt.Appendf(nil, "apiVersion: %s\nkind: AuthenticationConfiguration\nanonymous: {enabled: true, "+
-			"conditions: [{path: /livez}, {path: /readyz}]}", api[authenticationKind][0]),
+			"conditions: [{path: /livez}, {path: /readyz}]}", api[config.AuthenticationKind][0]),
 		"authz": fmt.Appendf(nil, "apiVersion: %s\nkind: AuthorizationConfiguration\nauthorizers: [{type: Node, name: node}, "+
-			"{type: RBAC, name: rbac}]", api[authorizationKind][0]),
+			"{type: RBAC, name: rbac}]", api[config.AuthorizationKind][0]),
 	}}}
 	w.run()
 	plan := Decide(w.o, w.c)
@@ -109,7 +111,7 @@ type loopbackHost struct {
 
 func newLoopbackHost(t *testing.T, w *world, binaries string) *loopbackHost {
 	h := &loopbackHost{w: w, binaries: binaries, root: t.TempDir(), addresses: map[string]string{}}
-	quota := "--quota-backend-bytes=" + ours(w.o, Etcd)[quotaFlag]
+	quota := "--quota-backend-bytes=" + ours(w.o, Etcd)[config.QuotaFlag]
 	h.etcd = "http://" + etcdtest.Address(t)
 	h.run(t, etcdtest.Binary(t, "etcd"), quota, "--data-dir="+h.root+"/etcd", "--unsafe-no-fsync",
 		"--listen-client-urls="+h.etcd, "--advertise-client-urls="+h.etcd, "--listen-peer-urls=http://"+etcdtest.Address(t))
@@ -172,16 +174,16 @@ func (h *loopbackHost) localValue(t *testing.T, component string, c corev1.Conta
 	var content []byte
 	switch i := slices.IndexFunc(c.VolumeMounts, func(m corev1.VolumeMount) bool { return m.MountPath == value }); {
 	case i >= 0:
-		content = filesCopy(configOf(h.w.o, component)).Data[c.VolumeMounts[i].SubPath]
-	case strings.HasPrefix(value, confFolder):
-		content = []byte(strings.NewReplacer(apiURL(h.w.o.Tenant), "https://"+h.addresses[APIServer],
-			pkiFolder+"/x/ca.crt", h.root+"/tls.crt", pkiFolder+"/x", h.root,
+		content = config.FilesCopy(configOf(h.w.o, component)).Data[c.VolumeMounts[i].SubPath]
+	case strings.HasPrefix(value, tenant.ConfFolder):
+		content = []byte(strings.NewReplacer(tenant.APIURL(h.w.o.Tenant), "https://"+h.addresses[APIServer],
+			tenant.PKIFolder+"/x/ca.crt", h.root+"/tls.crt", tenant.PKIFolder+"/x", h.root,
 		).Replace(kubeconfig(h.w.o.Tenant, component, "x").Data["kubeconfig"]))
-	case strings.HasPrefix(value, pkiFolder) && strings.HasSuffix(value, ".crt"):
+	case strings.HasPrefix(value, tenant.PKIFolder) && strings.HasSuffix(value, ".crt"):
 		return h.root + "/tls.crt"
-	case strings.HasPrefix(value, pkiFolder):
+	case strings.HasPrefix(value, tenant.PKIFolder):
 		return h.root + "/tls.key"
-	case strings.HasPrefix(value, tmpFolder+"/"):
+	case strings.HasPrefix(value, tenant.TmpFolder+"/"):
 		return h.root + value
 	default:
 		return value

@@ -13,6 +13,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 const goodAuditPolicy = "---\n{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: Metadata}]}"
@@ -57,7 +59,7 @@ func (w *world) rollOutAPIServers(t *testing.T) []string {
 }
 
 func conditionText(p Plan, conditionType string) string {
-	if c := findCondition(p.Status.Conditions, conditionType); c != nil {
+	if c := tenant.FindCondition(p.Status.Conditions, conditionType); c != nil {
 		return fmt.Sprintf("%s %s: %s", c.Status, c.Reason, c.Message)
 	}
 	return "absent"
@@ -89,20 +91,20 @@ func withArgs(component string, args ...string) string {
 		name, value, _ := strings.Cut(arg, "=")
 		entries = append(entries, fmt.Sprintf("{name: %q, value: %q}", name, value))
 	}
-	return fmt.Sprintf("%s: {extraArgs: [%s]}\n", field[component], strings.Join(entries, ", "))
+	return fmt.Sprintf("%s: {extraArgs: [%s]}\n", tenant.SpecField[component], strings.Join(entries, ", "))
 }
 
 func TestUserFlagsAreMerged(t *testing.T) {
 	const issuer = "https://kubernetes.default.svc.cluster.local"
 	for _, test := range []struct{ component, args, flag, want string }{
-		{APIServer, "enable-admission-plugins=AlwaysPullImages", enablePluginsFlag, "NodeRestriction,AlwaysPullImages"},
-		{APIServer, "enable-admission-plugins=", enablePluginsFlag, "NodeRestriction"},
-		{APIServer, "disable-admission-plugins=NodeRestriction", enablePluginsFlag, ""},
-		{APIServer, "authorization-mode=Webhook", authorizationFlag, "Node,RBAC,Webhook"},
-		{APIServer, "authorization-mode=Webhook,RBAC", authorizationFlag, "Node,Webhook,RBAC"},
+		{APIServer, "enable-admission-plugins=AlwaysPullImages", config.EnablePluginsFlag, "NodeRestriction,AlwaysPullImages"},
+		{APIServer, "enable-admission-plugins=", config.EnablePluginsFlag, "NodeRestriction"},
+		{APIServer, "disable-admission-plugins=NodeRestriction", config.EnablePluginsFlag, ""},
+		{APIServer, "authorization-mode=Webhook", config.AuthorizationFlag, "Node,RBAC,Webhook"},
+		{APIServer, "authorization-mode=Webhook,RBAC", config.AuthorizationFlag, "Node,Webhook,RBAC"},
 		{APIServer, "api-audiences=one api-audiences=two", "api-audiences", "one,two," + issuer},
-		{APIServer, "service-account-issuer=https://a", issuerFlag, issuer + " https://a"},
-		{APIServer, "feature-gates=kube:WatchList=true feature-gates=WatchList=false", featureGatesFlag, "WatchList=false"},
+		{APIServer, "service-account-issuer=https://a", config.IssuerFlag, issuer + " https://a"},
+		{APIServer, "feature-gates=kube:WatchList=true feature-gates=WatchList=false", config.FeatureGatesFlag, "WatchList=false"},
 		{APIServer, "oidc-required-claim=a=1,2 oidc-required-claim=b=2", "oidc-required-claim", "a=1,2 b=2"},
 		{APIServer, "external-hostname=$(GOMEMLIMIT)$$", "external-hostname", "$$(GOMEMLIMIT)$$$$"},
 		{ControllerManager, "controllers=-ttl", "controllers", "-ttl,*,bootstrapsigner,tokencleaner"},
@@ -110,8 +112,8 @@ func TestUserFlagsAreMerged(t *testing.T) {
 			"-tokencleaner,selinux-warning-controller,*,bootstrapsigner"},
 		{ControllerManager, "controllers=namespace", "controllers", "namespace,bootstrapsigner,tokencleaner"},
 		{Scheduler, "authorization-always-allow-paths=/metrics", "authorization-always-allow-paths", "/healthz,/readyz,/livez,/metrics"},
-		{Etcd, "feature-gates=CompactHashCheck=true", featureGatesFlag, "CompactHashCheck=true,InitialCorruptCheck=true"},
-		{Etcd, "feature-gates=InitialCorruptCheck=false", featureGatesFlag, "CompactHashCheck=true,InitialCorruptCheck=false"},
+		{Etcd, "feature-gates=CompactHashCheck=true", config.FeatureGatesFlag, "CompactHashCheck=true,InitialCorruptCheck=true"},
+		{Etcd, "feature-gates=InitialCorruptCheck=false", config.FeatureGatesFlag, "CompactHashCheck=true,InitialCorruptCheck=false"},
 	} {
 		t.Run(test.args, func(t *testing.T) {
 			w := configuredWorld(t, withArgs(test.component, strings.Fields(test.args)...))
@@ -198,7 +200,7 @@ func TestUnknownInputThatMayWorkIsAccepted(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.o.Configuration.Pods = []ConfiguredPod{{Component: APIServer, Ready: true, Args: []string{test.running}}}
-		if wrong := configurationFault(w.o, APIServer); wrong != (fault{}) || len(w.o.Tenant.Spec.APIServer.ExtraArgs) != 1 {
+		if wrong := configurationFault(w.o, APIServer); wrong != (tenant.Fault{}) || len(w.o.Tenant.Spec.APIServer.ExtraArgs) != 1 {
 			t.Errorf("%s: %v", name, wrong)
 		}
 	}
@@ -208,14 +210,14 @@ func TestChangedFileGetsANewCopy(t *testing.T) {
 	w := configuredWorld(t, "{}")
 	w.configure(t, "audit: {policy: {configMap: {name: c, key: k}}}")
 	w.provideFile(goodAuditPolicy)
-	first, before := filesCopy(configOf(w.o, APIServer)).Name, hashes(t, w)
+	first, before := config.FilesCopy(configOf(w.o, APIServer)).Name, hashes(t, w)
 	w.o.Configuration.Copies = []FileCopy{{Name: first, Component: APIServer}}
 	has := func(objects []metav1.Object, name string) bool {
 		return slices.ContainsFunc(objects, func(o metav1.Object) bool { return o.GetName() == name })
 	}
 
 	w.provideFile(goodAuditPolicy + "\n")
-	second := filesCopy(configOf(w.o, APIServer)).Name
+	second := config.FilesCopy(configOf(w.o, APIServer)).Name
 	for component, hash := range hashes(t, w) {
 		if changed := hash != before[component]; changed != (component == APIServer) {
 			t.Errorf("the template of %s changed: %t", component, changed)
@@ -240,7 +242,7 @@ func TestIssuerChangesInTwoRollouts(t *testing.T) {
 	w := configuredWorld(t, "{}")
 	expect := func(want string) {
 		t.Helper()
-		if got := valuesOf(w.rollOutAPIServers(t), issuerFlag); got != want {
+		if got := valuesOf(w.rollOutAPIServers(t), config.IssuerFlag); got != want {
 			t.Fatalf("the issuers are %q, want %q", got, want)
 		}
 	}
@@ -271,7 +273,7 @@ func TestReleasedTenantWithoutNodeRestrictionIsReported(t *testing.T) {
 	d.Hash = released.Annotations[HashAnnotation]
 	w.o.Deployments[APIServer] = d
 	args := w.rollOutAPIServers(t)
-	if valuesOf(args, enablePluginsFlag) != "AlwaysPullImages" || valuesOf(args, "external-hostname") != "$(X)" {
+	if valuesOf(args, config.EnablePluginsFlag) != "AlwaysPullImages" || valuesOf(args, "external-hostname") != "$(X)" {
 		t.Errorf("the API servers would restart with %v", args)
 	}
 	p := Decide(w.o, w.c)
@@ -324,7 +326,7 @@ func TestPlacementReachesEveryPod(t *testing.T) {
 func TestSharedNodeIsReportedOnTheTenant(t *testing.T) {
 	w := configuredWorld(t, "etcd: {members: 3}")
 	w.o.EtcdCluster = &v1alpha1.EtcdCluster{Status: v1alpha1.EtcdClusterStatus{Conditions: []metav1.Condition{
-		conditionFalse(v1alpha1.QuorumSpreadCondition, "SharedNode", "etcd-0, etcd-2 share node a"),
+		tenant.ConditionFalse(v1alpha1.QuorumSpreadCondition, "SharedNode", "etcd-0, etcd-2 share node a"),
 	}}}
 	wantCondition(t, Decide(w.o, w.c), v1alpha1.QuorumSpreadCondition, "False SharedNode: etcd-0, etcd-2")
 }
@@ -337,7 +339,7 @@ func TestQuotaIsNotLoweredBelowTheData(t *testing.T) {
 	w.configure(t, "preset: S")
 	p := Decide(w.o, w.c)
 	wantCondition(t, p, v1alpha1.StalledCondition, "QuotaDoesNotFit: etcd's quota is not lowered to 2Gi")
-	if got := valuesOf(templatesOf(p)[Etcd].Spec.Containers[0].Args, quotaFlag); got != "4294967296" {
+	if got := valuesOf(templatesOf(p)[Etcd].Spec.Containers[0].Args, config.QuotaFlag); got != "4294967296" {
 		t.Errorf("the quota is %s", got)
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"strconv"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/locate"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // revisionCopyStep bounds how far the revision in the tenant's status lags. Copying every change would write the status
@@ -15,26 +17,26 @@ const revisionCopyStep = 10000
 
 // dataLoss explains why an initialized tenant does not have its data. The EtcdCluster is the authority on that, but
 // it may itself be lost or not have noticed yet, and the tenant must not be Ready meanwhile.
-func dataLoss(o Observed) fault {
+func dataLoss(o Observed) tenant.Fault {
 	if restoreLock(o) != nil || !etcdInitialized(o) {
-		return fault{}
+		return tenant.Fault{}
 	}
 	if movedTo(o) != "" {
 		return targetFault(o)
 	}
 	t := o.Tenant
-	if f := etcdClusterFault(o); f.reason == v1alpha1.DataLostReason {
+	if f := etcdClusterFault(o); f.Reason == v1alpha1.DataLostReason {
 		return f
 	}
 	cause := cmp.Or(missingData(o), replacedData(o))
 	switch {
 	case cause == "":
-		return fault{}
-	case awaitsFirstRestore(t) && knownEtcdIdentity(o) == nil:
-		return stallWith(v1alpha1.WaitingForRestoreReason,
+		return tenant.Fault{}
+	case tenant.AwaitsFirstRestore(t) && knownEtcdIdentity(o) == nil:
+		return tenant.Stall(v1alpha1.WaitingForRestoreReason,
 			"spec.initialData is Restore, and etcd has no data yet; create an EtcdRestore for EtcdCluster "+etcdClusterName(o))
 	}
-	return stallWith(v1alpha1.DataLostReason, fmt.Sprintf("the tenant has had data, but %s; restore the volumes, or create "+
+	return tenant.Stall(v1alpha1.DataLostReason, fmt.Sprintf("the tenant has had data, but %s; restore the volumes, or create "+
 		"an EtcdRestore with \"metapilot etcd restore %s --namespace %s\"; add --empty to start again without data",
 		cause, etcdClusterName(o), t.Namespace))
 }
@@ -101,7 +103,7 @@ func etcdIdentityCopy(o Observed) *v1alpha1.EtcdIdentity {
 // etcdIdentityInSpec is the identity for the tenant's spec. It is needed only if a pod would start empty, and is not
 // advanced, because every change is a new generation.
 func etcdIdentityInSpec(o Observed) *v1alpha1.EtcdIdentity {
-	known, recorded := knownEtcdIdentity(o), recordedEtcdIdentity(o.Tenant)
+	known, recorded := knownEtcdIdentity(o), locate.RecordedEtcdIdentity(o.Tenant)
 	switch {
 	case recorded != nil && recorded.ClusterID == known.ClusterID && recorded.Revision <= known.Revision:
 		return recorded
@@ -109,13 +111,6 @@ func etcdIdentityInSpec(o Observed) *v1alpha1.EtcdIdentity {
 		return known
 	}
 	return nil
-}
-
-func recordedEtcdIdentity(t *v1alpha1.TenantCluster) *v1alpha1.EtcdIdentity {
-	if t.Spec.Identity == nil {
-		return nil
-	}
-	return t.Spec.Identity.Etcd
 }
 
 // initialized reports whether the tenant has, or has had, an etcd cluster that clients may have written to.

@@ -6,6 +6,11 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/expose"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/rotation"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/sizing"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // How often a tenant is reconciled when nothing happens, in each state.
@@ -19,30 +24,30 @@ const (
 // Decide returns what to do for a tenant that Locate has placed in its namespace.
 func Decide(o Observed, c Config) Plan {
 	o = effective(o, c)
-	o.Credentials = withoutChangedCredentials(credentialsOf(o))
+	o.Credentials = credential.WithoutChanged(credentialsOf(o))
 	keys := credentialsOf(o)
-	p := Plan{Namespace: Namespace(o.Tenant), Issue: toIssue(keys), Endpoint: keys.Endpoint, Record: record(keys, identityOf(o))}
+	p := Plan{Namespace: Namespace(o.Tenant), Issue: credential.ToIssue(keys), Endpoint: keys.Endpoint, Record: credential.NextRecord(keys, identityOf(o))}
 	if o.Terminating {
 		p.Issue, p.Release = nil, true
 		p.Status, p.Recheck = status(o, p, terminatingFault(o)), repairPeriod
 		return p
 	}
 	p.EtcdCluster, p.Bootstrap, p.EndBootstrap = missingEtcdCluster(o), bootstrap(o), o.BootstrapExists && keys.Initialized
-	if !hasUnmergedKeys(keys, o.Rotation.Copies) { // Otherwise a bundle may have the only copy of a key.
-		p.WriteBundle, p.DiscardRestored = keys.Initialized && credentialsComplete(keys), restoredIsSpent(keys)
+	if !rotation.HasUnmergedKeys(keys, o.Rotation.Copies) { // Otherwise a bundle may have the only copy of a key.
+		p.WriteBundle, p.DiscardRestored = keys.Initialized && credential.Complete(keys), credential.RestoredIsSpent(keys)
 	}
 	p.CreateNamespace, p.RestoreRoles = o.NamespaceMissing, restartForRoles(o)
 	invalid := planWorkloads(o, c, &p)
 	dedicated := planDedicatedEtcds(o, &p)
-	var routes fault
-	p.Workers, routes = planRoutes(exposureOf(o))
+	var routes tenant.Fault
+	p.Workers, routes = expose.PlanRoutes(exposureOf(o))
 	rules := deliverAPIGatewayRules(o, &p)
 	blocked, split := planOperations(o, c, &p)
 	// The first fault is reported, so causes come before their effects.
 	p.Status = status(o, p, cmp.Or(
-		finalBackupFault(o), credentialsFault(keys), dataLoss(o), namespaceConflict(o), invalid, dedicated, split,
+		finalBackupFault(o), credential.Fault(keys), dataLoss(o), namespaceConflict(o), invalid, dedicated, split,
 		firstConfigurationFault(o), routes, rules, blocked, preflightFault(o, p.Preflight), etcdClusterFault(o),
-		blockedLeasesFirst(startFault(o), findingFault(o)), sizesFault(o.Sizing), findingFault(o)))
+		blockedLeasesFirst(startFault(o), findingFault(o)), sizing.Fault(o.Sizing), findingFault(o)))
 	p.Recheck = cmp.Or(hibernatedRecheck(o, p), recheck(o, p))
 	return p
 }
@@ -58,7 +63,7 @@ func effective(o Observed, c Config) Observed {
 }
 
 // planWorkloads adds the objects, their replicas and the next restart of the main etcd. It returns what is invalid.
-func planWorkloads(o Observed, c Config, p *Plan) (invalid fault) {
+func planWorkloads(o Observed, c Config, p *Plan) (invalid tenant.Fault) {
 	check := requiredPreflight(o, c)
 	if p.Preflight = pendingPreflight(o, check); p.Preflight == nil { // no restart into a template that is about to change
 		p.Restart = restart(o)
@@ -78,17 +83,17 @@ func planWorkloads(o Observed, c Config, p *Plan) (invalid fault) {
 	return invalid
 }
 
-func terminatingFault(o Observed) fault {
+func terminatingFault(o Observed) tenant.Fault {
 	next := "the tenant will be recreated once it is gone"
 	if initialized(o) {
 		next = "the tenant's data and CAs are deleted with it, and have to be restored from a backup"
 	}
-	return stallWith("NamespaceTerminating", "namespace "+Namespace(o.Tenant)+" is being deleted; "+next)
+	return tenant.Stall("NamespaceTerminating", "namespace "+Namespace(o.Tenant)+" is being deleted; "+next)
 }
 
 // blockedLeasesFirst prefers the cause to its effect: a leader that loses its Lease exits.
-func blockedLeasesFirst(start, found fault) fault {
-	if start.reason == v1alpha1.CrashLoopReason && found.reason == v1alpha1.LeasesBlockedReason {
+func blockedLeasesFirst(start, found tenant.Fault) tenant.Fault {
+	if start.Reason == v1alpha1.CrashLoopReason && found.Reason == v1alpha1.LeasesBlockedReason {
 		return found
 	}
 	return start
@@ -97,7 +102,7 @@ func blockedLeasesFirst(start, found fault) fault {
 // recheck polls for what no watch reports: the tenant's own API, events, pull secrets and the end of a grace period.
 func recheck(o Observed, p Plan) time.Duration {
 	waits := []time.Duration{
-		nextRenewal(credentialsOf(o)), rotationRecheck(credentialsOf(o)), apiGatewayRecheck(o), upgradeRecheck(o, p),
+		credential.NextRenewal(credentialsOf(o)), rotation.Recheck(credentialsOf(o)), apiGatewayRecheck(o), upgradeRecheck(o, p),
 		wakeRecheck(o, p), findingsRecheck(o, p),
 	}
 	if o.Function.Asked || len(o.Function.Members) > 0 {
@@ -116,8 +121,8 @@ func nextProbe(s v1alpha1.TenantClusterStatus) time.Duration {
 	switch {
 	case !s.Initialization.ControlPlaneInitialized:
 		return startPeriod
-	case !Serving(s.Conditions), !isTrue(s.Conditions, v1alpha1.EtcdClusterHealthyCondition),
-		isTrue(s.Conditions, v1alpha1.RollingOutCondition):
+	case !Serving(s.Conditions), !tenant.IsTrue(s.Conditions, v1alpha1.EtcdClusterHealthyCondition),
+		tenant.IsTrue(s.Conditions, v1alpha1.RollingOutCondition):
 		return repairPeriod
 	}
 	return probePeriod

@@ -10,6 +10,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 const overridesFlag = "etcd-servers-overrides"
@@ -79,7 +80,7 @@ func dedicatedBudgets(o Observed) (wanted, unwanted []metav1.Object) {
 }
 
 // dedicatedWorkloads returns the StatefulSets of the dedicated etcds. Those that hold the main etcd hold them, too.
-func dedicatedWorkloads(o Observed, c Config, pending *Preflight) (all []metav1.Object, first fault) {
+func dedicatedWorkloads(o Observed, c Config, pending *Preflight) (all []metav1.Object, first tenant.Fault) {
 	for _, view := range dedicatedViews(o) {
 		if !due(view, Etcd) {
 			continue
@@ -118,8 +119,8 @@ func startsAlike(a, b corev1.PodSpec) bool {
 		slices.Equal(a.Containers[0].Args, b.Containers[0].Args)
 }
 
-func planDedicatedEtcds(o Observed, p *Plan) fault {
-	var lost, other fault
+func planDedicatedEtcds(o Observed, p *Plan) tenant.Fault {
+	var lost, other tenant.Fault
 	for _, view := range dedicatedViews(o) {
 		steps := EtcdSteps{
 			Resource: view.DedicatedEtcd.viewed, EtcdCluster: missingEtcdCluster(view), Bootstrap: bootstrap(view),
@@ -137,15 +138,15 @@ func planDedicatedEtcds(o Observed, p *Plan) fault {
 }
 
 // etcdStartFault is startFault without the other components.
-func etcdStartFault(view Observed) fault {
+func etcdStartFault(view Observed) tenant.Fault {
 	view.Pods, view.Deployments = activePods(view, Etcd), nil
 	return startFault(view)
 }
 
 // named adds which etcd a fault is about.
-func named(view Observed, f fault) fault {
-	if f.reason != "" {
-		f.message = EtcdNames(view).Name + ": " + f.message
+func named(view Observed, f tenant.Fault) tenant.Fault {
+	if f.Reason != "" {
+		f.Message = EtcdNames(view).Name + ": " + f.Message
 	}
 	return f
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // WithDedicatedEtcds returns the observation with a copy of the tenant, whose status.dedicatedEtcds lists the etcds that
@@ -70,7 +72,7 @@ func findRecord(all []v1alpha1.DedicatedEtcd, resource v1alpha1.DedicatedResourc
 func recoveredRecord(o Observed, resource v1alpha1.DedicatedResource) (v1alpha1.DedicatedEtcd, bool) {
 	t := o.Tenant
 	record := v1alpha1.DedicatedEtcd{Resource: resource, Routed: true, Initialized: HasHadData(t)}
-	ca := recordedDigests(t)[CA]
+	ca := tenant.RecordedDigests(t)[CA]
 	for _, c := range o.Copies {
 		ours := c.Namespace == Namespace(t) || ca != "" && c.Digests[CA] == ca
 		if copied, found := findRecord(c.DedicatedEtcds, resource); found && ours {
@@ -86,8 +88,8 @@ func recoveredRecord(o Observed, resource v1alpha1.DedicatedResource) (v1alpha1.
 
 // leftNoTrace reports whether a tenant is rebuilt from nothing but its manifest.
 func leftNoTrace(o Observed) bool {
-	_, restored := restoredCopy(credentialInput{Copies: o.Copies})
-	return o.NamespaceMissing && !restored && recordedDigests(o.Tenant)[EtcdClientCA] == ""
+	_, restored := credential.RestoredCopy(credential.Input{Copies: o.Copies})
+	return o.NamespaceMissing && !restored && tenant.RecordedDigests(o.Tenant)[EtcdClientCA] == ""
 }
 
 // requestedResources are those for which the spec asks for a dedicated etcd.
@@ -136,17 +138,8 @@ func EtcdClusterNames(t *v1alpha1.TenantCluster) []string {
 	return all
 }
 
-// IsEtcd reports whether a component is the main etcd or a dedicated one.
-func IsEtcd(component string) bool {
-	_, isEtcd := v1alpha1.EtcdComponent(component)
-	return isEtcd
-}
-
-// IsComponent reports whether a tenant can have a component of this name.
-func IsComponent(name string) bool { return IsEtcd(name) || slices.Contains(Components, name) }
-
 // dedicatedSetFault rejects a spec that lacks a resource which API servers store in its own etcd. A preset may differ.
-func dedicatedSetFault(t *v1alpha1.TenantCluster) fault {
+func dedicatedSetFault(t *v1alpha1.TenantCluster) tenant.Fault {
 	var names []string
 	lacks := false
 	for _, resource := range v1alpha1.DedicatedResources() {
@@ -155,8 +148,8 @@ func dedicatedSetFault(t *v1alpha1.TenantCluster) fault {
 		}
 	}
 	if !lacks {
-		return fault{}
+		return tenant.Fault{}
 	}
-	return stallWith(v1alpha1.DedicatedEtcdsFixedReason, fmt.Sprintf("spec.etcd.dedicated is not applied, because a resource "+
+	return tenant.Stall(v1alpha1.DedicatedEtcdsFixedReason, fmt.Sprintf("spec.etcd.dedicated is not applied, because a resource "+
 		"cannot move back into the main etcd; include [%s] in it, or remove it", strings.Join(names, ", ")))
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/disruption"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // dedicatedStatus extends the conditions about etcd to the dedicated ones.
@@ -20,7 +21,7 @@ func dedicatedStatus(o Observed, p Plan, s *v1alpha1.TenantClusterStatus, desire
 		s.DedicatedEtcds[i].EtcdStatus = dedicatedEtcdStatus(view)
 		for _, c := range dedicatedConditions(view, p, desired) {
 			c.Message = EtcdNames(view).Name + ": " + c.Message
-			*findCondition(desired, c.Type) = c
+			*tenant.FindCondition(desired, c.Type) = c
 		}
 	}
 	return resummarize(o, desired)
@@ -37,16 +38,16 @@ func dedicatedEtcdStatus(view Observed) v1alpha1.EtcdStatus {
 
 // dedicatedConditions returns the conditions in which a dedicated etcd is worse off than what is reported so far.
 func dedicatedConditions(view Observed, p Plan, desired []metav1.Condition) (all []metav1.Condition) {
-	if c := etcdHealthy(view); c.Status != metav1.ConditionTrue && isTrue(desired, c.Type) {
+	if c := etcdHealthy(view); c.Status != metav1.ConditionTrue && tenant.IsTrue(desired, c.Type) {
 		all = append(all, c)
 	}
-	if c := available(view); isRouted(view) && blamesEtcd(c) && !blamesEtcd(*findCondition(desired, c.Type)) {
+	if c := available(view); isRouted(view) && blamesEtcd(c) && !blamesEtcd(*tenant.FindCondition(desired, c.Type)) {
 		all = append(all, c)
 	}
-	if dedicatedRollingOut(view, p) && !isTrue(desired, v1alpha1.RollingOutCondition) {
-		all = append(all, conditionTrue(v1alpha1.RollingOutCondition, "RollingOut", "rolling out its members"+etcdWait(view, disruption.Rollout)))
+	if dedicatedRollingOut(view, p) && !tenant.IsTrue(desired, v1alpha1.RollingOutCondition) {
+		all = append(all, tenant.ConditionTrue(v1alpha1.RollingOutCondition, "RollingOut", "rolling out its members"+etcdWait(view, disruption.Rollout)))
 	}
-	if len(activePods(view, Etcd)) < int(view.Tenant.Spec.Etcd.Members) && isTrue(desired, v1alpha1.SizeAppliedCondition) {
+	if len(activePods(view, Etcd)) < int(view.Tenant.Spec.Etcd.Members) && tenant.IsTrue(desired, v1alpha1.SizeAppliedCondition) {
 		all = append(all, sizeApplied(view))
 	}
 	return all
@@ -70,11 +71,11 @@ func dedicatedRollingOut(view Observed, p Plan) bool {
 
 // resummarize derives Ready and Reconciling again, after other conditions have changed. A stall stays.
 func resummarize(o Observed, desired []metav1.Condition) []metav1.Condition {
-	if isTrue(desired, v1alpha1.StalledCondition) {
+	if tenant.IsTrue(desired, v1alpha1.StalledCondition) {
 		return desired
 	}
 	desired = withoutSummary(desired)
-	return append(desired, summarize(o, desired, fault{})...)
+	return append(desired, summarize(o, desired, tenant.Fault{})...)
 }
 
 func withoutSummary(desired []metav1.Condition) []metav1.Condition {

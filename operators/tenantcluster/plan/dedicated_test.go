@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 func TestDedicatedSet(t *testing.T) {
@@ -95,7 +96,7 @@ func TestLossOfADedicatedEtcdStallsTheTenant(t *testing.T) {
 	w.o.DedicatedEtcd.Clusters = map[v1alpha1.DedicatedResource]ObservedEtcd{"pods": {Claims: &Claims{}}}
 	p := Decide(w.o, w.c)
 	for _, conditionType := range []string{v1alpha1.StalledCondition, v1alpha1.AvailableCondition} {
-		c := findCondition(p.Status.Conditions, conditionType)
+		c := tenant.FindCondition(p.Status.Conditions, conditionType)
 		if c == nil || c.Reason != v1alpha1.DataLostReason || !strings.Contains(c.Message, "etcd restore demo-pods") {
 			t.Errorf("%s is %+v", conditionType, c)
 		}

@@ -36,8 +36,8 @@ func EtcdView(o Observed, resource v1alpha1.DedicatedResource) Observed {
 	return o
 }
 
-func tenantView(tenant *v1alpha1.TenantCluster, resource v1alpha1.DedicatedResource) *v1alpha1.TenantCluster {
-	t := *tenant
+func tenantView(original *v1alpha1.TenantCluster, resource v1alpha1.DedicatedResource) *v1alpha1.TenantCluster {
+	t := *original
 	t.Spec.Sizing.Etcd, t.Status.Etcd = t.Spec.Sizing.EtcdFor(resource), t.DedicatedEtcdStatus(resource).EtcdStatus
 	if t.Spec.Identity != nil {
 		identity := *t.Spec.Identity

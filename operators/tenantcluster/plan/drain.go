@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // protectFromDrains keeps components with a single pod available while a node is drained. It edits the rendered plan,
@@ -24,7 +25,7 @@ func protectFromDrains(o Observed, c Config, p *Plan) {
 }
 
 func protectAPIServer(o Observed, c Config, p *Plan) {
-	if replicas(o.Tenant, APIServer) != 1 {
+	if tenant.Replicas(o.Tenant, APIServer) != 1 {
 		return
 	}
 	guard, surge := c.GuardSinglePods, false

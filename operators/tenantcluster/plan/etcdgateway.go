@@ -11,6 +11,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // Reasons of the condition EtcdGatewayReady, besides "Gateway" followed by the gateway's phase.
@@ -49,7 +50,7 @@ func EtcdGatewayHost(c etcdnames.Cluster) string {
 
 // EtcdGatewayURL returns the URL at which the gateway serves clients.
 func EtcdGatewayURL(c etcdnames.Cluster) string {
-	return fmt.Sprintf("https://%s:%d", EtcdGatewayHost(c), clientPort)
+	return fmt.Sprintf("https://%s:%d", EtcdGatewayHost(c), tenant.ClientPort)
 }
 
 func etcdGatewayOf(view Observed) ObservedEtcdGateway {
@@ -144,9 +145,9 @@ func etcdGatewayStatus(o Observed, desired []metav1.Condition) []metav1.Conditio
 			c.Status, c.Reason, c.Message = metav1.ConditionFalse, reason, EtcdGatewayName(EtcdNames(view))+": "+message
 			break
 		}
-		c = conditionTrue(kind, etcdGatewayInUseReason, "all API servers connect through the etcd gateway")
+		c = tenant.ConditionTrue(kind, etcdGatewayInUseReason, "all API servers connect through the etcd gateway")
 	}
-	if c.Reason == etcdGatewayDisabledReason && findCondition(o.Tenant.Status.Conditions, kind) == nil {
+	if c.Reason == etcdGatewayDisabledReason && tenant.FindCondition(o.Tenant.Status.Conditions, kind) == nil {
 		return desired
 	}
 	return append(desired, c)

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/rotation"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 func clusterWithGateway(specified bool, phase v1alpha1.EtcdGatewayPhase) *v1alpha1.EtcdCluster {
@@ -48,7 +50,7 @@ func TestAPIServersSwitchToAndFromTheEtcdGateway(t *testing.T) {
 			t.Errorf("%s: --etcd-servers=%s", name, servers)
 		}
 		status := Decide(w.o, w.c).Status
-		got := findCondition(status.Conditions, v1alpha1.EtcdGatewayReadyCondition)
+		got := tenant.FindCondition(status.Conditions, v1alpha1.EtcdGatewayReadyCondition)
 		if got == nil || got.Reason != c.reason || status.Etcd.MembersInUse != c.members {
 			t.Errorf("%s: got %+v, and %d members in use", name, got, status.Etcd.MembersInUse)
 		}
@@ -83,7 +85,7 @@ func TestRotationWaitsForTheEtcdGateway(t *testing.T) {
 	w.o.EtcdGateway.Gateways = map[string]ObservedEtcdGateway{Etcd: {Deployed: true, CADigest: "new"}}
 	for loaded, waits := range map[string]bool{"": true, "old": true, "new": false} {
 		w.o.EtcdCluster.Status.Gateway.CADigest = loaded
-		if why := awaitedPods(rotationsOf(adjustForEtcdGateways(w.o))); strings.Contains(why, "etcd-gateway") != waits {
+		if why := rotation.AwaitedPods(rotationsOf(adjustForEtcdGateways(w.o))); strings.Contains(why, "etcd-gateway") != waits {
 			t.Errorf("with the CAs %q: %q", loaded, why)
 		}
 	}

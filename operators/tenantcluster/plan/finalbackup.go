@@ -8,6 +8,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/rotation"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // finalBackupGrace is how long the final snapshot may take before the tenant is Stalled. The deletion keeps waiting.
@@ -16,7 +18,7 @@ const finalBackupGrace = 10 * time.Minute
 // AwaitsFinalBackup reports whether a deleted tenant has to keep running until its last snapshot is stored.
 func AwaitsFinalBackup(t *v1alpha1.TenantCluster) bool {
 	return !t.DeletionTimestamp.IsZero() && t.Spec.DeletionPolicy == v1alpha1.DeletionPolicyBackupAndDelete &&
-		HasHadData(t) && !isTrue(t.Status.Conditions, v1alpha1.FinalBackupCondition)
+		HasHadData(t) && !tenant.IsTrue(t.Status.Conditions, v1alpha1.FinalBackupCondition)
 }
 
 // FinalBackupRequest is the value of the reconcile request annotation that asks an EtcdBackup for the last snapshot.
@@ -42,7 +44,7 @@ func ActiveBackups(t *v1alpha1.TenantCluster, all []v1alpha1.EtcdBackup) []v1alp
 // FinalBackupStored reports whether each of the tenant's etcds has active EtcdBackups, all have stored the last
 // snapshot, and the keys that it needs are stored as well.
 func FinalBackupStored(t *v1alpha1.TenantCluster, active []v1alpha1.EtcdBackup) bool {
-	hasKeys := !mayHaveEncryptedData(t) ||
+	hasKeys := !rotation.MayHaveEncryptedData(t) ||
 		slices.ContainsFunc(keyBackups(t, active), func(b v1alpha1.EtcdBackup) bool { return b.Status.IncludesCredentials })
 	return hasKeys && clusterWithoutBackup(t, active) == "" &&
 		!slices.ContainsFunc(active, func(b v1alpha1.EtcdBackup) bool { return !storedFinalSnapshot(t, b) })
@@ -57,7 +59,7 @@ func keyBackups(t *v1alpha1.TenantCluster, active []v1alpha1.EtcdBackup) []v1alp
 
 func storedFinalSnapshot(t *v1alpha1.TenantCluster, b v1alpha1.EtcdBackup) bool {
 	return b.Status.LastHandledReconcileAt == FinalBackupRequest(t) && b.Status.LastSnapshot != nil &&
-		!isTrue(b.Status.Conditions, v1alpha1.StalledCondition)
+		!tenant.IsTrue(b.Status.Conditions, v1alpha1.StalledCondition)
 }
 
 // clusterWithoutBackup names the first of the tenant's EtcdClusters to which no active EtcdBackup refers.
@@ -71,13 +73,13 @@ func clusterWithoutBackup(t *v1alpha1.TenantCluster, active []v1alpha1.EtcdBacku
 }
 
 // finalBackupFault explains why the deletion of a tenant is blocked.
-func finalBackupFault(o Observed) fault {
+func finalBackupFault(o Observed) tenant.Fault {
 	t := o.Tenant
 	if !AwaitsFinalBackup(t) {
-		return fault{}
+		return tenant.Fault{}
 	}
-	blocked := func(cause, remedy string) fault {
-		return stallWith(v1alpha1.FinalBackupFailedReason, fmt.Sprintf(
+	blocked := func(cause, remedy string) tenant.Fault {
+		return tenant.Stall(v1alpha1.FinalBackupFailedReason, fmt.Sprintf(
 			"the deletion is blocked, because spec.deletionPolicy is BackupAndDelete and %s; %s, or set "+
 				"spec.deletionPolicy to Retain or Delete", cause, remedy))
 	}
@@ -87,14 +89,14 @@ func finalBackupFault(o Observed) fault {
 	if name := clusterWithoutBackup(t, o.Backups); name != "" {
 		return blocked("its EtcdCluster "+name+" has no EtcdBackup that is not suspended", "create or resume one")
 	}
-	if mayHaveEncryptedData(t) && len(keyBackups(t, o.Backups)) == 0 {
+	if rotation.MayHaveEncryptedData(t) && len(keyBackups(t, o.Backups)) == 0 {
 		return blocked("no EtcdBackup stores the keys with which the tenant's Secrets are encrypted",
 			"set spec.storage.encryptionSecretRef on an EtcdBackup of EtcdCluster "+t.ServingEtcdCluster(""))
 	}
 	if name, cause := failedFinalBackup(o); name != "" {
 		return blocked("EtcdBackup "+name+" has not stored the final snapshot"+cause, "repair that EtcdBackup")
 	}
-	return fault{}
+	return tenant.Fault{}
 }
 
 // failedFinalBackup names the first EtcdBackup that is stalled or overdue. Its cause is empty, or starts with a colon.
@@ -102,10 +104,10 @@ func failedFinalBackup(o Observed) (name, cause string) {
 	t := o.Tenant
 	for _, b := range o.Backups {
 		overdue := o.Now.Sub(t.DeletionTimestamp.Time) >= finalBackupGrace && !storedFinalSnapshot(t, b)
-		if !overdue && !isTrue(b.Status.Conditions, v1alpha1.StalledCondition) {
+		if !overdue && !tenant.IsTrue(b.Status.Conditions, v1alpha1.StalledCondition) {
 			continue
 		}
-		if c := findCondition(b.Status.Conditions, v1alpha1.ReadyCondition); c != nil && c.Status != metav1.ConditionTrue {
+		if c := tenant.FindCondition(b.Status.Conditions, v1alpha1.ReadyCondition); c != nil && c.Status != metav1.ConditionTrue {
 			cause = ": " + c.Message
 		}
 		return b.Name, cause

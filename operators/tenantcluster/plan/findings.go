@@ -11,6 +11,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/finding"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
 )
 
@@ -25,15 +26,10 @@ const (
 var usableConditions = []string{v1alpha1.PermissionsIntactCondition, v1alpha1.PodsAdmittedCondition}
 
 func findingsRecheck(o Observed, p Plan) time.Duration {
-	if o.Function.Findings.Pending || slices.ContainsFunc(usableConditions, func(t string) bool { return isFalse(p.Status.Conditions, t) }) {
+	if o.Function.Findings.Pending || slices.ContainsFunc(usableConditions, func(t string) bool { return tenant.IsFalse(p.Status.Conditions, t) }) {
 		return repairPeriod
 	}
 	return 0
-}
-
-func isFalse(conditions []metav1.Condition, conditionType string) bool {
-	c := findCondition(conditions, conditionType)
-	return c != nil && c.Status == metav1.ConditionFalse
 }
 
 // findingConditions are absent until they are false once.
@@ -47,7 +43,7 @@ func findingConditions(o Observed) (all []metav1.Condition) {
 		{permissionsIntact(o), inspected || f.NoDefaultRoles}, {podsAdmitted(o), inspected}, {issuersReachable(o), inspected},
 		{retiredCAsRemoved(o), f.Findings.TrustCurrent || f.Findings.TrustError != ""}, {canaryAdmitted(o), f.Asked && f.Fault == ""},
 	} {
-		switch last := findCondition(stored, c.Type); {
+		switch last := tenant.FindCondition(stored, c.Type); {
 		case last == nil && (!c.known || c.Status == metav1.ConditionTrue):
 		case c.known:
 			all = append(all, c.Condition)
@@ -71,43 +67,43 @@ func deniedComponents(o Observed) []string {
 
 func permissionsIntact(o Observed) metav1.Condition {
 	if denied := deniedComponents(o); len(denied) > 0 {
-		return conditionFalse(v1alpha1.PermissionsIntactCondition, v1alpha1.PermissionsLostReason,
+		return tenant.ConditionFalse(v1alpha1.PermissionsIntactCondition, v1alpha1.PermissionsLostReason,
 			"default permissions are missing for "+strings.Join(denied, ", ")+"; new API servers restore them, unless Stalled names a remedy")
 	}
-	return conditionTrue(v1alpha1.PermissionsIntactCondition, "Intact", "the control plane has its default permissions")
+	return tenant.ConditionTrue(v1alpha1.PermissionsIntactCondition, "Intact", "the control plane has its default permissions")
 }
 
 func podsAdmitted(o Observed) metav1.Condition {
 	if why := o.Function.Findings.PodsBlocked; why != "" {
-		return conditionFalse(v1alpha1.PodsAdmittedCondition, v1alpha1.WebhookFailingReason, "no Deployment in namespace default "+
+		return tenant.ConditionFalse(v1alpha1.PodsAdmittedCondition, v1alpha1.WebhookFailingReason, "no Deployment in namespace default "+
 			"gets a pod, because "+why+"; in the tenant, repair or delete the webhook, or set its failurePolicy to Ignore")
 	}
-	return conditionTrue(v1alpha1.PodsAdmittedCondition, "Admitted", "no failing webhook blocks pods")
+	return tenant.ConditionTrue(v1alpha1.PodsAdmittedCondition, "Admitted", "no failing webhook blocks pods")
 }
 
 func issuersReachable(o Observed) metav1.Condition {
 	if issuers := o.Function.Findings.UnreachableIssuers; len(issuers) > 0 {
-		return conditionFalse(v1alpha1.IssuersReachableCondition, "IssuerUnreachable", fmt.Sprintf("OIDC logins fail, because an "+
+		return tenant.ConditionFalse(v1alpha1.IssuersReachableCondition, "IssuerUnreachable", fmt.Sprintf("OIDC logins fail, because an "+
 			"API server cannot fetch the configuration of %.1000s; check the URL and its CA in spec.authentication, and allow the "+
 			"issuer in spec.networkPolicy.egress", strings.Join(issuers, ", ")))
 	}
-	return conditionTrue(v1alpha1.IssuersReachableCondition, "Reachable", "the configuration of every OIDC issuer has been fetched")
+	return tenant.ConditionTrue(v1alpha1.IssuersReachableCondition, "Reachable", "the configuration of every OIDC issuer has been fetched")
 }
 
 func retiredCAsRemoved(o Observed) metav1.Condition {
 	if why := o.Function.Findings.TrustError; why != "" {
-		return conditionFalse(v1alpha1.RetiredCAsRemovedCondition, "Refused", "aggregated API servers still trust a retired CA: "+
+		return tenant.ConditionFalse(v1alpha1.RetiredCAsRemovedCondition, "Refused", "aggregated API servers still trust a retired CA: "+
 			why+"; in the tenant, exempt ConfigMap kube-system/extension-apiserver-authentication from that policy or webhook")
 	}
-	return conditionTrue(v1alpha1.RetiredCAsRemovedCondition, "Removed", "the tenant publishes no retired CA")
+	return tenant.ConditionTrue(v1alpha1.RetiredCAsRemovedCondition, "Removed", "the tenant publishes no retired CA")
 }
 
 func canaryAdmitted(o Observed) metav1.Condition {
 	if why := o.Function.Findings.CanaryRefused; why != "" {
-		return conditionFalse(v1alpha1.CanaryAdmittedCondition, "Refused", "the API works, but watches are not checked: "+why+
+		return tenant.ConditionFalse(v1alpha1.CanaryAdmittedCondition, "Refused", "the API works, but watches are not checked: "+why+
 			"; in the tenant, exempt that ConfigMap from admission policies, webhooks and quotas, or delete it if it was edited")
 	}
-	return conditionTrue(v1alpha1.CanaryAdmittedCondition, "Admitted", "the canary ConfigMap can be written")
+	return tenant.ConditionTrue(v1alpha1.CanaryAdmittedCondition, "Admitted", "the canary ConfigMap can be written")
 }
 
 func describeBlockedLeases(o Observed) string {
@@ -117,9 +113,9 @@ func describeBlockedLeases(o Observed) string {
 
 // restartForRoles returns the zero value unless the API servers are to be replaced now.
 func restartForRoles(o Observed) finding.Restart {
-	etcdServes := isTrue(servingStatus(o).Conditions, v1alpha1.ReadyCondition) && dataLoss(o).reason == ""
+	etcdServes := tenant.IsTrue(servingStatus(o).Conditions, v1alpha1.ReadyCondition) && dataLoss(o).Reason == ""
 	// The condition is stored first, so that its time tells whether a restart has made a difference.
-	reported := isFalse(o.Tenant.Status.Conditions, v1alpha1.PermissionsIntactCondition)
+	reported := tenant.IsFalse(o.Tenant.Status.Conditions, v1alpha1.PermissionsIntactCondition)
 	if !lacksPermissions(o) || !reported || !etcdServes || shouldSleep(o) || restartedInVain(o) {
 		return finding.Restart{}
 	}
@@ -133,36 +129,36 @@ func lacksPermissions(o Observed) bool {
 }
 
 func restartCause(o Observed) string {
-	return keyring.Digest(fmt.Append(nil, deniedComponents(o), o.Tenant.Annotations[requestedAtAnnotation]))
+	return keyring.Digest(fmt.Append(nil, deniedComponents(o), o.Tenant.Annotations[tenant.RequestedAtAnnotation]))
 }
 
 func restartedInVain(o Observed) bool {
-	last, c := o.Function.Findings.LastRestart, findCondition(o.Tenant.Status.Conditions, v1alpha1.PermissionsIntactCondition)
+	last, c := o.Function.Findings.LastRestart, tenant.FindCondition(o.Tenant.Status.Conditions, v1alpha1.PermissionsIntactCondition)
 	return last.Cause == restartCause(o) && o.Now.Sub(last.At) < rolesRetry &&
 		c != nil && c.Status == metav1.ConditionFalse && !c.LastTransitionTime.After(last.At)
 }
 
 // findingFault is a finding that only a person can end.
-func findingFault(o Observed) fault {
+func findingFault(o Observed) tenant.Fault {
 	found := o.Function.Findings
 	lasts := func(conditionType string) bool {
-		c := findCondition(o.Tenant.Status.Conditions, conditionType)
+		c := tenant.FindCondition(o.Tenant.Status.Conditions, conditionType)
 		return c != nil && c.Status == metav1.ConditionFalse && o.Now.Sub(c.LastTransitionTime.Time) >= webhookGrace
 	}
 	switch {
 	case shouldSleep(o):
 	case lacksPermissions(o) && restartedInVain(o):
-		return stallWith(v1alpha1.PermissionsLostReason, "new API servers have not restored the default permissions of "+
+		return tenant.Stall(v1alpha1.PermissionsLostReason, "new API servers have not restored the default permissions of "+
 			strings.Join(deniedComponents(o), ", ")+"; in the tenant, remove the annotation "+
 			"rbac.authorization.kubernetes.io/autoupdate=false from their roles and bindings, and exempt those from admission "+
-			"policies; then set the TenantCluster's annotation "+requestedAtAnnotation+" to retry")
+			"policies; then set the TenantCluster's annotation "+tenant.RequestedAtAnnotation+" to retry")
 	case found.LeasesBlocked != "" && cmp.Or(o.Function.Controller, o.Function.Scheduler) != "" &&
 		lasts(v1alpha1.ControlPlaneComponentsHealthyCondition):
-		return stallWith(v1alpha1.LeasesBlockedReason, describeBlockedLeases(o))
-	case lasts(v1alpha1.PodsAdmittedCondition) && isFalse(findingConditions(o), v1alpha1.PodsAdmittedCondition):
-		return stallWith(v1alpha1.WebhookFailingReason, findCondition(findingConditions(o), v1alpha1.PodsAdmittedCondition).Message)
+		return tenant.Stall(v1alpha1.LeasesBlockedReason, describeBlockedLeases(o))
+	case lasts(v1alpha1.PodsAdmittedCondition) && tenant.IsFalse(findingConditions(o), v1alpha1.PodsAdmittedCondition):
+		return tenant.Stall(v1alpha1.WebhookFailingReason, tenant.FindCondition(findingConditions(o), v1alpha1.PodsAdmittedCondition).Message)
 	}
-	return fault{}
+	return tenant.Fault{}
 }
 
 // etcdFeaturesHealthy repeats the failing backups and inspections of the tenant's EtcdClusters.
@@ -177,9 +173,9 @@ func etcdFeaturesHealthy(o Observed) []metav1.Condition {
 	}
 	switch {
 	case len(failing) > 0:
-		return []metav1.Condition{conditionFalse(v1alpha1.EtcdFeaturesHealthyCondition, "Failing", strings.Join(failing, "; "))}
-	case findCondition(o.Tenant.Status.Conditions, v1alpha1.EtcdFeaturesHealthyCondition) != nil:
-		return []metav1.Condition{conditionTrue(v1alpha1.EtcdFeaturesHealthyCondition, "Healthy", "no backup or inspection is failing")}
+		return []metav1.Condition{tenant.ConditionFalse(v1alpha1.EtcdFeaturesHealthyCondition, "Failing", strings.Join(failing, "; "))}
+	case tenant.FindCondition(o.Tenant.Status.Conditions, v1alpha1.EtcdFeaturesHealthyCondition) != nil:
+		return []metav1.Condition{tenant.ConditionTrue(v1alpha1.EtcdFeaturesHealthyCondition, "Healthy", "no backup or inspection is failing")}
 	}
 	return nil
 }

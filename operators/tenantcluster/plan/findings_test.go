@@ -10,11 +10,13 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/finding"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/rotation"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 func inspectedWorld() *world {
 	w := servingWorld(1)
-	w.o.EtcdCluster.Status.Conditions = append(w.o.EtcdCluster.Status.Conditions, conditionTrue("Ready", "Healthy", ""))
+	w.o.EtcdCluster.Status.Conditions = append(w.o.EtcdCluster.Status.Conditions, tenant.ConditionTrue("Ready", "Healthy", ""))
 	w.o.Function.Findings.Started = w.o.Now
 	w.step()
 	return w
@@ -26,8 +28,8 @@ func (w *world) expect(t *testing.T, after time.Duration, summary string) Plan {
 	w.o.Now = w.o.Now.Add(after)
 	p, got := w.step(), "Ready"
 	for _, c := range []string{v1alpha1.StalledCondition, v1alpha1.ReconcilingCondition} {
-		if isTrue(p.Status.Conditions, c) && !isTrue(p.Status.Conditions, v1alpha1.ReadyCondition) {
-			got = c + " " + findCondition(p.Status.Conditions, c).Reason
+		if tenant.IsTrue(p.Status.Conditions, c) && !tenant.IsTrue(p.Status.Conditions, v1alpha1.ReadyCondition) {
+			got = c + " " + tenant.FindCondition(p.Status.Conditions, c).Reason
 		}
 	}
 	if got != summary {
@@ -44,14 +46,14 @@ func TestWarningsLeaveATenantReady(t *testing.T) {
 	warnings := []string{"CanaryAdmitted", "RetiredCAsRemoved", "IssuersReachable", "EtcdFeaturesHealthy"}
 	p := w.expect(t, time.Hour, "Ready")
 	for _, c := range warnings {
-		if !isFalse(p.Status.Conditions, c) || !isTrue(p.Status.Conditions, v1alpha1.AvailableCondition) {
+		if !tenant.IsFalse(p.Status.Conditions, c) || !tenant.IsTrue(p.Status.Conditions, v1alpha1.AvailableCondition) {
 			t.Errorf("%s is not false, or rotations wait", c)
 		}
 	}
 	*found, w.o.EtcdCluster.Status.Features = finding.Set{Inspection: finding.Inspection{Started: w.o.Now, TrustCurrent: true}}, nil
 	p = w.expect(t, 0, "Ready")
 	for _, c := range warnings {
-		if !isTrue(p.Status.Conditions, c) {
+		if !tenant.IsTrue(p.Status.Conditions, c) {
 			t.Errorf("%s has not recovered", c)
 		}
 	}
@@ -98,7 +100,7 @@ func TestAPIServersRestartOnceForLostPermissions(t *testing.T) {
 	restarts(time.Minute, "Reconciling PermissionsLost", false) // The finding predates the new pods.
 	found.Started = w.o.Now
 	restarts(time.Second, "Stalled PermissionsLost", false)
-	w.o.Tenant.Annotations = map[string]string{requestedAtAnnotation: "1"}
+	w.o.Tenant.Annotations = map[string]string{tenant.RequestedAtAnnotation: "1"}
 	restarts(time.Second, "Reconciling PermissionsLost", true)
 	found.Started, found.Denied = w.o.Now.Add(time.Minute), nil
 	restarts(time.Minute, "Ready", false)
@@ -121,7 +123,7 @@ func TestAPIServersRestartOnlyAfterAnIntendedEmptyStart(t *testing.T) {
 func TestRegeneratedKeyIsMountedUnderANewName(t *testing.T) {
 	w, names := servingWorld(1), map[string]bool{}
 	for _, key := range []string{"old", "new"} {
-		w.o.Rotation.Signers = map[string]map[string][]byte{ServiceAccount: {publicKeysFile: []byte(key)}, CA: {"tls.crt": []byte(key)}}
+		w.o.Rotation.Signers = map[string]map[string][]byte{ServiceAccount: {rotation.PublicKeysFile: []byte(key)}, CA: {"tls.crt": []byte(key)}}
 		pods, err := templateAt(w.o, w.c, ControllerManager, latestRevision)
 		if err != nil {
 			t.Fatal(err)
@@ -181,7 +183,7 @@ func TestQueuedTenantStaysAsleep(t *testing.T) {
 func TestOIDCIssuerMustDifferFromTheServiceAccounts(t *testing.T) {
 	w := configuredWorld(t, "{}")
 	w.configure(t, "authentication: {serviceAccountIssuer: https://a.org, oidc: {issuerURL: https://a.org, clientID: a}}")
-	if f := configurationFault(w.o, APIServer); !strings.Contains(f.message, "both the OIDC issuer") {
+	if f := configurationFault(w.o, APIServer); !strings.Contains(f.Message, "both the OIDC issuer") {
 		t.Errorf("got %+v", f)
 	}
 }

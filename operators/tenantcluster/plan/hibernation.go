@@ -2,6 +2,9 @@ package plan
 
 import (
 	"slices"
+
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/rotation"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // HibernationSteps are the actions of the hibernation feature.
@@ -33,7 +36,7 @@ func heldForHibernation(o Observed, component string) bool {
 		deployed = o.Etcd.Spec != nil
 	}
 	// An API server without the keys of restored data would run, but never become ready.
-	needsKeys := component == APIServer && encryptionOf(credentialsOf(o)).Restored
+	needsKeys := component == APIServer && rotation.EncryptionOf(credentialsOf(o)).Restored
 	return deployed && (shouldSleep(o) || isWaking(o) && !needsKeys && len(problems(o, component)) == 0)
 }
 
@@ -72,7 +75,7 @@ func revertRollouts(o Observed, p *Plan) (reverting bool) {
 func planWake(o Observed, p *Plan) {
 	for _, component := range Components[1:] {
 		if !staysStopped(o, component) {
-			p.Hibernation.scale(o, component, replicas(o.Tenant, component))
+			p.Hibernation.scale(o, component, tenant.Replicas(o.Tenant, component))
 		}
 	}
 }

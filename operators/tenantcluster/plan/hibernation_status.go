@@ -9,6 +9,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/sizing"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 const (
@@ -26,14 +29,14 @@ func hibernationStatus(o Observed, p Plan, s *v1alpha1.TenantClusterStatus, desi
 		return sleepStatus(o, s, desired)
 	case isWaking(o):
 		return wakeStatus(o, s, desired)
-	case o.hibernationWait != "" && !isTrue(desired, v1alpha1.StalledCondition):
+	case o.hibernationWait != "" && !tenant.IsTrue(desired, v1alpha1.StalledCondition):
 		return reconciling(desired, "HibernationWaiting", "the hibernation is "+o.hibernationWait)
 	}
 	return desired
 }
 
 func inPhase(o Observed, phase v1alpha1.HibernationPhase) *v1alpha1.HibernationStatus {
-	next := &v1alpha1.HibernationStatus{Phase: phase, Since: timeOf(o.Now), StopEtcd: shouldStopEtcd(o)}
+	next := &v1alpha1.HibernationStatus{Phase: phase, Since: tenant.TimeOf(o.Now), StopEtcd: shouldStopEtcd(o)}
 	if stored := o.Tenant.Status.Hibernation; stored != nil && stored.Phase == phase {
 		next.Since = stored.Since
 	}
@@ -49,22 +52,22 @@ func sleepStatus(o Observed, s *v1alpha1.TenantClusterStatus, desired []metav1.C
 	s.Hibernation = inPhase(o, phase)
 	reason := string(phase)
 	for _, c := range []metav1.Condition{
-		conditionFalse(v1alpha1.AvailableCondition, reason, message),
-		conditionFalse(v1alpha1.EtcdClusterHealthyCondition, reason, message),
-		conditionFalse(v1alpha1.ControlPlaneComponentsHealthyCondition, reason, message),
-		conditionFalse(v1alpha1.RollingOutCondition, reason, "changes are rolled out after the tenant has woken"),
+		tenant.ConditionFalse(v1alpha1.AvailableCondition, reason, message),
+		tenant.ConditionFalse(v1alpha1.EtcdClusterHealthyCondition, reason, message),
+		tenant.ConditionFalse(v1alpha1.ControlPlaneComponentsHealthyCondition, reason, message),
+		tenant.ConditionFalse(v1alpha1.RollingOutCondition, reason, "changes are rolled out after the tenant has woken"),
 	} {
-		*findCondition(desired, c.Type) = c
+		*tenant.FindCondition(desired, c.Type) = c
 	}
-	if sizeRefusal(o.Sizing).reason == "" {
-		*findCondition(desired, v1alpha1.SizeAppliedCondition) = conditionTrue(v1alpha1.SizeAppliedCondition, reason,
+	if sizing.Refusal(o.Sizing).Reason == "" {
+		*tenant.FindCondition(desired, v1alpha1.SizeAppliedCondition) = tenant.ConditionTrue(v1alpha1.SizeAppliedCondition, reason,
 			"pods get the desired size when the tenant wakes")
 	}
 	switch {
-	case isTrue(desired, v1alpha1.StalledCondition), AwaitsFinalBackup(o.Tenant):
+	case tenant.IsTrue(desired, v1alpha1.StalledCondition), AwaitsFinalBackup(o.Tenant):
 		return desired
 	case phase == v1alpha1.PhaseHibernated:
-		return append(withoutSummary(desired), conditionTrue(v1alpha1.ReadyCondition, reason, message))
+		return append(withoutSummary(desired), tenant.ConditionTrue(v1alpha1.ReadyCondition, reason, message))
 	}
 	return inProgress(desired, reason, message)
 }
@@ -72,12 +75,12 @@ func sleepStatus(o Observed, s *v1alpha1.TenantClusterStatus, desired []metav1.C
 // reconciling replaces that condition, and leaves Ready as it is.
 func reconciling(desired []metav1.Condition, reason, message string) []metav1.Condition {
 	apimeta.RemoveStatusCondition(&desired, v1alpha1.ReconcilingCondition)
-	return append(desired, conditionTrue(v1alpha1.ReconcilingCondition, reason, message))
+	return append(desired, tenant.ConditionTrue(v1alpha1.ReconcilingCondition, reason, message))
 }
 
 func inProgress(desired []metav1.Condition, reason, message string) []metav1.Condition {
-	return append(withoutSummary(desired), conditionTrue(v1alpha1.ReconcilingCondition, reason, message),
-		conditionFalse(v1alpha1.ReadyCondition, reason, message))
+	return append(withoutSummary(desired), tenant.ConditionTrue(v1alpha1.ReconcilingCondition, reason, message),
+		tenant.ConditionFalse(v1alpha1.ReadyCondition, reason, message))
 }
 
 // pendingStop describes what has to stop next; "" if nothing runs.
@@ -115,19 +118,19 @@ func wakeStatus(o Observed, s *v1alpha1.TenantClusterStatus, desired []metav1.Co
 	waking := inPhase(o, v1alpha1.PhaseWaking)
 	started := !slices.ContainsFunc(Components[1:], func(component string) bool { return o.Deployments[component].Replicas == 0 })
 	if started && (Serving(desired) || o.Now.Sub(waking.Since.Time) >= wakeTimeout) {
-		if Serving(desired) && !isTrue(desired, v1alpha1.RollingOutCondition) && hasHeldChanges(o) {
-			*findCondition(desired, v1alpha1.RollingOutCondition) = conditionTrue(v1alpha1.RollingOutCondition,
+		if Serving(desired) && !tenant.IsTrue(desired, v1alpha1.RollingOutCondition) && hasHeldChanges(o) {
+			*tenant.FindCondition(desired, v1alpha1.RollingOutCondition) = tenant.ConditionTrue(v1alpha1.RollingOutCondition,
 				"RollingOut", "checking for changes that were made during the hibernation")
 			return resummarize(o, desired)
 		}
 		return desired
 	}
 	s.Hibernation = waking
-	if isTrue(desired, v1alpha1.StalledCondition) || AwaitsFinalBackup(o.Tenant) {
+	if tenant.IsTrue(desired, v1alpha1.StalledCondition) || AwaitsFinalBackup(o.Tenant) {
 		return desired
 	}
 	message := "starting the control plane"
-	if ready := findCondition(desired, v1alpha1.ReadyCondition); ready.Status != metav1.ConditionTrue {
+	if ready := tenant.FindCondition(desired, v1alpha1.ReadyCondition); ready.Status != metav1.ConditionTrue {
 		message += ": " + ready.Message
 	}
 	return inProgress(desired, string(v1alpha1.PhaseWaking), message)
@@ -143,13 +146,13 @@ func hibernatedRecheck(o Observed, p Plan) time.Duration {
 	if h := p.Status.Hibernation; h == nil || h.Phase != v1alpha1.PhaseHibernated || o.StartQueue.Position > 0 {
 		return 0
 	}
-	return min(nextRenewal(credentialsOf(o)), hibernatedPeriod)
+	return min(credential.NextRenewal(credentialsOf(o)), hibernatedPeriod)
 }
 
 // wakeRecheck probes a waking tenant as often as a new one, and goes on at once when it has woken.
 func wakeRecheck(o Observed, p Plan) time.Duration {
 	switch {
-	case !isWaking(o) || isTrue(p.Status.Conditions, v1alpha1.StalledCondition):
+	case !isWaking(o) || tenant.IsTrue(p.Status.Conditions, v1alpha1.StalledCondition):
 		return 0
 	case p.Status.Hibernation == nil:
 		return startPeriod / 10

@@ -10,6 +10,8 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/locate"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // losses is a set of things that a tenant has lost.
@@ -141,7 +143,7 @@ func silentLoss(o Observed, p Plan, l losses) string {
 		}
 	}
 	needsUser := l.has(lostClaims) || l.has(lostBundle) && l&(lostCA|lostOtherKeys) != 0
-	stalled := findCondition(p.Status.Conditions, v1alpha1.StalledCondition)
+	stalled := tenant.FindCondition(p.Status.Conditions, v1alpha1.StalledCondition)
 	switch {
 	case p.Bootstrap != nil:
 		return "it bootstraps etcd"
@@ -181,7 +183,7 @@ func TestRestoredPodThatStartsEmptyIsDataLoss(t *testing.T) {
 	w.o.Tenant.Spec.Identity = Locate(w.o.Tenant, Evidence{Namespaces: []string{home}}, NamespaceOwned).Identity
 	w.o.Tenant.Status.Namespace, w.o.Function.Members[0].Revision = home, 300
 	for range 2 {
-		stalled := findCondition(w.step().Status.Conditions, v1alpha1.StalledCondition)
+		stalled := tenant.FindCondition(w.step().Status.Conditions, v1alpha1.StalledCondition)
 		if stalled == nil || stalled.Reason != v1alpha1.DataLostReason {
 			t.Fatalf("Stalled is %+v, want DataLost", stalled)
 		}
@@ -229,7 +231,7 @@ func TestLocate(t *testing.T) {
 			l := Locate(tc, test.evidence, test.state)
 			got := "new " + l.Namespace
 			if l.Stalled() {
-				got = stallOf(l).reason
+				got = locate.StallOf(l).Reason
 			} else if l.Identity != nil {
 				got = "adopt " + l.Namespace
 			}
@@ -251,7 +253,7 @@ func TestTenantWithOtherDataIsNeverReady(t *testing.T) {
 			o.Function.Members[0].Revision, o.EtcdCluster.Status.Identity = 80, &v1alpha1.EtcdIdentity{ClusterID: "c1", Revision: 80}
 		}, "DataLost"},
 		"the EtcdCluster reports it": {func(o *Observed) {
-			o.EtcdCluster.Status.Conditions = append(o.EtcdCluster.Status.Conditions, conditionTrue("Stalled", "DataLost", "gone"))
+			o.EtcdCluster.Status.Conditions = append(o.EtcdCluster.Status.Conditions, tenant.ConditionTrue("Stalled", "DataLost", "gone"))
 		}, "DataLost"},
 		"the only member is empty":  {func(o *Observed) { o.Pods[0].Ready, o.Pods[0].Empty = false, true }, "DataLost"},
 		"a restore has begun":       {func(o *Observed) { o.EtcdCluster.Status.Lock = &v1alpha1.EtcdLock{} }, "EtcdRestoring"},
@@ -260,13 +262,13 @@ func TestTenantWithOtherDataIsNeverReady(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := servingWorld(1)
-			if !isTrue(w.step().Status.Conditions, v1alpha1.ReadyCondition) {
+			if !tenant.IsTrue(w.step().Status.Conditions, v1alpha1.ReadyCondition) {
 				t.Fatalf("not Ready before the change: %+v", w.o.Tenant.Status.Conditions)
 			}
 			test.change(&w.o)
 			for range 2 { // The first status must not make the second one forget.
 				p := w.step()
-				if c := findCondition(p.Status.Conditions, v1alpha1.ReadyCondition); c.Status != "False" || c.Reason != test.reason || len(p.Issue) > 0 {
+				if c := tenant.FindCondition(p.Status.Conditions, v1alpha1.ReadyCondition); c.Status != "False" || c.Reason != test.reason || len(p.Issue) > 0 {
 					t.Fatalf("want Ready=False %s and no new certificate, got\n%s", test.reason, describe(p))
 				}
 			}
@@ -282,7 +284,7 @@ func TestAcceptedDataLossEndsTheStall(t *testing.T) {
 	w.o.EtcdCluster.Status.Identity = &v1alpha1.EtcdIdentity{ClusterID: "c1", Revision: 80}
 	w.step()
 	delete(w.o.EtcdCluster.Annotations, v1alpha1.AcceptDataLossAnnotation)
-	if p := w.step(); !isTrue(p.Status.Conditions, v1alpha1.ReadyCondition) {
+	if p := w.step(); !tenant.IsTrue(p.Status.Conditions, v1alpha1.ReadyCondition) {
 		t.Error(describe(p))
 	}
 }

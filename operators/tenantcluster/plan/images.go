@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // DefaultEtcdVersion is what kubeadm 1.36.3 installs for Kubernetes 1.35 and 1.36 (SupportedEtcdVersion in
@@ -24,20 +25,13 @@ type Images struct {
 
 // imageOf returns the image of a component. The tenant's spec takes precedence over the operator's configuration.
 func imageOf(t *v1alpha1.TenantCluster, images Images, p program) (string, error) {
-	if image := imageOverride(t, p.component); image != "" {
+	if image := tenant.ImageOverride(t, p.component); image != "" {
 		return image, nil
 	}
 	if t.Spec.ImageRepository != "" {
 		images = Images{Repository: t.Spec.ImageRepository}
 	}
 	return images.find(p.component, p.version)
-}
-
-func imageOverride(t *v1alpha1.TenantCluster, component string) string {
-	return map[string]string{
-		Etcd: t.Spec.Etcd.Image, APIServer: t.Spec.APIServer.Image,
-		ControllerManager: t.Spec.ControllerManager.Image, Scheduler: t.Spec.Scheduler.Image,
-	}[component]
 }
 
 // find returns the image of a program in a version.
@@ -94,5 +88,5 @@ func defaultEtcdVersion(t *v1alpha1.TenantCluster, images Images) string {
 func awaitsAPIServers(o Observed, component string) bool {
 	_, deployed := o.Deployments[component]
 	follower := component == ControllerManager || component == Scheduler
-	return deployed && follower && imageOverride(o.Tenant, component) != "" && followers(o) != o.Tenant.Spec.Version
+	return deployed && follower && tenant.ImageOverride(o.Tenant, component) != "" && followers(o) != o.Tenant.Spec.Version
 }

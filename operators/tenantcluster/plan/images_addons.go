@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // Names of the images that run on workers, besides TunnelAgent.
@@ -33,7 +34,7 @@ func AddonImage(t *v1alpha1.TenantCluster, images Images, name string, override 
 	if name == KubeProxy {
 		return images.find(name, t.Status.Version)
 	}
-	exact := slices.DeleteFunc(sortedKeys(images.Exact), func(key string) bool { return !strings.HasPrefix(key, name+"@") })
+	exact := slices.DeleteFunc(tenant.SortedKeys(images.Exact), func(key string) bool { return !strings.HasPrefix(key, name+"@") })
 	if len(exact) > 0 {
 		return images.Exact[slices.MaxFunc(exact, compareImageVersions)], nil
 	}

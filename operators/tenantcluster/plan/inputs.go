@@ -10,20 +10,26 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/disruption"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/expose"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/netpol"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/rotation"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/upgrade"
 )
 
 // These functions select what each package of ../internal gets of an observation.
 
-func configOf(o Observed, component string) componentConfig {
-	return componentConfig{Tenant: o.Tenant, Name: component, Version: programOf(o, component).version, State: o.Configuration}
+func configOf(o Observed, component string) config.Component {
+	return config.Component{Tenant: o.Tenant, Name: component, Version: programOf(o, component).version, State: o.Configuration}
 }
 
-func exposureOf(o Observed) exposeInput {
-	return exposeInput{Tenant: o.Tenant, Address: o.Address, NodePort: o.NodePort, Workers: o.Workers}
+func exposureOf(o Observed) expose.Input {
+	return expose.Input{Tenant: o.Tenant, Address: o.Address, NodePort: o.NodePort, Workers: o.Workers}
 }
 
-func policiesOf(o Observed) networkPolicyInput {
-	in := networkPolicyInput{Tenant: o.Tenant, State: o.NetworkPolicy}
+func policiesOf(o Observed) netpol.Input {
+	in := netpol.Input{Tenant: o.Tenant, State: o.NetworkPolicy}
 	in.BackendsUnknown = len(o.EtcdGateway.Gateways) > 0 && etcdClusterStatus(o).Gateway == nil
 	for _, view := range allEtcds(o) {
 		in.Backends = append(in.Backends, etcdGatewayStatusOf(view).Backends...)
@@ -31,13 +37,13 @@ func policiesOf(o Observed) networkPolicyInput {
 	return in
 }
 
-func credentialsOf(o Observed) credentialInput {
-	in := credentialInput{
+func credentialsOf(o Observed) credential.Input {
+	in := credential.Input{
 		Now: o.Now, Tenant: o.Tenant, Credentials: o.Credentials, Copies: o.Copies, OtherNamespaces: o.OtherNamespaces,
-		Keyring: o.Rotation.Keyring, Signers: o.Rotation.Signers, Initialized: initialized(o), Endpoint: endpoint(exposureOf(o)),
+		Keyring: o.Rotation.Keyring, Signers: o.Rotation.Signers, Initialized: initialized(o), Endpoint: expose.Endpoint(exposureOf(o)),
 	}
 	if o.Address != "" {
-		in.APIHosts = apiHosts(exposureOf(o))
+		in.APIHosts = expose.APIHosts(exposureOf(o))
 	}
 	if HasTunnel(o.Tenant) {
 		in.Further = []Request{tunnelCertificate(o)}
@@ -47,22 +53,22 @@ func credentialsOf(o Observed) credentialInput {
 
 // Requests are the credentials of a tenant whose Secrets exist or will, whatever is known of its address yet.
 func Requests(t *v1alpha1.TenantCluster) []Request {
-	return credentials(credentialsOf(Observed{Tenant: t, Address: "0.0.0.0", NodePort: 1}))
+	return credential.Requests(credentialsOf(Observed{Tenant: t, Address: "0.0.0.0", NodePort: 1}))
 }
 
 // identityOf is nil until the tenant is initialized.
 func identityOf(o Observed) *v1alpha1.TenantIdentity {
-	current := identity(credentialsOf(o))
+	current := credential.Identity(credentialsOf(o))
 	if current != nil {
 		current.Etcd = etcdIdentityInSpec(o)
 	}
 	return current
 }
 
-func rotationsOf(o Observed) rotationInput {
-	in := rotationInput{
+func rotationsOf(o Observed) rotation.Input {
+	in := rotation.Input{
 		Now: o.Now, Tenant: o.Tenant, Keys: credentialsOf(o), State: o.Rotation, Findings: o.Function.Findings,
-		HasAPIServer: hasAPIServer(o), UserEncryption: encryptsItself(configOf(o, APIServer)),
+		HasAPIServer: hasAPIServer(o), UserEncryption: config.EncryptsItself(configOf(o, APIServer)),
 		Identities: map[string]*v1alpha1.EtcdIdentity{Etcd: knownEtcdIdentity(o)}, AcceptedLosses: map[string]string{},
 	}
 	for _, component := range Components {
@@ -84,7 +90,7 @@ func rotationsOf(o Observed) rotationInput {
 }
 
 // addEtcdHistory adds what shows that an etcd has older data than before. A migration itself brings none back.
-func addEtcdHistory(o Observed, in *rotationInput) {
+func addEtcdHistory(o Observed, in *rotation.Input) {
 	for _, dedicated := range o.Tenant.Status.DedicatedEtcds {
 		in.Identities[dedicated.Name] = dedicated.Identity
 	}
@@ -104,10 +110,10 @@ func hasAPIServer(o Observed) bool {
 	return deployed || slices.ContainsFunc(o.Pods, func(p Pod) bool { return p.Component == APIServer })
 }
 
-func versionsOf(o Observed, c Config) versionsInput {
-	in := versionsInput{Tenant: cmp.Or(o.Upgrade.requested, o.Tenant), Pods: o.Upgrade.Pods, Deployed: map[string]string{Etcd: o.Etcd.Version}}
-	for component, d := range o.Deployments {
-		in.Deployed[component] = cmp.Or(in.Deployed[component], d.Version)
+func versionsOf(o Observed, c Config) upgrade.Versions {
+	in := upgrade.Versions{Tenant: cmp.Or(o.Upgrade.requested, o.Tenant), Pods: o.Upgrade.Pods, Deployed: map[string]string{Etcd: o.Etcd.Version}}
+	for _, component := range Components[1:] {
+		in.Deployed[component] = o.Deployments[component].Version
 	}
 	for key := range c.Images.Exact {
 		if name, version, _ := strings.Cut(key, "@"); name == "kubernetes" || name == APIServer {

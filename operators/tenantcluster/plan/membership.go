@@ -11,6 +11,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // claimSettle is how long after the newest of too few claims a stopped etcd waits for the others. A restore creates them
@@ -56,23 +57,23 @@ func etcdClusterStatus(o Observed) v1alpha1.EtcdClusterStatus {
 func restoreLock(o Observed) *v1alpha1.EtcdLock { return servingStatus(o).Lock }
 
 // etcdClusterFault passes on why the tenant's EtcdCluster is stalled.
-func etcdClusterFault(o Observed) fault {
+func etcdClusterFault(o Observed) tenant.Fault {
 	if c := o.EtcdCluster; c != nil && c.Spec.Tenant == nil {
-		return stallWith(v1alpha1.EtcdClusterConflictReason, "EtcdCluster "+c.Name+" is a managed or imported one, so "+
+		return tenant.Stall(v1alpha1.EtcdClusterConflictReason, "EtcdCluster "+c.Name+" is a managed or imported one, so "+
 			"the tenant's etcd is neither repaired nor backed up; recreate that EtcdCluster under another name")
 	}
 	if c := o.EtcdCluster; c != nil && !ownsEtcdCluster(o) {
-		return stallWith(v1alpha1.EtcdClusterConflictReason, "EtcdCluster "+c.Name+" belongs to TenantCluster "+
+		return tenant.Stall(v1alpha1.EtcdClusterConflictReason, "EtcdCluster "+c.Name+" belongs to TenantCluster "+
 			c.TenantName()+", so this etcd is neither repaired nor backed up; recreate one tenant under another name")
 	}
-	stalled := findCondition(etcdClusterStatus(o).Conditions, v1alpha1.StalledCondition)
+	stalled := tenant.FindCondition(etcdClusterStatus(o).Conditions, v1alpha1.StalledCondition)
 	if stalled == nil || stalled.Status != metav1.ConditionTrue {
-		return fault{}
+		return tenant.Fault{}
 	}
 	if stalled.Reason == v1alpha1.DataLostReason && movedTo(o) != "" {
 		return unusedEtcdLost(o)
 	}
-	return stallWith(stalled.Reason, "EtcdCluster "+etcdClusterName(o)+": "+stalled.Message)
+	return tenant.Stall(stalled.Reason, "EtcdCluster "+etcdClusterName(o)+": "+stalled.Message)
 }
 
 // EtcdReplicas is the number of pods that etcd's StatefulSet needs now. The membership controller sets the pace.

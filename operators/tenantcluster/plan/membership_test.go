@@ -11,6 +11,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 func (w *world) deploy(set *appsv1.StatefulSet) {
@@ -153,12 +154,12 @@ func TestFlagThatDoesNotStartIsRolledBack(t *testing.T) {
 	w.o.Pods[0] = member
 	w.syncEtcdPods()
 	p := w.step()
-	stalled := findCondition(p.Status.Conditions, v1alpha1.StalledCondition)
+	stalled := tenant.FindCondition(p.Status.Conditions, v1alpha1.StalledCondition)
 	if w.o.EtcdHash != good || stalled == nil || !strings.Contains(stalled.Message, "--election-timeout is too low") {
 		t.Fatalf("the rollback does not last, or its cause is not reported\n%s", describe(p))
 	}
 	w.o.Tenant.Spec.Etcd.ExtraArgs = nil
-	if p := w.step(); !isTrue(p.Status.Conditions, v1alpha1.ReadyCondition) || p.Restart != nil {
+	if p := w.step(); !tenant.IsTrue(p.Status.Conditions, v1alpha1.ReadyCondition) || p.Restart != nil {
 		t.Errorf("after the flag is removed\n%s", describe(p))
 	}
 }

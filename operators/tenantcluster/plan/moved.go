@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // After a migration of a whole etcd, its gateway sends all requests to the target. The tenant's data, and whatever
@@ -45,7 +46,7 @@ func hasQuorum(o Observed) bool {
 
 // runningTarget names a standalone target that has not stopped for the tenant's hibernation.
 func runningTarget(o Observed) string {
-	for _, name := range sortedKeys(o.Split.Targets) {
+	for _, name := range tenant.SortedKeys(o.Split.Targets) {
 		target := o.Split.Targets[name]
 		serves := slices.ContainsFunc(target.Status.Members, func(m v1alpha1.EtcdMember) bool { return m.Healthy })
 		if target.Spec.Managed != nil && (!target.Status.Hibernated || serves) {
@@ -68,39 +69,39 @@ func servingStatus(o Observed) v1alpha1.EtcdClusterStatus {
 }
 
 // targetFault reports a target that cannot serve until someone acts.
-func targetFault(o Observed) fault {
+func targetFault(o Observed) tenant.Fault {
 	name := movedTo(o)
 	if o.Split.Targets[name] == nil {
-		return stallWith(targetMissingReason, fmt.Sprintf("the tenant's data was migrated to EtcdCluster %s, which does not "+
+		return tenant.Stall(targetMissingReason, fmt.Sprintf("the tenant's data was migrated to EtcdCluster %s, which does not "+
 			"exist; create it again, and restore it if its volumes are gone", name))
 	}
 	status := servingStatus(o)
-	stalled := findCondition(status.Conditions, v1alpha1.StalledCondition)
-	if stalled == nil || stalled.Reason != v1alpha1.DataLostReason && isTrue(status.Conditions, v1alpha1.AvailableCondition) {
-		return fault{}
+	stalled := tenant.FindCondition(status.Conditions, v1alpha1.StalledCondition)
+	if stalled == nil || stalled.Reason != v1alpha1.DataLostReason && tenant.IsTrue(status.Conditions, v1alpha1.AvailableCondition) {
+		return tenant.Fault{}
 	}
-	return stallWith(stalled.Reason, "EtcdCluster "+name+", which has the tenant's data: "+stalled.Message)
+	return tenant.Stall(stalled.Reason, "EtcdCluster "+name+", which has the tenant's data: "+stalled.Message)
 }
 
-func unusedEtcdLost(o Observed) fault {
-	return stallWith(unusedEtcdLostReason, fmt.Sprintf("EtcdCluster %[1]s has lost its volumes, but the tenant's data is in %[2]s; "+
+func unusedEtcdLost(o Observed) tenant.Fault {
+	return tenant.Stall(unusedEtcdLostReason, fmt.Sprintf("EtcdCluster %[1]s has lost its volumes, but the tenant's data is in %[2]s; "+
 		"start it again with \"metapilot etcd restore %[1]s --namespace %[3]s --empty\"", etcdClusterName(o), movedTo(o), o.Tenant.Namespace))
 }
 
 func targetHealthy(o Observed) metav1.Condition {
 	const conditionType = v1alpha1.EtcdClusterHealthyCondition
 	status, prefix := servingStatus(o), "EtcdCluster "+movedTo(o)+", which has the tenant's data"
-	members := findCondition(status.Conditions, v1alpha1.MembersHealthyCondition)
+	members := tenant.FindCondition(status.Conditions, v1alpha1.MembersHealthyCondition)
 	switch {
 	case members == nil:
-		return conditionFalse(conditionType, "NotReady", prefix+", reports no members")
+		return tenant.ConditionFalse(conditionType, "NotReady", prefix+", reports no members")
 	case members.Status != metav1.ConditionTrue:
-		return conditionFalse(conditionType, "MemberDown", prefix+": "+members.Message)
+		return tenant.ConditionFalse(conditionType, "MemberDown", prefix+": "+members.Message)
 	}
 	for _, m := range status.Members {
 		if len(m.Alarms) > 0 {
-			return conditionFalse(conditionType, "Alarm", prefix+", has an active alarm: "+m.Alarms[0])
+			return tenant.ConditionFalse(conditionType, "Alarm", prefix+", has an active alarm: "+m.Alarms[0])
 		}
 	}
-	return conditionTrue(conditionType, "Healthy", prefix+": "+members.Message)
+	return tenant.ConditionTrue(conditionType, "Healthy", prefix+": "+members.Message)
 }

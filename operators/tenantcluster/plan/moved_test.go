@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // migrate routes all of the tenant's keys to a healthy standalone cluster, which it returns.
@@ -14,7 +15,7 @@ func (w *world) migrate() *v1alpha1.EtcdCluster {
 	target := &v1alpha1.EtcdCluster{ObjectMeta: metav1.ObjectMeta{Name: "roomy"}, Status: v1alpha1.EtcdClusterStatus{
 		Identity: &v1alpha1.EtcdIdentity{ClusterID: "b2", Revision: 5000},
 		Conditions: []metav1.Condition{
-			conditionTrue(v1alpha1.AvailableCondition, "Serving", ""), conditionTrue(v1alpha1.MembersHealthyCondition, "Healthy", "1 of 1"),
+			tenant.ConditionTrue(v1alpha1.AvailableCondition, "Serving", ""), tenant.ConditionTrue(v1alpha1.MembersHealthyCondition, "Healthy", "1 of 1"),
 		},
 	}}
 	w.o.EtcdCluster.Status.Gateway = &v1alpha1.EtcdGatewayStatus{Routes: []v1alpha1.EtcdGatewayRoute{{Cluster: target.Name}}}
@@ -40,7 +41,7 @@ func TestEncryptionKeysReturnAfterARestoreOfTheMigrationTarget(t *testing.T) {
 }
 
 func TestMigratedTenantReportsOnTheEtcdThatServesIt(t *testing.T) {
-	lost := conditionTrue(v1alpha1.StalledCondition, v1alpha1.DataLostReason, "no member has usable data")
+	lost := tenant.ConditionTrue(v1alpha1.StalledCondition, v1alpha1.DataLostReason, "no member has usable data")
 	for name, tc := range map[string]struct {
 		change             func(*world, *v1alpha1.EtcdCluster)
 		stalled, mentions  string
@@ -51,13 +52,13 @@ func TestMigratedTenantReportsOnTheEtcdThatServesIt(t *testing.T) {
 			w.o.EtcdCluster.Status.Conditions, w.o.Function.Members = []metav1.Condition{lost}, nil
 		}, unusedEtcdLostReason, "--empty", true, true},
 		"the target loses its volume": {func(_ *world, target *v1alpha1.EtcdCluster) {
-			target.Status.Conditions = []metav1.Condition{lost, conditionFalse(v1alpha1.MembersHealthyCondition, "MemberUnhealthy", "0 of 1")}
+			target.Status.Conditions = []metav1.Condition{lost, tenant.ConditionFalse(v1alpha1.MembersHealthyCondition, "MemberUnhealthy", "0 of 1")}
 		}, v1alpha1.DataLostReason, "roomy", false, false},
 		"the target is restored": {func(_ *world, target *v1alpha1.EtcdCluster) {
 			target.Status.Lock = &v1alpha1.EtcdLock{Kind: "EtcdRestore", Name: "undo"}
 		}, "", "", false, true},
 		"the target has an invalid flag, and serves": {func(_ *world, target *v1alpha1.EtcdCluster) {
-			target.Status.Conditions = append(target.Status.Conditions, conditionTrue(v1alpha1.StalledCondition, "InvalidExtraArgs", ""))
+			target.Status.Conditions = append(target.Status.Conditions, tenant.ConditionTrue(v1alpha1.StalledCondition, "InvalidExtraArgs", ""))
 		}, "", "", true, true},
 		"the target is deleted": {func(w *world, _ *v1alpha1.EtcdCluster) { w.o.Split.Targets = nil }, targetMissingReason, "roomy", false, false},
 	} {
@@ -65,12 +66,12 @@ func TestMigratedTenantReportsOnTheEtcdThatServesIt(t *testing.T) {
 			w := servingWorld(1)
 			tc.change(w, w.migrate())
 			got := Decide(w.o, w.c).Status.Conditions
-			stalled := findCondition(got, v1alpha1.StalledCondition)
+			stalled := tenant.FindCondition(got, v1alpha1.StalledCondition)
 			if stalled == nil {
 				stalled = &metav1.Condition{}
 			}
 			if stalled.Reason != tc.stalled || !strings.Contains(stalled.Message, tc.mentions) ||
-				isTrue(got, v1alpha1.AvailableCondition) != tc.available || isTrue(got, v1alpha1.EtcdClusterHealthyCondition) != tc.healthy {
+				tenant.IsTrue(got, v1alpha1.AvailableCondition) != tc.available || tenant.IsTrue(got, v1alpha1.EtcdClusterHealthyCondition) != tc.healthy {
 				t.Errorf("got %+v", got)
 			}
 		})

@@ -12,6 +12,8 @@ import (
 	k8slabels "k8s.io/apimachinery/pkg/labels"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/netpol"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // flowEnd is a pod, or an address outside the cluster.
@@ -64,13 +66,13 @@ func TestNetworkPoliciesAllowOnlyTheNeededFlows(t *testing.T) {
 		MetricsSources: []v1alpha1.NetworkPeer{{NamespaceName: "monitoring", PodLabels: map[string]string{"app": "a"}}},
 		Egress:         []v1alpha1.NetworkEgress{{To: v1alpha1.NetworkPeer{CIDR: "192.0.2.7/24"}, Ports: []int32{443}}},
 	}
-	policies, _ := networkPolicyObjects(policiesOf(w.o))
+	policies, _ := netpol.Objects(policiesOf(w.o))
 	home := Namespace(w.o.Tenant)
 	named := func(name string) map[string]string { return map[string]string{"app.kubernetes.io/name": name} }
 	ends := map[string]flowEnd{
 		"gateway": {home, "", named("etcd-gateway")}, "seed": {home, "", named("etcd-agent")}, "stray": {home, "", nil},
 		"agent": {"fleet", "", named("etcd-agent")}, "fleet-pod": {"fleet", "", nil}, "system": {"system", "", nil},
-		"neighbor": {"tc-other-00000000", "", labels(w.o.Tenant, APIServer)},
+		"neighbor": {"tc-other-00000000", "", tenant.ComponentLabels(w.o.Tenant, APIServer)},
 		"monitor":  {"monitoring", "", map[string]string{"app": "a"}}, "grafana": {"monitoring", "", nil},
 		"coredns": {"kube-system", "", nil}, "openshift": {"openshift-dns", "", nil}, "cache": {ip: "169.254.20.10"},
 		"worker": {ip: "198.51.100.1"}, "excepted": {ip: "198.51.100.200"}, "issuer": {ip: "192.0.2.1"},
@@ -78,7 +80,7 @@ func TestNetworkPoliciesAllowOnlyTheNeededFlows(t *testing.T) {
 	for name, component := range map[string]string{
 		"api": APIServer, "etcd": Etcd, "events": "etcd-events", "manager": ControllerManager, "scheduler": Scheduler,
 	} {
-		ends[name] = flowEnd{home, "", labels(w.o.Tenant, component)}
+		ends[name] = flowEnd{home, "", tenant.ComponentLabels(w.o.Tenant, component)}
 	}
 	type flow struct {
 		from, to string
@@ -122,13 +124,13 @@ func TestInvalidNetworkPolicyChangesNothing(t *testing.T) {
 	} {
 		w := newWorld()
 		w.run()
-		w.o.NetworkPolicy.Existing = []string{denyPolicy}
+		w.o.NetworkPolicy.Existing = []string{netpol.DenyPolicy}
 		w.o.Tenant.Spec.NetworkPolicy = &v1alpha1.TenantNetworkPolicy{Egress: []v1alpha1.NetworkEgress{{To: peer}}}
-		stalled := findCondition(Decide(w.o, w.c).Status.Conditions, v1alpha1.StalledCondition)
+		stalled := tenant.FindCondition(Decide(w.o, w.c).Status.Conditions, v1alpha1.StalledCondition)
 		if stalled == nil || !strings.Contains(stalled.Message, "spec.networkPolicy.egress[0].to."+want) {
 			t.Errorf("%v: got Stalled %v, want %q", peer, stalled, want)
 		}
-		if wanted, unwanted := networkPolicyObjects(policiesOf(w.o)); len(wanted)+len(unwanted) > 0 {
+		if wanted, unwanted := netpol.Objects(policiesOf(w.o)); len(wanted)+len(unwanted) > 0 {
 			t.Errorf("%v: policies are changed", peer)
 		}
 	}
@@ -142,7 +144,7 @@ func TestNewTenantWaitsForItsNetworkPolicies(t *testing.T) {
 	if _, created := templatesOf(Decide(w.o, w.c))[Etcd]; created {
 		t.Fatal("etcd is created although the policies do not exist")
 	}
-	w.o.NetworkPolicy.Existing = []string{denyPolicy}
+	w.o.NetworkPolicy.Existing = []string{netpol.DenyPolicy}
 	if _, created := templatesOf(Decide(w.o, w.c))[Etcd]; !created {
 		t.Error("etcd is not created although the policies exist")
 	}

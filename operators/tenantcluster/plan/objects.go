@@ -3,8 +3,6 @@ package plan
 import (
 	"cmp"
 	"fmt"
-	"maps"
-	"net/netip"
 	"slices"
 	"time"
 
@@ -16,20 +14,23 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/expose"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // render lists the objects that have to be there now, in the order of applying: first what others need to be rendered at all. A component
 // whose spec is wrong is left as it is; the first fault is returned.
-func render(o Observed, c Config, pending *Preflight, supporting []metav1.Object) ([]metav1.Object, fault) {
+func render(o Observed, c Config, pending *Preflight, supporting []metav1.Object) ([]metav1.Object, tenant.Fault) {
 	t := o.Tenant
-	all := []metav1.Object{namespace(t, c), apiService(t)}
+	all := []metav1.Object{namespace(t, c), expose.APIService(t)}
 	for _, e := range allEtcds(o) {
 		all = append(all, etcdSet(t, EtcdNames(e).Name).Service(true, "client", "peer"))
 	}
 	if o.Address == "" || !o.Sized && !c.SizeInTemplate { // certificates and flags need the one, pods the other
-		return all, fault{}
+		return all, tenant.Fault{}
 	}
-	all = append(all, kubeconfig(t, ControllerManager, controllerIdentity), kubeconfig(t, Scheduler, schedulerIdentity))
+	all = append(all, kubeconfig(t, ControllerManager, credential.ControllerIdentity), kubeconfig(t, Scheduler, credential.SchedulerIdentity))
 	secrets, first := pullSecretCopies(o, c)
 	all = slices.Concat(all, secrets, supporting)
 	for _, component := range Components {
@@ -51,7 +52,7 @@ func heldBack(o Observed, component string, pending *Preflight) bool {
 
 // isTrusted is false while a CA or key of a component is unknown, without which its template would be another.
 func isTrusted(o Observed, component string) bool {
-	return trusted(credentialsOf(o), programOf(o, component).secrets)
+	return credential.Trusted(credentialsOf(o), programOf(o, component).secrets)
 }
 
 const (
@@ -85,7 +86,7 @@ func canStart(o Observed, component string) bool {
 	}
 	return !slices.ContainsFunc(allEtcds(o), func(e Observed) bool {
 		// No client may write while an empty member could still bootstrap.
-		return isRouted(e) && (!hasQuorum(e) || e.BootstrapExists || dataLoss(e) != fault{})
+		return isRouted(e) && (!hasQuorum(e) || e.BootstrapExists || dataLoss(e) != tenant.Fault{})
 	})
 }
 
@@ -100,9 +101,9 @@ func readyPods(o Observed, component string) (n int32) {
 
 // workload is the Deployment or StatefulSet of a component; nil if it is to be left as it is. etcd's StatefulSet follows
 // the membership even while its template cannot be updated.
-func workload(o Observed, c Config, component string, pending *Preflight) (metav1.Object, fault) {
+func workload(o Observed, c Config, component string, pending *Preflight) (metav1.Object, tenant.Fault) {
 	if !due(o, component) {
-		return nil, fault{}
+		return nil, tenant.Fault{}
 	}
 	var pods *corev1.PodTemplateSpec
 	held, wrong := heldByFeature(o, c, component)
@@ -116,27 +117,23 @@ func workload(o Observed, c Config, component string, pending *Preflight) (metav
 	if pods == nil {
 		return nil, wrong
 	}
-	return deployment(o.Tenant, *pods, component), fault{}
+	return deployment(o.Tenant, *pods, component), tenant.Fault{}
 }
 
 // checkedTemplate is the pod template of a component, unless its flags are wrong or it has no image.
-func checkedTemplate(o Observed, c Config, component string) (*corev1.PodTemplateSpec, fault) {
+func checkedTemplate(o Observed, c Config, component string) (*corev1.PodTemplateSpec, tenant.Fault) {
 	pods, err := template(o, c, component)
 	if err != nil {
-		return nil, stallWith("ImageUnknown", err.Error())
+		return nil, tenant.Stall("ImageUnknown", err.Error())
 	}
 	if wrong := checkArgs(o, component); wrong != "" {
-		return nil, stallWith("InvalidExtraArgs", wrong)
+		return nil, tenant.Stall("InvalidExtraArgs", wrong)
 	}
-	return &pods, fault{}
-}
-
-func meta(t *v1alpha1.TenantCluster, name, component string) metav1.ObjectMeta {
-	return metav1.ObjectMeta{Name: name, Namespace: Namespace(t), Labels: labels(t, component), Annotations: KeepAnnotations()}
+	return &pods, tenant.Fault{}
 }
 
 func etcdSet(t *v1alpha1.TenantCluster, name string) etcdset.Set {
-	return etcdset.Set{Meta: meta(t, name, name), Selector: selector(name)}
+	return etcdset.Set{Meta: tenant.Meta(t, name, name), Selector: tenant.Selector(name)}
 }
 
 // kubeconfig names files, not their content: a client reloads the files when they change.
@@ -153,19 +150,19 @@ contexts:
 - name: tenant
   context: {cluster: tenant, user: self}
 current-context: tenant
-`, apiURL(t), caFile(identity), certFile(identity), keyFile(identity))
+`, tenant.APIURL(t), tenant.CAFile(identity), tenant.CertFile(identity), tenant.KeyFile(identity))
 	return &corev1.ConfigMap{
-		TypeMeta: typeMeta("v1", "ConfigMap"), ObjectMeta: meta(t, kubeconfigMap(component), component),
+		TypeMeta: tenant.TypeMeta("v1", "ConfigMap"), ObjectMeta: tenant.Meta(t, kubeconfigMap(component), component),
 		Data: map[string]string{"kubeconfig": text},
 	}
 }
 
 func deployment(t *v1alpha1.TenantCluster, pods corev1.PodTemplateSpec, component string) *appsv1.Deployment {
-	count, surge, unavailable, history := replicas(t, component), intstr.FromInt32(1), intstr.FromInt32(0), int32(2)
+	count, surge, unavailable, history := tenant.Replicas(t, component), intstr.FromInt32(1), intstr.FromInt32(0), int32(2)
 	return &appsv1.Deployment{
-		TypeMeta: typeMeta("apps/v1", "Deployment"), ObjectMeta: meta(t, component, component),
+		TypeMeta: tenant.TypeMeta("apps/v1", "Deployment"), ObjectMeta: tenant.Meta(t, component, component),
 		Spec: appsv1.DeploymentSpec{
-			Replicas: &count, RevisionHistoryLimit: &history, Selector: &metav1.LabelSelector{MatchLabels: selector(component)},
+			Replicas: &count, RevisionHistoryLimit: &history, Selector: &metav1.LabelSelector{MatchLabels: tenant.Selector(component)},
 			Strategy: appsv1.DeploymentStrategy{
 				Type:          appsv1.RollingUpdateDeploymentStrategyType,
 				RollingUpdate: &appsv1.RollingUpdateDeployment{MaxSurge: &surge, MaxUnavailable: &unavailable},
@@ -202,15 +199,7 @@ func budgetedPods(o Observed, component string) int32 {
 	if component == Etcd {
 		return voters(o)
 	}
-	return replicas(o.Tenant, component)
-}
-
-// PodCount is how many pods a component has when nothing is missing.
-func PodCount(t *v1alpha1.TenantCluster, component string) int32 {
-	if IsEtcd(component) {
-		return t.Spec.Etcd.Members
-	}
-	return replicas(t, component)
+	return tenant.Replicas(o.Tenant, component)
 }
 
 func budget(t *v1alpha1.TenantCluster, component string, pods int32) *policyv1.PodDisruptionBudget {
@@ -219,26 +208,9 @@ func budget(t *v1alpha1.TenantCluster, component string, pods int32) *policyv1.P
 	}
 	available, unhealthy := intstr.FromInt32(pods-1), policyv1.AlwaysAllow
 	return &policyv1.PodDisruptionBudget{
-		TypeMeta: typeMeta("policy/v1", "PodDisruptionBudget"), ObjectMeta: meta(t, component, component),
+		TypeMeta: tenant.TypeMeta("policy/v1", "PodDisruptionBudget"), ObjectMeta: tenant.Meta(t, component, component),
 		Spec: policyv1.PodDisruptionBudgetSpec{
-			MinAvailable: &available, Selector: &metav1.LabelSelector{MatchLabels: selector(component)}, UnhealthyPodEvictionPolicy: &unhealthy,
+			MinAvailable: &available, Selector: &metav1.LabelSelector{MatchLabels: tenant.Selector(component)}, UnhealthyPodEvictionPolicy: &unhealthy,
 		},
 	}
-}
-
-func typeMeta(version, kind string) metav1.TypeMeta {
-	return metav1.TypeMeta{APIVersion: version, Kind: kind}
-}
-
-func timeOf(t time.Time) metav1.Time { return metav1.NewTime(t.Truncate(time.Second)) }
-
-func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
-
-// firstAddress is the address that the tenant's own Service "kubernetes" gets.
-func firstAddress(cidr string) (string, error) {
-	prefix, err := netip.ParsePrefix(cidr)
-	if err != nil {
-		return "", err
-	}
-	return prefix.Masked().Addr().Next().String(), nil
 }

@@ -7,6 +7,8 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/disruption"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/rotation"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
 )
 
@@ -30,8 +32,8 @@ func running(o Observed) disruption.Running {
 
 // planOperations advances rotations, the upgrade and splits. One that starts now is added to what is running, so a
 // single change of the spec starts only the first of those that exclude each other.
-func planOperations(o Observed, c Config, p *Plan) (blocked, split fault) {
-	p.Rotation = advanceRotations(rotationsOf(o))
+func planOperations(o Observed, c Config, p *Plan) (blocked, split tenant.Fault) {
+	p.Rotation = rotation.Advance(rotationsOf(o))
 	r := withRotations(running(o), p.Rotation.Keyring)
 	if blocked = planUpgrade(o, c, r, p); p.Upgrade.status.InProgress() {
 		r[disruption.Upgrade] = "the tenant's upgrade"

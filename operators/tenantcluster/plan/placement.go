@@ -6,6 +6,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/podspec"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // Place gives a pod the tenant's node selector, tolerations, priority class and runtime class. Every pod that runs for
@@ -24,18 +25,18 @@ func Spread(t *v1alpha1.TenantCluster, pod *corev1.PodSpec, peers map[string]str
 	}
 }
 
-func placementFault(t *v1alpha1.TenantCluster) fault {
+func placementFault(t *v1alpha1.TenantCluster) tenant.Fault {
 	if err := podspec.CheckPlacement(t.Spec.Placement); err != nil {
-		return stallWith(v1alpha1.InvalidPlacementReason, "spec.placement."+err.Error())
+		return tenant.Stall(v1alpha1.InvalidPlacementReason, "spec.placement."+err.Error())
 	}
-	return fault{}
+	return tenant.Fault{}
 }
 
 // quorumSpread repeats the EtcdCluster's warning that members share a node or a zone. A single member is the user's
 // choice, and no cause for one.
 func quorumSpread(o Observed) metav1.Condition {
 	if o.EtcdCluster != nil && o.Tenant.Spec.Etcd.Members > 1 {
-		if c := findCondition(o.EtcdCluster.Status.Conditions, v1alpha1.QuorumSpreadCondition); c != nil {
+		if c := tenant.FindCondition(o.EtcdCluster.Status.Conditions, v1alpha1.QuorumSpreadCondition); c != nil {
 			return metav1.Condition{Type: c.Type, Status: c.Status, Reason: c.Reason, Message: c.Message}
 		}
 	}

@@ -104,15 +104,6 @@ type StatefulSet struct {
 	History etcdset.History
 }
 
-// Credential is what a Secret of the tenant holds, as far as it was checked.
-type Credential struct {
-	Fault     string    // why it cannot be used; empty if it can
-	NotBefore time.Time // zero for what has no end, such as a signing key
-	NotAfter  time.Time
-	Digest    string // of its public part
-	Request   string // digest of the request that it was made for
-}
-
 // Deployment is how a stateless component is.
 type Deployment struct {
 	Version  string // of the template
@@ -133,32 +124,6 @@ type Deployment struct {
 // rolled is whether all pods are of the newest template.
 func (d Deployment) rolled() bool {
 	return d.Current && d.Replicas > 0 && d.Updated == d.Replicas && d.Total == d.Replicas && d.Ready == d.Replicas
-}
-
-// Pod is one pod of a component.
-type Pod struct {
-	Name, Component string
-	UID             string
-	Hash            string // of the template that it was made from
-	Running         bool   // its container runs now
-	Ready           bool
-	Terminating     bool
-	Why             string // why it is not ready, if it says so
-	Unsized         string // why it has not got its size; empty if it has
-
-	Since     time.Time // when it last became ready or unready, or else was created
-	Waiting   string    // the kubelet's or the scheduler's reason why its container does not run
-	Restarts  int32
-	LastExit  Exit
-	Completed bool // its container has exited with code 0
-	Finished  bool // it is in phase Failed or Succeeded, and will not run again
-
-	Empty       bool  // an etcd member that exited because it has no data
-	StartsEmpty bool  // an etcd member that would create a new cluster on an empty volume
-	EtcdServers int32 // number of members in an API server's --etcd-servers
-
-	// Guarded and Surge are what a NodeOperation asks for on behalf of a single API server: a budget, and a second pod.
-	Guarded, Surge bool
 }
 
 // Function is what was seen when the tenant was used through its Service.

@@ -14,6 +14,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 var start = time.Date(2026, 11, 23, 3, 0, 0, 0, time.UTC)
@@ -49,7 +51,7 @@ func newWorld() *world {
 
 // issueAll stands for the operator's hand.
 func (w *world) issueAll() {
-	for _, r := range toIssue(credentialsOf(w.o)) {
+	for _, r := range credential.ToIssue(credentialsOf(w.o)) {
 		c := Credential{Request: r.Key(), Digest: r.Name + "-" + w.o.Now.Format("0102"), NotBefore: w.o.Now}
 		if r.Kind != SigningKey {
 			c.NotAfter = w.o.Now.Add(r.Validity)
@@ -235,7 +237,7 @@ func merge(t *testing.T, d *datadriven.TestData, into any) string {
 
 func encodeData(data map[string]string) string {
 	var out strings.Builder
-	for _, key := range sortedKeys(data) {
+	for _, key := range tenant.SortedKeys(data) {
 		fmt.Fprintf(&out, "%s: %s\n", key, data[key])
 	}
 	return out.String()

@@ -16,6 +16,10 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/podspec"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/sizing"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // HashAnnotation on a pod template and its pods is the digest of the template: one a component, so that nothing but a change of that
@@ -52,35 +56,35 @@ func programOf(o Observed, component string) program {
 
 func etcdProgram(o Observed) program {
 	return program{
-		component: Etcd, name: EtcdNames(o).Name, version: o.Tenant.Spec.Etcd.Version, secrets: []string{etcdServer, etcdPeer}, data: true, grace: 30,
+		component: Etcd, name: EtcdNames(o).Name, version: o.Tenant.Spec.Etcd.Version, secrets: []string{credential.EtcdServer, credential.EtcdPeer}, data: true, grace: 30,
 		ports: etcdset.Ports,
-		probe: probes{metricsPort, corev1.URISchemeHTTP, "/livez", "/readyz", 600, 60},
+		probe: probes{tenant.MetricsPort, corev1.URISchemeHTTP, "/livez", "/readyz", 600, 60},
 	}
 }
 
 // apiServerProgram is alive without etcd: or a blip of etcd would restart every API server.
 func apiServerProgram(o Observed) program {
 	return program{
-		component: APIServer, version: o.Tenant.Spec.Version, grace: shutdownDelay + watchDrain + 60 + 15,
-		secrets: []string{apiServerServing, apiServerKubelet, apiServerEtcd, frontProxyClient, ServiceAccount},
-		ports:   map[string]int32{"api": apiPort},
-		probe:   probes{apiPort, corev1.URISchemeHTTPS, "/livez?exclude=etcd", "/readyz", 300, 60},
+		component: APIServer, version: o.Tenant.Spec.Version, grace: config.ShutdownDelay + config.WatchDrain + 60 + 15,
+		secrets: []string{credential.ApiServerServing, credential.ApiServerKubelet, credential.ApiServerEtcd, credential.FrontProxyClient, ServiceAccount},
+		ports:   map[string]int32{"api": tenant.APIPort},
+		probe:   probes{tenant.APIPort, corev1.URISchemeHTTPS, "/livez?exclude=etcd", "/readyz", 300, 60},
 	}
 }
 
 func controllerProgram(o Observed) program {
 	return program{
 		component: ControllerManager, version: followers(o), grace: 30, config: "kubeconfig",
-		secrets: []string{controllerIdentity, CA, ServiceAccount}, ports: map[string]int32{"metrics": controllerPort},
-		probe: probes{controllerPort, corev1.URISchemeHTTPS, "/healthz", "/healthz", 300, 60},
+		secrets: []string{credential.ControllerIdentity, CA, ServiceAccount}, ports: map[string]int32{"metrics": tenant.ControllerPort},
+		probe: probes{tenant.ControllerPort, corev1.URISchemeHTTPS, "/healthz", "/healthz", 300, 60},
 	}
 }
 
 func schedulerProgram(o Observed) program {
 	return program{
 		component: Scheduler, version: followers(o), grace: 30, config: "kubeconfig",
-		secrets: []string{schedulerIdentity}, ports: map[string]int32{"metrics": schedulerPort},
-		probe: probes{schedulerPort, corev1.URISchemeHTTPS, "/livez", "/readyz", 300, 60},
+		secrets: []string{credential.SchedulerIdentity}, ports: map[string]int32{"metrics": tenant.SchedulerPort},
+		probe: probes{tenant.SchedulerPort, corev1.URISchemeHTTPS, "/livez", "/readyz", 300, 60},
 	}
 }
 
@@ -112,7 +116,7 @@ func templateAt(o Observed, c Config, component string, r revision) (corev1.PodT
 		return t, err
 	}
 	raw, _ := json.Marshal(hashed) // A pod template always encodes.
-	sum := sha256.Sum256(append(raw, startupDigests(credentialsOf(o), programOf(o, component).secrets)...))
+	sum := sha256.Sum256(append(raw, credential.StartupDigests(credentialsOf(o), programOf(o, component).secrets)...))
 	t.Annotations[HashAnnotation] = hex.EncodeToString(sum[:8])
 	return t, nil
 }
@@ -124,10 +128,10 @@ func unhashedTemplate(o Observed, c Config, component string, r revision) (corev
 		return corev1.PodTemplateSpec{}, err
 	}
 	spread := func(key string) corev1.TopologySpreadConstraint {
-		return podspec.SpreadOver(key, "", selector(p.name), false)
+		return podspec.SpreadOver(key, "", tenant.Selector(p.name), false)
 	}
 	t := corev1.PodTemplateSpec{
-		ObjectMeta: metav1.ObjectMeta{Labels: labels(o.Tenant, p.name), Annotations: templateMarks(o.Tenant, p)},
+		ObjectMeta: metav1.ObjectMeta{Labels: tenant.ComponentLabels(o.Tenant, p.name), Annotations: templateMarks(o.Tenant, p)},
 		Spec: corev1.PodSpec{
 			AutomountServiceAccountToken: new(false), EnableServiceLinks: new(false), TerminationGracePeriodSeconds: &p.grace,
 			SecurityContext: podspec.Security(c.OmitUserIDs), Volumes: volumes(p), ImagePullSecrets: pullSecretRefs(o.Tenant, c),
@@ -143,13 +147,13 @@ func unhashedTemplate(o Observed, c Config, component string, r revision) (corev
 		forbidEmptyStart(o.Tenant, &t)
 	}
 	if component == Etcd && r >= revisionWorkers {
-		podspec.Avoid(&t.Spec, selector(p.name), corev1.LabelHostname)
+		podspec.Avoid(&t.Spec, tenant.Selector(p.name), corev1.LabelHostname)
 	}
 	if component == Etcd && r >= revisionIntegrity {
 		t.Spec.Containers[0].LivenessProbe.HTTPGet.Path = etcdset.LivenessPath
 	}
 	podspec.Place(placement, &t.Spec)
-	podspec.Spread(placement, &t.Spec, selector(p.name), component == Etcd)
+	podspec.Spread(placement, &t.Spec, tenant.Selector(p.name), component == Etcd)
 	return t, completePod(o, c, component, r, &t)
 }
 
@@ -158,7 +162,7 @@ const VersionAnnotation = "metapilot.io/version"
 
 func templateMarks(t *v1alpha1.TenantCluster, p program) map[string]string {
 	marks := map[string]string{VersionAnnotation: p.version}
-	if s := decided(t, p.component); s != nil && s.RestartedAt != nil {
+	if s := tenant.DecidedSizing(t, p.component); s != nil && s.RestartedAt != nil {
 		marks[v1alpha1.RestartedAnnotation] = s.RestartedAt.UTC().Format(time.RFC3339)
 	}
 	return marks
@@ -180,7 +184,7 @@ func volumes(p program) []corev1.Volume {
 func container(o Observed, c Config, p program, r revision, image string) corev1.Container {
 	size := InitialSize(o.Tenant, p.component)
 	if c.SizeInTemplate {
-		size = templateSize(o.Sizing, o.Tenant, p.component)
+		size = sizing.TemplateSize(o.Sizing, o.Tenant, p.component)
 	}
 	return corev1.Container{
 		Name: p.name, Image: image, ImagePullPolicy: corev1.PullIfNotPresent,
@@ -224,7 +228,7 @@ var inPlace = []corev1.ContainerResizePolicy{
 func environment(p program, size Size) []corev1.EnvVar {
 	switch p.component {
 	case APIServer:
-		return []corev1.EnvVar{{Name: goMemLimit, Value: softLimit(size)}}
+		return []corev1.EnvVar{{Name: sizing.GoMemLimit, Value: sizing.SoftLimit(size)}}
 	case Etcd:
 		return podspec.PodNameEnv()
 	}
@@ -233,19 +237,19 @@ func environment(p program, size Size) []corev1.EnvVar {
 
 func ports(p program) []corev1.ContainerPort {
 	var all []corev1.ContainerPort
-	for _, name := range sortedKeys(p.ports) {
+	for _, name := range tenant.SortedKeys(p.ports) {
 		all = append(all, corev1.ContainerPort{Name: name, ContainerPort: p.ports[name], Protocol: corev1.ProtocolTCP})
 	}
 	return all
 }
 
 func mounts(p program) []corev1.VolumeMount {
-	all := []corev1.VolumeMount{{Name: "tmp", MountPath: tmpFolder}}
+	all := []corev1.VolumeMount{{Name: "tmp", MountPath: tenant.TmpFolder}}
 	for _, s := range p.secrets {
-		all = append(all, corev1.VolumeMount{Name: s, MountPath: path.Join(pkiFolder, s), ReadOnly: true})
+		all = append(all, corev1.VolumeMount{Name: s, MountPath: path.Join(tenant.PKIFolder, s), ReadOnly: true})
 	}
 	if p.config != "" {
-		all = append(all, corev1.VolumeMount{Name: "conf", MountPath: confFolder, ReadOnly: true})
+		all = append(all, corev1.VolumeMount{Name: "conf", MountPath: tenant.ConfFolder, ReadOnly: true})
 	}
 	if p.data {
 		all = append(all, corev1.VolumeMount{Name: etcdnames.DataVolume, MountPath: etcdnames.MountPath})

@@ -9,6 +9,8 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/podstate"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // PreflightLabel marks preflight pods. They have no component label, so no workload, Service or sizer selects them.
@@ -31,7 +33,7 @@ func StartDigest(spec corev1.PodSpec) string { return etcdset.StartDigest(spec) 
 // requiredPreflight returns the pod that has to succeed before etcd's template is updated; nil if none is needed.
 func requiredPreflight(o Observed, c Config) *corev1.Pod {
 	nothingToLose := !o.Tenant.Status.Initialization.ControlPlaneInitialized && readyPods(o, Etcd) == 0
-	if o.Etcd.StartDigest == "" || nothingToLose || heldForHibernation(o, Etcd) || configurationFault(o, Etcd) != (fault{}) {
+	if o.Etcd.StartDigest == "" || nothingToLose || heldForHibernation(o, Etcd) || configurationFault(o, Etcd) != (tenant.Fault{}) {
 		return nil
 	}
 	t, err := template(o, c, Etcd)
@@ -61,7 +63,7 @@ func observedPreflight(o Observed, name string) (Pod, bool) {
 }
 
 func preflightPod(o Observed, member corev1.PodSpec) *corev1.Pod {
-	pod := etcdset.PreflightPod(meta(o.Tenant, "preflight-etcd-"+StartDigest(member), ""), member, selector(Etcd))
+	pod := etcdset.PreflightPod(tenant.Meta(o.Tenant, "preflight-etcd-"+StartDigest(member), ""), member, tenant.Selector(Etcd))
 	pod.Labels[PreflightLabel] = Etcd
 	return pod
 }
@@ -72,27 +74,27 @@ func unwantedPreflights(o Observed, required *corev1.Pod) (all []metav1.Object) 
 		obsolete := required == nil || required.Name != pod.Name
 		retry := pod.Finished && !pod.Completed && o.Now.Sub(pod.Since) >= preflightRetry
 		if !pod.Terminating && (obsolete || retry) {
-			all = append(all, &corev1.Pod{TypeMeta: typeMeta("v1", "Pod"), ObjectMeta: meta(o.Tenant, pod.Name, "")})
+			all = append(all, &corev1.Pod{TypeMeta: tenant.TypeMeta("v1", "Pod"), ObjectMeta: tenant.Meta(o.Tenant, pod.Name, "")})
 		}
 	}
 	return all
 }
 
 // preflightFault explains why a pending preflight does not pass, once that needs a user.
-func preflightFault(o Observed, pending *Preflight) fault {
+func preflightFault(o Observed, pending *Preflight) tenant.Fault {
 	if pending == nil {
-		return fault{}
+		return tenant.Fault{}
 	}
 	const held = "etcd keeps its current image and flags, because the preflight check of the new ones fails: "
 	pod, _ := observedPreflight(o, pending.Pod.Name)
-	p, failing := podProblem(pod, Etcd)
+	p, failing := podstate.ProblemOf(pod, Etcd)
 	switch {
 	case o.PreflightRefusal != "":
-		return stallWith(v1alpha1.PreflightRefusedReason, held+o.PreflightRefusal+"; "+admissionRemedy(o.PreflightRefusal))
+		return tenant.Stall(v1alpha1.PreflightRefusedReason, held+o.PreflightRefusal+"; "+podstate.AdmissionRemedy(o.PreflightRefusal))
 	case pod.LastExit.Code != 0 && !pod.Finished:
-		return stallWith(v1alpha1.PreflightFailedReason, held+pod.LastExit.String()+"; correct spec.etcd")
-	case failing && p.needsUser(o.Now):
-		return stallWith(p.reason, held+p.cause+"; "+p.remedy)
+		return tenant.Stall(v1alpha1.PreflightFailedReason, held+pod.LastExit.String()+"; correct spec.etcd")
+	case failing && p.NeedsUser(o.Now):
+		return tenant.Stall(p.Reason, held+p.Cause+"; "+p.Remedy)
 	}
-	return fault{}
+	return tenant.Fault{}
 }

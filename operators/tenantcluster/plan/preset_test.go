@@ -8,6 +8,9 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/testing/doctest"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/sizing"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 var allPresets = []v1alpha1.Preset{v1alpha1.PresetS, v1alpha1.PresetM, v1alpha1.PresetL, v1alpha1.PresetXL}
@@ -20,9 +23,9 @@ func observedWithPreset(p v1alpha1.Preset, version string) Observed {
 
 // Every flag of a preset exists in every version with a valid value, and users can override it.
 func TestPresetFlagsAreValidExtraArgs(t *testing.T) {
-	for series := range minors {
+	for series := range config.Minors {
 		for _, p := range allPresets {
-			for component, set := range presets[p].flags {
+			for component, set := range sizing.Presets[p].Flags {
 				o := observedWithPreset(p, "v"+series+".0")
 				o.Tenant.Spec.Etcd.Version = DefaultEtcdVersion
 				var args []string
@@ -49,9 +52,9 @@ func TestPresetSIsTheDefault(t *testing.T) {
 }
 
 func TestPresetGatesDependOnTheVersion(t *testing.T) {
-	for version, want := range map[string]string{"v1.33.4": warmCacheGate, "v1.35.4": warmCacheGate, "v1.36.3": ""} {
+	for version, want := range map[string]string{"v1.33.4": config.WarmCacheGate, "v1.35.4": config.WarmCacheGate, "v1.36.3": ""} {
 		args := componentArgs(observedWithPreset(v1alpha1.PresetL, version), APIServer)
-		if got := valuesOf(args, featureGatesFlag); got != want {
+		if got := valuesOf(args, config.FeatureGatesFlag); got != want {
 			t.Errorf("%s has the gates %q, want %q", version, got, want)
 		}
 	}
@@ -85,7 +88,7 @@ func TestPresetReferenceIsTrue(t *testing.T) {
 		}
 	}
 	for _, component := range Components {
-		for _, name := range sortedKeys(presets[v1alpha1.PresetXL].flags[component]) {
+		for _, name := range tenant.SortedKeys(sizing.Presets[v1alpha1.PresetXL].Flags[component]) {
 			expectRow(fmt.Sprintf("| %s | `%s` |", component, name), func(o Observed) string {
 				return cmp.Or(ours(o, component)[name], "unset")
 			})

@@ -11,6 +11,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/testing/testseed"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // random is a world with a spec drawn from a seed.
@@ -75,7 +76,7 @@ func FuzzDecide(f *testing.F) {
 		if len(p.Issue) > 0 || p.Restart != nil {
 			t.Errorf("of a tenant that is as it should be: %+v %+v", p.Issue, p.Restart)
 		}
-		if !isTrue(p.Status.Conditions, v1alpha1.ReadyCondition) {
+		if !tenant.IsTrue(p.Status.Conditions, v1alpha1.ReadyCondition) {
 			t.Errorf("a tenant in which everything works is not Ready: %+v", p.Status.Conditions)
 		}
 		w.o.Tenant.Status = p.Status

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // PullSecretLabel marks the copies of image pull secrets in a tenant's namespace.
@@ -39,14 +40,14 @@ func pullSecretRefs(t *v1alpha1.TenantCluster, c Config) (refs []corev1.LocalObj
 }
 
 // pullSecretCopies renders the copies. Only registry credentials are copied; the copy of a missing source is kept.
-func pullSecretCopies(o Observed, c Config) (copies []metav1.Object, wrong fault) {
+func pullSecretCopies(o Observed, c Config) (copies []metav1.Object, wrong tenant.Fault) {
 	for _, s := range PullSecrets(o.Tenant, c) {
 		switch source := o.PullSecrets[s.Name]; {
 		case source == nil:
-			wrong = stallWith(v1alpha1.PullSecretInvalidReason, fmt.Sprintf(
+			wrong = tenant.Stall(v1alpha1.PullSecretInvalidReason, fmt.Sprintf(
 				"image pull secret %s does not exist; create it, or remove the reference to it", s.Source))
 		case source.Type != corev1.SecretTypeDockerConfigJson && source.Type != corev1.SecretTypeDockercfg:
-			wrong = stallWith(v1alpha1.PullSecretInvalidReason, fmt.Sprintf(
+			wrong = tenant.Stall(v1alpha1.PullSecretInvalidReason, fmt.Sprintf(
 				"image pull secret %s has type %s; recreate it with kubectl create secret docker-registry", s.Source, source.Type))
 		default:
 			secret := pullSecretCopy(o.Tenant, s.Name)
@@ -58,7 +59,7 @@ func pullSecretCopies(o Observed, c Config) (copies []metav1.Object, wrong fault
 }
 
 func pullSecretCopy(t *v1alpha1.TenantCluster, name string) *corev1.Secret {
-	secret := &corev1.Secret{TypeMeta: typeMeta("v1", "Secret"), ObjectMeta: meta(t, name, "")}
+	secret := &corev1.Secret{TypeMeta: tenant.TypeMeta("v1", "Secret"), ObjectMeta: tenant.Meta(t, name, "")}
 	secret.Labels[PullSecretLabel] = "true"
 	return secret
 }

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // Replacement of all pods of a component, one after the other.
@@ -24,7 +26,7 @@ func Replacements(before, after *v1alpha1.TenantCluster) (all []Replacement, err
 	old := withEtcdVersion(Observed{Tenant: before, Address: "any"}, c)
 	next := withEtcdVersion(Observed{Tenant: after, Address: "any", Etcd: StatefulSet{Version: old.Tenant.Spec.Etcd.Version}}, c)
 	for _, component := range Components {
-		if wrong := cmp.Or(checkArgs(next, component), specFault(next, component).message); wrong != "" {
+		if wrong := cmp.Or(checkArgs(next, component), specFault(next, component).Message); wrong != "" {
 			err = errors.Join(err, errors.New(wrong))
 			continue
 		}
@@ -42,9 +44,9 @@ func Replacements(before, after *v1alpha1.TenantCluster) (all []Replacement, err
 }
 
 // specFault is the part of configurationFault, besides checkArgs, that needs nothing but the spec.
-func specFault(o Observed, component string) fault {
+func specFault(o Observed, component string) tenant.Fault {
 	if component != Etcd {
-		return fault{}
+		return tenant.Fault{}
 	}
 	return cmp.Or(placementFault(o.Tenant), quotaFault(o))
 }
@@ -56,7 +58,7 @@ func because(old, next Observed, component string) string {
 		parts = append(parts, fmt.Sprintf("%s -> %s", was, is))
 	}
 	parts = append(parts, imageChanges(old.Tenant, next.Tenant, component)...)
-	if !slices.Equal(mountedFiles(old.Tenant, component), mountedFiles(next.Tenant, component)) {
+	if !slices.Equal(config.MountedFiles(old.Tenant, component), config.MountedFiles(next.Tenant, component)) {
 		parts = append(parts, "files changed")
 	}
 	if !reflect.DeepEqual(old.Tenant.Spec.Placement, next.Tenant.Spec.Placement) {
@@ -78,7 +80,7 @@ func because(old, next Observed, component string) string {
 }
 
 func imageChanges(before, after *v1alpha1.TenantCluster, component string) (parts []string) {
-	if imageOverride(before, component) != imageOverride(after, component) || before.Spec.ImageRepository != after.Spec.ImageRepository {
+	if tenant.ImageOverride(before, component) != tenant.ImageOverride(after, component) || before.Spec.ImageRepository != after.Spec.ImageRepository {
 		parts = append(parts, "image changed")
 	}
 	if !slices.Equal(before.Spec.ImagePullSecrets, after.Spec.ImagePullSecrets) {

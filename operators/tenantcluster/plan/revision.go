@@ -5,6 +5,8 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/podstate"
 )
 
 // revision identifies how a release of Metapilot renders pod templates. Upgrading Metapilot must restart no healthy
@@ -60,12 +62,12 @@ func releasedTemplate(o Observed, c Config, component string, r revision, hash s
 		t, err := templateAt(o, c, component, r)
 		return t, err == nil && t.Annotations[HashAnnotation] == hash
 	}
-	tenant := *o.Tenant
-	o.Tenant = &tenant
+	copied := *o.Tenant
+	o.Tenant = &copied
 	for _, members := range []int32{1, 3} {
-		tenant.Spec.Etcd.Members = members
+		copied.Spec.Etcd.Members = members
 		if t, err := templateAt(o, c, Etcd, r); err == nil && t.Annotations[HashAnnotation] == hash {
-			forbidEmptyStart(&tenant, &t)
+			forbidEmptyStart(&copied, &t)
 			return t, true
 		}
 	}
@@ -100,8 +102,8 @@ func cannotStart(o Observed, component string) bool {
 	if !o.Tenant.Status.Initialization.ControlPlaneInitialized {
 		return true
 	}
-	return slices.ContainsFunc(problems(o, component), func(p problem) bool {
-		return !p.capacity && o.Now.Sub(p.since) >= outageBeforeUpgrade
+	return slices.ContainsFunc(problems(o, component), func(p podstate.Problem) bool {
+		return !p.Capacity && o.Now.Sub(p.Since) >= outageBeforeUpgrade
 	})
 }
 

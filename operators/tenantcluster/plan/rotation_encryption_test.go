@@ -9,6 +9,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
 )
 
@@ -69,8 +71,8 @@ func TestEncryptionKeysOfRestoredDataAreRolledOutDuringTheWake(t *testing.T) {
 
 func TestEncryptionWaitsForTheEndOfTheUsersOwn(t *testing.T) {
 	w := encryptingWorld()
-	w.o.Configuration.Pods = []ConfiguredPod{{Component: APIServer, Args: []string{"--" + encryptionFlag + "=/kms.yaml"}}}
-	if p := w.advance(); len(p.Rotation.Generate) > 0 || !strings.Contains(p.Status.Rotations[0].Message, encryptionFlag) {
+	w.o.Configuration.Pods = []ConfiguredPod{{Component: APIServer, Args: []string{"--" + config.EncryptionFlag + "=/kms.yaml"}}}
+	if p := w.advance(); len(p.Rotation.Generate) > 0 || !strings.Contains(p.Status.Rotations[0].Message, config.EncryptionFlag) {
 		t.Errorf("it generates %v, and reports %+v", p.Rotation.Generate, p.Status.Rotations)
 	}
 	w.o.Configuration.Pods = nil
@@ -86,7 +88,7 @@ func TestEncryptionKeysArePartOfTheFinalBackup(t *testing.T) {
 	o.Backups = []v1alpha1.EtcdBackup{{Spec: v1alpha1.EtcdBackupSpec{ClusterRef: v1alpha1.EtcdClusterRef{Name: tc.Name}}}}
 	b := &o.Backups[0]
 	b.Status.LastHandledReconcileAt, b.Status.LastSnapshot = FinalBackupRequest(tc), &v1alpha1.BackupSnapshot{}
-	if f := finalBackupFault(o); FinalBackupStored(tc, o.Backups) || !strings.Contains(f.message, "encryptionSecretRef") {
+	if f := finalBackupFault(o); FinalBackupStored(tc, o.Backups) || !strings.Contains(f.Message, "encryptionSecretRef") {
 		t.Errorf("the only keys are deleted, or the remedy is missing: %+v", f)
 	}
 	b.Spec.Storage.EncryptionSecretRef = &v1alpha1.SecretRef{Name: "age"}
@@ -94,7 +96,7 @@ func TestEncryptionKeysArePartOfTheFinalBackup(t *testing.T) {
 		t.Error("the keys are deleted before they are stored")
 	}
 	b.Status.IncludesCredentials = true
-	if f := finalBackupFault(o); !FinalBackupStored(tc, o.Backups) || f != (fault{}) {
+	if f := finalBackupFault(o); !FinalBackupStored(tc, o.Backups) || f != (tenant.Fault{}) {
 		t.Errorf("the deletion waits although the keys are stored: %+v", f)
 	}
 }

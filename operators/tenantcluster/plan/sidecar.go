@@ -6,6 +6,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/sizing"
 )
 
 // sizeSidecar sets the resources and GOMEMLIMIT of a sidecar in the API server's pod template. As for the API server
@@ -18,7 +19,7 @@ func sizeSidecar(o Observed, c Config, container *corev1.Container, memoryLimit 
 	} else if c.SizeInTemplate {
 		size = sidecar.Size(o.Tenant, size)
 	}
-	softLimit := corev1.EnvVar{Name: goMemLimit, Value: sidecar.GoMemLimit(size.Limits.Memory().Value())}
+	softLimit := corev1.EnvVar{Name: sizing.GoMemLimit, Value: sidecar.GoMemLimit(size.Limits.Memory().Value())}
 	container.Resources, container.Env = size, append([]corev1.EnvVar{softLimit}, container.Env...)
 }
 

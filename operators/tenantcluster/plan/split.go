@@ -10,6 +10,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/disruption"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // A split gives a resource of a running tenant its own etcd. The record of that etcd passes through these states:
@@ -104,7 +105,7 @@ func isActive(m *v1alpha1.EtcdMigration) bool {
 	return m != nil && (!m.Finished() || len(m.Finalizers) > 0)
 }
 
-func planSplits(o Observed, r disruption.Running, p *Plan) (first fault) {
+func planSplits(o Observed, r disruption.Running, p *Plan) (first tenant.Fault) {
 	for _, s := range o.Split.removing {
 		if hasLeftovers(o, s.Resource) {
 			p.Split.Remove, p.Split.records = append(p.Split.Remove, s.Resource), append(p.Split.records, s)
@@ -134,7 +135,7 @@ func maySplit(t *v1alpha1.TenantCluster) bool {
 }
 
 // addSplitRecords only stores the records. The next reconcile then observes the etcds before it creates them.
-func addSplitRecords(o Observed, p *Plan) fault {
+func addSplitRecords(o Observed, p *Plan) tenant.Fault {
 	t := o.Tenant
 	for _, resource := range t.Spec.Etcd.Dedicated {
 		isRemoving := func(s v1alpha1.DedicatedEtcdStatus) bool { return s.Resource == resource }
@@ -142,14 +143,14 @@ func addSplitRecords(o Observed, p *Plan) fault {
 			continue
 		}
 		if name := resource.ClusterName(t.Name); len(name) > maxEtcdClusterName {
-			return stallWith(v1alpha1.SplitFailedReason, fmt.Sprintf("%s cannot be split, because the name %s of their "+
+			return tenant.Stall(v1alpha1.SplitFailedReason, fmt.Sprintf("%s cannot be split, because the name %s of their "+
 				"EtcdCluster has more than %d characters; remove them from spec.etcd.dedicated", resource, name, maxEtcdClusterName))
 		}
 		p.Split.records = append(p.Split.records, v1alpha1.DedicatedEtcdStatus{
 			Name: resource.Component(), DedicatedEtcd: v1alpha1.DedicatedEtcd{Resource: resource},
 		})
 	}
-	return fault{}
+	return tenant.Fault{}
 }
 
 func mayStartSplit(o, view Observed) bool {
@@ -172,10 +173,10 @@ func newSplit(t *v1alpha1.TenantCluster, resource v1alpha1.DedicatedResource) *v
 }
 
 // followSplit passes the tenant's spec on to a migration, and reports one that has ended without the move.
-func followSplit(t *v1alpha1.TenantCluster, m *v1alpha1.EtcdMigration, p *Plan) fault {
+func followSplit(t *v1alpha1.TenantCluster, m *v1alpha1.EtcdMigration, p *Plan) tenant.Fault {
 	resource := v1alpha1.DedicatedResource(m.Spec.Resource)
 	if t.DedicatedEtcdStatus(resource).Routed {
-		return fault{}
+		return tenant.Fault{}
 	}
 	dropped := isDropped(t, resource)
 	if !m.Finished() {
@@ -184,13 +185,13 @@ func followSplit(t *v1alpha1.TenantCluster, m *v1alpha1.EtcdMigration, p *Plan) 
 		if !reflect.DeepEqual(next.Spec, m.Spec) {
 			p.Split.Update = append(p.Split.Update, next)
 		}
-		return fault{}
+		return tenant.Fault{}
 	}
 	if dropped || m.Status.Phase == v1alpha1.MigrationSucceeded {
-		return fault{}
+		return tenant.Fault{}
 	}
-	ready := cmp.Or(findCondition(m.Status.Conditions, v1alpha1.ReadyCondition), &metav1.Condition{})
-	return stallWith(v1alpha1.SplitFailedReason, fmt.Sprintf("%s stay in the main etcd, because EtcdMigration %s has ended "+
+	ready := cmp.Or(tenant.FindCondition(m.Status.Conditions, v1alpha1.ReadyCondition), &metav1.Condition{})
+	return tenant.Stall(v1alpha1.SplitFailedReason, fmt.Sprintf("%s stay in the main etcd, because EtcdMigration %s has ended "+
 		"with %s: %s. Remove them from spec.etcd.dedicated, and add them again to retry", m.Spec.Resource, m.Name, ready.Reason, ready.Message))
 }
 

@@ -8,6 +8,8 @@ import (
 	networkingv1 "k8s.io/api/networking/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/netpol"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // splitting is a serving tenant whose etcd for pods has formed and is not routed.
@@ -17,7 +19,7 @@ func splitting(phase string, moved bool) *world {
 	t.Spec.Etcd.Dedicated = []v1alpha1.DedicatedResource{"pods"}
 	t.Status.Conditions = nil
 	for _, kind := range servingConditions {
-		t.Status.Conditions = append(t.Status.Conditions, conditionTrue(kind, "Serving", ""))
+		t.Status.Conditions = append(t.Status.Conditions, tenant.ConditionTrue(kind, "Serving", ""))
 	}
 	w.o.EtcdCluster = missingEtcdCluster(Observed{Tenant: t})
 	w.o.EtcdCluster.Status.Gateway = &v1alpha1.EtcdGatewayStatus{}
@@ -51,7 +53,7 @@ func describeSplit(p Plan) string {
 	add("create", p.Split.Create != nil)
 	add("rollback", len(p.Split.Update) > 0 && p.Split.Update[0].Spec.Rollback)
 	add("remove", len(p.Split.Remove) > 0)
-	if c := findCondition(p.Status.Conditions, v1alpha1.StalledCondition); c != nil {
+	if c := tenant.FindCondition(p.Status.Conditions, v1alpha1.StalledCondition); c != nil {
 		add(c.Reason, true)
 	}
 	return strings.Join(words, " ")
@@ -119,7 +121,7 @@ func TestGatewayMayReachItsBackends(t *testing.T) {
 	} {
 		w.o.EtcdCluster.Status.Gateway.Backends = []v1alpha1.EtcdGatewayBackend{{Cluster: "next", Endpoints: []string{endpoint}}}
 		got := ""
-		if wanted, _ := backendPolicyObjects(policiesOf(w.o)); len(wanted) > 0 {
+		if wanted, _ := netpol.BackendObjects(policiesOf(w.o)); len(wanted) > 0 {
 			rules := wanted[0].(*networkingv1.NetworkPolicy).Spec.Egress
 			got = fmt.Sprint(rules[len(rules)-1].To, rules[len(rules)-1].Ports[0].Port)
 		}

@@ -6,6 +6,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // StartQueuedReason is the reason of Ready and Reconciling while a new or waking tenant waits for others to start.
@@ -18,7 +19,7 @@ type StartQueueState struct {
 }
 
 func startQueueStatus(o Observed, desired []metav1.Condition) []metav1.Condition {
-	if o.StartQueue.Position == 0 || isTrue(desired, v1alpha1.StalledCondition) {
+	if o.StartQueue.Position == 0 || tenant.IsTrue(desired, v1alpha1.StalledCondition) {
 		return desired
 	}
 	return inProgress(desired, StartQueuedReason, fmt.Sprintf(

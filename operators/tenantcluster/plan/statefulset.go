@@ -11,6 +11,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // formationGrace is how long a new cluster that has a quorum waits for its other members. They then join as learners.
@@ -53,18 +54,18 @@ func bootstrap(o Observed) *corev1.ConfigMap {
 		return nil
 	}
 	names := EtcdNames(o)
-	configMap := etcdset.Cluster(names).BootstrapConfigMap(EtcdReplicas(o), labels(o.Tenant, names.Name))
+	configMap := etcdset.Cluster(names).BootstrapConfigMap(EtcdReplicas(o), tenant.ComponentLabels(o.Tenant, names.Name))
 	configMap.Annotations = KeepAnnotations()
 	return configMap
 }
 
 // etcdWorkload returns etcd's StatefulSet with the desired template or, if that has failed to start, with the last good
 // one. Without a desired template the deployed one stays; without either there is no StatefulSet.
-func etcdWorkload(o Observed, desired *corev1.PodTemplateSpec) (metav1.Object, fault) {
+func etcdWorkload(o Observed, desired *corev1.PodTemplateSpec) (metav1.Object, tenant.Fault) {
 	t, deployed, name := o.Tenant, o.Etcd.Spec, EtcdNames(o).Name
 	if desired == nil {
 		if deployed == nil {
-			return nil, fault{}
+			return nil, tenant.Fault{}
 		}
 		desired = deployed.Template.DeepCopy()
 		forbidEmptyStart(t, desired)
@@ -72,20 +73,20 @@ func etcdWorkload(o Observed, desired *corev1.PodTemplateSpec) (metav1.Object, f
 	replicas := EtcdReplicas(o)
 	pods, history := etcdset.ChooseTemplate(etcdset.Rollout{
 		Desired: *desired, History: o.Etcd.History, Pods: o.EtcdPods, Replicas: replicas,
-		RetryToken: t.Annotations[requestedAtAnnotation], Now: o.Now,
+		RetryToken: t.Annotations[tenant.RequestedAtAnnotation], Now: o.Now,
 	})
 	if shouldStopEtcd(o) && mayStop(o) {
 		replicas = 0
 	}
 	objects := etcdSet(t, name)
 	objects.Deployed = deployed
-	claim := metav1.ObjectMeta{Name: etcdnames.DataVolume, Labels: labels(t, name), Annotations: KeepAnnotations()}
+	claim := metav1.ObjectMeta{Name: etcdnames.DataVolume, Labels: tenant.ComponentLabels(t, name), Annotations: KeepAnnotations()}
 	set := objects.StatefulSet(replicas, pods, etcdset.Claim(claim, t.Spec.Etcd.Storage))
 	set.Annotations[etcdset.HistoryAnnotation] = history.Annotation()
 	if history.Rejected == nil {
-		return set, fault{}
+		return set, tenant.Fault{}
 	}
-	return set, stallWith(v1alpha1.EtcdRolledBackReason, "etcd was rolled back to its previous image and flags, because a "+
+	return set, tenant.Stall(v1alpha1.EtcdRolledBackReason, "etcd was rolled back to its previous image and flags, because a "+
 		"member did not start with the new ones: "+history.Rejected.Message+"; correct spec.etcd, or set the "+
-		"annotation "+requestedAtAnnotation+" to a new value to retry")
+		"annotation "+tenant.RequestedAtAnnotation+" to a new value to retry")
 }

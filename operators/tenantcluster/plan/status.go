@@ -13,18 +13,23 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/disruption"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/expose"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/rotation"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/sizing"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // status says how the tenant is. It keeps nothing in mind: conditions keep their times as long as their status stays.
-func status(o Observed, p Plan, wrong fault) v1alpha1.TenantClusterStatus {
+func status(o Observed, p Plan, wrong tenant.Fault) v1alpha1.TenantClusterStatus {
 	t := o.Tenant
 	s := v1alpha1.TenantClusterStatus{
 		ObservedGeneration: t.Generation, Namespace: p.Namespace, Version: t.Status.Version,
 		Replicas: o.Deployments[APIServer].Total, ReadyReplicas: o.Deployments[APIServer].Ready,
-		Selector: metav1.FormatLabelSelector(&metav1.LabelSelector{MatchLabels: selector(APIServer)}),
+		Selector: metav1.FormatLabelSelector(&metav1.LabelSelector{MatchLabels: tenant.Selector(APIServer)}),
 		Etcd:     etcdStatus(o), Initialization: t.Status.Initialization, ExternalManagedControlPlane: true,
-		KubeconfigSecretRef: t.Status.KubeconfigSecretRef, Sizes: append(sizes(t, ComponentsOf(t)), o.Sizing.Auxiliary...),
-		Certificates: certificateStatus(credentialsOf(o)), APIGateway: apiGatewayStatus(o), Workers: t.Status.Workers,
+		KubeconfigSecretRef: t.Status.KubeconfigSecretRef, Sizes: append(sizing.Status(t, ComponentsOf(t)), o.Sizing.Auxiliary...),
+		Certificates: credential.CertificateStatus(credentialsOf(o)), APIGateway: apiGatewayStatus(o), Workers: t.Status.Workers,
 		Conditions: slices.Clone(t.Status.Conditions), Identity: identityOf(o),
 	}
 	if d := o.Deployments[APIServer]; d.rolled() {
@@ -35,10 +40,10 @@ func status(o Observed, p Plan, wrong fault) v1alpha1.TenantClusterStatus {
 	}
 	desired := withOptionalParts(o, p, &s, conditionsOf(o, p, wrong))
 	s.Conditions = slices.DeleteFunc(s.Conditions, func(c metav1.Condition) bool {
-		return (c.Type == v1alpha1.StalledCondition || c.Type == v1alpha1.ReconcilingCondition) && !isTrue(desired, c.Type)
+		return (c.Type == v1alpha1.StalledCondition || c.Type == v1alpha1.ReconcilingCondition) && !tenant.IsTrue(desired, c.Type)
 	})
 	for _, c := range desired {
-		c.ObservedGeneration, c.LastTransitionTime = t.Generation, timeOf(o.Now)
+		c.ObservedGeneration, c.LastTransitionTime = t.Generation, tenant.TimeOf(o.Now)
 		apimeta.SetStatusCondition(&s.Conditions, c)
 	}
 	s.Initialization.ControlPlaneInitialized = s.Initialization.ControlPlaneInitialized || Serving(desired)
@@ -50,10 +55,10 @@ func withOptionalParts(o Observed, p Plan, s *v1alpha1.TenantClusterStatus, desi
 	desired = dedicatedStatus(o, p, s, desired)
 	s.DedicatedEtcds = append(s.DedicatedEtcds, p.Split.records...)
 	desired = configurationStatus(o, desired)
-	desired = rotationStatus(rotationsOf(o), s, desired)
-	desired = etcdGatewayStatus(o, withExposed(exposureOf(o), desired))
+	desired = rotation.Status(rotationsOf(o), s, desired)
+	desired = etcdGatewayStatus(o, expose.WithExposed(exposureOf(o), desired))
 	// Each of the following replaces the message of Reconciling, so the last one that applies is reported.
-	if p.Split.wait != "" && isTrue(desired, v1alpha1.ReadyCondition) {
+	if p.Split.wait != "" && tenant.IsTrue(desired, v1alpha1.ReadyCondition) {
 		desired = reconciling(desired, "SplitWaiting", "the split is "+p.Split.wait)
 	}
 	desired = upgradeStatus(o, p, s, desired)
@@ -80,7 +85,7 @@ func etcdStatus(o Observed) v1alpha1.EtcdStatus {
 }
 
 // conditionsOf returns all conditions of a tenant. wrong is what stalls it, if anything.
-func conditionsOf(o Observed, p Plan, wrong fault) []metav1.Condition {
+func conditionsOf(o Observed, p Plan, wrong tenant.Fault) []metav1.Condition {
 	parts := []metav1.Condition{
 		certificates(o, p), etcdHealthy(o), available(o), componentsHealthy(o), kubeconfigReady(o, p),
 		sizeApplied(o), rollingOut(o, p),
@@ -98,16 +103,16 @@ func certificates(o Observed, p Plan) metav1.Condition {
 			lacking = append(lacking, r.Name)
 		}
 	}
-	switch lost := lostCredentials(credentialsOf(o)); {
+	switch lost := credential.Lost(credentialsOf(o)); {
 	case len(lost) > 0:
-		return conditionFalse(v1alpha1.CertificatesAvailableCondition, v1alpha1.CredentialsLostReason,
+		return tenant.ConditionFalse(v1alpha1.CertificatesAvailableCondition, v1alpha1.CredentialsLostReason,
 			"missing CAs and keys: "+strings.Join(lost, ", "))
 	case len(lacking) > 0:
-		return conditionFalse(v1alpha1.CertificatesAvailableCondition, "Issuing", "issuing certificates: "+strings.Join(lacking, ", "))
+		return tenant.ConditionFalse(v1alpha1.CertificatesAvailableCondition, "Issuing", "issuing certificates: "+strings.Join(lacking, ", "))
 	case len(renewed) > 0:
-		return conditionTrue(v1alpha1.CertificatesAvailableCondition, "Renewing", "renewing certificates: "+strings.Join(renewed, ", "))
+		return tenant.ConditionTrue(v1alpha1.CertificatesAvailableCondition, "Renewing", "renewing certificates: "+strings.Join(renewed, ", "))
 	}
-	return conditionTrue(v1alpha1.CertificatesAvailableCondition, "Issued", "all certificates are valid")
+	return tenant.ConditionTrue(v1alpha1.CertificatesAvailableCondition, "Issued", "all certificates are valid")
 }
 
 func etcdHealthy(o Observed) metav1.Condition {
@@ -125,14 +130,14 @@ func etcdHealthy(o Observed) metav1.Condition {
 	}
 	switch {
 	case len(o.Function.Members) == 0:
-		return conditionFalse(v1alpha1.EtcdClusterHealthyCondition, "NotReady", notReady(o, Etcd))
+		return tenant.ConditionFalse(v1alpha1.EtcdClusterHealthyCondition, "NotReady", notReady(o, Etcd))
 	case alarm != "":
-		return conditionFalse(v1alpha1.EtcdClusterHealthyCondition, "Alarm", "etcd has an active alarm: "+alarm)
+		return tenant.ConditionFalse(v1alpha1.EtcdClusterHealthyCondition, "Alarm", "etcd has an active alarm: "+alarm)
 	case len(o.Function.Members)-len(ill) < wanted:
-		return conditionFalse(v1alpha1.EtcdClusterHealthyCondition, "MemberDown",
+		return tenant.ConditionFalse(v1alpha1.EtcdClusterHealthyCondition, "MemberDown",
 			fmt.Sprintf("%s members are healthy; unhealthy: %s", said, strings.Join(ill, ", ")))
 	}
-	return conditionTrue(v1alpha1.EtcdClusterHealthyCondition, "Healthy", said+" members are healthy")
+	return tenant.ConditionTrue(v1alpha1.EtcdClusterHealthyCondition, "Healthy", said+" members are healthy")
 }
 
 func available(o Observed) metav1.Condition {
@@ -140,21 +145,21 @@ func available(o Observed) metav1.Condition {
 	lock, lost := restoreLock(o), dataLoss(o)
 	switch {
 	case lock != nil:
-		return conditionFalse(v1alpha1.AvailableCondition, v1alpha1.EtcdRestoringReason,
+		return tenant.ConditionFalse(v1alpha1.AvailableCondition, v1alpha1.EtcdRestoringReason,
 			fmt.Sprintf("%s %s is replacing the data", lock.Kind, lock.Name))
-	case lost.reason != "": // An empty etcd passes the canary.
-		return conditionFalse(v1alpha1.AvailableCondition, lost.reason, lost.message)
+	case lost.Reason != "": // An empty etcd passes the canary.
+		return tenant.ConditionFalse(v1alpha1.AvailableCondition, lost.Reason, lost.Message)
 	case failing && movedTo(o) == "" && readyPods(o, Etcd) < quorum(o): // API servers cannot work without it
-		return conditionFalse(v1alpha1.AvailableCondition, "EtcdNotReady", notReady(o, Etcd))
+		return tenant.ConditionFalse(v1alpha1.AvailableCondition, "EtcdNotReady", notReady(o, Etcd))
 	case !o.Function.Asked:
-		return conditionFalse(v1alpha1.AvailableCondition, "APIServerNotReady", notReady(o, APIServer))
+		return tenant.ConditionFalse(v1alpha1.AvailableCondition, "APIServerNotReady", notReady(o, APIServer))
 	case o.Function.Fault != "":
-		return conditionFalse(v1alpha1.AvailableCondition, "CanaryFailed", o.Function.Fault)
+		return tenant.ConditionFalse(v1alpha1.AvailableCondition, "CanaryFailed", o.Function.Fault)
 	case o.Function.Findings.CanaryRefused != "":
-		return conditionTrue(v1alpha1.AvailableCondition, "CanaryRefused", "the API serves requests; see the condition "+
+		return tenant.ConditionTrue(v1alpha1.AvailableCondition, "CanaryRefused", "the API serves requests; see the condition "+
 			v1alpha1.CanaryAdmittedCondition)
 	}
-	return conditionTrue(v1alpha1.AvailableCondition, "CanaryPassed", "the canary write, read and watch succeeded")
+	return tenant.ConditionTrue(v1alpha1.AvailableCondition, "CanaryPassed", "the canary write, read and watch succeeded")
 }
 
 func componentsHealthy(o Observed) metav1.Condition {
@@ -162,21 +167,21 @@ func componentsHealthy(o Observed) metav1.Condition {
 	maps.DeleteFunc(faults, func(_, why string) bool { return why == "" })
 	switch {
 	case !o.Function.Asked:
-		return conditionFalse(v1alpha1.ControlPlaneComponentsHealthyCondition, "NotAsked",
+		return tenant.ConditionFalse(v1alpha1.ControlPlaneComponentsHealthyCondition, "NotAsked",
 			"cannot check the leader Leases because the tenant's API server is not ready")
 	case len(faults) > 0 && o.Function.Findings.LeasesBlocked != "":
-		return conditionFalse(v1alpha1.ControlPlaneComponentsHealthyCondition, v1alpha1.LeasesBlockedReason, describeBlockedLeases(o))
+		return tenant.ConditionFalse(v1alpha1.ControlPlaneComponentsHealthyCondition, v1alpha1.LeasesBlockedReason, describeBlockedLeases(o))
 	case len(faults) > 0:
 		var all []string
-		for _, component := range sortedKeys(faults) {
+		for _, component := range tenant.SortedKeys(faults) {
 			all = append(all, component+": "+faults[component])
 			if readyPods(o, component) == 0 {
 				all = append(all, notReady(o, component))
 			}
 		}
-		return conditionFalse(v1alpha1.ControlPlaneComponentsHealthyCondition, "LeaseNotFresh", strings.Join(all, "; "))
+		return tenant.ConditionFalse(v1alpha1.ControlPlaneComponentsHealthyCondition, "LeaseNotFresh", strings.Join(all, "; "))
 	}
-	return conditionTrue(v1alpha1.ControlPlaneComponentsHealthyCondition, "LeasesFresh",
+	return tenant.ConditionTrue(v1alpha1.ControlPlaneComponentsHealthyCondition, "LeasesFresh",
 		"kube-controller-manager and kube-scheduler are renewing their leader Leases")
 }
 
@@ -184,9 +189,9 @@ func componentsHealthy(o Observed) metav1.Condition {
 func proberAdmitted(o Observed) []metav1.Condition {
 	switch {
 	case o.Function.Prober != "":
-		return []metav1.Condition{conditionFalse(v1alpha1.ProberAdmittedCondition, "NotAdmitted", o.Function.Prober)}
+		return []metav1.Condition{tenant.ConditionFalse(v1alpha1.ProberAdmittedCondition, "NotAdmitted", o.Function.Prober)}
 	case o.Function.Asked && o.Function.Fault == "" && apimeta.FindStatusCondition(o.Tenant.Status.Conditions, v1alpha1.ProberAdmittedCondition) != nil:
-		return []metav1.Condition{conditionTrue(v1alpha1.ProberAdmittedCondition, "Admitted",
+		return []metav1.Condition{tenant.ConditionTrue(v1alpha1.ProberAdmittedCondition, "Admitted",
 			"the cluster-scaler's probe has access to the tenant")}
 	}
 	return nil
@@ -199,16 +204,16 @@ func kubeconfigDone(o Observed, p Plan) bool {
 
 func kubeconfigReady(o Observed, p Plan) metav1.Condition {
 	if kubeconfigDone(o, p) {
-		return conditionTrue(v1alpha1.KubeconfigReadyCondition, "Written",
+		return tenant.ConditionTrue(v1alpha1.KubeconfigReadyCondition, "Written",
 			"the admin kubeconfig is in Secret "+KubeconfigSecret(o.Tenant.Name))
 	}
-	return conditionFalse(v1alpha1.KubeconfigReadyCondition, "NoEndpoint", "waiting for the API server endpoint")
+	return tenant.ConditionFalse(v1alpha1.KubeconfigReadyCondition, "NoEndpoint", "waiting for the API server endpoint")
 }
 
 // sizeApplied: what is missing is on its way, or says what it waits for.
 func sizeApplied(o Observed) metav1.Condition {
-	if f := sizeRefusal(o.Sizing); f.reason != "" {
-		return conditionFalse(v1alpha1.SizeAppliedCondition, f.reason, f.message)
+	if f := sizing.Refusal(o.Sizing); f.Reason != "" {
+		return tenant.ConditionFalse(v1alpha1.SizeAppliedCondition, f.Reason, f.Message)
 	}
 	missing := slices.Clone(o.Sizing.Resizing)
 	for _, pod := range o.Pods {
@@ -218,13 +223,13 @@ func sizeApplied(o Observed) metav1.Condition {
 	}
 	if absent := absentPods(o); len(absent) > 0 {
 		slices.Sort(missing)
-		return conditionFalse(v1alpha1.SizeAppliedCondition, "PodMissing", strings.Join(append(absent, missing...), "; "))
+		return tenant.ConditionFalse(v1alpha1.SizeAppliedCondition, "PodMissing", strings.Join(append(absent, missing...), "; "))
 	}
 	if len(missing) == 0 {
-		return conditionTrue(v1alpha1.SizeAppliedCondition, "Applied", "all pods have the desired size")
+		return tenant.ConditionTrue(v1alpha1.SizeAppliedCondition, "Applied", "all pods have the desired size")
 	}
 	slices.Sort(missing)
-	return conditionFalse(v1alpha1.SizeAppliedCondition, "Resizing", strings.Join(missing, "; ")+etcdWait(o, disruption.Resize))
+	return tenant.ConditionFalse(v1alpha1.SizeAppliedCondition, "Resizing", strings.Join(missing, "; ")+etcdWait(o, disruption.Resize))
 }
 
 // absentPods describes the components that have fewer pods than they should.
@@ -251,9 +256,9 @@ func rollingOut(o Observed, p Plan) metav1.Condition {
 		}
 	}
 	if len(rolling) == 0 {
-		return conditionFalse(v1alpha1.RollingOutCondition, "Done", "all pods are up to date")
+		return tenant.ConditionFalse(v1alpha1.RollingOutCondition, "Done", "all pods are up to date")
 	}
-	return conditionTrue(v1alpha1.RollingOutCondition, "RollingOut", "rolling out "+strings.Join(rolling, ", ")+etcdWait(o, disruption.Rollout))
+	return tenant.ConditionTrue(v1alpha1.RollingOutCondition, "RollingOut", "rolling out "+strings.Join(rolling, ", ")+etcdWait(o, disruption.Rollout))
 }
 
 // etcdWait names what keeps an operation from restarting members that need it, as the end of a message.

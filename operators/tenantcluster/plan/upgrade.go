@@ -9,6 +9,9 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/disruption"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/upgrade"
 )
 
 // upgradeHoldLimit is how long one phase may defer other changes of the components that come later.
@@ -39,32 +42,9 @@ type UpgradeState struct {
 	latestTemplates    []string                // components that must not keep the template of an older revision
 }
 
-// VersionedPod is a pod with the version of its component.
-type VersionedPod struct {
-	Component, Version string
-	Ready, Terminating bool
-}
-
-// upgradePhases are the phases of a started upgrade, in order.
-var upgradePhases = []v1alpha1.UpgradePhase{
-	v1alpha1.UpgradeBackup, v1alpha1.UpgradeEtcd, v1alpha1.UpgradeAPIServers, v1alpha1.UpgradeControllers,
-	v1alpha1.UpgradeAddons, v1alpha1.UpgradeCompleted,
-}
-
-var upgradePhaseOf = map[string]v1alpha1.UpgradePhase{
-	Etcd: v1alpha1.UpgradeEtcd, APIServer: v1alpha1.UpgradeAPIServers,
-	ControllerManager: v1alpha1.UpgradeControllers, Scheduler: v1alpha1.UpgradeControllers,
-}
-
-// upgradeReached reports whether the stored phase permits a component to be upgraded. Acting only on a stored phase
-// makes every step resumable, and lets the status's optimistic lock decide a race with a change of the spec.
-func upgradeReached(u *v1alpha1.UpgradeStatus, component string) bool {
-	return u.InProgress() && slices.Index(upgradePhases, u.Phase) >= slices.Index(upgradePhases, upgradePhaseOf[component])
-}
-
 // upgradable is false for a new tenant, which follows its spec without phases.
 func upgradable(o Observed) bool {
-	return o.Tenant.Status.Initialization.ControlPlaneInitialized && deployedVersions(versionsOf(o, Config{})).Kubernetes != ""
+	return o.Tenant.Status.Initialization.ControlPlaneInitialized && upgrade.DeployedVersions(versionsOf(o, Config{})).Kubernetes != ""
 }
 
 // withPermittedVersions gives each component the version that it has, until the upgrade reaches it. The rest of the
@@ -74,18 +54,18 @@ func withPermittedVersions(o Observed) Observed {
 	if !upgradable(o) {
 		return o
 	}
-	u, versions := o.Tenant.Status.Upgrade, deployedVersions(versionsOf(o, Config{}))
-	if upgradeReached(u, Etcd) {
+	u, versions := o.Tenant.Status.Upgrade, upgrade.DeployedVersions(versionsOf(o, Config{}))
+	if upgrade.Reached(u, Etcd) {
 		versions.Etcd = u.To.Etcd
 	}
-	if upgradeReached(u, APIServer) {
+	if upgrade.Reached(u, APIServer) {
 		versions.Kubernetes = u.To.Kubernetes
 	}
 	if u.InProgress() && u.Phase == v1alpha1.UpgradeAPIServers {
 		o.Upgrade.controllersVersion = cmp.Or(o.Deployments[ControllerManager].Version, u.From.Kubernetes)
 	}
 	o.Upgrade.latestTemplates = slices.DeleteFunc(slices.Clone(Components), func(component string) bool {
-		return !upgradeReached(u, component) || !u.PodTemplates
+		return !upgrade.Reached(u, component) || !u.PodTemplates
 	})
 	return atVersions(o, versions)
 }
@@ -135,8 +115,8 @@ func withoutNewerFlags(args []v1alpha1.Arg, component, version, wanted string) [
 	if len(args) == 0 {
 		return args
 	}
-	now, errNow := knownFlags(component, version)
-	later, errLater := knownFlags(component, wanted)
+	now, errNow := config.KnownFlags(component, version)
+	later, errLater := config.KnownFlags(component, wanted)
 	if errNow != nil || errLater != nil {
 		return args
 	}
@@ -153,17 +133,17 @@ func awaitsUpgradePhase(o Observed, c Config, component string) bool {
 	}
 	u := o.Tenant.Status.Upgrade
 	if !u.Pending() {
-		return changesComponent(o, component, nextVersions(versionsOf(o, c)))
+		return changesComponent(o, component, upgrade.NextVersions(versionsOf(o, c)))
 	}
 	moving := len(u.BlockedBy) == 0 && u.Phase != v1alpha1.UpgradeQueued && o.Now.Sub(u.PhaseStartedAt.Time) < upgradeHoldLimit
-	return moving && !upgradeReached(u, component) && changesComponent(o, component, u.To)
+	return moving && !upgrade.Reached(u, component) && changesComponent(o, component, u.To)
 }
 
 // upgradeMayAdvance is false while something else must be able to change the workloads.
 func upgradeMayAdvance(o Observed) bool {
 	t := o.Upgrade.requested
-	return !upgradeSpec(t).Paused && t.Awake() && !scaling(o) && Serving(t.Status.Conditions) &&
-		!isTrue(t.Status.Conditions, v1alpha1.StalledCondition)
+	return !upgrade.Spec(t).Paused && t.Awake() && !scaling(o) && Serving(t.Status.Conditions) &&
+		!tenant.IsTrue(t.Status.Conditions, v1alpha1.StalledCondition)
 }
 
 // changesComponent reports whether a deployed component has another version than the given one.
@@ -174,13 +154,6 @@ func changesComponent(o Observed, component string, to v1alpha1.UpgradeVersions)
 	deployed := o.Deployments[component].Version
 	return deployed != "" && deployed != to.Kubernetes && (component == APIServer || o.Tenant.Status.Upgrade.Pending() ||
 		o.Deployments[APIServer].Version != to.Kubernetes)
-}
-
-func upgradeSpec(t *v1alpha1.TenantCluster) v1alpha1.TenantUpgrade {
-	if t.Spec.Upgrade == nil {
-		return v1alpha1.TenantUpgrade{}
-	}
-	return *t.Spec.Upgrade
 }
 
 // UpgradeSteps are the actions of the upgrade feature.
@@ -197,13 +170,13 @@ type UpgradeSteps struct {
 	outdated []string
 }
 
-func planUpgrade(o Observed, c Config, r disruption.Running, p *Plan) fault {
+func planUpgrade(o Observed, c Config, r disruption.Running, p *Plan) tenant.Fault {
 	p.Upgrade = UpgradeSteps{decided: true, status: o.Tenant.Status.Upgrade, outdated: outdatedTemplates(o, c), check: dryRunResult(o, c, r)}
 	planCheckPods(o, c, p)
 	if !upgradable(o) || !o.Tenant.DeletionTimestamp.IsZero() {
-		return fault{}
+		return tenant.Fault{}
 	}
-	in := upgradeInput{
+	in := upgrade.Input{
 		Now: o.Now, Versions: versionsOf(o, c), Outdated: p.Upgrade.outdated, LatestTemplates: o.Upgrade.PolicyTemplates,
 		WaitsFor: o.Upgrade.WaitsFor, Backups: o.Upgrade.Backups, Waking: isWaking(o), Inspected: o.Upgrade.Inspected,
 		RolledOut:   map[string]bool{Etcd: !slices.ContainsFunc(members(o), func(m disruption.Member) bool { return m.Outdated || m.Ending })},
@@ -213,9 +186,9 @@ func planUpgrade(o Observed, c Config, r disruption.Running, p *Plan) fault {
 		in.RolledOut[component] = o.Deployments[component].rolled() && !templatePending(o, *p, component)
 	}
 	if dryRunRequest(o) == "" {
-		in.Checks = func() upgradeCheckResult { return runUpgradeChecks(o, c, r) }
+		in.Checks = func() upgrade.CheckResult { return runUpgradeChecks(o, c, r) }
 	}
-	result := advanceUpgrade(in)
+	result := upgrade.Advance(in)
 	p.Upgrade.status, p.Upgrade.RequestSnapshot, p.Upgrade.SnapshotRequest = result.Status, result.Backups, result.Request
 	return result.Stall
 }

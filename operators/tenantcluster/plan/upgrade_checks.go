@@ -12,6 +12,9 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/disruption"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/upgrade"
 )
 
 const (
@@ -28,60 +31,25 @@ var inspectedChecks = []v1alpha1.UpgradeCheck{
 	v1alpha1.CheckNodeSkew, v1alpha1.CheckRemovedAPIs, v1alpha1.CheckWebhooks, v1alpha1.CheckSurgePod,
 }
 
-// failedCheck is one reason not to upgrade.
-type failedCheck struct {
-	name    v1alpha1.UpgradeCheck
-	message string
-	// reason is that of the Stalled condition; empty if the failure ends by itself, or other conditions report it.
-	reason string
-	grace  time.Duration // from the start of the phase until Stalled
-}
-
-func stallingCheck(name v1alpha1.UpgradeCheck, message string) failedCheck {
-	return failedCheck{name: name, message: message, reason: v1alpha1.UpgradeBlockedReason}
-}
-
-type upgradeCheckResult struct {
-	failed  []failedCheck
-	skipped []v1alpha1.UpgradeBlocker
-	waiting string // what has no result yet
-}
-
-func skipsCheck(t *v1alpha1.TenantCluster, name v1alpha1.UpgradeCheck) bool {
-	return slices.Contains(upgradeSpec(t).SkipChecks, name)
-}
-
-// blockersOf merges the failures of each check.
-func blockersOf(failed []failedCheck) (all []v1alpha1.UpgradeBlocker) {
-	for _, f := range failed {
-		if i := slices.IndexFunc(all, func(b v1alpha1.UpgradeBlocker) bool { return b.Name == f.name }); i < 0 {
-			all = append(all, v1alpha1.UpgradeBlocker{Name: f.name, Message: f.message})
-		} else if !strings.Contains(all[i].Message, f.message) {
-			all[i].Message += "; " + f.message
-		}
-	}
-	return all
-}
-
 // runUpgradeChecks evaluates all checks for the target that checkTarget returns.
-func runUpgradeChecks(o Observed, c Config, r disruption.Running) (result upgradeCheckResult) {
+func runUpgradeChecks(o Observed, c Config, r disruption.Running) (result upgrade.CheckResult) {
 	target, _ := checkTarget(o)
 	all := checkOperations(r)
 	if o.Upgrade.requested.Awake() {
 		podFailures, waiting := checkPodResults(o, c)
-		result.waiting = waiting
+		result.Waiting = waiting
 		all = slices.Concat(all, checkControlPlane(o), checkEtcd(o), checkTargetTemplates(target, c), podFailures,
-			checkBackupExists(o.Tenant, o.Upgrade.Backups), inspectionFindings(o))
+			upgrade.CheckBackupExists(o.Tenant, o.Upgrade.Backups), inspectionFindings(o))
 	}
-	var skipped []failedCheck
+	var skipped []upgrade.FailedCheck
 	for _, f := range all {
-		if skipsCheck(o.Tenant, f.name) {
+		if upgrade.SkipsCheck(o.Tenant, f.Name) {
 			skipped = append(skipped, f)
 		} else {
-			result.failed = append(result.failed, f)
+			result.Failed = append(result.Failed, f)
 		}
 	}
-	result.skipped = blockersOf(skipped)
+	result.Skipped = upgrade.BlockersOf(skipped)
 	return result
 }
 
@@ -93,23 +61,23 @@ var operationChecks = map[disruption.Operation]v1alpha1.UpgradeCheck{
 }
 
 // checkOperations finds other operations that must end first.
-func checkOperations(r disruption.Running) (failed []failedCheck) {
+func checkOperations(r disruption.Running) (failed []upgrade.FailedCheck) {
 	for _, op := range r.Blockers(disruption.Upgrade) {
-		failed = append(failed, failedCheck{name: operationChecks[op], message: r[op] + " must end first"})
+		failed = append(failed, upgrade.FailedCheck{Name: operationChecks[op], Message: r[op] + " must end first"})
 	}
 	return failed
 }
 
-func checkControlPlane(o Observed) []failedCheck {
+func checkControlPlane(o Observed) []upgrade.FailedCheck {
 	for _, c := range []metav1.Condition{available(o), componentsHealthy(o)} {
 		if c.Status != metav1.ConditionTrue {
-			return []failedCheck{{name: v1alpha1.CheckControlPlaneHealth, message: c.Type + " is false: " + c.Message}}
+			return []upgrade.FailedCheck{{Name: v1alpha1.CheckControlPlaneHealth, Message: c.Type + " is false: " + c.Message}}
 		}
 	}
 	return nil
 }
 
-func checkEtcd(o Observed) (failed []failedCheck) {
+func checkEtcd(o Observed) (failed []upgrade.FailedCheck) {
 	var size int64
 	var alarm string
 	for _, m := range o.Function.Members {
@@ -123,14 +91,14 @@ func checkEtcd(o Observed) (failed []failedCheck) {
 		unhealthy = c.Message
 	}
 	if unhealthy != "" {
-		failed = append(failed, failedCheck{name: v1alpha1.CheckEtcdHealth, message: unhealthy})
+		failed = append(failed, upgrade.FailedCheck{Name: v1alpha1.CheckEtcdHealth, Message: unhealthy})
 	}
 	if alarm != "" {
-		failed = append(failed, stallingCheck(v1alpha1.CheckEtcdAlarms,
+		failed = append(failed, upgrade.StallingCheck(v1alpha1.CheckEtcdAlarms,
 			"etcd has an active alarm: "+alarm+"; see the status of the tenant's EtcdCluster"))
 	}
 	if quota > 0 && size > quota/100*upgradeQuotaPercent {
-		failed = append(failed, stallingCheck(v1alpha1.CheckEtcdQuota, fmt.Sprintf(
+		failed = append(failed, upgrade.StallingCheck(v1alpha1.CheckEtcdQuota, fmt.Sprintf(
 			"etcd's database uses more than %d%% of its quota of %d MiB; delete objects, or raise --quota-backend-bytes",
 			upgradeQuotaPercent, quota>>20)))
 	}
@@ -148,7 +116,7 @@ func unhealthyEtcd(o Observed) string {
 		}
 	}
 	for _, pod := range o.Upgrade.Pods {
-		if isEtcdPod(pod) && pod.Component != Etcd && !pod.Ready {
+		if upgrade.IsEtcdPod(pod) && pod.Component != Etcd && !pod.Ready {
 			unhealthy = append(unhealthy, "a member of "+pod.Component)
 		}
 	}
@@ -160,8 +128,8 @@ func unhealthyEtcd(o Observed) string {
 }
 
 func configuredEtcdQuota(args []string) int64 {
-	quota, _ := strconv.ParseInt(parseArgs(args).last(quotaFlag), 10, 64)
-	return cmp.Or(max(quota, 0), quotaS)
+	quota, _ := strconv.ParseInt(config.ParseArgs(args).Last(config.QuotaFlag), 10, 64)
+	return cmp.Or(max(quota, 0), config.DefaultQuota)
 }
 
 // targetSpace returns the largest database and an alarm of a migration's target. An imported one has no known quota.
@@ -180,30 +148,30 @@ func targetSpace(target *v1alpha1.EtcdCluster) (size int64, alarm string, quota 
 }
 
 // checkTargetTemplates renders each component at the target version. The reasons are those of any other invalid template.
-func checkTargetTemplates(target Observed, c Config) (failed []failedCheck) {
+func checkTargetTemplates(target Observed, c Config) (failed []upgrade.FailedCheck) {
 	for _, component := range Components {
 		if _, err := imageOf(target.Tenant, c.Images, programOf(target, component)); err != nil {
-			failed = append(failed, failedCheck{name: v1alpha1.CheckImages, message: err.Error(), reason: "ImageUnknown"})
+			failed = append(failed, upgrade.FailedCheck{Name: v1alpha1.CheckImages, Message: err.Error(), Reason: "ImageUnknown"})
 		}
-		if _, wrong := heldByFeature(target, c, component); wrong.reason != "" {
-			failed = append(failed, failedCheck{name: v1alpha1.CheckFlags, message: wrong.message, reason: wrong.reason})
+		if _, wrong := heldByFeature(target, c, component); wrong.Reason != "" {
+			failed = append(failed, upgrade.FailedCheck{Name: v1alpha1.CheckFlags, Message: wrong.Message, Reason: wrong.Reason})
 		} else if wrong := checkArgs(target, component); wrong != "" {
-			failed = append(failed, failedCheck{name: v1alpha1.CheckFlags, message: wrong, reason: "InvalidExtraArgs"})
+			failed = append(failed, upgrade.FailedCheck{Name: v1alpha1.CheckFlags, Message: wrong, Reason: "InvalidExtraArgs"})
 		}
 	}
 	return failed
 }
 
 // inspectionFindings are those of this reconcile's inspection, or else the stored ones.
-func inspectionFindings(o Observed) (failed []failedCheck) {
+func inspectionFindings(o Observed) (failed []upgrade.FailedCheck) {
 	findings := o.Upgrade.Findings
 	if u := o.Tenant.Status.Upgrade; !o.Upgrade.Inspected && dryRunRequest(o) == "" && u.Pending() {
 		findings = slices.Concat(u.BlockedBy, u.Skipped)
 	}
 	for _, b := range findings {
 		if slices.Contains(inspectedChecks, b.Name) {
-			f := stallingCheck(b.Name, b.Message)
-			f.grace = inspectionGrace
+			f := upgrade.StallingCheck(b.Name, b.Message)
+			f.Grace = inspectionGrace
 			failed = append(failed, f)
 		}
 	}
@@ -222,15 +190,15 @@ func dryRunRequest(o Observed) string {
 // dryRunVersion returns the version to check, or why it cannot be checked.
 func dryRunVersion(o Observed) (version, invalid string) {
 	version, _, _ = strings.Cut(dryRunRequest(o), " ")
-	minor, patch := minorAndPatch(version)
-	running := runningVersions(versionsOf(o, Config{})).Kubernetes
-	switch steps := minor - minorNumber(running); {
+	minor, patch := upgrade.MinorAndPatch(version)
+	running := upgrade.RunningVersions(versionsOf(o, Config{})).Kubernetes
+	switch steps := minor - upgrade.MinorNumber(running); {
 	case version != fmt.Sprintf("v1.%d.%d", minor, patch):
 		return "", fmt.Sprintf("%.40q is not a version such as v1.36.3", version)
 	case !upgradable(o):
 		return "", "the tenant has not been initialized yet"
 	case o.Tenant.Status.Upgrade.InProgress():
-		return "", describeUpgrade(o.Tenant.Status.Upgrade) + " is in progress"
+		return "", upgrade.Describe(o.Tenant.Status.Upgrade) + " is in progress"
 	case steps < 0 || steps > 1:
 		return "", fmt.Sprintf("the tenant runs %s; check the same or the next minor version", running)
 	}
@@ -243,15 +211,15 @@ func dryRunResult(o Observed, c Config, r disruption.Running) *v1alpha1.UpgradeC
 	if request == "" {
 		return o.Tenant.Status.UpgradeCheck
 	}
-	s := &v1alpha1.UpgradeCheckStatus{Request: request, CheckedAt: timeOf(o.Now)}
+	s := &v1alpha1.UpgradeCheckStatus{Request: request, CheckedAt: tenant.TimeOf(o.Now)}
 	if _, s.Error = dryRunVersion(o); s.Error != "" {
 		return s
 	}
 	result := runUpgradeChecks(o, c, r)
-	if result.waiting != "" {
+	if result.Waiting != "" {
 		return o.Tenant.Status.UpgradeCheck
 	}
-	s.BlockedBy, s.Skipped = blockersOf(result.failed), result.skipped
+	s.BlockedBy, s.Skipped = upgrade.BlockersOf(result.Failed), result.Skipped
 	return s
 }
 
@@ -280,6 +248,6 @@ func checkTarget(o Observed) (Observed, bool) {
 // awaitsChecks reports whether the stored upgrade is about to be queued, or has just been admitted.
 func awaitsChecks(o Observed) bool {
 	u := o.Tenant.Status.Upgrade
-	return u.Pending() && !upgradeSpec(o.Tenant).Paused &&
+	return u.Pending() && !upgrade.Spec(o.Tenant).Paused &&
 		(u.Phase == v1alpha1.UpgradePreflight || u.Phase == v1alpha1.UpgradeQueued && len(o.Upgrade.WaitsFor) == 0)
 }

@@ -10,6 +10,9 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/podstate"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/upgrade"
 )
 
 // UpgradeCheckLabel marks a pod that runs a new image with its flags and --version, which parses them and exits. The
@@ -45,7 +48,7 @@ func UpgradeNeeds(o Observed, c Config) (needs UpgradeRequirements) {
 		return needs
 	}
 	needs = UpgradeRequirements{
-		Backups: true, CheckPods: missingCheckPods(o, c), From: runningVersions(versionsOf(o, Config{})).Kubernetes, To: target.Tenant.Spec.Version,
+		Backups: true, CheckPods: missingCheckPods(o, c), From: upgrade.RunningVersions(versionsOf(o, Config{})).Kubernetes, To: target.Tenant.Spec.Version,
 	}
 	if _, waiting := checkPodResults(o, c); waiting == "" && inspectionDue(o) {
 		needs.Inspect, needs.SurgePod = true, surgePod(target, c)
@@ -67,7 +70,7 @@ func surgePod(target Observed, c Config) *corev1.Pod {
 	if err != nil || t.Annotations[HashAnnotation] == deployedHash(target, APIServer) {
 		return nil
 	}
-	pod := &corev1.Pod{TypeMeta: typeMeta("v1", "Pod"), ObjectMeta: t.ObjectMeta, Spec: t.Spec}
+	pod := &corev1.Pod{TypeMeta: tenant.TypeMeta("v1", "Pod"), ObjectMeta: t.ObjectMeta, Spec: t.Spec}
 	pod.Namespace, pod.Name = Namespace(target.Tenant), APIServer+"-surge"
 	return pod
 }
@@ -126,18 +129,18 @@ func planCheckPods(o Observed, c Config, p *Plan) {
 		obsolete := !slices.ContainsFunc(wanted, func(w *corev1.Pod) bool { return w.Name == pod.Name })
 		retry := pod.Finished && !pod.Completed && o.Now.Sub(pod.Since) >= preflightRetry
 		if !pod.Terminating && (obsolete || retry) {
-			p.Unwanted = append(p.Unwanted, &corev1.Pod{TypeMeta: typeMeta("v1", "Pod"), ObjectMeta: meta(o.Tenant, pod.Name, "")})
+			p.Unwanted = append(p.Unwanted, &corev1.Pod{TypeMeta: tenant.TypeMeta("v1", "Pod"), ObjectMeta: tenant.Meta(o.Tenant, pod.Name, "")})
 		}
 	}
 }
 
 // checkPodResults returns the failures of the check pods, and describes those that have no result yet.
-func checkPodResults(o Observed, c Config) (failed []failedCheck, waiting string) {
+func checkPodResults(o Observed, c Config) (failed []upgrade.FailedCheck, waiting string) {
 	var pending []string
 	for _, wanted := range wantedCheckPods(o, c) {
 		pod, exists := observedCheckPod(o, wanted.Name)
 		failure, done := checkPodResult(o, pod, wanted.Spec.Containers[0].Image)
-		if (!exists || !done) && !skipsCheck(o.Tenant, v1alpha1.CheckImages) {
+		if (!exists || !done) && !upgrade.SkipsCheck(o.Tenant, v1alpha1.CheckImages) {
 			pending = append(pending, wanted.Name)
 		}
 		if exists {
@@ -150,20 +153,20 @@ func checkPodResults(o Observed, c Config) (failed []failedCheck, waiting string
 	return failed, waiting
 }
 
-func checkPodResult(o Observed, pod Pod, image string) (failed []failedCheck, done bool) {
-	p, failing := podProblem(pod, pod.Component)
+func checkPodResult(o Observed, pod Pod, image string) (failed []upgrade.FailedCheck, done bool) {
+	p, failing := podstate.ProblemOf(pod, pod.Component)
 	switch {
-	case pod.Completed, pod.LastExit.Code == exitKilled && !pod.Finished: // The image is there; the limit was too low.
+	case pod.Completed, pod.LastExit.Code == podstate.ExitKilled && !pod.Finished: // The image is there; the limit was too low.
 		return nil, true
 	case pod.LastExit.Code != 0 && !pod.Finished:
-		return []failedCheck{{
-			name: v1alpha1.CheckFlags, reason: v1alpha1.PreflightFailedReason,
-			message: fmt.Sprintf("%s does not start with its flags: %s; correct spec.%s", image, pod.LastExit, field[pod.Component]),
+		return []upgrade.FailedCheck{{
+			Name: v1alpha1.CheckFlags, Reason: v1alpha1.PreflightFailedReason,
+			Message: fmt.Sprintf("%s does not start with its flags: %s; correct spec.%s", image, pod.LastExit, tenant.SpecField[pod.Component]),
 		}}, true
-	case failing && p.needsUser(o.Now):
-		return []failedCheck{{name: v1alpha1.CheckImages, reason: p.reason, message: p.cause + "; " + p.remedy}}, true
-	case o.Now.Sub(pod.Since) >= capacityGrace:
-		return []failedCheck{stallingCheck(v1alpha1.CheckImages,
+	case failing && p.NeedsUser(o.Now):
+		return []upgrade.FailedCheck{{Name: v1alpha1.CheckImages, Reason: p.Reason, Message: p.Cause + "; " + p.Remedy}}, true
+	case o.Now.Sub(pod.Since) >= podstate.CapacityGrace:
+		return []upgrade.FailedCheck{upgrade.StallingCheck(v1alpha1.CheckImages,
 			fmt.Sprintf("pod %s has not run %s: %s; check the pod's events", pod.Name, image, pod.Why))}, true
 	}
 	return nil, false
@@ -173,6 +176,6 @@ func checkPodResult(o Observed, pod Pod, image string) (failed []failedCheck, do
 func SurgePodFinding(refusal string) v1alpha1.UpgradeBlocker {
 	return v1alpha1.UpgradeBlocker{
 		Name:    v1alpha1.CheckSurgePod,
-		Message: "admission rejects an additional API server: " + refusal + "; " + admissionRemedy(refusal),
+		Message: "admission rejects an additional API server: " + refusal + "; " + podstate.AdmissionRemedy(refusal),
 	}
 }

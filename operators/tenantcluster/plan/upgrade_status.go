@@ -8,6 +8,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/upgrade"
 )
 
 // upgradeStepDelay is the wait after a phase has been stored. A change of the status starts no reconcile.
@@ -22,17 +24,17 @@ func upgradeStatus(o Observed, p Plan, s *v1alpha1.TenantClusterStatus, desired 
 	}
 	reportAPIServerVersions(o, p, s)
 	u := s.Upgrade
-	if !u.Pending() || !isTrue(desired, v1alpha1.ReadyCondition) {
+	if !u.Pending() || !tenant.IsTrue(desired, v1alpha1.ReadyCondition) {
 		return desired
 	}
 	reason := v1alpha1.UpgradingReason
 	switch {
-	case upgradeSpec(o.Tenant).Paused:
+	case upgrade.Spec(o.Tenant).Paused:
 		reason = v1alpha1.UpgradePausedReason
 	case u.Phase == v1alpha1.UpgradeQueued, len(u.BlockedBy) > 0:
 		reason = v1alpha1.UpgradeWaitingReason
 	}
-	return reconciling(desired, reason, describeUpgrade(u)+": "+u.Message)
+	return reconciling(desired, reason, upgrade.Describe(u)+": "+u.Message)
 }
 
 // reportAPIServerVersions fills in the counters of the Cluster API contract.
@@ -51,7 +53,7 @@ func reportAPIServerVersions(o Observed, p Plan, s *v1alpha1.TenantClusterStatus
 			replicas[pod.Version]++
 		}
 	}
-	for _, version := range slices.SortedFunc(maps.Keys(replicas), compareReleases) {
+	for _, version := range slices.SortedFunc(maps.Keys(replicas), upgrade.CompareReleases) {
 		s.Versions = append(s.Versions, v1alpha1.VersionReplicas{Version: version, Replicas: replicas[version]})
 	}
 }
@@ -64,7 +66,7 @@ func upgradeRecheck(o Observed, p Plan) time.Duration {
 		return upgradeStepDelay
 	case dryRunRequest(o) != "":
 		return repairPeriod
-	case !u.Pending(), u.Phase == v1alpha1.UpgradeQueued, len(u.BlockedBy) > 0, upgradeSpec(o.Tenant).Paused,
+	case !u.Pending(), u.Phase == v1alpha1.UpgradeQueued, len(u.BlockedBy) > 0, upgrade.Spec(o.Tenant).Paused,
 		!o.Tenant.Awake():
 		return 0
 	}

@@ -10,6 +10,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/upgrade"
 )
 
 func TestUpgradeFollowsKubernetesOrder(t *testing.T) {
@@ -70,7 +73,7 @@ func TestUpgradeSkipsNoMinorVersion(t *testing.T) {
 	} {
 		o := Observed{Tenant: testTenant()}
 		o.Upgrade.requested, o.Tenant.Status.Version, o.Tenant.Status.Upgrade = o.Tenant, "v1.34.2", test.stored
-		if got := nextVersions(versionsOf(o, Config{Images: Images{Exact: test.exact}})).Kubernetes; got != test.want {
+		if got := upgrade.NextVersions(versionsOf(o, Config{Images: Images{Exact: test.exact}})).Kubernetes; got != test.want {
 			t.Errorf("%s: next version = %s, want %s", name, got, test.want)
 		}
 	}
@@ -109,7 +112,7 @@ func TestUpgradeChecksBlockUntilSkipped(t *testing.T) {
 			}
 			if test.stalled != "" {
 				w.wantCondition(v1alpha1.StalledCondition, test.stalled, string(name))
-			} else if isTrue(w.status().Conditions, v1alpha1.StalledCondition) {
+			} else if tenant.IsTrue(w.status().Conditions, v1alpha1.StalledCondition) {
 				t.Errorf("the tenant is Stalled: %v", w.status().Conditions)
 			}
 			w.spec().Upgrade.SkipChecks = []v1alpha1.UpgradeCheck{name}
@@ -127,7 +130,7 @@ func TestUpgradeWaitsForOtherOperations(t *testing.T) {
 	o.Tenant.Status.Rotations = []v1alpha1.RotationStatus{
 		{Name: "ca", Phase: v1alpha1.RotationSwitching}, {Name: "encryption-key", Phase: v1alpha1.RotationCompleted},
 	}
-	got := blockersOf(checkOperations(running(o)))
+	got := upgrade.BlockersOf(checkOperations(running(o)))
 	if len(got) != 3 || got[2].Message != "the rotation of ca must end first" {
 		t.Errorf("blockers = %v", got)
 	}
@@ -145,7 +148,7 @@ func TestBlockedUpgradeKeepsOtherChangesWorking(t *testing.T) {
 	w.spec().Replicas = new(int32(3))
 	w.spec().APIServer.ExtraArgs = append(w.spec().APIServer.ExtraArgs, v1alpha1.Arg{Name: "v", Value: "2"})
 	w.wantRollouts(APIServer + " old")
-	if w.plannedAPIServers() != 3 || isTrue(w.status().Conditions, v1alpha1.RollingOutCondition) || *w.status().UpToDateReplicas != 0 {
+	if w.plannedAPIServers() != 3 || tenant.IsTrue(w.status().Conditions, v1alpha1.RollingOutCondition) || *w.status().UpToDateReplicas != 0 {
 		t.Errorf("%d API servers, status %+v", w.plannedAPIServers(), w.status())
 	}
 	w.findings = nil
@@ -154,8 +157,8 @@ func TestBlockedUpgradeKeepsOtherChangesWorking(t *testing.T) {
 }
 
 func flagAddedIn136(t *testing.T) string {
-	old, _ := knownFlags(APIServer, "v1.35.0")
-	all, _ := knownFlags(APIServer, "v1.36.0")
+	old, _ := config.KnownFlags(APIServer, "v1.35.0")
+	all, _ := config.KnownFlags(APIServer, "v1.36.0")
 	i := slices.IndexFunc(all, func(name string) bool { return !slices.Contains(old, name) })
 	if i < 0 {
 		t.Fatal("kube-apiserver 1.36 has no new flag")
@@ -174,7 +177,7 @@ func TestUpgradeBlockedByTemplateIsWithdrawn(t *testing.T) {
 	w.wantCondition(v1alpha1.StalledCondition, "ImageUnknown", "no image is configured for kube-scheduler v1.36.3")
 	w.spec().Version = "v1.35.4"
 	w.wantRollouts()
-	if w.status().Upgrade.Phase != v1alpha1.UpgradeCanceled || !isTrue(w.status().Conditions, v1alpha1.ReadyCondition) {
+	if w.status().Upgrade.Phase != v1alpha1.UpgradeCanceled || !tenant.IsTrue(w.status().Conditions, v1alpha1.ReadyCondition) {
 		t.Errorf("status = %+v", w.status())
 	}
 }
@@ -206,7 +209,7 @@ func TestUpgradeTakesABackupFirst(t *testing.T) {
 	if got := w.plan.Upgrade.RequestSnapshot; !slices.Equal(got, []string{"nightly"}) {
 		t.Fatalf("snapshots are requested from %v", got)
 	}
-	w.o.Now = w.o.Now.Add(upgradeBackupGrace)
+	w.o.Now = w.o.Now.Add(upgrade.UpgradeBackupGrace)
 	w.wantRollouts()
 	w.wantCondition(v1alpha1.StalledCondition, v1alpha1.UpgradeBlockedReason, "EtcdBackup nightly has not stored the snapshot")
 	w.o.Upgrade.Backups[0].Status.LastHandledReconcileAt = w.plan.Upgrade.SnapshotRequest
@@ -251,7 +254,7 @@ func TestAddonsAreUpgradedLast(t *testing.T) {
 	if got := w.o.Tenant.AddonVersion(); got != "v1.35.4" {
 		t.Errorf("add-ons get %s before the controllers", got)
 	}
-	w.status().Upgrade.Phase, w.status().Upgrade.PhaseStartedAt = v1alpha1.UpgradeAddons, timeOf(w.o.Now)
+	w.status().Upgrade.Phase, w.status().Upgrade.PhaseStartedAt = v1alpha1.UpgradeAddons, tenant.TimeOf(w.o.Now)
 	for _, test := range []struct {
 		version string
 		state   v1alpha1.AddonState
@@ -265,11 +268,11 @@ func TestAddonsAreUpgradedLast(t *testing.T) {
 		w.o.Tenant.Status.Workers = &v1alpha1.WorkersStatus{
 			Version: test.version, Addons: []v1alpha1.AddonStatus{{Name: KubeProxy, State: test.state}},
 		}
-		got := advanceUpgrade(upgradeInput{Now: w.o.Now.Add(test.after), Versions: versionsOf(w.o, w.c)})
+		got := upgrade.Advance(upgrade.Input{Now: w.o.Now.Add(test.after), Versions: versionsOf(w.o, w.c)})
 		if waits := got.Status.Phase == v1alpha1.UpgradeAddons; waits != test.waits {
 			t.Errorf("%+v: %+v", test, got.Status)
 		}
-		if stalled := got.Stall.reason == v1alpha1.UpgradeBlockedReason; stalled != (test.state == v1alpha1.AddonFailed) {
+		if stalled := got.Stall.Reason == v1alpha1.UpgradeBlockedReason; stalled != (test.state == v1alpha1.AddonFailed) {
 			t.Errorf("%+v: stall = %v", test, got.Stall)
 		}
 	}
@@ -323,7 +326,7 @@ func TestForcedUpgradeToAnUnsupportedVersionIsWithdrawn(t *testing.T) {
 	w.wantCondition(v1alpha1.StalledCondition, v1alpha1.UnsupportedVersionReason, "set the previous version")
 	w.spec().Version = "v1.36.3"
 	w.wantRollouts()
-	if s := w.status(); s.Upgrade.Phase != v1alpha1.UpgradeCanceled || !isTrue(s.Conditions, v1alpha1.ReadyCondition) {
+	if s := w.status(); s.Upgrade.Phase != v1alpha1.UpgradeCanceled || !tenant.IsTrue(s.Conditions, v1alpha1.ReadyCondition) {
 		t.Errorf("upgrade %+v, conditions %+v", s.Upgrade, s.Conditions)
 	}
 }

@@ -14,6 +14,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/upgrade"
 )
 
 // upgradeWorld executes plans as the controller, the workload controllers and the kubelet would. Like the controller,
@@ -56,7 +58,7 @@ func upgradeWorldOf(t *testing.T, w *world, templates map[string]corev1.PodTempl
 		u.running[component] = pods
 	}
 	u.runUntilQuiet()
-	if !isTrue(u.status().Conditions, v1alpha1.ReadyCondition) || u.status().Upgrade != nil || len(u.rollouts) > 0 {
+	if !tenant.IsTrue(u.status().Conditions, v1alpha1.ReadyCondition) || u.status().Upgrade != nil || len(u.rollouts) > 0 {
 		t.Fatalf("the tenant does not start at rest: %+v, rollouts %v", u.status(), u.rollouts)
 	}
 	return u
@@ -147,7 +149,7 @@ func (w *upgradeWorld) runCheckPods() {
 func (w *upgradeWorld) checkSkew() {
 	minors := func(components ...string) (all []int) {
 		for _, c := range components {
-			all = append(all, minorNumber(templateVersion(w.deployed[c])), minorNumber(templateVersion(w.running[c])))
+			all = append(all, upgrade.MinorNumber(templateVersion(w.deployed[c])), upgrade.MinorNumber(templateVersion(w.running[c])))
 		}
 		return all
 	}
@@ -199,7 +201,7 @@ func (w *upgradeWorld) wantRollouts(want ...string) {
 
 func (w *upgradeWorld) wantCondition(conditionType, reason, text string) {
 	w.t.Helper()
-	c := findCondition(w.status().Conditions, conditionType)
+	c := tenant.FindCondition(w.status().Conditions, conditionType)
 	if c == nil || c.Status != metav1.ConditionTrue || c.Reason != reason || !strings.Contains(c.Message, text) {
 		w.t.Fatalf("%s = %+v, want reason %s and %q; status.upgrade: %+v", conditionType, c, reason, text, w.status().Upgrade)
 	}
@@ -209,7 +211,7 @@ func (w *upgradeWorld) wantCompleted(version string) {
 	w.t.Helper()
 	s := w.status()
 	if s.Upgrade.Phase != v1alpha1.UpgradeCompleted || s.Version != version || len(w.o.Upgrade.CheckPods) > 0 ||
-		findCondition(s.Conditions, v1alpha1.ReconcilingCondition) != nil || !isTrue(s.Conditions, v1alpha1.ReadyCondition) {
+		tenant.FindCondition(s.Conditions, v1alpha1.ReconcilingCondition) != nil || !tenant.IsTrue(s.Conditions, v1alpha1.ReadyCondition) {
 		w.t.Fatalf("not at rest on %s: %+v, %+v", version, s.Upgrade, s.Conditions)
 	}
 }

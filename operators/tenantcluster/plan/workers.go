@@ -9,28 +9,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/expose"
 )
 
 // ManagedEndpointAnnotation marks an API server pod that leaves the endpoints of the "kubernetes" Service to Metapilot.
 const ManagedEndpointAnnotation = "metapilot.io/managed-endpoint"
-
-// WorkersState is what the workers feature has observed.
-type WorkersState struct {
-	API, Tunnel ServiceState
-	// TunnelInUse is true while an API server pod, or their template, has the konnectivity sidecar.
-	TunnelInUse bool
-	// Routes are the routes that exist, by name.
-	Routes map[string]RouteState
-	// RoutesUnavailable is why the meta cluster cannot have routes of the tenant's type.
-	RoutesUnavailable string
-	// RoutesMayRecover is true if that is a failed request, which needs no user.
-	RoutesMayRecover bool
-}
-
-// WorkersSteps are the actions of the workers feature.
-type WorkersSteps struct {
-	Routes, UnwantedRoutes []Route
-}
 
 func workersPod(o Observed, c Config, r revision, t *corev1.PodTemplateSpec) error {
 	if r >= revisionWorkers {
@@ -38,7 +21,7 @@ func workersPod(o Observed, c Config, r revision, t *corev1.PodTemplateSpec) err
 		if !canAdvertiseService(o) && addDefaultArg(&t.Spec.Containers[0], "endpoint-reconciler-type", "none") {
 			t.Annotations[ManagedEndpointAnnotation] = "true"
 		}
-		if e := endpoint(exposureOf(o)); e != nil && IsExposed(o.Tenant) { // The default is at the advertised cluster IP.
+		if e := expose.Endpoint(exposureOf(o)); e != nil && IsExposed(o.Tenant) { // The default is at the advertised cluster IP.
 			addDefaultArg(&t.Spec.Containers[0], "service-account-jwks-uri", endpointURL(e)+"/openid/v1/jwks")
 		}
 	}
@@ -86,7 +69,7 @@ func HasIPv6Services(t *v1alpha1.TenantCluster) bool {
 // update, and the konnectivity server reads its certificate only once.
 func workersHold(o Observed, component string) bool {
 	_, deployed := o.Deployments[APIServer]
-	lacksEndpoint := !deployed && o.Tenant.Spec.Expose.Type == v1alpha1.ExposeLoadBalancer && endpoint(exposureOf(o)) == nil
+	lacksEndpoint := !deployed && o.Tenant.Spec.Expose.Type == v1alpha1.ExposeLoadBalancer && expose.Endpoint(exposureOf(o)) == nil
 	return component == APIServer &&
 		(lacksEndpoint || HasTunnel(o.Tenant) && o.Credentials[TunnelServer].Request != tunnelCertificate(o).Key())
 }

@@ -10,6 +10,10 @@ import (
 	"github.com/cockroachdb/datadriven"
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
+
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/expose"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // TestWorkersScenarios adds commands that print only what concerns workers and exposure.
@@ -30,7 +34,7 @@ func describeExposure(t *testing.T, w *world) (out string) {
 	p := Decide(w.o, w.c)
 	for _, object := range p.Objects {
 		if s, is := object.(*corev1.Service); is && s.Name != Etcd {
-			own := slices.DeleteFunc(sortedKeys(s.Annotations), func(key string) bool { return KeepAnnotations()[key] != "" })
+			own := slices.DeleteFunc(tenant.SortedKeys(s.Annotations), func(key string) bool { return KeepAnnotations()[key] != "" })
 			out += fmt.Sprintf("Service %s %s annotations=%v sourceRanges=%v class=%t\n",
 				s.Name, s.Spec.Type, own, s.Spec.LoadBalancerSourceRanges, s.Spec.LoadBalancerClass != nil)
 		}
@@ -43,7 +47,7 @@ func describeExposure(t *testing.T, w *world) (out string) {
 		out += string(raw)
 	}
 	for _, r := range p.Issue {
-		if r.Name == apiServerServing || r.Name == TunnelServer {
+		if r.Name == credential.ApiServerServing || r.Name == TunnelServer {
 			out += fmt.Sprintln("issue", r.Name, slices.DeleteFunc(r.Hosts, func(h string) bool { return strings.HasPrefix(h, "kube") }))
 		}
 	}
@@ -59,7 +63,7 @@ func describeAPIServer(_ *testing.T, w *world) string {
 		return !strings.Contains(arg, "privileged") && !strings.Contains(arg, "reconciler") && !strings.Contains(arg, "egress")
 	})
 	return fmt.Sprintf("%s\nmanagedEndpoint=%q sidecar=%t certificate=%q", strings.Join(args, "\n"),
-		pods.Annotations[ManagedEndpointAnnotation], HasTunnelSidecar(&pods.Spec), pods.Annotations[tunnelCertificateAnnotation])
+		pods.Annotations[ManagedEndpointAnnotation], HasTunnelSidecar(&pods.Spec), pods.Annotations[expose.TunnelCertificateAnnotation])
 }
 
 func TestOnlyTheTunnelRestartsAPIServers(t *testing.T) {

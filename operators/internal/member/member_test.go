@@ -1,0 +1,63 @@
+package member
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
+	"github.com/metapilot/metapilot/internal/testing/etcdtest"
+	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
+)
+
+func TestParseAlarms(t *testing.T) {
+	got := parseAlarms([]string{"etcdserver: no leader", "memberID:18446744073709551615 alarm:NOSPACE ", "alarm:CORRUPT "})
+	want := []plan.Alarm{{Type: plan.CorruptAlarm}, {MemberID: 1<<64 - 1, Type: plan.NoSpaceAlarm}}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestMetrics(t *testing.T) {
+	t.Parallel()
+	etcd := etcdtest.Start(t, etcdtest.Options{TLS: true, Flags: []string{"--quota-backend-bytes=123456789"}})
+	a := Access{Credentials: etcdaccess.Credentials{CA: etcd.CA.Cert, Cert: etcd.ClientPair.Cert, Key: etcd.ClientPair.Key}}
+	const quota = "etcd_server_quota_backend_bytes"
+	etcdtest.Eventually(t, func(ctx context.Context) error {
+		if got := a.Metrics(ctx, etcd.Members[0].ClientURL, quota); len(got) != 1 || got[quota] != 123456789 {
+			return fmt.Errorf("got %v", got)
+		}
+		return nil
+	})
+}
+
+func TestLeaderHandsOverBeforeItsRestart(t *testing.T) {
+	t.Parallel()
+	etcd, a := etcdtest.Start(t, etcdtest.Options{Members: 3}), Access{}
+	var endpoints []string
+	for _, m := range etcd.Members {
+		endpoints = append(endpoints, m.ClientURL)
+	}
+	leader := func() int { return slices.IndexFunc(a.Probe(t.Context(), endpoints), State.Leads) }
+	before, deleted := leader(), false
+	restart := Restart{Pod: &corev1.Pod{}, Leader: endpoints[before], Delete: func() error {
+		if deleted = true; leader() == before {
+			t.Error("the leader was deleted")
+		}
+		return nil
+	}}
+	if err := a.Restart(t.Context(), nil, noClaims{}, restart); err != nil || !deleted {
+		t.Fatalf("deleted: %t, %v", deleted, err)
+	}
+}
+
+type noClaims struct{ client.Reader }
+
+func (noClaims) Get(_ context.Context, key client.ObjectKey, _ client.Object, _ ...client.GetOption) error {
+	return apierrors.NewNotFound(corev1.Resource("persistentvolumeclaims"), key.Name)
+}

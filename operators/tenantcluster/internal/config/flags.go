@@ -1,0 +1,66 @@
+package config
+
+import (
+	"fmt"
+)
+
+// DefaultQuota is the database quota of preset S, in bytes (research: 2 GiB up to 100 nodes; etcd's own default).
+const DefaultQuota = 2 << 30
+
+// Flags is a set of flags by name.
+type Flags map[string]string
+
+func (f Flags) values() Values {
+	all := Values{}
+	for name, value := range f {
+		all[name] = []string{value}
+	}
+	return all
+}
+
+// args lists the flags in a stable order.
+func (f Flags) Args() []string { return f.values().args() }
+
+func (f Flags) Add(more Flags) Flags {
+	for name, value := range more {
+		f[name] = value
+	}
+	return f
+}
+
+// APIServerDefaults are the flags of preset S, up to 100 nodes (docs/adr/0009): 400/200 in flight as Kubernetes' own default, 15 s for the
+// Service to stop sending clients to a pod that ends, the rest bounds what one client can hold.
+func APIServerDefaults() Flags {
+	return Flags{
+		"max-requests-inflight":                   "400",
+		"max-mutating-requests-inflight":          "200",
+		"goaway-chance":                           "0",
+		"event-ttl":                               "1h",
+		"min-request-timeout":                     "1800",
+		"request-timeout":                         "60s",
+		"delete-collection-workers":               "1",
+		"etcd-compaction-interval":                "5m",
+		"etcd-count-metric-poll-period":           "1m",
+		"storage-media-type":                      "application/vnd.kubernetes.protobuf",
+		"http2-max-streams-per-connection":        "1000",
+		"shutdown-delay-duration":                 fmt.Sprintf("%ds", ShutdownDelay),
+		"shutdown-send-retry-after":               "true",
+		"shutdown-watch-termination-grace-period": fmt.Sprintf("%ds", WatchDrain),
+		"profiling":                               "false",
+	}
+}
+
+// ShutdownDelay and watchDrain, in seconds, are the steps of an API server's graceful end (hosted-control-planes report, section 4.3).
+const (
+	ShutdownDelay = 15
+	WatchDrain    = 25
+)
+
+func ControllerDefaults() Flags {
+	return Flags{
+		"kube-api-qps": "50", "kube-api-burst": "100",
+		"concurrent-deployment-syncs": "5", "concurrent-replicaset-syncs": "5", "concurrent-service-endpoint-syncs": "5",
+		"concurrent-gc-syncs": "20", "concurrent-job-syncs": "5", "concurrent-namespace-syncs": "10",
+		"profiling": "false",
+	}
+}

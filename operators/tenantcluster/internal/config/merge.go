@@ -1,0 +1,191 @@
+package config
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
+)
+
+// Flags that are used in several places.
+const (
+	EnablePluginsFlag  = "enable-admission-plugins"
+	DisablePluginsFlag = "disable-admission-plugins"
+	AuthorizationFlag  = "authorization-mode"
+	FeatureGatesFlag   = "feature-gates"
+	IssuerFlag         = "service-account-issuer"
+	QuotaFlag          = "quota-backend-bytes"
+
+	NodeRestriction = "NodeRestriction"
+)
+
+// Values holds the values of flags by name, one for each time that the flag is given.
+type Values map[string][]string
+
+// last is the value that counts for a flag that is no list; empty if the flag is not given.
+func (f Values) Last(name string) string {
+	if len(f[name]) == 0 {
+		return ""
+	}
+	return f[name][len(f[name])-1]
+}
+
+// entries are the elements of a comma-separated list flag.
+func (f Values) Entries(name string) []string { return splitEntries(f[name]...) }
+
+func (f Values) args() (args []string) {
+	names := tenant.SortedKeys(f)
+	slices.SortFunc(names, func(a, b string) int { return strings.Compare(a+"=", b+"=") }) // as released
+	for _, name := range names {
+		for _, value := range f[name] {
+			args = append(args, "--"+name+"="+value)
+		}
+	}
+	return args
+}
+
+// ParseArgs reads the arguments of a container back.
+func ParseArgs(args []string) Values {
+	all := Values{}
+	for _, arg := range args {
+		name, value, _ := strings.Cut(strings.TrimPrefix(arg, "--"), "=")
+		all[name] = append(all[name], strings.ReplaceAll(value, "$$", "$"))
+	}
+	return all
+}
+
+// UserFlags are the flags that a tenant's spec asks for, by its fields or its extraArgs.
+func UserFlags(t *v1alpha1.TenantCluster, component string) Values {
+	all := Values{}
+	for _, arg := range slices.Concat(fieldArgs(t, component), extra(t, component)) {
+		all[arg.Name] = append(all[arg.Name], arg.Value)
+	}
+	return all
+}
+
+// ReplacedArgs is mergedArgs as earlier releases had it: a user's flag replaced Metapilot's, and the kubelet expanded
+// variables in it.
+func ReplacedArgs(in Component, own Flags) []string {
+	all := own.values()
+	maps.Copy(all, UserFlags(in.Tenant, in.Name))
+	return all.args()
+}
+
+// MergedArgs are Metapilot's flags together with the user's, which checkFlags has to accept.
+func MergedArgs(in Component, own Flags) []string {
+	all, user := own.values(), UserFlags(in.Tenant, in.Name)
+	for name := range user {
+		all[name] = literals(mergedValues(in, name, all[name], user))
+	}
+	if slices.Contains(user.Entries(DisablePluginsFlag), NodeRestriction) { // No plugin may be in both lists.
+		enabled := slices.DeleteFunc(all.Entries(EnablePluginsFlag), func(p string) bool { return p == NodeRestriction })
+		all[EnablePluginsFlag] = joinEntries(enabled)
+	}
+	if user.Last("authorization-config") != "" { // The two exclude each other. checkAuthorizers keeps Node and RBAC.
+		delete(all, AuthorizationFlag)
+	}
+	return all.args()
+}
+
+// mergedFlags are the lists that Metapilot sets and users can add to.
+var mergedFlags = []string{
+	EnablePluginsFlag, AuthorizationFlag, FeatureGatesFlag, IssuerFlag, "controllers", "api-audiences",
+	"service-account-key-file",
+}
+
+// mergedValues returns the values of a flag that the user gives. own are those that Metapilot would give it.
+func mergedValues(in Component, name string, own []string, user Values) []string {
+	ourEntries, theirs := splitEntries(own...), user.Entries(name)
+	switch name {
+	case EnablePluginsFlag:
+		return joinEntries(ourEntries, theirs)
+	case AuthorizationFlag: // The order matters, so the user's is kept.
+		return joinEntries(slices.DeleteFunc(ourEntries, func(e string) bool { return slices.Contains(theirs, e) }), theirs)
+	case "controllers":
+		return mergeControllers(ourEntries, theirs)
+	case FeatureGatesFlag:
+		return mergeGates(slices.Concat(ourEntries, theirs))
+	case "api-audiences": // Without the flag the issuers are the audiences, which existing tokens therefore have.
+		return joinEntries(theirs, ourEntries, Issuers(in))
+	case "authorization-always-allow-paths":
+		return joinEntries([]string{"/healthz", "/readyz", "/livez"}, ourEntries, theirs)
+	case IssuerFlag:
+		return Issuers(in)
+	case "service-account-key-file":
+		return slices.Concat(own, user[name])
+	}
+	return user[name]
+}
+
+// optionalControllers are those that "*" does not enable, with their aliases.
+var optionalControllers = []string{
+	"bootstrap-signer-controller", "bootstrapsigner", "token-cleaner-controller", "tokencleaner",
+	"selinux-warning-controller",
+}
+
+// mergeControllers puts the user's entries first, because the first match counts. A list that names default controllers
+// asks for no others, and gets no "*".
+func mergeControllers(own, user []string) []string {
+	selects := slices.ContainsFunc(user, func(name string) bool {
+		return !strings.HasPrefix(name, "-") && !slices.Contains(optionalControllers, name)
+	})
+	return joinEntries(user, slices.DeleteFunc(own, func(name string) bool {
+		return name == "*" && selects || slices.Contains(user, "-"+name)
+	}))
+}
+
+// mergeGates keeps the last value of each gate.
+func mergeGates(entries []string) []string {
+	gates := map[string]string{}
+	for _, entry := range entries {
+		name, value := splitGate(entry)
+		gates[name] = value
+	}
+	var all []string
+	for _, name := range tenant.SortedKeys(gates) {
+		all = append(all, name+"="+gates[name])
+	}
+	return joinEntries(all)
+}
+
+// splitGate drops the optional prefix, because Kubernetes refuses a list in which only some gates have it.
+func splitGate(entry string) (name, value string) {
+	name, value, _ = strings.Cut(strings.TrimPrefix(entry, "kube:"), "=")
+	return strings.TrimSpace(name), strings.TrimSpace(value)
+}
+
+func splitEntries(values ...string) (entries []string) {
+	for entry := range strings.SplitSeq(strings.Join(values, ","), ",") {
+		if entry = strings.TrimSpace(entry); entry != "" {
+			entries = append(entries, entry)
+		}
+	}
+	return entries
+}
+
+// joinEntries returns one value with the distinct entries of all lists, or no value if there are none.
+func joinEntries(lists ...[]string) []string {
+	if entries := firstOccurrences(slices.Concat(lists...)); len(entries) > 0 {
+		return []string{strings.Join(entries, ",")}
+	}
+	return nil
+}
+
+func firstOccurrences(all []string) (distinct []string) {
+	for _, entry := range all {
+		if !slices.Contains(distinct, entry) {
+			distinct = append(distinct, entry)
+		}
+	}
+	return distinct
+}
+
+// literals escapes values, so that the kubelet does not expand $(NAME) in them.
+func literals(values []string) (escaped []string) {
+	for _, value := range values {
+		escaped = append(escaped, strings.ReplaceAll(value, "$", "$$"))
+	}
+	return escaped
+}

@@ -1,0 +1,49 @@
+package credential
+
+import (
+	"slices"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
+)
+
+// UsesKeyring reports whether the TenantCluster itself shows that the tenant has a keyring, or needs one.
+func UsesKeyring(t *v1alpha1.TenantCluster) bool {
+	requested := t.Spec.Rotation != nil && len(t.Spec.Rotation.Requests) > 0
+	return requested || t.Spec.Encryption != nil || tenant.RecordedDigests(t)[v1alpha1.KeyringSecret] != ""
+}
+
+func expectsKeyring(in Input) bool {
+	_, exists := in.Credentials[v1alpha1.KeyringSecret]
+	return exists || UsesKeyring(in.Tenant) ||
+		slices.ContainsFunc(in.Copies, func(c CredentialCopy) bool { return c.Digests[v1alpha1.KeyringSecret] != "" })
+}
+
+// KeyringOf returns the tenant's keyring; nil if it has none that can be used.
+func KeyringOf(in Input) *keyring.Keyring {
+	if !Usable(in, v1alpha1.KeyringSecret) {
+		return nil
+	}
+	return in.Keyring
+}
+
+// LacksKeyring reports whether the tenant has had a keyring that cannot be used now. What is trusted is then unknown.
+func LacksKeyring(in Input) bool {
+	if !expectsKeyring(in) || Usable(in, v1alpha1.KeyringSecret) {
+		return false
+	}
+	_, exists := in.Credentials[v1alpha1.KeyringSecret]
+	source, possible := sourceOf(in, v1alpha1.KeyringSecret)
+	return exists || source != "" || !possible
+}
+
+func RotationOf(in Input, name string) keyring.Rotation {
+	return KeyringOf(in).Rotation(v1alpha1.Credential(name))
+}
+
+// WrongSigner reports whether the Secret of a CA or signing key has yet to be replaced by the other generation.
+func WrongSigner(in Input, name string) bool {
+	r := RotationOf(in, name)
+	return r.Overlaps() && in.Credentials[name].Digest != keyring.Digest(r.Signer().Public)
+}

@@ -1,0 +1,308 @@
+// Package credential decides which CAs, keys and certificates a tenant needs, and from where lost ones are restored.
+package credential
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
+)
+
+// Authorities and the signing key; each is a Secret of the tenant's namespace.
+const (
+	CA             = "ca" // signs the API servers' serving certificates and the certificates of all clients of the API
+	FrontProxyCA   = "front-proxy-ca"
+	EtcdClientCA   = "etcd-client-ca" // signs both ends of connections between API servers and etcd
+	EtcdPeerCA     = "etcd-peer-ca"
+	ServiceAccount = "service-account"
+)
+
+// Certificates, each a Secret.
+const (
+	ApiServerServing   = "kube-apiserver"
+	ApiServerKubelet   = "kube-apiserver-kubelet-client"
+	ApiServerEtcd      = "kube-apiserver-etcd-client"
+	FrontProxyClient   = "front-proxy-client"
+	EtcdServer         = "etcd-server"
+	EtcdPeer           = "etcd-peer"
+	ControllerIdentity = "kube-controller-manager"
+	SchedulerIdentity  = "kube-scheduler"
+	ScalerIdentity     = "cluster-scaler" // reads metrics of the tenant's API servers
+	Admin              = "admin"          // goes into the kubeconfig; not in a Secret of the tenant's namespace
+)
+
+// Groups and users that the operator binds to roles in the tenant.
+const (
+	AdminUser   = "metapilot:admin"
+	AdminGroup  = "metapilot:cluster-admins"
+	KubeletUser = "metapilot:kube-apiserver"
+)
+
+// monitoringGroup may read metrics and health in every cluster, and nothing else, by a role that API servers make
+// (k8s.io/kubernetes/plugin/pkg/auth/authorizer/rbac/bootstrappolicy).
+const monitoringGroup = "system:monitoring"
+
+// AuthorityValidity is what kubeadm and Cluster API give their authorities.
+const AuthorityValidity = 10 * 365 * 24 * time.Hour
+
+// OutdatedFault marks a certificate that still works, but has the issuer, chain or CA bundle of another phase.
+const OutdatedFault = "a rotation has entered another phase"
+
+// Kind of a credential.
+type Kind string
+
+// Kinds of credentials.
+const (
+	Authority  Kind = "Authority"
+	SigningKey Kind = "SigningKey"
+	Leaf       Kind = "Leaf"
+	Keyring    Kind = "Keyring"
+)
+
+// Request says what a credential is for. Field names as in internal/pki.
+type Request struct {
+	Name          string
+	Kind          Kind
+	Signer        string // the authority; of a leaf
+	CommonName    string
+	Organizations []string
+	Hosts         []string
+	Client        bool
+	Server        string // host and port in the kubeconfig around it
+	Validity      time.Duration
+	Why           string // why it has to be made
+	Renewal       bool   // what is there can still be used, or nothing of the tenant rests on it
+	Beside        bool   // the tenant works as well without it
+	From          string // the Source of the copy from which a CA or signing key is restored; empty to generate it
+}
+
+// Key is the same for requests that ask for the same, whatever the reason.
+func (r Request) Key() string {
+	return fmt.Sprintf("%s|%s|%s|%s|%s|%t|%s|%s", r.Kind, r.Signer, r.CommonName, strings.Join(r.Organizations, ","), strings.Join(r.Hosts, ","), r.Client, r.Server, r.Validity)
+}
+
+// Input is what decides a tenant's CAs, keys and certificates.
+type Input struct {
+	Now    time.Time
+	Tenant *v1alpha1.TenantCluster
+	// Initialized is true once clients may have written to the tenant.
+	Initialized bool
+	// Credentials are the existing ones, by name.
+	Credentials map[string]Credential
+	// Copies are where a missing CA or signing key can be restored from, in the order of preference.
+	Copies []CredentialCopy
+	// Keyring is nil if the Secret is missing or invalid.
+	Keyring *keyring.Keyring
+	// Signers is the data of the Secrets of the cluster CA and of the service account key.
+	Signers map[string]map[string][]byte
+	// OtherNamespaces are further namespaces that are labeled as the tenant's.
+	OtherNamespaces []string
+	// Endpoint and APIHosts are nil until the API servers have their address.
+	Endpoint *v1alpha1.Endpoint
+	APIHosts []string
+	// Further are the certificates of optional parts.
+	Further []Request
+}
+
+// Requests lists all that the tenant needs, authorities first. Certificates for the API servers need their address.
+func Requests(in Input) []Request {
+	t := in.Tenant
+	all := []Request{
+		authority(t, CA), authority(t, FrontProxyCA), authority(t, EtcdClientCA), authority(t, EtcdPeerCA),
+		{Name: ServiceAccount, Kind: SigningKey},
+		server(t, EtcdServer, EtcdClientCA, etcdHosts(t)),
+		server(t, EtcdPeer, EtcdPeerCA, etcdHosts(t)),
+		Client(t, ApiServerEtcd, EtcdClientCA, "kube-apiserver"),
+		Client(t, ApiServerKubelet, CA, KubeletUser),
+		Client(t, FrontProxyClient, FrontProxyCA, "front-proxy-client"),
+		Client(t, ControllerIdentity, CA, "system:kube-controller-manager"),
+		Client(t, SchedulerIdentity, CA, "system:kube-scheduler"),
+		beside(Client(t, ScalerIdentity, CA, "cluster-scaler", monitoringGroup)),
+		beside(Client(t, v1alpha1.ProbesSecret, CA, v1alpha1.ProbesUser)),
+	}
+	if expectsKeyring(in) {
+		all = slices.Insert(all, 0, beside(Request{Name: v1alpha1.KeyringSecret, Kind: Keyring}))
+	}
+	if e := in.Endpoint; e != nil {
+		admin := Client(t, Admin, CA, AdminUser, AdminGroup)
+		admin.Server = fmt.Sprintf("%s:%d", e.Host, e.Port)
+		all = append(all, admin)
+	}
+	if in.APIHosts != nil {
+		all = append(all, server(t, ApiServerServing, CA, in.APIHosts))
+	}
+	return append(all, in.Further...)
+}
+
+func authority(t *v1alpha1.TenantCluster, name string) Request {
+	return Request{Name: name, Kind: Authority, CommonName: t.Name + " " + name, Validity: AuthorityValidity}
+}
+
+// server certificates are client certificates too: etcd's gateway and peers use theirs in both roles.
+func server(t *v1alpha1.TenantCluster, name, signer string, hosts []string) Request {
+	r := Client(t, name, signer, name)
+	r.Hosts = hosts
+	return r
+}
+
+func Client(t *v1alpha1.TenantCluster, name, signer, user string, groups ...string) Request {
+	return Request{
+		Name: name, Kind: Leaf, Signer: signer, CommonName: user, Organizations: groups, Client: true,
+		Validity: t.Spec.Certificates.LeafValidity.Duration,
+	}
+}
+
+// beside marks what no program of the tenant uses: no pod mounts it, and the tenant is ready without it.
+func beside(r Request) Request {
+	r.Beside = true
+	return r
+}
+
+// etcdHosts covers the largest cluster, so that a new member never waits for a certificate.
+func etcdHosts(t *v1alpha1.TenantCluster) []string {
+	hosts := []string{"localhost", "127.0.0.1"}
+	for i := range int32(etcdnames.MaxMembers) {
+		hosts = append(hosts, etcdnames.ForTenant(tenant.Namespace(t)).Host(i))
+	}
+	for _, dedicated := range t.Status.DedicatedEtcds {
+		hosts = append(hosts, "*."+tenant.ServiceHost(t, dedicated.Name))
+	}
+	return hosts
+}
+
+// ToIssue are the requests whose credential is missing, cannot be used, was made for something else or ends soon. What a
+// new CA signed is reissued with it. Certificates are left alone while their CA is lost, invalid or being restored.
+func ToIssue(in Input) []Request {
+	generated := map[string]bool{}
+	var all []Request
+	for _, r := range Requests(in) {
+		if r.Why, r.Renewal = whyIssue(in, r); r.Why == "" && generated[r.Signer] {
+			r.Why = "its CA " + r.Signer + " is new"
+		}
+		r.Renewal = r.Renewal || r.Beside
+		possible := false
+		switch {
+		case r.Why == "":
+		case r.Kind == Leaf:
+			possible = generated[r.Signer] || canReissue(in, r)
+		default:
+			r.From, possible = sourceOf(in, r.Name)
+			generated[r.Name] = possible && r.From == ""
+		}
+		if possible {
+			all = append(all, r)
+		}
+	}
+	return all
+}
+
+// canReissue is false while it is unknown which CAs the certificate has to come from, or to come with.
+func canReissue(in Input, r Request) bool {
+	return Usable(in, r.Signer) && !WrongSigner(in, r.Signer) && !LacksKeyring(in) && !keepsKubeconfig(in, r)
+}
+
+// keepsKubeconfig protects a kubeconfig that may belong to the tenant's other namespace.
+func keepsKubeconfig(in Input, r Request) bool {
+	return r.Name == Admin && len(in.OtherNamespaces) > 0 && in.Credentials[Admin].Fault != ""
+}
+
+func whyIssue(in Input, r Request) (why string, renewal bool) {
+	have, there := in.Credentials[r.Name]
+	switch {
+	case have.Fault == OutdatedFault, WrongSigner(in, r.Name) && have.Fault == "":
+		return OutdatedFault, true
+	case !there:
+		return "it is missing", false
+	case r.Kind != Leaf: // only a rotation replaces an authority: all that it signed would fall with it; see credentialsFault
+		return "", false
+	case have.Fault != "":
+		return have.Fault, false
+	case have.Request != r.Key():
+		return "its subject, hosts or validity changed", true
+	}
+	if left := have.NotAfter.Sub(in.Now); left <= renewBefore(in.Tenant, have) {
+		return fmt.Sprintf("it expires in %s", left.Round(time.Second)), true
+	}
+	return "", false
+}
+
+// Trusted reports whether the CAs and signing keys behind the given Secrets are known.
+func Trusted(in Input, secrets []string) bool {
+	return !slices.ContainsFunc(signersOf(in, secrets), func(name string) bool {
+		return slices.Contains(AuthorityNames(), name) && in.Credentials[name].Digest == ""
+	})
+}
+
+// StartupDigests identifies those CAs and keys. A component reads them only at startup, but reloads certificates.
+func StartupDigests(in Input, secrets []string) (digests string) {
+	for _, name := range signersOf(in, secrets) {
+		digests += in.Credentials[name].Digest
+	}
+	return digests
+}
+
+// signersOf replaces each certificate among the Secrets by its CA.
+func signersOf(in Input, secrets []string) []string {
+	signers := slices.Clone(secrets)
+	for _, r := range Requests(in) {
+		if i := slices.Index(secrets, r.Name); i >= 0 && r.Kind == Leaf {
+			signers[i] = r.Signer
+		}
+	}
+	return signers
+}
+
+// renewBefore is a third of a certificate's own validity unless the spec says otherwise, so that a shorter one that was forced upon us is
+// renewed in time as well.
+func renewBefore(t *v1alpha1.TenantCluster, have Credential) time.Duration {
+	if r := t.Spec.Certificates.RenewBefore; r != nil {
+		return r.Duration
+	}
+	return have.NotAfter.Sub(have.NotBefore) / 3
+}
+
+// NextRenewal is how long until the first certificate has to be replaced.
+func NextRenewal(in Input) time.Duration {
+	wait := in.Tenant.Spec.Certificates.LeafValidity.Duration
+	for _, r := range Requests(in) {
+		if have, ok := in.Credentials[r.Name]; ok && r.Kind == Leaf {
+			wait = min(wait, have.NotAfter.Sub(in.Now)-renewBefore(in.Tenant, have))
+		}
+	}
+	return max(wait, time.Second)
+}
+
+// CertificateStatus is, for each authority, the certificate that ends first.
+func CertificateStatus(in Input) []v1alpha1.CertificateStatus {
+	first := map[string]v1alpha1.CertificateStatus{}
+	for _, r := range Requests(in) {
+		have, ok := in.Credentials[r.Name]
+		if !ok || r.Kind != Leaf || have.NotAfter.IsZero() {
+			continue
+		}
+		if f, ok := first[r.Signer]; !ok || have.NotAfter.Before(f.NotAfter.Time) {
+			first[r.Signer] = v1alpha1.CertificateStatus{Name: r.Name, NotAfter: tenant.TimeOf(have.NotAfter)}
+		}
+	}
+	var all []v1alpha1.CertificateStatus
+	for _, f := range first {
+		all = append(all, f)
+	}
+	slices.SortFunc(all, func(a, b v1alpha1.CertificateStatus) int { return cmp.Compare(a.Name, b.Name) })
+	return all
+}
+
+// Credential is what a Secret of the tenant holds, as far as it was checked.
+type Credential struct {
+	Fault     string    // why it cannot be used; empty if it can
+	NotBefore time.Time // zero for what has no end, such as a signing key
+	NotAfter  time.Time
+	Digest    string // of its public part
+	Request   string // digest of the request that it was made for
+}

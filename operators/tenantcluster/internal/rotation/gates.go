@@ -1,0 +1,154 @@
+package rotation
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
+)
+
+// propagationTime is the least time for which a CA stays in Preparing and in Switching. It is for clients that are not
+// restarted, but reload: backup agents, Prometheus, and pods that mount kube-root-ca.crt.
+const propagationTime = 90 * time.Second
+
+// cannotStartRotation returns why no rotation may start now; "" if one may.
+func cannotStartRotation(in Input) string {
+	if credential.KeyringOf(in.Keys) == nil || !credential.Complete(in.Keys) {
+		return "waiting for the tenant's CAs and keys"
+	}
+	return in.Wait
+}
+
+// waitsFor returns what keeps a running rotation in its phase; "" if it may go on.
+func waitsFor(in Input, name v1alpha1.Credential) string {
+	r := credential.KeyringOf(in.Keys).Rotation(name)
+	own := ""
+	switch {
+	case r.Phase == v1alpha1.RotationWaitingForClients:
+		own = awaitedClients(in, name, r)
+	case r.Phase == v1alpha1.RotationRewriting && !progressOf(in, name).Done:
+		own = cmp.Or(progressOf(in, name).Message, "rewriting objects")
+	case r.Phase == v1alpha1.RotationRetiring && AwaitedPods(in) == "":
+		own = awaitedRemoval(in, name, r)
+	}
+	if isAsleep(in.Tenant) {
+		return "waiting for the tenant to wake from hibernation"
+	}
+	// All rotations share these gates, so that those that started together restart pods together.
+	return cmp.Or(own, awaitedCredentials(in), AwaitedPods(in), in.Unhealthy, awaitedCopies(in), awaitedPropagation(in))
+}
+
+// awaitedRemoval waits until the tenant no longer publishes a retired CA. Its admin must not be able to block a
+// rotation, so a refusal is only a warning.
+func awaitedRemoval(in Input, name v1alpha1.Credential, r keyring.Rotation) string {
+	found := in.Findings
+	if name != credential.CA && name != credential.FrontProxyCA || found.Started.After(r.Since) && (found.TrustCurrent || found.TrustError != "") {
+		return ""
+	}
+	return "removing the old CA from the tenant's ConfigMap kube-system/extension-apiserver-authentication"
+}
+
+func isAsleep(t *v1alpha1.TenantCluster) bool { return t.Spec.Hibernate || !t.Awake() }
+
+func progressOf(in Input, name v1alpha1.Credential) keyring.Progress {
+	return credential.KeyringOf(in.Keys).Progress(name, in.State.Progress)
+}
+
+func awaitedClients(in Input, name v1alpha1.Credential, r keyring.Rotation) string {
+	t, request, progress := in.Tenant, requestFor(in.Tenant, name), progressOf(in, name)
+	switch {
+	case request.Force == r.ID:
+		return ""
+	case !progress.Done:
+		return cmp.Or(progress.Message, "looking for clients that still depend on the old one")
+	case name == v1alpha1.CredentialCA && request.Confirm != r.ID:
+		return fmt.Sprintf("no node depends on the old CA; replace all kubeconfigs, then run "+
+			"\"metapilot rotate confirm %s ca --namespace %s\"", t.Name, t.Namespace)
+	case name == v1alpha1.CredentialCA:
+		return ""
+	}
+	overlap := defaultTokenOverlap
+	if t.Spec.Rotation != nil && t.Spec.Rotation.ServiceAccountKeyOverlap != nil {
+		overlap = t.Spec.Rotation.ServiceAccountKeyOverlap.Duration
+	}
+	if end := r.Since.Add(overlap); in.Now.Before(end) {
+		return "waiting until " + end.Format(time.RFC3339) + " for pods to refresh their tokens"
+	}
+	return ""
+}
+
+func awaitedCredentials(in Input) string {
+	var names []string
+	for _, r := range outdatedCredentials(in.Keys) {
+		names = append(names, r.Name)
+	}
+	switch {
+	case !credential.Complete(in.Keys):
+		return "waiting for the tenant's CAs and keys"
+	case len(names) > 0:
+		return "reissuing " + strings.Join(names, ", ")
+	}
+	return ""
+}
+
+// AwaitedPods looks for pods with the CAs and keys of an earlier phase. One that is terminating still serves requests.
+func AwaitedPods(in Input) string {
+	marks := map[string]string{}
+	for _, name := range v1alpha1.Credentials() {
+		marks[string(name)] = rotationMark(in.Keys, string(name))
+	}
+	pending := map[string]bool{}
+	for _, component := range in.Unsettled {
+		pending[component] = true
+	}
+	for _, pod := range in.State.Pods {
+		if slices.ContainsFunc(credentialsOfComponent(pod.Component), func(name string) bool {
+			return !pod.Ready || pod.Annotations[RotationAnnotationPrefix+name] != marks[name]
+		}) {
+			pending[pod.Component] = true
+		}
+	}
+	if len(pending) == 0 {
+		return ""
+	}
+	return "waiting for all pods of " + strings.Join(tenant.SortedKeys(pending), ", ") + " to be up to date and ready"
+}
+
+// awaitedCopies makes sure that nothing is signed or encrypted with a key that exists only once.
+func awaitedCopies(in Input) string {
+	switch {
+	case !in.State.BundleCurrent:
+		return "waiting for Secret " + v1alpha1.CredentialsBundleSecret + " to be updated"
+	case len(in.State.BackupsBehind) > 0:
+		return "waiting for EtcdBackup " + strings.Join(in.State.BackupsBehind, ", ") +
+			" to store the new keys; if it is failing, repair or suspend it"
+	}
+	return ""
+}
+
+func awaitedPropagation(in Input) string {
+	if r, workers := credential.RotationOf(in.Keys, credential.CA), in.Tenant.Status.Workers; r.Running() && workers != nil && workers.CABundleDigest != "" {
+		sum := sha256.Sum256(r.Trust(in.State.Signers[credential.CA][corev1.TLSCertKey]))
+		if workers.CABundleDigest != hex.EncodeToString(sum[:]) {
+			return "waiting for the CAs to be published in the tenant's cluster-info; see status.workers"
+		}
+	}
+	for _, name := range []string{credential.CA, credential.FrontProxyCA, credential.EtcdClientCA, credential.EtcdPeerCA} {
+		r := credential.RotationOf(in.Keys, name)
+		reloads := r.Phase == v1alpha1.RotationPreparing || r.Phase == v1alpha1.RotationSwitching
+		if end := r.Since.Add(propagationTime); reloads && in.Now.Before(end) {
+			return "waiting until " + end.Format(time.RFC3339) + " for clients to reload their certificates"
+		}
+	}
+	return ""
+}

@@ -1,0 +1,87 @@
+package sizing
+
+import (
+	"strconv"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/auxiliary"
+	"github.com/metapilot/metapilot/internal/units"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
+)
+
+// SizingConfigMap mirrors the stored sizes. It is written after the namespace's annotations, so workloads wait for it.
+// Earlier releases' admission policy reads it.
+const SizingConfigMap = "sizing"
+
+// GoMemLimit tells a Go program at its start at which use of memory to collect garbage harder.
+const GoMemLimit = "GOMEMLIMIT"
+
+// ConfigMap mirrors the stored sizes.
+func (s StoredSizes) ConfigMap(t *v1alpha1.TenantCluster) *corev1.ConfigMap {
+	return &corev1.ConfigMap{TypeMeta: tenant.TypeMeta("v1", "ConfigMap"), ObjectMeta: tenant.Meta(t, SizingConfigMap, ""), Data: s.data()}
+}
+
+// data has the keys that the admission policy reads, such as etcd.limits.memory.
+func (s StoredSizes) data() map[string]string {
+	data := map[string]string{}
+	for component, stored := range s {
+		aux, isAuxiliary := auxiliary.Parse(component)
+		if isAuxiliary && !aux.Sidecar { // The policy does not size its pods.
+			continue
+		}
+		for name, quantity := range stored.Size.fields() {
+			if !quantity.IsZero() {
+				data[component+"."+name] = quantity.String()
+			}
+		}
+		if component == tenant.APIServer {
+			data[component+".gomemlimit"] = SoftLimit(stored.Size)
+		} else if aux.Sidecar {
+			data[component+".gomemlimit"] = aux.GoMemLimit(stored.Size.Limits.Memory.Value())
+		}
+	}
+	return data
+}
+
+// SizeFromConfigMap reads a component's size from the data of the sizing ConfigMap.
+func SizeFromConfigMap(data map[string]string, component string) (size Size, ok bool) {
+	for name, quantity := range size.fields() {
+		if parsed, err := resource.ParseQuantity(data[component+"."+name]); err == nil {
+			*quantity = parsed
+		}
+	}
+	return size, size.complete()
+}
+
+// SoftLimit is GOMEMLIMIT for a size, in bytes.
+func SoftLimit(s Size) string {
+	return strconv.FormatInt(units.GoMemLimit(s.Limits.Memory.Value()), 10)
+}
+
+// Status are the sizes of the given components, for the status.
+func Status(t *v1alpha1.TenantCluster, components []string) (all []v1alpha1.ComponentSize) {
+	for _, component := range components {
+		all = append(all, v1alpha1.ComponentSize{
+			Name: component, Replicas: tenant.PodCount(t, component),
+			Size: EffectiveSize(t, component).api(), Initial: InitialSize(t, presetComponent(component)).api(),
+		})
+	}
+	return all
+}
+
+func (s Size) api() v1alpha1.Size {
+	return v1alpha1.Size{Requests: s.Requests.api(), Limits: s.Limits.api()}
+}
+
+func (a Amounts) api() (out v1alpha1.Quantities) {
+	if !a.CPU.IsZero() {
+		out.CPU = &a.CPU
+	}
+	if !a.Memory.IsZero() {
+		out.Memory = &a.Memory
+	}
+	return out
+}

@@ -1,0 +1,123 @@
+// Package sizing has the presets, the decided sizes of a tenant's components, and their stored form.
+package sizing
+
+import (
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
+)
+
+// Size is what a container asks for and may use.
+type Size struct {
+	Requests, Limits Amounts
+}
+
+// Amounts are CPU and memory; a zero quantity stands for none.
+type Amounts struct {
+	CPU, Memory resource.Quantity
+}
+
+// presetS is the size at birth: what an idle tenant was measured to use, with room (bench/README.md, tenant). Memory has a limit, so that one
+// tenant's storm is its own; CPU has none, so that nobody is throttled while the node idles.
+var presetS = map[string]Size{
+	tenant.Etcd:              {Amounts{resource.MustParse("50m"), resource.MustParse("96Mi")}, Amounts{Memory: resource.MustParse("512Mi")}},
+	tenant.APIServer:         {Amounts{resource.MustParse("100m"), resource.MustParse("320Mi")}, Amounts{Memory: resource.MustParse("1Gi")}},
+	tenant.ControllerManager: {Amounts{resource.MustParse("30m"), resource.MustParse("96Mi")}, Amounts{Memory: resource.MustParse("512Mi")}},
+	tenant.Scheduler:         {Amounts{resource.MustParse("20m"), resource.MustParse("64Mi")}, Amounts{Memory: resource.MustParse("256Mi")}},
+}
+
+// EffectiveSize is the preset with what sizing says in its place. Of a request and a limit that do not go together the one that was decided
+// holds.
+func EffectiveSize(t *v1alpha1.TenantCluster, component string) Size {
+	size, decided := InitialSize(t, presetComponent(component)), decidedResources(t, component)
+	size.Requests.override(decided.Requests)
+	size.Limits.override(decided.Limits)
+	size.Requests.CPU, size.Limits.CPU = together(size.Requests.CPU, size.Limits.CPU, decided.Limits.CPU != nil)
+	size.Requests.Memory, size.Limits.Memory = together(size.Requests.Memory, size.Limits.Memory, decided.Limits.Memory != nil)
+	return size
+}
+
+// PresetSize is the size of a component for which nothing is decided.
+func PresetSize(component string) Size { return presetS[presetComponent(component)] }
+
+// presetComponent gives a dedicated etcd the initial size of the main one.
+func presetComponent(component string) string {
+	if tenant.IsEtcd(component) {
+		return tenant.Etcd
+	}
+	return component
+}
+
+// Equal reports whether two sizes have the same amounts, however they are written.
+func (s Size) Equal(other Size) bool {
+	theirs := other.fields()
+	for name, quantity := range s.fields() {
+		if quantity.Cmp(*theirs[name]) != 0 {
+			return false
+		}
+	}
+	return true
+}
+
+func (s *Size) fields() map[string]*resource.Quantity {
+	return map[string]*resource.Quantity{
+		"requests.cpu": &s.Requests.CPU, "requests.memory": &s.Requests.Memory,
+		"limits.cpu": &s.Limits.CPU, "limits.memory": &s.Limits.Memory,
+	}
+}
+
+// complete reports whether the size has the amounts that the admission policy relies on.
+func (s Size) complete() bool {
+	return !s.Requests.CPU.IsZero() && !s.Requests.Memory.IsZero() && !s.Limits.Memory.IsZero()
+}
+
+// together lowers the request to a limit that was decided, or else raises the limit to the request. No limit stays none.
+func together(request, limit resource.Quantity, limitDecided bool) (resource.Quantity, resource.Quantity) {
+	switch {
+	case limit.IsZero() || request.Cmp(limit) <= 0:
+		return request, limit
+	case limitDecided:
+		return limit, limit
+	}
+	return request, request
+}
+
+func (a *Amounts) override(decided v1alpha1.Amounts) {
+	if decided.CPU != nil {
+		a.CPU = *decided.CPU
+	}
+	if decided.Memory != nil {
+		a.Memory = *decided.Memory
+	}
+}
+
+func decidedResources(t *v1alpha1.TenantCluster, component string) v1alpha1.Resources {
+	if resource, isEtcd := v1alpha1.EtcdComponent(component); isEtcd {
+		if s := t.Spec.Sizing.EtcdFor(resource); s != nil {
+			return s.Resources
+		}
+		return v1alpha1.Resources{}
+	}
+	if s := tenant.DecidedSizing(t, component); s != nil {
+		return s.Resources
+	}
+	return v1alpha1.Resources{}
+}
+
+// Requirements converts the size for a container.
+func (s Size) Requirements() corev1.ResourceRequirements {
+	return corev1.ResourceRequirements{Requests: s.Requests.list(), Limits: s.Limits.list()}
+}
+
+func (a Amounts) list() corev1.ResourceList {
+	list := corev1.ResourceList{}
+	if !a.CPU.IsZero() {
+		list[corev1.ResourceCPU] = a.CPU
+	}
+	if !a.Memory.IsZero() {
+		list[corev1.ResourceMemory] = a.Memory
+	}
+	return list
+}

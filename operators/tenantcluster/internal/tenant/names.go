@@ -1,0 +1,211 @@
+// Package tenant has the names, labels and metadata of a tenant's objects, and the faults that stall it.
+package tenant
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// Folders inside the containers.
+const (
+	PKIFolder  = "/etc/metapilot/pki"  // one folder a Secret below it
+	ConfFolder = "/etc/metapilot/conf" // kubeconfig of the controller manager and the scheduler
+	TmpFolder  = "/tmp"
+)
+
+func CertFile(secret string) string { return path.Join(PKIFolder, secret, "tls.crt") }
+
+func KeyFile(secret string) string { return path.Join(PKIFolder, secret, "tls.key") }
+
+func CAFile(secret string) string { return path.Join(PKIFolder, secret, "ca.crt") }
+
+// IsEtcd reports whether a component is the main etcd or a dedicated one.
+func IsEtcd(component string) bool {
+	_, isEtcd := v1alpha1.EtcdComponent(component)
+	return isEtcd
+}
+
+// IsComponent reports whether a tenant can have a component of this name.
+func IsComponent(name string) bool { return IsEtcd(name) || slices.Contains(Components, name) }
+
+// SpecField is the name of a component's part of the spec.
+var SpecField = map[string]string{Etcd: "etcd", APIServer: "apiServer", ControllerManager: "controllerManager", Scheduler: "scheduler"}
+
+// HasHadData reports whether the TenantCluster itself shows that the tenant must never start empty.
+func HasHadData(t *v1alpha1.TenantCluster) bool {
+	return t.Spec.Identity != nil || t.Status.Identity != nil || t.Status.Etcd.Identity != nil ||
+		t.Status.Initialization.ControlPlaneInitialized || t.Spec.InitialData == v1alpha1.InitialDataRestore ||
+		Namespace(t) != DerivedNamespace(t)
+}
+
+// AwaitsFirstRestore reports whether the tenant was created to be restored, and has not served yet.
+func AwaitsFirstRestore(t *v1alpha1.TenantCluster) bool {
+	return t.Spec.InitialData == v1alpha1.InitialDataRestore && !t.Status.Initialization.ControlPlaneInitialized
+}
+
+// RecordedDigests returns a new map with the recorded digests. The spec is written first, so it wins.
+func RecordedDigests(t *v1alpha1.TenantCluster) map[string]string {
+	digests := map[string]string{}
+	for _, identity := range []*v1alpha1.TenantIdentity{t.Status.Identity, t.Spec.Identity} {
+		if identity != nil && identity.Namespace == Namespace(t) {
+			maps.Copy(digests, identity.Credentials)
+		}
+	}
+	return digests
+}
+
+func ImageOverride(t *v1alpha1.TenantCluster, component string) string {
+	return map[string]string{
+		Etcd: t.Spec.Etcd.Image, APIServer: t.Spec.APIServer.Image,
+		ControllerManager: t.Spec.ControllerManager.Image, Scheduler: t.Spec.Scheduler.Image,
+	}[component]
+}
+
+// RecordedNamespace is the namespace that the TenantCluster itself names. The status, which users do not write, wins.
+func RecordedNamespace(t *v1alpha1.TenantCluster) string {
+	name := t.Status.Namespace
+	for _, identity := range []*v1alpha1.TenantIdentity{t.Status.Identity, t.Spec.Identity} {
+		if name == "" && identity != nil {
+			name = identity.Namespace
+		}
+	}
+	return name
+}
+
+// Names of the components: values of the component label, names of their workloads and containers.
+const (
+	Etcd              = "etcd"
+	APIServer         = "kube-apiserver"
+	ControllerManager = "kube-controller-manager"
+	Scheduler         = "kube-scheduler"
+	// KubeProxy runs on the workers.
+	KubeProxy = "kube-proxy"
+)
+
+// Components are all components in starting order.
+var Components = []string{Etcd, APIServer, ControllerManager, Scheduler}
+
+// Ports of the components.
+const (
+	APIPort        = 6443
+	ClientPort     = 2379
+	PeerPort       = 2380
+	MetricsPort    = 2381
+	ControllerPort = 10257
+	SchedulerPort  = 10259
+	UidInName      = 8 // characters of the UID: tenants of one name, one after another, never share a namespace
+	managedBy      = "metapilot"
+	partOf         = "metapilot-tenant"
+)
+
+// Namespace is where the tenant runs, or is meant to. Users can write the spec, so the caller checks with
+// OwnsNamespace before it touches an existing namespace.
+func Namespace(t *v1alpha1.TenantCluster) string {
+	return cmp.Or(RecordedNamespace(t), DerivedNamespace(t))
+}
+
+// IsAdopted reports whether the tenant's namespace was created for an earlier TenantCluster.
+func IsAdopted(t *v1alpha1.TenantCluster) bool { return Namespace(t) != DerivedNamespace(t) }
+
+// DerivedNamespace is the namespace of a new tenant.
+func DerivedNamespace(t *v1alpha1.TenantCluster) string {
+	uid := strings.ReplaceAll(string(t.UID), "-", "")
+	return "tc-" + t.Name + "-" + uid[:min(UidInName, len(uid))]
+}
+
+// KubeconfigSecret is the name of the Secret with the administrator's kubeconfig, as Cluster API names it.
+func KubeconfigSecret(tenant string) string { return tenant + "-kubeconfig" }
+
+// ComponentLabels are those of everything of a tenant; component may be empty.
+func ComponentLabels(t *v1alpha1.TenantCluster, component string) map[string]string {
+	l := map[string]string{
+		"app.kubernetes.io/instance": t.Name, "app.kubernetes.io/managed-by": managedBy, "app.kubernetes.io/part-of": partOf,
+		v1alpha1.TenantLabel: t.Name, v1alpha1.FleetLabel: t.Namespace,
+	}
+	if component != "" {
+		l["app.kubernetes.io/name"], l["app.kubernetes.io/component"], l[v1alpha1.ComponentLabel] = component, component, component
+	}
+	return l
+}
+
+// Labels are those of what belongs to a tenant and to no component.
+func Labels(t *v1alpha1.TenantCluster) map[string]string { return ComponentLabels(t, "") }
+
+// Selector are the labels by which workloads and Services find pods; the namespace holds one tenant.
+func Selector(component string) map[string]string {
+	return map[string]string{v1alpha1.ComponentLabel: component}
+}
+
+// ServiceHost is the name of a Service inside the meta cluster.
+func ServiceHost(t *v1alpha1.TenantCluster, service string) string {
+	return service + "." + Namespace(t) + ".svc"
+}
+
+// APIURL is where components of the tenant reach its API.
+func APIURL(t *v1alpha1.TenantCluster) string {
+	return fmt.Sprintf("https://%s:%d", ServiceHost(t, APIServer), APIPort)
+}
+
+// ServiceEndpoint is where pods of the meta cluster reach the tenant's API, however it is exposed to other clients.
+func ServiceEndpoint(t *v1alpha1.TenantCluster) *v1alpha1.Endpoint {
+	return &v1alpha1.Endpoint{Host: ServiceHost(t, APIServer), Port: APIPort}
+}
+
+// KeepAnnotations keep Argo CD from pruning an object. Its label-based tracking takes every object with the label
+// app.kubernetes.io/instance for part of the Application of that name.
+func KeepAnnotations() map[string]string {
+	return map[string]string{
+		"argocd.argoproj.io/sync-options":    "Prune=false,Delete=false",
+		"argocd.argoproj.io/compare-options": "IgnoreExtraneous",
+	}
+}
+
+// RequestedAtAnnotation requests a reconcile, a retry or a snapshot.
+const RequestedAtAnnotation = "reconcile.fluxcd.io/requestedAt"
+
+func Meta(t *v1alpha1.TenantCluster, name, component string) metav1.ObjectMeta {
+	return metav1.ObjectMeta{Name: name, Namespace: Namespace(t), Labels: ComponentLabels(t, component), Annotations: KeepAnnotations()}
+}
+
+// PodCount is how many pods a component has when nothing is missing.
+func PodCount(t *v1alpha1.TenantCluster, component string) int32 {
+	if IsEtcd(component) {
+		return t.Spec.Etcd.Members
+	}
+	return Replicas(t, component)
+}
+
+func TypeMeta(version, kind string) metav1.TypeMeta {
+	return metav1.TypeMeta{APIVersion: version, Kind: kind}
+}
+
+func TimeOf(t time.Time) metav1.Time { return metav1.NewTime(t.Truncate(time.Second)) }
+
+func SortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
+
+// DecidedSizing is the sizing of a stateless component; nil if there is none.
+func DecidedSizing(t *v1alpha1.TenantCluster, component string) *v1alpha1.ComponentSizing {
+	return map[string]*v1alpha1.ComponentSizing{
+		APIServer: t.Spec.Sizing.APIServer, ControllerManager: t.Spec.Sizing.ControllerManager, Scheduler: t.Spec.Sizing.Scheduler,
+	}[component]
+}
+
+// Replicas of a stateless component: as sized, or else one; of API servers as many as the user asks for at least.
+func Replicas(t *v1alpha1.TenantCluster, component string) int32 {
+	if component == APIServer {
+		return t.APIServers()
+	}
+	if s := DecidedSizing(t, component); s != nil && s.Replicas != nil {
+		return *s.Replicas
+	}
+	return 1
+}

@@ -1,0 +1,76 @@
+package upgrade
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
+)
+
+// UpgradeBackupGrace is how long the snapshot may take before the tenant is Stalled. The upgrade keeps waiting.
+const UpgradeBackupGrace = 10 * time.Minute
+
+const noBackupMessage = "the tenant has no EtcdBackup that is not suspended"
+
+// CheckBackupExists fails for a tenant that requires a backup and cannot take one.
+func CheckBackupExists(t *v1alpha1.TenantCluster, backups []v1alpha1.EtcdBackup) []FailedCheck {
+	if len(backups) > 0 || !Spec(t).RequireBackup {
+		return nil
+	}
+	return []FailedCheck{StallingCheck(v1alpha1.CheckBackup,
+		"spec.upgrade.requireBackup is set, and "+noBackupMessage+"; create or resume one")}
+}
+
+// backUp requests a snapshot from each active EtcdBackup, and starts the rollout once all are stored.
+func (m *upgrader) backUp() {
+	request := fmt.Sprintf("upgrade-%d", m.u.Attempt)
+	var stored, waiting []string
+	failed := CheckBackupExists(m.t, m.in.Backups)
+	for _, b := range m.in.Backups {
+		if s := b.Status.LastSnapshot; s != nil && b.Status.LastHandledReconcileAt == request &&
+			!tenant.IsTrue(b.Status.Conditions, v1alpha1.StalledCondition) {
+			stored = append(stored, fmt.Sprintf("EtcdBackup %s stored a snapshot of revision %d", b.Name, s.Revision))
+			continue
+		}
+		waiting, failed = append(waiting, b.Name), append(failed, m.snapshotFailure(b)...)
+		if b.Annotations[tenant.RequestedAtAnnotation] != request {
+			m.result.Backups, m.result.Request = append(m.result.Backups, b.Name), request
+		}
+	}
+	switch skipped := SkipsCheck(m.t, v1alpha1.CheckBackup); {
+	case skipped && len(failed) > 0:
+		m.u.Skipped = append(slices.DeleteFunc(m.u.Skipped, isBackupBlocker), BlockersOf(failed)...)
+		m.beginRollout(append(stored, "the Backup check failed and was skipped"))
+	case len(failed) > 0:
+		m.block(failed)
+	case len(waiting) > 0:
+		m.u.Message, m.u.BlockedBy = "waiting for a snapshot from EtcdBackup "+strings.Join(waiting, " and "), nil
+	case len(stored) == 0:
+		m.beginRollout([]string{"none, because " + noBackupMessage})
+	default:
+		m.beginRollout(stored)
+	}
+}
+
+func isBackupBlocker(b v1alpha1.UpgradeBlocker) bool { return b.Name == v1alpha1.CheckBackup }
+
+func (m *upgrader) beginRollout(backup []string) {
+	m.u.Backup = strings.Join(backup, "; ")
+	m.rollOut()
+}
+
+func (m *upgrader) snapshotFailure(b v1alpha1.EtcdBackup) []FailedCheck {
+	if m.in.Now.Sub(m.u.PhaseStartedAt.Time) < UpgradeBackupGrace && !tenant.IsTrue(b.Status.Conditions, v1alpha1.StalledCondition) {
+		return nil
+	}
+	cause := "EtcdBackup " + b.Name + " has not stored the snapshot"
+	if c := tenant.FindCondition(b.Status.Conditions, v1alpha1.ReadyCondition); c != nil && c.Status != metav1.ConditionTrue {
+		cause += ": " + c.Message
+	}
+	return []FailedCheck{StallingCheck(v1alpha1.CheckBackup, cause+"; repair or suspend it")}
+}

@@ -1,0 +1,334 @@
+// Package upgrade moves a tenant's upgrade through its phases.
+package upgrade
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
+)
+
+// phases are the phases of a started upgrade, in order.
+var phases = []v1alpha1.UpgradePhase{
+	v1alpha1.UpgradeBackup, v1alpha1.UpgradeEtcd, v1alpha1.UpgradeAPIServers, v1alpha1.UpgradeControllers,
+	v1alpha1.UpgradeAddons, v1alpha1.UpgradeCompleted,
+}
+
+var phaseOf = map[string]v1alpha1.UpgradePhase{
+	tenant.Etcd: v1alpha1.UpgradeEtcd, tenant.APIServer: v1alpha1.UpgradeAPIServers,
+	tenant.ControllerManager: v1alpha1.UpgradeControllers, tenant.Scheduler: v1alpha1.UpgradeControllers,
+}
+
+// Reached reports whether the stored phase permits a component to be upgraded. Acting only on a stored phase
+// makes every step resumable, and lets the status's optimistic lock decide a race with a change of the spec.
+func Reached(u *v1alpha1.UpgradeStatus, component string) bool {
+	return u.InProgress() && slices.Index(phases, u.Phase) >= slices.Index(phases, phaseOf[component])
+}
+
+func Spec(t *v1alpha1.TenantCluster) v1alpha1.TenantUpgrade {
+	if t.Spec.Upgrade == nil {
+		return v1alpha1.TenantUpgrade{}
+	}
+	return *t.Spec.Upgrade
+}
+
+// addonRolloutLimit is how long an upgrade waits for the pods of an add-on.
+const addonRolloutLimit = 5 * time.Minute
+
+// bootstrapAddon is the add-on in status.workers that has the configuration for kubeadm.
+const bootstrapAddon = "bootstrap"
+
+// Input is what decides the next status.upgrade.
+type Input struct {
+	Now      time.Time
+	Versions Versions
+	// Outdated are the components whose template is that of an older release. LatestTemplates is true if a policy of the
+	// tenant asks for new ones.
+	Outdated        []string
+	LatestTemplates bool
+	// WaitsFor names the UpgradePolicies that have not admitted the current attempt.
+	WaitsFor []string
+	Backups  []v1alpha1.EtcdBackup
+	// RolledOut is true for a component whose pods all have their template, and are ready unless they are etcd's.
+	RolledOut   map[string]bool
+	EtcdHealthy bool
+	Waking      bool
+	// Checks runs the preflight checks; it is nil while a dry run uses the observations that they need. Inspected is true
+	// if those include a new inspection of the tenant.
+	Checks    func() CheckResult
+	Inspected bool
+}
+
+// Result is the next status.upgrade, and what it needs.
+type Result struct {
+	Status *v1alpha1.UpgradeStatus
+	Stall  tenant.Fault
+	// Backups names the EtcdBackups from which to request a snapshot, with the annotation's value Request.
+	Backups []string
+	Request string
+}
+
+type upgrader struct {
+	in     Input
+	result Result
+	t      *v1alpha1.TenantCluster
+	u      *v1alpha1.UpgradeStatus // a copy; nil if there has been no upgrade
+}
+
+// Advance takes one step from the stored status.
+func Advance(in Input) Result {
+	m := upgrader{in: in, t: in.Versions.Tenant, u: in.Versions.Tenant.Status.Upgrade.DeepCopy()}
+	m.advance()
+	m.result.Status = m.u
+	return m.result
+}
+
+func (m *upgrader) advance() {
+	switch {
+	case !m.u.Pending():
+		m.startIfRequested()
+	case !m.u.InProgress() || m.u.Phase == v1alpha1.UpgradeBackup:
+		m.prepare()
+	case m.t.Awake():
+		m.followCorrection()
+		m.rollOut()
+	case m.in.Waking: // Time in hibernation does not count toward the timeouts of a phase.
+		m.u.PhaseStartedAt = tenant.TimeOf(m.in.Now)
+	}
+}
+
+// request returns what the spec and the policies ask for, and whether that differs from what is deployed.
+func (m *upgrader) request() (to v1alpha1.UpgradeVersions, templates, needed bool) {
+	own := Spec(m.t).PodTemplates
+	wantsLatest := own == v1alpha1.PodTemplatesLatest || own == "" && m.in.LatestTemplates
+	to, templates = NextVersions(m.in.Versions), wantsLatest && len(m.in.Outdated) > 0
+	return to, templates, templates || to != DeployedVersions(m.in.Versions)
+}
+
+// startIfRequested begins a new attempt, which no policy has admitted.
+func (m *upgrader) startIfRequested() {
+	to, templates, needed := m.request()
+	if !needed {
+		return
+	}
+	var last int64
+	if m.u != nil {
+		last = m.u.Attempt
+	}
+	// The time keeps attempts growing when the status is lost.
+	m.u = &v1alpha1.UpgradeStatus{
+		From: RunningVersions(m.in.Versions), To: to, PodTemplates: templates, Attempt: max(last+1, m.in.Now.Unix()),
+	}
+	m.enter(v1alpha1.UpgradePreflight, "running the preflight checks")
+}
+
+func (m *upgrader) enter(phase v1alpha1.UpgradePhase, message string) {
+	m.u.Phase, m.u.Message, m.u.PhaseStartedAt, m.u.BlockedBy = phase, message, tenant.TimeOf(m.in.Now), nil
+}
+
+// prepare runs the phases that change nothing, so that the request can still change freely.
+func (m *upgrader) prepare() {
+	to, templates, needed := m.request()
+	paused := Spec(m.t).Paused
+	interrupted := m.u.Phase != v1alpha1.UpgradePreflight && (paused || !m.t.Awake())
+	switch {
+	case !needed:
+		m.enter(v1alpha1.UpgradeCanceled, "the upgrade was withdrawn before it changed anything")
+	case to != m.u.To || templates != m.u.PodTemplates || interrupted:
+		m.startIfRequested() // After a pause, checks and snapshots would be out of date.
+	case paused:
+		m.u.Message, m.u.BlockedBy, m.u.CheckedAt = "paused before the preflight checks", nil, nil
+	case m.u.Phase == v1alpha1.UpgradeBackup:
+		m.backUp()
+	case m.u.Phase == v1alpha1.UpgradeQueued && len(m.in.WaitsFor) > 0:
+		m.u.Message = m.waitingForPolicies()
+	default:
+		m.preflight()
+	}
+}
+
+func (m *upgrader) waitingForPolicies() string {
+	return "waiting for UpgradePolicy " + strings.Join(m.in.WaitsFor, " and ")
+}
+
+// preflight runs the checks: before the tenant is queued, and again once it is admitted.
+func (m *upgrader) preflight() {
+	if m.in.Checks == nil {
+		return
+	}
+	result := m.in.Checks()
+	if m.in.Inspected {
+		m.u.CheckedAt = new(tenant.TimeOf(m.in.Now))
+	}
+	switch {
+	case len(result.Failed) > 0 && m.u.Phase == v1alpha1.UpgradeQueued:
+		m.startIfRequested() // The policy gets its slot back.
+	case len(result.Failed) > 0:
+		m.u.Skipped = result.Skipped
+		m.block(result.Failed)
+	case result.Waiting != "":
+		m.u.Message, m.u.BlockedBy = result.Waiting, nil
+	case len(m.in.WaitsFor) > 0:
+		m.u.Skipped = result.Skipped
+		m.enter(v1alpha1.UpgradeQueued, m.waitingForPolicies())
+	default:
+		m.u.Skipped, m.u.StartedAt = result.Skipped, new(tenant.TimeOf(m.in.Now))
+		m.enter(v1alpha1.UpgradeBackup, "requesting a snapshot")
+	}
+}
+
+// block reports failed checks, and stalls the tenant if one of them needs a user.
+func (m *upgrader) block(failed []FailedCheck) {
+	m.u.BlockedBy = BlockersOf(failed)
+	var causes []string
+	for _, b := range m.u.BlockedBy {
+		causes = append(causes, fmt.Sprintf("%s (%s)", b.Name, b.Message))
+	}
+	m.u.Message = "blocked by " + strings.Join(causes, " and ")
+	for _, f := range failed {
+		if f.Reason != "" && m.in.Now.Sub(m.u.PhaseStartedAt.Time) >= f.Grace {
+			m.result.Stall = tenant.Stall(f.Reason, Describe(m.u)+" is "+m.u.Message+
+				"; to upgrade anyway, add the check to spec.upgrade.skipChecks")
+			return
+		}
+	}
+}
+
+// followCorrection lets a user correct the version of an upgrade that has stalled. Any other change waits for its end.
+func (m *upgrader) followCorrection() {
+	to := NextVersions(m.in.Versions)
+	if to == m.u.To || !tenant.IsTrue(m.t.Status.Conditions, v1alpha1.StalledCondition) {
+		return
+	}
+	if MinorNumber(to.Kubernetes) != MinorNumber(m.u.To.Kubernetes) {
+		// If the spec is back at the deployed versions, no new attempt replaces this one.
+		m.enter(v1alpha1.UpgradeCanceled, "the upgrade was withdrawn before it changed the API servers")
+		m.startIfRequested()
+		return
+	}
+	m.u.To = to
+	m.enter(v1alpha1.UpgradeEtcd, "")
+}
+
+// rollOut moves to the first phase that has something left to do.
+func (m *upgrader) rollOut() {
+	if !m.u.InProgress() {
+		return
+	}
+	for _, phase := range phases[slices.Index(phases, m.u.Phase):] {
+		left := m.remaining(phase)
+		switch {
+		case phase == v1alpha1.UpgradeCompleted:
+			m.enter(phase, "finished "+Describe(m.u))
+			m.startIfRequested() // In the same write, so that the status never claims that the spec has been reached.
+		case left == "":
+			continue
+		case phase == m.u.Phase:
+			m.u.Message = left
+		case Spec(m.t).Paused:
+			m.u.Message = "paused before phase " + string(phase)
+		default:
+			m.enter(phase, left)
+		}
+		return
+	}
+}
+
+// remaining describes what a phase has yet to do; empty if nothing.
+func (m *upgrader) remaining(phase v1alpha1.UpgradePhase) string {
+	var left []string
+	for _, component := range tenant.Components {
+		if phaseOf[component] == phase && !m.upgraded(component) {
+			left = append(left, component)
+		}
+	}
+	switch {
+	case phase == v1alpha1.UpgradeAddons:
+		return m.remainingAddons()
+	case len(left) == 0:
+		return ""
+	case phase == v1alpha1.UpgradeEtcd:
+		return "rolling out etcd " + m.u.To.Etcd + ", one member at a time"
+	}
+	return "rolling out " + strings.Join(left, " and ") + " " + m.u.To.Kubernetes
+}
+
+// remainingAddons waits until the add-ons are applied for the new version. The pods of kube-proxy get a limited time,
+// because a node that is down would keep them from ever being updated.
+func (m *upgrader) remainingAddons() string {
+	workers := m.t.Status.Workers
+	if workers == nil || m.u.From.Kubernetes == m.u.To.Kubernetes {
+		return ""
+	}
+	if workers.Version != m.u.To.Kubernetes {
+		m.stallOnFailedAddon(workers.Addons)
+		return "waiting for the add-ons to be applied for " + m.u.To.Kubernetes + "; see status.workers.addons"
+	}
+	rolling := slices.ContainsFunc(workers.Addons, func(a v1alpha1.AddonStatus) bool {
+		return a.Name == tenant.KubeProxy && a.State == v1alpha1.AddonProgressing
+	})
+	if rolling && (m.u.Phase != v1alpha1.UpgradeAddons || m.in.Now.Sub(m.u.PhaseStartedAt.Time) < addonRolloutLimit) {
+		return "rolling out kube-proxy " + m.u.To.Kubernetes
+	}
+	return ""
+}
+
+// stallOnFailedAddon reports an add-on that keeps the upgrade from ending, and with it rotations and further upgrades.
+func (m *upgrader) stallOnFailedAddon(addons []v1alpha1.AddonStatus) {
+	if m.u.Phase != v1alpha1.UpgradeAddons || m.in.Now.Sub(m.u.PhaseStartedAt.Time) < addonRolloutLimit {
+		return
+	}
+	for _, a := range addons {
+		if a.State == v1alpha1.AddonFailed && (a.Name == tenant.KubeProxy || a.Name == bootstrapAddon) {
+			m.result.Stall = tenant.Stall(v1alpha1.UpgradeBlockedReason,
+				fmt.Sprintf("%s cannot finish, because add-on %s has failed: %s", Describe(m.u), a.Name, a.Message))
+			return
+		}
+	}
+}
+
+func (m *upgrader) upgraded(component string) bool {
+	if m.u.PodTemplates && slices.Contains(m.in.Outdated, component) {
+		return false
+	}
+	if component == tenant.Etcd {
+		return m.etcdUpgraded()
+	}
+	to := m.u.To.Kubernetes
+	// A terminating pod counts: an old API server still answers while it drains.
+	old := slices.ContainsFunc(m.in.Versions.Pods, func(p VersionedPod) bool { return p.Component == component && p.Version != to })
+	if m.in.Versions.Deployed[component] != to || old {
+		return false
+	}
+	return m.u.Phase != phaseOf[component] || m.in.RolledOut[component]
+}
+
+// etcdUpgraded covers the dedicated etcds too. Health counts only if the members have been restarted.
+func (m *upgrader) etcdUpgraded() bool {
+	restarted := m.u.Phase == v1alpha1.UpgradeEtcd
+	needsHealth := restarted && !SkipsCheck(m.t, v1alpha1.CheckEtcdHealth)
+	for _, pod := range m.in.Versions.Pods {
+		if IsEtcdPod(pod) && (pod.Version != m.u.To.Etcd || needsHealth && !pod.Ready) {
+			return false
+		}
+	}
+	return DeployedVersions(m.in.Versions).Etcd == m.u.To.Etcd && (!restarted || m.in.RolledOut[tenant.Etcd] && (!needsHealth || m.in.EtcdHealthy))
+}
+
+func IsEtcdPod(pod VersionedPod) bool { return strings.HasPrefix(pod.Component, tenant.Etcd) }
+
+// Describe names an upgrade in a sentence.
+func Describe(u *v1alpha1.UpgradeStatus) string {
+	switch kubernetes, etcd := u.From.Kubernetes != u.To.Kubernetes, u.From.Etcd != u.To.Etcd; {
+	case kubernetes && etcd:
+		return fmt.Sprintf("the upgrade to %s and etcd %s", u.To.Kubernetes, u.To.Etcd)
+	case etcd:
+		return "the upgrade to etcd " + u.To.Etcd
+	case !kubernetes && u.PodTemplates:
+		return "the update of the pod templates"
+	}
+	return "the upgrade to " + u.To.Kubernetes
+}
