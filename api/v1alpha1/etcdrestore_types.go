@@ -113,6 +113,7 @@ const (
 //
 // +kubebuilder:validation:XValidation:rule="has(self.name) != has(self.storage)",message="set exactly one of name and storage"
 // +kubebuilder:validation:XValidation:rule="!(has(self.credentialsOnly) && self.credentialsOnly && has(self.allowForeign) && self.allowForeign)",message="the credentials of another cluster cannot be restored; remove allowForeign"
+// +kubebuilder:validation:XValidation:rule="!(has(self.useSourceCredentials) && self.useSourceCredentials) || has(self.allowForeign) && self.allowForeign",message="useSourceCredentials is for the backup of another cluster; also set allowForeign"
 // +kubebuilder:validation:XValidation:rule="!(has(self.revision) && has(self.time))",message="set at most one of revision and time"
 type RestoreFromBackup struct {
 	// Name is the name of the EtcdBackup whose storage is read.
@@ -137,6 +138,11 @@ type RestoreFromBackup struct {
 	//
 	// +optional
 	AllowForeign bool `json:"allowForeign,omitempty"`
+	// UseSourceCredentials gives a new tenant the CAs and signing key of the other tenant whose backup this is, so that each
+	// accepts the other's kubeconfigs and tokens. By default it gets its own, and takes only the encryption keys.
+	//
+	// +optional
+	UseSourceCredentials bool `json:"useSourceCredentials,omitempty"`
 	// CredentialsOnly restores lost CAs and keys, and leaves etcd as it is.
 	//
 	// +optional

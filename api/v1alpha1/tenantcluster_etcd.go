@@ -8,7 +8,7 @@ import (
 // Etcd configures a tenant's etcd cluster.
 type Etcd struct {
 	// Version is an etcd 3.6 version, such as v3.6.14. If unset, an existing tenant keeps its version, and a new one
-	// gets the newest version for which the master-operator has an image configured, or else v3.6.8.
+	// gets the newest version for which the master-operator has an image configured, or else v3.6.14.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=32

@@ -127,3 +127,6 @@ func RestoredCredentialsSecret(tenant string) string { return tenant + "-restore
 // TemplateLabelsAnnotation on a tenant's namespace lists the labels that it has from the master-operator's template, so
 // that those which leave the template are removed.
 const TemplateLabelsAnnotation = "metapilot.io/template-labels"
+
+// OwnCredentialsAnnotation on that Secret makes a new tenant take only the encryption keys from another tenant's bundle.
+const OwnCredentialsAnnotation = "metapilot.io/own-credentials"

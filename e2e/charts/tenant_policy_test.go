@@ -61,6 +61,11 @@ func TestTenantPolicy(t *testing.T) {
   spec: {overrides: [{name: etcd, memory: %s, reason: test}]}}`
 	f.must(wantError(f.admin.Create(f.Context(), f.parse(fmt.Sprintf(scaler, "1Ti"))), "an override exceeds"))
 	f.must(f.admin.Create(f.Context(), f.parse(fmt.Sprintf(scaler, "1Gi"))))
+	const etcd = `{apiVersion: metapilot.io/v1alpha1, kind: EtcdCluster, metadata: {namespace: other, name: db},
+  spec: {managed: {version: v3.6.14, %s}}}`
+	f.must(wantError(f.admin.Create(f.Context(), f.parse(fmt.Sprintf(etcd, "placement: {priorityClassName: system-node-critical}"))),
+		"spec.managed.placement.priorityClassName"))
+	f.must(f.admin.Create(f.Context(), f.parse(fmt.Sprintf(etcd, "")), client.DryRunAll))
 	f.namespacesFollowTheTemplate()
 }
 

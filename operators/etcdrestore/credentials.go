@@ -25,10 +25,11 @@ func (r *Reconciler) restoreCredentials(ctx context.Context, s *state) error {
 	}
 	if tenant := s.Cluster.TenantName(); tenant != "" {
 		labels := map[string]string{v1alpha1.TenantLabel: tenant, v1alpha1.FleetLabel: s.Cluster.Namespace}
-		return r.put(ctx, &corev1.Secret{
-			ObjectMeta: agentrun.OwnedMeta(s.Restore, plan.LockKind, v1alpha1.RestoredCredentialsSecret(tenant), labels),
-			Data:       map[string][]byte{v1alpha1.CredentialsBundleKey: data},
-		})
+		meta := agentrun.OwnedMeta(s.Restore, plan.LockKind, v1alpha1.RestoredCredentialsSecret(tenant), labels)
+		if from := s.Restore.Spec.Backup; from.AllowForeign && !from.UseSourceCredentials && !s.Workload.Exists {
+			metav1.SetMetaDataAnnotation(&meta, v1alpha1.OwnCredentialsAnnotation, "true")
+		}
+		return r.put(ctx, &corev1.Secret{ObjectMeta: meta, Data: map[string][]byte{v1alpha1.CredentialsBundleKey: data}})
 	}
 	bundle, err := agentrun.ParseCABundle(data)
 	if err != nil {

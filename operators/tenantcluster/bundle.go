@@ -69,6 +69,11 @@ func readBundle(tc *v1alpha1.TenantCluster, source string, s *corev1.Secret) (pl
 		}
 		result.Digests[name] = digest
 	}
+	if result.Namespace == "" && s.Annotations[v1alpha1.OwnCredentialsAnnotation] != "" {
+		for _, name := range plan.AuthorityNames() {
+			delete(result.Digests, name)
+		}
+	}
 	return result, b.Secrets
 }
 

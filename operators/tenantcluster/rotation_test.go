@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -44,6 +45,7 @@ func TestRotation(t *testing.T) {
 		"keys survive deletion and restores":    keepsEncryptionKeys,
 		"rebuilt from the middle of a rotation": resumesFromBackup,
 		"a foreign backup brings only its keys": takesOnlyForeignEncryptionKeys,
+		"clone":                                 givesClonesOwnCredentials,
 		"invalid requests":                      refusesInvalidRotations,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -306,6 +308,29 @@ func takesOnlyForeignEncryptionKeys(t *testing.T, c client.WithWatch) {
 	}
 	if err := c.Get(t.Context(), client.ObjectKeyFromObject(restored), restored); err == nil {
 		t.Error("the other tenant's credentials were not deleted")
+	}
+}
+
+func givesClonesOwnCredentials(t *testing.T, c client.WithWatch) {
+	source := newRotationFixture(t, c, "original", "{version: v1.36.3, encryption: {}}")
+	source.settle()
+	for name, own := range map[string]string{"clone": "true", "twin": ""} {
+		f := newRotationFixture(t, c, name, "{version: v1.36.3, initialData: Restore}")
+		restored := &corev1.Secret{Data: source.secret(v1alpha1.CredentialsBundleSecret).Data}
+		restored.Namespace, restored.Name = "default", v1alpha1.RestoredCredentialsSecret(name)
+		restored.Annotations = map[string]string{v1alpha1.OwnCredentialsAnnotation: own}
+		f.must(c.Create(t.Context(), restored))
+		f.until("the bundle to be installed and deleted", func() bool {
+			return c.Get(t.Context(), client.ObjectKeyFromObject(restored), restored) != nil
+		})
+		for _, authority := range plan.AuthorityNames() {
+			if shared := reflect.DeepEqual(f.secret(authority).Data, source.secret(authority).Data); shared != (own == "") {
+				t.Errorf("%s shares %s with its source: %t", name, authority, shared)
+			}
+		}
+		if got, want := f.keyring().Encryption.Keys, source.keyring().Encryption.Keys; !reflect.DeepEqual(got, want) {
+			t.Errorf("%s has %d encryption keys, which are not the source's %d", name, len(got), len(want))
+		}
 	}
 }
 

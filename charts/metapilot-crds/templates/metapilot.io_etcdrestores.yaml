@@ -207,6 +207,11 @@ spec:
                       time.
                     format: date-time
                     type: string
+                  useSourceCredentials:
+                    description: |-
+                      UseSourceCredentials gives a new tenant the CAs and signing key of the other tenant whose backup this is, so that each
+                      accepts the other's kubeconfigs and tokens. By default it gets its own, and takes only the encryption keys.
+                    type: boolean
                 type: object
                 x-kubernetes-validations:
                 - message: set exactly one of name and storage
@@ -215,6 +220,10 @@ spec:
                     remove allowForeign
                   rule: '!(has(self.credentialsOnly) && self.credentialsOnly && has(self.allowForeign)
                     && self.allowForeign)'
+                - message: useSourceCredentials is for the backup of another cluster;
+                    also set allowForeign
+                  rule: '!(has(self.useSourceCredentials) && self.useSourceCredentials)
+                    || has(self.allowForeign) && self.allowForeign'
                 - message: set at most one of revision and time
                   rule: '!(has(self.revision) && has(self.time))'
               clusterRef:

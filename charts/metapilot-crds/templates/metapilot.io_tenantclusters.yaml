@@ -1146,7 +1146,7 @@ spec:
                   version:
                     description: |-
                       Version is an etcd 3.6 version, such as v3.6.14. If unset, an existing tenant keeps its version, and a new one
-                      gets the newest version for which the master-operator has an image configured, or else v3.6.8.
+                      gets the newest version for which the master-operator has an image configured, or else v3.6.14.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:

@@ -12,6 +12,23 @@
 [{{ . }}.spec.?sizing.orValue({})].map(s, s.filter(k, k != 'auxiliary').map(k, s[k]) +
 s.?auxiliary.orValue({}).map(k, s.auxiliary[k]))[0].map(c, c.?resources.orValue({}))
 {{- end }}
+{{- /* Validations of the variables placement and oldPlacement. The arguments are the policy and the field's path. */}}
+{{- define "metapilot.policy.placement" }}
+{{- $policy := first . }}
+{{- $path := last . }}
+  {{- range $field, $value := dict "priorityClassName" "priorityClasses" "runtimeClassName" "runtimeClasses" }}
+  - expression: >-
+      !has(variables.placement.{{ $field }}) || variables.placement.{{ $field }} in {{ toJson (get $policy $value) }} ||
+      variables.placement.?{{ $field }} == variables.oldPlacement.?{{ $field }}
+    message: {{ printf "%s.%s is not allowed; the chart's tenantPolicy.%s has %v" $path $field $value (get $policy $value) | toJson }}
+    reason: Forbidden
+  {{- end }}
+  - expression: >-
+      variables.placement.?tolerations.orValue([]).all(t,
+      t.?key.orValue('') in {{ toJson $policy.tolerations }} || t in variables.oldPlacement.?tolerations.orValue([]))
+    message: {{ printf "%s.tolerations has a key that is not allowed; the chart's tenantPolicy.tolerations has %v" $path $policy.tolerations | toJson }}
+    reason: Forbidden
+{{- end }}
 {{- if dig "enabled" false (.Values.tenantPolicy | default dict) }}
 {{- $policy := .Values.tenantPolicy }}
 {{- $labels := include "metapilot.labels" (dict "root" . "name" "master-operator") }}
@@ -46,18 +63,7 @@ spec:
   - {name: route, expression: "object.spec.expose.?route.orValue({})"}
   - {name: oldRoute, expression: "variables.old.spec.?expose.?route.orValue({})"}
   validations:
-  {{- range $field, $value := dict "priorityClassName" "priorityClasses" "runtimeClassName" "runtimeClasses" }}
-  - expression: >-
-      !has(variables.placement.{{ $field }}) || variables.placement.{{ $field }} in {{ toJson (get $policy $value) }} ||
-      variables.placement.?{{ $field }} == variables.oldPlacement.?{{ $field }}
-    message: {{ printf "spec.placement.%s is not allowed; the chart's tenantPolicy.%s has %v" $field $value (get $policy $value) | toJson }}
-    reason: Forbidden
-  {{- end }}
-  - expression: >-
-      variables.placement.?tolerations.orValue([]).all(t,
-      t.?key.orValue('') in {{ toJson $policy.tolerations }} || t in variables.oldPlacement.?tolerations.orValue([]))
-    message: {{ printf "spec.placement.tolerations has a key that is not allowed; the chart's tenantPolicy.tolerations has %v" $policy.tolerations | toJson }}
-    reason: Forbidden
+  {{- include "metapilot.policy.placement" (list $policy "spec.placement") }}
   - expression: >-
       variables.images.all(i, i == '' || i in variables.oldImages ||
       {{ toJson $registries }}.exists(r, i == r || i.startsWith(r + '/')))
@@ -111,6 +117,24 @@ spec:
     message: {{ printf "an override exceeds the chart's tenantPolicy.max of %s CPUs and %s of memory" $max.cpu $max.memory | toJson }}
     reason: Forbidden
 ---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: etcdclusters.metapilot.io
+  {{- $labels | nindent 2 }}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - {apiGroups: [metapilot.io], apiVersions: [v1alpha1], resources: [etcdclusters], operations: [CREATE, UPDATE]}
+  matchConditions:
+  - {name: not-exempt, expression: {{ toJson $applies }}}
+  variables:
+  - {name: placement, expression: "object.spec.?managed.?placement.orValue({})"}
+  - {name: oldPlacement, expression: "oldObject == null ? dyn({}) : dyn(oldObject.spec.?managed.?placement.orValue({}))"}
+  validations:
+  {{- include "metapilot.policy.placement" (list $policy "spec.managed.placement") }}
+---
 # It compares with every tenant of a namespace, which is too slow for updates. It fails open, because API servers take
 # up to 30 seconds to find a new CRD as a parameter.
 apiVersion: admissionregistration.k8s.io/v1
@@ -136,7 +160,7 @@ spec:
     messageExpression: "'another tenant has the hostname ' + variables.own.filter(h, h in variables.other)[0] + '; choose another in spec.expose'"
     message: another tenant has this hostname; choose another in spec.expose
     reason: Forbidden
-{{- range list "tenants" "overrides" }}
+{{- range list "tenants" "overrides" "etcdclusters" }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

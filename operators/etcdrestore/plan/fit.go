@@ -57,9 +57,11 @@ func (d *decision) credentialsReport() string {
 		return "; the tenant keeps its own CAs, so the nodes, kubeconfigs and tokens of the backup's cluster do not work"
 	case d.Workload.Exists || !source.HasCredentials:
 		return "; the tenant keeps its CAs"
+	case d.foreign() && d.spec.Backup.UseSourceCredentials:
+		return "; the tenant gets the CAs and keys of " + source.OwnerName + ", so each accepts the other's kubeconfigs and tokens"
 	case d.foreign():
-		return "; the tenant gets the CAs and keys of " + source.OwnerName + ", so each accepts the other's kubeconfigs " +
-			"and tokens. For CAs of its own, create it with initialData: Empty"
+		return "; the tenant gets CAs of its own, so the nodes, kubeconfigs and tokens of " + source.OwnerName +
+			" do not work; to keep them, set spec.backup.useSourceCredentials"
 	}
 	return "; the tenant gets its former CAs and keys from the backup"
 }

@@ -38,3 +38,16 @@ func TestReleasedCABundlesLoadCompletely(t *testing.T) {
 		}
 	}
 }
+
+func TestJoinedBundlesHaveTheFieldsOfBoth(t *testing.T) {
+	cluster, tenant := []byte(`{"format":"a"}`), []byte(`{"version":1}`)
+	for want, got := range map[string][]byte{
+		`{"format":"a","version":1}`: JoinBundles(cluster, tenant),
+		string(cluster):              JoinBundles(cluster, nil),
+		string(tenant):               JoinBundles(nil, tenant),
+	} {
+		if string(got) != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}

@@ -10,9 +10,14 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
-// DefaultEtcdVersion is what kubeadm 1.36.3 installs for Kubernetes 1.35 and 1.36 (SupportedEtcdVersion in
-// cmd/kubeadm/app/constants), so registry.k8s.io has its image. That registry does not get every etcd release.
+// DefaultEtcdVersion is what kubeadm 1.36.3 installs.
+//
+// Deprecated: new tenants get a later patch release, because this one can serve stale reads.
 const DefaultEtcdVersion = "v3.6.8"
+
+// testedEtcdVersion is the default for new tenants. registry.k8s.io does not get every etcd release, so check that it
+// has the image before changing this.
+const testedEtcdVersion = "v3.6.14"
 
 // Images finds the image of a component. A name with its version that is listed in Exact wins; anything else comes from the repository.
 type Images struct {
@@ -78,7 +83,7 @@ func defaultEtcdVersion(t *v1alpha1.TenantCluster, images Images) string {
 		}
 	}
 	if newest < 0 || t.Spec.ImageRepository != "" {
-		return DefaultEtcdVersion
+		return testedEtcdVersion
 	}
 	return series + strconv.Itoa(newest)
 }

@@ -27,7 +27,7 @@ func TestPresetFlagsAreValidExtraArgs(t *testing.T) {
 		for _, p := range allPresets {
 			for component, set := range sizing.Presets[p].Flags {
 				o := observedWithPreset(p, "v"+series+".0")
-				o.Tenant.Spec.Etcd.Version = DefaultEtcdVersion
+				o.Tenant.Spec.Etcd.Version = testedEtcdVersion
 				var args []string
 				for name, value := range set {
 					args = append(args, name+"="+value)

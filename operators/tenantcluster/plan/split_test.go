@@ -2,10 +2,12 @@ package plan
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
 	networkingv1 "k8s.io/api/networking/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/netpol"
@@ -127,6 +129,33 @@ func TestGatewayMayReachItsBackends(t *testing.T) {
 		}
 		if !strings.Contains(got, want) || (got == "") != (want == "") {
 			t.Errorf("%s: got the rule %s, want one with %q", endpoint, got, want)
+		}
+	}
+}
+
+func TestOneChangeOfTheSpecStartsAnUpgradeOrASplit(t *testing.T) {
+	w := splitting("", false)
+	w.o.Tenant.Status.Version, w.o.Tenant.Spec.Version = w.o.Tenant.Spec.Version, "v1.36.9"
+	p := Decide(w.o, w.c)
+	if !p.Status.Upgrade.InProgress() || p.Split.Create != nil || !strings.Contains(p.Split.wait, "upgrade") {
+		t.Errorf("the upgrade is %+v, and the split %+v", p.Status.Upgrade, p.Split)
+	}
+}
+
+func TestUpgradeAndHibernationWaitForASplit(t *testing.T) {
+	for name, change := range map[string]func(*v1alpha1.TenantClusterSpec){
+		"upgrade":     func(s *v1alpha1.TenantClusterSpec) { s.Version = "v1.36.9" },
+		"hibernation": func(s *v1alpha1.TenantClusterSpec) { s.Hibernate = true },
+	} {
+		w := splitting("Copying", false)
+		w.o.Tenant.Status.Version = w.o.Tenant.Spec.Version
+		change(&w.o.Tenant.Spec)
+		p := Decide(w.o, w.c)
+		names := func(c metav1.Condition) bool {
+			return strings.Contains(c.Message, "waiting for EtcdMigration demo-pods")
+		}
+		if p.Status.Upgrade.InProgress() || p.Status.Hibernation != nil || !slices.ContainsFunc(p.Status.Conditions, names) {
+			t.Errorf("%s: got %+v, %+v and %+v", name, p.Status.Upgrade, p.Status.Hibernation, p.Status.Conditions)
 		}
 	}
 }

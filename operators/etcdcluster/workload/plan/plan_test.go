@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -58,7 +59,39 @@ func running(version string) Observed {
 	return o
 }
 
-func deploy(o *Observed) { o.StatefulSet = applied[*appsv1.StatefulSet](Decide(*o, config)) }
+// passPreflight decides after the preflight pod, if one is needed, has succeeded.
+func passPreflight(o Observed, c Config) Plan {
+	if o.Preflight = applied[*corev1.Pod](Decide(o, c)); o.Preflight != nil {
+		o.Preflight.Status.Phase = corev1.PodSucceeded
+	}
+	return Decide(o, c)
+}
+
+func deploy(o *Observed) { o.StatefulSet = applied[*appsv1.StatefulSet](passPreflight(*o, config)) }
+
+func TestMembersKeepTheirTemplateUntilThePreflightPasses(t *testing.T) {
+	for name, change := range map[string]func(*v1alpha1.ManagedEtcd){
+		"flag":    func(m *v1alpha1.ManagedEtcd) { m.ExtraArgs = []v1alpha1.Arg{{Name: "max-txn-ops", Value: "many"}} },
+		"version": func(m *v1alpha1.ManagedEtcd) { m.Version = "v3.6.14" },
+		"placement": func(m *v1alpha1.ManagedEtcd) {
+			m.Placement = &v1alpha1.Placement{NodeSelector: map[string]string{"a": "b"}}
+		},
+	} {
+		o := running("v3.6.8")
+		change(o.Cluster.Spec.Managed)
+		changed := func(p Plan) bool {
+			return !reflect.DeepEqual(applied[*appsv1.StatefulSet](p).Spec.Template.Spec, o.StatefulSet.Spec.Template.Spec)
+		}
+		if !changed(passPreflight(o, config)) {
+			t.Errorf("%s: not deployed after the preflight", name)
+		}
+		o.Preflight = applied[*corev1.Pod](Decide(o, config))
+		o.Preflight.CreationTimestamp = metav1.NewTime(now.Add(-startTimeout))
+		if p := Decide(o, config); changed(p) || p.Restart.Restart != "" || p.Condition.Reason != v1alpha1.PreflightFailedReason {
+			t.Errorf("%s: got %+v and %+v after a failed preflight", name, p.Condition, p.Restart)
+		}
+	}
+}
 
 func TestAnyEvidenceOfEarlierDataPreventsANewCluster(t *testing.T) {
 	set := running("v3.6.8").StatefulSet
@@ -112,7 +145,9 @@ func TestClientsGetACertificateOnlyAfterTheBootstrapHasEnded(t *testing.T) {
 }
 
 func TestRestartOrder(t *testing.T) {
-	const membership = "waiting for the membership change or defragmentation to finish"
+	waitsFor := func(operation string) disruption.Step {
+		return disruption.Step{Wait: "waiting for the " + operation + " to end"}
+	}
 	for name, tc := range map[string]struct {
 		change func(*Observed)
 		want   disruption.Step
@@ -126,17 +161,20 @@ func TestRestartOrder(t *testing.T) {
 			func(o *Observed) { o.Pods[1].Hash, o.Members["db-1"] = deployedHash(*o), Member{} },
 			disruption.Step{Wait: "waiting for db-1 to be healthy before db-2 is restarted"},
 		},
-		"locked":            {func(o *Observed) { o.Cluster.Status.Lock = &v1alpha1.EtcdLock{} }, disruption.Step{}},
+		"locked": {
+			func(o *Observed) { o.Cluster.Status.Lock = &v1alpha1.EtcdLock{Kind: "EtcdRestore", Name: "r"} },
+			disruption.Step{Wait: "waiting for EtcdRestore r to end"},
+		},
 		"admission refuses": {func(o *Observed) { o.Refusal = "exceeded quota" }, disruption.Step{}},
 		"template unseen":   {func(o *Observed) { o.StatefulSet.Generation++ }, disruption.Step{}},
-		"scaling":           {func(o *Observed) { o.Cluster.Spec.Managed.Members = 5 }, disruption.Step{Wait: membership}},
+		"scaling":           {func(o *Observed) { o.Cluster.Spec.Managed.Members = 5 }, waitsFor("membership change of EtcdCluster db")},
 		"its claim is being deleted": {
 			func(o *Observed) { o.DeletedClaims = []string{"db-1"} },
 			disruption.Step{Wait: "keeping db-1, because its volume is being deleted"},
 		},
 		"defragmenting": {func(o *Observed) {
 			o.Cluster.Status.Disruption = v1alpha1.DefragmentingReason
-		}, disruption.Step{Wait: membership}},
+		}, waitsFor("defragmentation of EtcdCluster db")},
 		"broken member while scaling": {func(o *Observed) {
 			o.Cluster.Spec.Managed.Members, o.Pods[2].Ready, o.Pods[2].Running = 5, false, false
 		}, disruption.Step{Restart: "db-2"}},
@@ -161,7 +199,7 @@ func TestVersionChanges(t *testing.T) {
 	} {
 		o := running(tc.from)
 		o.Cluster.Spec.Managed.Version = tc.to
-		p := Decide(o, config)
+		p := passPreflight(o, config)
 		etcd := applied[*appsv1.StatefulSet](p).Spec.Template.Spec.Containers[0]
 		if p.Condition.Reason != tc.reason || etcd.Image != "registry.k8s.io/etcd:"+tc.image+"-0" {
 			t.Errorf("%s to %s: got %s with image %s", tc.from, tc.to, p.Condition.Reason, etcd.Image)
@@ -191,7 +229,7 @@ func TestOperatorSettingsReachThePods(t *testing.T) {
 		t.Errorf("a Secret without registry credentials: %+v", p.Condition)
 	}
 	o.PullSecrets[source].Type = corev1.SecretTypeDockerConfigJson
-	p := Decide(o, c)
+	p := passPreflight(o, c)
 	pod := applied[*appsv1.StatefulSet](p).Spec.Template.Spec
 	if pod.ImagePullSecrets[0].Name != applied[*corev1.Secret](p).Name || pod.SecurityContext.RunAsUser != nil {
 		t.Errorf("got %+v", pod)

@@ -95,6 +95,13 @@ cases:
     workload: {exists: false}
     prepare: {result: {ownerID: other, ownerName: fleet/source, hasCredentials: true}}
   want: Succeeded Ready/DryRunSucceeded []
+  message: the tenant gets CAs of its own
+- name: a clone gets the source's CAs on request
+  given:
+    restore: {spec: {dryRun: true, backup: {allowForeign: true, useSourceCredentials: true}}}
+    workload: {exists: false}
+    prepare: {result: {ownerID: other, ownerName: fleet/source, hasCredentials: true}}
+  want: Succeeded Ready/DryRunSucceeded []
   message: the tenant gets the CAs and keys of fleet/source
 
 - name: a live cluster needs a confirmation

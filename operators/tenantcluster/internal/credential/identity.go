@@ -151,7 +151,16 @@ func sourceOf(in Input, name string) (source string, possible bool) {
 			return c.Source, true
 		}
 	}
-	return "", !in.Initialized || name == v1alpha1.KeyringSecret && recorded == ""
+	return "", !in.Initialized || recorded == "" && (name == v1alpha1.KeyringSecret || isNewClone(in))
+}
+
+// IsCloneSource reports whether a copy offers only encryption keys, to a tenant that is to get CAs of its own.
+func IsCloneSource(c CredentialCopy) bool {
+	return c.Source == SourceRestored && c.Fault == "" && c.Digests[CA] == ""
+}
+
+func isNewClone(in Input) bool {
+	return tenant.AwaitsFirstRestore(in.Tenant) && slices.ContainsFunc(in.Copies, IsCloneSource)
 }
 
 // Lost lists the missing CAs and keys that can be neither restored nor generated.

@@ -154,7 +154,7 @@ func adoptedIdentity(t *v1alpha1.TenantCluster, e Evidence, namespace string) *v
 	if digests[credential.CA] == "" && e.KubeconfigCA != "" {
 		digests[credential.CA] = e.KubeconfigCA
 	}
-	if e.Restored != nil && knownNamespace(t, e) == "" { // The backup is all that is left of the tenant.
+	if e.Restored != nil && !credential.IsCloneSource(*e.Restored) && knownNamespace(t, e) == "" { // The backup is all that is left.
 		for name, digest := range e.Restored.Digests {
 			digests[name] = cmp.Or(digests[name], digest)
 		}
