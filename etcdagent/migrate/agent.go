@@ -18,6 +18,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/etcdagent/internal/server"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 	"github.com/metapilot/metapilot/internal/contract/etcdgatewayapi"
@@ -143,12 +144,8 @@ func (a *agent) run(ctx context.Context) error {
 		a.mu.Unlock()
 		end(a.runSession(sessionCtx))
 		err := context.Cause(sessionCtx)
-		if a.recordEnd(err, ctx.Err() == nil); errors.Is(err, errRestart) {
-			continue
-		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(retryInterval):
+		if a.recordEnd(err, ctx.Err() == nil); !errors.Is(err, errRestart) {
+			_ = replica.Sleep(ctx, retryInterval) // The loop ends with the context.
 		}
 	}
 	return nil
@@ -204,10 +201,10 @@ func (a *agent) runSession(ctx context.Context) error {
 // claim writes the first state. A seeded target gets it with its database instead.
 func (a *agent) claim(ctx context.Context, t *target) error {
 	if a.seeded {
-		return agentapi.Refuse(agentapi.ReasonClusterMismatch, "%s has lost the key %s; start a new migration", t.name, t.key)
+		return agentapi.Refuse(agentapi.ReasonClusterMismatch, "%s has lost the key %s; start a new migration", t.Name, t.key)
 	}
 	if !a.Overwrite {
-		if err := t.checkEmpty(ctx); err != nil {
+		if err := t.CheckEmpty(ctx, scope("")); err != nil {
 			return err
 		}
 	}
@@ -237,5 +234,5 @@ func (a *agent) sourceID(ctx context.Context) (string, error) {
 		return "", err
 	}
 	c.Close()
-	return c.id, nil
+	return c.Initial.ClusterID, nil
 }

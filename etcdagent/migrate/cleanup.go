@@ -2,7 +2,6 @@ package migrate
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"log/slog"
 	"strings"
@@ -10,8 +9,8 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
+	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
@@ -36,7 +35,7 @@ func Cleanup(ctx context.Context, o agentapi.CleanupOptions, log *slog.Logger) (
 	}
 	if t.seal() == nil || t.state.Discarded {
 		return agentapi.Result{}, agentapi.Refuse(agentapi.ReasonNotSealed,
-			"%s has no seal of the migration %s, so nothing is deleted", t.name, o.ID)
+			"%s has no seal of the migration %s, so nothing is deleted", t.Name, o.ID)
 	}
 	return cleanSource(ctx, o, t, log)
 }
@@ -57,9 +56,9 @@ func discard(ctx context.Context, t *target) (result agentapi.Result, err error)
 		return result, err
 	}
 	// The state is not written again, so a repeated run cannot delete what a later migration has copied.
-	result.Keys, err = t.deleteUnchanged(ctx, scope(t.state.Prefix), t.stateRevision, func(kv *mvccpb.KeyValue) error {
+	result.Keys, err = deleteUnchanged(ctx, t.Member, scope(t.state.Prefix), t.stateRevision, func(kv *mvccpb.KeyValue) error {
 		return agentapi.Refuse(agentapi.ReasonTargetInUse, "the key %.200q was written to %s after the migration was "+
-			"discarded, so nothing more is deleted", kv.Key, t.name)
+			"discarded, so nothing more is deleted", kv.Key, t.Name)
 	})
 	return result, err
 }
@@ -70,89 +69,91 @@ func cleanSource(ctx context.Context, o agentapi.CleanupOptions, t *target, log 
 		return result, err
 	}
 	defer c.Close()
-	if err := t.checkSource(c.id); err != nil {
+	if err := t.checkSource(c.Initial.ClusterID); err != nil {
 		return result, err
 	}
-	if err := c.checkNoRollback(ctx, t.state); err != nil {
+	if err := checkNoRollback(ctx, c, t.state); err != nil {
 		return result, err
 	}
-	if result.Keys, err = c.deleteUnchanged(ctx, scope(o.Prefix), t.state.SourceRevision, sourceWritten); err != nil {
+	if result.Keys, err = deleteUnchanged(ctx, c, scope(o.Prefix), t.state.SourceRevision, sourceWritten); err != nil {
 		return result, err
 	}
 	log.Info("deleted the keys", "prefix", o.Prefix, "keys", result.Keys)
 	if o.Defragment {
-		if err := c.defragment(ctx, o.Source); err != nil {
+		if err := defragment(ctx, c, o.Source); err != nil {
 			return result, err
 		}
 	}
-	status, err := call(ctx, c, c.maintenance.Status, &pb.StatusRequest{})
+	status, err := c.Status(ctx)
 	result.SizeBytes = status.GetDbSize()
 	return result, err
 }
 
 // checkNoRollback refuses a source into which a later migration has moved the keys back.
-func (c *cluster) checkNoRollback(ctx context.Context, sealed state) error {
-	key, end := scope(agentapi.MigrationKeyPrefix).span()
-	response, err := call(ctx, c, c.kv.Range, &pb.RangeRequest{Key: key, RangeEnd: end, MinModRevision: sealed.SourceRevision + 1})
-	for _, kv := range response.GetKvs() {
-		var later state
-		if json.Unmarshal(kv.Value, &later) == nil && !later.Discarded &&
-			(strings.HasPrefix(later.Prefix, sealed.Prefix) || strings.HasPrefix(sealed.Prefix, later.Prefix)) {
-			return agentapi.Refuse(agentapi.ReasonSourceWritten, "the migration %s moves the keys back to %s, so nothing is deleted",
-				kv.Key[len(key):], c.name)
-		}
+func checkNoRollback(ctx context.Context, c *replica.Member, sealed state) error {
+	id, err := findMigration(ctx, c, func(later state, revision int64) bool {
+		return revision > sealed.SourceRevision && !later.Discarded &&
+			(strings.HasPrefix(later.Prefix, sealed.Prefix) || strings.HasPrefix(sealed.Prefix, later.Prefix))
+	})
+	if id == "" {
+		return err
 	}
-	return err
+	return agentapi.Refuse(agentapi.ReasonSourceWritten, "the migration %s moves the keys back to %s, so nothing is deleted",
+		id, c.Name)
 }
 
-// deleteUnchanged deletes the keys of a scope in small transactions. It deletes none if one is newer than the revision.
-func (c *cluster) deleteUnchanged(ctx context.Context, s scope, revision int64, refuse func(*mvccpb.KeyValue) error,
-) (deleted int64, err error) {
-	keys := c.newCursor(s, 0)
-	keys.request.KeysOnly = true
-	again := *keys
-	err = keys.each(ctx, func(kv *mvccpb.KeyValue) error {
+type refuseFunc func(*mvccpb.KeyValue) error
+
+// checkUnchanged refuses the first key of a scope that is newer than a revision.
+func checkUnchanged(ctx context.Context, c *replica.Member, s replica.Scope, revision int64, refuse refuseFunc) error {
+	return c.ScanKeys(ctx, s, func(kv *mvccpb.KeyValue) error {
 		if kv.ModRevision > revision {
 			return refuse(kv)
 		}
 		return nil
 	})
-	if err != nil {
+}
+
+// deleteUnchanged deletes the keys of a scope in small transactions. It deletes none if one is newer than the revision.
+func deleteUnchanged(ctx context.Context, c *replica.Member, s replica.Scope, revision int64, refuse refuseFunc,
+) (deleted int64, err error) {
+	if err := checkUnchanged(ctx, c, s, revision, refuse); err != nil {
 		return 0, err
 	}
-	deletions := batch{write: func(ctx context.Context, ops []*pb.RequestOp) error {
+	deletions := replica.Batch{Write: func(ctx context.Context, ops []*pb.RequestOp) error {
 		txn := &pb.TxnRequest{Success: ops}
 		for _, op := range ops {
 			txn.Compare = append(txn.Compare, &pb.Compare{
-				Key: keyOf(op), Target: pb.Compare_MOD, Result: pb.Compare_LESS,
+				Key: replica.KeyOf(op), Target: pb.Compare_MOD, Result: pb.Compare_LESS,
 				TargetUnion: &pb.Compare_ModRevision{ModRevision: revision + 1},
 			})
 		}
-		response, err := call(ctx, c, c.kv.Txn, txn)
+		response, err := replica.Call(ctx, c, c.KV.Txn, txn)
 		if err == nil && !response.Succeeded {
-			err = agentapi.Refuse(agentapi.ReasonConflict, "a client writes to the keys that are being deleted from %s", c.name)
+			err = agentapi.Refuse(agentapi.ReasonConflict, "a client writes to the keys that are being deleted from %s", c.Name)
 		}
 		if err == nil {
 			deleted += int64(len(ops))
 		}
 		return err
 	}}
-	if err = again.each(ctx, func(kv *mvccpb.KeyValue) error { return deletions.add(ctx, kv.Key, deleteOp(kv.Key)) }); err == nil {
-		err = deletions.flush(ctx)
+	err = c.ScanKeys(ctx, s, func(kv *mvccpb.KeyValue) error { return deletions.Add(ctx, replica.DeleteOp(kv.Key)) })
+	if err == nil {
+		err = deletions.Flush(ctx)
 	}
 	return deleted, err
 }
 
 // defragment needs all members to be healthy, because each blocks while it is defragmented.
-func (c *cluster) defragment(ctx context.Context, e agentapi.Etcd) error {
-	var followers, leaders []*cluster
+func defragment(ctx context.Context, c *replica.Member, e agentapi.Etcd) error {
+	var followers, leaders []*replica.Member
 	for _, endpoint := range e.Endpoints {
-		member, err := connectMember(ctx, "source", endpoint, e.CredentialsDir)
+		member, err := (&replica.Cluster{Etcd: e, Name: "the source"}).ConnectTo(ctx, endpoint)
 		if err != nil {
 			return err
 		}
 		defer member.Close()
-		status, err := member.healthyStatus(ctx)
+		status, err := member.HealthyStatus(ctx)
 		switch {
 		case err != nil:
 			return err
@@ -164,25 +165,25 @@ func (c *cluster) defragment(ctx context.Context, e agentapi.Etcd) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, maintenanceTimeout)
 	defer cancel()
-	if err := c.compactFully(ctx); err != nil {
+	if err := compactFully(ctx, c); err != nil {
 		return err
 	}
 	for _, member := range append(followers, leaders...) {
-		if _, err := member.maintenance.Defragment(ctx, &pb.DefragmentRequest{}); err != nil {
-			return member.explain(err)
+		if _, err := member.Maintenance.Defragment(ctx, &pb.DefragmentRequest{}); err != nil {
+			return member.Explain("defragmenting", err)
 		}
 	}
 	return nil
 }
 
 // compactFully returns when the history has been removed from the database.
-func (c *cluster) compactFully(ctx context.Context) error {
-	revision, err := c.revision(ctx)
+func compactFully(ctx context.Context, c *replica.Member) error {
+	revision, err := c.Revision(ctx)
 	if err != nil {
 		return err
 	}
-	_, err = c.kv.Compact(ctx, &pb.CompactionRequest{Revision: revision, Physical: true})
-	if err = c.explain(err); errors.Is(err, rpctypes.ErrCompacted) {
+	_, err = c.KV.Compact(ctx, &pb.CompactionRequest{Revision: revision, Physical: true})
+	if err = c.Explain("compacting", err); errors.Is(err, replica.ErrCompacted) {
 		return nil
 	}
 	return err

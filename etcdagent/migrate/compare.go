@@ -1,32 +1,24 @@
 package migrate
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
 	"errors"
 	"hash"
-	"time"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
+	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// difference describes how the target's key falls short of the source's, or is "". Either may be nil.
-func difference(from, to *mvccpb.KeyValue, exact bool) string {
-	switch {
-	case to == nil:
-		return "is missing from the target"
-	case from == nil:
-		return "exists only in the target"
-	case !bytes.Equal(from.Value, to.Value):
-		return "has another value in the target"
-	case from.Lease != to.Lease:
-		return "has another lease in the target"
+// difference describes how the target's key falls short of the source's, or is "".
+func difference(p replica.Pair, exact bool) string {
+	switch from, to, content := p.From, p.To, p.Difference(); {
+	case content != "":
+		return content
 	case to.ModRevision < from.ModRevision:
 		return "has a lower revision in the target"
 	case exact && (from.ModRevision != to.ModRevision || from.CreateRevision != to.CreateRevision || from.Version != to.Version):
@@ -35,8 +27,7 @@ func difference(from, to *mvccpb.KeyValue, exact bool) string {
 	return ""
 }
 
-// copyDifferences makes the target equal to the source at a revision. It writes only what differs, so it resumes an
-// interrupted copy.
+// copyDifferences makes the target equal to the source at a revision.
 func (s *session) copyDifferences(ctx context.Context, revision int64) error {
 	s.enter(agentapi.MigrateCopying)
 	s.writing.Lock()
@@ -48,20 +39,12 @@ func (s *session) copyDifferences(ctx context.Context, revision int64) error {
 	if err := s.target.raiseAbove(ctx, revision); err != nil {
 		return err
 	}
-	changes := batch{write: s.writeWithLeases}
-	err := merge(ctx, s.source.newCursor(s.scope, revision), s.target.newCursor(s.scope, 0), func(from, to *mvccpb.KeyValue) error {
-		if from == nil {
-			return changes.add(ctx, to.Key, deleteOp(to.Key))
-		}
-		if s.processed.Add(sizeOf(from)); difference(from, to, false) == "" {
-			return nil
-		}
-		return changes.add(ctx, from.Key, putOp(from))
-	})
-	if err == nil {
-		err = changes.flush(ctx)
-	}
-	if errors.Is(err, rpctypes.ErrCompacted) {
+	diff := replica.Diff{Source: s.source, Target: s.target.Member, Scope: s.scope, SourceRevision: revision}
+	err := diff.Copy(ctx, func(p replica.Pair) bool {
+		s.processed.Add(replica.SizeOf(p.From))
+		return difference(p, false) != ""
+	}, s.leases.Wrap(s.target.write))
+	if errors.Is(err, replica.ErrCompacted) {
 		return errRestart
 	}
 	if err == nil {
@@ -88,29 +71,28 @@ func (s *session) verify(ctx context.Context) error {
 				return s.seal(callCtx, fence)
 			})
 		}
-		if !errors.Is(err, rpctypes.ErrCompacted) {
+		if !errors.Is(err, replica.ErrCompacted) {
 			return err
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(retryInterval):
+		if err := replica.Sleep(ctx, retryInterval); err != nil {
+			return err
 		}
 	}
 }
 
 func (s *session) compare(ctx context.Context, v *agentapi.Verification) error {
 	content := newDigest()
-	from, to := s.source.newCursor(s.scope, v.SourceRevision), s.target.newCursor(s.scope, v.TargetRevision)
-	err := merge(ctx, from, to, func(from, to *mvccpb.KeyValue) error {
-		if problem := difference(from, to, s.exact); problem != "" {
-			if from == nil {
-				from = to
+	diff := replica.Diff{
+		Source: s.source, Target: s.target.Member, Scope: s.scope, SourceRevision: v.SourceRevision, TargetRevision: v.TargetRevision,
+	}
+	err := diff.Run(ctx, func(_ context.Context, pairs []replica.Pair) error {
+		for _, p := range pairs {
+			if problem := difference(p, s.exact); problem != "" {
+				return diverged("the key %.200q %s", p.Key(), problem)
 			}
-			return diverged("the key %.200q %s", from.Key, problem)
+			s.processed.Add(replica.SizeOf(p.From))
+			content.add(p.From)
 		}
-		s.processed.Add(sizeOf(from))
-		content.add(from)
 		return nil
 	})
 	content.store(v)
@@ -126,7 +108,7 @@ type digest struct {
 func newDigest() *digest { return &digest{sum: sha256.New()} }
 
 func (d *digest) add(kv *mvccpb.KeyValue) {
-	d.keys, d.bytes = d.keys+1, d.bytes+sizeOf(kv)
+	d.keys, d.bytes = d.keys+1, d.bytes+replica.SizeOf(kv)
 	for _, field := range [][]byte{kv.Key, kv.Value} {
 		d.sum.Write(binary.BigEndian.AppendUint64(nil, uint64(len(field))))
 		d.sum.Write(field)

@@ -7,7 +7,10 @@ import (
 	"slices"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc"
+
+	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 )
 
 const (
@@ -21,7 +24,7 @@ const (
 //
 // One at a time would be slower than a source with many clients, so a window of them is sent at once. etcd may reorder
 // these. Then the condition on the state fails for the one that comes early and all after it, and they are sent again.
-func (s *session) applyExactly(ctx context.Context, revisions []revision) error {
+func (s *session) applyExactly(ctx context.Context, revisions []replica.Revision) error {
 	for window := 4 * minWindow; len(revisions) > 0; {
 		if s.target.UsesPassword() {
 			window = 1
@@ -29,10 +32,10 @@ func (s *session) applyExactly(ctx context.Context, revisions []revision) error 
 		applied, err := s.sendWindow(ctx, revisions[:min(window, len(revisions))])
 		revisions, window = revisions[applied:], min(max(2*applied, minWindow), maxWindow)
 		switch {
-		case isLeaseMissing(err):
-			err = s.leases.grantFor(ctx, revisions[0].ops)
-		case errors.Is(err, errTooLarge):
-			err = diverged("the source's revision %d is too large for one transaction in the target", revisions[0].number)
+		case errors.Is(err, rpctypes.ErrLeaseNotFound):
+			err = s.leases.CopyFor(ctx, revisions[0].Ops())
+		case errors.Is(err, replica.ErrTooLarge):
+			err = diverged("the source's revision %d is too large for one transaction in the target", revisions[0].Number)
 		}
 		if err != nil {
 			return err
@@ -42,13 +45,13 @@ func (s *session) applyExactly(ctx context.Context, revisions []revision) error 
 }
 
 // sendWindow returns how many of the revisions were applied, and the error of the next one.
-func (s *session) sendWindow(ctx context.Context, revisions []revision) (applied int, err error) {
-	ctx, cancel := withTimeout(ctx)
+func (s *session) sendWindow(ctx context.Context, revisions []replica.Revision) (applied int, err error) {
+	ctx, cancel := replica.WithTimeout(ctx, replica.RequestTimeout)
 	defer cancel()
 	t := s.target
 	var responses []func() (*pb.TxnResponse, error)
 	for _, r := range revisions {
-		responses = append(responses, t.send(ctx, t.txn(r.number-1, t.value, nest(r.ops)), len(revisions) > 1))
+		responses = append(responses, t.send(ctx, t.txn(r.Number-1, t.value, nest(r.Ops())), len(revisions) > 1))
 	}
 	// All responses are awaited, so that no transaction of this window competes with the next.
 	for i, await := range responses {
@@ -56,16 +59,16 @@ func (s *session) sendWindow(ctx context.Context, revisions []revision) (applied
 		switch {
 		case i > applied:
 		case sendErr != nil:
-			err = t.explain(sendErr)
+			err = t.Explain("writing to", sendErr)
 		case !response.Succeeded && i == 0:
 			err = errStateChanged
 		case !response.Succeeded:
-		case response.Header.Revision != revisions[i].number:
+		case response.Header.Revision != revisions[i].Number:
 			err = diverged("the target has changes that are not the source's")
 		default:
 			applied++
-			t.stateRevision, t.lastRevision = revisions[i].number, revisions[i].number
-			s.applied.Store(revisions[i].number)
+			t.stateRevision, t.lastRevision = revisions[i].Number, revisions[i].Number
+			s.applied.Store(revisions[i].Number)
 		}
 	}
 	return applied, err
@@ -74,9 +77,9 @@ func (s *session) sendWindow(ctx context.Context, revisions []revision) (applied
 // send returns a function that waits for the response. With pipelined, the request is on its way when send returns.
 func (t *target) send(ctx context.Context, request *pb.TxnRequest, pipelined bool) func() (*pb.TxnResponse, error) {
 	if !pipelined {
-		return func() (*pb.TxnResponse, error) { return t.kv.Txn(ctx, request) }
+		return func() (*pb.TxnResponse, error) { return t.KV.Txn(ctx, request) }
 	}
-	stream, err := t.Conn().NewStream(ctx, &grpc.StreamDesc{}, "/etcdserverpb.KV/Txn")
+	stream, err := t.Conn.NewStream(ctx, &grpc.StreamDesc{}, "/etcdserverpb.KV/Txn")
 	if err == nil {
 		err = stream.SendMsg(request)
 	}
@@ -91,7 +94,7 @@ func (t *target) send(ctx context.Context, request *pb.TxnRequest, pipelined boo
 
 // nest fits a large revision, such as the end of a lease with 1,000 events, within etcd's limit of 128 operations.
 func nest(ops []*pb.RequestOp) []*pb.RequestOp {
-	if len(ops) <= maxBatchOps {
+	if len(ops) <= replica.MaxBatchOps {
 		return ops
 	}
 	for len(ops) > nestedOps {

@@ -42,7 +42,7 @@ func (a *agent) objects(ctx context.Context, prefix string) (set agentapi.Object
 		return set, err
 	}
 	defer from.Close()
-	err = from.newCursor(scope(prefix), seal.SourceRevision).each(ctx, func(kv *mvccpb.KeyValue) error { add(kv); return nil })
+	err = from.Scan(ctx, scope(prefix), seal.SourceRevision, func(kv *mvccpb.KeyValue) error { add(kv); return nil })
 	return set, err
 }
 

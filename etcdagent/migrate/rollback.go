@@ -4,19 +4,20 @@ import (
 	"context"
 	"encoding/json"
 
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
 
+	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
 // connectSource refuses a rollback from a cluster that has lost the migrated data, such as one that was recreated empty.
 // It would delete the only copy that is left.
-func (a *agent) connectSource(ctx context.Context) (*cluster, error) {
+func (a *agent) connectSource(ctx context.Context) (*replica.Member, error) {
 	c, err := connect(ctx, "source", a.Source)
 	if err != nil || !a.Overwrite {
 		return c, err
 	}
-	if err := c.checkWasSealed(ctx, a.Prefix); err != nil {
+	if err := checkWasSealed(ctx, c, a.Prefix); err != nil {
 		c.Close()
 		return nil, err
 	}
@@ -24,18 +25,23 @@ func (a *agent) connectSource(ctx context.Context) (*cluster, error) {
 }
 
 // checkWasSealed refuses a cluster into which no migration has moved the keys with a prefix.
-func (c *cluster) checkWasSealed(ctx context.Context, prefix string) error {
-	key, end := scope(agentapi.MigrationKeyPrefix).span()
-	response, err := call(ctx, c, c.kv.Range, &pb.RangeRequest{Key: key, RangeEnd: end})
-	if err != nil {
+func checkWasSealed(ctx context.Context, c *replica.Member, prefix string) error {
+	id, err := findMigration(ctx, c, func(s state, _ int64) bool { return s.Fence != "" && s.Prefix == prefix })
+	if err != nil || id != "" {
 		return err
 	}
-	for _, kv := range response.Kvs {
-		var s state
-		if json.Unmarshal(kv.Value, &s) == nil && s.Fence != "" && s.Prefix == prefix {
-			return nil
-		}
-	}
 	return agentapi.Refuse(agentapi.ReasonNotSealed, "%s no longer has the migrated data, so nothing is copied back; "+
-		"delete the EtcdMigration, and restore that cluster from a backup", c.name)
+		"delete the EtcdMigration, and restore that cluster from a backup", c.Name)
+}
+
+// findMigration returns the ID of a migration into a cluster whose state and its revision match, or "".
+func findMigration(ctx context.Context, c *replica.Member, matches func(state, int64) bool) (id string, err error) {
+	err = c.Scan(ctx, replica.Scope{Prefix: agentapi.MigrationKeyPrefix}, 0, func(kv *mvccpb.KeyValue) error {
+		var s state
+		if json.Unmarshal(kv.Value, &s) == nil && matches(s, kv.ModRevision) {
+			id = string(kv.Key[len(agentapi.MigrationKeyPrefix):])
+		}
+		return nil
+	})
+	return id, err
 }

@@ -9,7 +9,7 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/metapilot/metapilot/etcdagent/internal/source"
+	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
@@ -63,7 +63,7 @@ func (s *session) seal(ctx context.Context, fence string) (*agentapi.Seal, error
 	if err := s.leases.sync(ctx); err != nil {
 		return nil, err
 	}
-	cut, err := s.source.revision(ctx)
+	cut, err := s.source.Revision(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +72,7 @@ func (s *session) seal(ctx context.Context, fence string) (*agentapi.Seal, error
 	}
 	s.writing.Lock()
 	defer s.writing.Unlock()
-	current, err := s.target.revision(ctx)
+	current, err := s.target.Revision(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -85,10 +85,8 @@ func (s *session) seal(ctx context.Context, fence string) (*agentapi.Seal, error
 
 func reaches(ctx context.Context, value *atomic.Int64, goal int64) bool {
 	for value.Load() < goal {
-		select {
-		case <-ctx.Done():
+		if replica.Sleep(ctx, catchUpInterval) != nil {
 			return false
-		case <-time.After(catchUpInterval):
 		}
 	}
 	return true
@@ -124,17 +122,10 @@ func checkUnused(ctx context.Context, t *target) error {
 	if t.lastRevision == t.stateRevision {
 		return nil
 	}
-	s := scope(t.state.Prefix)
-	refuse := func(kv *mvccpb.KeyValue) error {
-		if kv.ModRevision <= t.stateRevision {
-			return nil
-		}
+	return checkUnchanged(ctx, t.Member, scope(t.state.Prefix), t.stateRevision, func(kv *mvccpb.KeyValue) error {
 		return agentapi.Refuse(agentapi.ReasonTargetInUse, "the key %.200q was written to %s after the seal, so clients "+
-			"use it; roll back with a migration in the other direction", kv.Key, t.name)
-	}
-	keys := t.newCursor(s, 0)
-	keys.request.KeysOnly = true
-	return keys.each(ctx, refuse)
+			"use it; roll back with a migration in the other direction", kv.Key, t.Name)
+	})
 }
 
 // watchSealed bridges the time until clients renew their leases in the target, and reports writes that have passed the
@@ -143,7 +134,7 @@ func (a *agent) watchSealed(ctx context.Context, t *target) error {
 	a.enter(agentapi.MigrateSealed)
 	// Clients that later connect without the gateway then also learn that their revisions are void.
 	if seal := t.seal(); seal.MinRevision > 0 && !a.sharedTarget() {
-		if err := t.compact(ctx, seal.MinRevision); err != nil {
+		if err := t.Compact(ctx, seal.MinRevision); err != nil {
 			return err
 		}
 	}
@@ -157,14 +148,14 @@ func (a *agent) watchSealed(ctx context.Context, t *target) error {
 	}
 	defer from.Close()
 	group, ctx := errgroup.WithContext(ctx)
-	leases := &leaseKeeper{source: from, target: t.cluster}
-	group.Go(func() error { return every(ctx, leaseInterval, leases.sync) })
+	leases := newLeaseKeeper(from, t.Member)
+	group.Go(func() error { return replica.Every(ctx, leaseInterval, leases.sync) })
 	group.Go(func() error {
-		err := from.Watch(ctx, t.state.SourceRevision+1, func(b source.Batch) error {
-			a.reportLateWrites(b.Events)
+		err := from.Watch(ctx, replica.Watch{After: t.state.SourceRevision}, func(r replica.Revision) error {
+			a.reportLateWrites(r.Events)
 			return nil
 		})
-		if errors.Is(err, source.ErrCompacted) { // Cleanup checks the keys themselves.
+		if errors.Is(err, replica.ErrCompacted) { // Cleanup checks the keys themselves.
 			return nil
 		}
 		return err
@@ -175,7 +166,7 @@ func (a *agent) watchSealed(ctx context.Context, t *target) error {
 // reportLateWrites ignores deletions, because the source's leases expire.
 func (a *agent) reportLateWrites(events []*mvccpb.Event) {
 	for _, event := range events {
-		if event.Type == mvccpb.PUT && scope(a.Prefix).contains(event.Kv.Key) {
+		if event.Type == mvccpb.PUT && scope(a.Prefix).Contains(event.Kv.Key) {
 			a.update(func(s *agentapi.MigrateStatus) { s.Refusal = agentapi.AsRefusal(sourceWritten(event.Kv)) })
 		}
 	}

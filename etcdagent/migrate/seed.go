@@ -58,7 +58,7 @@ func (a *agent) offerSeed(ctx context.Context, unreachable error) error {
 func (a *agent) buildSeed(ctx context.Context) (agentapi.Result, error) {
 	defer os.Remove(a.snapshotPath())
 	s := state{Prefix: a.Prefix, Exact: a.Prefix == "" && !a.FromV2}
-	e := database.Extraction{Keep: scope(a.Prefix).contains, Key: stateKey(a.ID)}
+	e := database.Extraction{Keep: scope(a.Prefix).Contains, Key: stateKey(a.ID)}
 	if a.FromV2 {
 		store, err := connectV2(ctx, a.Source)
 		if err != nil {
@@ -100,7 +100,7 @@ func (a *agent) takeSnapshot(ctx context.Context) (clusterID string, revision in
 		return "", 0, err
 	}
 	revision, err = database.Revision(a.snapshotPath())
-	return c.id, revision, err
+	return c.Initial.ClusterID, revision, err
 }
 
 type byteCounter struct{ total *atomic.Int64 }

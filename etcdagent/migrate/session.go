@@ -8,10 +8,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"go.etcd.io/etcd/api/v3/mvccpb"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/metapilot/metapilot/etcdagent/internal/source"
+	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
@@ -30,8 +29,8 @@ func diverged(format string, args ...any) error { return divergence{fmt.Sprintf(
 // session replicates over one connection to each cluster.
 type session struct {
 	*agent
-	source *cluster
-	scope  scope
+	source *replica.Member
+	scope  replica.Scope
 	exact  bool
 	leases *leaseKeeper
 	// applied is the last revision of the source that the target has, and audited the last checked one of the target.
@@ -49,13 +48,12 @@ func (a *agent) replicate(ctx context.Context, t *target) error {
 		return err
 	}
 	defer from.Close()
-	if err := t.checkSource(from.id); err != nil {
+	if err := t.checkSource(from.Initial.ClusterID); err != nil {
 		return err
 	}
 	s := &session{agent: a, source: from, target: t, scope: scope(a.Prefix), exact: t.state.Exact}
-	s.leases = &leaseKeeper{
-		source: from, target: t.cluster, applied: &s.applied, copyAll: a.Prefix == "", keepEnded: !a.sharedTarget(),
-	}
+	s.leases = newLeaseKeeper(from, t.Member)
+	s.leases.applied, s.leases.copyAll, s.leases.keepEnded = &s.applied, a.Prefix == "", !a.sharedTarget()
 	err = s.run(ctx)
 	if d, ok := errors.AsType[divergence](err); ok {
 		return s.fallBack(ctx, d)
@@ -66,8 +64,8 @@ func (a *agent) replicate(ctx context.Context, t *target) error {
 func (s *session) run(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	start := func(task func(context.Context) error) { group.Go(func() error { return task(ctx) }) }
-	start(func(ctx context.Context) error { return every(ctx, leaseInterval, s.leases.sync) })
-	start(func(ctx context.Context) error { return every(ctx, statusInterval, s.reportProgress) })
+	start(func(ctx context.Context) error { return replica.Every(ctx, leaseInterval, s.leases.sync) })
+	start(func(ctx context.Context) error { return replica.Every(ctx, statusInterval, s.reportProgress) })
 	start(func(ctx context.Context) error {
 		if err := s.resume(ctx); err != nil {
 			return err
@@ -84,7 +82,7 @@ func (s *session) run(ctx context.Context) error {
 
 // resume finds the revision after which the replay starts.
 func (s *session) resume(ctx context.Context) error {
-	current, err := s.source.revision(ctx)
+	current, err := s.source.Revision(ctx)
 	switch {
 	case err != nil:
 		return err
@@ -123,7 +121,7 @@ func (s *session) fallBack(ctx context.Context, d divergence) error {
 }
 
 func (s *session) reportProgress(ctx context.Context) error {
-	current, err := s.source.revision(ctx)
+	current, err := s.source.Revision(ctx)
 	if err == nil {
 		s.update(func(status *agentapi.MigrateStatus) {
 			status.SourceRevision, status.AppliedRevision = current, s.applied.Load()
@@ -135,16 +133,16 @@ func (s *session) reportProgress(ctx context.Context) error {
 // followCompaction keeps as much history in the target as the source has.
 func (s *session) followCompaction(ctx context.Context) error {
 	var done int64
-	return every(ctx, compactionInterval, func(ctx context.Context) error {
+	return replica.Every(ctx, compactionInterval, func(ctx context.Context) error {
 		if s.sharedTarget() {
 			return nil
 		}
-		revision, err := s.source.compactedRevision(ctx)
+		revision, err := s.source.CompactedRevision(ctx)
 		if revision = min(revision, s.applied.Load(), s.audited.Load()); err != nil || revision <= done {
 			return err
 		}
 		done = revision
-		return s.target.compact(ctx, revision)
+		return s.target.Compact(ctx, revision)
 	})
 }
 
@@ -152,29 +150,23 @@ func (s *session) followCompaction(ctx context.Context) error {
 // that the target is still equal at the seal, without reading all keys while clients wait.
 func (s *session) audit(ctx context.Context) error {
 	var own int64
-	err := s.target.Watch(ctx, s.audited.Load()+1, func(b source.Batch) error {
-		for _, event := range b.Events {
+	err := s.target.Watch(ctx, replica.Watch{After: s.audited.Load()}, func(r replica.Revision) error {
+		for _, event := range r.Events {
 			kv := event.Kv
 			if string(kv.Key) == string(s.target.key) {
 				own = kv.ModRevision
 			}
-			if kv.ModRevision != own && (s.exact || s.scope.contains(kv.Key)) {
+			if kv.ModRevision != own && (s.exact || s.scope.Contains(kv.Key)) {
 				return diverged("the key %.200q was changed in the target, by a client or by the end of its lease", kv.Key)
 			}
 		}
-		s.audited.Store(lastComplete(b.Events, b.Partial))
+		if !r.Partial {
+			s.audited.Store(r.Number)
+		}
 		return nil
 	})
-	if errors.Is(err, source.ErrCompacted) {
+	if errors.Is(err, replica.ErrCompacted) {
 		return errRestart
 	}
 	return err
-}
-
-func lastComplete(events []*mvccpb.Event, partial bool) int64 {
-	last := events[len(events)-1].Kv.ModRevision
-	if partial {
-		return last - 1
-	}
-	return last
 }

@@ -1,14 +1,16 @@
 package migrate
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
+	"math/rand/v2"
 	"sync/atomic"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"go.etcd.io/etcd/api/v3/mvccpb"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
@@ -45,7 +47,7 @@ var errStateChanged = agentapi.Refuse(agentapi.ReasonConflict, "the migration's 
 
 // target writes to the target. It is not safe for concurrent use.
 type target struct {
-	*cluster
+	*replica.Member
 	key   []byte
 	state state
 	// value is the stored form of state, and stateRevision its revision, or 0 if the target is not claimed.
@@ -57,12 +59,22 @@ type target struct {
 
 func stateKey(id string) []byte { return []byte(agentapi.MigrationKeyPrefix + id) }
 
+func isState(key []byte) bool { return bytes.HasPrefix(key, []byte(agentapi.MigrationKeyPrefix)) }
+
+// scope returns the keys that move.
+func scope(prefix string) replica.Scope { return replica.Scope{Prefix: prefix, Exclude: isState} }
+
+// connect starts with a random member, so that retries avoid a slow one.
+func connect(ctx context.Context, role string, e agentapi.Etcd) (*replica.Member, error) {
+	return (&replica.Cluster{Etcd: e, Name: "the " + role, Next: rand.IntN(len(e.Endpoints))}).Connect(ctx)
+}
+
 func connectTarget(ctx context.Context, m agentapi.Migration) (*target, error) {
 	c, err := connect(ctx, "target", m.Target)
 	if err != nil {
 		return nil, err
 	}
-	t := &target{cluster: c, key: stateKey(m.ID)}
+	t := &target{Member: c, key: stateKey(m.ID)}
 	if err := t.load(ctx, m.Prefix); err != nil {
 		c.Close()
 		return nil, err
@@ -71,7 +83,7 @@ func connectTarget(ctx context.Context, m agentapi.Migration) (*target, error) {
 }
 
 func (t *target) load(ctx context.Context, prefix string) error {
-	response, err := call(ctx, t.cluster, t.kv.Range, &pb.RangeRequest{Key: t.key})
+	response, err := replica.Call(ctx, t.Member, t.KV.Range, &pb.RangeRequest{Key: t.key})
 	if err != nil {
 		return err
 	}
@@ -80,7 +92,7 @@ func (t *target) load(ctx context.Context, prefix string) error {
 	}
 	t.value, t.stateRevision = response.Kvs[0].Value, response.Kvs[0].ModRevision
 	if err := json.Unmarshal(t.value, &t.state); err != nil {
-		return agentapi.Refuse(agentapi.ReasonInvalidConfig, "the key %s in %s is not a migration's state: %v", t.key, t.name, err)
+		return agentapi.Refuse(agentapi.ReasonInvalidConfig, "the key %s in %s is not a migration's state: %v", t.key, t.Name, err)
 	}
 	if t.state.Prefix != prefix {
 		return agentapi.Refuse(agentapi.ReasonInvalidConfig, "this migration was started for the prefix %q, not %q",
@@ -114,18 +126,16 @@ func (t *target) seal() *agentapi.Seal {
 
 // txn applies operations if the state is the known one at a revision. The state's event is the first of the revision.
 func (t *target) txn(stateRevision int64, value []byte, ops []*pb.RequestOp) *pb.TxnRequest {
-	compares := []*pb.Compare{
-		{Key: t.key, Target: pb.Compare_MOD, TargetUnion: &pb.Compare_ModRevision{ModRevision: stateRevision}},
-	}
+	compares := []*pb.Compare{replica.ModifiedAt(string(t.key), stateRevision)}
 	if t.claimed() {
 		compares = append(compares, &pb.Compare{Key: t.key, Target: pb.Compare_VALUE, TargetUnion: &pb.Compare_Value{Value: t.value}})
 	}
-	ops = append([]*pb.RequestOp{putOp(&mvccpb.KeyValue{Key: t.key, Value: value})}, ops...)
+	ops = append([]*pb.RequestOp{replica.PutOp(&pb.PutRequest{Key: t.key, Value: value})}, ops...)
 	return &pb.TxnRequest{Compare: compares, Success: ops}
 }
 
 func (t *target) commit(ctx context.Context, value []byte, ops []*pb.RequestOp) error {
-	response, err := call(ctx, t.cluster, t.kv.Txn, t.txn(t.stateRevision, value, ops))
+	response, err := replica.Call(ctx, t.Member, t.KV.Txn, t.txn(t.stateRevision, value, ops))
 	switch {
 	case err != nil:
 		return err
@@ -162,7 +172,7 @@ func (t *target) raiseAbove(ctx context.Context, sourceRevision int64) (err erro
 	for range raiseWorkers {
 		group.Go(func() error {
 			for missing.Add(-1) >= 0 {
-				response, err := call(groupCtx, t.cluster, t.kv.Put, filler)
+				response, err := replica.Call(groupCtx, t.Member, t.KV.Put, filler)
 				if err != nil || response.Header.Revision >= goal {
 					return err
 				}
@@ -173,23 +183,6 @@ func (t *target) raiseAbove(ctx context.Context, sourceRevision int64) (err erro
 	if err := group.Wait(); err != nil {
 		return err
 	}
-	t.lastRevision, err = t.revision(ctx)
+	t.lastRevision, err = t.Revision(ctx)
 	return err
-}
-
-// checkEmpty refuses a target that has keys, besides the states of migrations.
-func (t *target) checkEmpty(ctx context.Context) error {
-	kv, err := t.newCursor("", 0).next(ctx)
-	if kv == nil {
-		return err
-	}
-	return agentapi.Refuse(agentapi.ReasonTargetNotEmpty, "%s has keys, such as %.200q; use an empty cluster", t.name, kv.Key)
-}
-
-func putOp(kv *mvccpb.KeyValue) *pb.RequestOp {
-	return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: kv.Key, Value: kv.Value, Lease: kv.Lease}}}
-}
-
-func deleteOp(key []byte) *pb.RequestOp {
-	return &pb.RequestOp{Request: &pb.RequestOp_RequestDeleteRange{RequestDeleteRange: &pb.DeleteRangeRequest{Key: key}}}
 }

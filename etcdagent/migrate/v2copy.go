@@ -3,7 +3,6 @@ package migrate
 import (
 	"bytes"
 	"context"
-	"errors"
 	"hash/maphash"
 	"slices"
 	"sync"
@@ -12,6 +11,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
+	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
@@ -22,7 +22,7 @@ const v2LeasePeriod = time.Minute
 type v2Session struct {
 	*agent
 	store *v2Store
-	scope scope
+	scope replica.Scope
 
 	// writing guards the target, and the index up to which it has the store's changes.
 	writing sync.Mutex
@@ -58,7 +58,7 @@ func (a *agent) copyV2(ctx context.Context, t *target) error {
 		return errV2Changed
 	}
 	a.becomeReady(verification, s.seal)
-	return every(ctx, time.Second, func(ctx context.Context) error {
+	return replica.Every(ctx, time.Second, func(ctx context.Context) error {
 		s.writing.Lock()
 		defer s.writing.Unlock()
 		return s.checkUnchanged(ctx)
@@ -104,7 +104,7 @@ type v2Pass struct {
 
 func (s *v2Session) pass(ctx context.Context) (v agentapi.Verification, differed bool, err error) {
 	p := &v2Pass{target: s.target, content: newDigest(), seed: maphash.MakeSeed()}
-	keys := batch{write: p.writeDifferences}
+	keys := replica.Batch{Write: p.writeDifferences}
 	s.index, err = s.store.walk(ctx, s.scope, func(n v2Node) error {
 		kv := n.keyValue()
 		if !n.Expiration.IsZero() { // The lease's ID is its end in Unix time, so that each pass picks the same.
@@ -112,11 +112,11 @@ func (s *v2Session) pass(ctx context.Context) (v agentapi.Verification, differed
 		}
 		p.seen = append(p.seen, maphash.Bytes(p.seed, kv.Key))
 		p.content.add(kv)
-		s.processed.Add(sizeOf(kv))
-		return keys.add(ctx, kv.Key, putOp(kv))
+		s.processed.Add(replica.SizeOf(kv))
+		return keys.Add(ctx, replica.CopyOp(kv))
 	})
 	if err == nil {
-		err = keys.flush(ctx)
+		err = keys.Flush(ctx)
 	}
 	if err == nil {
 		err = p.deleteOthers(ctx, s.scope)
@@ -129,10 +129,10 @@ func (s *v2Session) pass(ctx context.Context) (v agentapi.Verification, differed
 func (p *v2Pass) writeDifferences(ctx context.Context, puts []*pb.RequestOp) error {
 	t, reads := p.target, &pb.TxnRequest{}
 	for _, op := range puts {
-		read := &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: keyOf(op)}}
+		read := &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: replica.KeyOf(op)}}
 		reads.Success = append(reads.Success, &pb.RequestOp{Request: read})
 	}
-	response, err := call(ctx, t.cluster, t.kv.Txn, reads)
+	response, err := replica.Call(ctx, t.Member, t.KV.Txn, reads)
 	if err != nil {
 		return err
 	}
@@ -147,37 +147,23 @@ func (p *v2Pass) writeDifferences(ctx context.Context, puts []*pb.RequestOp) err
 		return nil
 	}
 	p.differed = true
-	if err := t.write(ctx, changed); !isLeaseMissing(err) {
-		return err
-	}
-	return errors.Join(p.grantLeases(ctx, changed), t.write(ctx, changed))
+	leases := replica.LeaseCopier{Target: t.Member, TTL: func(_ context.Context, end int64) (int64, error) {
+		return max(end-time.Now().Unix(), replica.EndedLeaseTTL), nil
+	}}
+	return leases.Wrap(t.write)(ctx, changed)
 }
 
-func (p *v2Pass) grantLeases(ctx context.Context, puts []*pb.RequestOp) error {
-	granted := map[int64]bool{0: true}
-	for _, op := range puts {
-		if end := op.GetRequestPut().Lease; !granted[end] {
-			granted[end] = true
-			if err := p.target.grant(ctx, end, max(end-time.Now().Unix(), endedLeaseTTL)); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-func (p *v2Pass) deleteOthers(ctx context.Context, s scope) error {
+func (p *v2Pass) deleteOthers(ctx context.Context, s replica.Scope) error {
 	slices.Sort(p.seen)
-	deletions, keys := batch{write: p.target.write}, p.target.newCursor(s, 0)
-	keys.request.KeysOnly = true
-	err := keys.each(ctx, func(kv *mvccpb.KeyValue) error {
+	deletions := replica.Batch{Write: p.target.write}
+	err := p.target.ScanKeys(ctx, s, func(kv *mvccpb.KeyValue) error {
 		if _, found := slices.BinarySearch(p.seen, maphash.Bytes(p.seed, kv.Key)); found {
 			return nil
 		}
-		return deletions.add(ctx, kv.Key, deleteOp(kv.Key))
+		return deletions.Add(ctx, replica.DeleteOp(kv.Key))
 	})
 	if err != nil {
 		return err
 	}
-	return deletions.flush(ctx)
+	return deletions.Flush(ctx)
 }

@@ -15,6 +15,7 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/metapilot/metapilot/etcdagent/internal/mounted"
+	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
@@ -107,7 +108,7 @@ func (s *v2Store) indexOf(response *http.Response) (int64, error) {
 
 // position returns the cluster ID and the index of the last change.
 func (s *v2Store) position(ctx context.Context) (id string, index int64, err error) {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	ctx, cancel := context.WithTimeout(ctx, replica.RequestTimeout)
 	defer cancel()
 	response, err := s.get(ctx, v2KeysPath+agentapi.MigrationKeyPrefix, "quorum=true") // It does not exist.
 	if err != nil {
@@ -134,12 +135,12 @@ func (s *v2Store) getJSON(ctx context.Context, timeout time.Duration, path, quer
 
 func (s *v2Store) version(ctx context.Context) (string, error) {
 	var version struct{ EtcdServer string }
-	err := s.getJSON(ctx, callTimeout, "/version", "", &version)
+	err := s.getJSON(ctx, replica.RequestTimeout, "/version", "", &version)
 	return version.EtcdServer, err
 }
 
 // unchangedSince returns the current index, and whether all changes of the scope after an index are expirations.
-func (s *v2Store) unchangedSince(ctx context.Context, keys scope, index int64) (int64, bool, error) {
+func (s *v2Store) unchangedSince(ctx context.Context, keys replica.Scope, index int64) (int64, bool, error) {
 	_, current, err := s.position(ctx)
 	if err != nil || current < index || current-index >= v2History {
 		return current, false, err
@@ -155,7 +156,7 @@ func (s *v2Store) unchangedSince(ctx context.Context, keys scope, index int64) (
 		query := fmt.Sprint("wait=true&recursive=true&waitIndex=", index+1)
 		// An index without an event, as after a change of members, cannot be judged.
 		known := s.getJSON(ctx, v2EventTimeout, v2KeysPath+"/", query, &event) == nil && event.Node.ModifiedIndex > index
-		related := keys.contains([]byte(event.Node.Key)) || strings.HasPrefix(string(keys), event.Node.Key)
+		related := keys.Contains([]byte(event.Node.Key)) || strings.HasPrefix(keys.Prefix, event.Node.Key)
 		if !known || related && event.Action != "expire" {
 			return current, false, nil
 		}
@@ -165,7 +166,7 @@ func (s *v2Store) unchangedSince(ctx context.Context, keys scope, index int64) (
 }
 
 // walk visits the keys of a scope as they were at one index, which it returns. It holds one key at a time.
-func (s *v2Store) walk(ctx context.Context, keys scope, visit func(v2Node) error) (int64, error) {
+func (s *v2Store) walk(ctx context.Context, keys replica.Scope, visit func(v2Node) error) (int64, error) {
 	ctx, cancel := context.WithTimeout(ctx, v2WalkTimeout)
 	defer cancel()
 	// Only the root has the expirations of all directories.
@@ -182,7 +183,7 @@ func (s *v2Store) walk(ctx context.Context, keys scope, visit func(v2Node) error
 		return 0, s.failed(errors.New(response.Status))
 	}
 	d := v2Decoder{json.NewDecoder(response.Body), func(n v2Node) error {
-		if !keys.contains([]byte(n.Key)) {
+		if !keys.Contains([]byte(n.Key)) {
 			return nil
 		}
 		return visit(n)

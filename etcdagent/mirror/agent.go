@@ -16,6 +16,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/etcdagent/internal/server"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
@@ -32,7 +33,7 @@ type Agent struct {
 	options        agentapi.MirrorOptions
 	log            *slog.Logger
 	replica        string
-	source, target *cluster
+	source, target *replica.Cluster
 	// workers limits the key ranges in progress, and with them the memory.
 	workers    chan struct{}
 	copiedKeys atomic.Int64
@@ -75,6 +76,14 @@ func New(o agentapi.MirrorOptions, log *slog.Logger) (*Agent, error) {
 	}, nil
 }
 
+func sourceCluster(e agentapi.Etcd) *replica.Cluster {
+	return &replica.Cluster{Etcd: e, Name: "the source", UnreachableReason: agentapi.ReasonSourceUnreachable}
+}
+
+func targetCluster(e agentapi.Etcd) *replica.Cluster {
+	return &replica.Cluster{Etcd: e, Name: "the target", UnreachableReason: agentapi.ReasonMirrorTargetUnreachable}
+}
+
 // Run mirrors, or stands by for the replica that does, until the context ends.
 func (a *Agent) Run(ctx context.Context) error {
 	return server.Run(ctx, a.options.Server, a.routes(), prometheus.NewRegistry(), func(ctx context.Context) error {
@@ -99,7 +108,7 @@ func (a *Agent) runSession(ctx context.Context) {
 		a.log.Info("starting over", "cause", err.Error())
 	default:
 		a.update(func(s *agentapi.MirrorStatus) { setRefusal(s, err, a.log) })
-		_ = pause(ctx, retryInterval) // An interruption only shortens it.
+		_ = replica.Sleep(ctx, retryInterval) // An interruption only shortens it.
 	}
 }
 

@@ -9,8 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"go.etcd.io/etcd/api/v3/mvccpb"
-
+	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
@@ -85,7 +84,7 @@ func (t *term) locate(ctx context.Context, s state, prefix int, revision int64) 
 		middle := low + (found.target-low)/2
 		then, err := load(ctx, t.target, middle)
 		switch {
-		case err != nil && !errors.Is(err, errCompacted):
+		case err != nil && !errors.Is(err, replica.ErrCompacted):
 			return position{}, err
 		case prefix >= len(then.checkpoints) || then.checkpoints[prefix].Revision < revision:
 			low, lowIsCompacted = middle, err != nil
@@ -94,7 +93,7 @@ func (t *term) locate(ctx context.Context, s state, prefix int, revision int64) 
 		}
 	}
 	if lowIsCompacted {
-		return position{}, errCompacted
+		return position{}, replica.ErrCompacted
 	}
 	return found, nil
 }
@@ -105,13 +104,9 @@ func (t *term) compare(ctx context.Context, positionOf func(prefix int) (positio
 	for i, prefix := range t.agent.options.Prefixes {
 		at, err := positionOf(i)
 		if err == nil {
-			d := diff{
-				source: t.source, target: t.target, sourceRevision: at.source, targetRevision: at.target,
-				workers: t.agent.workers, found: total.addDifferences, counted: total.addKeys,
-			}
-			err = d.run(ctx, prefix)
+			err = t.diff(prefix, at).Run(ctx, total.add)
 		}
-		if errors.Is(err, errCompacted) {
+		if errors.Is(err, replica.ErrCompacted) {
 			const cause = "the source or the target has compacted the revision; choose a later one, or raise the workers"
 			return &agentapi.MirrorCheck{Time: time.Now().UTC(), Error: cause}, nil
 		} else if err != nil {
@@ -124,23 +119,31 @@ func (t *term) compare(ctx context.Context, positionOf func(prefix int) (positio
 	return &total.result, nil
 }
 
+func (t *term) diff(prefix string, at position) replica.Diff {
+	return replica.Diff{
+		Source: t.source, Target: t.target, Scope: scope(prefix), SourceRevision: at.source, TargetRevision: at.target,
+		Workers: t.agent.workers,
+	}
+}
+
 type tally struct {
 	mu     sync.Mutex
 	result agentapi.MirrorCheck
 }
 
-func (t *tally) addKeys(n int64) {
+func (t *tally) add(_ context.Context, pairs []replica.Pair) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.result.Keys += n
-}
-
-func (t *tally) addDifferences(_ context.Context, events []*mvccpb.Event) error {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.result.Differences += int64(len(events))
-	for _, event := range events[:min(len(events), maxExamples-len(t.result.Examples))] {
-		t.result.Examples = append(t.result.Examples, fmt.Sprintf("%.200q", event.Kv.Key))
+	for _, p := range pairs {
+		if p.From != nil {
+			t.result.Keys++
+		}
+		if p.Difference() == "" {
+			continue
+		}
+		if t.result.Differences++; len(t.result.Examples) < maxExamples {
+			t.result.Examples = append(t.result.Examples, fmt.Sprintf("%.200q", p.Key()))
+		}
 	}
 	return nil
 }

@@ -11,13 +11,13 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-func (f *fixture) check(r replica, request string) *agentapi.MirrorCheck {
+func (f *fixture) check(r runningAgent, request string) *agentapi.MirrorCheck {
 	f.t.Helper()
 	r.Check(request, 0)
 	return await(f.t, r, "a check", func(s agentapi.MirrorStatus) bool { return s.Check != nil && s.Check.Request == request }).Check
 }
 
-func (f *fixture) checkAt(r replica, revision int64) *agentapi.MirrorCheck {
+func (f *fixture) checkAt(r runningAgent, revision int64) *agentapi.MirrorCheck {
 	f.t.Helper()
 	r.Check("", revision)
 	return await(f.t, r, "a check at a revision", func(s agentapi.MirrorStatus) bool {

@@ -5,13 +5,15 @@ import (
 	"errors"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+
+	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 )
 
 var errFenced = errors.New("another replica has taken over")
 
 // writer writes to the target for as long as the owner key has its epoch.
 type writer struct {
-	target *member
+	target *replica.Member
 	epoch  int64
 }
 
@@ -33,8 +35,8 @@ func (w writer) succeed(ctx context.Context, o owner, conditions []*pb.Compare, 
 }
 
 func (w writer) transact(ctx context.Context, conditions []*pb.Compare, ops ...*pb.RequestOp) (revision int64, _ error) {
-	request := &pb.TxnRequest{Compare: append(conditions, modifiedAt(ownerKey, w.epoch)), Success: ops}
-	response, err := call(ctx, w.target, "writing to", w.target.kv.Txn, request)
+	request := &pb.TxnRequest{Compare: append(conditions, replica.ModifiedAt(ownerKey, w.epoch)), Success: ops}
+	response, err := replica.Call(ctx, w.target, w.target.KV.Txn, request)
 	if err != nil {
 		return 0, err
 	}

@@ -71,15 +71,15 @@ func background(t *testing.T, run func(context.Context) error) (stop func()) {
 	return func() { cancel(); running.Wait() }
 }
 
-type replica struct {
+type runningAgent struct {
 	*Agent
 	stop func()
 }
 
-func (f *fixture) start() replica {
+func (f *fixture) start() runningAgent {
 	agent, err := New(f.options, logger(f.t))
 	must(f.t, err)
-	return replica{agent, background(f.t, agent.Run)}
+	return runningAgent{agent, background(f.t, agent.Run)}
 }
 
 type reporter interface{ Status() agentapi.MirrorStatus }
@@ -109,7 +109,7 @@ func awaitSynced(t *testing.T, r reporter) agentapi.MirrorStatus {
 }
 
 // requireEqual trusts SyncedUntil, and compares at once and without the agent's code.
-func (f *fixture) requireEqual(r replica) {
+func (f *fixture) requireEqual(r runningAgent) {
 	f.t.Helper()
 	awaitSynced(f.t, r)
 	want, got := content(f.t, f.from), content(f.t, f.to)

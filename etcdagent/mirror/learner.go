@@ -12,6 +12,7 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/datadir"
 
 	"github.com/metapilot/metapilot/etcdagent/internal/database"
+	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/etcdagent/internal/server"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
@@ -26,7 +27,7 @@ const (
 type Learner struct {
 	options        agentapi.LearnerOptions
 	log            *slog.Logger
-	source, target *cluster
+	source, target *replica.Cluster
 	// lag follows raft indexes, which also count the changes of users and leases.
 	lag lagTracker
 
@@ -55,7 +56,7 @@ func (l *Learner) Run(ctx context.Context) error {
 			if err := work(ctx); ctx.Err() == nil {
 				l.update(func(s *agentapi.MirrorStatus) { setRefusal(s, err, l.log) })
 			}
-			if pause(ctx, retryInterval) != nil {
+			if replica.Sleep(ctx, retryInterval) != nil {
 				return nil
 			}
 		}
@@ -79,20 +80,20 @@ func (l *Learner) update(change func(*agentapi.MirrorStatus)) {
 // follow keeps the learner in the source's member list and measures its lag, until the source fails.
 func (l *Learner) follow(ctx context.Context) error {
 	l.readLearner(ctx)
-	from, _, err := l.source.connect(ctx)
+	from, err := l.source.Connect(ctx)
 	if err != nil {
 		return err
 	}
 	defer from.Close()
-	for {
+	return replica.Every(ctx, retryInterval, func(ctx context.Context) error {
 		if err := l.join(ctx, from); err != nil {
 			return err
 		}
-		mark, err := from.mark(ctx)
+		mark, err := from.Mark(ctx)
 		if err != nil {
 			return err
 		}
-		status, err := from.status(ctx)
+		status, err := from.Status(ctx)
 		if err != nil {
 			return err
 		}
@@ -101,10 +102,8 @@ func (l *Learner) follow(ctx context.Context) error {
 			s.SourceReachable, s.SourceRevision, s.Refusal = true, max(mark.Revision, s.Revision), nil
 			s.SyncedUntil = l.lag.syncedUntil
 		})
-		if err := pause(ctx, retryInterval); err != nil {
-			return err
-		}
-	}
+		return nil
+	})
 }
 
 // readLearner reports the learner's revision, and returns its applied index, which is 0 while its etcd is not running.
@@ -135,7 +134,7 @@ func (l *Learner) offer(ctx context.Context) error {
 			return err
 		}
 	}
-	target, _, err := l.target.connect(ctx)
+	target, err := l.target.Connect(ctx)
 	if err != nil {
 		return err
 	}

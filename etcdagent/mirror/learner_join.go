@@ -10,13 +10,14 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
+	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
 // join takes the next step that makes the learner a member of the source. It never changes a voter.
-func (l *Learner) join(ctx context.Context, from *member) error {
-	members := pb.NewClusterClient(from.Conn())
-	list, err := call(ctx, from, "listing the members of", members.MemberList, &pb.MemberListRequest{Linearizable: true})
+func (l *Learner) join(ctx context.Context, from *replica.Member) error {
+	members := pb.NewClusterClient(from.Conn)
+	list, err := replica.Call(ctx, from, members.MemberList, &pb.MemberListRequest{Linearizable: true})
 	if err != nil {
 		return err
 	}
@@ -36,7 +37,7 @@ func (l *Learner) join(ctx context.Context, from *member) error {
 			"this mirror's learner; use another peer URL", own.ID, l.options.PeerURL)
 	case own.Name != "" && !hasData: // The leader remembers what a member has stored, so it cannot start empty again.
 		l.log.Warn("the learner has lost its data; replacing it", "member", fmt.Sprintf("%x", own.ID))
-		_, err := call(ctx, from, "removing the learner from", members.MemberRemove, &pb.MemberRemoveRequest{ID: own.ID})
+		_, err := replica.Call(ctx, from, members.MemberRemove, &pb.MemberRemoveRequest{ID: own.ID})
 		return err
 	}
 	l.reportMember(own, list.Members, hasData)
@@ -62,19 +63,19 @@ func (l *Learner) reportMember(own *pb.Member, all []*pb.Member, hasData bool) {
 	})
 }
 
-func (l *Learner) add(ctx context.Context, from *member) error {
-	target, _, err := l.target.connect(ctx)
+func (l *Learner) add(ctx context.Context, from *replica.Member) error {
+	target, err := l.target.Connect(ctx)
 	if err != nil {
 		return err
 	}
 	defer target.Close()
-	if _, err := preflight(ctx, from, target, []string{""}); err != nil {
+	if _, err := preflight(ctx, from, target, l.target.CredentialsDir, []string{""}); err != nil {
 		return err
 	}
 	if err := l.checkAdmin(ctx, from); err != nil {
 		return err
 	}
-	added, err := call(ctx, from, "adding the learner to", pb.NewClusterClient(from.Conn()).MemberAdd,
+	added, err := replica.Call(ctx, from, pb.NewClusterClient(from.Conn).MemberAdd,
 		&pb.MemberAddRequest{PeerURLs: []string{l.options.PeerURL}, IsLearner: true})
 	if errors.Is(err, rpctypes.ErrTooManyLearners) {
 		return agentapi.Refuse(agentapi.ReasonLearnerRejected,
@@ -88,16 +89,16 @@ func (l *Learner) add(ctx context.Context, from *member) error {
 }
 
 // checkAdmin refuses a source whose users would lock the operator out of the promoted target.
-func (l *Learner) checkAdmin(ctx context.Context, from *member) error {
-	auth, name := pb.NewAuthClient(from.Conn()), l.options.AdminUser
+func (l *Learner) checkAdmin(ctx context.Context, from *replica.Member) error {
+	auth, name := pb.NewAuthClient(from.Conn), l.options.AdminUser
 	if name == "" {
 		return nil
 	}
-	status, err := call(ctx, from, "reading the authentication status of", auth.AuthStatus, &pb.AuthStatusRequest{})
+	status, err := replica.Call(ctx, from, auth.AuthStatus, &pb.AuthStatusRequest{})
 	if err != nil || !status.Enabled {
 		return err
 	}
-	user, err := call(ctx, from, "reading a user from", auth.UserGet, &pb.AuthUserGetRequest{Name: name})
+	user, err := replica.Call(ctx, from, auth.UserGet, &pb.AuthUserGetRequest{Name: name})
 	if err != nil && !errors.Is(err, rpctypes.ErrUserNotFound) || slices.Contains(user.GetRoles(), "root") {
 		return err
 	}

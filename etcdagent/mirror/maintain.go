@@ -2,10 +2,9 @@ package mirror
 
 import (
 	"context"
-	"errors"
 	"time"
 
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 )
 
 // historyInterval is the least history that the target keeps, and what an API server keeps in the source.
@@ -20,7 +19,7 @@ type history struct {
 // maintain runs checks and compactions in turn, because a check needs its revision of the target until it ends.
 func (t *term) maintain(ctx context.Context) error {
 	for {
-		if err := pause(ctx, retryInterval); err != nil {
+		if err := replica.Sleep(ctx, retryInterval); err != nil {
 			return err
 		}
 		s, err := load(ctx, t.target, 0)
@@ -44,8 +43,7 @@ func (t *term) trim(ctx context.Context, revision int64) error {
 	}
 	t.agent.history = history{time.Now(), revision}
 	if last.revision > 0 && last.revision < revision {
-		_, err := call(ctx, t.target, "compacting", t.target.kv.Compact, &pb.CompactionRequest{Revision: last.revision})
-		if err != nil && !errors.Is(err, errCompacted) {
+		if err := t.target.Compact(ctx, last.revision); err != nil {
 			return err
 		}
 	}

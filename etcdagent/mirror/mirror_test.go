@@ -11,6 +11,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 )
@@ -21,7 +22,7 @@ func isPromoted(s agentapi.MirrorStatus) bool { return s.Promoted }
 // churn writes pairs of keys that are always equal, and deletes others.
 func (f *fixture) churn() (stop func()) {
 	return background(f.t, func(ctx context.Context) error {
-		for i := 0; pause(ctx, 5*time.Millisecond) == nil; i++ {
+		for i := 0; replica.Sleep(ctx, 5*time.Millisecond) == nil; i++ {
 			do(f.t, f.from, clientv3.OpPut("/a/pair", fmt.Sprint(i)), clientv3.OpPut("/z/pair", fmt.Sprint(i)),
 				clientv3.OpPut(fmt.Sprint("/churn/", i%50), "x"), clientv3.OpDelete(fmt.Sprint("/churn/", (i+25)%50)))
 		}
@@ -175,11 +176,11 @@ func TestPromotionIsResumedInTheMiddleOfALease(t *testing.T) {
 	f.requireEqual(a)
 	a.stop()
 	// The state that a replica leaves if it is killed after it has parked one key.
-	target, _, err := a.target.connect(t.Context())
+	target, err := a.target.Connect(t.Context())
 	must(t, err)
 	defer target.Close()
 	s, err := load(t.Context(), target, 0)
-	must(t, err, target.grant(t.Context(), int64(lease)^parkedMask, parkedTTL+900))
+	must(t, err, target.Grant(t.Context(), int64(lease)^parkedMask, parkedTTL+900))
 	put(t, f.to, "/leased/0-0", "", clientv3.WithIgnoreValue(), clientv3.WithLease(lease^parkedMask))
 	s.owner.Phase = promoting
 	_, err = writer{target, s.epoch}.succeed(t.Context(), s.owner, nil)

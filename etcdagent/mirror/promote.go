@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/metapilot/metapilot/etcdagent/internal/database"
-	"github.com/metapilot/metapilot/etcdagent/internal/source"
+	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
@@ -17,18 +17,19 @@ import (
 const lastContactTimeout = 3 * time.Second
 
 // lastContact returns the source's position, or the zero value if it is unreachable.
-func lastContact(ctx context.Context, c *cluster) source.Mark {
+func lastContact(ctx context.Context, c *replica.Cluster) replica.Mark {
 	ctx, cancel := context.WithTimeout(ctx, lastContactTimeout)
 	defer cancel()
-	m, mark, err := c.connect(ctx)
-	if err == nil {
-		m.Close()
+	m, err := c.Connect(ctx)
+	if err != nil {
+		return replica.Mark{}
 	}
-	return mark
+	m.Close()
+	return m.Initial
 }
 
 // promote fences the leader without waiting for it, and records what the source was last known to have.
-func (a *Agent) promote(ctx context.Context, target *member) error {
+func (a *Agent) promote(ctx context.Context, target *replica.Member) error {
 	mark := lastContact(ctx, a.source)
 	s, err := a.read(ctx, target)
 	if err != nil || s.owner.Phase != mirroring {
@@ -63,7 +64,7 @@ func (a *Agent) withdrawPromotion(s state) bool {
 }
 
 // finalProgress trusts the source's position only if the source still has the history that was mirrored.
-func finalProgress(s state, mark source.Mark) progress {
+func finalProgress(s state, mark replica.Mark) progress {
 	p := s.progress
 	if mark.ClusterID != s.owner.SourceClusterID || s.owner.Diverged != "" {
 		return p
@@ -76,7 +77,7 @@ func finalProgress(s state, mark source.Mark) progress {
 }
 
 // resumePromotion completes the promotion of a replica that has failed.
-func (a *Agent) resumePromotion(ctx context.Context, target *member, s state) error {
+func (a *Agent) resumePromotion(ctx context.Context, target *replica.Member, s state) error {
 	s, err := a.awaitTurn(ctx, target, s, func(state) error { return nil })
 	if err != nil {
 		return err
@@ -99,13 +100,10 @@ func (a *Agent) handOver(ctx context.Context, w writer, s state) error {
 		}
 		return done
 	})
-	group.Go(func() (err error) {
-		for err == nil {
-			if err = pause(groupCtx, heartbeatInterval); err == nil {
-				err = w.commit(groupCtx, putJSON(progressKey, s.progress))
-			}
-		}
-		return err
+	group.Go(func() error {
+		return replica.Every(groupCtx, heartbeatInterval, func(ctx context.Context) error {
+			return w.commit(ctx, putJSON(progressKey, s.progress))
+		})
 	})
 	if err := group.Wait(); !errors.Is(err, done) {
 		return err
@@ -123,14 +121,14 @@ func (a *Agent) handOver(ctx context.Context, w writer, s state) error {
 
 // addCompactionKey lets kube-apiservers keep running when they move to the standby.
 func (w writer) addCompactionKey(ctx context.Context) error {
-	keys := rangeOf(database.KubernetesPrefix)
-	found, err := call(ctx, w.target, "reading from", w.target.kv.Range,
-		&pb.RangeRequest{Key: keys.start, RangeEnd: keys.end, Limit: 1, KeysOnly: true})
+	key, end := replica.Span(database.KubernetesPrefix)
+	found, err := replica.Call(ctx, w.target, w.target.KV.Range,
+		&pb.RangeRequest{Key: key, RangeEnd: end, Limit: 1, KeysOnly: true})
 	if err != nil || len(found.Kvs) == 0 {
 		return err
 	}
-	put := &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte(compactionKey), Value: []byte("0")}}}
+	put := replica.PutOp(&pb.PutRequest{Key: []byte(compactionKey), Value: []byte("0")})
 	return w.commit(ctx, &pb.RequestOp{Request: &pb.RequestOp_RequestTxn{RequestTxn: &pb.TxnRequest{
-		Compare: []*pb.Compare{modifiedAt(compactionKey, 0)}, Success: []*pb.RequestOp{put},
+		Compare: []*pb.Compare{replica.ModifiedAt(compactionKey, 0)}, Success: []*pb.RequestOp{put},
 	}}})
 }

@@ -9,7 +9,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
-	"github.com/metapilot/metapilot/etcdagent/internal/source"
+	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
@@ -24,7 +24,7 @@ const (
 
 // session runs on one pair of connections until anything fails.
 func (a *Agent) session(ctx context.Context) error {
-	target, _, err := a.target.connect(ctx)
+	target, err := a.target.Connect(ctx)
 	if err != nil {
 		return err
 	}
@@ -45,7 +45,7 @@ func (a *Agent) session(ctx context.Context) error {
 }
 
 // read returns the target's state if it is this mirror's or nobody's.
-func (a *Agent) read(ctx context.Context, target *member) (state, error) {
+func (a *Agent) read(ctx context.Context, target *replica.Member) (state, error) {
 	s, err := load(ctx, target, 0)
 	switch {
 	case err != nil:
@@ -63,14 +63,14 @@ func (a *Agent) read(ctx context.Context, target *member) (state, error) {
 }
 
 // mirror competes for the leadership only while it reaches the source, so that a replica which does gets it.
-func (a *Agent) mirror(ctx context.Context, target *member, s state) error {
-	probe, mark, err := a.source.connect(ctx)
+func (a *Agent) mirror(ctx context.Context, target *replica.Member, s state) error {
+	probe, err := a.source.Connect(ctx)
 	if err != nil {
 		return err
 	}
 	defer probe.Close()
 	if s.epoch == 0 {
-		if s.owner, err = a.admit(ctx, probe, target, mark); err != nil {
+		if s.owner, err = a.admit(ctx, probe, target); err != nil {
 			return err
 		}
 	}
@@ -89,8 +89,9 @@ func (a *Agent) mirror(ctx context.Context, target *member, s state) error {
 }
 
 // admit runs the preflight, and returns the first owner.
-func (a *Agent) admit(ctx context.Context, from, target *member, mark source.Mark) (owner, error) {
-	empty, err := preflight(ctx, from, target, a.options.Prefixes)
+func (a *Agent) admit(ctx context.Context, from, target *replica.Member) (owner, error) {
+	mark := from.Initial
+	empty, err := preflight(ctx, from, target, a.target.CredentialsDir, a.options.Prefixes)
 	a.update(func(s *agentapi.MirrorStatus) {
 		s.SourceReachable, s.SourceRevision, s.TargetClusterID = true, mark.Revision, empty.ClusterID
 	})
@@ -110,7 +111,7 @@ func (a *Agent) admit(ctx context.Context, from, target *member, mark source.Mar
 }
 
 // awaitTurn returns the state once the leader is this replica, is nobody, or has stopped its heartbeat.
-func (a *Agent) awaitTurn(ctx context.Context, target *member, s state, healthy func(state) error) (state, error) {
+func (a *Agent) awaitTurn(ctx context.Context, target *replica.Member, s state, healthy func(state) error) (state, error) {
 	since, polls := time.Now(), 0
 	for {
 		if err := healthy(s); err != nil {
@@ -119,7 +120,7 @@ func (a *Agent) awaitTurn(ctx context.Context, target *member, s state, healthy 
 		if s.owner.Replica == "" || s.owner.Replica == a.replica || polls >= takeoverPolls && time.Since(since) >= takeoverAfter {
 			return s, nil
 		}
-		if err := pause(ctx, pollInterval); err != nil {
+		if err := replica.Sleep(ctx, pollInterval); err != nil {
 			return s, err
 		}
 		next, err := a.read(ctx, target)
@@ -136,9 +137,9 @@ func (a *Agent) awaitTurn(ctx context.Context, target *member, s state, healthy 
 }
 
 // takeOver fences the previous leader, unless that has sent a heartbeat since s was read.
-func (a *Agent) takeOver(ctx context.Context, target *member, s state) (writer, error) {
+func (a *Agent) takeOver(ctx context.Context, target *replica.Member, s state) (writer, error) {
 	s.owner.Replica = a.replica
-	w, err := writer{target, s.epoch}.succeed(ctx, s.owner, []*pb.Compare{modifiedAt(progressKey, s.heartbeat)})
+	w, err := writer{target, s.epoch}.succeed(ctx, s.owner, []*pb.Compare{replica.ModifiedAt(progressKey, s.heartbeat)})
 	if err == nil {
 		a.log.Info("leading the mirror", "epoch", w.epoch)
 		a.update(func(s *agentapi.MirrorStatus) { s.Leader = true })
@@ -147,12 +148,12 @@ func (a *Agent) takeOver(ctx context.Context, target *member, s state) (writer, 
 }
 
 // checkSource returns the source's current position, unless that contradicts a state that was read before the call.
-func (a *Agent) checkSource(ctx context.Context, probe *member, w writer, s state) (source.Mark, error) {
+func (a *Agent) checkSource(ctx context.Context, probe *replica.Member, w writer, s state) (replica.Mark, error) {
 	const remedy = "; the standby is kept as it is. Promote it, or start a new mirror with an empty target"
 	if s.owner.Diverged != "" {
-		return source.Mark{}, agentapi.Refuse(agentapi.ReasonClusterMismatch, "%s%s", s.owner.Diverged, remedy)
+		return replica.Mark{}, agentapi.Refuse(agentapi.ReasonClusterMismatch, "%s%s", s.owner.Diverged, remedy)
 	}
-	mark, err := probe.mark(ctx)
+	mark, err := probe.Mark(ctx)
 	_, highest := s.revisions()
 	switch {
 	case err != nil:

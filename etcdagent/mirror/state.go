@@ -9,8 +9,8 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
-	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
@@ -77,11 +77,9 @@ type state struct {
 }
 
 // load reads the state at a revision of the target, or at the current one for 0.
-func load(ctx context.Context, target *member, revision int64) (state, error) {
-	response, err := call(ctx, target, "reading the checkpoint from", target.kv.Range, &pb.RangeRequest{
-		Key: []byte(agentapi.MirrorKeyPrefix), RangeEnd: []byte(clientv3.GetPrefixRangeEnd(agentapi.MirrorKeyPrefix)),
-		Revision: revision,
-	})
+func load(ctx context.Context, target *replica.Member, revision int64) (state, error) {
+	key, end := replica.Span(agentapi.MirrorKeyPrefix)
+	response, err := replica.Call(ctx, target, target.KV.Range, &pb.RangeRequest{Key: key, RangeEnd: end, Revision: revision})
 	if err != nil {
 		return state{}, err
 	}
@@ -124,16 +122,5 @@ func (s state) complete() bool {
 
 func putJSON(key string, value any) *pb.RequestOp {
 	data, _ := json.Marshal(value) // The records have only strings, numbers and times.
-	return putOp(&pb.PutRequest{Key: []byte(key), Value: data})
-}
-
-func putOp(request *pb.PutRequest) *pb.RequestOp {
-	return &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: request}}
-}
-
-func modifiedAt(key string, revision int64) *pb.Compare {
-	return &pb.Compare{
-		Key: []byte(key), Target: pb.Compare_MOD, Result: pb.Compare_EQUAL,
-		TargetUnion: &pb.Compare_ModRevision{ModRevision: revision},
-	}
+	return replica.PutOp(&pb.PutRequest{Key: []byte(key), Value: data})
 }

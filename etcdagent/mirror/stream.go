@@ -1,20 +1,26 @@
 package mirror
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	clientv3 "go.etcd.io/etcd/client/v3"
-	"golang.org/x/sync/errgroup"
-	"golang.org/x/sync/semaphore"
 
+	"github.com/metapilot/metapilot/etcdagent/internal/database"
+	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// The queue between a watch and its writer. Once it is full, flow control makes etcd hold the events back.
-const queueResponses, queueBytes = 1024, 2 << 20
+// compactionKey is not mirrored, because the compacted revision differs between the clusters.
+const compactionKey = database.CompactionKey
+
+func scope(prefix string) replica.Scope {
+	return replica.Scope{Prefix: prefix, Exclude: func(key []byte) bool {
+		return string(key) == compactionKey || bytes.HasPrefix(key, []byte(agentapi.MirrorKeyPrefix))
+	}}
+}
 
 // stream mirrors one prefix.
 type stream struct {
@@ -32,9 +38,10 @@ func (s *stream) run(ctx context.Context) error {
 			err = s.copy(ctx)
 		}
 		if err == nil {
-			err = s.follow(ctx)
+			watch := replica.Watch{After: s.checkpoint.Revision, Prefix: s.prefix, Keep: scope(s.prefix).Contains}
+			err = s.source.Replay(ctx, watch, s.replay)
 		}
-		if !errors.Is(err, errCompacted) {
+		if !errors.Is(err, replica.ErrCompacted) {
 			return err
 		}
 		s.agent.log.Warn("the source has compacted changes that were not mirrored; copying the differences",
@@ -43,94 +50,61 @@ func (s *stream) run(ctx context.Context) error {
 	}
 }
 
-// save commits a batch together with the checkpoint that it leads to.
-func (s *stream) save(ctx context.Context, b *batch, c checkpoint) error {
+// save commits changes together with the checkpoint that they lead to.
+func (s *stream) save(ctx context.Context, c checkpoint, ops ...*pb.RequestOp) error {
 	s.checkpoint = c // After an error the term ends, and the next one reads the stored checkpoint.
-	return s.apply(ctx, b, putJSON(s.key, c))
+	return s.write(ctx, append(ops, putJSON(s.key, c)))
 }
 
-// copy makes the target equal to the source's current revision. It writes only what differs, so a copy that was
-// interrupted is not repeated.
+// copy makes the target equal to the source's current revision.
 func (s *stream) copy(ctx context.Context) error {
 	start := time.Now()
-	now, err := call(ctx, s.source, "reading from", s.source.kv.Range, &pb.RangeRequest{Key: []byte{0}, CountOnly: true})
+	revision, err := s.source.Revision(ctx)
 	if err != nil {
 		return err
 	}
-	if now.Header.Revision < s.checkpoint.Revision {
+	if revision < s.checkpoint.Revision {
 		return agentapi.Refuse(agentapi.ReasonClusterMismatch, "the source went back from revision %d to %d",
-			s.checkpoint.Revision, now.Header.Revision)
+			s.checkpoint.Revision, revision)
 	}
-	if err := s.save(ctx, &batch{}, checkpoint{Revision: s.checkpoint.Revision, Partial: true, Copying: true}); err != nil {
+	if err := s.save(ctx, checkpoint{Revision: s.checkpoint.Revision, Partial: true, Copying: true}); err != nil {
 		return err
 	}
-	d := diff{
-		source: s.source, target: s.target, sourceRevision: now.Header.Revision, workers: s.agent.workers,
-		found: s.applyAll, counted: func(n int64) { s.agent.copiedKeys.Add(n) },
-	}
-	if err := d.run(ctx, s.prefix); err != nil {
-		return err
-	}
-	s.agent.log.Info("copied the keys", "prefix", s.prefix, "revision", d.sourceRevision, "seconds", time.Since(start).Seconds())
-	return s.save(ctx, &batch{}, checkpoint{Revision: d.sourceRevision})
-}
-
-// follow replays the changes after the checkpoint. The watch starts at the checkpoint and not after it, because some
-// etcd releases omit the deletions of a revision at which they have compacted.
-func (s *stream) follow(ctx context.Context) error {
-	group, ctx := errgroup.WithContext(ctx)
-	ctx, cancel := context.WithCancel(clientv3.WithRequireLeader(ctx))
-	defer cancel()
-	r := rangeOf(s.prefix)
-	watch, err := pb.NewWatchClient(s.source.Conn()).Watch(ctx)
-	if err == nil {
-		err = watch.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{
-			Key: r.start, RangeEnd: r.end, StartRevision: s.checkpoint.Revision, Fragment: true,
-		}}})
-	}
+	err = s.diff(s.prefix, position{source: revision}).Copy(ctx, func(p replica.Pair) bool {
+		if p.From != nil {
+			s.agent.copiedKeys.Add(1)
+		}
+		return p.Difference() != ""
+	}, s.write)
 	if err != nil {
-		return s.source.named("watching", err)
+		return err
 	}
-	q := queue{make(chan *pb.WatchResponse, queueResponses), semaphore.NewWeighted(queueBytes)}
-	group.Go(func() error { return s.source.named("watching", q.fill(ctx, watch)) })
-	group.Go(func() error { return (&replayer{stream: s}).run(ctx, q) })
-	if s.prefix != "" { // Without a prefix, every revision has an event.
-		group.Go(func() error { return requestProgress(ctx, watch) })
-	}
-	return group.Wait()
+	s.agent.log.Info("copied the keys", "prefix", s.prefix, "revision", revision, "seconds", time.Since(start).Seconds())
+	return s.save(ctx, checkpoint{Revision: revision})
 }
 
-// requestProgress lets the checkpoint of an idle prefix advance, so that it shows no lag and is not compacted.
-func requestProgress(ctx context.Context, watch pb.Watch_WatchClient) error {
-	request := &pb.WatchRequest{RequestUnion: &pb.WatchRequest_ProgressRequest{ProgressRequest: &pb.WatchProgressRequest{}}}
-	for {
-		if err := pause(ctx, heartbeatInterval); err != nil {
+// replay commits transactions of whole revisions. The further it is behind, the more it puts in each.
+func (s *stream) replay(ctx context.Context, revisions []replica.Revision) error {
+	next := s.checkpoint
+	changes := replica.Batch{Write: func(ctx context.Context, ops []*pb.RequestOp) error { return s.save(ctx, next, ops...) }}
+	for _, r := range revisions {
+		ops := r.Ops()
+		if !changes.Fits(ops...) {
+			if err := changes.Flush(ctx); err != nil {
+				return err
+			}
+		}
+		// Add writes only if the revision exceeds a transaction, as a range deletion or an expired lease can.
+		next.Partial = true
+		if err := changes.Add(ctx, ops...); err != nil {
 			return err
 		}
-		_ = watch.Send(request) // Recv returns the cause of a broken stream.
-	}
-}
-
-type queue struct {
-	responses chan *pb.WatchResponse
-	space     *semaphore.Weighted
-}
-
-func weight(response *pb.WatchResponse) int64 { return int64(min(response.Size(), queueBytes)) }
-
-func (q queue) fill(ctx context.Context, watch pb.Watch_WatchClient) error {
-	for {
-		response, err := watch.Recv()
-		if err != nil {
-			return err
-		}
-		if err := q.space.Acquire(ctx, weight(response)); err != nil {
-			return err
-		}
-		select {
-		case q.responses <- response:
-		case <-ctx.Done():
-			return ctx.Err()
+		if !r.Partial {
+			next = checkpoint{Revision: r.Number}
 		}
 	}
+	if err := changes.Flush(ctx); err != nil || next == s.checkpoint {
+		return err
+	}
+	return s.save(ctx, next)
 }

@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
@@ -15,19 +16,18 @@ type term struct {
 	writer
 	agent *Agent
 	// source carries the data. Heartbeats use another connection, so that they do not queue behind it on a slow link.
-	source *member
-	leases leaseCache
+	source *replica.Member
 	// The heartbeat stores the results of checks.
 	check, revisionCheck atomic.Pointer[agentapi.MirrorCheck]
 }
 
-func (a *Agent) lead(ctx context.Context, probe *member, w writer) error {
+func (a *Agent) lead(ctx context.Context, probe *replica.Member, w writer) error {
 	s, err := a.read(ctx, w.target) // Only now that the previous leader is fenced are the checkpoints final.
 	if err != nil {
 		return err
 	}
 	t := &term{writer: w, agent: a}
-	if t.source, err = a.source.dial(ctx); err != nil {
+	if t.source, err = a.source.ConnectTo(ctx, probe.Endpoint()); err != nil {
 		return err
 	}
 	defer t.source.Close()
@@ -62,9 +62,9 @@ func (t *term) requireCopy(ctx context.Context, checkpoints []checkpoint) error 
 }
 
 // beat measures the lag, and stores it as the sign that the leader is alive.
-func (t *term) beat(ctx context.Context, probe *member, s state) error {
+func (t *term) beat(ctx context.Context, probe *replica.Member, s state) error {
 	lag := lagTracker{syncedUntil: s.progress.SyncedUntil}
-	for {
+	return replica.Every(ctx, heartbeatInterval, func(ctx context.Context) error {
 		mark, err := t.agent.checkSource(ctx, probe, t.writer, s)
 		if err != nil {
 			return err
@@ -81,10 +81,8 @@ func (t *term) beat(ctx context.Context, probe *member, s state) error {
 			return err
 		}
 		t.agent.publish(s)
-		if err := pause(ctx, heartbeatInterval); err != nil {
-			return err
-		}
-	}
+		return nil
+	})
 }
 
 // lagTracker finds a time before which the standby has every write. It follows one sample at a time, so it reports up

@@ -1,4 +1,4 @@
-package migrate
+package replica
 
 import (
 	"context"
@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -17,6 +18,15 @@ import (
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 	"github.com/metapilot/metapilot/internal/testing/testseed"
 )
+
+const pods = "/registry/pods/"
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
 
 // countingKV adds up the keys that etcd has walked over.
 type countingKV struct {
@@ -47,12 +57,12 @@ func TestCursorReadsALargeScopeExactly(t *testing.T) {
 		_, err := client.Txn(t.Context()).Then(puts...).Commit()
 		must(t, err)
 	}
-	c, err := connect(t.Context(), "source", agentapi.Etcd{Endpoints: etcd.Endpoints()})
+	c, err := (&Cluster{Etcd: agentapi.Etcd{Endpoints: etcd.Endpoints()}}).Connect(t.Context())
 	must(t, err)
 	defer c.Close()
 	for _, prefix := range []string{"", pods} {
 		var got []string
-		must(t, c.newCursor(scope(prefix), 0).each(t.Context(), func(kv *mvccpb.KeyValue) error {
+		must(t, c.Scan(t.Context(), Scope{Prefix: prefix}, 0, func(kv *mvccpb.KeyValue) error {
 			got = append(got, string(kv.Key))
 			return nil
 		}))
@@ -62,14 +72,51 @@ func TestCursorReadsALargeScopeExactly(t *testing.T) {
 		}
 	}
 
-	kv := &countingKV{KVClient: c.kv}
-	c.kv = kv
+	requireDiffPairs(t, c, client, keys)
+
+	kv := &countingKV{KVClient: c.KV}
+	c.KV = kv
 	const pageKeys = 200 // as with values of 10 kB
-	for cursor := c.newCursor("", 0); !cursor.done; {
+	for cursor := c.newCursor(Scope{}, 0); !cursor.done; {
 		cursor.request.Limit = pageKeys
-		must(t, cursor.fetch(t.Context()))
+		_, err := cursor.next(t.Context())
+		must(t, err)
 	}
 	if unbounded := int64(len(keys) * len(keys) / pageKeys / 2); kv.counted > unbounded/3 {
 		t.Errorf("etcd has counted %d keys; with unbounded pages it counts %d", kv.counted, unbounded)
+	}
+}
+
+// requireDiffPairs compares a cluster with its own past, in order and concurrently.
+func requireDiffPairs(t *testing.T, m *Member, client *clientv3.Client, keys []string) {
+	response, err := client.Txn(t.Context()).Then(clientv3.OpPut("\x00", ""), clientv3.OpPut(pods+"a/z", ""),
+		clientv3.OpPut("\xff", "changed"), clientv3.OpDelete("\xff\xff\xff")).Commit()
+	must(t, err)
+	want := []string{
+		"\x00 exists only in the target", pods + "a/z exists only in the target",
+		"\xff has another value in the target", "\xff\xff\xff is missing from the target",
+	}
+	for _, workers := range []chan struct{}{nil, make(chan struct{}, 4)} {
+		var mu sync.Mutex
+		var got []string
+		visited, before := 0, response.Header.Revision-1
+		diff := Diff{Source: m, Target: m, SourceRevision: before, TargetRevision: before + 1, Workers: workers}
+		must(t, diff.Run(t.Context(), func(_ context.Context, pairs []Pair) error {
+			mu.Lock()
+			defer mu.Unlock()
+			visited += len(pairs)
+			for _, p := range pairs {
+				if difference := p.Difference(); difference != "" {
+					got = append(got, string(p.Key())+" "+difference)
+				}
+			}
+			return nil
+		}))
+		if workers != nil {
+			slices.Sort(got)
+		}
+		if !slices.Equal(got, want) || visited != len(keys)+2 {
+			t.Errorf("%d workers: visited %d keys, want %d; got the differences %q", cap(workers), visited, len(keys)+2, got)
+		}
 	}
 }

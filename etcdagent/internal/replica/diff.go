@@ -1,0 +1,169 @@
+package replica
+
+import (
+	"bytes"
+	"context"
+	"strings"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"golang.org/x/sync/errgroup"
+)
+
+// The search for folders ends after this many, or after this many keys that are in none.
+const maxFolders, maxLooseKeys = 64, 4
+
+// Pair is one key in the source and in the target. The side that lacks it is nil.
+type Pair struct{ From, To *mvccpb.KeyValue }
+
+// Key returns the key.
+func (p Pair) Key() []byte {
+	if p.From == nil {
+		return p.To.Key
+	}
+	return p.From.Key
+}
+
+// Difference describes how the target's content differs, or is "". It ignores revisions.
+func (p Pair) Difference() string {
+	switch {
+	case p.To == nil:
+		return "is missing from the target"
+	case p.From == nil:
+		return "exists only in the target"
+	case !bytes.Equal(p.From.Value, p.To.Value):
+		return "has another value in the target"
+	case p.From.Lease != p.To.Lease:
+		return "has another lease in the target"
+	}
+	return ""
+}
+
+// Diff pairs the keys of a scope in two clusters, one page of the source at a time.
+type Diff struct {
+	Source, Target *Member
+	Scope          Scope
+	// TargetRevision 0 is the current one.
+	SourceRevision, TargetRevision int64
+	// Workers limits the pages in progress, and with them the memory. With it, several folders and several pages of each
+	// are visited concurrently. Without it, the keys are visited in order.
+	Workers chan struct{}
+}
+
+type visitFunc = func(context.Context, []Pair) error
+
+// Copy makes the target equal to the source, by writing the keys that stale selects. It therefore resumes an
+// interrupted copy.
+func (d Diff) Copy(ctx context.Context, stale func(Pair) bool, write WriteFunc) error {
+	return d.Run(ctx, func(ctx context.Context, pairs []Pair) error {
+		var ops []*pb.RequestOp
+		for _, p := range pairs {
+			switch {
+			case !stale(p):
+			case p.From == nil:
+				ops = append(ops, DeleteOp(p.Key()))
+			default:
+				ops = append(ops, CopyOp(p.From))
+			}
+		}
+		return WriteAll(ctx, ops, write)
+	})
+}
+
+// Run visits each key that either cluster has.
+func (d Diff) Run(ctx context.Context, visit visitFunc) (err error) {
+	if d.Workers != nil {
+		group, ctx := errgroup.WithContext(ctx)
+		group.Go(func() error {
+			return d.split(ctx, func(key, end []byte) {
+				d.start(ctx, group, d.Source.newCursor(d.Scope, d.SourceRevision).within(key, end), visit)
+			})
+		})
+		return group.Wait()
+	}
+	for from := d.Source.newCursor(d.Scope, d.SourceRevision); err == nil && !from.done; {
+		err = d.comparePage(ctx, from, visit, func() {})
+	}
+	return err
+}
+
+// split cuts the prefix into ranges that end with a folder, such as /registry/pods/. Together they cover all of it.
+func (d Diff) split(ctx context.Context, start func(key, end []byte)) error {
+	key, end := Span(d.Scope.Prefix)
+	depth := max(3, strings.Count(d.Scope.Prefix, "/")+1)
+	for folders, loose := 0, 0; folders < maxFolders && loose < maxLooseKeys; {
+		first, err := Call(ctx, d.Source, d.Source.KV.Range,
+			&pb.RangeRequest{Key: key, RangeEnd: end, Revision: d.SourceRevision, Limit: 1, KeysOnly: true})
+		if err != nil {
+			return err
+		}
+		if !first.More {
+			break
+		}
+		cut := keyAfter(first.Kvs[0].Key)
+		if parts := strings.SplitAfterN(string(first.Kvs[0].Key), "/", depth+1); len(parts) > depth {
+			_, cut = Span(strings.Join(parts[:depth], ""))
+			folders++
+		} else {
+			loose++
+		}
+		start(key, cut)
+		key = cut
+	}
+	start(key, end)
+	return nil
+}
+
+// start compares the next page of a cursor, and leaves the rest to the next free worker.
+func (d Diff) start(ctx context.Context, group *errgroup.Group, from *cursor, visit visitFunc) {
+	group.Go(func() error {
+		select {
+		case d.Workers <- struct{}{}:
+			defer func() { <-d.Workers }()
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+		return d.comparePage(ctx, from, visit, func() { d.start(ctx, group, from, visit) })
+	})
+}
+
+// comparePage reads a page of the source, and the same range of the target. If the cursor has more, it calls handOver
+// as soon as it no longer needs the cursor.
+func (d Diff) comparePage(ctx context.Context, from *cursor, visit visitFunc, handOver func()) error {
+	key := from.request.Key
+	wanted, err := from.next(ctx)
+	if err != nil {
+		return err
+	}
+	to := d.Target.newCursor(d.Scope, d.TargetRevision).within(key, from.request.Key)
+	if to.request.Limit = max(1, int64(len(wanted))); !from.done {
+		handOver()
+	}
+	for !to.done {
+		present, err := to.next(ctx)
+		if err != nil {
+			return err
+		}
+		var pairs []Pair
+		pairs, wanted = merge(wanted, present, to.done)
+		if err := visit(ctx, pairs); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// merge pairs two sorted pages. Unless present is the last one, it returns the wanted keys that come after it.
+func merge(wanted, present []*mvccpb.KeyValue, last bool) (pairs []Pair, rest []*mvccpb.KeyValue) {
+	for len(present) > 0 || last && len(wanted) > 0 {
+		switch {
+		case len(present) == 0 || len(wanted) > 0 && bytes.Compare(wanted[0].Key, present[0].Key) < 0:
+			pairs, wanted = append(pairs, Pair{From: wanted[0]}), wanted[1:]
+		case len(wanted) > 0 && bytes.Equal(wanted[0].Key, present[0].Key):
+			pairs, wanted, present = append(pairs, Pair{wanted[0], present[0]}), wanted[1:], present[1:]
+		default:
+			pairs, present = append(pairs, Pair{To: present[0]}), present[1:]
+		}
+	}
+	return pairs, wanted
+}
