@@ -18,7 +18,7 @@ var pureRooms = []string{
 	"recommender/model", "recommender/estimator",
 	"scaler/model", "scaler/plan", "scaler/estimator", "scaler/cause", "scaler/fleet", "scaler/report", "scaler/sizetable", "scaler/fit", "scaler/replay", "scaler/policy", "scaler/record",
 	"scaler/internal/boost", "scaler/internal/convert",
-	"kvass/assign", "gitops/report", "internal/render", "internal/effect", "internal/private",
+	"kvass/assign", "gitops/report", "internal/render", "internal/effect", "internal/private", "internal/timeutil",
 	"internal/contract/auxiliary", "internal/disruption", "internal/units", "internal/etcd/etcdnames", "internal/etcd/etcdinspect/check",
 	"internal/contract/drainapi", "internal/node/nodefit", "internal/node/nodeplan",
 	"e2e/metacluster/supervisor/plan",

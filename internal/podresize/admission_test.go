@@ -115,7 +115,7 @@ func quotaWithoutStatusIsUnknown(f *fixture) {
 	f.run()
 	f.quota("q", "8Gi", "")
 	f.eventually("admission sees the quota", func() bool {
-		_, err := CheckReplacement(f.Context(), f.c, f.pod, f.replacement("768Mi"))
+		_, err := checkReplacement(f.Context(), f.c, f.pod, f.replacement("768Mi"))
 		return err != nil
 	})
 	f.mustBeUnknown(f.c, "status unknown for quota")

@@ -19,15 +19,6 @@ type verdict struct {
 	admitted   *corev1.Pod // as the API server would store it; nil if the dry run did not get that far
 }
 
-// CheckReplacement returns why the pod's replacement would be refused, or would be no better than the pod; "" if it
-// would be admitted. After an error the answer is unknown, and the pod must not be deleted.
-//
-// It needs RBAC to get and create pods and to list ResourceQuotas. It changes nothing.
-func CheckReplacement(ctx context.Context, c client.Client, pod *corev1.Pod, r Replacement) (refusal string, err error) {
-	v, err := checkReplacement(ctx, c, pod, r)
-	return v.refusal, err
-}
-
 // CheckSize returns why the given number of new pods would not all be admitted in place of pods; "" if they would.
 func CheckSize(ctx context.Context, c client.Client, pods []*corev1.Pod, replicas int, r Replacement) (refusal string, err error) {
 	v, err := check(ctx, c, pods, replicas, r)
@@ -51,6 +42,10 @@ func (v verdict) sizeOf(container string) *corev1.ResourceRequirements {
 	return &Container(v.admitted, container).Resources
 }
 
+// checkReplacement finds why the pod's replacement would be refused, or would be no better than the pod. After an error
+// the answer is unknown, and the pod must not be deleted.
+//
+// It needs RBAC to get and create pods and to list ResourceQuotas. It changes nothing.
 func checkReplacement(ctx context.Context, c client.Client, pod *corev1.Pod, r Replacement) (verdict, error) {
 	v, err := check(ctx, c, []*corev1.Pod{pod}, 1, r)
 	if size := v.sizeOf(r.Container); size != nil && !helps(*size, pod, r) {

@@ -85,13 +85,6 @@ func lowerLimit(a, b int64) int64 {
 	return min(a, b)
 }
 
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
-}
-
 // actual is the memory limit that the kubelet tells of, or else the one that the pod asks for.
 func actual(pod *corev1.Pod, container string) int64 {
 	if status := Status(pod, container); status != nil && status.Resources != nil {

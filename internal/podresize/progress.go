@@ -7,6 +7,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/internal/timeutil"
 )
 
 // stuckAfter is how long an unready pod waits for a larger memory limit. A kubelet normally needs about a second, but
@@ -76,7 +78,7 @@ func starvedFor(
 		return 0, false
 	}
 	if last := remembered(pod, container); last != nil {
-		since = later(since, last.At)
+		since = timeutil.Later(since, last.At)
 	}
 	return since.Add(stuckAfter).Sub(now), true
 }

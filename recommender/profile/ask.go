@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/timeutil"
 	"github.com/metapilot/metapilot/recommender/source"
 )
 
@@ -77,7 +78,7 @@ func (r *Recommender) fill(ctx context.Context, p *v1alpha1.WorkloadProfile, t t
 		return false
 	}
 	h.fillings++
-	from := later(h.last, now.Add(-remembered))
+	from := timeutil.Later(h.last, now.Add(-remembered))
 	r.consult(ctx, historian, p.Namespace, from, now)
 	switch {
 	case r.past.fault != "":

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/timeutil"
 	"github.com/metapilot/metapilot/recommender/model"
 )
 
@@ -69,19 +70,12 @@ func (r *Recommender) restored(ctx context.Context, c *v1alpha1.WorkloadProfileC
 			continue
 		}
 		h.containers[saved.Name] = container
-		h.last = later(h.last, time.Unix(max(container.Usage(model.CPU).End(), container.Usage(model.Memory).End()), 0))
+		h.last = timeutil.Later(h.last, time.Unix(max(container.Usage(model.CPU).End(), container.Usage(model.Memory).End()), 0))
 	}
 	if broken != nil {
 		h.checkpoint.damaged(broken, r.putAside(ctx, c))
 	}
 	return h
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
 }
 
 // damaged says what is wrong, and whether the checkpoint may be written over.

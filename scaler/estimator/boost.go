@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/metapilot/metapilot/internal/timeutil"
 	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/model"
 )
@@ -83,7 +84,7 @@ func release(o *model.Observed, p *model.Policy) model.Proposal {
 		return abstain(model.CPU, "the boosted request is needed")
 	}
 	wait, field := releaseWait(o, p)
-	if o.Now.Sub(later(o.Boosted, o.Released)) < wait || o.Now.Sub(o.Grown) < p.BoostCooldown {
+	if o.Now.Sub(timeutil.Later(o.Boosted, o.Released)) < wait || o.Now.Sub(o.Grown) < p.BoostCooldown {
 		return abstain(model.CPU, fmt.Sprintf("the CPU boost from %s is reduced %s after the last resize (%s)",
 			model.Short(model.CPU, base), model.ShortDuration(wait), field))
 	}

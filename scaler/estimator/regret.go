@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/metapilot/metapilot/internal/timeutil"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -102,7 +103,7 @@ func killed(o *model.Observed) sign {
 
 // unseated: one API server fewer leaves requests without a seat.
 func unseated(o *model.Observed, p *model.Policy, now *model.Spells) sign {
-	since := later(now.Crowded, o.Lowered.At)
+	since := timeutil.Later(now.Crowded, o.Lowered.At)
 	if now.Crowded.IsZero() || !o.Lowered.Took(model.Replicas, o.Size) || o.Now.Sub(since) < p.CPU.For {
 		return sign{}
 	}
@@ -169,18 +170,11 @@ func unwell(o *model.Observed) sign {
 // unanswered: the tenant has not answered for some time, since a moment after its pods had the smaller size. What failed before the step, or long
 // after it, is not put down to it.
 func unanswered(o *model.Observed) sign {
-	probe, had := &o.Probe, later(o.Lowered.At, o.Lowered.Had)
+	probe, had := &o.Probe, timeutil.Later(o.Lowered.At, o.Lowered.Had)
 	begun := probe.Failing && !probe.Since.Before(o.Lowered.At) && probe.Since.Sub(had) <= patience
 	if !begun || probe.At.Sub(probe.Since) < patience {
 		return sign{}
 	}
 	return sign{"the tenant's API probe has been failing since " + probe.Since.UTC().Format(time.TimeOnly) +
 		": " + probe.Says, "probe", "", probe.Since}
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
 }

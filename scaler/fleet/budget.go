@@ -3,6 +3,8 @@ package fleet
 import (
 	"slices"
 	"time"
+
+	"github.com/metapilot/metapilot/internal/timeutil"
 )
 
 // Event is something that happened to a component of a group.
@@ -106,18 +108,11 @@ func (l *line) waits(now time.Time) time.Time {
 		case b.Count <= 0:
 			return time.Time{}
 		case before >= len(l.times):
-			at = latest(at, l.opens[before-len(l.times)].Add(b.Within))
+			at = timeutil.Later(at, l.opens[before-len(l.times)].Add(b.Within))
 		case before >= 0:
-			at = latest(at, l.times[before].Add(b.Within))
+			at = timeutil.Later(at, l.times[before].Add(b.Within))
 		}
 	}
 	l.opens = append(l.opens, at)
 	return at
-}
-
-func latest(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/metapilot/metapilot/internal/timeutil"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -224,7 +225,7 @@ func (q *queue) wait(p *Place) (turn model.Turn) {
 				l.origin(b, budgetField("downs", i == 0)))
 		}
 		at := l.waits(q.now)
-		never, turn.Until = never || at.IsZero(), latest(turn.Until, at)
+		never, turn.Until = never || at.IsZero(), timeutil.Later(turn.Until, at)
 	}
 	if never {
 		turn.Until = time.Time{}

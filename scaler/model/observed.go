@@ -3,6 +3,8 @@ package model
 import (
 	"slices"
 	"time"
+
+	"github.com/metapilot/metapilot/internal/timeutil"
 )
 
 // Observed is all that a decision about one component rests on.
@@ -131,8 +133,8 @@ func (o *Observed) Remember(d Decided) {
 	if d.DryRun {
 		return
 	}
-	if o.Regretted = later(o.Regretted, d.Regret); d.Undoes(&o.Lowered) {
-		o.Regretted = later(o.Regretted, d.At)
+	if o.Regretted = timeutil.Later(o.Regretted, d.Regret); d.Undoes(&o.Lowered) {
+		o.Regretted = timeutil.Later(o.Regretted, d.At)
 	}
 	switch d.Decision {
 	case Revert:
@@ -196,18 +198,11 @@ func (o *Observed) DateChanges() {
 	}
 	switch at := o.Carried.At; o.Carried.Decision {
 	case Up:
-		o.Grown = later(o.Grown, at)
+		o.Grown = timeutil.Later(o.Grown, at)
 	case Down, Revert:
-		o.Shrunk = later(o.Shrunk, at)
+		o.Shrunk = timeutil.Later(o.Shrunk, at)
 	case Stay, Follow, Restart, Hold:
 	}
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
 }
 
 // Pod is one pod of the component.

@@ -3,6 +3,7 @@ package replay
 import (
 	"time"
 
+	"github.com/metapilot/metapilot/internal/timeutil"
 	"github.com/metapilot/metapilot/scaler/estimator"
 	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/model"
@@ -41,7 +42,7 @@ func (r *Run) use(until time.Time) {
 		at = early
 	}
 	for at.Before(until) {
-		at = earlier(at.Add(minute), until)
+		at = timeutil.Earlier(at.Add(minute), until)
 		r.read(at, s)
 	}
 }

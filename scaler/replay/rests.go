@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/metapilot/metapilot/internal/timeutil"
 	"github.com/metapilot/metapilot/scaler/estimator"
 	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/model"
@@ -162,7 +163,7 @@ func (r *Run) until(p *model.Plan) time.Time {
 		if p.Decision != model.Down {
 			recorded = r.o.Last.At
 		}
-		end = earlier(end, recorded.Add(plan.DownAgain))
+		end = timeutil.Earlier(end, recorded.Add(plan.DownAgain))
 	}
 	r.held = time.Time{}
 	if p.Held != nil {
@@ -170,7 +171,7 @@ func (r *Run) until(p *model.Plan) time.Time {
 	}
 	for i := range p.Verdicts {
 		if v := &p.Verdicts[i]; !v.Until.IsZero() {
-			end = earlier(end, v.Until)
+			end = timeutil.Earlier(end, v.Until)
 		}
 	}
 	return end

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/metapilot/metapilot/internal/timeutil"
 	"github.com/metapilot/metapilot/internal/units"
 	"github.com/metapilot/metapilot/scaler/estimator"
 	"github.com/metapilot/metapilot/scaler/model"
@@ -127,7 +128,7 @@ func (r *Run) first(end time.Time) time.Time {
 	if lasts == 0 || r.need.Unknown {
 		return end
 	}
-	return earlier(r.o.Now.Add(lasts), end)
+	return timeutil.Earlier(r.o.Now.Add(lasts), end)
 }
 
 // next look: when the last decision wants to be made again, or at the end.
@@ -135,7 +136,7 @@ func (r *Run) next(end time.Time) time.Time {
 	if r.wait == 0 {
 		return end
 	}
-	return earlier(r.o.Now.Add(max(r.wait, minute)), end)
+	return timeutil.Earlier(r.o.Now.Add(max(r.wait, minute)), end)
 }
 
 // awake is the next look, or before it the time at which a killed container runs again.
@@ -143,14 +144,7 @@ func (r *Run) awake(next time.Time) time.Time {
 	if r.down.until.IsZero() {
 		return next
 	}
-	return earlier(r.down.until, next)
-}
-
-func earlier(a, b time.Time) time.Time {
-	if a.Before(b) {
-		return a
-	}
-	return b
+	return timeutil.Earlier(r.down.until, next)
 }
 
 // overflows: the container runs, and needs more memory than its limit.
@@ -202,7 +196,7 @@ func (r *Run) resize(to model.Size) {
 		r.o.Pods[i].Size, r.o.Pods[i].Actual = to, to
 	}
 	if !r.down.until.IsZero() {
-		r.down.until, r.down.backOff = earlier(r.down.until, r.o.Now.Add(firstBackOff)), 0
+		r.down.until, r.down.backOff = timeutil.Earlier(r.down.until, r.o.Now.Add(firstBackOff)), 0
 	}
 }
 

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"k8s.io/utils/clock"
+
+	"github.com/metapilot/metapilot/internal/timeutil"
 )
 
 const (
@@ -153,15 +155,8 @@ func (t *Turns[T]) turn(one *turn[T], trouble bool) {
 	one.trouble = trouble
 	t.purse.load(one.weight())
 	if trouble && one.failures == 0 {
-		one.due = earlier(one.due, one.asked.Add(t.pause(one)))
+		one.due = timeutil.Earlier(one.due, one.asked.Add(t.pause(one)))
 	}
-}
-
-func earlier(a, b time.Time) time.Time {
-	if b.Before(a) {
-		return b
-	}
-	return a
 }
 
 // tell those who wait that there may be somebody to ask earlier than they think.

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/timeutil"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/source"
 )
@@ -230,7 +231,7 @@ func (s *Source) Look(c source.Component, o *model.Observed) {
 	}
 	if o.Now.Sub(down) < lately && down.Add(lately).After(t.watched) {
 		t.watched = down.Add(lately)
-		t.due = earlier(t.due, o.Now.Add(s.config.Period/2))
+		t.due = timeutil.Earlier(t.due, o.Now.Add(s.config.Period/2))
 	}
 	o.Probe, t.news = t.now(o.Now, s.config.stale(len(s.order))), false
 }
@@ -245,13 +246,6 @@ func (s *Source) Pressing() (pods, tenants []types.NamespacedName) {
 		}
 	}
 	return nil, tenants
-}
-
-func earlier(a, b time.Time) time.Time {
-	if b.Before(a) {
-		return b
-	}
-	return a
 }
 
 // discover tenants that came, and forget those that went.
