@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/metapilot/metapilot/etcdagent/internal/source"
+	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/etcdagent/internal/store"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
@@ -34,7 +34,7 @@ const (
 
 // admit refuses a cluster that contradicts the backup, and otherwise claims the store. It reports whether the
 // timeline can be continued.
-func (s *session) admit(ctx context.Context, catalog *store.Catalog, mark source.Mark) (bool, error) {
+func (s *session) admit(ctx context.Context, catalog *store.Catalog, mark replica.Mark) (bool, error) {
 	if problem := s.checkIdentity(catalog, mark); problem != "" {
 		return false, mismatch(problem)
 	}
@@ -66,7 +66,7 @@ func mismatch(problem string) error {
 		"%s; restore the cluster, or choose another prefix to back up its present data", problem)
 }
 
-func (s *session) checkIdentity(catalog *store.Catalog, mark source.Mark) string {
+func (s *session) checkIdentity(catalog *store.Catalog, mark replica.Mark) string {
 	want := s.options.ClusterID
 	switch {
 	case want != "" && mark.ClusterID != want:
@@ -89,7 +89,7 @@ func (s *session) checkIdentity(catalog *store.Catalog, mark source.Mark) string
 	return ""
 }
 
-func (s *session) compareHistory(ctx context.Context, catalog *store.Catalog, mark source.Mark) (history, error) {
+func (s *session) compareHistory(ctx context.Context, catalog *store.Catalog, mark replica.Mark) (history, error) {
 	if mark.Revision < catalog.End(s.head.Timeline).Revision {
 		return historyDiffers, nil
 	}
@@ -113,17 +113,14 @@ func (s *session) compareDigest(ctx context.Context) (history, error) {
 	if compacted, err := s.member.Compacted(ctx, s.head.Revision-1); err != nil || compacted {
 		return historyContinues, err
 	}
-	err := s.member.Watch(watchCtx, s.head.Revision, func(batch source.Batch) error {
-		for _, event := range batch.Events {
-			if event.Kv.ModRevision > s.head.Revision {
-				return errComplete
-			}
+	err := s.member.Watch(watchCtx, replica.Watch{After: s.head.Revision - 1}, func(r replica.Revision) error {
+		for _, event := range r.Events {
 			record, err := eventRecord(event)
 			if err = errors.Join(err, record.Encode(digest)); err != nil {
 				return err
 			}
 		}
-		if batch.Partial {
+		if r.Partial {
 			return nil
 		}
 		return errComplete
@@ -131,10 +128,10 @@ func (s *session) compareDigest(ctx context.Context) (history, error) {
 	if errors.Is(err, errComplete) && hex.EncodeToString(digest.Sum(nil)) == s.head.Digest {
 		return historyMatches, nil
 	}
-	if compacted, _ := s.member.Compacted(ctx, s.head.Revision-1); compacted {
+	if compacted, readErr := s.member.Compacted(ctx, s.head.Revision-1); compacted || readErr != nil {
 		return historyUnknown, errRestart
 	}
-	if !errors.Is(err, errComplete) {
+	if !errors.Is(err, errComplete) && !errors.Is(err, replica.ErrCompacted) { // The latter: etcd never had the revision.
 		return historyUnknown, err
 	}
 	return historyDiffers, nil
@@ -148,7 +145,7 @@ func (s *session) compareHash(ctx context.Context) (history, error) {
 	}
 	live, err := s.member.Hash(ctx, recorded.Revision)
 	switch {
-	case errors.Is(err, source.ErrCompacted):
+	case errors.Is(err, replica.ErrCompacted):
 		return historyContinues, nil
 	case err != nil || live.CompactRevision != recorded.CompactRevision:
 		return historyContinues, err

@@ -10,7 +10,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
-	"github.com/metapilot/metapilot/etcdagent/internal/source"
+	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/etcdagent/internal/store"
 )
 
@@ -101,7 +101,7 @@ func (s *session) recordHash(ctx context.Context) error {
 		return nil
 	}
 	checkpoint, err := s.member.Hash(ctx, head.Revision)
-	if errors.Is(err, source.ErrCompacted) {
+	if errors.Is(err, replica.ErrCompacted) {
 		return nil
 	} else if err != nil {
 		return err

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
-	"github.com/metapilot/metapilot/etcdagent/internal/source"
+	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/etcdagent/internal/store"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
@@ -25,7 +25,7 @@ var errRestart = errors.New("restarting the session")
 type session struct {
 	*Agent
 	store  *store.Store
-	member *source.Member
+	member *replica.Member
 	origin format.Origin
 	// lastID is the highest snapshot ID in use, and bundle is the credentials bundle as it was stored.
 	lastID string
@@ -79,7 +79,7 @@ func (a *Agent) runSession(ctx context.Context) error {
 		}
 		return s.maintain(ctx)
 	})
-	if err := group.Wait(); !errors.Is(err, source.ErrCompacted) {
+	if err := group.Wait(); !errors.Is(err, replica.ErrCompacted) {
 		return err
 	}
 	a.log.Warn("etcd has compacted changes that are not backed up; a new snapshot follows")
@@ -162,21 +162,15 @@ func (s *session) audit(ctx context.Context, catalog *store.Catalog) (bool, erro
 }
 
 // connect tries each member once. It starts after the one used last, which may be why the last session ended.
-func (s *session) connect(ctx context.Context) (mark source.Mark, err error) {
-	endpoints := s.options.Endpoints
-	for range endpoints {
-		endpoint := endpoints[s.nextEndpoint%len(endpoints)]
-		s.nextEndpoint++
-		if s.member, err = source.Connect(ctx, endpoint, s.options.EtcdCredentialsDir); err != nil {
-			continue
-		}
-		if mark, err = s.member.Mark(ctx); err == nil {
-			s.origin = format.Origin{Owner: s.options.Owner, Cluster: s.options.Cluster, ClusterID: mark.ClusterID}
-			return mark, nil
-		}
-		s.member.Close()
+func (s *session) connect(ctx context.Context) (mark replica.Mark, err error) {
+	etcd := replica.Cluster{Next: s.nextEndpoint}
+	etcd.Endpoints, etcd.CredentialsDir = s.options.Endpoints, s.options.EtcdCredentialsDir
+	s.member, err = etcd.Connect(ctx)
+	if s.nextEndpoint = etcd.Next + 1; err != nil {
+		return mark, err
 	}
-	return mark, err
+	s.origin = format.Origin{Owner: s.options.Owner, Cluster: s.options.Cluster, ClusterID: s.member.Initial.ClusterID}
+	return s.member.Initial, nil
 }
 
 // claim makes this agent the writer.

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
-	"github.com/metapilot/metapilot/etcdagent/internal/source"
+	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
@@ -44,7 +44,7 @@ type streamer struct {
 	digest  hash.Hash
 	segment *segment
 	// marks are those that the watch has not reached yet.
-	marks    []source.Mark
+	marks    []replica.Mark
 	leases   map[int64]int64
 	recorded format.Checkpoint
 
@@ -76,9 +76,9 @@ func (s *session) keepStreaming(ctx context.Context, from format.Position) error
 
 func (s *session) stream(ctx context.Context, from format.Position) error {
 	group, ctx := errgroup.WithContext(ctx)
-	batches, marks, cuts := make(chan source.Batch), make(chan source.Mark), make(chan cut)
+	batches, marks, cuts := make(chan replica.Revision), make(chan replica.Mark), make(chan cut)
 	group.Go(func() error {
-		return s.member.Watch(ctx, from.Revision+1, func(batch source.Batch) error { return send(ctx, batches, batch) })
+		return s.member.Watch(ctx, replica.Watch{After: from.Revision}, func(r replica.Revision) error { return send(ctx, batches, r) })
 	})
 	group.Go(func() error { return s.makeMarks(ctx, from.Revision, marks) })
 	group.Go(func() error { return s.uploadCuts(ctx, cuts) })
@@ -101,7 +101,7 @@ func send[T any](ctx context.Context, to chan<- T, value T) error {
 }
 
 // makeMarks tolerates one failure in a row, which a leader election can cause.
-func (s *session) makeMarks(ctx context.Context, revision int64, marks chan<- source.Mark) error {
+func (s *session) makeMarks(ctx context.Context, revision int64, marks chan<- replica.Mark) error {
 	for failed := false; ; {
 		mark, err := s.member.Mark(ctx)
 		switch {
@@ -121,7 +121,7 @@ func (s *session) makeMarks(ctx context.Context, revision int64, marks chan<- so
 	}
 }
 
-func (r *streamer) run(ctx context.Context, batches <-chan source.Batch, marks <-chan source.Mark, cuts chan<- cut) error {
+func (r *streamer) run(ctx context.Context, batches <-chan replica.Revision, marks <-chan replica.Mark, cuts chan<- cut) error {
 	for {
 		var err error
 		select {
@@ -141,7 +141,7 @@ func (r *streamer) run(ctx context.Context, batches <-chan source.Batch, marks <
 	}
 }
 
-func (r *streamer) addMark(mark source.Mark) error {
+func (r *streamer) addMark(mark replica.Mark) error {
 	if len(r.marks) == 0 {
 		r.lastEvent = time.Now()
 	} else if time.Since(r.lastEvent) > stallTimeout {
@@ -193,16 +193,16 @@ func (r *streamer) finishCut() cut {
 	return cut{position: r.position, segment: r.segment}
 }
 
-func (r *streamer) addBatch(ctx context.Context, batch source.Batch) error {
+func (r *streamer) addBatch(ctx context.Context, batch replica.Revision) error {
 	seen := time.Now()
 	r.partial = true
+	if batch.Number != r.position.Revision {
+		if err := r.startRevision(batch.Number, seen); err != nil {
+			return err
+		}
+	}
 	for _, event := range batch.Events {
 		r.urgent = r.urgent || !isRoutine(event.Kv.Key)
-		if event.Kv.ModRevision != r.position.Revision {
-			if err := r.startRevision(event.Kv.ModRevision, seen); err != nil {
-				return err
-			}
-		}
 		if err := r.addEvent(ctx, event); err != nil {
 			return err
 		}
@@ -212,9 +212,6 @@ func (r *streamer) addBatch(ctx context.Context, batch source.Batch) error {
 }
 
 func (r *streamer) startRevision(revision int64, seen time.Time) (err error) {
-	if revision != r.position.Revision+1 { // Older etcd versions skip a deletion at the compacted revision.
-		return source.ErrCompacted
-	}
 	if r.segment == nil {
 		if r.segment, err = r.newSegment(r.position.Timeline, revision); err != nil {
 			return err
@@ -238,9 +235,6 @@ func (r *streamer) addCheckpoint() error {
 }
 
 func (r *streamer) addEvent(ctx context.Context, event *mvccpb.Event) error {
-	if r.segment == nil {
-		return agentapi.Refuse(agentapi.ReasonFailed, "etcd has sent revision %d in separate responses", r.position.Revision)
-	}
 	if event.Kv.Lease != 0 {
 		if err := r.addLease(ctx, event.Kv.Lease); err != nil {
 			return err
