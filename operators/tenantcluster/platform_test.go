@@ -57,7 +57,7 @@ func pullSecretsAreCopied(t *testing.T, c client.Client) {
 		t.Fatal(err)
 	}
 	pod := etcd.Spec.Template.Spec
-	if len(pod.ImagePullSecrets) != 1 || pod.Containers[0].Image != "registry.k8s.io/etcd:3.6.8-0" {
+	if len(pod.ImagePullSecrets) != 1 || pod.Containers[0].Image != "registry.k8s.io/etcd:3.6.14-0" {
 		t.Fatalf("etcd pulls %s with %v", pod.Containers[0].Image, pod.ImagePullSecrets)
 	}
 	copied := secretOf(t, c, namespace, pod.ImagePullSecrets[0].Name)
