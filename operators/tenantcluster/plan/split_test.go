@@ -133,29 +133,30 @@ func TestGatewayMayReachItsBackends(t *testing.T) {
 	}
 }
 
-func TestOneChangeOfTheSpecStartsAnUpgradeOrASplit(t *testing.T) {
+func TestUpgradeAndSplitNeverStartTogether(t *testing.T) {
 	w := splitting("", false)
 	w.o.Tenant.Status.Version, w.o.Tenant.Spec.Version = w.o.Tenant.Spec.Version, "v1.36.9"
 	p := Decide(w.o, w.c)
-	if !p.Status.Upgrade.InProgress() || p.Split.Create != nil || !strings.Contains(p.Split.wait, "upgrade") {
-		t.Errorf("the upgrade is %+v, and the split %+v", p.Status.Upgrade, p.Split)
+	if p.Status.Upgrade.InProgress() || p.Split.Create == nil {
+		t.Fatalf("one change of the spec gives the upgrade %+v and the split %+v", p.Status.Upgrade, p.Split)
+	}
+	w.o.Split.Migrations = map[v1alpha1.DedicatedResource]*v1alpha1.EtcdMigration{"pods": p.Split.Create}
+	if failed := checkOperations(running(w.o)); len(failed) != 1 || failed[0].Name != v1alpha1.CheckMigration {
+		t.Errorf("during the split, the upgrade's checks find %+v", failed)
+	}
+	w.o.Split.Migrations, w.o.Tenant.Status.Upgrade = nil, p.Status.Upgrade
+	w.o.Tenant.Status.Upgrade.Phase = v1alpha1.UpgradeAPIServers
+	if p = Decide(w.o, w.c); p.Split.Create != nil || !strings.Contains(p.Split.wait, "upgrade") {
+		t.Errorf("during the upgrade, the split is %+v", p.Split)
 	}
 }
 
-func TestUpgradeAndHibernationWaitForASplit(t *testing.T) {
-	for name, change := range map[string]func(*v1alpha1.TenantClusterSpec){
-		"upgrade":     func(s *v1alpha1.TenantClusterSpec) { s.Version = "v1.36.9" },
-		"hibernation": func(s *v1alpha1.TenantClusterSpec) { s.Hibernate = true },
-	} {
-		w := splitting("Copying", false)
-		w.o.Tenant.Status.Version = w.o.Tenant.Spec.Version
-		change(&w.o.Tenant.Spec)
-		p := Decide(w.o, w.c)
-		names := func(c metav1.Condition) bool {
-			return strings.Contains(c.Message, "waiting for EtcdMigration demo-pods")
-		}
-		if p.Status.Upgrade.InProgress() || p.Status.Hibernation != nil || !slices.ContainsFunc(p.Status.Conditions, names) {
-			t.Errorf("%s: got %+v, %+v and %+v", name, p.Status.Upgrade, p.Status.Hibernation, p.Status.Conditions)
-		}
+func TestHibernationWaitsForASplit(t *testing.T) {
+	w := splitting("Copying", false)
+	w.o.Tenant.Spec.Hibernate = true
+	s := Decide(w.o, w.c).Status
+	names := func(c metav1.Condition) bool { return strings.Contains(c.Message, "waiting for EtcdMigration demo-pods") }
+	if s.Hibernation != nil || !slices.ContainsFunc(s.Conditions, names) {
+		t.Errorf("got %+v and %+v", s.Hibernation, s.Conditions)
 	}
 }
