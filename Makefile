@@ -41,7 +41,7 @@ NO_RACE += forecast gitops/proposal gitops/report kvass/config scaler/explain sc
 	$(addprefix internal/,conditions contract/etcdgatewayapi etcd/etcdkeys etcd/etcdnames jointoken pki render) \
 	$(addprefix operators/internal/,agentpod etcdset phase)
 # Offline tools, whose tests keep the CPU busy with rendering charts or replaying weeks of usage.
-NO_RACE += cmd/metapilot gitops scaler/replay scaler/simulate
+NO_RACE += cmd/metapilot $(addprefix cmd/metapilot/internal/,gitops scaling) gitops scaler/replay scaler/simulate
 # Single-threaded simulations and parsers, and long scenarios that run the same goroutines as each package's TestOnAPIServer.
 RACE_SKIP := RatesOfLargeFleets|TheFleetHasItsBytes.*|StrangersCost.*|MemoryOfAnAnswer.*|.+OnAPIServer|BesideOtherControllers|SizerWithAdmission
 TESTED = $(patsubst $(CURDIR)/%,%,$(shell go list -find -f '{{if or .TestGoFiles .XTestGoFiles}}{{.Dir}}{{end}}' ./...))

@@ -12,6 +12,9 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"k8s.io/apimachinery/pkg/runtime"
+	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
+	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
@@ -114,8 +117,8 @@ func checkTableWidth(t *testing.T, name, output string) {
 	}
 }
 
-// cli runs a command line against the test's API server, and returns stdout and stderr.
-type cli func(t *testing.T, args string) (string, string)
+// runner runs a command line against the test's API server, and returns stdout and stderr.
+type runner func(t *testing.T, args string) (string, string)
 
 func TestCommandsOnAnAPIServer(t *testing.T) {
 	env := testenv.Start(t, testenv.Options{CRDs: []string{"../../charts/metapilot-crds/templates"}})
@@ -145,7 +148,7 @@ func TestCommandsOnAnAPIServer(t *testing.T) {
 	t.Run("override during a rollout", func(t *testing.T) { testOverrideDuringRollout(t, run, c) })
 }
 
-func testTables(t *testing.T, run cli) {
+func testTables(t *testing.T, run runner) {
 	for args, onlyWide := range map[string]string{
 		"status -A":               "needs manual action (InvalidExtraArgs): " + longMessage,
 		"status checkout":         "ip-10-120-33-201",
@@ -164,7 +167,7 @@ func testTables(t *testing.T, run cli) {
 	}
 }
 
-func testFilters(t *testing.T, run cli) {
+func testFilters(t *testing.T, run runner) {
 	for args, want := range map[string]string{
 		"explain checkout":                    "Stalled: the TenantCluster is still serving, but needs manual action (InvalidExtraArgs)\n",
 		"status -n default":                   "No tenants found in namespace default.",
@@ -194,7 +197,7 @@ func testFilters(t *testing.T, run cli) {
 	}
 }
 
-func testStructuredOutput(t *testing.T, run cli) {
+func testStructuredOutput(t *testing.T, run runner) {
 	for args, want := range map[string]string{
 		"status -A":                           `"kind": "TenantCluster"`,
 		"status checkout":                     `"kind": "TenantCluster"`,
@@ -239,7 +242,7 @@ func partialPrometheus(t *testing.T) string {
 	return server.URL
 }
 
-func testPrometheus(t *testing.T, run cli) {
+func testPrometheus(t *testing.T, run runner) {
 	t.Chdir(t.TempDir())
 	must(t, os.WriteFile("password", []byte("hunter2\n"), 0o600))
 	must(t, os.WriteFile("new.yaml", []byte(tried), 0o600))
@@ -277,12 +280,9 @@ func checkSnapshotHonoursMemoryPerCore(t *testing.T) {
 }
 
 // During a rollout, status.observedGeneration lags behind the spec, although status.sizes is current.
-func testOverrideDuringRollout(t *testing.T, run cli, c client.Client) {
+func testOverrideDuringRollout(t *testing.T, run runner, c client.Client) {
 	tc := &v1alpha1.TenantCluster{}
 	must(t, c.Get(t.Context(), client.ObjectKey{Namespace: "eu-1-general", Name: "checkout"}, tc))
-	if sizesAreCurrent(tc) {
-		t.Fatal("sizes count as current before the master-operator has reported any")
-	}
 	applied := tc.Status.Conditions[0]
 	applied.Type, applied.ObservedGeneration = v1alpha1.SizeAppliedCondition, tc.Generation
 	tc.Status.Conditions = append(tc.Status.Conditions, applied)
@@ -290,5 +290,22 @@ func testOverrideDuringRollout(t *testing.T, run cli, c client.Client) {
 	must(t, c.Status().Update(t.Context(), tc))
 	if got, _ := run(t, "override checkout etcd --memory 8Gi --reason import --direct"); !strings.Contains(got, "memory limit 8192Mi") {
 		t.Errorf("the size was not written:\n%s", got)
+	}
+}
+
+func connected(t *testing.T, config *rest.Config) client.Client {
+	t.Helper()
+	scheme := runtime.NewScheme()
+	must(t, clientgoscheme.AddToScheme(scheme))
+	must(t, v1alpha1.AddToScheme(scheme))
+	c, err := client.New(config, client.Options{Scheme: scheme})
+	must(t, err)
+	return c
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/metapilot/metapilot/internal/doctor"
+	"github.com/metapilot/metapilot/cmd/metapilot/internal/doctor"
 )
 
 func TestDoctorReportsAMissingKubeconfigAndFails(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
 	"github.com/metapilot/metapilot/forecast"
 	"github.com/metapilot/metapilot/scaler"
 	"github.com/metapilot/metapilot/scaler/snapshot"
@@ -93,12 +94,12 @@ func edit(t *testing.T, folder, file, old, next string) {
 }
 
 func codeOf(err error) int {
-	var c exitError
+	var c cli.ExitError
 	switch {
 	case err == nil:
 		return 0
 	case errors.As(err, &c):
-		return c.code
+		return c.Code
 	}
 	return 1
 }
@@ -209,7 +210,9 @@ func TestNothingProposedIsNothingPushed(t *testing.T) {
 	before := sh(t, remote, "git", "for-each-ref")
 	edit(t, folder, "README.md", "Flux", "flux")
 	commit(t, folder)
-	sh(t, folder, "bash", "-euo", "pipefail", "-c", proposeCommand(&repositoryOptions{}).Example)
+	propose, _, err := command().Find([]string{"gitops", "propose"})
+	must(t, err)
+	sh(t, folder, "bash", "-euo", "pipefail", "-c", propose.Example)
 	if after := sh(t, remote, "git", "for-each-ref"); after != before {
 		t.Errorf("the remote repository had\n%s\nand has\n%s", before, after)
 	}

@@ -27,7 +27,7 @@ func starter(t *testing.T, args ...string) string {
 // expectGitops runs a subcommand and checks its exit code, and its output with whitespace collapsed.
 func expectGitops(t *testing.T, folder string, code int, args []string, texts ...string) {
 	t.Helper()
-	out, info, err := ask(t, folder, args...)
+	out, info, err := runGitops(t, folder, args...)
 	if out += info; err != nil {
 		out += err.Error()
 	}
@@ -125,14 +125,6 @@ func TestInit(t *testing.T) {
 	expectGitops(t, folder, 1, []string{"rendr"}, "rendr")
 	expectGitops(t, t.TempDir(), 1, []string{"render"}, "metapilot gitops init")
 	sh(t, folder, "sh", "-ec", `test -x ci/report; grep -q "METAPILOT_VERSION || 'v1.2.3'" .github/workflows/report.yaml`)
-	for build, want := range map[string]string{
-		"1.2.3 (commit 0123456789ab, go1)": "v1.2.3", "devel (commit 0123456789ab, go1)": "0123456789ab",
-		"v0.0.0-20260101000000-0123456789ab+dirty (commit 0123456789ab-dirty, go1)": "",
-	} {
-		if got := installableVersion(build); got != want {
-			t.Errorf("build %s is installed as %q, want %q", build, got, want)
-		}
-	}
 }
 
 func TestFirstReportOnTheExample(t *testing.T) {

@@ -55,7 +55,7 @@ func script(t *testing.T, folder, text string) {
 func reportSummary(t *testing.T, folder string, args ...string) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "report.json")
-	out, _, err := ask(t, folder, append([]string{"report", "--fail-on", "risk", "-o", "wide", "-o", "json=" + file}, args...)...)
+	out, _, err := runGitops(t, folder, append([]string{"report", "--fail-on", "risk", "-o", "wide", "-o", "json=" + file}, args...)...)
 	summary := fmt.Sprintf("exit %d\n", codeOf(err))
 	if codeOf(err) == 1 {
 		return summary + err.Error()
@@ -87,7 +87,7 @@ func reportSummary(t *testing.T, folder string, args ...string) string {
 func maskedLines(t *testing.T, folder string, hidden []string) (changed string) {
 	t.Helper()
 	for _, args := range []string{"report -o markdown -o html -o json -o wide", "diff -o json", "diff"} {
-		out, info, err := ask(t, folder, strings.Fields(args)...)
+		out, info, err := runGitops(t, folder, strings.Fields(args)...)
 		for _, word := range hidden {
 			if strings.Contains(fmt.Sprint(out, info, err), word) {
 				t.Errorf("%s prints %q:\n%s%s%v", args, word, out, info, err)
@@ -107,11 +107,11 @@ func TestExampleGivesNoWarnings(t *testing.T) {
 	if got := reportSummary(t, folder); got != "exit 0\nno known impact\n" {
 		t.Errorf("the report on the untouched example is\n%s", got)
 	}
-	if _, info, err := ask(t, folder, "render"); err != nil || strings.Contains(info, "Warning") {
+	if _, info, err := runGitops(t, folder, "render"); err != nil || strings.Contains(info, "Warning") {
 		t.Errorf("render prints %s%v", info, err)
 	}
 	edit(t, folder, "base/environments/production.yaml", "down: DryRun", "down: Auto")
-	out, _, err := ask(t, folder, "report")
+	out, _, err := runGitops(t, folder, "report")
 	merge, replay := strings.Index(out, "At the merge / "), strings.Index(out, "Replayed week / ")
 	if err != nil || strings.Contains(out, "WARNING") || merge < 0 || replay < merge || strings.LastIndex(out, "At the merge") > replay {
 		t.Errorf("the first report is\n%s%v", out, err)

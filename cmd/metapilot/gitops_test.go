@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// ask a command about a repository.
-func ask(t *testing.T, folder string, args ...string) (out, info string, err error) {
+// runGitops runs a subcommand of gitops on a repository.
+func runGitops(t *testing.T, folder string, args ...string) (out, info string, err error) {
 	t.Helper()
 	var o, i bytes.Buffer
 	cmd := command()
@@ -41,22 +41,22 @@ func example(t *testing.T) string {
 // TestRegionFromOneFile: init-region writes it, and diff shows what it brings.
 func TestRegionFromOneFile(t *testing.T) {
 	folder := example(t)
-	_, _, err := ask(t, folder, "init-region", "ap-1", "--environment", "staging", "--product", "generel=1.36")
+	_, _, err := runGitops(t, folder, "init-region", "ap-1", "--environment", "staging", "--product", "generel=1.36")
 	if err == nil || !strings.Contains(err.Error(), "ConfigMap product-generel not found; available: product-analytics, product-general") {
 		t.Errorf("a wrong product: %v", err)
 	}
 	if _, err := os.Stat(filepath.Join(folder, "regions/ap-1")); !os.IsNotExist(err) {
 		t.Errorf("something is left of a region that was refused: %v", err)
 	}
-	if _, _, err := ask(t, folder, "init-region", "ap-1", "--environment", "staging", "--product", "general=1.36"); err != nil {
+	if _, _, err := runGitops(t, folder, "init-region", "ap-1", "--environment", "staging", "--product", "general=1.36"); err != nil {
 		t.Fatal(err)
 	}
-	out, info, err := ask(t, folder, "diff")
+	out, info, err := runGitops(t, folder, "diff")
 	if err != nil || !strings.Contains(out, "\n+++ TenantCluster ap-1-general/first\n") || strings.Contains(out, "eu-1") ||
 		!strings.HasSuffix(info, "\n5 of 5 cells rendered before\n6 of 6 cells rendered after\n") {
 		t.Errorf("diff says %s%s%v", out, info, err)
 	}
-	if _, _, err := ask(t, folder, "render", "ap-1"); err == nil || !strings.Contains(err.Error(), "cell ap-1 not found; available: ap-1/general, ") {
+	if _, _, err := runGitops(t, folder, "render", "ap-1"); err == nil || !strings.Contains(err.Error(), "cell ap-1 not found; available: ap-1/general, ") {
 		t.Errorf("a wrong cell: %v", err)
 	}
 }

@@ -38,7 +38,7 @@ func setCreationTime(t *testing.T, env *testenv.Env, tenant string, created time
 }
 
 // Prometheus has usage for the whole period, as it does after a tenant was deleted and created again.
-func testYoungTenant(t *testing.T, run cli, env *testenv.Env) {
+func testYoungTenant(t *testing.T, run runner, env *testenv.Env) {
 	t.Chdir(t.TempDir())
 	must(t, os.WriteFile("password", []byte("hunter2\n"), 0o600))
 	must(t, os.WriteFile("new.yaml", []byte(tried), 0o600))

@@ -10,6 +10,8 @@ import (
 	"os/signal"
 	"syscall"
 	_ "time/tzdata" // Schedules use time zones, and container images have no zone files.
+
+	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
 )
 
 func main() {
@@ -17,12 +19,12 @@ func main() {
 	defer stop()
 	context.AfterFunc(ctx, stop) // A second signal ends the process at once.
 	root := command()
-	root.SetOut(detectTerminal(os.Stdout))
+	root.SetOut(cli.DetectTerminal(os.Stdout))
 	if err := root.ExecuteContext(ctx); err != nil {
 		fmt.Fprintln(os.Stderr, "metapilot:", err)
 		stop()
-		code := exitError{code: 1}
+		code := cli.ExitError{Code: 1}
 		errors.As(err, &code)
-		os.Exit(code.code)
+		os.Exit(code.Code)
 	}
 }

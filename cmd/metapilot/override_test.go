@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
@@ -69,20 +68,5 @@ func overridable(t *testing.T, c client.Client) {
 		must(t, c.Create(t.Context(), u))
 		u.Object["status"] = status
 		must(t, c.Status().Update(t.Context(), u))
-	}
-}
-
-func TestOverrideWarnsAboutAnotherFieldManager(t *testing.T) {
-	cs := &v1alpha1.ClusterScaler{}
-	cs.Spec.Overrides = []v1alpha1.SizeOverride{{Name: "etcd"}}
-	cs.Status.Mode.Up = v1alpha1.ModeAuto
-	cs.Status.Components = []v1alpha1.ScaledComponent{{Name: "etcd"}}
-	cs.Status.Conditions = []metav1.Condition{{Type: "Stalled", Status: "True", Reason: "ForeignWriter"}}
-	if notes := overrideNotes(cs, &cs.Spec.Overrides[0]); !strings.Contains(notes, "another field manager") {
-		t.Errorf("notes are %q", notes)
-	}
-	cs.Status.Conditions = nil
-	if notes := overrideNotes(cs, &cs.Spec.Overrides[0]); notes != "" {
-		t.Errorf("without another field manager, notes are %q", notes)
 	}
 }

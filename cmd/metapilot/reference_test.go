@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
 	"github.com/metapilot/metapilot/internal/render"
 )
 
@@ -44,7 +45,7 @@ func TestHelpHasExamplesAndFitsATerminal(t *testing.T) {
 func documentedCommands(cmd *cobra.Command) []*cobra.Command {
 	commands := []*cobra.Command{cmd}
 	for _, child := range cmd.Commands() {
-		if child.Annotations[aliasOf] == "" {
+		if child.Annotations[cli.AliasOf] == "" {
 			commands = append(commands, documentedCommands(child)...)
 		}
 	}
@@ -79,7 +80,7 @@ func commandSection(cmd *cobra.Command) string {
 		section += "\nUsage: `" + cmd.UseLine() + "`\n"
 	}
 	for _, other := range cmd.Root().Commands() {
-		if other.Annotations[aliasOf] == cmd.Name() {
+		if other.Annotations[cli.AliasOf] == cmd.Name() {
 			section += "\nAlias: `" + other.CommandPath() + "`\n"
 		}
 	}
@@ -97,13 +98,13 @@ func commandSection(cmd *cobra.Command) string {
 func flagTable(flags *pflag.FlagSet) string {
 	aliases := map[string]string{}
 	flags.VisitAll(func(f *pflag.Flag) {
-		for _, name := range f.Annotations[aliasOf] {
+		for _, name := range f.Annotations[cli.AliasOf] {
 			aliases[name] += " Alias: `--" + f.Name + "`."
 		}
 	})
 	table := "| Flag | Default | Description |\n| --- | --- | --- |\n"
 	flags.VisitAll(func(f *pflag.Flag) {
-		if f.Annotations[aliasOf] != nil {
+		if f.Annotations[cli.AliasOf] != nil {
 			return
 		}
 		valueType, usage := pflag.UnquoteUsage(f)

@@ -2,11 +2,11 @@ package main
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"io"
 	"math/rand/v2"
 	"os"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -15,6 +15,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/forecast"
 	"github.com/metapilot/metapilot/scaler"
+	"github.com/metapilot/metapilot/scaler/report"
 	"github.com/metapilot/metapilot/scaler/snapshot"
 )
 
@@ -73,7 +74,7 @@ spec:
   - {name: kube-scheduler, scaleDown: {belowPercent: 60, window: 6h}}
 `
 
-// A week of 100 tenants by two policies. What it takes of memory is told by -benchmem and the fleet by FLEET.
+// BenchmarkSimulate replays a week of 100 tenants under two policies. FLEET sets the number of tenants.
 func BenchmarkSimulate(b *testing.B) {
 	tenants := 100
 	if n := os.Getenv("FLEET"); n != "" {
@@ -82,19 +83,17 @@ func BenchmarkSimulate(b *testing.B) {
 	}
 	var file bytes.Buffer
 	fleetOf(b, &file, *weekHeader(), tenants)
-	policy := filepath.Join(b.TempDir(), "new.yaml")
-	must(b, os.WriteFile(policy, []byte(tried), 0o600))
-	change, err := (&simulateOptions{policies: []string{policy}}).readChange(nil, io.Discard, "")
-	must(b, err)
+	b.Chdir(b.TempDir())
+	must(b, os.WriteFile("new.yaml", []byte(tried), 0o600))
+	must(b, os.WriteFile("fleet.snapshot", file.Bytes(), 0o600))
 	b.Logf("%d KiB", file.Len()>>10)
 	for b.Loop() {
-		so := &simulateOptions{limit: 20}
-		began := time.Now()
-		d, err := so.replay(b.Context(), bytes.NewReader(file.Bytes()), change, nil)
+		out, _, err := metapilot(b, "simulate", "-f", "new.yaml", "--from", "fleet.snapshot", "-o", "json")
 		must(b, err)
+		var d report.Difference
+		must(b, json.Unmarshal([]byte(out), &d))
 		if d.Scalers != tenants || d.Differing == 0 {
 			b.Fatalf("%+v", d)
 		}
-		b.Log(time.Since(began), d.Differing, d.New.Kills)
 	}
 }

@@ -2,8 +2,6 @@ package main
 
 import (
 	"bytes"
-	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -74,29 +72,14 @@ func TestSimulateReadsWhatKubectlReads(t *testing.T) {
 func TestSimulateRejectsInput(t *testing.T) {
 	invalid := strings.Replace(limitPolicy, `"3"`, "0.25", 1)
 	for stdin, want := range map[string]string{
-		"":                                     "no ScalingPolicy or ClusterScaler found in -",
-		foreignObjects:                         "no ScalingPolicy or ClusterScaler found in -",
-		invalid:                                "stdin:3: spec.defaults.bounds.min.cpu: Invalid value: 0.25: the API server accepts only an integer or a string; write 250m",
-		strings.Repeat(invalid, maxProblems+7): "too many errors; not checked: 7 objects",
+		"":                          "no ScalingPolicy or ClusterScaler found in -",
+		foreignObjects:              "no ScalingPolicy or ClusterScaler found in -",
+		invalid:                     "stdin:3: spec.defaults.bounds.min.cpu: Invalid value: 0.25: the API server accepts only an integer or a string; write 250m",
+		strings.Repeat(invalid, 57): "too many errors; not checked: 7 objects",
 		enablePolicy + strings.Replace(limitPolicy, "ScalingP", "Scalingp", 1): "write ScalingPolicy",
 	} {
 		if _, _, err := simulateInput(t, stdin, "-f", "-"); err == nil || !strings.HasSuffix(err.Error(), want) {
 			t.Errorf("got %v, want it to end in %q", err, want)
 		}
-	}
-}
-
-func BenchmarkReadChange(b *testing.B) {
-	for _, count := range []int{1000, 10000} {
-		var text strings.Builder
-		for i := range count {
-			text.WriteString(strings.Replace(enablePolicy, "enable", fmt.Sprint("p", i), 1) + "\n---\n")
-		}
-		b.Run(fmt.Sprint(count), func(b *testing.B) {
-			for b.Loop() {
-				_, err := (&simulateOptions{policies: []string{"-"}}).readChange(strings.NewReader(text.String()), io.Discard, "")
-				must(b, err)
-			}
-		})
 	}
 }

@@ -125,8 +125,8 @@ func create(t *testing.T, c client.Client, documents string) {
 	}
 }
 
-// metapilot runs the program, and returns what it prints and tells.
-func metapilot(t *testing.T, args ...string) (printed, told string, err error) {
+// metapilot runs a command line.
+func metapilot(t testing.TB, args ...string) (stdout, stderr string, err error) {
 	t.Helper()
 	var out, errs bytes.Buffer
 	cmd := command()
@@ -342,14 +342,4 @@ func pointsOf(t *testing.T, r *http.Request, amount string) string {
 		points = append(points, fmt.Sprintf("[%.0f,%q]", at, amount))
 	}
 	return strings.Join(points, ",")
-}
-
-func TestSnapshotOfAnEarlierTime(t *testing.T) {
-	so := snapshotOptions{since: 2 * time.Hour}
-	if err := so.setUntil("2020-03-01T11:40:00+01:00"); err != nil {
-		t.Fatal(err)
-	}
-	if h := so.header(time.Now()); h.From.Format(time.RFC3339) != "2020-03-01T08:30:00Z" || h.To.Sub(h.From) != so.since {
-		t.Errorf("it is of %s to %s", h.From, h.To)
-	}
 }

@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 )
 
@@ -67,8 +68,8 @@ func TestUpgradeCommands(t *testing.T) {
 	answered := make(chan error, 1)
 	go func() { answered <- answerUpgradeCheck(t.Context(), c, "v1.36.9 ") }()
 	got, err := run("check demo --to v1.36.9")
-	var exit exitError
-	if !errors.As(err, &exit) || exit.code != exitUpgradeBlocked || !strings.Contains(got, "not configured") {
+	var exit cli.ExitError
+	if !errors.As(err, &exit) || exit.Code != 2 || !strings.Contains(got, "not configured") {
 		t.Errorf("a failed check printed %q and returned %v", got, err)
 	}
 	must(t, <-answered)
@@ -77,7 +78,7 @@ func TestUpgradeCommands(t *testing.T) {
 
 func answerUpgradeCheck(ctx context.Context, c client.Client, prefix string) error {
 	return wait.PollUntilContextTimeout(ctx, 50*time.Millisecond, 2*time.Minute, true, func(ctx context.Context) (bool, error) {
-		tc, err := getTenantForUpgrade(ctx, c, "default", "demo")
+		tc, err := cli.GetTenant(ctx, c, client.ObjectKey{Namespace: "default", Name: "demo"})
 		if err != nil || !strings.HasPrefix(tc.Annotations[v1alpha1.UpgradeCheckAnnotation], prefix) {
 			return false, err
 		}
@@ -90,7 +91,7 @@ func answerUpgradeCheck(ctx context.Context, c client.Client, prefix string) err
 }
 
 func checkBlockedUpgradeCanBeWithdrawn(t *testing.T, c client.Client) {
-	tc, err := getTenantForUpgrade(t.Context(), c, "default", "demo")
+	tc, err := cli.GetTenant(t.Context(), c, client.ObjectKey{Namespace: "default", Name: "demo"})
 	must(t, err)
 	revert := client.RawPatch(types.MergePatchType, []byte(`{"spec":{"version":"v1.35.4"}}`))
 	must(t, c.Patch(t.Context(), tc.DeepCopy(), revert, client.DryRunAll))

@@ -1,0 +1,135 @@
+package etcd
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/util/retry"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
+	"github.com/metapilot/metapilot/internal/etcd/etcdops"
+	"github.com/metapilot/metapilot/internal/render"
+)
+
+// splitManager is the field manager of spec.etcd.dedicated. Flux removes the fields of managers named kubectl*.
+const splitManager = "metapilot-split"
+
+type splitOptions struct {
+	moveOptions
+	resource v1alpha1.DedicatedResource
+}
+
+func splitCommand(o *cli.Options) *cobra.Command {
+	var s splitOptions
+	cmd := &cobra.Command{
+		Use:   "split TENANT RESOURCE",
+		Short: "Move one built-in resource of a running tenant into its own etcd",
+		Long: `Move one built-in resource of a running tenant into its own etcd.
+
+This adds RESOURCE, such as pods, leases, events or nodes, to spec.etcd.dedicated, and waits until
+it has moved. If Git sets that field, change it there instead.`,
+		Example: `  metapilot etcd split demo pods -n fleet
+  metapilot etcd split demo pods -n fleet --rollback`,
+		Args: cli.ExactArgs("TENANT", "RESOURCE"),
+	}
+	s.register(cmd.Flags(), "Validate the change of the TenantCluster, without making it.")
+	return cli.RunWithOutput(cmd, func(cmd *cobra.Command, args []string) (cli.Result, error) {
+		if s.resource = v1alpha1.DedicatedResource(args[1]); !s.resource.IsValid() {
+			return cli.Result{}, fmt.Errorf("resource %q cannot be split: kube-apiserver stores all custom resources in its "+
+				"main etcd, and the built-in ones that can move are %v", args[1], v1alpha1.DedicatedResources())
+		}
+		if err := s.check(cmd.Flags()); err != nil {
+			return cli.Result{}, err
+		}
+		c, namespace, err := o.Connect()
+		if err != nil {
+			return cli.Result{}, err
+		}
+		var tc *v1alpha1.TenantCluster
+		err = retry.RetryOnConflict(retry.DefaultBackoff, func() error {
+			if tc, err = cli.GetTenant(cmd.Context(), c, client.ObjectKey{Namespace: namespace, Name: args[0]}); err != nil {
+				return err
+			}
+			return s.editTenant(cmd, c, tc)
+		})
+		if err != nil {
+			return cli.Result{}, err
+		}
+		return s.await(cmd, c, tc)
+	})
+}
+
+func (s *splitOptions) editTenant(cmd *cobra.Command, c client.Client, tc *v1alpha1.TenantCluster) error {
+	if err := s.checkTenant(tc); err != nil {
+		return err
+	}
+	patch := client.MergeFromWithOptions(tc.DeepCopy(), client.MergeFromWithOptimisticLock{})
+	etcd := &tc.Spec.Etcd
+	etcd.Dedicated, etcd.SplitSoak = s.dedicated(tc), cmp.Or(givenDuration(cmd.Flags(), "soak", s.soak), etcd.SplitSoak)
+	options := []client.PatchOption{client.FieldOwner(splitManager), client.FieldValidation(metav1.FieldValidationStrict)}
+	if s.dryRun {
+		options = append(options, client.DryRunAll)
+	}
+	if err := c.Patch(cmd.Context(), tc, patch, options...); err != nil {
+		return fmt.Errorf("writing spec.etcd.dedicated of TenantCluster %s: %w", client.ObjectKeyFromObject(tc), err)
+	}
+	return nil
+}
+
+func (s *splitOptions) checkTenant(tc *v1alpha1.TenantCluster) error {
+	switch record := tc.DedicatedEtcdStatus(s.resource); {
+	case !tc.Status.Initialization.ControlPlaneInitialized:
+		return fmt.Errorf("tenant %s has not started yet; split it once it is ready", tc.Name)
+	case record.Routed && s.rollback:
+		return fmt.Errorf("%s cannot move back, because the soak has ended or they never were in the main etcd", s.resource)
+	case record.Routed:
+		return fmt.Errorf("tenant %s already stores %s in their own etcd", tc.Name, s.resource)
+	case s.rollback && record.Resource == "" && !slices.Contains(tc.Spec.Etcd.Dedicated, s.resource):
+		return fmt.Errorf("tenant %s has no split of %s", tc.Name, s.resource)
+	}
+	return nil
+}
+
+// dedicated returns the new spec.etcd.dedicated. Without one, it starts from the etcds that the preset has given.
+func (s *splitOptions) dedicated(tc *v1alpha1.TenantCluster) []v1alpha1.DedicatedResource {
+	all := append([]v1alpha1.DedicatedResource{}, tc.Spec.Etcd.Dedicated...)
+	if tc.Spec.Etcd.Dedicated == nil {
+		for _, record := range tc.Status.DedicatedEtcds {
+			all = append(all, record.Resource)
+		}
+	}
+	all = slices.DeleteFunc(all, func(r v1alpha1.DedicatedResource) bool { return r == s.resource })
+	if !s.rollback {
+		all = append(all, s.resource)
+	}
+	return all
+}
+
+func (s *splitOptions) await(cmd *cobra.Command, c client.Client, tc *v1alpha1.TenantCluster) (cli.Result, error) {
+	ctx, cancel := s.waiting.Context(cmd)
+	defer cancel()
+	line := fmt.Sprintf("spec.etcd.dedicated of tenant %s is now %v.", tc.Name, tc.Spec.Etcd.Dedicated)
+	switch {
+	case s.dryRun:
+		line = fmt.Sprintf("Dry run: spec.etcd.dedicated of tenant %s would be %v.", tc.Name, tc.Spec.Etcd.Dedicated)
+	case !s.waiting.Wait:
+	case s.rollback:
+		if err := etcdops.AwaitSplitRollback(ctx, c, tc, s.resource, cli.Progress(cmd)); err != nil {
+			return cli.Result{}, err
+		}
+		line = fmt.Sprintf("Tenant %s stores %s in its main etcd.", tc.Name, s.resource)
+	default:
+		cli.Progress(cmd)(line + " Waiting for the new etcd to start.")
+		migration, err := etcdops.AwaitSplit(ctx, c, tc, s.resource, cli.Progress(cmd))
+		if err != nil {
+			return cli.Result{}, err
+		}
+		return migrationResult(migration), nil
+	}
+	return cli.Result{Data: cli.WithKind(tc), Text: func(out *render.Text) { out.Linef("%s", line) }}, nil
+}

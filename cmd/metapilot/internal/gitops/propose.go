@@ -1,0 +1,245 @@
+package gitops
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
+	"github.com/metapilot/metapilot/forecast"
+	"github.com/metapilot/metapilot/gitops"
+	"github.com/metapilot/metapilot/gitops/proposal"
+	"github.com/metapilot/metapilot/internal/private"
+	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/rendered"
+)
+
+// proposalOptions are the flags of propose.
+type proposalOptions struct {
+	repository          *repositoryOptions
+	snapshots, revision string
+	limits              proposal.Limits
+	lasts, stale        time.Duration
+	branches, format    string
+	created             []createdBranch
+}
+
+// createdBranch is a proposal in the output of propose.
+type createdBranch struct {
+	Branch  string   `json:"branch"`
+	Cell    string   `json:"cell"`
+	Until   string   `json:"until"`
+	Changes []string `json:"changes"`
+}
+
+var proposalFormats = map[string]func(io.Writer, []createdBranch) error{
+	"json": func(out io.Writer, all []createdBranch) error { return render.JSON(out, map[string]any{"items": all}) },
+	"yaml": func(out io.Writer, all []createdBranch) error { return render.YAML(out, map[string]any{"items": all}) },
+	"name": writeBranchNames,
+	"wide": writeBranchTable,
+}
+
+// writeBranchNames prints nothing else, for programs that push them.
+func writeBranchNames(out io.Writer, all []createdBranch) error {
+	for _, b := range all {
+		if _, err := fmt.Fprintln(out, b.Branch); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func writeBranchTable(out io.Writer, all []createdBranch) error {
+	t := render.Table{Columns: []render.Column{{Name: "Branch"}, {Name: "Cell"}, {Name: "Until"}, {Name: "Changes"}}}
+	for _, b := range all {
+		t.Rows = append(t.Rows, []string{b.Branch, b.Cell, b.Until, strings.Join(b.Changes, "; ")})
+	}
+	return render.WriteText(out, &render.Document{Tables: []render.Table{t}}, true)
+}
+
+func proposeCommand(ro *repositoryOptions) *cobra.Command {
+	po := proposalOptions{repository: ro, created: []createdBranch{}}
+	cmd := &cobra.Command{
+		Use:   "propose",
+		Short: "Create branches that relax the bounds that block scaling",
+		Long: `Create a branch for each cell in which policy bounds keep tenants from the sizes that they need,
+based on the regions' snapshots. Sizes themselves are never stored in Git.
+
+Each branch has one commit, which adds a ScalingPolicy with an expiry date to the cell's Helm
+values, or as a file beside its manifests. After that date, metapilot gitops report warns about it.
+The command prints the branch names. It does not push, change the working tree, or overwrite a
+branch with manual commits.`,
+		Example: "  metapilot gitops propose | xargs --no-run-if-empty git push --force origin",
+		Args:    cobra.NoArgs,
+		RunE:    func(cmd *cobra.Command, _ []string) error { return po.run(cmd) },
+	}
+	f := cmd.Flags()
+	addSnapshotFlags(f, &po.snapshots, &po.stale, "Reject snapshots that are this much older than the revision.")
+	f.StringVar(&po.revision, "revision", "HEAD", "Git revision that the branches start from.")
+	f.Int64Var(&po.limits.Least, "min-change-percent", 10, "Smallest change to a bound that is proposed.")
+	f.Int64Var(&po.limits.Most, "max-change-percent", 100, "Largest change to a bound in one proposal.")
+	cli.DurationVar(f, &po.lasts, "expires-after", 30*24*time.Hour, "Time from the revision until a proposal expires.")
+	f.StringVar(&po.branches, "branch-prefix", "proposals", "Branches are named PREFIX/CELL.")
+	f.StringVarP(&po.format, "output", "o", "name", "Output format: name for the branch names alone, wide, json or yaml.")
+	cli.AliasFlag(f, "least", "min-change-percent")
+	cli.AliasFlag(f, "most", "max-change-percent")
+	cli.AliasFlag(f, "lasts", "expires-after")
+	cli.AliasFlag(f, "branches", "branch-prefix")
+	return cmd
+}
+
+func (po *proposalOptions) check() error {
+	switch {
+	case po.limits.Least < 1 || po.limits.Least > 100:
+		return fmt.Errorf("invalid --min-change-percent %d: must be between 1 and 100", po.limits.Least)
+	case po.limits.Most < 10 || po.limits.Most > 1000:
+		return fmt.Errorf("invalid --max-change-percent %d: must be between 10 and 1000", po.limits.Most)
+	case po.lasts < 24*time.Hour:
+		return fmt.Errorf("invalid --expires-after %s: must be at least 24h", po.lasts)
+	case po.revision == "":
+		return errors.New("--revision must name a commit, such as HEAD")
+	}
+	return cli.CheckFormat(po.format, proposalFormats)
+}
+
+func (po *proposalOptions) run(cmd *cobra.Command) error {
+	if err := po.check(); err != nil {
+		return err
+	}
+	tree, err := po.repository.open(cmd.Context(), po.revision)
+	if err != nil {
+		return err
+	}
+	fleet, err := gitops.Render(tree)
+	if err != nil {
+		return err
+	}
+	config, err := configOf(cmd, tree, po.snapshots)
+	if err != nil {
+		return err
+	}
+	config.Stale = po.stale
+	blocking, skipped, err := forecast.BlockingBounds(cmd.Context(), fleet.Cells, config)
+	err = errors.Join(tenantErrors(fleet), err) // The rest is proposed all the same.
+	for _, message := range slices.Compact(skipped) {
+		fmt.Fprintln(cmd.ErrOrStderr(), render.Sanitize(message))
+	}
+	proposed := 0
+	for i := range fleet.Cells {
+		c := &fleet.Cells[i]
+		bounds := proposal.Choose(blocking[c.Name], po.limits)
+		if len(bounds) == 0 {
+			continue
+		}
+		proposed++
+		if wrong := po.propose(cmd, tree, fleet, c, bounds); wrong != nil {
+			err = errors.Join(err, fmt.Errorf("cell %s: %w", c.Name, wrong))
+		}
+	}
+	if proposed == 0 && err == nil {
+		fmt.Fprintln(cmd.ErrOrStderr(), "Nothing to propose.")
+	}
+	return errors.Join(err, proposalFormats[po.format](cmd.OutOrStdout(), po.created))
+}
+
+// tenantErrors returns the mistakes in the cells that may have tenants. Others do not affect proposals.
+func tenantErrors(fleet *gitops.Fleet) error {
+	relevant := &gitops.Fleet{Cells: slices.DeleteFunc(slices.Clone(fleet.Cells), func(c gitops.Cell) bool {
+		described := *private.Of(&c)
+		return c.Product == "" && !slices.ContainsFunc(described.Objects, (*rendered.Object).IsMetapilot) &&
+			!slices.ContainsFunc(described.Gaps, described.MayHold)
+	})}
+	return relevant.Err()
+}
+
+// propose a change of one cell.
+func (po *proposalOptions) propose(cmd *cobra.Command, tree *gitops.Tree, fleet *gitops.Fleet, c *gitops.Cell, bounds []proposal.Bound) error {
+	until := tree.Time.Add(po.lasts)
+	files, err := proposalFiles(tree, fleet, c, bounds, until)
+	if err != nil {
+		return err
+	}
+	lines := []string{fmt.Sprintf("Relax the bounds that block scaling in %s", c.Name), ""}
+	for i := range bounds {
+		lines = append(lines, bounds[i].String())
+	}
+	b := gitops.Branch{
+		Name: path.Join(po.branches, c.Name), Base: tree, Files: files,
+		Message: strings.Join(lines, "\n"), Trailer: "Proposed-Until: " + until.UTC().Format(time.DateOnly),
+	}
+	if err := b.Write(cmd.Context(), po.repository.folder); err != nil {
+		return err
+	}
+	po.created = append(po.created,
+		createdBranch{Branch: b.Name, Cell: c.Name, Until: until.UTC().Format(time.DateOnly), Changes: lines[2:]})
+	for _, line := range lines[2:] {
+		fmt.Fprintf(cmd.ErrOrStderr(), "%s: %s\n", c.Name, line)
+	}
+	return nil
+}
+
+// proposalFiles returns the files that add a proposal to a cell, at the first of its homes where it has that effect
+// and no other.
+func proposalFiles(tree *gitops.Tree, fleet *gitops.Fleet, c *gitops.Cell, bounds []proposal.Bound, until time.Time) (map[string][]byte, error) {
+	reasons := []error{errors.New("found no file to which a ScalingPolicy can be added for this cell alone; change the bounds by hand")}
+	for _, home := range c.Homes() {
+		files, err := editHome(tree, home, c.Namespace, bounds, until)
+		// The inline values of a product's release belong to its cell alone, which saves a rendering for each cell.
+		if err == nil && (home.Values == "" || c.Product == "") {
+			err = checkProposal(tree, fleet, c, files)
+		}
+		if err == nil {
+			return files, nil
+		}
+		reasons = append(reasons, fmt.Errorf("%s: %w", home.Values+home.Folder, err))
+	}
+	return nil, errors.Join(reasons...)
+}
+
+func editHome(tree *gitops.Tree, home gitops.Home, namespace string, bounds []proposal.Bound, until time.Time) (map[string][]byte, error) {
+	files := map[string][]byte{}
+	edit := func(name string, change func(text []byte) ([]byte, error)) error {
+		target, text, err := tree.Editable(name)
+		if err == nil {
+			files[target], err = change(text)
+		}
+		return err
+	}
+	if home.Values != "" {
+		return files, edit(home.Values, func(text []byte) ([]byte, error) { return proposal.WriteValues(text, home.Line, bounds, until) })
+	}
+	name := proposal.FileName(namespace)
+	err := edit(path.Join(home.Folder, name), func(text []byte) ([]byte, error) { return proposal.Manifest(text, namespace, bounds, until) })
+	if err == nil && home.Kustomization != "" {
+		err = edit(home.Kustomization, func(text []byte) ([]byte, error) { return proposal.AddResource(text, name) })
+	}
+	return files, err
+}
+
+// checkProposal renders the edited repository, and requires that only the cell's policies change.
+func checkProposal(tree *gitops.Tree, before *gitops.Fleet, c *gitops.Cell, files map[string][]byte) error {
+	after, err := tree.Preview(files)
+	if err != nil {
+		return err
+	}
+	broken := gitops.UnknownCells(before.Cells)
+	for _, cell := range after.Cells {
+		if cell.Err != nil && broken[cell.Name] == nil {
+			return cell.Err
+		}
+	}
+	changes := gitops.Diff(before, after)
+	if i := slices.IndexFunc(changes, func(change gitops.Change) bool { return change.Cell != c.Name }); i >= 0 {
+		return fmt.Errorf("the edit would also change cell %s", changes[i].Cell)
+	}
+	if !slices.ContainsFunc(changes, func(change gitops.Change) bool { return change.Kind == "ScalingPolicy" && change.New != nil }) {
+		return errors.New("a policy that is added there is not applied")
+	}
+	return nil
+}

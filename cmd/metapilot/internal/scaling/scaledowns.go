@@ -1,0 +1,212 @@
+package scaling
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
+	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/scaler"
+	"github.com/metapilot/metapilot/scaler/explain"
+	"github.com/metapilot/metapilot/scaler/fleet"
+)
+
+// queueFilter selects the rows to show. Positions are always computed for the whole fleet.
+type queueFilter struct {
+	namespace, group string
+	byGroup          bool // Needed because the empty group is a valid choice.
+	limit            int
+	selected         scalerSet
+}
+
+// ScaleDownsCommand returns metapilot scale-downs.
+func ScaleDownsCommand(o *cli.Options) *cobra.Command {
+	var filter queueFilter
+	cmd := &cobra.Command{
+		Use:   "scale-downs",
+		Short: "Show the fleet's scale-down queue",
+		Long: `Show the fleet's scale-down queue: lowest risk first, then largest saving.
+
+The queue holds scale-downs that wait only for the fleet's budget. For those that another guard
+blocks, use metapilot explain. -n, -l and --group filter the rows, but do not change positions.
+EARLIEST is in UTC. Wide output adds the group, the saving and the risk factors.`,
+		Example: `  metapilot scale-downs
+  metapilot scale-downs --group prod --limit 10 -o wide`,
+		Args: cobra.NoArgs,
+	}
+	cmd.Flags().StringVar(&filter.group, "group", "", `Show only this group. Use "" for tenants without one.`)
+	cli.AddLimitFlag(cmd.Flags(), &filter.limit, 50, "Maximum number of rows.")
+	o.AddAllNamespacesFlag(cmd.Flags(), allNamespacesByDefault)
+	o.AddSelectorFlag(cmd.Flags(), tenantLabels)
+	return cli.RunWithOutput(cmd, func(cmd *cobra.Command, _ []string) (cli.Result, error) {
+		if filter.limit < 1 {
+			return cli.Result{}, fmt.Errorf("invalid --limit %d: must be at least 1", filter.limit)
+		}
+		c, _, err := o.Connect()
+		if err != nil {
+			return cli.Result{}, err
+		}
+		f, err := readFleet(cmd.Context(), c)
+		if err != nil {
+			return cli.Result{}, err
+		}
+		filter.namespace, filter.byGroup = o.FleetNamespace(), cmd.Flags().Changed("group")
+		filter.selected, err = selectScalers(cmd.Context(), o, c, filter.namespace)
+		now := time.Now()
+		return cli.Result{
+			Data: newQueueData(f, &filter, now),
+			Text: func(out *render.Text) { writeQueue(out, f, &filter, now) },
+		}, err
+	})
+}
+
+// readFleet reads the objects that determine the queue. The ScalingPolicy CRD is optional.
+func readFleet(ctx context.Context, c client.Client) (*scaler.Fleet, error) {
+	var f scaler.Fleet
+	var scalers v1alpha1.ClusterScalerList
+	err := cli.EachPage(ctx, c, "ClusterScalers", "", &scalers, func() { f.Scalers = append(f.Scalers, scalers.DeepCopy().Items...) })
+	if err != nil {
+		return nil, err
+	}
+	if f.Tenants, err = cli.ListTenants(ctx, c, ""); err != nil {
+		return nil, err
+	}
+	var records v1alpha1.ScalingRecordList
+	err = cli.EachPage(ctx, c, "ScalingRecords", "", &records, func() {
+		for i := range records.Items {
+			// Only these count against budgets, and a fleet has too many others to keep.
+			if r := &records.Items[i]; r.Spec.Decision == v1alpha1.DecisionDown || r.Spec.Disruptive {
+				f.Records = append(f.Records, *r.DeepCopy())
+			}
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	f.Policies, err = listPolicies(ctx, c, "")
+	return &f, err
+}
+
+// listPolicies returns no policies, and no error, if their CRD is not installed.
+func listPolicies(ctx context.Context, c client.Client, namespace string) (policies []v1alpha1.ScalingPolicy, err error) {
+	var list v1alpha1.ScalingPolicyList
+	err = cli.EachPage(ctx, c, "ScalingPolicies", namespace, &list, func() { policies = append(policies, list.DeepCopy().Items...) })
+	if apimeta.IsNoMatchError(err) {
+		return nil, nil
+	}
+	return policies, err
+}
+
+// writeQueue prints the suspensions of scale-down, and then the queue.
+func writeQueue(out *render.Text, f *scaler.Fleet, filter *queueFilter, now time.Time) {
+	queue := scaler.Queue(now, f)
+	for _, stop := range queue.Stops {
+		out.Linef("SUSPENDED until %s: %s", explain.FormatTime(stop.Until), stop.Says)
+	}
+	table := render.Table{
+		Empty: "No scale-downs are queued. To see what blocks one, run metapilot explain TENANT.",
+		Columns: []render.Column{
+			{Name: "Pos"}, {Name: "Tenant"}, {Name: "Component"}, cli.WideColumn("Group"), cli.WrappedColumn("Change"),
+			cli.WideColumn("Saves"), {Name: "Risk", Numeric: true}, cli.WrappedColumn("Earliest"), cli.WideColumn("Risk factors"),
+			cli.BelowColumn("Reason"),
+		},
+	}
+	components := componentsByKey(f.Scalers)
+	for _, p := range slices.DeleteFunc(queue.Places, filter.excludes) {
+		c := components[p.Key]
+		table.Add(fmt.Sprintf("%d/%d", p.Number, p.Of), p.Namespace+"/"+p.Name, p.Component, p.Group,
+			strings.Join(explain.SizeChanges(c.Size, c.Turn.To), ", "), explain.FormatSaving(&c.Turn.Saving), fmt.Sprint(c.Turn.Risk),
+			formatEarliest(&p, now), strings.Join(c.Turn.Risks, ", "), p.Turn.Says)
+	}
+	table.Limit(filter.limit)
+	out.Table("", &table)
+}
+
+func (f *queueFilter) excludes(p fleet.Place) bool {
+	return f.namespace != "" && p.Namespace != f.namespace || f.byGroup && p.Group != f.group ||
+		!f.selected.has(p.Namespace, p.Name)
+}
+
+func componentsByKey(scalers []v1alpha1.ClusterScaler) map[fleet.Key]*v1alpha1.ScaledComponent {
+	components := map[fleet.Key]*v1alpha1.ScaledComponent{}
+	for i := range scalers {
+		cs := &scalers[i]
+		for j := range cs.Status.Components {
+			c := &cs.Status.Components[j]
+			components[fleet.Key{Namespace: cs.Namespace, Name: cs.Name, Component: c.Name}] = c
+		}
+	}
+	return components
+}
+
+// formatEarliest returns the earliest time at which a queued scale-down can start.
+func formatEarliest(p *fleet.Place, now time.Time) string {
+	text := p.At.UTC().Format(time.DateTime)
+	switch {
+	case p.Turn.Open:
+		text = "now"
+	case p.At.IsZero():
+		text = "not scheduled"
+	case p.At.Sub(now) < 24*time.Hour:
+		text = p.At.UTC().Format(time.TimeOnly)
+	}
+	if p.DryRun {
+		text += " (dry run)"
+	}
+	return text
+}
+
+// queueData is the JSON form of the scale-down queue.
+type queueData struct {
+	Suspensions []queueSuspension `json:"suspensions,omitempty"`
+	Items       []queueItem       `json:"items"`
+	Omitted     int               `json:"omitted,omitempty"` // Because of --limit.
+}
+
+type queueSuspension struct {
+	Until   time.Time `json:"until"`
+	Message string    `json:"message"`
+}
+
+type queueItem struct {
+	Position    int             `json:"position"`
+	Namespace   string          `json:"namespace"`
+	Name        string          `json:"name"`
+	Component   string          `json:"component"`
+	Group       string          `json:"group,omitempty"`
+	From        v1alpha1.Size   `json:"from"`
+	To          v1alpha1.Size   `json:"to"`
+	Saving      v1alpha1.Saving `json:"saving"`
+	Risk        int             `json:"risk"`
+	RiskFactors []string        `json:"riskFactors,omitempty"`
+	Ready       bool            `json:"ready"`
+	Earliest    time.Time       `json:"earliest,omitzero"`
+	DryRun      bool            `json:"dryRun,omitempty"`
+	Message     string          `json:"message,omitempty"`
+}
+
+func newQueueData(f *scaler.Fleet, filter *queueFilter, now time.Time) queueData {
+	queue, components := scaler.Queue(now, f), componentsByKey(f.Scalers)
+	places := slices.DeleteFunc(queue.Places, filter.excludes)
+	d := queueData{Items: []queueItem{}, Omitted: max(len(places)-filter.limit, 0)}
+	for _, stop := range queue.Stops {
+		d.Suspensions = append(d.Suspensions, queueSuspension{Until: stop.Until.UTC(), Message: stop.Says})
+	}
+	for _, p := range places[:len(places)-d.Omitted] {
+		c := components[p.Key]
+		d.Items = append(d.Items, queueItem{
+			Position: p.Number, Namespace: p.Namespace, Name: p.Name, Component: p.Component, Group: p.Group,
+			From: c.Size, To: c.Turn.To, Saving: c.Turn.Saving, Risk: int(c.Turn.Risk), RiskFactors: c.Turn.Risks,
+			Ready: p.Turn.Open, Earliest: p.At.UTC(), DryRun: p.DryRun, Message: p.Turn.Says,
+		})
+	}
+	return d
+}

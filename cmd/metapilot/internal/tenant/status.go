@@ -1,0 +1,190 @@
+// Package tenant implements the commands that inspect and operate tenants, and the console.
+package tenant
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
+	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/scaler"
+	"github.com/metapilot/metapilot/scaler/explain"
+)
+
+// StatusCommand returns metapilot status.
+func StatusCommand(o *cli.Options) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "status [TENANT]",
+		Short: "List tenants with their readiness and usage, or show the pods of one",
+		Long: `List tenants with their readiness and usage, or show the pods and conditions of one.
+
+ETCD is the number of ready etcd members. REQUESTS and USAGE are CPU and memory, summed over the
+control plane's pods. USAGE needs the metrics API. STATUS is the first line of metapilot explain.
+JSON and YAML output has the TenantClusters.`,
+		Example: `  # List the tenants of all namespaces
+  metapilot status -A
+
+  # Show the pods of one tenant, with their nodes
+  metapilot status demo -n fleet -o wide`,
+		Args: cobra.MaximumNArgs(1),
+	}
+	o.AddAllNamespacesFlag(cmd.Flags(), "List tenants in all namespaces.")
+	o.AddSelectorFlag(cmd.Flags(), "TenantClusters")
+	return cli.RunWithOutput(cmd, func(cmd *cobra.Command, args []string) (cli.Result, error) { return runStatus(cmd, o, args) })
+}
+
+func runStatus(cmd *cobra.Command, o *cli.Options, args []string) (cli.Result, error) {
+	if o.Selector != nil && len(args) > 0 {
+		return cli.Result{}, cli.ErrSelectorWithName
+	}
+	c, namespace, err := o.Connect()
+	if err != nil {
+		return cli.Result{}, err
+	}
+	tenants, err := cli.ListTenants(cmd.Context(), c, namespace)
+	if err != nil {
+		return cli.Result{}, err
+	}
+	if len(args) == 0 {
+		tenants = slices.DeleteFunc(tenants, func(tc v1alpha1.TenantCluster) bool { return !o.Selects(tc.Labels) })
+		return tenantsResult(cmd.Context(), o, c, namespace, tenants)
+	}
+	i := slices.IndexFunc(tenants, func(tc v1alpha1.TenantCluster) bool { return tc.Name == args[0] })
+	if i < 0 {
+		return cli.Result{}, cli.TenantNotFound(namespace, args[0])
+	}
+	tc := &tenants[i]
+	pods, err := readPods(cmd.Context(), c, tc)
+	verdict := readVerdicts(cmd.Context(), o, c, tc.Namespace, tenants[i:i+1]).of(tc)
+	return cli.Result{Data: cli.WithKind(tc), Text: func(out *render.Text) { writeTenant(out, tc, verdict, pods) }}, err
+}
+
+func tenantsResult(
+	ctx context.Context, o *cli.Options, c client.Client, namespace string, tenants []v1alpha1.TenantCluster,
+) (cli.Result, error) {
+	verdicts := readVerdicts(ctx, o, c, namespace, tenants)
+	table := render.Table{
+		Empty: "No tenants found " + cli.InNamespace(namespace) + ".",
+		Columns: []render.Column{
+			{Name: "Tenant"}, {Name: "Version"}, {Name: "Ready"}, {Name: "Etcd"}, {Name: "Requests"}, {Name: "Usage"},
+			{Name: "Age"}, cli.BelowColumn("Status"),
+		},
+	}
+	for i := range tenants {
+		tc := &tenants[i]
+		pods, err := readPods(ctx, c, tc)
+		if err != nil {
+			return cli.Result{}, err
+		}
+		var requests, usage resources
+		for _, p := range pods {
+			requests.add(p.requests)
+			usage.add(p.usage)
+		}
+		ready := metav1.ConditionUnknown
+		if condition := apimeta.FindStatusCondition(tc.Status.Conditions, v1alpha1.ReadyCondition); condition != nil {
+			ready = condition.Status
+		}
+		table.Add(tc.Namespace+"/"+tc.Name, tc.Status.Version, string(ready), tc.Status.Etcd.ReadyMembers,
+			requests.String(), usage.String(), explain.FormatAge(tc.CreationTimestamp.Time, time.Now()), verdicts.line(tc))
+	}
+	return cli.Result{Data: cli.NewList(tenants), Text: func(out *render.Text) { out.Table("", &table) }}, nil
+}
+
+func writeTenant(out *render.Text, tc *v1alpha1.TenantCluster, verdict *explain.Headline, pods []podSummary) {
+	now := time.Now()
+	out.Fields("", cli.Field("Tenant", tc.Namespace+"/"+tc.Name), cli.Field("Version", tc.Status.Version),
+		cli.Field("Pod namespace", tc.Status.Namespace), cli.Field("Status", verdict.Summary), cli.Field("Reason", verdict.Reason),
+		cli.Field("Remedy", verdict.Remedy))
+	podTable := render.Table{Empty: "No pods found.", Columns: []render.Column{
+		{Name: "Pod"}, {Name: "Ready"}, {Name: "Restarts"}, {Name: "Requests"}, {Name: "Mem limit"}, {Name: "Usage"},
+		{Name: "Age"}, cli.WideColumn("Node"),
+	}}
+	for _, p := range pods {
+		podTable.Add(p.name, strconv.FormatBool(p.ready), fmt.Sprint(p.restarts), p.requests.String(), p.memoryLimit.String(),
+			p.usage.String(), explain.FormatAge(p.created, now), p.node)
+	}
+	conditionTable := render.Table{Empty: "No conditions: " + explain.TenantNotReconciled, Columns: []render.Column{
+		{Name: "Condition"}, {Name: "Status"}, {Name: "Age"}, {Name: "Reason"}, cli.WrappedColumn("Message"),
+	}}
+	for _, cond := range tc.Status.Conditions {
+		conditionTable.Add(cond.Type, string(cond.Status), explain.FormatAge(cond.LastTransitionTime.Time, now), cond.Reason, cond.Message)
+	}
+	for _, table := range []*render.Table{&podTable, &conditionTable} {
+		out.Blank()
+		out.Table("", table)
+	}
+}
+
+// verdicts gives tenants the headline that explain and the console give them.
+type verdicts struct {
+	scalers  map[client.ObjectKey]*v1alpha1.ClusterScaler  // by tenant
+	rules    map[client.ObjectKey][]v1alpha1.ScalingRecord // by ClusterScaler
+	downtime time.Duration
+	// unreadable is why a verdict may be incomplete.
+	unreadable error
+}
+
+func readVerdicts(ctx context.Context, o *cli.Options, c client.Client, namespace string, tenants []v1alpha1.TenantCluster) *verdicts {
+	v := &verdicts{scalers: map[client.ObjectKey]*v1alpha1.ClusterScaler{}, rules: map[client.ObjectKey][]v1alpha1.ScalingRecord{}}
+	v.downtime, _ = explain.ScalerDowntime(ctx, c, o.SystemNamespace) // Many users may not read that namespace.
+	var scalers v1alpha1.ClusterScalerList
+	v.unreadable = cli.EachPage(ctx, c, "ClusterScalers", namespace, &scalers, func() {
+		for i := range scalers.Items {
+			cs := &scalers.Items[i]
+			key := client.ObjectKey{Namespace: cs.Namespace, Name: scaler.TenantOf(cs)}
+			if other := v.scalers[key]; other == nil || explain.TakesPrecedence(cs, other) {
+				v.scalers[key] = cs.DeepCopy()
+			}
+		}
+	})
+	if v.unreadable == nil && slices.ContainsFunc(tenants, func(tc v1alpha1.TenantCluster) bool { return tc.Spec.APIGateway != nil }) {
+		v.unreadable = v.readRules(ctx, c, namespace)
+	}
+	return v
+}
+
+// readRules keeps the only records that a headline depends on: those of API gateway rules.
+func (v *verdicts) readRules(ctx context.Context, c client.Client, namespace string) error {
+	var records v1alpha1.ScalingRecordList
+	return cli.EachPage(ctx, c, "ScalingRecords", namespace, &records, func() {
+		for i := range records.Items {
+			if r := &records.Items[i]; r.Spec.Rule != nil {
+				key := client.ObjectKey{Namespace: r.Namespace, Name: r.Spec.Scaler}
+				v.rules[key] = append(v.rules[key], *r.DeepCopy())
+			}
+		}
+	})
+}
+
+func (v *verdicts) of(tc *v1alpha1.TenantCluster) *explain.Headline {
+	e := &explain.Explanation{Tenant: tc, Scaler: v.scalers[client.ObjectKeyFromObject(tc)], Downtime: v.downtime, Now: time.Now()}
+	if e.Scaler != nil {
+		e.Records = v.rules[client.ObjectKeyFromObject(e.Scaler)]
+		slices.SortFunc(e.Records, func(a, b v1alpha1.ScalingRecord) int { return b.Spec.DecidedAt.Compare(a.Spec.DecidedAt.Time) })
+	}
+	h := e.Headline()
+	if v.unreadable != nil && h.Severity <= explain.Info {
+		return &explain.Headline{Severity: explain.Info, Summary: "Unknown: the tenant's autoscaling", Reason: v.unreadable.Error()}
+	}
+	return h
+}
+
+// line is empty for a healthy tenant.
+func (v *verdicts) line(tc *v1alpha1.TenantCluster) string {
+	h := v.of(tc)
+	if h.Severity == explain.Healthy {
+		return ""
+	}
+	return strings.TrimSuffix(h.Summary+": "+h.Reason, ": ")
+}

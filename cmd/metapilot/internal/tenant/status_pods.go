@@ -1,0 +1,98 @@
+package tenant
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metricsv1beta1 "k8s.io/metrics/pkg/apis/metrics/v1beta1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
+)
+
+// podSummary is what status shows of a control-plane pod.
+type podSummary struct {
+	name, node      string
+	ready           bool
+	restarts        int32
+	requests, usage resources
+	memoryLimit     resource.Quantity
+	created         time.Time
+}
+
+// resources is a sum of CPU and memory. Its zero value is unknown, which is not the same as zero.
+type resources struct {
+	millicores, bytes int64
+	known             bool
+}
+
+func resourcesOf(list corev1.ResourceList) resources {
+	return resources{list.Cpu().MilliValue(), list.Memory().Value(), true}
+}
+
+func (r *resources) add(other resources) {
+	*r = resources{r.millicores + other.millicores, r.bytes + other.bytes, r.known || other.known}
+}
+
+func (r *resources) String() string {
+	if !r.known {
+		return "-"
+	}
+	return fmt.Sprintf("%dm %dMi", r.millicores, r.bytes>>20)
+}
+
+// readPods returns a tenant's pods, ordered by component.
+func readPods(ctx context.Context, c client.Client, tc *v1alpha1.TenantCluster) (pods []podSummary, err error) {
+	if tc.Status.Namespace == "" {
+		return nil, nil
+	}
+	var list corev1.PodList
+	if err := c.List(ctx, &list, client.InNamespace(tc.Status.Namespace), client.HasLabels{v1alpha1.ComponentLabel}); err != nil {
+		return nil, fmt.Errorf("listing the pods of tenant %s: %w", tc.Name, err)
+	}
+	usage := readUsage(ctx, c, tc.Status.Namespace)
+	for _, component := range plan.ComponentsOf(tc) {
+		for i := range list.Items {
+			if p := &list.Items[i]; p.Labels[v1alpha1.ComponentLabel] == component {
+				pods = append(pods, summarizePod(p, usage[p.Name]))
+			}
+		}
+	}
+	return pods, nil
+}
+
+func summarizePod(p *corev1.Pod, usage resources) podSummary {
+	summary := podSummary{name: p.Name, node: p.Spec.NodeName, usage: usage, created: p.CreationTimestamp.Time}
+	for _, container := range p.Spec.Containers {
+		summary.requests.add(resourcesOf(container.Resources.Requests))
+		summary.memoryLimit.Add(*container.Resources.Limits.Memory())
+	}
+	for _, cond := range p.Status.Conditions {
+		summary.ready = summary.ready || cond.Type == corev1.PodReady && cond.Status == corev1.ConditionTrue
+	}
+	for _, s := range p.Status.ContainerStatuses {
+		summary.restarts += s.RestartCount
+	}
+	return summary
+}
+
+// readUsage returns usage by pod name. Without the metrics API it is unknown, which is not an error.
+func readUsage(ctx context.Context, c client.Client, namespace string) map[string]resources {
+	var metrics metricsv1beta1.PodMetricsList
+	if err := c.List(ctx, &metrics, client.InNamespace(namespace)); err != nil {
+		return nil
+	}
+	usage := map[string]resources{}
+	for _, m := range metrics.Items {
+		var sum resources
+		for _, container := range m.Containers {
+			sum.add(resourcesOf(container.Usage))
+		}
+		usage[m.Name] = sum
+	}
+	return usage
+}
