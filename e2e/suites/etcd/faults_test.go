@@ -16,6 +16,7 @@ import (
 	"github.com/metapilot/metapilot/e2e/scenario"
 	"github.com/metapilot/metapilot/e2e/scenario/etcdwriter"
 	"github.com/metapilot/metapilot/e2e/scenario/hosted"
+	"github.com/metapilot/metapilot/e2e/scenario/s3server"
 	"github.com/metapilot/metapilot/internal/testing/testseed"
 )
 
@@ -25,6 +26,7 @@ type faultRun struct {
 	random  *rand.Rand
 	writer  *etcdwriter.Writer
 	members []*clientv3.Client
+	s3      *s3server.Proxy
 }
 
 // fault hits one member, or starts with it. The disks of a quorum always survive.
@@ -74,12 +76,22 @@ var faults = []fault{
 	}},
 }
 
-// Every kind of fault comes equally often, in a seeded order and on seeded members. FAULTS sets their number.
+// requiredFaults occur in every run, however short. They choose their members by role.
+var requiredFaults = []fault{
+	{"leader's data corrupted", func(r faultRun, _ int) { r.corruptLeader() }},
+	{"follower's data corrupted", func(r faultRun, _ int) { r.corruptFollower() }},
+	{"S3 throttled and flaky", func(r faultRun, _ int) { r.disturbS3() }},
+}
+
+// Every kind of fault comes equally often, in a seeded order and on seeded members. FAULTS sets their number; the
+// required faults that are not among them follow.
 func TestFaultsLoseNoAcknowledgedWrite(t *testing.T) {
 	t.Parallel()
 	s := scenario.NewOwn(t)
 	r := faultRun{etcd: newStandalone(s, "faults", 3), random: rand.New(rand.NewPCG(testseed.Get(t), 0))}
-	r.backUpTo(newBucket(s).storage(), "")
+	b, proxy := newBucket(s).behindProxy()
+	r.s3 = proxy
+	r.backUpTo(b.storage(), "")
 	r.members = r.connect(3)
 	r.writer = etcdwriter.Start(t.Context(), r.members)
 	defer r.writer.Stop()
@@ -104,12 +116,42 @@ func (r faultRun) schedule() (all []fault) {
 			r.Fatalf("FAULTS=%s is not a number of faults", text)
 		}
 	}
+	kinds := slices.Concat(faults, requiredFaults)
 	for len(all) < count {
-		for _, i := range r.random.Perm(len(faults)) {
-			all = append(all, faults[i])
+		for _, i := range r.random.Perm(len(kinds)) {
+			all = append(all, kinds[i])
 		}
 	}
-	return all[:count]
+	all = all[:count]
+	for _, required := range requiredFaults {
+		if !slices.ContainsFunc(all, func(f fault) bool { return f.name == required.name }) {
+			all = append(all, required)
+		}
+	}
+	return all
+}
+
+// disturbS3 makes the S3 server unreliable during a snapshot and some deltas. Afterwards the backup must catch up, and
+// a dry run must replay it up to the latest write.
+func (r faultRun) disturbS3() {
+	heal := r.s3.Disturb(r.random.Uint64())
+	defer heal()
+	r.requestSnapshot()
+	r.Eventually("the agent has met every disturbance three times", limit, func(context.Context) (bool, string) {
+		rounds := r.s3.Rounds()
+		return rounds >= 3, fmt.Sprint(rounds, " times")
+	})
+	heal()
+
+	acked := r.writer.Acked()
+	revision := acked[len(acked)-1].Revision
+	r.awaitBackedUp(revision)
+	name := fmt.Sprint("dry-run-", revision)
+	r.startRestore(name, fmt.Sprintf("backup: {name: %s}\n  dryRun: true", r.name))
+	if restored := r.awaitRestored(name); restored.Revision < revision {
+		r.Fatalf("the backup restores revision %d, although the agent reported %d as stored", restored.Revision, revision)
+	}
+	r.Kubectl("delete", "etcdrestore", name)
 }
 
 // replacing waits until the member that lose destroys has a successor with another ID.

@@ -25,7 +25,8 @@ import (
 // bucket is a real S3 server on this machine's link to the meta cluster.
 type bucket struct {
 	*scenario.Scenario
-	server *s3server.Server
+	server   *s3server.Server
+	endpoint string // the URL that pods use
 }
 
 // newBucket starts the server, and creates the Secrets s3 and backup-key.
@@ -40,7 +41,20 @@ func newBucket(s *scenario.Scenario) bucket {
 	s.Kubectl("create", "secret", "generic", "s3",
 		"--from-literal=accessKeyID="+server.AccessKeyID, "--from-literal=secretAccessKey="+server.SecretAccessKey)
 	newKey(s, "backup-key")
-	return bucket{s, server}
+	return bucket{s, server, server.URL}
+}
+
+// behindProxy returns the same bucket, reached through a proxy.
+func (b bucket) behindProxy() (bucket, *s3server.Proxy) {
+	b.Helper()
+	proxy, err := b.server.StartProxy()
+	if err != nil {
+		b.Fatal(err)
+	}
+	b.Cleanup(proxy.Stop)
+	b.LetPodsReach(strings.TrimPrefix(proxy.URL, "http://"))
+	b.endpoint = proxy.URL
+	return b, proxy
 }
 
 func newKey(s *scenario.Scenario, secret string) {
@@ -55,7 +69,7 @@ func newKey(s *scenario.Scenario, secret string) {
 // storage returns the storage field of a backup or restore.
 func (b bucket) storage() string {
 	return fmt.Sprintf(`{s3: {bucket: %s, endpoint: %q, region: %s, secretRef: {name: s3}}, encryptionSecretRef: {name: backup-key}}`,
-		s3server.Bucket, b.server.URL, s3server.Region)
+		s3server.Bucket, b.endpoint, s3server.Region)
 }
 
 // objects returns the names that end in a suffix, in order.
