@@ -125,7 +125,7 @@ func matchesScope(pod *corev1.Pod, scope corev1.ScopedResourceSelectorRequiremen
 	case corev1.ResourceQuotaScopeNotBestEffort:
 		return !podIsBestEffort(pod)
 	case corev1.ResourceQuotaScopePriorityClass:
-		return matchesClass(pod.Spec.PriorityClassName, scope)
+		return MatchesClass(pod.Spec.PriorityClassName, scope)
 	case corev1.ResourceQuotaScopeCrossNamespacePodAffinity:
 		return pod.Spec.Affinity != nil && crossesNamespaces(pod.Spec.Affinity)
 	case corev1.ResourceQuotaScopeVolumeAttributesClass:
@@ -141,7 +141,8 @@ func podIsBestEffort(pod *corev1.Pod) bool {
 	})
 }
 
-func matchesClass(class string, scope corev1.ScopedResourceSelectorRequirement) bool {
+// MatchesClass reports whether a PriorityClass is in a quota's scope.
+func MatchesClass(class string, scope corev1.ScopedResourceSelectorRequirement) bool {
 	switch scope.Operator {
 	case corev1.ScopeSelectorOpIn:
 		return slices.Contains(scope.Values, class)

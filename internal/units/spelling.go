@@ -74,3 +74,11 @@ func QuantityHint(text string) string {
 	}
 	return fmt.Sprintf("not a valid quantity; write %s%si or %[1]s%[3]s", number, unit[1], strings.Replace(unit[1], "K", "k", 1))
 }
+
+// Abridge joins the first items, and counts the others.
+func Abridge(items []string, shown int, separator string) string {
+	if len(items) <= shown {
+		return strings.Join(items, separator)
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(items[:shown], separator), len(items)-shown)
+}

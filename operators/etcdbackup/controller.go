@@ -5,18 +5,14 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/fluxcd/pkg/runtime/predicates"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
-	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -56,16 +52,13 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	if err != nil {
 		return err
 	}
-	b := ctrl.NewControllerManagedBy(m).Named("etcdbackup").
-		For(&v1alpha1.EtcdBackup{}, builder.WithPredicates(
-			predicate.Or(predicate.GenerationChangedPredicate{}, predicates.ReconcileRequestedPredicate{}))).
+	b := agentrun.Controller(m, "etcdbackup", &v1alpha1.EtcdBackup{}, r.Workers).
 		Watches(&v1alpha1.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(
 			func(ctx context.Context, cluster client.Object) []reconcile.Request {
 				return r.backupsOf(ctx, client.ObjectKeyFromObject(cluster))
-			})).
-		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers})
+			}))
 	for _, kind := range []client.Object{&corev1.Pod{}, &corev1.Secret{}, &appsv1.Deployment{}} {
-		b = b.WatchesRawSource(r.Cache.Source(kind, handler.EnqueueRequestsFromMapFunc(backupOf)))
+		b = b.WatchesRawSource(r.Cache.Source(kind, agentrun.EnqueueOwner(backupRole, drillRole)))
 	}
 	return templatesize.Watch(b, r.Client, r.backupsOf).Complete(r)
 }
@@ -83,15 +76,6 @@ func (r *Reconciler) backupsOf(ctx context.Context, cluster client.ObjectKey) (r
 	return requests
 }
 
-func backupOf(_ context.Context, o client.Object) []reconcile.Request {
-	labels := o.GetLabels()
-	if role := labels[agentrun.RoleLabel]; labels[agentrun.NameLabel] != agentrun.Name || role != backupRole && role != drillRole {
-		return nil
-	}
-	key := client.ObjectKey{Namespace: o.GetNamespace(), Name: labels[agentrun.InstanceLabel]}
-	return []reconcile.Request{{NamespacedName: key}}
-}
-
 // Reconcile observes, decides, acts and reports.
 func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 	backup, err := agentrun.Find[v1alpha1.EtcdBackup](ctx, r.Client, request.NamespacedName)
@@ -99,7 +83,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		return reconcile.Result{}, err
 	}
 	if backup == nil || backup.DeletionTimestamp != nil {
-		forget(request.NamespacedName)
+		agentrun.Forget(request.NamespacedName, gauges...)
 		return reconcile.Result{}, nil
 	}
 	s, err := r.observe(ctx, backup)

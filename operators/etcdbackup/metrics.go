@@ -3,7 +3,6 @@ package etcdbackup
 import (
 	"github.com/prometheus/client_golang/prometheus"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -99,10 +98,4 @@ func number(b bool) float64 {
 		return 1
 	}
 	return 0
-}
-
-func forget(key client.ObjectKey) {
-	for _, gauge := range gauges {
-		gauge.DeletePartialMatch(prometheus.Labels{"namespace": key.Namespace, "name": key.Name})
-	}
 }

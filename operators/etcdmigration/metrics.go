@@ -5,7 +5,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -55,11 +54,5 @@ func measure(m *v1alpha1.EtcdMigration) {
 	}
 	if cutover := cmp.Or(m.Status.RollbackCutover, m.Status.Cutover); cutover != nil && cutover.Pause != nil {
 		migrationPause.WithLabelValues(labels...).Set(cutover.Pause.Seconds())
-	}
-}
-
-func forget(key client.ObjectKey) {
-	for _, gauge := range []*prometheus.GaugeVec{migrationPhase, migrationStalled, migrationLag, migrationAttempts, migrationPause} {
-		gauge.DeletePartialMatch(prometheus.Labels{"namespace": key.Namespace, "name": key.Name})
 	}
 }

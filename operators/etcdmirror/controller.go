@@ -5,18 +5,13 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/fluxcd/pkg/runtime/predicates"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
-	"sigs.k8s.io/controller-runtime/pkg/handler"
-	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -49,23 +44,11 @@ type Reconciler struct {
 
 // SetupWithManager registers the controller. Clusters and restores are not watched, because a mirror is polled anyway.
 func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
-	b := ctrl.NewControllerManagedBy(m).Named("etcdmirror").
-		For(&v1alpha1.EtcdMirror{}, builder.WithPredicates(
-			predicate.Or(predicate.GenerationChangedPredicate{}, predicates.ReconcileRequestedPredicate{}))).
-		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers})
+	b := agentrun.Controller(m, "etcdmirror", &v1alpha1.EtcdMirror{}, r.Workers)
 	for _, kind := range []client.Object{&corev1.Pod{}, &appsv1.Deployment{}, &appsv1.StatefulSet{}} {
-		b = b.WatchesRawSource(r.Cache.Source(kind, handler.EnqueueRequestsFromMapFunc(mirrorOf)))
+		b = b.WatchesRawSource(r.Cache.Source(kind, agentrun.EnqueueOwner(role)))
 	}
 	return b.Complete(r)
-}
-
-func mirrorOf(_ context.Context, o client.Object) []reconcile.Request {
-	labels := o.GetLabels()
-	if labels[agentrun.NameLabel] != agentrun.Name || labels[agentrun.RoleLabel] != role {
-		return nil
-	}
-	key := client.ObjectKey{Namespace: o.GetNamespace(), Name: labels[agentrun.InstanceLabel]}
-	return []reconcile.Request{{NamespacedName: key}}
 }
 
 // Reconcile observes, decides, acts and reports.
@@ -73,7 +56,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	mirror, err := agentrun.Find[v1alpha1.EtcdMirror](ctx, r.Direct, request.NamespacedName)
 	if mirror == nil {
 		if err == nil {
-			forget(request.NamespacedName)
+			agentrun.Forget(request.NamespacedName, gauges...)
 		}
 		return reconcile.Result{}, err
 	}

@@ -3,7 +3,6 @@ package etcdmirror
 import (
 	"github.com/prometheus/client_golang/prometheus"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -79,10 +78,4 @@ func measurements(m *v1alpha1.EtcdMirror) map[*prometheus.GaugeVec]float64 {
 		values[differences] = float64(c.Differences)
 	}
 	return values
-}
-
-func forget(key client.ObjectKey) {
-	for _, gauge := range gauges {
-		gauge.DeletePartialMatch(prometheus.Labels{"namespace": key.Namespace, "name": key.Name})
-	}
 }

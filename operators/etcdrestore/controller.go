@@ -8,15 +8,11 @@ import (
 	"time"
 
 	fluxmeta "github.com/fluxcd/pkg/apis/meta"
-	"github.com/fluxcd/pkg/runtime/predicates"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
-	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -48,11 +44,7 @@ type Reconciler struct {
 
 // SetupWithManager registers the controller.
 func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
-	return ctrl.NewControllerManagedBy(m).Named("etcdrestore").
-		For(&v1alpha1.EtcdRestore{}, builder.WithPredicates(
-			predicate.Or(predicate.GenerationChangedPredicate{}, predicates.ReconcileRequestedPredicate{}))).
-		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers}).
-		Complete(r)
+	return agentrun.Controller(m, "etcdrestore", &v1alpha1.EtcdRestore{}, r.Workers).Complete(r)
 }
 
 // Reconcile takes one step of a restore.
@@ -75,7 +67,7 @@ func (r *Reconciler) step(ctx context.Context, key client.ObjectKey) (time.Durat
 		return 0, err
 	}
 	if restore == nil {
-		forget(key)
+		agentrun.Forget(key, restoreStalled)
 		return 0, nil
 	}
 	p := plan.Plan{Status: restore.Status}

@@ -3,7 +3,6 @@ package etcdrestore
 import (
 	"github.com/prometheus/client_golang/prometheus"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -23,8 +22,4 @@ func measure(r *v1alpha1.EtcdRestore) {
 		value = 1
 	}
 	restoreStalled.WithLabelValues(r.Namespace, r.Name, r.Spec.ClusterRef.Name).Set(value)
-}
-
-func forget(key client.ObjectKey) {
-	restoreStalled.DeletePartialMatch(prometheus.Labels{"namespace": key.Namespace, "name": key.Name})
 }

@@ -12,7 +12,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -22,7 +22,7 @@ const failedCreate = "FailedCreate"
 func deploymentCreateFailure(d appsv1.Deployment) plan.CreateFailure {
 	for _, c := range d.Status.Conditions {
 		if c.Type == appsv1.DeploymentReplicaFailure && c.Status == corev1.ConditionTrue && c.Reason == failedCreate {
-			return plan.CreateFailure{Message: etcdset.Truncate(c.Message), Since: c.LastTransitionTime.Time}
+			return plan.CreateFailure{Message: agentpod.Truncate(c.Message), Since: c.LastTransitionTime.Time}
 		}
 	}
 	return plan.CreateFailure{}
@@ -48,7 +48,7 @@ func (r *Reconciler) etcdCreateFailure(ctx context.Context, obs *plan.Observed, 
 	}
 	for _, pod := range slices.Sorted(maps.Keys(missing)) {
 		if e := lastCreateEvent(events.Items, pod); e.Reason == failedCreate {
-			return plan.CreateFailure{Message: etcdset.Truncate(e.Message), Since: e.FirstTimestamp.Time}
+			return plan.CreateFailure{Message: agentpod.Truncate(e.Message), Since: e.FirstTimestamp.Time}
 		}
 	}
 	return plan.CreateFailure{}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
 	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
@@ -43,9 +44,9 @@ func podOf(p *corev1.Pod, component string) plan.Pod {
 		pod.Completed = own.State.Terminated != nil && own.State.Terminated.ExitCode == 0
 	}
 	if status == nil || own == nil || status.Name == own.Name {
-		pod.Why = whyNotReady(pod, etcdset.Truncate(detail))
+		pod.Why = whyNotReady(pod, agentpod.Truncate(detail))
 	} else {
-		pod.Why = whySidecarNotReady(pod, status, own.Ready, etcdset.Truncate(detail))
+		pod.Why = whySidecarNotReady(pod, status, own.Ready, agentpod.Truncate(detail))
 	}
 	return pod
 }

@@ -16,7 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/inspect"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
@@ -77,9 +77,9 @@ func (r *Reconciler) use(whole context.Context, tc *v1alpha1.TenantCluster, v *v
 	othersWrite := errors.Is(err, errCanaryWrite) && (controller.After(start) || scheduler.After(start))
 	switch {
 	case inspect.IsRefusal(err), errors.Is(err, errCanaryChanged), othersWrite:
-		f.Findings.CanaryRefused = etcdset.Truncate(err.Error())
+		f.Findings.CanaryRefused = agentpod.Truncate(err.Error())
 	case err != nil:
-		f.Fault, f.NoDefaultRoles = etcdset.Truncate(err.Error()), errors.Is(err, errNoDefaultRoles)
+		f.Fault, f.NoDefaultRoles = agentpod.Truncate(err.Error()), errors.Is(err, errNoDefaultRoles)
 	}
 	if f.Fault == "" {
 		f.Prober = r.admit(whole, tc, v, api)

@@ -20,7 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
 )
 
 // proberAgain is when what lets the prober in is applied once more, for it may have been edited. A role that is missing is seen before.
@@ -52,7 +52,7 @@ func (r *Reconciler) admit(ctx context.Context, tc *v1alpha1.TenantCluster, v *v
 			"tenant's unavailable APIServices"
 	}
 	if err != nil {
-		return etcdset.Truncate(err.Error())
+		return agentpod.Truncate(err.Error())
 	}
 	r.admitted.Store(key, letIn{tc.UID, now})
 	return ""

@@ -8,7 +8,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/conditions"
-	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
 )
 
 // refusalRetry replaces the work queue's back-off, which would delay recovery by minutes after the refusal ends.
@@ -23,7 +23,7 @@ func isRefusal(err error) bool { return err != nil && refusalText.MatchString(er
 
 // refusalConditions override the plan's conditions, which could not know of the refusal.
 func refusalConditions(refusal error) []metav1.Condition {
-	message := etcdset.Truncate(refusal.Error()) + "; change the admission webhook, policy or quota, or exempt the tenant's namespace"
+	message := agentpod.Truncate(refusal.Error()) + "; change the admission webhook, policy or quota, or exempt the tenant's namespace"
 	return []metav1.Condition{
 		conditions.Is(v1alpha1.StalledCondition, v1alpha1.ObjectRefusedReason, message),
 		conditions.IsNot(v1alpha1.ReadyCondition, v1alpha1.ObjectRefusedReason, message),

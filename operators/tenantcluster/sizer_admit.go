@@ -189,7 +189,7 @@ func hasSize(pod *corev1.Pod, component string, size plan.Size) bool {
 // candidateOwner returns a copy of the workload for trying a size: the admission policy leaves its dry runs alone.
 func (c *sizedComponent) candidateOwner() client.Object {
 	owner := c.owner.DeepCopyObject().(client.Object)
-	metav1.SetMetaDataAnnotation(&templateOf(owner).ObjectMeta, plan.SizeCheckAnnotation, "true")
+	metav1.SetMetaDataAnnotation(&podresize.Template(owner).ObjectMeta, plan.SizeCheckAnnotation, "true")
 	if container := templateContainer(owner, c.container); container != nil && !c.ownTemplate {
 		delete(container.Resources.Limits, corev1.ResourceCPU) // the only amount that a size may leave unset
 	}

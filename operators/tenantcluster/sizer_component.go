@@ -144,20 +144,9 @@ func addSiblingSizes(all []*sizedComponent) {
 	}
 }
 
-// templateOf returns the pod template of a Deployment or StatefulSet; an empty one for nil.
-func templateOf(workload client.Object) *corev1.PodTemplateSpec {
-	switch w := workload.(type) {
-	case *appsv1.StatefulSet:
-		return &w.Spec.Template
-	case *appsv1.Deployment:
-		return &w.Spec.Template
-	}
-	return &corev1.PodTemplateSpec{}
-}
-
 // templateContainer points into the workload's template; nil if that has no such container.
 func templateContainer(workload client.Object, name string) *corev1.Container {
-	return podresize.Container(&corev1.Pod{Spec: templateOf(workload).Spec}, name)
+	return podresize.Container(&corev1.Pod{Spec: podresize.Template(workload).Spec}, name)
 }
 
 // initialSize is what new pods have been getting in a namespace without annotations: what the ConfigMap of an earlier

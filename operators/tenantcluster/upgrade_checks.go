@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
 	"github.com/metapilot/metapilot/operators/internal/upgradecheck"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
@@ -56,7 +56,7 @@ func (r *Reconciler) observeUpgradeChecks(ctx context.Context, obs *plan.Observe
 // podRefusal is why a dry run cannot create a pod; empty if it can. A webhook that is down refuses pods too.
 func (r *Reconciler) podRefusal(ctx context.Context, pod *corev1.Pod) string {
 	if err := r.Client.Create(ctx, pod.DeepCopy(), client.DryRunAll); err != nil && !apierrors.IsAlreadyExists(err) {
-		return etcdset.Truncate(err.Error())
+		return agentpod.Truncate(err.Error())
 	}
 	return ""
 }

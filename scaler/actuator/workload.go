@@ -117,15 +117,7 @@ func benefits(pod *corev1.Pod, next podresize.Replacement, now time.Time) bool {
 }
 
 // Template returns the pod template of a Deployment or StatefulSet.
-func Template(workload client.Object) *corev1.PodTemplateSpec {
-	switch w := workload.(type) {
-	case *appsv1.StatefulSet:
-		return &w.Spec.Template
-	case *appsv1.Deployment:
-		return &w.Spec.Template
-	}
-	return &corev1.PodTemplateSpec{}
-}
+func Template(workload client.Object) *corev1.PodTemplateSpec { return podresize.Template(workload) }
 
 func kindOf(workload client.Object) string {
 	if _, ok := workload.(*appsv1.StatefulSet); ok {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
+	"github.com/metapilot/metapilot/operators/internal/phase"
 )
 
 // progressInterval is how often the status follows a healthy backup.
@@ -18,27 +19,19 @@ const progressInterval = 5 * time.Minute
 // variable matches the parts of an error that differ between attempts: ports, request IDs and times.
 var variable = regexp.MustCompile(`\w*\d\w*`)
 
-func condition(conditionType string, status bool, reason, message string) metav1.Condition {
-	c := metav1.Condition{Type: conditionType, Status: metav1.ConditionFalse, Reason: reason, Message: message}
-	if status {
-		c.Status = metav1.ConditionTrue
-	}
-	return c
-}
-
 // health returns Ready first, and Reconciling or Stalled if there is a problem.
 func health(o Observed, problem agentpod.Problem) []metav1.Condition {
 	switch {
 	case o.Backup.Spec.Suspend: // As specified, and so not a reason for a Helm release to wait.
-		return []metav1.Condition{condition(v1alpha1.ReadyCondition, true, SuspendedReason,
+		return []metav1.Condition{phase.Condition(v1alpha1.ReadyCondition, true, SuspendedReason,
 			"spec.suspend is set, so no backups are taken")}
 	case problem.Reason == "" && lacksEncryptionKeys(o):
-		return []metav1.Condition{condition(v1alpha1.ReadyCondition, true, BackedUpReason,
+		return []metav1.Condition{phase.Condition(v1alpha1.ReadyCondition, true, BackedUpReason,
 			"the data is current, but "+unrecoverableSecrets)}
 	case problem.Reason == v1alpha1.HibernatedReason:
-		return []metav1.Condition{condition(v1alpha1.ReadyCondition, true, problem.Reason, problem.Message)}
+		return []metav1.Condition{phase.Condition(v1alpha1.ReadyCondition, true, problem.Reason, problem.Message)}
 	case problem.Reason == "":
-		return []metav1.Condition{condition(v1alpha1.ReadyCondition, true, BackedUpReason, "the backup is current")}
+		return []metav1.Condition{phase.Condition(v1alpha1.ReadyCondition, true, BackedUpReason, "the backup is current")}
 	}
 	if stored := apimeta.FindStatusCondition(o.Backup.Status.Conditions, v1alpha1.ReadyCondition); repeats(o, stored, problem) {
 		problem.Message = stored.Message
@@ -48,8 +41,8 @@ func health(o Observed, problem agentpod.Problem) []metav1.Condition {
 		abnormal = v1alpha1.ReconcilingCondition
 	}
 	return []metav1.Condition{
-		condition(v1alpha1.ReadyCondition, false, problem.Reason, problem.Message),
-		condition(abnormal, true, problem.Reason, problem.Message),
+		phase.Condition(v1alpha1.ReadyCondition, false, problem.Reason, problem.Message),
+		phase.Condition(abnormal, true, problem.Reason, problem.Message),
 	}
 }
 
@@ -72,10 +65,10 @@ func notes(o Observed, status v1alpha1.EtcdBackupStatus) (all []metav1.Condition
 	switch drill := status.LastDrill; {
 	case drill == nil:
 	case drill.Succeeded:
-		all = append(all, condition(v1alpha1.DrillSucceededCondition, true, DrillPassedReason,
+		all = append(all, phase.Condition(v1alpha1.DrillSucceededCondition, true, DrillPassedReason,
 			fmt.Sprintf("the last drill restored revision %d", drill.Revision)))
 	default:
-		all = append(all, condition(v1alpha1.DrillSucceededCondition, false, DrillFailedReason, drill.Message))
+		all = append(all, phase.Condition(v1alpha1.DrillSucceededCondition, false, DrillFailedReason, drill.Message))
 	}
 	if report := o.Agent.Report; report != nil && report.LastSnapshot != nil {
 		status.IncludesCredentials = report.IncludesCredentials
@@ -85,14 +78,14 @@ func notes(o Observed, status v1alpha1.EtcdBackupStatus) (all []metav1.Condition
 	case o.Cluster == nil || o.Cluster.Spec.Imported != nil:
 		return all
 	case lacksEncryptionKeys(o):
-		return append(all, condition(credentials, false, KeysNotBackedUpReason, unrecoverableSecrets))
+		return append(all, phase.Condition(credentials, false, KeysNotBackedUpReason, unrecoverableSecrets))
 	case o.Backup.Spec.Storage.EncryptionSecretRef == nil:
-		return append(all, condition(credentials, false, NotEncryptedReason, "CAs and keys are not backed up without "+
+		return append(all, phase.Condition(credentials, false, NotEncryptedReason, "CAs and keys are not backed up without "+
 			"encryption, so a rebuilt cluster would reject the old credentials; set spec.storage.encryptionSecretRef"))
 	case status.IncludesCredentials:
-		return append(all, condition(credentials, true, EncryptedReason, "CAs and keys are stored, encrypted"))
+		return append(all, phase.Condition(credentials, true, EncryptedReason, "CAs and keys are stored, encrypted"))
 	}
-	return append(all, condition(credentials, false, NotStoredYetReason, "CAs and keys are not stored yet"))
+	return append(all, phase.Condition(credentials, false, NotStoredYetReason, "CAs and keys are not stored yet"))
 }
 
 // recordProgress copies the agent's progress to the status if that is written anyway, or has become too old.

@@ -174,16 +174,5 @@ func (d *decision) wait(format string, args ...any) phase.Outcome {
 
 // awaitOthers waits for something that usually ends by itself, and stalls if that takes too long.
 func (d *decision) awaitOthers(reason, format string, args ...any) phase.Outcome {
-	return block(agentpod.Problem{Reason: reason, Message: fmt.Sprintf(format, args...), Transient: d.phaseAge() < settleTime})
-}
-
-// block proceeds only if there is no problem.
-func block(p agentpod.Problem) phase.Outcome {
-	switch {
-	case p.Reason == "":
-		return phase.Proceed()
-	case p.Transient:
-		return phase.Wait(p.Reason, p.Message)
-	}
-	return phase.Stall(p.Reason, p.Message)
+	return agentpod.Block(agentpod.Problem{Reason: reason, Message: fmt.Sprintf(format, args...), Transient: d.phaseAge() < settleTime})
 }

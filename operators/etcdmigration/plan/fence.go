@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/phase"
 )
 
@@ -81,7 +82,7 @@ func (d *decision) awaitDestination() phase.Outcome {
 		if Reversed(d.Migration) {
 			return phase.Proceed()
 		}
-		return block(d.Backups.Pending)
+		return agentpod.Block(d.Backups.Pending)
 	})
 }
 

@@ -35,11 +35,11 @@ func (d *decision) runPod(role Role) phase.Outcome {
 		d.deletePods(role)
 		return d.wait("replacing pod %s", name)
 	case problem.Reason != "":
-		return block(problem)
+		return agentpod.Block(problem)
 	case task.Running:
 		return phase.Proceed()
 	case !task.Exists && d.SetupProblem.Reason != "":
-		return block(d.SetupProblem)
+		return agentpod.Block(d.SetupProblem)
 	case !task.Exists:
 		d.add(Action{Verb: CreatePod, Role: role})
 	}
@@ -51,7 +51,7 @@ func (d *decision) runAgent() phase.Outcome {
 	role := AgentRole(d.Migration)
 	return phase.First(d.checkClusters, func() phase.Outcome { return d.runPod(role) }, func() phase.Outcome {
 		if d.do(RenewSecret); d.Agent == nil {
-			return block(agentpod.Unreachable(PodName(d.Migration, role), d.Now.Sub(d.Pods[role].Since)))
+			return agentpod.Block(agentpod.Unreachable(PodName(d.Migration, role), d.Now.Sub(d.Pods[role].Since)))
 		}
 		d.recordProgress()
 		return phase.Proceed()
@@ -74,5 +74,5 @@ func (d *decision) checkRefusal() phase.Outcome {
 	if refusal := d.Agent.Refusal; refusal.Transient {
 		return d.awaitOthers(refusal.Reason, "%s", refusal.Message)
 	}
-	return block(d.Agent.Refusal)
+	return agentpod.Block(d.Agent.Refusal)
 }

@@ -53,7 +53,7 @@ func Decide(o Observed) Plan {
 	}
 	d.plan.Conditions, d.plan.Recheck = append(result.Conditions, d.dataConditions()...), d.recheck(result)
 	if d.inSync {
-		d.plan.Conditions = append(d.dataConditions(), condition(v1alpha1.ReadyCondition, true, InSyncReason,
+		d.plan.Conditions = append(d.dataConditions(), phase.Condition(v1alpha1.ReadyCondition, true, InSyncReason,
 			fmt.Sprintf("the standby is less than %s behind the source", MaxLag(o.Mirror))))
 	}
 	if result.Phase != d.status.Phase {
@@ -123,18 +123,7 @@ func (d *decision) run(workload Workload) phase.Outcome {
 	if d.agent.Running {
 		problem = cmp.Or(problem, agentpod.Unreachable(d.agent.Name, d.Now.Sub(d.agent.Since)))
 	}
-	return block(cmp.Or(problem, agentpod.Problem{Reason: StartingReason, Message: "waiting for an agent to start", Transient: true}))
-}
-
-// block proceeds only if there is no problem.
-func block(p agentpod.Problem) phase.Outcome {
-	switch {
-	case p.Reason == "":
-		return phase.Proceed()
-	case p.Transient:
-		return phase.Wait(p.Reason, p.Message)
-	}
-	return phase.Stall(p.Reason, p.Message)
+	return agentpod.Block(cmp.Or(problem, agentpod.Problem{Reason: StartingReason, Message: "waiting for an agent to start", Transient: true}))
 }
 
 func (d *decision) wait(format string, args ...any) phase.Outcome {
@@ -143,12 +132,4 @@ func (d *decision) wait(format string, args ...any) phase.Outcome {
 
 func stall(reason, format string, args ...any) phase.Outcome {
 	return phase.Stall(reason, fmt.Sprintf(format, args...))
-}
-
-func condition(conditionType string, isTrue bool, reason, message string) metav1.Condition {
-	c := metav1.Condition{Type: conditionType, Status: metav1.ConditionFalse, Reason: reason, Message: message}
-	if isTrue {
-		c.Status = metav1.ConditionTrue
-	}
-	return c
 }

@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/phase"
 )
 
@@ -16,7 +17,7 @@ func (d *decision) preflight() phase.Outcome {
 		func() phase.Outcome { return d.run(Run) }, d.awaitAdmission)
 }
 
-func (d *decision) checkSetup() phase.Outcome { return block(d.SetupProblem) }
+func (d *decision) checkSetup() phase.Outcome { return agentpod.Block(d.SetupProblem) }
 
 func (d *decision) checkClusters() phase.Outcome {
 	switch {
@@ -96,7 +97,7 @@ func (d *decision) awaitAdmission() phase.Outcome {
 	return stall(RestoreFailedReason, "the target's revision is too low again; delete EtcdRestore %s to raise it", d.Restore.Name)
 }
 
-func (d *decision) checkRefusal() phase.Outcome { return block(d.agent.Report.Refusal) }
+func (d *decision) checkRefusal() phase.Outcome { return agentpod.Block(d.agent.Report.Refusal) }
 
 // restore rebuilds the empty target above the source's revision.
 func (d *decision) restore(spec v1alpha1.EtcdRestoreSpec) phase.Outcome {

@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/phase"
 )
 
 // record copies the agent's report into the status. Without one, the last known values stay and the lag grows.
@@ -96,11 +97,11 @@ func (d *decision) differences() string {
 func (d *decision) promotable() metav1.Condition {
 	switch {
 	case !d.isComplete():
-		return condition(v1alpha1.PromotableCondition, false, IncompleteReason, "the standby has no complete copy")
+		return phase.Condition(v1alpha1.PromotableCondition, false, IncompleteReason, "the standby has no complete copy")
 	case d.hasDifferences():
-		return condition(v1alpha1.PromotableCondition, false, MismatchReason, d.differences())
+		return phase.Condition(v1alpha1.PromotableCondition, false, MismatchReason, d.differences())
 	}
-	return condition(v1alpha1.PromotableCondition, true, CompleteReason, "the standby has a complete copy")
+	return phase.Condition(v1alpha1.PromotableCondition, true, CompleteReason, "the standby has a complete copy")
 }
 
 // dataConditions leaves out what is unknown, which keeps the stored condition.
@@ -116,7 +117,7 @@ func (d *decision) dataConditions() (all []metav1.Condition) {
 			Type: v1alpha1.ConsistentCondition, Status: metav1.ConditionUnknown, Reason: CheckFailedReason, Message: c.Error,
 		})
 	case c.Differences > 0:
-		return append(all, condition(v1alpha1.ConsistentCondition, false, MismatchReason, d.differences()))
+		return append(all, phase.Condition(v1alpha1.ConsistentCondition, false, MismatchReason, d.differences()))
 	}
-	return append(all, condition(v1alpha1.ConsistentCondition, true, EqualReason, "the latest check has found no difference"))
+	return append(all, phase.Condition(v1alpha1.ConsistentCondition, true, EqualReason, "the latest check has found no difference"))
 }

@@ -145,18 +145,7 @@ func (d *decision) settling() bool {
 
 // awaitOthers waits for another controller, and stalls if that takes too long.
 func (d *decision) awaitOthers(reason, message string) phase.Outcome {
-	return block(agentpod.Problem{Reason: reason, Message: message, Transient: d.settling()})
-}
-
-// block proceeds only if there is no problem.
-func block(p agentpod.Problem) phase.Outcome {
-	switch {
-	case p.Reason == "":
-		return phase.Proceed()
-	case p.Transient:
-		return phase.Wait(p.Reason, p.Message)
-	}
-	return phase.Stall(p.Reason, p.Message)
+	return agentpod.Block(agentpod.Problem{Reason: reason, Message: message, Transient: d.settling()})
 }
 
 // fail ends the restore, and adds what that means for the cluster.
@@ -178,5 +167,5 @@ func (d *decision) replaceFinished(task Task, remove Verb) phase.Outcome {
 	if problem.Reason == "" {
 		return d.wait("replacing an agent pod that was interrupted")
 	}
-	return block(problem)
+	return agentpod.Block(problem)
 }

@@ -145,9 +145,9 @@ func (d *decision) awaitSeed() phase.Outcome {
 	case task.Problem.Reason == v1alpha1.UnschedulableReason && d.spec.Survivor == nil:
 		task.Problem.Message += fmt.Sprintf(". If the volume is bound to a lost node, delete PersistentVolumeClaim "+
 			"%s/%s; the restore creates a new one", d.Names.Namespace, d.Names.ClaimName(d.ordinal()))
-		return block(task.Problem)
+		return agentpod.Block(task.Problem)
 	case task.Problem.Reason != "":
-		return block(task.Problem)
+		return agentpod.Block(task.Problem)
 	}
 	return d.wait("writing the data to the volume of %s", d.status.Member)
 }

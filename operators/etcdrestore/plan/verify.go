@@ -53,7 +53,7 @@ func (d *decision) runPrepare() phase.Outcome {
 		return d.replaceFinished(task, DeletePrepare)
 	}
 	if problem := cmp.Or(d.SourceProblem, task.Problem); problem.Reason != "" {
-		return block(problem)
+		return agentpod.Block(problem)
 	}
 	if !task.Exists {
 		d.do(CreatePrepare)
@@ -207,7 +207,7 @@ func (d *decision) awaitWorkload() phase.Outcome {
 	if !d.Workload.Exists {
 		return d.awaitOwner(WorkloadMissingReason, "waiting for the members' StatefulSet")
 	}
-	return block(d.SeedRefused)
+	return agentpod.Block(d.SeedRefused)
 }
 
 // commit records what the later phases need, because the members no longer respond then.

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/phase"
 )
 
 // Container is the name of the agent's container.
@@ -183,4 +184,15 @@ func Truncate(text string) string {
 		return strings.ToValidUTF8(text[:maxDetail], "") + "..."
 	}
 	return text
+}
+
+// Block keeps an operation in its phase while there is a problem.
+func Block(p Problem) phase.Outcome {
+	switch {
+	case p.Reason == "":
+		return phase.Proceed()
+	case p.Transient:
+		return phase.Wait(p.Reason, p.Message)
+	}
+	return phase.Stall(p.Reason, p.Message)
 }

@@ -12,13 +12,11 @@ import (
 
 	"github.com/metapilot/metapilot/internal/disruption"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
 )
 
 // HashAnnotation on a pod template and its pods identifies the template.
 const HashAnnotation = "metapilot.io/template-hash"
-
-// maxDetailBytes bounds a message of the kubelet or of etcd that is quoted in a status.
-const maxDetailBytes = 700
 
 // Pod is the state of a member's pod.
 type Pod struct {
@@ -61,7 +59,7 @@ func ReadPod(p *corev1.Pod) Pod {
 		case c.Type == corev1.PodReady:
 			pod.Ready, pod.Since = c.Status == corev1.ConditionTrue, c.LastTransitionTime.Time
 		case c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse:
-			pod.Problem = c.Reason + ": " + Truncate(c.Message)
+			pod.Problem = c.Reason + ": " + agentpod.Truncate(c.Message)
 		}
 	}
 	for _, status := range p.Status.ContainerStatuses {
@@ -81,7 +79,7 @@ func (p *Pod) readContainer(status corev1.ContainerStatus) {
 	}
 	waiting := cmp.Or(status.State.Waiting, &corev1.ContainerStateWaiting{})
 	if !slices.Contains([]string{"", "ContainerCreating", "PodInitializing", "CrashLoopBackOff"}, waiting.Reason) {
-		p.Failing, p.Problem = true, waiting.Reason+": "+Truncate(waiting.Message)
+		p.Failing, p.Problem = true, waiting.Reason+": "+agentpod.Truncate(waiting.Message)
 		return
 	}
 	exit := cmp.Or(status.State.Terminated, status.LastTerminationState.Terminated)
@@ -103,16 +101,8 @@ func ErrorLine(message string) string {
 	lines := strings.Split(strings.TrimSpace(message), "\n")
 	for _, line := range slices.Backward(lines) {
 		if looksLikeError.MatchString(line) {
-			return Truncate(line)
+			return agentpod.Truncate(line)
 		}
 	}
-	return Truncate(lines[len(lines)-1])
-}
-
-// Truncate shortens a message that is quoted in a status.
-func Truncate(text string) string {
-	if text = strings.TrimSpace(text); len(text) > maxDetailBytes {
-		return strings.ToValidUTF8(text[:maxDetailBytes], "") + "..."
-	}
-	return text
+	return agentpod.Truncate(lines[len(lines)-1])
 }

@@ -9,7 +9,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
 )
 
 // AdmitPreflight gives a preflight pod a size that admission accepts, or returns the refusal. The pod's own size suits a
@@ -22,7 +22,7 @@ func AdmitPreflight(ctx context.Context, c client.Client, pod *corev1.Pod, membe
 		case client.IgnoreAlreadyExists(err) == nil:
 			return "", nil
 		case apierrors.IsForbidden(err), apierrors.IsInvalid(err), apierrors.IsBadRequest(err):
-			refusal = cmp.Or(refusal, etcdset.Truncate(err.Error()))
+			refusal = cmp.Or(refusal, agentpod.Truncate(err.Error()))
 		default:
 			return "", fmt.Errorf("dry run of pod %s: %w", client.ObjectKeyFromObject(pod), err)
 		}

@@ -144,3 +144,12 @@ func (o Outcome) Result(phase string) Result {
 		return Result{phase, []metav1.Condition{ready, abnormal}, recheckWaiting}
 	}
 }
+
+// Condition returns a condition that is True or False.
+func Condition(conditionType string, isTrue bool, reason, message string) metav1.Condition {
+	c := metav1.Condition{Type: conditionType, Status: metav1.ConditionFalse, Reason: reason, Message: message}
+	if isTrue {
+		c.Status = metav1.ConditionTrue
+	}
+	return c
+}

@@ -6,12 +6,12 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/util/version"
 	"k8s.io/client-go/kubernetes"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/units"
 )
 
 // namesInMessage keeps messages short in a large tenant.
@@ -24,7 +24,7 @@ func Run(ctx context.Context, servers []kubernetes.Interface, from, to string) (
 		slices.Sort(problems)
 		switch problems = slices.Compact(problems); {
 		case len(problems) > 0:
-			findings = append(findings, v1alpha1.UpgradeBlocker{Name: name, Message: abbreviate(problems) + "; " + remedy})
+			findings = append(findings, v1alpha1.UpgradeBlocker{Name: name, Message: units.Abridge(problems, namesInMessage, ", ") + "; " + remedy})
 		case err != nil:
 			findings = append(findings, cannotCheck(name, err))
 		}
@@ -61,11 +61,4 @@ func minorOf(text string) int {
 		return 0
 	}
 	return int(v.Minor())
-}
-
-func abbreviate(all []string) string {
-	if len(all) <= namesInMessage {
-		return strings.Join(all, ", ")
-	}
-	return fmt.Sprintf("%s, and %d more", strings.Join(all[:namesInMessage], ", "), len(all)-namesInMessage)
 }

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/units"
 )
 
 // Reasons of a NodeGroup's conditions.
@@ -148,19 +149,10 @@ func count[N int | int32](n N, noun string) string {
 	return fmt.Sprintf("%d %ss", n, noun)
 }
 
-// abridge joins the first few items.
-func abridge(items []string) string {
-	const shown = 3
-	if len(items) <= shown {
-		return strings.Join(items, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(items[:shown], ", "), len(items)-shown)
-}
-
 func names(nodes []*corev1.Node) string {
 	all := make([]string, len(nodes))
 	for i, node := range nodes {
 		all[i] = node.Name
 	}
-	return abridge(all)
+	return units.Abridge(all, 3, ", ")
 }

@@ -1,6 +1,10 @@
 package plan
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/metapilot/metapilot/internal/units"
+)
 
 // dataLostWith describes the data that removing a node would destroy, or returns "".
 func (d *decision) dataLostWith(node string) string {
@@ -11,5 +15,5 @@ func (d *decision) dataLostWith(node string) string {
 	if len(claims) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("the local data of PersistentVolumeClaim %s would be lost; move the data, and delete the claim", abridge(claims))
+	return fmt.Sprintf("the local data of PersistentVolumeClaim %s would be lost; move the data, and delete the claim", units.Abridge(claims, 3, ", "))
 }

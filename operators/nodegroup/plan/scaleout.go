@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/units"
 )
 
 // maxListedDemand is the length of status.demand.
@@ -38,7 +39,7 @@ func (d *decision) scaleOut(g *group) {
 	}
 	need := count(status.Needed, "more node")
 	if len(causes) > 0 {
-		need += " for " + abridge(causes)
+		need += " for " + units.Abridge(causes, 3, ", ")
 	}
 	d.reportCapacity(g, need)
 }
@@ -66,7 +67,7 @@ func (d *decision) reportCapacity(g *group, need string) {
 	case g.upcoming+g.granted > 0:
 		lacks(ReasonScalingOut, "waiting for "+need, g.progress)
 	case len(d.homeless) > 0:
-		lacks(ReasonNoTemplateFits, "no node and no group's template fits "+abridge(d.homeless)+
+		lacks(ReasonNoTemplateFits, "no node and no group's template fits "+units.Abridge(d.homeless, 3, ", ")+
 			"; compare its requests, node selector, tolerations and volumes with spec.template", note)
 	default:
 		g.set(v1alpha1.CapacityAvailableCondition, true, ReasonEnoughNodes, "the group needs no further node")

@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/units"
 )
 
 // maxMessageBytes bounds the message of one add-on, which may quote an API server.
@@ -80,11 +81,11 @@ func addonStatus(o Observed, addon Addon, result Result) v1alpha1.AddonStatus {
 	s := v1alpha1.AddonStatus{Name: addon.Name, Image: addon.Image}
 	switch {
 	case len(result.Errors) > 0:
-		s.State, s.Message = v1alpha1.AddonFailed, summarize(result.Errors, 1)
+		s.State, s.Message = v1alpha1.AddonFailed, units.Abridge(result.Errors, 1, ", ")
 	case len(result.Foreign) > 0 && addon.Existing == Refuse:
 		s.State, s.Message = v1alpha1.AddonFailed, fmt.Sprintf("nothing was applied, because Metapilot did not create %s; "+
 			"label the objects %s=%s to have them overwritten, or delete them, or turn the add-on off",
-			summarize(result.Foreign, 3), AddonLabel, addon.Name)
+			units.Abridge(result.Foreign, 3, ", "), AddonLabel, addon.Name)
 	case addon.State != "":
 		s.State, s.Message = addon.State, addon.Message
 	default:
@@ -112,16 +113,9 @@ func appliedState(result Result, nodes Nodes) (state v1alpha1.AddonState, messag
 		}
 	}
 	if state == v1alpha1.AddonReady && len(untouched) > 0 {
-		return v1alpha1.AddonUnmanaged, "objects that a user maintains are not updated: " + summarize(untouched, 3)
+		return v1alpha1.AddonUnmanaged, "objects that a user maintains are not updated: " + units.Abridge(untouched, 3, ", ")
 	}
 	return state, message
-}
-
-func summarize(items []string, limit int) string {
-	if len(items) > limit {
-		return fmt.Sprintf("%s (and %d more)", strings.Join(items[:limit], ", "), len(items)-limit)
-	}
-	return strings.Join(items, ", ")
 }
 
 // Condition returns AddonsReady, which quotes the add-on in the worst state.

@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/units"
 )
 
 // Reasons of an UpgradePolicy's conditions.
@@ -44,7 +45,7 @@ func (b *budget) conditions() []metav1.Condition {
 	reason := reasonWaitingForTenants
 	if len(b.upgrading) > 0 {
 		slices.Sort(b.upgrading)
-		reason, parts = reasonUpgrading, append(parts, "upgrading "+abbreviate(b.upgrading, ", "))
+		reason, parts = reasonUpgrading, append(parts, "upgrading "+units.Abridge(b.upgrading, namesInMessage, ", "))
 	}
 	if b.status.Waiting > 0 {
 		cause := cmp.Or(state.message, "they are paused, or have not passed their preflight checks")
@@ -58,11 +59,4 @@ func notReady(conditionType, reason, message string) []metav1.Condition {
 		{Type: conditionType, Status: metav1.ConditionTrue, Reason: reason, Message: message},
 		{Type: v1alpha1.ReadyCondition, Status: metav1.ConditionFalse, Reason: reason, Message: message},
 	}
-}
-
-func abbreviate(all []string, separator string) string {
-	if len(all) <= namesInMessage {
-		return strings.Join(all, separator)
-	}
-	return fmt.Sprintf("%s (and %d more)", strings.Join(all[:namesInMessage], separator), len(all)-namesInMessage)
 }

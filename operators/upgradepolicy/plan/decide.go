@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/units"
 )
 
 // busyRecheck notices timeouts. Everything else changes an object.
@@ -171,7 +172,7 @@ func (b *budget) halt() obstacle {
 	case b.err != nil:
 		return obstacle{reasonInvalidSelector, "no upgrade starts, because " + b.err.Error(), true}
 	case b.canaryFailed || b.status.Failed > b.policy.Spec.MaxFailures:
-		return obstacle{reasonUpgradeFailed, "no further upgrade starts, because " + abbreviate(b.failures, "; ") +
+		return obstacle{reasonUpgradeFailed, "no further upgrade starts, because " + units.Abridge(b.failures, namesInMessage, "; ") +
 			"; repair the tenant or exclude it from the selector, and upgrades continue", true}
 	case b.policy.Spec.Paused:
 		return obstacle{reason: reasonPaused, message: "spec.paused is set"}

@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/metapilot/metapilot/internal/podresize"
 )
 
 // inScope reports whether a quota counts pods with this spec.
@@ -34,25 +36,12 @@ func matches(r corev1.ScopedResourceSelectorRequirement, spec *corev1.PodSpec) b
 	case corev1.ResourceQuotaScopeNotBestEffort:
 		return true // the other pods use no CPU or memory
 	case corev1.ResourceQuotaScopePriorityClass:
-		return matchesPriority(r, spec.PriorityClassName)
+		return podresize.MatchesClass(spec.PriorityClassName, r)
 	case corev1.ResourceQuotaScopeCrossNamespacePodAffinity:
 		return CrossNamespace(spec.Affinity)
 	case corev1.ResourceQuotaScopeVolumeAttributesClass:
 	}
 	return false
-}
-
-func matchesPriority(r corev1.ScopedResourceSelectorRequirement, class string) bool {
-	switch r.Operator {
-	case corev1.ScopeSelectorOpIn:
-		return slices.Contains(r.Values, class)
-	case corev1.ScopeSelectorOpNotIn:
-		return !slices.Contains(r.Values, class)
-	case corev1.ScopeSelectorOpDoesNotExist:
-		return class == ""
-	case corev1.ScopeSelectorOpExists:
-	}
-	return class != ""
 }
 
 // CrossNamespace reports whether an affinity refers to pods of other namespaces, which is a quota scope.

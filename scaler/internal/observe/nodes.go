@@ -8,6 +8,7 @@ import (
 	resourcehelper "k8s.io/component-helpers/resource"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 	"github.com/metapilot/metapilot/scaler/internal/cache"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/internal/target"
@@ -32,7 +33,7 @@ func (r *Observer) Nodes(ctx context.Context, t *target.Target) ([]model.Node, e
 		node := &list.Items[i]
 		allocatable := convert.AmountsFromResourceList(node.Status.Allocatable)
 		nodes[i] = model.Node{
-			Name: node.Name, Allocatable: allocatable, Free: allocatable, Closed: node.Spec.Unschedulable || !isReady(node),
+			Name: node.Name, Allocatable: allocatable, Free: allocatable, Closed: node.Spec.Unschedulable || !nodefit.IsReady(node),
 		}
 		if !hostsTarget[node.Name] {
 			continue
@@ -68,15 +69,6 @@ func (r *Observer) addAllocatableCPU(ctx context.Context, pods []model.Pod) {
 			pod.NodeCPU.Allocatable = node.Status.Allocatable.Cpu().MilliValue()
 		}
 	}
-}
-
-func isReady(node *corev1.Node) bool {
-	for _, c := range node.Status.Conditions {
-		if c.Type == corev1.NodeReady {
-			return c.Status == corev1.ConditionTrue
-		}
-	}
-	return false
 }
 
 // NodesAfter returns the nodes without the capacity that a planned scale-up of the pods will take, so that the next

@@ -7,6 +7,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	utilversion "k8s.io/apimachinery/pkg/util/version"
+
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 )
 
 // etcdMembers is the size of the smallest etcd cluster that survives the loss of a member.
@@ -47,7 +49,7 @@ func (c *cluster) checkNodes(context.Context) (Result, error) {
 func unusableReason(node *corev1.Node) string {
 	info := node.Status.NodeInfo
 	switch {
-	case !isReady(node):
+	case !nodefit.IsReady(node):
 		return "is not Ready"
 	case info.OperatingSystem != "linux" || !slices.Contains([]string{"amd64", "arm64"}, info.Architecture):
 		return "is " + info.OperatingSystem + "/" + info.Architecture
@@ -67,17 +69,11 @@ func (c *cluster) readyNodesExcept(excluded map[string]bool) []string {
 	nodes, _ := c.nodes()
 	var names []string
 	for i := range nodes {
-		if isReady(&nodes[i]) && !excluded[nodes[i].Name] {
+		if nodefit.IsReady(&nodes[i]) && !excluded[nodes[i].Name] {
 			names = append(names, nodes[i].Name)
 		}
 	}
 	return names
-}
-
-func isReady(node *corev1.Node) bool {
-	return slices.ContainsFunc(node.Status.Conditions, func(c corev1.NodeCondition) bool {
-		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
-	})
 }
 
 func hasOldKubelet(node *corev1.Node) bool {

@@ -88,6 +88,7 @@ func (r *restoreOptions) register(f *pflag.FlagSet) {
 	r.point.register(f)
 	r.waiting.Register(f, time.Hour)
 	f.BoolVar(&r.backup.AllowForeign, "allow-foreign", false, "Accept the backup of another cluster.")
+	f.BoolVar(&r.backup.UseSourceCredentials, "use-source-credentials", false, "Give a new tenant the CAs of the backup's tenant.")
 	f.BoolVar(&r.backup.CredentialsOnly, "credentials-only", false, "Restore lost CAs and keys, and leave etcd as it is.")
 	f.BoolVar(&r.survivor, "survivor", false, "Recover from lost quorum with the data of one member, instead of a backup.")
 	f.StringVar(&r.member, "member", "", "Member to use with --survivor. Defaults to the one with the most recent data.")

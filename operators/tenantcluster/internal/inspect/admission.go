@@ -16,7 +16,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
 )
 
@@ -99,7 +99,7 @@ func (t Tenant) leasesBlocked(ctx context.Context) string {
 	case errors.Is(limited.Err(), context.DeadlineExceeded):
 		return t.slowLeaseWebhooks(ctx)
 	case err != nil && denial.MatchString(err.Error()):
-		return etcdset.Truncate(err.Error())
+		return agentpod.Truncate(err.Error())
 	}
 	return describeFailedWebhook("Leases", err)
 }

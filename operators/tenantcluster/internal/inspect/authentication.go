@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/util/cert"
 
-	"github.com/metapilot/metapilot/operators/internal/etcdset"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
 )
 
 // authenticationConfigMap is where aggregated API servers and controllers get the CAs that they trust.
@@ -52,7 +52,7 @@ func (t Tenant) removeRetiredCAs(ctx context.Context) (current bool, refusal str
 		return true, ""
 	}
 	if _, err := configMaps.Update(ctx, published, metav1.UpdateOptions{}); IsRefusal(err) {
-		return false, etcdset.Truncate(err.Error())
+		return false, agentpod.Truncate(err.Error())
 	}
 	return false, ""
 }

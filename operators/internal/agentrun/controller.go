@@ -1,0 +1,40 @@
+package agentrun
+
+import (
+	"context"
+	"slices"
+
+	"github.com/fluxcd/pkg/runtime/predicates"
+	"github.com/prometheus/client_golang/prometheus"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+)
+
+// Controller starts to build a controller that runs when an object's spec changes, or on a request by annotation.
+func Controller(m ctrl.Manager, name string, kind client.Object, workers int) *builder.Builder {
+	return ctrl.NewControllerManagedBy(m).Named(name).WithOptions(controller.Options{MaxConcurrentReconciles: workers}).
+		For(kind, builder.WithPredicates(predicate.Or(predicate.GenerationChangedPredicate{}, predicates.ReconcileRequestedPredicate{})))
+}
+
+// EnqueueOwner reconciles the object for which an agent with one of the roles runs.
+func EnqueueOwner(roles ...string) handler.EventHandler {
+	return handler.EnqueueRequestsFromMapFunc(func(_ context.Context, o client.Object) []reconcile.Request {
+		labels := o.GetLabels()
+		if labels[NameLabel] != Name || !slices.Contains(roles, labels[RoleLabel]) {
+			return nil
+		}
+		return []reconcile.Request{{NamespacedName: client.ObjectKey{Namespace: o.GetNamespace(), Name: labels[InstanceLabel]}}}
+	})
+}
+
+// Forget deletes the series of a deleted object.
+func Forget(key client.ObjectKey, gauges ...*prometheus.GaugeVec) {
+	for _, gauge := range gauges {
+		gauge.DeletePartialMatch(prometheus.Labels{"namespace": key.Namespace, "name": key.Name})
+	}
+}
