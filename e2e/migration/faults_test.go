@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"context"
 	"slices"
 	"syscall"
 	"testing"
@@ -67,7 +68,6 @@ var faults = map[string]fault{
 	"LinksCut": func(r *rig.Rig, _ *rig.Migration, _ rig.Step) {
 		interrupt(slices.Concat(r.AgentLinks, r.GatewayLinks), (*rig.Link).Cut, func() {})
 	},
-	// Fences lift by themselves before the commit point, and stand after it.
 	"OperatorStalled": func(*rig.Rig, *rig.Migration, rig.Step) { time.Sleep(budget + outage) },
 }
 
@@ -112,4 +112,47 @@ func migrateUnderLoad(t *testing.T, r *rig.Rig, m *rig.Migration, name string, s
 	m.Cutover()
 	w.finish(m)
 	m.Agent.Kill()
+}
+
+// The operator stays away until each replica serves writes again. The workload checks that none is lost or forked.
+func TestPauseEndsWithoutTheOperator(t *testing.T) {
+	for _, death := range []rig.Step{rig.Sealed, rig.HalfCommitted, rig.Committed, rig.HalfRouted} {
+		t.Run(string(death), func(t *testing.T) {
+			t.Parallel()
+			r := rig.New(t, false)
+			m := &rig.Migration{
+				From: r.StartEtcd(etcdtest.Options{}), To: r.StartEtcd(etcdtest.Options{}), Options: kinds["Split"], Budget: budget,
+			}
+			r.StartGateways(m.From)
+			die := func(r *rig.Rig, m *rig.Migration, step rig.Step) {
+				if step != death {
+					return
+				}
+				home := m.From
+				if step == rig.HalfRouted {
+					home = m.To
+				}
+				awaitWritesTo(t, r, home)
+				r.Gateways[1].Kill()
+				r.Gateways[1].Start()
+				awaitWritesTo(t, r, home)
+			}
+			migrateUnderLoad(t, r, m, "forward", die)
+			migrateUnderLoad(t, r, m.Rollback(), "rollback", die)
+		})
+	}
+}
+
+// awaitWritesTo writes through each replica, and checks which cluster has responded.
+func awaitWritesTo(t *testing.T, r *rig.Rig, home *rig.Etcd) {
+	ctx, cancel := context.WithTimeout(t.Context(), etcdtest.Timeout)
+	defer cancel()
+	want, err := home.Client.Get(ctx, pods)
+	rig.Must(t, err)
+	for _, url := range r.GatewayURLs() {
+		got, err := r.Client(url).Put(ctx, pods+"probe", "")
+		if rig.Must(t, err); got.Header.ClusterId != want.Header.ClusterId {
+			t.Fatalf("the replica at %s has written to the wrong cluster", url)
+		}
+	}
 }

@@ -29,6 +29,8 @@ type state struct {
 	Config etcdgatewayapi.Config `json:"config"`
 	// Lifted are the fences whose commit came too late.
 	Lifted []string `json:"lifted,omitempty"`
+	// Outcomes has the fences that have ended, by ID.
+	Outcomes outcomes `json:"outcomes,omitempty"`
 }
 
 func (g *gateway) statePath() string { return filepath.Join(g.StateDir, "state.json") }
@@ -73,7 +75,7 @@ func (g *gateway) loadConfig() (restarted bool, err error) {
 	}
 	g.router = routing.NewRouter(saved != nil)
 	if saved != nil {
-		if err := g.apply(saved.Config, saved.Lifted); err != nil {
+		if err := g.apply(*saved); err != nil {
 			return true, err
 		}
 	}
@@ -127,7 +129,7 @@ func (g *gateway) offer(data []byte, err error) error {
 	case c.Version < g.config.Version:
 		return nil
 	case g.clusters == nil || !reflect.DeepEqual(c, g.config):
-		err = g.apply(c, nil)
+		err = g.apply(state{Config: c, Outcomes: g.outcomes})
 	}
 	if g.configError = err; err != nil && g.clusters != nil {
 		slog.Error("Keeping the previous configuration", "error", err)
@@ -135,7 +137,8 @@ func (g *gateway) offer(data []byte, err error) error {
 	return err
 }
 
-func (g *gateway) apply(c etcdgatewayapi.Config, lifted []string) error {
+func (g *gateway) apply(next state) error {
+	c, ended := next.Config, next.Outcomes.of(next.Config.Routing)
 	if g.draining.Err() != nil && g.clusters == nil {
 		return errors.New("the gateway has stopped")
 	}
@@ -147,7 +150,9 @@ func (g *gateway) apply(c etcdgatewayapi.Config, lifted []string) error {
 	for _, b := range backends {
 		clusters[b.Name] = g.clusterFor(b)
 	}
-	err = g.router.Configure(c.Routing, clusters, lifted, func(lifted []string) error { return g.writeState(state{c, lifted}) })
+	err = g.router.Configure(ended.applyTo(c.Routing), clusters, next.Lifted, func(lifted []string) error {
+		return g.writeState(state{c, lifted, ended})
+	})
 	if err != nil {
 		return fmt.Errorf("saving the configuration: %w", err)
 	}
@@ -160,7 +165,11 @@ func (g *gateway) apply(c etcdgatewayapi.Config, lifted []string) error {
 		}
 	}
 	g.limiter.Configure(c.EtcdQoS)
-	g.config, g.clusters = c, clusters
+	g.config, g.clusters, g.outcomes = c, clusters, ended
+	select {
+	case g.configured <- struct{}{}:
+	default:
+	}
 	slog.Info("Applied the configuration", "version", c.Version, "rules", len(etcdgatewayapi.Expand(c.EtcdQoS).Rules),
 		"observeOnly", c.ObserveOnly, "routes", len(c.Routing.Routes), "fences", len(c.Routing.Fences))
 	return nil
@@ -212,6 +221,7 @@ func (g *gateway) status() etcdgatewayapi.Status {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	s := etcdgatewayapi.Status{Config: g.config, Fences: g.router.Fences(), Unreachable: map[string]string{}}
+	s.Fences = append(s.Fences, g.outcomes.statuses()...)
 	if g.configError != nil {
 		s.Error = g.configError.Error()
 	}

@@ -73,11 +73,14 @@ type gateway struct {
 	ready             atomic.Bool
 	pushed            chan struct{} // closed by the first push
 	announceFirstPush func()
+	// configured wakes endFences after a change of the configuration.
+	configured chan struct{}
 
 	mu          sync.Mutex // guards the configuration
 	config      etcdgatewayapi.Config
 	configError error
 	clusters    map[string]*backend.Cluster
+	outcomes    outcomes
 }
 
 func filesIn(dir string) *certs.Files {
@@ -91,7 +94,7 @@ func filesIn(dir string) *certs.Files {
 func Run(ctx context.Context, o Options) error {
 	g := &gateway{
 		Options: o, serving: filesIn(o.TLSDir), etcdFiles: filesIn(o.EtcdCredentialsDir), limiter: qos.NewLimiter(),
-		requestBytes: semaphore.NewWeighted(requestBudget), pushed: make(chan struct{}),
+		requestBytes: semaphore.NewWeighted(requestBudget), pushed: make(chan struct{}), configured: make(chan struct{}, 1),
 	}
 	g.announceFirstPush = sync.OnceFunc(func() { close(g.pushed) })
 	g.draining, g.drain = context.WithCancel(context.Background())
@@ -107,6 +110,9 @@ func Run(ctx context.Context, o Options) error {
 		return err
 	}
 	go g.followConfigFile()
+	running, stop := context.WithCancel(context.WithoutCancel(ctx)) // Requests also wait at fences during the shutdown.
+	defer stop()
+	go g.endFences(running)
 	closeHTTP, err := g.serveHTTP()
 	defer closeHTTP()
 	if err != nil {

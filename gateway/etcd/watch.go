@@ -3,6 +3,7 @@ package etcd
 import (
 	"io"
 	"net/http"
+	"sync"
 	"sync/atomic"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -30,6 +31,8 @@ type watchStream struct {
 	// progress requests get no response, like those that etcd receives while a watch is behind.
 	only  *backend.Cluster
 	mixed atomic.Bool
+	// backlogs has, by watch ID, the messages that follow the creation of a watch that was handed over.
+	backlogs sync.Map
 }
 
 func (c *call) watch() (http.Header, error) {
@@ -73,19 +76,34 @@ func (w *watchStream) create(request *pb.WatchRequest, framed []byte) error {
 		}))
 	}
 	if w.table.HasRoutes() {
-		if create.WatchId == 0 {
-			create.WatchId = w.lastID + 1
-		}
-		w.lastID, framed = max(w.lastID, create.WatchId), wire.Frame(request)
+		return w.createRouted(request, target)
 	}
+	w.sendTo(target.Cluster, framed)
+	return nil
+}
+
+func (w *watchStream) createRouted(request *pb.WatchRequest, target routing.Target) error {
+	create := request.GetCreateRequest()
+	if create.WatchId == 0 {
+		create.WatchId = w.lastID + 1
+	}
+	w.lastID = max(w.lastID, create.WatchId)
 	if create.StartRevision > 0 && create.StartRevision < target.MinRevision {
-		return w.cancelAsCompacted(create.WatchId, target.MinRevision)
+		backlog, ok := w.handOver(create, target)
+		switch {
+		case w.ctx.Err() != nil || w.table.Expired.Err() != nil:
+			return errReconnect
+		case !ok:
+			return w.cancelAsCompacted(create.WatchId, target.MinRevision)
+		}
+		w.backlogs.Store(create.WatchId, backlog)
+		create.StartRevision = target.MinRevision + 1
 	}
 	if w.only != nil && w.only != target.Cluster {
 		w.mixed.Store(true)
 	}
 	w.only = target.Cluster
-	w.sendTo(target.Cluster, framed)
+	w.sendTo(target.Cluster, wire.Frame(request))
 	return nil
 }
 
@@ -116,6 +134,11 @@ func (w *watchStream) forwardResponse(upstream io.Reader, prefix wire.Prefix) er
 	}
 	var response pb.WatchResponse
 	progress := response.Unmarshal(framed[wire.PrefixSize:]) == nil && response.WatchId == noWatch && !response.Created
+	if response.Created {
+		if backlog, found := w.backlogs.LoadAndDelete(response.WatchId); found {
+			framed = append(framed, backlog.([]byte)...)
+		}
+	}
 	// The lock keeps progress from following the creation of a watch in another cluster.
 	w.responding.Lock()
 	defer w.responding.Unlock()

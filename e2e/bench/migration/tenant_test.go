@@ -4,11 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"net"
-	"os"
-	"path/filepath"
 	"strconv"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -20,11 +16,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
-	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/cache"
 
 	"github.com/metapilot/metapilot/e2e/migration/rig"
-	"github.com/metapilot/metapilot/internal/pki"
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 )
 
@@ -52,43 +46,9 @@ type tenant struct {
 	writes, retries, regression int
 }
 
-func startAPIServer(t *testing.T, etcdURLs []string) *kubernetes.Clientset {
-	ca, err := pki.NewAuthority("tenant", time.Now(), 24*time.Hour)
-	rig.Must(t, err)
-	dir, _ := etcdtest.IssueDir(t, ca, "127.0.0.1")
-	address := etcdtest.Address(t)
-	_, port, err := net.SplitHostPort(address)
-	cert, key, tokens := filepath.Join(dir, "tls.crt"), filepath.Join(dir, "tls.key"), filepath.Join(dir, "tokens")
-	rig.Must(t, err, os.WriteFile(tokens, []byte("bench,bench,bench,system:masters\n"), 0o600))
-	rig.Start(t, etcdtest.Binary(t, "kube-apiserver"), "--etcd-servers="+strings.Join(etcdURLs, ","),
-		"--bind-address=127.0.0.1", "--secure-port="+port, "--tls-cert-file="+cert, "--tls-private-key-file="+key,
-		"--advertise-address=192.0.2.1", "--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.96.0.0/16",
-		"--token-auth-file="+tokens, "--authorization-mode=RBAC", "--disable-admission-plugins=ServiceAccount",
-		"--service-account-issuer=https://bench", "--service-account-key-file="+cert, "--service-account-signing-key-file="+key)
-	config := &rest.Config{Host: "https://" + address, BearerToken: "bench", QPS: -1}
-	config.CAData, config.ContentType = ca.Cert, runtime.ContentTypeProtobuf
-	client, err := kubernetes.NewForConfig(config)
-	rig.Must(t, err)
-	etcdtest.Eventually(t, func(ctx context.Context) error {
-		if err := client.RESTClient().Get().AbsPath("/readyz").Do(ctx).Error(); err != nil {
-			return err
-		}
-		_, err := client.CoreV1().Namespaces().Get(ctx, namespace, metav1.GetOptions{})
-		return err
-	})
-	return client
-}
-
-func newPod(name string) *corev1.Pod {
-	return &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: map[string]string{"padding": strings.Repeat("x", 2048)}},
-		Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "app", Image: "app"}}},
-	}
-}
-
 func startTenant(t *testing.T, etcdURLs []string, nodes, pods int) *tenant {
 	c := &tenant{
-		Clientset: startAPIServer(t, etcdURLs), t: t,
+		Clientset: rig.StartAPIServer(t, etcdURLs), t: t,
 		longest: map[string]time.Duration{}, exists: map[string]bool{}, patched: map[string]string{},
 	}
 	var group errgroup.Group
@@ -99,7 +59,7 @@ func startTenant(t *testing.T, etcdURLs []string, nodes, pods int) *tenant {
 				node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprint("node-", i)}}
 				_, err = c.CoreV1().Nodes().Create(t.Context(), node, metav1.CreateOptions{})
 			} else {
-				_, err = c.CoreV1().Pods(namespace).Create(t.Context(), newPod(fmt.Sprint("pod-", i)), metav1.CreateOptions{})
+				_, err = c.CoreV1().Pods(namespace).Create(t.Context(), rig.NewPod(fmt.Sprint("pod-", i)), metav1.CreateOptions{})
 			}
 			return err
 		})
@@ -165,7 +125,7 @@ func (c *tenant) churn(id, n int) {
 	name := fmt.Sprint("churn-", id, "-", n)
 	c.write("pods", func() { c.exists[name] = create }, func(ctx context.Context, repeated bool) (err error) {
 		if create {
-			_, err = pods.Create(ctx, newPod(name), metav1.CreateOptions{})
+			_, err = pods.Create(ctx, rig.NewPod(name), metav1.CreateOptions{})
 		} else {
 			err = pods.Delete(ctx, name, metav1.DeleteOptions{})
 		}
@@ -214,7 +174,7 @@ func (c *tenant) takeLongest() (longest map[string]time.Duration) {
 
 // awaitInformer returns when the pod informer has seen a pod that is created now.
 func (c *tenant) awaitInformer() {
-	pod := newPod("")
+	pod := rig.NewPod("")
 	pod.GenerateName = "probe-"
 	pod, err := c.CoreV1().Pods(namespace).Create(c.t.Context(), pod, metav1.CreateOptions{})
 	rig.Must(c.t, err)

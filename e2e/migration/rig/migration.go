@@ -3,10 +3,10 @@ package rig
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
@@ -26,8 +26,10 @@ const (
 	Fenced       Step = "Fenced"
 	ReadsPaused  Step = "ReadsPaused"
 	Sealed       Step = "Sealed"
-	Committed    Step = "Committed"
-	// HalfRouted is when only the first replica has the route.
+	// HalfCommitted is when only the first replica has the commit.
+	HalfCommitted Step = "HalfCommitted"
+	Committed     Step = "Committed"
+	// HalfRouted is when only the first replica has been told to switch.
 	HalfRouted Step = "HalfRouted"
 	Routed     Step = "Routed"
 )
@@ -165,7 +167,9 @@ func (m *Migration) Cutover() {
 		m.Attempts++
 		err := m.commit()
 		if err == nil {
-			m.route()
+			err = m.route()
+		}
+		if err == nil {
 			m.Fence = time.Since(start)
 			m.reach(Routed)
 			return
@@ -177,7 +181,7 @@ func (m *Migration) Cutover() {
 	}
 }
 
-// commit takes the steps up to the commit point.
+// commit takes the steps after which the fence can be switched.
 func (m *Migration) commit() (err error) {
 	r := m.rig
 	fence := etcdgatewayapi.Fence{
@@ -201,7 +205,13 @@ func (m *Migration) commit() (err error) {
 	// A late commit is sent all the same: the gateways have to report it.
 	ctx, cancel = context.WithTimeout(r.t.Context(), 3*time.Second)
 	defer cancel()
-	fence.Committed = true
+	fence.Committed, fence.Route = true, &etcdgatewayapi.Route{
+		Prefix: fence.Prefix, Backend: m.To.Backend, MinRevision: m.Seal.MinRevision,
+		Previous: etcdgatewayapi.Origin{Backend: m.From.Backend, Revision: m.Seal.SourceRevision},
+	}
+	r.configure(func(routing *etcdgatewayapi.Routing) { routing.Fences = []etcdgatewayapi.Fence{fence} })
+	_ = r.push(ctx, r.Gateways[:1], func(etcdgatewayapi.Status) error { return nil }) // The next push reports a failure.
+	m.reach(HalfCommitted)
 	if err := m.pushFence(ctx, fence, func(s etcdgatewayapi.FenceStatus) bool { return s.Committed && !s.Lifted }); err != nil {
 		return err
 	}
@@ -237,16 +247,37 @@ func retry(ctx context.Context, try func() error) error {
 	return cmp.Or(last, ctx.Err())
 }
 
-func (m *Migration) route() {
+// route returns an error if the replicas have aborted the cutover.
+func (m *Migration) route() error {
 	r := m.rig
-	r.configure(func(routing *etcdgatewayapi.Routing) {
-		route := etcdgatewayapi.Route{Prefix: m.Options.Prefix, Backend: m.To.Backend, MinRevision: m.Seal.MinRevision}
-		others := slices.DeleteFunc(routing.Routes, func(old etcdgatewayapi.Route) bool { return old.Prefix == route.Prefix })
-		routing.Routes, routing.Fences = append(others, route), nil
-	})
-	r.mustPush(r.Gateways[:1])
+	r.configure(func(routing *etcdgatewayapi.Routing) { routing.Fences[0].Switch = true })
+	if m.awaitOutcome(r.Gateways[0]) == etcdgatewayapi.Aborted {
+		return errors.New("the replicas have aborted the cutover")
+	}
 	m.reach(HalfRouted)
-	r.mustPush(r.Gateways[1:])
+	if outcome := m.awaitOutcome(r.Gateways[1]); outcome != etcdgatewayapi.Switched {
+		r.t.Fatalf("the first replica has switched, but the second has the outcome %s", outcome)
+	}
+	r.configure(func(routing *etcdgatewayapi.Routing) {
+		*routing = routing.Move(*routing.Fences[0].Route)
+		routing.Fences = nil
+	})
+	r.mustPush(r.Gateways)
+	return nil
+}
+
+func (m *Migration) awaitOutcome(replica *Gateway) (outcome etcdgatewayapi.Outcome) {
+	ctx, cancel := context.WithTimeout(m.rig.t.Context(), etcdtest.Timeout)
+	defer cancel()
+	Must(m.rig.t, retry(ctx, func() error {
+		return m.rig.push(ctx, []*Gateway{replica}, func(status etcdgatewayapi.Status) error {
+			if outcome = status.Fences[0].Outcome; outcome == "" {
+				return errors.New("the fence has no outcome")
+			}
+			return nil
+		})
+	}))
+	return outcome
 }
 
 // Rollback returns the migration that moves the keys back after the commit point.

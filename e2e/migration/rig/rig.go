@@ -108,10 +108,13 @@ func (r *Rig) GatewayURLs() (urls []string) {
 	return urls
 }
 
-// Client returns a client that takes turns between the gateways.
-func (r *Rig) Client() *clientv3.Client {
+// Client returns a client that takes turns between some gateways, by default all.
+func (r *Rig) Client(urls ...string) *clientv3.Client {
 	r.t.Helper()
-	client, err := clientv3.New(clientv3.Config{Endpoints: r.GatewayURLs(), Logger: zap.NewNop()})
+	if len(urls) == 0 {
+		urls = r.GatewayURLs()
+	}
+	client, err := clientv3.New(clientv3.Config{Endpoints: urls, Logger: zap.NewNop()})
 	Must(r.t, err)
 	r.t.Cleanup(func() { client.Close() })
 	return client

@@ -23,13 +23,13 @@ import (
 //  4. Add the target as a backend of the gateway. Wait for MigrateReady with a small Lag.
 //  5. Add a fence with a new ID and a deadline. Wait until all replicas report it as Drained.
 //  6. Set the fence's PauseReads, and wait for all replicas. Then call Client.Seal with the fence's ID.
-//  7. Set Committed. The commit point is when all replicas report Committed and not Lifted. Record it with the Seal.
-//  8. Add the route with Seal.MinRevision, and remove the fence. One configuration may do both.
+//  7. Set Committed, with the route for the Seal. Once all replicas report Committed and not Lifted, set Switch.
+//  8. The commit point is the outcome Switched. Record it with the Seal, and replace the fence with its route.
 //  9. Compare Client.Objects with the API server's lists. Then delete the agent, which renews leases while it runs.
 //  10. After the soak, for a prefix, run "cleanup" to its end.
 //
-// If step 5, 6 or 7 fails, remove the fence and return to step 4. Whenever the agent reports a Seal for a fence that
-// was given up, call Client.Unseal with that fence.
+// If a step fails before Switch is set, or the outcome is Aborted, remove the fence and return to step 4. Whenever the
+// agent reports a Seal for a fence that was given up, call Client.Unseal with that fence.
 //
 // A cold migration stops the writes before step 2, with a fence or by stopping the clients. Without a gateway, steps 5
 // to 8 are only Client.Seal with any ID. A migration from the v2 store is always cold.

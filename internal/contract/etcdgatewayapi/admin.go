@@ -41,10 +41,13 @@ type FenceStatus struct {
 	ID string `json:"id"`
 	// Drained is true if the fence queues writes, and no earlier write to its prefix is in flight or in doubt.
 	Drained bool `json:"drained"`
-	// Committed is true if the fence will not lift by itself.
+	// Committed is true if the fence will not lift before it has an outcome.
 	Committed bool `json:"committed"`
-	// Lifted is true if the deadline passed before the commit arrived, so that writes may have gone through.
+	// Lifted is true if the deadline passed before the commit arrived or the outcome is Aborted, so that writes may have
+	// gone through.
 	Lifted bool `json:"lifted"`
+	// Outcome is empty until this replica knows it, and has released its clients.
+	Outcome Outcome `json:"outcome,omitempty"`
 	// InFlight and Queued count writes.
 	InFlight int `json:"inFlight"`
 	Queued   int `json:"queued"`

@@ -9,7 +9,6 @@ import (
 	"net/url"
 	"regexp"
 	"slices"
-	"time"
 
 	yamlv3 "go.yaml.in/yaml/v3"
 	"sigs.k8s.io/yaml"
@@ -43,52 +42,6 @@ type Config struct {
 	Endpoints []string `json:"endpoints,omitempty"`
 	// Routing is set by operations that move data.
 	Routing Routing `json:"routing,omitzero"`
-}
-
-// Routing sends keys to other clusters and pauses writes. To move a prefix, wait for all replicas after each step:
-//
-//  1. Add the backend, and a fence. Replicas report the fence as Drained.
-//  2. Set PauseReads, so that no client sees a later revision of the old backend. Then copy the last writes.
-//  3. Set Committed. Go on only if all replicas report Committed and not Lifted, and do so before the deadline.
-//     Otherwise remove the fence: nothing has moved.
-//  4. Add the route, and remove the fence. The queued requests go to the new backend. Without PauseReads, these are
-//     two steps, because a replica that lags would serve stale reads.
-type Routing struct {
-	Backends []Backend `json:"backends,omitempty"`
-	Routes   []Route   `json:"routes,omitempty"`
-	Fences   []Fence   `json:"fences,omitempty"`
-}
-
-// Backend is an etcd cluster besides the default one.
-type Backend struct {
-	Name      string   `json:"name"`
-	Endpoints []string `json:"endpoints"`
-	// OwnCredentials selects the files <name>.ca.crt, <name>.tls.crt and so on in --backend-credentials-dir, instead
-	// of the default backend's.
-	OwnCredentials bool `json:"ownCredentials,omitempty"`
-}
-
-// Route sends the keys with a prefix to a backend. The longest prefix wins. The empty prefix also takes the requests
-// without a key, such as leases. A compaction makes each other backend drop the history from before the previous one.
-type Route struct {
-	Prefix  string `json:"prefix"`
-	Backend string `json:"backend"`
-	// MinRevision is 0 if the backend has the same history as the previous one, so that watches can resume. Otherwise
-	// it is a revision of this backend above all that the previous one has served: a watch that starts below it is
-	// canceled as compacted, which makes its client list again, and so is a read of an earlier revision.
-	MinRevision int64 `json:"minRevision,omitempty"`
-}
-
-// Fence queues the writes to the keys with a prefix.
-type Fence struct {
-	// ID is unique for each attempt.
-	ID     string `json:"id"`
-	Prefix string `json:"prefix"`
-	// Deadline is when the fence lifts by itself, unless it is committed.
-	Deadline  time.Time `json:"deadline"`
-	Committed bool      `json:"committed,omitempty"`
-	// PauseReads also queues reads and new watches, and makes clients resume the watches that they have.
-	PauseReads bool `json:"pauseReads,omitempty"`
 }
 
 // Parse reads and validates a configuration in YAML or JSON.
@@ -177,7 +130,7 @@ func (r Routing) Validate() error {
 	if err := validateRoutes(r.Routes, backends); err != nil {
 		return err
 	}
-	return validateFences(r.Fences)
+	return validateFences(r.Fences, backends)
 }
 
 func validateRoutes(routes []Route, backends []string) error {
@@ -198,7 +151,7 @@ func validateRoutes(routes []Route, backends []string) error {
 	return nil
 }
 
-func validateFences(fences []Fence) error {
+func validateFences(fences []Fence, backends []string) error {
 	var ids []string
 	for _, f := range fences {
 		if err := checkName("fence", f.ID, ids); err != nil {
@@ -207,9 +160,24 @@ func validateFences(fences []Fence) error {
 		if f.Deadline.IsZero() || len(f.Prefix) > MaxPrefixBytes {
 			return fmt.Errorf("fence %q needs a deadline, and a prefix of at most %d bytes", f.ID, MaxPrefixBytes)
 		}
+		if err := validateFenceRoute(f, backends); err != nil {
+			return fmt.Errorf("fence %q: %w", f.ID, err)
+		}
 		ids = append(ids, f.ID)
 	}
 	return nil
+}
+
+func validateFenceRoute(f Fence, backends []string) error {
+	switch {
+	case f.Route == nil && f.Switch:
+		return errors.New("switch needs a route")
+	case f.Route == nil:
+		return nil
+	case !f.Committed || f.Route.Prefix != f.Prefix:
+		return errors.New("a route needs a committed fence with the same prefix")
+	}
+	return validateRoutes([]Route{*f.Route}, backends)
 }
 
 var namePattern = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$`)

@@ -100,6 +100,25 @@ func (c *Cluster) Call(ctx context.Context, method string, caller Caller, reques
 	return m.call(ctx, t, method, m.withoutOwnUser(t, metadata, caller.User), request, reply)
 }
 
+// CallAsGateway makes a request with the gateway's own credentials. It logs in each time, so it is for rare requests.
+func (c *Cluster) CallAsGateway(ctx context.Context, method string, request, reply wire.Message) error {
+	own, err := c.files.Load()
+	if err != nil {
+		return err
+	}
+	m, t, err := c.pick(ctx, method, nil)
+	if err != nil {
+		return err
+	}
+	metadata := http.Header{}
+	if own.Username != "" {
+		if token := m.authenticate(ctx, t, own); token != "" {
+			metadata.Set("Token", token)
+		}
+	}
+	return m.call(ctx, t, method, metadata, request, reply)
+}
+
 // Get requests a path of a member's HTTP server.
 func (c *Cluster) Get(ctx context.Context, uri string) (*http.Response, error) {
 	m, t, err := c.pick(ctx, "", nil)

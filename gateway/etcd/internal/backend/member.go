@@ -141,9 +141,14 @@ func (m *member) logIn(ctx context.Context) {
 	if c.Username == "" || time.Since(m.loggedIn) < authInterval { // Checking a password is expensive for etcd.
 		return
 	}
+	m.token, m.loggedIn = m.authenticate(ctx, m.transport, c), time.Now()
+}
+
+// authenticate returns no token if it fails. The next request is then denied, unless etcd has auth disabled.
+func (m *member) authenticate(ctx context.Context, t *transport, c *certs.Credentials) (token string) {
 	request, reply := &pb.AuthenticateRequest{Name: c.Username, Password: c.Password}, &pb.AuthenticateResponse{}
-	_ = m.call(ctx, m.transport, "/etcdserverpb.Auth/Authenticate", http.Header{}, request, reply) // The next probe is denied again.
-	m.token, m.loggedIn = reply.Token, time.Now()
+	_ = m.call(ctx, t, "/etcdserverpb.Auth/Authenticate", http.Header{}, request, reply)
+	return reply.Token
 }
 
 // call makes a request of the gateway's own. It adds to the metadata.
@@ -164,6 +169,8 @@ func (m *member) call(
 		return errors.New("it did not respond in time")
 	case err != nil:
 		return err
+	case len(body) == maxOwnReply:
+		return fmt.Errorf("its response has %d bytes or more", maxOwnReply)
 	}
 	trailers, err := wire.TrailersOf(response)
 	if err != nil {

@@ -15,6 +15,9 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/etcdgatewayapi"
 )
 
+// KubernetesPrefix is where kube-apiserver stores its objects.
+const KubernetesPrefix = "/registry/"
+
 var errSpansRoutes = status.Error(codes.FailedPrecondition,
 	"etcd gateway: the request covers keys that are stored in different etcd clusters; send one request for each")
 
@@ -23,6 +26,14 @@ type Target struct {
 	Cluster *backend.Cluster
 	// MinRevision is the lowest revision from which a watch may start.
 	MinRevision int64
+	// Previous has the history from before MinRevision. Its Cluster is nil if that is unknown or gone.
+	Previous Origin
+}
+
+// Origin is the cluster from which keys have moved. Its history was theirs from MinRevision to Revision.
+type Origin struct {
+	Cluster               *backend.Cluster
+	MinRevision, Revision int64
 }
 
 type route struct {
@@ -48,7 +59,8 @@ func newTable(routes []etcdgatewayapi.Route, clusters map[string]*backend.Cluste
 		routes = append(slices.Clone(routes), etcdgatewayapi.Route{Backend: etcdgatewayapi.DefaultBackend})
 	}
 	for _, r := range routes {
-		t.routes = append(t.routes, route{Target{clusters[r.Backend], r.MinRevision}, wire.PrefixSpan(r.Prefix)})
+		previous := Origin{clusters[r.Previous.Backend], r.Previous.MinRevision, r.Previous.Revision}
+		t.routes = append(t.routes, route{Target{clusters[r.Backend], r.MinRevision, previous}, wire.PrefixSpan(r.Prefix)})
 	}
 	slices.SortStableFunc(t.routes, func(a, b route) int { return cmp.Compare(len(b.span.Key), len(a.span.Key)) })
 	return t
@@ -86,16 +98,26 @@ func (t *Table) Resolve(request *wire.Request) (target Target, err error) {
 			if !op.Overlaps(r.span) {
 				continue
 			}
-			if target.Cluster != nil && target.Cluster != r.Cluster {
-				return Target{}, errSpansRoutes
+			if target, err = target.merge(r.Target); err != nil {
+				return Target{}, err
 			}
-			target = Target{r.Cluster, max(target.MinRevision, r.MinRevision)}
 			if op.Within(r.span) {
 				break
 			}
 		}
 	}
 	return target, nil
+}
+
+// merge returns the target for the keys of both.
+func (t Target) merge(other Target) (Target, error) {
+	switch {
+	case t.Cluster == nil || t == other:
+		return other, nil
+	case t.Cluster != other.Cluster:
+		return Target{}, errSpansRoutes
+	}
+	return Target{Cluster: t.Cluster, MinRevision: max(t.MinRevision, other.MinRevision)}, nil
 }
 
 // routedOps treats a read of the key /registry/pods as one of /registry/pods/. kube-apiserver reads that key, which never
@@ -105,7 +127,7 @@ func routedOps(request *wire.Request) []wire.Op {
 		return request.Ops
 	}
 	op := request.Ops[0]
-	if len(op.End) > 0 || !bytes.HasPrefix(op.Key, []byte("/registry/")) {
+	if len(op.End) > 0 || !bytes.HasPrefix(op.Key, []byte(KubernetesPrefix)) {
 		return request.Ops
 	}
 	op.Key = slices.Concat(op.Key, []byte("/"))
