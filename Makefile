@@ -209,8 +209,8 @@ bench-overload: assets bin/kubernetes-1.30 ## Effect and cost of both gateways, 
 	cd e2e && go run ./bench/overload -out ../bench $(ARGS)
 
 .PHONY: bench-migration
-bench-migration: assets ## Pause and memory of etcd migrations, splits and mirrors
-	cd e2e && go test ./bench/migration -count=1 -v -timeout 30m -out "$(CURDIR)/bench" $(ARGS)
+bench-migration: assets ## Pause, informer lag and memory of etcd migrations, splits and mirrors; KEYS=1000000 adds keys
+	cd e2e && go test ./bench/migration -count=1 -v -timeout $(if $(KEYS),3h,30m) -out "$(CURDIR)/bench" $(if $(KEYS),-keys $(KEYS)) $(ARGS)
 
 .PHONY: bench-fleet
 bench-fleet: assets ## cluster-scaler footprint and latency with 100, 1,000 and 10,000 tenants (an hour); SIZES=100,1000 picks some

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/diff"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/tools/cache"
 
@@ -199,8 +200,8 @@ func (k *kubernetesChecker) awaitCurrent(name string, informer *podInformer, hom
 		for _, object := range informer.GetStore().List() {
 			cached[object.(*corev1.Pod).Name] = object.(*corev1.Pod).ResourceVersion
 		}
-		if !informer.HasSynced() || !maps.Equal(cached, stored) {
-			return fmt.Errorf("informer %s has %d pods that are not etcd's %d", name, len(cached), len(stored))
+		if !informer.HasSynced() || !maps.Equal(stored, cached) {
+			return fmt.Errorf("informer %s has not synced, or differs from etcd (-etcd +informer):\n%.2000s", name, diff.Diff(stored, cached))
 		}
 		return nil
 	})

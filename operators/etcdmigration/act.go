@@ -51,6 +51,7 @@ func (r *Reconciler) actions(ctx context.Context, s *state, a plan.Action) map[p
 		plan.EnableGateway: func() error { return r.enableGateway(ctx, s.Gateway.Cluster) },
 		plan.AddBackend:    route(s.addBackend),
 		plan.RemoveBackend: route(func(routing *etcdgatewayapi.Routing) { removeUnusedBackend(routing, s.destinationBackend()) }),
+		plan.RemoveOrigin:  route(s.removeOrigin),
 		plan.SetFence:      route(func(routing *etcdgatewayapi.Routing) { s.setFence(routing, a.Fence) }),
 		plan.SetRoute:      route(s.setRoute),
 		plan.SealAgent:     func() error { return s.seal(ctx, a.Fence.ID) },

@@ -51,9 +51,9 @@ func (s *state) pollGateway(ctx context.Context) error {
 	g.Home, g.Fence, g.Replicas = s.router.ClusterName(homeRoute(routing, plan.Prefix(s.Migration)).Backend), plan.Fence{}, nil
 	g.HasBackend = destination == etcdgatewayapi.DefaultBackend ||
 		slices.ContainsFunc(routing.Backends, func(b etcdgatewayapi.Backend) bool { return b.Name == destination })
+	g.HasOrigin = s.originBackend() != etcdgatewayapi.DefaultBackend && slices.ContainsFunc(routing.Routes, s.cameFromOrigin)
 	if i := slices.IndexFunc(routing.Fences, s.ownsFence); i >= 0 {
-		f := routing.Fences[i]
-		g.Fence = plan.Fence{ID: f.ID, Deadline: f.Deadline, PauseReads: f.PauseReads, Committed: f.Committed}
+		g.Fence = fenceOf(routing.Fences[i])
 	}
 	acks, err := s.router.Push(ctx)
 	for _, ack := range acks {
@@ -61,6 +61,14 @@ func (s *state) pollGateway(ctx context.Context) error {
 	}
 	slices.SortFunc(g.Replicas, func(a, b plan.Replica) int { return cmp.Compare(a.Name, b.Name) })
 	return err
+}
+
+func fenceOf(f etcdgatewayapi.Fence) plan.Fence {
+	route := cmp.Or(f.Route, &etcdgatewayapi.Route{})
+	return plan.Fence{
+		ID: f.ID, Deadline: f.Deadline, PauseReads: f.PauseReads, Committed: f.Committed, Switch: f.Switch,
+		FromRevision: route.Previous.Revision, MinRevision: route.MinRevision,
+	}
 }
 
 func replicaOf(ack etcdgateway.Acknowledgement, destination, fence string) plan.Replica {
@@ -75,6 +83,7 @@ func replicaOf(ack etcdgateway.Acknowledgement, destination, fence string) plan.
 	for _, f := range ack.Status.Fences {
 		if f.ID == fence {
 			replica.Drained, replica.Committed, replica.Lifted = f.Drained, f.Committed, f.Lifted
+			replica.Switched, replica.Aborted = f.Outcome == etcdgatewayapi.Switched, f.Outcome == etcdgatewayapi.Aborted
 		}
 	}
 	return replica
@@ -83,6 +92,15 @@ func replicaOf(ack etcdgateway.Acknowledgement, destination, fence string) plan.
 func (s *state) destinationBackend() string {
 	_, to := plan.Ends(s.Migration)
 	return s.router.BackendName(to)
+}
+
+func (s *state) originBackend() string {
+	from, _ := plan.Ends(s.Migration)
+	return s.router.BackendName(from)
+}
+
+func (s *state) cameFromOrigin(r etcdgatewayapi.Route) bool {
+	return r.Previous.Backend == s.originBackend()
 }
 
 func (s *state) ownsFence(f etcdgatewayapi.Fence) bool {
@@ -122,34 +140,43 @@ func removeUnusedBackend(routing *etcdgatewayapi.Routing, name string) {
 	}
 }
 
+func (s *state) removeOrigin(routing *etcdgatewayapi.Routing) {
+	for i, route := range routing.Routes {
+		if s.cameFromOrigin(route) {
+			routing.Routes[i].Previous = etcdgatewayapi.Origin{}
+		}
+	}
+	removeUnusedBackend(routing, s.originBackend())
+}
+
 func (s *state) setFence(routing *etcdgatewayapi.Routing, f plan.Fence) {
-	if routing.Fences = slices.DeleteFunc(routing.Fences, s.ownsFence); f.ID != "" {
-		routing.Fences = append(routing.Fences, etcdgatewayapi.Fence{
-			ID: f.ID, Prefix: plan.Prefix(s.Migration), Deadline: f.Deadline.UTC(), PauseReads: f.PauseReads, Committed: f.Committed,
-		})
+	if routing.Fences = slices.DeleteFunc(routing.Fences, s.ownsFence); f.ID == "" {
+		return
+	}
+	fence := etcdgatewayapi.Fence{
+		ID: f.ID, Prefix: plan.Prefix(s.Migration), Deadline: f.Deadline.UTC(), PauseReads: f.PauseReads,
+		Committed: f.Committed, Switch: f.Switch,
+	}
+	if f.Committed {
+		fence.Route = new(s.newRoute(f.FromRevision, f.MinRevision))
+	}
+	routing.Fences = append(routing.Fences, fence)
+}
+
+func (s *state) newRoute(fromRevision, minRevision int64) etcdgatewayapi.Route {
+	return etcdgatewayapi.Route{
+		Prefix: plan.Prefix(s.Migration), Backend: s.destinationBackend(), MinRevision: minRevision,
+		Previous: etcdgatewayapi.Origin{Backend: s.originBackend(), Revision: fromRevision},
 	}
 }
 
 func (s *state) setRoute(routing *etcdgatewayapi.Routing) {
-	from, _ := plan.Ends(s.Migration)
-	moveRoutes(routing, s.router.BackendName(from), etcdgatewayapi.Route{
-		Prefix: plan.Prefix(s.Migration), Backend: s.destinationBackend(), MinRevision: plan.Cutover(s.Migration).MinRevision,
-	})
+	cutover := plan.Cutover(s.Migration)
+	*routing = routing.Move(s.newRoute(cutover.FromRevision, cutover.MinRevision))
 	s.setFence(routing, plan.Fence{})
-}
-
-// moveRoutes replaces the routes to a backend that the new route covers, such as one that a rolled-back split has left.
-// A client that had to list again under one of them still has to.
-func moveRoutes(routing *etcdgatewayapi.Routing, from string, next etcdgatewayapi.Route) {
-	routing.Routes = slices.DeleteFunc(routing.Routes, func(old etcdgatewayapi.Route) bool {
-		covered := old.Backend == from && strings.HasPrefix(old.Prefix, next.Prefix)
-		if covered {
-			next.MinRevision = max(next.MinRevision, old.MinRevision)
-		}
-		return covered
-	})
-	routing.Routes = append(routing.Routes, next)
-	removeUnusedBackend(routing, from)
+	if !slices.ContainsFunc(routing.Routes, s.cameFromOrigin) {
+		removeUnusedBackend(routing, s.originBackend())
+	}
 }
 
 func (r *Reconciler) enableGateway(ctx context.Context, ec *v1alpha1.EtcdCluster) error {

@@ -22,16 +22,24 @@ var (
 	nodeCount = flag.Int("nodes", 1200, "Node objects of the tenant")
 	podCount  = flag.Int("pods", 5000, "Pod objects of the tenant")
 	rounds    = flag.Int("rounds", 3, "cutovers of each kind")
+	extraKeys = flag.Int("keys", 0, "further small keys in each source, such as 1000000")
 )
 
-// settle lets the writes that a cutover has delayed finish.
-const settle = 2 * time.Second
+const (
+	// settle lets the writes that a cutover has delayed finish.
+	settle = 2 * time.Second
+	// The keys of -keys are of no resource that the API server reads.
+	fillerPrefix, fillerBytes = "/registry/example.com/fillers/", 256
+)
 
 // stockTimings undoes the short ones of etcdtest.
-var stockTimings = etcdtest.Options{Flags: []string{"--heartbeat-interval=100", "--election-timeout=1000"}}
+var stockTimings = etcdtest.Options{Flags: []string{
+	"--heartbeat-interval=100", "--election-timeout=1000",
+	"--quota-backend-bytes=17179869184",
+}}
 
 // cutovers has the seconds that each cutover of one kind took.
-type cutovers struct{ pause, otherWrites, informer []float64 }
+type cutovers struct{ pause, otherWrites, informer, lag []float64 }
 
 type cutoverRun struct {
 	*rig.Rig
@@ -44,6 +52,7 @@ func measureCutovers(t *testing.T) []bench.Row {
 	r := &cutoverRun{Rig: rig.New(t, false), t: t}
 	home := r.StartEtcd(stockTimings)
 	r.StartGateways(home)
+	rig.Fill(t, home.Client, fillerPrefix, *extraKeys, fillerBytes)
 	r.tenant = startTenant(t, r.GatewayURLs(), *nodeCount, *podCount)
 	var hot, split, rollback cutovers
 	var offline []float64
@@ -62,12 +71,17 @@ func measureCutovers(t *testing.T) []bench.Row {
 	}
 	lost, stale := r.tenant.finish()
 	const rival = "snapshot+restore"
-	pause := fmt.Sprintf("longest pod write in %d cutovers, with %d nodes and %d pods", *rounds, *nodeCount, *podCount)
+	pause := fmt.Sprintf("longest pod write in %d cutovers, with %d nodes, %d pods and %d further keys",
+		*rounds, *nodeCount, *podCount, *extraKeys)
 	const informer = "longest time from the fence until the pod informer has a new pod"
 	return []bench.Row{
 		bench.AtMost("lost_acked_writes", "writes", float64(lost), 0,
 			fmt.Sprintf("of %d over %d cutovers; %d requests failed and were repeated", r.tenant.writes, 3**rounds, r.tenant.retries)),
 		bench.AtMost("stale_informers", "informers", float64(stale), 0, "of 2 client-go informers that are never restarted"),
+		bench.AtMost("stale_consistent_lists", "lists", float64(r.tenant.staleLists), 0,
+			fmt.Sprintf("of %d lists that each follow the creation of a pod", r.tenant.lists)),
+		bench.AtMost("informer_lag_seconds", "s", slices.Max(slices.Concat(hot.lag, split.lag, rollback.lag)), 2,
+			"longest time from a migration's, split's or rollback's new route until the pod informer has a new pod"),
 		bench.AtMost("resource_version_regressions", "updates", float64(r.tenant.regression), 0, "as the informers see them"),
 		bench.AtMost("object_mismatches", "cutovers", float64(r.mismatches), 0, "the source's pods against the API server's list"),
 		bench.AtMost("hot_pause_seconds", "s", slices.Max(hot.pause), 1, pause).Beside(rival, bench.Median(offline)),
@@ -85,11 +99,12 @@ func (r *cutoverRun) migrate(m *rig.Migration, c *cutovers) {
 	m.Cutover()
 	routed := time.Now()
 	r.tenant.awaitInformer()
-	informer := m.Fence + time.Since(routed)
+	lag := time.Since(routed)
+	informer := m.Fence + lag
 	time.Sleep(settle)
 	longest := r.tenant.takeLongest()
 	c.pause, c.otherWrites = append(c.pause, longest["pods"].Seconds()), append(c.otherWrites, longest["nodes"].Seconds())
-	c.informer = append(c.informer, informer.Seconds())
+	c.informer, c.lag = append(c.informer, informer.Seconds()), append(c.lag, lag.Seconds())
 	r.t.Logf("%+v: fence %s in %d attempts, longest writes %v, informer %s", m.Seal, m.Fence, m.Attempts, longest, informer)
 	r.compareObjects(m)
 	m.Agent.Kill()

@@ -26,6 +26,7 @@ func measureMemory(t *testing.T) (rows []bench.Row) {
 	r := rig.New(t, false)
 	source := r.StartEtcd(largeEtcd)
 	rig.Fill(t, source.Client, podPrefix, *dataMiB<<20/valueBytes, valueBytes)
+	rig.Fill(t, source.Client, fillerPrefix, *extraKeys, fillerBytes)
 	for _, seed := range []bool{false, true} {
 		m := &rig.Migration{From: source, To: r.StartEtcd(largeEtcd)}
 		m.Options.Seed = seed
@@ -35,10 +36,11 @@ func measureMemory(t *testing.T) (rows []bench.Row) {
 		if seed {
 			name, how = "seeded", "seeded from a snapshot"
 		}
-		how = fmt.Sprintf("%d MiB in values of 8 KiB, %s and verified in %.0f s", *dataMiB, how, time.Since(start).Seconds())
+		how = fmt.Sprintf("%d MiB in values of 8 KiB and %d further keys, %s and verified in %.0f s",
+			*dataMiB, *extraKeys, how, time.Since(start).Seconds())
 		rows = append(rows, bench.AtMost(name+"_agent_rss_mib", "MiB", m.Agent.PeakMiB(), 128, how))
 		if seed {
-			rows = append(rows, measureReplay(t, m))
+			rows = append(rows, measureReplay(t, m)...)
 		}
 		m.Agent.Kill()
 		m.To.Wipe()
@@ -47,7 +49,7 @@ func measureMemory(t *testing.T) (rows []bench.Row) {
 }
 
 // measureReplay times an exact replay from its first revision to its last.
-func measureReplay(t *testing.T, m *rig.Migration) bench.Row {
+func measureReplay(t *testing.T, m *rig.Migration) []bench.Row {
 	m.Agent.Kill()
 	start := time.Now()
 	var writers sync.WaitGroup
@@ -65,11 +67,13 @@ func measureReplay(t *testing.T, m *rig.Migration) bench.Row {
 	start = time.Now()
 	m.Agent.Start()
 	status := m.Await(func(s agentapi.MigrateStatus) bool { return s.AppliedRevision > 0 && s.Lag() == 0 })
+	replayRate, writeRate := backlogWrites/time.Since(start).Seconds(), backlogWrites/written.Seconds()
 	if !status.Exact {
 		t.Errorf("the replay was not exact: %s", status.Notice)
 	}
 	how := fmt.Sprintf("a backlog of %d puts of 1 KiB, while the agent verifies all keys; %d clients wrote it",
 		backlogWrites, backlogWriters)
-	return bench.Plain("exact_replay_revisions_per_second", "1/s", backlogWrites/time.Since(start).Seconds(), how).
-		Beside("source", backlogWrites/written.Seconds())
+	row := bench.Plain("replay_revisions_per_second", "1/s", replayRate, how).Beside("source", writeRate)
+	row.Aim, row.Holds = ">= source", new(replayRate >= writeRate)
+	return []bench.Row{row, bench.Plain("exact_replay_revisions_per_second", "1/s", replayRate, how).Beside("source", writeRate)}
 }

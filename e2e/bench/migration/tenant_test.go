@@ -26,8 +26,8 @@ const (
 	podPrefix = "/registry/pods/"
 	namespace = metav1.NamespaceDefault
 	// Each writer pauses for thinkTime between its writes.
-	podWriters, nodeWriters = 4, 2
-	thinkTime               = 50 * time.Millisecond
+	podWriters, nodeWriters, listers = 4, 2, 2
+	thinkTime                        = 50 * time.Millisecond
 )
 
 // tenant is a kube-apiserver behind the gateways, with writers and informers that are never restarted.
@@ -44,6 +44,7 @@ type tenant struct {
 	exists                      map[string]bool
 	patched                     map[string]string
 	writes, retries, regression int
+	lists, staleLists           int
 }
 
 func startTenant(t *testing.T, etcdURLs []string, nodes, pods int) *tenant {
@@ -97,13 +98,16 @@ func (c *tenant) inform(resource string, example runtime.Object) cache.SharedInd
 func (c *tenant) startWriters() {
 	ctx, cancel := context.WithCancel(c.t.Context())
 	var writers sync.WaitGroup
-	for id := range podWriters + nodeWriters {
+	for id := range podWriters + nodeWriters + listers {
 		writers.Go(func() {
 			for n := 0; ctx.Err() == nil; n++ {
-				if id < podWriters {
+				switch {
+				case id < podWriters:
 					c.churn(id, n)
-				} else {
+				case id < podWriters+nodeWriters:
 					c.patchNode(id, n)
+				default:
+					c.listAfterWrite(id, n)
 				}
 				time.Sleep(thinkTime)
 			}
@@ -134,6 +138,24 @@ func (c *tenant) churn(id, n int) {
 		}
 		return err
 	})
+}
+
+// listAfterWrite creates a pod, checks that the next consistent list has it, and deletes it.
+func (c *tenant) listAfterWrite(id, n int) {
+	ctx, pods := c.t.Context(), c.CoreV1().Pods(namespace)
+	pod, err := pods.Create(ctx, rig.NewPod(fmt.Sprint("listed-", id, "-", n)), metav1.CreateOptions{})
+	listed := false
+	if err == nil {
+		listed, err = rig.IsListed(ctx, c.Clientset, pod)
+		_ = pods.Delete(ctx, pod.Name, metav1.DeleteOptions{}) // A pod that stays changes no result.
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if err != nil {
+		c.retries++
+	} else if c.lists++; !listed {
+		c.staleLists++
+	}
 }
 
 func (c *tenant) patchNode(id, n int) {
@@ -174,8 +196,7 @@ func (c *tenant) takeLongest() (longest map[string]time.Duration) {
 
 // awaitInformer returns when the pod informer has seen a pod that is created now.
 func (c *tenant) awaitInformer() {
-	pod := rig.NewPod("")
-	pod.GenerateName = "probe-"
+	pod := rig.NewPod(fmt.Sprint("probe-", time.Now().UnixNano()))
 	pod, err := c.CoreV1().Pods(namespace).Create(c.t.Context(), pod, metav1.CreateOptions{})
 	rig.Must(c.t, err)
 	etcdtest.Eventually(c.t, func(context.Context) error {

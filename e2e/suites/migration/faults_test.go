@@ -31,9 +31,7 @@ func TestKilledInEveryPhase(t *testing.T) {
 			b.Kubectl("patch", "etcdmigration", "move", "--type=merge", `--patch={"spec": {"rollback": true}}`)
 			b.awaitMigration("move", v1alpha1.MigrationRolledBack, "has the data again")
 			t.Log("killed in", stop())
-			if victim != hosted.MasterOperator { // A committed fence lasts until the next operator leads.
-				b.mustHaveKeptLeaders()
-			}
+			b.mustHaveKeptLeaders()
 			b.mustBeIntact()
 		})
 	}

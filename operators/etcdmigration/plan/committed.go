@@ -14,6 +14,8 @@ import (
 const (
 	// compareTimeout is the interval in which API servers compact. After it, the cutover's revisions may be gone.
 	compareTimeout = 5 * time.Minute
+	// handoverPeriod is how long the gateway may need the cluster that the data has left, to let watches resume.
+	handoverPeriod = 10 * time.Second
 	mismatchPrefix = "mismatch: "
 )
 
@@ -30,7 +32,7 @@ func (d *decision) isRouted() bool {
 	return d.Gateway.Exists && d.Gateway.Home == to
 }
 
-// switchClients sets the route. A replica that does not get it keeps its committed fence, and so serves nothing stale.
+// switchClients replaces the fence with its route. A replica that does not get it finds the fence's outcome by itself.
 func (d *decision) switchClients() phase.Outcome {
 	switch from, to := Ends(d.Migration); {
 	case !d.hasGateway():
@@ -63,7 +65,18 @@ func (d *decision) verify() phase.Outcome {
 			return d.awaitOthers(d.status.Phase, "waiting for the agent to find its seal")
 		}
 		return d.compareObjects()
-	})
+	}, d.removeOrigin)
+}
+
+// removeOrigin lets the cluster that the data has left be deleted.
+func (d *decision) removeOrigin() phase.Outcome {
+	if !d.Gateway.HasOrigin {
+		return phase.Proceed()
+	}
+	if d.deleted() || d.Now.Sub(d.cutover().Time.Time) >= handoverPeriod {
+		d.do(RemoveOrigin)
+	}
+	return d.wait("waiting for the clients' watches to resume")
 }
 
 func (d *decision) compareObjects() phase.Outcome {

@@ -61,6 +61,17 @@ func (d *decision) advance() phase.Result {
 	if !d.deleted() && !d.hasFinalizer() {
 		d.do(AddFinalizer)
 	}
+	switch {
+	case !d.isSwitching():
+		return d.followSpec()
+	case Reversed(d.Migration):
+		return d.backward().Run(v1alpha1.MigrationRollbackFencing)
+	}
+	return d.forward().Run(v1alpha1.MigrationFencing)
+}
+
+// followSpec goes on, or turns around after a rollback or a deletion.
+func (d *decision) followSpec() phase.Result {
 	stored := d.status.Phase
 	switch {
 	case stored == v1alpha1.MigrationAborting:

@@ -32,6 +32,8 @@ func (d *decision) cutOver() phase.Outcome {
 	switch {
 	case !d.hasGateway():
 		return phase.First(d.runAgent, d.sealWithoutGateway)
+	case d.isSwitching():
+		return d.awaitOutcome()
 	case d.status.Fence == nil:
 		return phase.First(d.removeFence, d.runAgent, d.unseal, d.backOff, d.awaitCopy, d.awaitDestination, d.checkGateway,
 			d.awaitLag, d.raiseFence)
@@ -156,9 +158,10 @@ func (d *decision) checkAgent() phase.Outcome {
 	return phase.Proceed()
 }
 
-func (d *decision) setFence(pauseReads, committed bool) phase.Outcome {
-	fence := d.status.Fence
-	d.add(Action{Verb: SetFence, Fence: Fence{fence.ID, fence.Deadline.Time, pauseReads, committed}})
+// setFence adds the ID and the deadline of the current attempt.
+func (d *decision) setFence(f Fence) phase.Outcome {
+	f.ID, f.Deadline = d.status.Fence.ID, d.status.Fence.Deadline.Time
+	d.add(Action{Verb: SetFence, Fence: f})
 	return d.wait(pausedMessage)
 }
 
@@ -166,9 +169,13 @@ func (d *decision) allReplicas(holds func(Replica) bool) bool {
 	return !slices.ContainsFunc(d.Gateway.Replicas, func(r Replica) bool { return !holds(r) })
 }
 
+func (d *decision) anyReplica(holds func(Replica) bool) bool {
+	return slices.ContainsFunc(d.Gateway.Replicas, holds)
+}
+
 func (d *decision) awaitDrained() phase.Outcome {
 	if d.Gateway.Fence.ID != d.status.Fence.ID {
-		return d.setFence(false, false)
+		return d.setFence(Fence{})
 	}
 	if !d.allReplicas(func(r Replica) bool { return r.Drained }) {
 		return d.wait(pausedMessage)
@@ -182,7 +189,7 @@ func (d *decision) seal() phase.Outcome {
 	case !d.allReplicas(func(r Replica) bool { return r.Unreachable == "" }):
 		return d.wait(pausedMessage)
 	case !d.Gateway.Fence.PauseReads:
-		return d.setFence(true, false)
+		return d.setFence(Fence{PauseReads: true})
 	case d.Agent.Seal.Fence != id:
 		d.add(Action{Verb: SealAgent, Fence: Fence{ID: id}})
 		return d.wait(pausedMessage)
@@ -190,21 +197,48 @@ func (d *decision) seal() phase.Outcome {
 	return phase.Proceed()
 }
 
+// commitFence tells the replicas to switch once none of them can lift the fence alone.
 func (d *decision) commitFence() phase.Outcome {
-	if !d.Gateway.Fence.Committed {
-		return d.setFence(true, true)
+	seal := d.Agent.Seal
+	fence := Fence{PauseReads: true, Committed: true, FromRevision: seal.FromRevision, MinRevision: seal.MinRevision}
+	if d.Gateway.Fence.Committed {
+		if fence.Switch = d.allReplicas(func(r Replica) bool { return r.Committed }); !fence.Switch {
+			return d.wait(pausedMessage)
+		}
 	}
-	if !d.allReplicas(func(r Replica) bool { return r.Committed }) {
-		return d.wait(pausedMessage)
-	}
-	return d.commit()
+	return d.setFence(fence)
 }
 
-func (d *decision) commit() phase.Outcome {
-	seal := d.Agent.Seal
+// isSwitching reports whether clients may have moved although the status has no cutover. Nothing may then remove the fence.
+func (d *decision) isSwitching() bool {
+	return d.Gateway.Fence.Switch && d.cutover() == nil && !d.anyReplica(func(r Replica) bool { return r.Aborted })
+}
+
+// awaitOutcome needs no agent, which may have been lost while the operator was away.
+func (d *decision) awaitOutcome() phase.Outcome {
+	fence := d.Gateway.Fence
+	if d.anyReplica(func(r Replica) bool { return r.Switched }) {
+		d.plan.Urgent = true
+		// The seal of an exact copy is the one revision that the source does not have.
+		return d.commit(Seal{
+			FromRevision: fence.FromRevision, ToRevision: max(fence.MinRevision, fence.FromRevision+1), MinRevision: fence.MinRevision,
+		})
+	}
+	if d.plan.Urgent = d.Now.Before(fence.Deadline); d.plan.Urgent {
+		return d.wait(pausedMessage)
+	}
+	_, to := Ends(d.Migration)
+	return d.awaitOthers(GatewayUnavailableReason, "waiting for the gateway to record the outcome of the cutover in "+
+		"EtcdCluster %s; check that cluster and the gateway's log", to)
+}
+
+func (d *decision) commit(seal Seal) phase.Outcome {
 	cutover := &v1alpha1.EtcdMigrationCutover{
-		Time: metav1.NewTime(d.Now.Truncate(time.Second)), Hash: d.Agent.Hash,
+		Time:         metav1.NewTime(d.Now.Truncate(time.Second)),
 		FromRevision: seal.FromRevision, ToRevision: seal.ToRevision, MinRevision: seal.MinRevision,
+	}
+	if d.Agent != nil {
+		cutover.Hash = d.Agent.Hash
 	}
 	if Reversed(d.Migration) {
 		d.status.RollbackCutover = cutover
@@ -217,7 +251,7 @@ func (d *decision) commit() phase.Outcome {
 // sealWithoutGateway relies on the user to have stopped the clients, and waits while the source shows that they have not.
 func (d *decision) sealWithoutGateway() phase.Outcome {
 	if d.Agent.Seal.Fence != "" {
-		return d.commit()
+		return d.commit(d.Agent.Seal)
 	}
 	return phase.First(d.awaitCopy, d.awaitDestination, func() phase.Outcome {
 		if from, _ := Ends(d.Migration); d.Now.Sub(d.status.Progress.SourceRevisionTime.Time) < quietPeriod {

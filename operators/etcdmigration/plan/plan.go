@@ -1,8 +1,8 @@
 // Package plan decides the next step of an EtcdMigration. It does no I/O.
 //
 // The caller runs Plan.Actions in order, and then stores Plan.Status with an optimistic lock. Every action may be
-// repeated, and the caller may crash at any time. A fence is stored before it is raised, and both its commit and its
-// abandonment are stored before the gateway learns of them, so that no restart can decide them twice.
+// repeated, and the caller may crash at any time. A fence is stored before it is raised, and so is its abandonment. Once
+// the gateway has been told to switch, its replicas decide the outcome, and the status only records it.
 package plan
 
 import (
@@ -92,6 +92,8 @@ type Gateway struct {
 	Home string
 	// HasBackend is true if the gateway connects to the cluster that the data moves to.
 	HasBackend bool
+	// HasOrigin is true if it connects to the cluster that the data has left only to let watches resume.
+	HasOrigin bool
 	// Fence is the migration's fence, of any attempt. Its ID is empty if there is none.
 	Fence Fence
 	// Replicas are sorted by name.
@@ -103,6 +105,10 @@ type Fence struct {
 	ID                    string
 	Deadline              time.Time
 	PauseReads, Committed bool
+	// Switch tells the replicas to replace the fence with its route, unless one of them has aborted it.
+	Switch bool
+	// FromRevision and MinRevision are those of the Seal. They are set with Committed.
+	FromRevision, MinRevision int64
 }
 
 // Replica is a pod of the gateway that may serve.
@@ -113,6 +119,8 @@ type Replica struct {
 	// Unreachable is why it cannot use the cluster that the data moves to.
 	Unreachable                string
 	Drained, Committed, Lifted bool
+	// Switched and Aborted are the outcomes of a committed fence. All replicas come to the same one.
+	Switched, Aborted bool
 }
 
 // Role is the job of an agent pod.
@@ -207,6 +215,8 @@ const (
 	AddBackend    Verb = "AddBackend"
 	// RemoveBackend has no effect on a backend that has a route.
 	RemoveBackend Verb = "RemoveBackend"
+	// RemoveOrigin disconnects the gateway from the cluster that the data has left.
+	RemoveOrigin Verb = "RemoveOrigin"
 	// SetFence replaces the migration's fence with Action.Fence, or removes it if that has no ID.
 	SetFence Verb = "SetFence"
 	// SetRoute routes the keys to their new cluster and removes the fence, in one configuration.

@@ -64,7 +64,7 @@ func TestColdMigrationFencesBeforeItCopies(t *testing.T) {
 	kinds["cold"](w)
 	w.runUntil(func() bool { return w.o.Pods[plan.MigrateRole].Exists })
 	written := w.acknowledged
-	if w.reach(v1alpha1.MigrationSwitching); w.acknowledged != written {
+	if w.runUntil(func() bool { return w.fence.Switch }); w.acknowledged != written {
 		t.Errorf("%d writes were acknowledged during the copy", w.acknowledged-written)
 	}
 }
@@ -156,6 +156,9 @@ func restartAt(t *testing.T, kind func(*world), at int, rollback, crash bool) bo
 		if steps++; steps == at {
 			w.step(crash)
 			w.pass(20 * time.Minute)
+			if slices.ContainsFunc(w.replicas, func(r *replica) bool { return r.holds(w.o.Now) }) {
+				t.Fatalf("clients are still paused: %s", w.state())
+			}
 		}
 		return plan.Done(m)
 	})
@@ -181,6 +184,23 @@ func TestAnExpiredFenceIsNeverCommitted(t *testing.T) {
 	w.expect("Fencing Stalled/FenceAbandoned", "raise spec.maxPause")
 	w.finish()
 	w.expect("Succeeded Ready/Migrated", "through the gateway of old")
+}
+
+func TestASwitchIsRecordedBeforeAnyRollbackOrDeletion(t *testing.T) {
+	for want, request := range map[string]func(*v1alpha1.EtcdMigration){
+		"old": func(m *v1alpha1.EtcdMigration) { m.Spec.Rollback = true },
+		"new": func(m *v1alpha1.EtcdMigration) { m.DeletionTimestamp = &metav1.Time{} },
+	} {
+		w := newWorld(t)
+		w.runUntil(func() bool { return w.fence.Switch })
+		w.push(w.replicas[0])
+		w.pass(time.Hour)
+		delete(w.o.Pods, plan.MigrateRole)
+		request(w.o.Migration)
+		if w.finish(); w.o.Migration.Status.Cutover == nil || w.home != want || w.stored[want] != w.acknowledged {
+			t.Errorf("the clients use %s after %v, want %s", w.home, w.phases, want)
+		}
+	}
 }
 
 func TestTheCutoverWaitsForTheTargetsBackup(t *testing.T) {
@@ -227,7 +247,8 @@ func TestDifferentObjectsPreventTheCleanup(t *testing.T) {
 func TestALostCommittedFenceIsNotRouted(t *testing.T) {
 	w := newWorld(t)
 	w.reach(v1alpha1.MigrationSwitching)
-	w.fence = plan.Fence{}
+	w.fence, w.stored["old"] = plan.Fence{}, w.acknowledged // The writes since the switch are only in the target.
+	w.replicas = []*replica{{name: "c", home: "old"}}
 	w.stall()
 	w.expect("Switching Stalled/FenceLost", "they now use old")
 	w.o.Migration.DeletionTimestamp = &metav1.Time{}
@@ -272,6 +293,7 @@ func (w *world) disturb(random *rand.Rand) {
 		r.down = false
 	case 17, 18: // A new pod starts with the stored configuration.
 		w.replicas[i] = &replica{name: r.name + "'", home: w.home, fence: w.fence}
+		_, w.replicas[i].destination = plan.Ends(w.o.Migration)
 	case 19, 20:
 		delete(w.o.Pods, plan.AgentRole(w.o.Migration))
 	case 21:

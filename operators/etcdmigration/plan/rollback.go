@@ -76,7 +76,7 @@ func (d *decision) copyBack() phase.Outcome {
 
 func (d *decision) finishRollback() phase.Outcome {
 	if d.deleted() {
-		return d.endRollback()
+		return phase.First(d.removeOrigin, d.endRollback)
 	}
 	return phase.First(d.verify, d.endRollback)
 }
@@ -93,7 +93,7 @@ func (d *decision) endRollback() phase.Outcome {
 }
 
 // mayStopHere reports whether a migration that is deleted after its commit point can end without a further step. A
-// committed fence never lifts, so it must first be replaced with its route.
+// fence that has switched must first be replaced with its route.
 func (d *decision) mayStopHere() bool {
 	if d.inPhase(v1alpha1.MigrationSwitching, v1alpha1.MigrationRollbackSwitching) {
 		return !d.Gateway.Fence.Committed && !d.isRouted()
@@ -107,7 +107,7 @@ func (d *decision) stopHere() phase.Outcome {
 		d.status.Fence, d.plan.Urgent = nil, true
 		return d.wait("removing the fence")
 	}
-	return phase.First(d.removeFence, func() phase.Outcome {
+	return phase.First(d.removeFence, d.removeOrigin, func() phase.Outcome {
 		return phase.Succeed(CanceledReason, "the EtcdMigration was deleted after its commit point; no data was deleted")
 	})
 }

@@ -1,6 +1,7 @@
 package plan_test
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,15 +15,18 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 )
 
-// replica models a gateway pod: a fence lifts at its deadline unless the commit has arrived before.
+// replica models a gateway pod: a fence lifts at its deadline unless the commit has arrived before. A
+// committed fence ends with the first outcome that any replica proposes.
 type replica struct {
 	name, home   string
 	fence        plan.Fence
 	lifted, down bool
+	// destination is where the fence's route leads, and outcome is empty until the replica knows it.
+	destination, outcome string
 }
 
 func (r *replica) holds(now time.Time) bool {
-	return r.fence.ID != "" && (r.fence.Committed || now.Before(r.fence.Deadline))
+	return r.fence.ID != "" && r.outcome == "" && (r.fence.Committed || now.Before(r.fence.Deadline))
 }
 
 // world models the clusters, the gateway, the agents and a client that writes through every replica.
@@ -34,6 +38,9 @@ type world struct {
 	fence    plan.Fence
 	backends map[string]bool
 	replicas []*replica
+	// outcomes has the first proposal for each fence.
+	outcomes  map[string]string
+	hasOrigin bool
 
 	// acknowledged counts the client's writes, and stored those that each cluster has.
 	acknowledged int
@@ -55,7 +62,7 @@ func cluster(name string, spec v1alpha1.EtcdClusterSpec) *v1alpha1.EtcdCluster {
 func newWorld(t *testing.T) *world {
 	w := &world{
 		t: t, home: "old", backends: map[string]bool{"old": true}, stored: map[string]int{}, seals: map[plan.Role]plan.Seal{},
-		replicas: []*replica{{name: "a", home: "old"}, {name: "b", home: "old"}},
+		replicas: []*replica{{name: "a", home: "old"}, {name: "b", home: "old"}}, outcomes: map[string]string{},
 	}
 	w.o = plan.Observed{
 		Now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), Pods: map[plan.Role]plan.Task{},
@@ -87,7 +94,7 @@ func (w *world) write() {
 		return
 	}
 	for _, r := range w.replicas {
-		if r.holds(w.o.Now) {
+		if w.endFence(r); r.holds(w.o.Now) {
 			continue
 		}
 		if w.stored[r.home] != w.acknowledged {
@@ -96,6 +103,16 @@ func (w *world) write() {
 		}
 		w.acknowledged++
 		w.stored[r.home]++
+	}
+}
+
+func (w *world) endFence(r *replica) {
+	if f := r.fence; f.Committed && !r.down && (f.Switch || !w.o.Now.Before(f.Deadline)) {
+		w.outcomes[f.ID] = cmp.Or(w.outcomes[f.ID], map[bool]string{true: "Switched", false: "Aborted"}[f.Switch])
+		r.outcome = w.outcomes[f.ID]
+	}
+	if r.outcome == "Switched" {
+		r.home = r.destination
 	}
 }
 
@@ -115,7 +132,12 @@ func (w *world) push(r *replica) {
 	}
 	r.lifted = w.fence.ID != "" && (r.fence.ID == w.fence.ID && (r.lifted || !r.holds(w.o.Now)) ||
 		r.fence.ID != w.fence.ID && w.fence.Committed)
+	if r.fence.ID != w.fence.ID {
+		r.outcome = ""
+	}
 	r.fence, r.home = w.fence, w.home
+	_, r.destination = plan.Ends(w.o.Migration)
+	w.endFence(r)
 	w.write()
 }
 
@@ -126,6 +148,7 @@ func (w *world) observe() plan.Observed {
 	if m.Status.Gateway != "" && m.Status.Phase != v1alpha1.MigrationPreflight {
 		source := o.Source.Object
 		o.Gateway = plan.Gateway{Cluster: source, Exists: source.Spec.Gateway != nil, Home: w.home, HasBackend: w.backends[to], Fence: w.fence}
+		o.Gateway.HasOrigin = w.hasOrigin
 		for _, r := range w.replicas {
 			o.Gateway.Replicas = append(o.Gateway.Replicas, w.describe(r))
 		}
@@ -144,7 +167,10 @@ func (w *world) describe(r *replica) plan.Replica {
 		return plan.Replica{Name: r.name, Problem: "it does not respond"}
 	}
 	holds := r.holds(w.o.Now)
-	return plan.Replica{Name: r.name, Drained: holds, Committed: r.fence.Committed, Lifted: r.lifted || r.fence.ID != "" && !holds}
+	return plan.Replica{
+		Name: r.name, Drained: holds, Committed: r.fence.Committed, Switched: r.outcome == "Switched", Aborted: r.outcome == "Aborted",
+		Lifted: r.outcome != "Switched" && (r.lifted || r.fence.ID != "" && !holds),
+	}
 }
 
 func (w *world) report(role plan.Role) *plan.Report {
@@ -178,7 +204,8 @@ func (w *world) act(a plan.Action) {
 		plan.AddBackend:      func() { w.backends[to] = true },
 		plan.RemoveBackend:   func() { w.backends[to] = w.home == to },
 		plan.SetFence:        func() { w.fence = a.Fence },
-		plan.SetRoute:        func() { w.home, w.fence = to, plan.Fence{} },
+		plan.SetRoute:        func() { w.home, w.fence, w.hasOrigin = to, plan.Fence{}, from != "old" },
+		plan.RemoveOrigin:    func() { w.hasOrigin = false },
 		plan.SealAgent:       func() { w.seal(a.Fence.ID, from, to) },
 		plan.UnsealAgent: func() {
 			if w.home == to {
@@ -259,7 +286,7 @@ func (w *world) reach(phase string) {
 func (w *world) finish() {
 	w.t.Helper()
 	w.runUntil(func() bool { return plan.Done(w.o.Migration) })
-	if o := w.o; w.fence.ID != "" || len(o.Pods) > 0 || o.Restore != nil || o.Source.Claimed || o.Target.Claimed {
+	if o := w.o; w.fence.ID != "" || w.hasOrigin || len(o.Pods) > 0 || o.Restore != nil || o.Source.Claimed || o.Target.Claimed {
 		w.t.Fatalf("left after %v: fence %+v, pods %v, restore %v, claim %t", w.phases, w.fence, o.Pods, o.Restore, o.Source.Claimed)
 	}
 	for _, r := range w.replicas {
