@@ -35,7 +35,7 @@ const (
 )
 
 const (
-	maxAttempts = 12
+	maxAttempts = 20
 	// maxLag is the number of revisions from which a cutover starts.
 	maxLag = 100
 )
