@@ -201,7 +201,8 @@ func (k *kubernetesChecker) awaitCurrent(name string, informer *podInformer, hom
 			cached[object.(*corev1.Pod).Name] = object.(*corev1.Pod).ResourceVersion
 		}
 		if !informer.HasSynced() || !maps.Equal(stored, cached) {
-			return fmt.Errorf("informer %s has not synced, or differs from etcd (-etcd +informer):\n%.2000s", name, diff.Diff(stored, cached))
+			return fmt.Errorf("informer %s has not synced, or differs from etcd (-etcd +informer):\n%.2000s",
+				name, diff.Diff(stored, cached))
 		}
 		return nil
 	})
