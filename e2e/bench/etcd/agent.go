@@ -22,10 +22,12 @@ type trial struct {
 	storage agentapi.Storage
 	source  *member
 
-	backup *process
-	api    *agentapi.Client
+	schedule     string
+	idleInterval time.Duration
+	backup       *process
+	api          *agentapi.Client
 
-	rssMiB, rpoSeconds                          float64
+	rssMiB, rpoSeconds, sizeRatio               float64
 	writesWith, writesWithout                   []float64
 	restoreSeconds, seedSeconds, etcdutlSeconds []float64
 	mismatches                                  int
@@ -55,7 +57,10 @@ func measureAgent(ctx context.Context, o options) ([]bench.Row, error) {
 		}
 		trials = append(trials, t)
 	}
-	return agentRows(trials), nil
+	t := &trial{workspace: w, options: o, size: o.latencySize, s3: s3, storage: s3.Storage("impact")}
+	t.storage.KeyFile = w.keyFile
+	impact, err := t.measureImpact(ctx)
+	return append(agentRows(trials), impact...), err
 }
 
 func (t *trial) run(ctx context.Context) (err error) {
@@ -85,7 +90,7 @@ func (t *trial) run(ctx context.Context) (err error) {
 func (t *trial) startBackup(ctx context.Context) (err error) {
 	o := agentapi.BackupOptions{
 		Storage: t.storage, Owner: "bench", Endpoints: []string{t.source.url}, ScratchDir: t.dir, Chains: 1,
-		DeltaInterval: 2 * time.Second,
+		DeltaInterval: deltaInterval, IdleInterval: t.idleInterval, Schedule: t.schedule,
 	}
 	if o.Server, t.api, err = t.newServer(); err != nil {
 		return err
@@ -199,6 +204,8 @@ func agentRows(trials []*trial) []bench.Row {
 			"replay, hashes) and seed take %.2f s; etcdutl takes %.2f s from a local file", last.size, ours, etcdutl)),
 		bench.Plain("restore_downtime_ratio", "ratio", seed/etcdutl,
 			fmt.Sprintf("seed alone (%.2f s), which is the part during which etcd is stopped", seed)),
+		bench.AtMost("restored_over_live_size", "ratio", last.sizeRatio, 1.2,
+			"the restored database over the source after a compaction and a defragmentation; a quarter was rewritten"),
 		throughput,
 		bench.AtMost("agent_rss_mib", "MiB", peak, 128, "the highest of the following rows"),
 	}, memory...)

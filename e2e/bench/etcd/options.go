@@ -13,16 +13,19 @@ import (
 
 type options struct {
 	// sizes are in MiB. The last one provides the restore ratio.
-	sizes  []int
-	phase  time.Duration
-	rounds int
-	out    string
+	sizes []int
+	// latencySize is the size in MiB at which the latency of writes is measured.
+	latencySize int
+	phase       time.Duration
+	rounds      int
+	out         string
 }
 
 func parseFlags() (options, error) {
 	var o options
 	sizes := flag.String("sizes", "100,1024", "amounts of data in MiB")
 	seconds := flag.Int("seconds", 5, "duration of each period of writes")
+	flag.IntVar(&o.latencySize, "latency-size", 2048, "amount of data in MiB for the latency of writes")
 	flag.IntVar(&o.rounds, "rounds", 3, "repetitions of the throughput and restore measurements")
 	flag.StringVar(&o.out, "out", "../bench", "folder for etcd.json")
 	flag.Parse()

@@ -41,9 +41,15 @@ func (t *trial) measureRestores(ctx context.Context) error {
 	}
 	exported := filepath.Join(t.dir, "exported.db")
 	defer os.Remove(exported)
-	if _, err := backup.Export(ctx, restore.Request{}, exported); err != nil {
+	result, err := backup.Export(ctx, restore.Request{}, exported)
+	if err != nil {
 		return err
 	}
+	live, err := t.source.liveBytes(ctx, result.Revision)
+	if err != nil {
+		return err
+	}
+	t.sizeRatio = float64(result.SizeBytes) / float64(live)
 	for range t.options.rounds {
 		if err := t.restoreBothWays(ctx, exported, want); err != nil {
 			return err
