@@ -278,8 +278,8 @@ func TestRetentionCountsOnlyGoodChains(t *testing.T) {
 	agent = r.startAgent()
 	agent.snapshot("everything has expired")
 	agent.waitFor(func(backup.Status) bool {
-		left, _ := filepath.Glob(filepath.Join(r.options.Storage.Dir, "*", "*"))
-		return len(left) == 2
+		left, _ := filepath.Glob(filepath.Join(r.options.Storage.Dir, "snapshots", "*"))
+		return len(left) == 2 && r.deltas() == 0
 	})
 	r.wantRestored(restore.Request{}, revisions[2])
 }
@@ -288,7 +288,7 @@ func TestDamagedChainIsReplaced(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, etcdtest.Options{})
 	r.startAgent().catchUpAndStop()
-	for _, pattern := range []string{"deltas/*", "snapshots/*.snapshot", "snapshots/*.json", "head.json", "*"} {
+	for _, pattern := range []string{"deltas/*", "snapshots/*.snapshot", "snapshots/*.json", "heads/*", "*"} {
 		revision := r.put("key", pattern)
 		r.startAgent().catchUpAndStop()
 		paths, _ := filepath.Glob(filepath.Join(r.options.Storage.Dir, pattern))

@@ -15,6 +15,18 @@ import (
 	"github.com/metapilot/metapilot/internal/testing/etcdtest"
 )
 
+// damage replaces bytes in the database file of the first member.
+func (r *rig) damage(from, to string) {
+	member := r.etcd.Members[0]
+	member.Stop()
+	path := datadir.ToBackendFileName(member.DataDir)
+	data, err := os.ReadFile(path)
+	must(r.t, err)
+	must(r.t, os.WriteFile(path, bytes.ReplaceAll(data, []byte(from), []byte(to)), 0o600))
+	member.Start()
+	member.WaitReady()
+}
+
 func TestDamagedMemberDoesNotDisplaceTheGoodChain(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, etcdtest.Options{})
@@ -26,14 +38,7 @@ func TestDamagedMemberDoesNotDisplaceTheGoodChain(t *testing.T) {
 	compared := r.put("other", "a snapshot with this write matches the chain")
 	agent.waitFor(func(s backup.Status) bool { return s.LastSnapshot != nil && s.LastSnapshot.Revision == compared })
 
-	member := r.etcd.Members[0]
-	member.Stop()
-	path := datadir.ToBackendFileName(member.DataDir)
-	data, err := os.ReadFile(path)
-	must(t, err)
-	must(t, os.WriteFile(path, bytes.ReplaceAll(data, []byte("GOOD"), []byte("BAD!")), 0o600))
-	member.Start()
-	member.WaitReady()
+	r.damage("GOOD", "BAD!")
 	r.put("other", "written after the damage")
 	agent.waitRefusal(agentapi.ReasonHashMismatch)
 

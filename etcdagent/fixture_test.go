@@ -22,20 +22,20 @@ import (
 )
 
 // The fixtures are backups as users have them. Never change them: a new format gets a new folder.
-const fixtures = "testdata/v1"
+const fixtures, currentFixtures = "testdata/v1", "testdata/v2"
 
 // TestRecordFixture stores snapshots at revisions 2 and 3, and one delta for each of the revisions 3 to 6.
 func TestRecordFixture(t *testing.T) {
-	if _, err := os.Stat(fixtures); !*record || err == nil {
+	if _, err := os.Stat(currentFixtures); !*record || err == nil {
 		t.Skip("runs only with -record, and without a fixture")
 	}
-	must(t, os.MkdirAll(fixtures, 0o755))
+	must(t, os.MkdirAll(currentFixtures, 0o755))
 	for _, prefix := range []string{"plain", "encrypted"} {
 		r := newRig(t, etcdtest.Options{})
-		r.options.Storage, r.options.HashInterval = agentapi.Storage{Dir: fixtures, Prefix: prefix}, 1
+		r.options.Storage, r.options.HashInterval = agentapi.Storage{Dir: currentFixtures, Prefix: prefix}, 1
 		if prefix == "encrypted" {
 			r.encrypt()
-			r.options.Storage.KeyFile = writeFile(t, fixtures+"/key.txt", "# This key protects only test data.\n"+newKey(t))
+			r.options.Storage.KeyFile = fixtures + "/key.txt"
 		}
 		r.put("a", "first")
 		agent := r.startAgent()
@@ -56,6 +56,10 @@ func TestRecordFixture(t *testing.T) {
 			r.waitVerified(response.Header.Revision)
 		}
 		agent.stop()
+		heads, _ := filepath.Glob(filepath.Join(currentFixtures, prefix, "heads", "*"))
+		for _, superseded := range heads[:len(heads)-1] {
+			must(t, os.Remove(superseded))
+		}
 	}
 }
 
@@ -65,10 +69,10 @@ type fixture struct {
 	request restore.Request
 }
 
-func copyFixture(t *testing.T, prefix string) *fixture {
+func copyFixture(t *testing.T, folder string) *fixture {
 	f := &fixture{rig: &rig{t: t}}
 	f.options.Storage = agentapi.Storage{Dir: t.TempDir(), KeyFile: fixtures + "/key.txt"}
-	must(t, os.CopyFS(f.options.Storage.Dir, os.DirFS(filepath.Join(fixtures, prefix))))
+	must(t, os.CopyFS(f.options.Storage.Dir, os.DirFS(filepath.Join("testdata", folder))))
 	return f
 }
 
@@ -98,11 +102,15 @@ func (f *fixture) replace(pattern, from, to string) {
 
 func (f *fixture) editHead(edit func(*format.Head)) {
 	var head format.Head
-	must(f.t, format.UnmarshalDocument(store.HeadName, f.read(store.HeadName), &head))
+	name := store.V1HeadName
+	if _, err := os.Stat(filepath.Join(f.options.Storage.Dir, name)); err != nil {
+		name = "heads/*.json"
+	}
+	must(f.t, format.UnmarshalDocument(name, f.read(name), &head))
 	edit(&head)
 	data, err := format.MarshalDocument(head)
 	must(f.t, err)
-	f.write(store.HeadName, data)
+	f.write(name, data)
 }
 
 func (f *fixture) useKey(text string) {
@@ -117,8 +125,8 @@ func (f *fixture) try() (restore.Result, error) {
 	return b.Verify(f.t.Context(), f.request, f.t.TempDir())
 }
 
-func TestVersion1StillOpens(t *testing.T) {
-	for _, prefix := range []string{"plain", "encrypted"} {
+func TestEveryVersionStillOpens(t *testing.T) {
+	for _, prefix := range []string{"v1/plain", "v1/encrypted", "v2/plain", "v2/encrypted"} {
 		f, path := copyFixture(t, prefix), filepath.Join(t.TempDir(), "db")
 		result, err := f.backup().Restore(t.Context(), restore.Request{Owner: "tenant-a"}, path)
 		must(t, err)
@@ -130,7 +138,7 @@ func TestVersion1StillOpens(t *testing.T) {
 		if diff := cmp.Diff(want, fileContent(t, path)); diff != "" || result.VerifiedRevision != 6 || result.Keys != 3 {
 			t.Errorf("%s: %+v\n%s", prefix, result, diff)
 		}
-		if result, err := f.try(); err != nil || result.HasBundle != (prefix == "encrypted") {
+		if result, err := f.try(); err != nil || result.HasBundle != strings.HasSuffix(prefix, "encrypted") {
 			t.Errorf("%s: %+v, %v", prefix, result, err)
 		}
 		var got [][3]int64
@@ -161,18 +169,20 @@ func TestRefusals(t *testing.T) {
 		}},
 		"missing snapshot": {agentapi.ReasonMissingSnapshot, ".snapshot", func(f *fixture) { f.remove(snapshot) }},
 		"missing chain":    {agentapi.ReasonMissingSnapshot, ".json", func(f *fixture) { f.remove(snapshot, manifest) }},
-		"missing head":     {agentapi.ReasonTruncated, "restore revision 6", func(f *fixture) { f.remove(store.HeadName) }},
-		"missing bundle":   {agentapi.ReasonMissingBundle, store.BundleName, func(f *fixture) { f.remove(store.BundleName) }},
+		"missing head":     {agentapi.ReasonTruncated, "restore revision 6", func(f *fixture) { f.remove(store.V1HeadName) }},
+		"missing bundle":   {agentapi.ReasonMissingBundle, store.V1BundleName, func(f *fixture) { f.remove(store.V1BundleName) }},
 		"swapped delta":    {agentapi.ReasonCorrupt, "written as", func(f *fixture) { f.write(last, f.read(middle)) }},
 		"edited manifest":  {agentapi.ReasonCorrupt, "checksum", func(f *fixture) { f.replace(manifest, "fleet/a", "fleet/b") }},
-		"newer head":       {agentapi.ReasonNewerFormat, "version 2", func(f *fixture) { f.replace(store.HeadName, `t": 1`, `t": 2`) }},
+		"newer head":       {agentapi.ReasonNewerFormat, "version 3", func(f *fixture) { f.replace(store.V1HeadName, `t": 1`, `t": 3`) }},
 		"other hash": {agentapi.ReasonHashMismatch, "revision 6", func(f *fixture) {
 			f.editHead(func(h *format.Head) { h.Checkpoint.Hash++ })
 		}},
 		"foreign snapshot": {agentapi.ReasonForeign, "tenant-b", func(f *fixture) {
 			s, err := store.Open(f.options.Storage)
 			must(f.t, err)
-			_, err = s.PutObject(f.t.Context(), "snapshots/"+filepath.Base(f.path(snapshot)), "tenant-b", strings.NewReader("data"))
+			name := "snapshots/" + filepath.Base(f.path(snapshot))
+			f.remove(snapshot)
+			_, err = s.PutObject(f.t.Context(), name, "tenant-b", strings.NewReader("data"))
 			must(f.t, err)
 		}},
 		"other owner":     {agentapi.ReasonForeign, "tenant-a", func(f *fixture) { f.request.Owner = "tenant-b" }},
@@ -188,7 +198,7 @@ func TestRefusals(t *testing.T) {
 		"early time":      {agentapi.ReasonOutOfRange, "1970", func(f *fixture) { f.request.Time = time.Unix(1, 0) }},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := copyFixture(t, "encrypted")
+			f := copyFixture(t, "v1/encrypted")
 			tc.change(f)
 			_, err := f.try()
 			if wantReason(t, err, tc.reason); !strings.Contains(err.Error(), tc.mentions) {
@@ -201,7 +211,7 @@ func TestRefusals(t *testing.T) {
 func TestDamageAnywhereIsNamed(t *testing.T) {
 	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	for _, prefix := range []string{"plain", "encrypted"} {
-		f := copyFixture(t, prefix)
+		f := copyFixture(t, "v1/"+prefix)
 		for _, pattern := range []string{"snapshots/*.snapshot", "deltas/*5.delta"} {
 			original := f.read(pattern)
 			for _, at := range append(random.Perm(len(original))[:20], 0, 8, 9, len(original)-1) {
@@ -222,9 +232,9 @@ func TestDamageAnywhereIsNamed(t *testing.T) {
 func TestWhatIsAcceptedOnRequest(t *testing.T) {
 	key, err := os.ReadFile(fixtures + "/key.txt")
 	must(t, err)
-	f := copyFixture(t, "encrypted")
+	f := copyFixture(t, "v1/encrypted")
 	f.useKey("\ufeff" + strings.ReplaceAll(newKey(t)+"\n "+string(key), "\n", "\r\n"))
-	f.remove("deltas/*5.delta", store.HeadName)
+	f.remove("deltas/*5.delta", store.V1HeadName)
 	f.request = restore.Request{Revision: 4, Owner: "tenant-b", AllowForeign: true}
 	if result, err := f.try(); err != nil || result.Revision != 4 || !result.Foreign || result.HighestRevision != 6 {
 		t.Errorf("got %+v, %v", result, err)
@@ -232,11 +242,11 @@ func TestWhatIsAcceptedOnRequest(t *testing.T) {
 }
 
 func TestTimeWhileTheAgentWasDownIsRefused(t *testing.T) {
-	f := copyFixture(t, "plain")
+	f := copyFixture(t, "v1/plain")
 	stopped, name := f.chains()[1].Until, filepath.Base(f.path("deltas/*6.delta"))
 	delta := store.Delta{Timeline: name[:strings.Index(name, "_")], First: 7, Last: 7}
 	var object bytes.Buffer
-	w, err := format.NewWriter(&object, nil, format.Label{Owner: "tenant-a", Place: delta.Place()})
+	w, err := format.NewWriter(&object, format.Keys{}, format.Label{Owner: "tenant-a", Place: delta.Place()})
 	must(t, err)
 	must(t, format.Revision{Number: 7, After: stopped, Seen: stopped.Add(time.Hour)}.Record().Encode(w))
 	must(t, w.Close())

@@ -5,6 +5,8 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"hash"
+	"strings"
 	"time"
 
 	"github.com/metapilot/metapilot/etcdagent/internal/replica"
@@ -39,7 +41,7 @@ func (s *session) admit(ctx context.Context, catalog *store.Catalog, mark replic
 		return false, mismatch(problem)
 	}
 	if s.head.Timeline == "" || s.head.ClusterID != mark.ClusterID {
-		return false, s.claim(ctx)
+		return false, s.claim(ctx, s.head.Diverged)
 	}
 	found, err := s.compareHistory(ctx, catalog, mark)
 	if err != nil {
@@ -49,8 +51,7 @@ func (s *session) admit(ctx context.Context, catalog *store.Catalog, mark replic
 	// the new history is longer than the backup's and has been compacted.
 	diverged := found == historyDiffers || s.head.Diverged && found != historyMatches
 	if !diverged || !s.head.Diverged {
-		s.head.Diverged = diverged
-		if err := s.claim(ctx); err != nil {
+		if err := s.claim(ctx, diverged); err != nil {
 			return false, err
 		}
 	}
@@ -98,17 +99,17 @@ func (s *session) compareHistory(ctx context.Context, catalog *store.Catalog, ma
 	if err != nil || compacted || !found || latest.KeyID != s.store.Keys.ID() {
 		return historyUnknown, err
 	}
-	if s.head.Digest != "" {
-		return s.compareDigest(ctx)
+	if digest := s.store.Keys.DigestFor(s.head.Digest); s.head.Digest != "" && digest != nil {
+		return s.compareDigest(ctx, digest)
 	}
 	return s.compareHash(ctx)
 }
 
 // compareDigest reads the backup's last revision from etcd again.
-func (s *session) compareDigest(ctx context.Context) (history, error) {
+func (s *session) compareDigest(ctx context.Context, digest hash.Hash) (history, error) {
 	watchCtx, cancel := context.WithTimeout(ctx, overlapTimeout)
 	defer cancel()
-	digest, errComplete := s.store.Keys.NewDigest(), errors.New("complete")
+	errComplete := errors.New("complete")
 	// A compaction at exactly this revision removes some of its events, or all of them.
 	if compacted, err := s.member.Compacted(ctx, s.head.Revision-1); err != nil || compacted {
 		return historyContinues, err
@@ -125,7 +126,7 @@ func (s *session) compareDigest(ctx context.Context) (history, error) {
 		}
 		return errComplete
 	})
-	if errors.Is(err, errComplete) && hex.EncodeToString(digest.Sum(nil)) == s.head.Digest {
+	if errors.Is(err, errComplete) && strings.HasPrefix(hex.EncodeToString(digest.Sum(nil)), s.head.Digest) {
 		return historyMatches, nil
 	}
 	if compacted, readErr := s.member.Compacted(ctx, s.head.Revision-1); compacted || readErr != nil {

@@ -55,6 +55,7 @@ type Agent struct {
 	snapshotDelay time.Duration
 	snapshotAfter time.Time
 	hashedAt      time.Time
+	bundle        storedBundle
 	// chainBytes is the size of the changes that this process has stored since the last snapshot, before compression.
 	chainBytes atomic.Int64
 

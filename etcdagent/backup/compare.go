@@ -11,12 +11,22 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/etcdagent/internal/database"
+	"github.com/metapilot/metapilot/etcdagent/internal/format"
 	"github.com/metapilot/metapilot/etcdagent/restore"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
 // catchUpTimeout is how long the deltas get to reach a snapshot, besides their interval.
 const catchUpTimeout = time.Minute
+
+// compareOrDefer returns the snapshot's hash if the comparison is left to a drill: the agent cannot read the chain, or
+// someone is waiting for a snapshot that was only requested.
+func (s *session) compareOrDefer(ctx context.Context, latest format.Manifest, snapshot database.Summary) (string, error) {
+	if s.store.Keys.WriteOnly() || !s.chainIsOver(latest) {
+		return snapshot.Hash, nil
+	}
+	return "", s.compareWithChain(ctx, snapshot)
+}
 
 // compareWithChain refuses a snapshot that differs from the last one with all changes since. The stored objects have
 // checksums and etcd's file has none, so it is the member that is damaged, and the chain goes on instead.

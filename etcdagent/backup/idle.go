@@ -2,16 +2,12 @@ package backup
 
 import (
 	"bytes"
-	"context"
 	"slices"
 	"time"
 )
 
-const (
-	// maxHeldRevisions keeps what a killed agent has to catch up with well below maxBacklog.
-	maxHeldRevisions = maxBacklog / 4
-	flushTimeout     = 5 * time.Second
-)
+// maxHeldRevisions keeps what a killed agent has to catch up with well below maxBacklog.
+const maxHeldRevisions = maxBacklog / 4
 
 // isRoutine reports whether an idle Kubernetes cluster keeps changing a key: Leases, Events, and the tenant's canary.
 func isRoutine(key []byte) bool {
@@ -32,22 +28,5 @@ func (r *streamer) mayHold() bool {
 func (s *session) reportHeld(c cut) {
 	if head, _ := s.state(); head.Timeline == c.position.Timeline {
 		s.locked(func() { s.status.BackedUpUntil = later(s.status.BackedUpUntil, c.position.Until) })
-	}
-}
-
-// flush stores what is held when the stream has ended, so that a restore knows up to which time the backup is complete.
-func (r *streamer) flush(ctx context.Context) {
-	before := r.position.Revision
-	if r.segment != nil {
-		before = r.segment.delta.First - 1
-	}
-	head, _ := r.state()
-	if !r.holding || r.partial || head.Timeline != r.position.Timeline || head.Revision != before {
-		return
-	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), flushTimeout)
-	defer cancel()
-	if err := r.storeCut(ctx, r.finishCut()); err != nil {
-		r.log.Warn("cannot store the last changes", "error", err)
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
 	"github.com/metapilot/metapilot/etcdagent/internal/replica"
-	"github.com/metapilot/metapilot/etcdagent/internal/store"
 )
 
 const (
@@ -19,24 +18,36 @@ const (
 	auditInterval       = 5 * time.Minute
 )
 
-// maintain does everything but the deltas, one task at a time.
+// storedBundle is the credentials bundle that the agent has stored last.
+type storedBundle struct {
+	name, keyID string
+	content     []byte
+}
+
+// maintain does everything but the deltas, one task at a time. It outlasts an unreachable storage, so that the spool
+// does.
 func (s *session) maintain(ctx context.Context) error {
-	auditedAt := time.Now()
-	for {
+	auditedAt, failed := time.Now(), false
+	for delay := time.Duration(0); sleep(ctx, delay) == nil; {
+		if delay = maintenanceInterval; s.spooling.Load() {
+			continue
+		}
 		err := s.runDueTasks(ctx)
 		if err == nil && time.Since(auditedAt) > auditInterval {
 			auditedAt, err = time.Now(), s.auditAgain(ctx)
 		}
-		if err == nil && s.options.DeltaInterval == 0 {
+		switch {
+		case isStorageUnreachable(err):
+			s.reportFailure(err)
+			delay = maxRetryDelay
+		case err != nil:
+			return err
+		case failed || s.options.DeltaInterval == 0:
 			s.reportProgress()
 		}
-		if err == nil {
-			err = sleep(ctx, maintenanceInterval)
-		}
-		if err != nil {
-			return err
-		}
+		failed = err != nil
 	}
+	return ctx.Err()
 }
 
 func (s *session) runDueTasks(ctx context.Context) error {
@@ -71,26 +82,32 @@ func (s *session) snapshotIsDue() bool {
 
 // storeBundle uploads the credentials bundle if it has changed. A bundle that disappears stays in the store.
 func (s *session) storeBundle(ctx context.Context) error {
-	if s.options.BundleFile == "" || len(s.store.Keys) == 0 {
+	if s.options.BundleFile == "" || !s.store.Keys.CanEncrypt() {
 		return nil
 	}
 	bundle, err := os.ReadFile(s.options.BundleFile)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if len(bundle) == 0 || bytes.Equal(bundle, s.bundle) {
+	if len(bundle) == 0 || s.hasStored(bundle) {
 		return nil
 	}
-	if err := s.store.PutBundle(ctx, s.origin.Owner, bundle); err != nil {
+	name, err := s.store.PutBundle(ctx, s.origin.Owner, bundle)
+	if err != nil {
 		return err
 	}
-	s.bundle = bundle
-	if err := s.updateHead(ctx, func(head *format.Head) { head.Credentials = true }); err != nil {
-		s.bundle = nil // Try again.
+	if err := s.updateHead(ctx, func(head *format.Head) { head.Credentials, head.Bundle = true, name }); err != nil {
 		return err
 	}
+	s.bundle = storedBundle{name, s.store.Keys.ID(), bundle}
 	s.locked(func() { s.status.CredentialsDigest = v1alpha1.CredentialsDigest(bundle) })
 	return nil
+}
+
+func (s *session) hasStored(bundle []byte) bool {
+	head, _ := s.state()
+	return head.Credentials && head.Bundle == s.bundle.name && s.bundle.keyID == s.store.Keys.ID() &&
+		bytes.Equal(bundle, s.bundle.content)
 }
 
 // recordHash gets etcd's hash at the last stored revision. The head and the next delta carry it.
@@ -112,15 +129,19 @@ func (s *session) recordHash(ctx context.Context) error {
 
 // auditAgain notices objects that something else has removed, such as a lifecycle rule of the bucket.
 func (s *session) auditAgain(ctx context.Context) error {
+	head, _ := s.state()
 	catalog, err := s.store.Catalog(ctx)
 	if err != nil {
 		return err
 	}
-	if s.bundle != nil && s.store.ReadObject(ctx, store.BundleName, s.origin.Owner, nil) != nil {
-		s.bundle = nil // Store it again.
+	if catalog.HeadDamage == nil && catalog.Head.Writer != s.writerID {
+		return s.conflict()
+	}
+	if s.bundle.name != "" && s.store.ReadObject(ctx, s.bundle.name, s.origin.Owner, nil) != nil {
+		s.bundle = storedBundle{} // Store it again.
 	}
 	intact, err := s.audit(ctx, catalog)
-	if err == nil && !intact {
+	if err == nil && (!intact || catalog.Head.Revision < head.Revision) {
 		s.log.Warn("the latest chain is incomplete; a new snapshot follows")
 		return errRestart
 	}

@@ -18,6 +18,7 @@ type segment struct {
 	object *format.Writer
 	// rawBytes is the size before compression.
 	rawBytes int
+	stored   bool
 }
 
 func (s *session) newSegment(timeline string, first int64) (*segment, error) {
@@ -39,14 +40,16 @@ func (g *segment) add(record format.Record) error {
 	return record.Encode(g.object)
 }
 
-// finish completes the object, and sets its size.
-func (g *segment) finish() error {
+// finish completes the object at a position, and releases the buffers.
+func (g *segment) finish(end format.Position) error {
 	if err := g.object.Close(); err != nil {
 		return err
 	}
 	if err := g.buffer.Flush(); err != nil {
 		return err
 	}
+	g.object, g.buffer = nil, nil
+	g.delta.Last, g.delta.Until, g.delta.Digest = end.Revision, end.Until, end.Digest
 	info, err := g.file.Stat()
 	if err == nil {
 		g.delta.Size = info.Size()

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -14,9 +13,6 @@ import (
 	"github.com/metapilot/metapilot/etcdagent/internal/store"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
-
-// takeoverDelay is how long another agent's head must be unchanged, besides the idle interval, before a displaced agent writes again.
-const takeoverDelay = 30 * time.Second
 
 // errRestart ends a session without a failure.
 var errRestart = errors.New("restarting the session")
@@ -27,33 +23,31 @@ type session struct {
 	store  *store.Store
 	member *replica.Member
 	origin format.Origin
-	// lastID is the highest snapshot ID in use, and bundle is the credentials bundle as it was stored.
+	// lastID is the highest snapshot ID in use.
 	lastID string
-	bundle []byte
 	// liveHash is the last hash between snapshots, for the next delta.
 	liveHash     atomic.Pointer[format.Checkpoint]
 	snapshotting atomic.Bool
+	// spooling is true while the storage does not accept the deltas.
+	spooling atomic.Bool
 
 	// headMu serializes writes of the head, and guards the fields below.
 	headMu sync.Mutex
-	head   format.Head
-	latest format.Manifest
+	// head is the stored head, advanced by the deltas since, and headSequence is its number.
+	head         format.Head
+	headSequence int64
+	latest       format.Manifest
 	// streamed is the end of the stored deltas. The head follows it once the timeline's snapshot is committed.
 	streamed format.Position
-}
-
-// rival is what an agent has seen of another that writes to its store. A new agent takes over at once, because its
-// predecessor has normally ended. An agent that is displaced waits for the other to stop.
-type rival struct {
-	claimed bool
-	written time.Time
-	seenAt  time.Time
 }
 
 func (a *Agent) runSession(ctx context.Context) error {
 	s := &session{Agent: a}
 	catalog, intact, err := s.openStore(ctx)
 	if err != nil {
+		return err
+	}
+	if err := s.recordMove(ctx); err != nil {
 		return err
 	}
 	mark, err := s.connect(ctx)
@@ -94,7 +88,7 @@ func (s *session) openStore(ctx context.Context) (catalog *store.Catalog, intact
 	if catalog, err = s.store.Catalog(ctx); err != nil {
 		return nil, false, err
 	}
-	s.head, s.lastID = catalog.Head, catalog.LastID
+	s.head, s.headSequence, s.lastID = catalog.Head, catalog.HeadSequence, catalog.LastID
 	readable := catalog.Readable()
 	if catalog.HeadDamage != nil && len(readable) > 0 { // The manifests still say what etcd must not contradict.
 		newest := readable[len(readable)-1]
@@ -111,6 +105,7 @@ func (s *session) openStore(ctx context.Context) (catalog *store.Catalog, intact
 		s.latest = latest.Manifest
 		s.reportHead(s.head, s.latest)
 	} else {
+		s.bundle = storedBundle{}
 		s.locked(func() { s.status = Status{Refusal: s.status.Refusal} })
 	}
 	return catalog, intact, s.checkRival()
@@ -128,23 +123,6 @@ func (s *session) checkOwner(snapshots []store.Snapshot) error {
 		}
 	}
 	return nil
-}
-
-func (s *session) checkRival() error {
-	if !s.rival.claimed || s.head.Writer == "" || s.head.Writer == s.writerID {
-		return nil
-	}
-	if !s.head.Written.Equal(s.rival.written) {
-		s.rival.written, s.rival.seenAt = s.head.Written, time.Now()
-	}
-	if time.Since(s.rival.seenAt) < takeoverDelay+s.options.IdleInterval {
-		return s.conflict()
-	}
-	return nil
-}
-
-func (s *session) conflict() error {
-	return agentapi.Refuse(agentapi.ReasonConflict, "another agent writes to %s; give each backup its own prefix", s.store)
 }
 
 // audit reports whether the objects that the head needs are all there.
@@ -171,57 +149,6 @@ func (s *session) connect(ctx context.Context) (mark replica.Mark, err error) {
 	}
 	s.origin = format.Origin{Owner: s.options.Owner, Cluster: s.options.Cluster, ClusterID: s.member.Initial.ClusterID}
 	return s.member.Initial, nil
-}
-
-// claim makes this agent the writer.
-func (s *session) claim(ctx context.Context) error {
-	head := s.head
-	head.Owner, head.Cluster = s.origin.Owner, s.origin.Cluster
-	head.Credentials = head.Credentials && len(s.store.Keys) > 0
-	if err := s.putHead(ctx, head); err != nil {
-		return err
-	}
-	s.rival.claimed = true
-	return nil
-}
-
-func (s *session) putHead(ctx context.Context, head format.Head) error {
-	if head.Writer, head.Written, head.Next = s.writerID, time.Now().UTC(), (time.Time{}); s.options.IdleInterval > 0 {
-		head.Next = head.Written.Add(s.options.IdleInterval)
-	}
-	if err := s.store.PutDocument(ctx, store.HeadName, head); err != nil {
-		return err
-	}
-	s.head = head
-	return nil
-}
-
-// updateHead applies a change and writes the head, unless another agent has taken over. The change runs under headMu.
-func (s *session) updateHead(ctx context.Context, change func(*format.Head)) error {
-	s.headMu.Lock()
-	defer s.headMu.Unlock()
-	var stored format.Head
-	if err := s.store.GetDocument(ctx, store.HeadName, &stored); err != nil && store.IsDamage(err) {
-		s.log.Warn("the head was removed or damaged; a new snapshot follows", "error", err)
-		return errRestart
-	} else if err != nil {
-		return err
-	}
-	if stored.Writer != s.writerID {
-		return s.conflict()
-	}
-	head := s.head
-	change(&head)
-	if s.streamed.Timeline != "" && s.streamed.Timeline == head.Timeline {
-		head.Position = s.streamed
-	}
-	if err := s.putHead(ctx, head); err != nil {
-		return err
-	}
-	if s.latest.ID != "" {
-		s.reportHead(head, s.latest)
-	}
-	return nil
 }
 
 // state returns the head and the manifest that it names.

@@ -61,8 +61,8 @@ func (s *session) snapshot(ctx context.Context, startTimeline func(format.Positi
 	if summary, manifest.Checkpoint, err = database.Fingerprint(pathOf(file)); err != nil {
 		return err
 	}
-	if startTimeline == nil && s.chainIsOver(latest) { // Someone is waiting for one that was only requested.
-		if err := s.compareWithChain(ctx, summary); err != nil {
+	if startTimeline == nil {
+		if manifest.UncomparedHash, err = s.compareOrDefer(ctx, latest, summary); err != nil {
 			return err
 		}
 	}
@@ -70,7 +70,12 @@ func (s *session) snapshot(ctx context.Context, startTimeline func(format.Positi
 		return err
 	}
 	s.log.Info("stored a snapshot", "id", manifest.ID, "revision", manifest.Revision, "bytes", manifest.SizeBytes)
-	return s.updateHead(ctx, func(head *format.Head) {
+	return s.commitSnapshot(ctx, manifest, request)
+}
+
+func (s *session) commitSnapshot(ctx context.Context, manifest format.Manifest, request string) error {
+	_, previous := s.state()
+	err := s.updateHead(ctx, func(head *format.Head) {
 		if head.Timeline != manifest.Timeline {
 			head.Origin, head.Position, head.Diverged = manifest.Origin, manifest.Position, false
 		}
@@ -79,6 +84,12 @@ func (s *session) snapshot(ctx context.Context, startTimeline func(format.Positi
 		}
 		head.Snapshot, head.Checkpoint, s.latest = manifest.ID, manifest.Checkpoint, manifest
 	})
+	if err != nil {
+		s.headMu.Lock()
+		defer s.headMu.Unlock()
+		s.latest = previous
+	}
+	return err
 }
 
 func pathOf(scratch *os.File) string { return fmt.Sprint("/dev/fd/", scratch.Fd()) }
@@ -123,22 +134,26 @@ func (s *session) upload(ctx context.Context, file *os.File, manifest *format.Ma
 		err = s.store.ReadObject(ctx, name, manifest.Owner, nil)
 	}
 	if err == nil {
-		err = s.updateHead(ctx, func(*format.Head) {}) // Another agent may have taken over during the upload.
+		err = s.confirmWriter(ctx) // Another agent may have taken over during the upload.
 	}
 	if err != nil {
-		_ = s.store.Delete(ctx, []string{name}) // If this fails too, retention removes it.
+		_, _ = s.store.Delete(ctx, []string{name}) // If this fails too, retention removes it.
 		return err
 	}
 	s.metrics.uploaded.WithLabelValues("snapshot").Add(float64(manifest.SizeBytes))
-	return s.store.PutDocument(ctx, store.ManifestName(manifest.ID), manifest)
+	return s.store.PutManifest(ctx, *manifest)
 }
 
 // prune applies retention. Its failure does not stop the backup: a bucket may forbid deletion on purpose.
 func (s *session) prune(ctx context.Context) error {
 	_, latest := s.state()
-	s.bundle = nil // Stored again, it is as young as the snapshot for the bucket's lifecycle rules.
+	s.bundle = storedBundle{} // Stored again, it is as young as the snapshot for the bucket's lifecycle rules.
 	recordFirstChain := func(id string) error { return s.updateHead(ctx, func(head *format.Head) { head.FirstChain = id }) }
-	if err := s.store.Prune(ctx, s.retention(), latest.ID, time.Now(), recordFirstChain); err != nil && ctx.Err() == nil {
+	switch err := s.store.Prune(ctx, s.retention(), latest.ID, time.Now(), recordFirstChain); {
+	case errors.Is(err, store.ErrDeleteRefused):
+		s.metrics.failures.WithLabelValues("DeleteRefused").Inc()
+		s.log.Info("a lock or a policy protects expired objects; retrying after the next snapshot")
+	case err != nil && ctx.Err() == nil:
 		s.metrics.failures.WithLabelValues("RetentionFailed").Inc()
 		s.log.Warn("cannot remove old chains; retrying after the next snapshot", "error", err)
 	}

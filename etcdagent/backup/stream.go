@@ -1,11 +1,9 @@
 package backup
 
 import (
+	"cmp"
 	"context"
-	"encoding/hex"
 	"hash"
-	"io"
-	"slices"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/mvccpb"
@@ -18,7 +16,7 @@ import (
 
 const (
 	maxMarkInterval = time.Second
-	// maxSegmentBytes ends a delta early. If the previous one is still uploading, the watch waits.
+	// maxSegmentBytes ends a delta early.
 	maxSegmentBytes = 32 << 20
 	// stallTimeout ends a watch that delivers nothing although etcd is ahead of it.
 	stallTimeout    = 15 * time.Second
@@ -32,11 +30,14 @@ type cut struct {
 	segment  *segment
 	// held is true if the position is not to be stored yet. There is no segment then.
 	held bool
+	// last is true at the end of a stream.
+	last bool
 }
 
 // streamer turns the watch into deltas. It runs in one goroutine.
 type streamer struct {
 	*session
+	spool *spool
 	// position has the last revision received, and the last mark that it satisfies.
 	position format.Position
 	// partial is true while that revision may have more events.
@@ -48,18 +49,17 @@ type streamer struct {
 	leases   map[int64]int64
 	recorded format.Checkpoint
 
-	// urgent is true if the segment has more than routine changes, and holding if the last cut was held.
-	urgent, holding bool
+	// urgent is true if the segment has more than routine changes.
+	urgent bool
 
 	lastCut, lastUpload, lastEvent time.Time
 }
 
-// keepStreaming outlasts a slow etcd or storage while a snapshot is under way, which the end of the session would cancel.
+// keepStreaming outlasts a slow etcd while a snapshot is under way, which the end of the session would cancel.
 func (s *session) keepStreaming(ctx context.Context, from format.Position) error {
 	for {
 		err := s.stream(ctx, from)
-		transient := []string{agentapi.ReasonEtcdUnreachable, agentapi.ReasonStorageUnreachable}
-		if ctx.Err() != nil || !s.snapshotting.Load() || !slices.Contains(transient, agentapi.AsRefusal(err).Reason) {
+		if ctx.Err() != nil || !s.snapshotting.Load() || agentapi.AsRefusal(err).Reason != agentapi.ReasonEtcdUnreachable {
 			return err
 		}
 		s.reportFailure(err)
@@ -74,21 +74,33 @@ func (s *session) keepStreaming(ctx context.Context, from format.Position) error
 	}
 }
 
+// stream returns when the watch has ended and the spool is stored, or when the storage refuses it.
 func (s *session) stream(ctx context.Context, from format.Position) error {
-	group, ctx := errgroup.WithContext(ctx)
-	batches, marks, cuts := make(chan replica.Revision), make(chan replica.Mark), make(chan cut)
-	group.Go(func() error {
-		return s.member.Watch(ctx, replica.Watch{After: from.Revision}, func(r replica.Revision) error { return send(ctx, batches, r) })
-	})
-	group.Go(func() error { return s.makeMarks(ctx, from.Revision, marks) })
-	group.Go(func() error { return s.uploadCuts(ctx, cuts) })
-	r := &streamer{session: s, position: from, digest: s.store.Keys.NewDigest(), leases: map[int64]int64{}, lastEvent: time.Now()}
-	group.Go(func() error { return r.run(ctx, batches, marks, cuts) })
-	err := group.Wait()
-	if r.flush(ctx); r.segment != nil {
-		r.segment.file.Close()
+	r := &streamer{
+		session: s, spool: newSpool(), position: from, digest: s.store.Keys.NewDigest(), leases: map[int64]int64{},
+		lastEvent: time.Now(),
 	}
-	return err
+	defer r.spool.discard()
+	var watchErr error
+	group, watchCtx := errgroup.WithContext(ctx)
+	group.Go(func() error { return s.uploadSpool(ctx, r.spool) })
+	group.Go(func() error {
+		watchErr = r.receive(watchCtx)
+		r.flush(from)
+		return nil
+	})
+	return cmp.Or(group.Wait(), watchErr)
+}
+
+func (r *streamer) receive(ctx context.Context) error {
+	group, ctx := errgroup.WithContext(ctx)
+	batches, marks, from := make(chan replica.Revision), make(chan replica.Mark), r.position.Revision
+	group.Go(func() error {
+		return r.member.Watch(ctx, replica.Watch{After: from}, func(batch replica.Revision) error { return send(ctx, batches, batch) })
+	})
+	group.Go(func() error { return r.makeMarks(ctx, from, marks) })
+	group.Go(func() error { return r.run(ctx, batches, marks) })
+	return group.Wait()
 }
 
 func send[T any](ctx context.Context, to chan<- T, value T) error {
@@ -121,7 +133,7 @@ func (s *session) makeMarks(ctx context.Context, revision int64, marks chan<- re
 	}
 }
 
-func (r *streamer) run(ctx context.Context, batches <-chan replica.Revision, marks <-chan replica.Mark, cuts chan<- cut) error {
+func (r *streamer) run(ctx context.Context, batches <-chan replica.Revision, marks <-chan replica.Mark) error {
 	for {
 		var err error
 		select {
@@ -133,7 +145,7 @@ func (r *streamer) run(ctx context.Context, batches <-chan replica.Revision, mar
 			err = r.addMark(mark)
 		}
 		if err == nil && !r.partial && r.cutIsDue(r.confirmMarks()) {
-			err = r.cut(ctx, cuts)
+			err = r.cut()
 		}
 		if err != nil {
 			return err
@@ -169,28 +181,6 @@ func (r *streamer) cutIsDue(confirmed bool) bool {
 		return elapsed >= interval-min(interval, maxMarkInterval)/2
 	}
 	return r.segment != nil && (r.segment.rawBytes >= maxSegmentBytes || elapsed >= interval+maxMarkInterval)
-}
-
-// cut hands the delta to the uploader, and waits until that has finished the previous one.
-func (r *streamer) cut(ctx context.Context, cuts chan<- cut) error {
-	c := cut{position: r.position, held: r.mayHold()}
-	if !c.held {
-		c = r.finishCut()
-	}
-	if err := send(ctx, cuts, c); err != nil {
-		return err
-	}
-	if r.holding, r.lastCut, r.lastEvent = c.held, time.Now(), time.Now(); !c.held {
-		r.segment, r.urgent, r.lastUpload = nil, false, r.lastCut
-	}
-	return nil
-}
-
-func (r *streamer) finishCut() cut {
-	if r.segment != nil {
-		r.segment.delta.Last, r.position.Digest = r.position.Revision, hex.EncodeToString(r.digest.Sum(nil))
-	}
-	return cut{position: r.position, segment: r.segment}
 }
 
 func (r *streamer) addBatch(ctx context.Context, batch replica.Revision) error {
@@ -261,46 +251,4 @@ func (r *streamer) addLease(ctx context.Context, id int64) (err error) {
 		r.leases[id] = ttl
 	}
 	return r.segment.add(format.Lease{ID: id, TTL: ttl}.Record())
-}
-
-func (s *session) uploadCuts(ctx context.Context, cuts <-chan cut) error {
-	for {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case c := <-cuts:
-			if err := s.uploadCut(ctx, c); err != nil {
-				return err
-			}
-		}
-	}
-}
-
-func (s *session) uploadCut(ctx context.Context, c cut) error {
-	if c.held {
-		s.reportHeld(c)
-		return nil
-	}
-	if err := s.storeCut(ctx, c); err != nil {
-		return err
-	}
-	if head, _ := s.state(); head.Timeline == c.position.Timeline {
-		s.reportProgress()
-	}
-	return nil
-}
-
-func (s *session) storeCut(ctx context.Context, c cut) error {
-	if g := c.segment; g != nil {
-		defer g.file.Close()
-		if err := g.finish(); err != nil {
-			return err
-		}
-		if err := s.store.Put(ctx, g.delta.Name(), io.NewSectionReader(g.file, 0, g.delta.Size), g.delta.Size); err != nil {
-			return err
-		}
-		s.metrics.uploaded.WithLabelValues("delta").Add(float64(g.delta.Size))
-		s.chainBytes.Add(int64(g.rawBytes))
-	}
-	return s.updateHead(ctx, func(*format.Head) { s.streamed = c.position })
 }

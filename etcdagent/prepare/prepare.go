@@ -2,6 +2,7 @@
 package prepare
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"log/slog"
@@ -74,7 +75,7 @@ func (p *preparer) prepare(ctx context.Context) error {
 	case o.CredentialsOnly && bundle == nil:
 		return agentapi.Refuse(agentapi.ReasonMissingBundle, "the backup has no credentials; they are stored only with encryption")
 	case !o.CredentialsOnly:
-		if result, err = backup.Restore(ctx, request, p.path); err != nil {
+		if result, err = p.restoreData(ctx, backup, request, result.Moved); err != nil {
 			return err
 		}
 	}
@@ -89,6 +90,22 @@ func (p *preparer) prepare(ctx context.Context) error {
 	p.log.Info("verified the backup", "revision", result.Revision, "hash", result.Hash)
 	p.setState(result, bundle)
 	return nil
+}
+
+func (p *preparer) restoreData(
+	ctx context.Context, backup *restore.Backup, request restore.Request, moved agentapi.Move,
+) (restore.Result, error) {
+	if moved.Cluster != "" && request.Revision == 0 && request.Time.IsZero() && !p.options.AllowMoved {
+		return restore.Result{}, agentapi.Refuse(agentapi.ReasonDataMoved, "a migration has moved the data to EtcdCluster %s, "+
+			"so this backup lacks all changes since the cutover; restore from %s instead. To accept the old data, name a "+
+			"revision or a time; for the CAs and keys alone, set credentialsOnly",
+			moved.Cluster, cmp.Or(moved.Backup, "a backup of that cluster (it had no EtcdBackup)"))
+	}
+	result, err := backup.Restore(ctx, request, p.path)
+	if result.Moved = moved; err == nil && p.options.Drill && !p.options.CompareSince.IsZero() {
+		err = p.compareSnapshots(ctx)
+	}
+	return result, err
 }
 
 func (p *preparer) setState(result restore.Result, bundle []byte) {

@@ -34,7 +34,7 @@ func (b *Backup) catalogUntil(ctx context.Context, request Request) (*store.Cata
 			return nil, ctx.Err()
 		case <-time.After(headPoll):
 		}
-		if b.store.GetDocument(ctx, store.HeadName, &head) != nil {
+		if head, _, err = b.store.Head(ctx); err != nil {
 			break // The catalog names the cause.
 		}
 	}

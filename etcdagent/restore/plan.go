@@ -93,7 +93,7 @@ func latestSnapshot(catalog *store.Catalog) (store.Snapshot, error) {
 func unknownEnd(damage error, reached int64) error {
 	refusal := agentapi.AsRefusal(damage)
 	if errors.Is(damage, fs.ErrNotExist) {
-		refusal = &Refusal{Reason: agentapi.ReasonTruncated, Message: store.HeadName + " is missing"}
+		refusal = &Refusal{Reason: agentapi.ReasonTruncated, Message: "the backup's head is missing"}
 	}
 	return agentapi.Refuse(refusal.Reason, "%s, so later deltas may be missing; to accept that, restore revision %d",
 		refusal.Message, reached)

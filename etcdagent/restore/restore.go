@@ -4,6 +4,7 @@ package restore
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -185,19 +186,29 @@ func (b *Backup) readBundle(ctx context.Context, request Request, catalog *store
 		origin = readable[len(readable)-1].Origin
 	}
 	result, err := request.describe(origin)
-	if err != nil || catalog.HeadDamage == nil && !catalog.Head.Credentials {
+	if result.Moved = catalog.Head.Moved; err != nil || catalog.HeadDamage == nil && !catalog.Head.Credentials {
 		return nil, result, err
 	}
-	var bundle []byte
-	err = b.store.ReadObject(ctx, store.BundleName, origin.Owner, func(content *bufio.Reader) (err error) {
-		bundle, err = io.ReadAll(content)
-		return err
-	})
+	bundle, err := b.downloadBundle(ctx, catalog, origin.Owner)
 	if err != nil && (catalog.Head.Credentials || agentapi.AsRefusal(err).Reason != agentapi.ReasonMissingBundle) {
 		return nil, result, err
 	}
 	result.HasBundle = bundle != nil
 	return bundle, result, nil
+}
+
+func (b *Backup) downloadBundle(ctx context.Context, catalog *store.Catalog, owner string) (bundle []byte, err error) {
+	name := cmp.Or(catalog.Head.Bundle, store.V1BundleName)
+	if catalog.HeadDamage != nil {
+		if name, err = b.store.NewestBundle(ctx); err != nil {
+			return nil, err
+		}
+	}
+	err = b.store.ReadObject(ctx, name, owner, func(content *bufio.Reader) (err error) {
+		bundle, err = io.ReadAll(content)
+		return err
+	})
+	return bundle, err
 }
 
 // Verify restores into a temporary file in scratchDir, reads the credentials bundle, and discards both.

@@ -21,13 +21,14 @@ type Object struct {
 
 // Store holds objects. A missing object is fs.ErrNotExist, and other storage errors are refusals.
 type Store interface {
-	// Put replaces an object atomically, and returns when it is durable. A size of -1 means unknown.
+	// Put creates an object atomically, and returns when it is durable. A size of -1 means unknown. If the name is
+	// taken it returns fs.ErrExist, except in a storage that cannot tell.
 	Put(ctx context.Context, name string, content io.Reader, size int64) error
 	Get(ctx context.Context, name string) (io.ReadCloser, error)
 	// List returns the objects in a folder whose names start with prefix and sort after after, in order.
 	List(ctx context.Context, folder, prefix, after string) ([]Object, error)
-	// Delete ignores missing objects.
-	Delete(ctx context.Context, names []string) error
+	// Delete ignores missing objects, and returns those that a lock or a policy protects.
+	Delete(ctx context.Context, names []string) (refused []string, err error)
 	// Sweep removes the remains of interrupted uploads to a folder that started before the given time.
 	Sweep(ctx context.Context, folder string, before time.Time) error
 	// String returns the location, for messages.

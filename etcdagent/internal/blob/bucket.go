@@ -13,6 +13,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/minio/minio-go/v7"
@@ -38,6 +39,7 @@ type bucket struct {
 	name, prefix string
 	// encryption is nil for the bucket's default.
 	encryption encrypt.ServerSide
+	transport  *createOnlyTransport
 }
 
 func openBucket(o agentapi.Storage, prefix string) (Store, error) {
@@ -64,14 +66,15 @@ func newBucket(o agentapi.Storage, prefix string, transport http.RoundTripper) (
 	if err != nil {
 		return nil, err
 	}
+	createOnly := &createOnlyTransport{next: transport}
 	client, err := minio.New(endpoint.Host, &minio.Options{
-		Creds: credentials, Secure: endpoint.Scheme == "https", Region: o.Region, Transport: transport, MaxRetries: 3,
+		Creds: credentials, Secure: endpoint.Scheme == "https", Region: o.Region, Transport: createOnly, MaxRetries: 3,
 		BucketLookup: lookup,
 	})
 	if err != nil {
 		return nil, agentapi.Refuse(agentapi.ReasonInvalidConfig, "invalid S3 endpoint: %v", err)
 	}
-	b := bucket{client: client, name: o.Bucket, prefix: prefix}
+	b := bucket{client: client, name: o.Bucket, prefix: prefix, transport: createOnly}
 	if o.KMSKeyID != "" {
 		b.encryption, err = encrypt.NewSSEKMS(o.KMSKeyID, nil)
 	}
@@ -117,14 +120,15 @@ func (b bucket) String() string { return "s3://" + path.Join(b.name, b.prefix) }
 
 func (b bucket) key(name string) string { return path.Join(b.prefix, name) }
 
-func (b bucket) Put(ctx context.Context, name string, content io.Reader, size int64) error {
+// upload returns minio's errors.
+func (b bucket) upload(ctx context.Context, name string, content io.Reader, size int64) error {
 	// Content-MD5 is the one checksum that every S3 implementation verifies, and object lock requires it. For Google
 	// Cloud Storage, minio sends a stream in one request and rejects the option. Snapshots are read back in any case.
 	sendMD5 := size >= 0 || !s3utils.IsGoogleEndpoint(*b.client.EndpointURL())
 	_, err := b.client.PutObject(ctx, b.name, b.key(name), content, size, minio.PutObjectOptions{
 		PartSize: partSize, SendContentMd5: sendMD5, DisableContentSha256: true, ServerSideEncryption: b.encryption,
 	})
-	return b.nameError(err)
+	return err
 }
 
 func (b bucket) Get(ctx context.Context, name string) (io.ReadCloser, error) {
@@ -160,19 +164,26 @@ func (b bucket) list(ctx context.Context, folder, prefix, after string) ([]Objec
 }
 
 // Delete sends one request per object, because not every implementation has the bulk request.
-func (b bucket) Delete(ctx context.Context, names []string) error {
+func (b bucket) Delete(ctx context.Context, names []string) (refused []string, err error) {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(connections / 2)
+	var mu sync.Mutex
 	for _, name := range names {
 		group.Go(func() error {
-			err := b.nameError(b.client.RemoveObject(ctx, b.name, b.key(name), minio.RemoveObjectOptions{}))
-			if errors.Is(err, fs.ErrNotExist) {
-				return nil
+			err := b.client.RemoveObject(ctx, b.name, b.key(name), minio.RemoveObjectOptions{})
+			// Implementations differ in how they report a locked object.
+			if hasStatus(err, http.StatusBadRequest, http.StatusForbidden, http.StatusMethodNotAllowed, http.StatusConflict) {
+				mu.Lock()
+				defer mu.Unlock()
+				refused = append(refused, name)
+			} else if err = b.nameError(err); !errors.Is(err, fs.ErrNotExist) {
+				return err
 			}
-			return err
+			return nil
 		})
 	}
-	return group.Wait()
+	err = group.Wait()
+	return refused, err
 }
 
 func (b bucket) Sweep(ctx context.Context, folder string, before time.Time) error {

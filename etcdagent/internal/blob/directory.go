@@ -41,7 +41,10 @@ func (d directory) Put(_ context.Context, name string, content io.Reader, _ int6
 	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
 		return nameFileError(err)
 	}
-	if err := os.Rename(file.Name(), path); err != nil {
+	if err = os.Link(file.Name(), path); err != nil && !errors.Is(err, fs.ErrExist) {
+		err = os.Rename(file.Name(), path) // Not every file system has hard links.
+	}
+	if err != nil {
 		return nameFileError(err)
 	}
 	return nameFileError(Sync(filepath.Dir(path)))
@@ -117,20 +120,23 @@ func (d directory) walk(folder, prefix, after string, visit func(fs.FileInfo) er
 	return nil
 }
 
-func (d directory) Delete(_ context.Context, names []string) error {
+func (d directory) Delete(_ context.Context, names []string) (refused []string, err error) {
 	for _, name := range names {
-		if err := os.Remove(filepath.Join(d.root, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return nameFileError(err)
+		switch err := os.Remove(filepath.Join(d.root, name)); {
+		case errors.Is(err, fs.ErrPermission):
+			refused = append(refused, name)
+		case err != nil && !errors.Is(err, fs.ErrNotExist):
+			return refused, nameFileError(err)
 		}
 	}
-	return nil
+	return refused, nil
 }
 
 func nameFileError(err error) error {
 	err = NameNoSpace(err)
 	_, named := errors.AsType[*agentapi.Refusal](err)
 	switch {
-	case err == nil, named, errors.Is(err, fs.ErrNotExist):
+	case err == nil, named, errors.Is(err, fs.ErrNotExist), errors.Is(err, fs.ErrExist):
 		return err
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):
 		return agentapi.Refuse(agentapi.ReasonAccessDenied, "%v; check the volume's owner and access mode", err)

@@ -19,7 +19,7 @@ const (
 	firstContactTimeout = 10 * time.Second
 	outageTimeout       = 5 * time.Minute
 	maxRetryDelay       = 5 * time.Second
-	// smallObjectBytes are read again from the start, because the head and the bundle may be replaced in between.
+	// smallObjectBytes are read again from the start, because the head and the bundle of format 1 may be replaced in between.
 	smallObjectBytes = 1 << 20
 )
 

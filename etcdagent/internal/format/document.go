@@ -38,7 +38,8 @@ type Checkpoint struct {
 	Hash            uint32 `json:"hash"`
 }
 
-// Head records the end of the backup. It is written after the objects that it refers to.
+// Head records the state of the backup. It is written after the objects that it refers to. Later deltas advance its
+// Position without a new head.
 type Head struct {
 	Origin
 	Position
@@ -47,6 +48,10 @@ type Head struct {
 	Checkpoint  Checkpoint `json:"checkpoint,omitzero"`
 	Credentials bool       `json:"credentials,omitempty"`
 	Request     string     `json:"request,omitempty"`
+	// Bundle is the name of the credentials bundle. Format 1 has a fixed name instead.
+	Bundle string `json:"bundle,omitempty"`
+	// Moved is set while a migration has moved the cluster's data to another.
+	Moved agentapi.Move `json:"moved,omitzero"`
 	// Diverged is set while the cluster with this ClusterID contradicts the backup.
 	Diverged bool `json:"diverged,omitempty"`
 	// Writer identifies the agent process, and Written is when it wrote.
@@ -70,6 +75,8 @@ type Manifest struct {
 	DatabaseBytes int64      `json:"databaseBytes"`
 	KeyID         string     `json:"keyID,omitempty"`
 	Checkpoint    Checkpoint `json:"checkpoint,omitzero"`
+	// UncomparedHash is the hash of the live keys, if the agent has not compared them with the chain before.
+	UncomparedHash string `json:"uncomparedHash,omitempty"`
 	// Previous is the end of the previous timeline, if this snapshot starts a new one.
 	Previous Position `json:"previous,omitzero"`
 }

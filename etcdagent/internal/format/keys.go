@@ -1,6 +1,7 @@
 package format
 
 import (
+	"cmp"
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
@@ -14,50 +15,81 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// Keys are age identities. The first encrypts, and all decrypt. Without any, objects are written unencrypted.
-type Keys []*age.X25519Identity
+// DigestBytes is the length of a Position's digest. Format 1 has all 32 bytes.
+const DigestBytes = 8
 
-// LoadKeys reads a file in the format of age-keygen. An empty path means no keys.
-func LoadKeys(path string) (Keys, error) {
+// Keys are the age keys of a backup. With the zero value, objects are written unencrypted.
+type Keys struct {
+	recipient  *age.X25519Recipient
+	identities []age.Identity
+}
+
+// LoadKeys reads a file with age identities or recipients, one per line. The first encrypts, and all identities
+// decrypt. An empty path means no keys.
+func LoadKeys(path string) (keys Keys, err error) {
 	if path == "" {
-		return nil, nil
+		return keys, nil
 	}
 	data, err := os.ReadFile(path)
 	if err != nil {
-		return nil, agentapi.Refuse(agentapi.ReasonMissingKey, "cannot read the encryption key: %v", err)
+		return Keys{}, agentapi.Refuse(agentapi.ReasonMissingKey, "cannot read the encryption key: %v", err)
 	}
-	var keys Keys
 	text := strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(mounted.Decode(data)))
 	for i, line := range strings.Split(text, "\n") {
 		if line = strings.TrimSpace(line); line == "" || strings.HasPrefix(line, "#") {
 			continue
 		}
-		key, err := age.ParseX25519Identity(line)
-		if err != nil { // Its message could quote a part of the key.
-			return nil, agentapi.Refuse(agentapi.ReasonWrongKey,
-				"line %d of the key file is not an age identity (AGE-SECRET-KEY-1...); create one with age-keygen", i+1)
+		recipient, err := age.ParseX25519Recipient(line)
+		if identity, identityErr := age.ParseX25519Identity(line); identityErr == nil {
+			recipient, keys.identities = identity.Recipient(), append(keys.identities, identity)
+		} else if err != nil { // Its message could quote a part of the key.
+			return Keys{}, agentapi.Refuse(agentapi.ReasonWrongKey, "line %d of the key file is neither an age identity "+
+				"(AGE-SECRET-KEY-1...) nor a recipient (age1...); create one with age-keygen", i+1)
 		}
-		keys = append(keys, key)
+		keys.recipient = cmp.Or(keys.recipient, recipient)
 	}
-	if len(keys) == 0 {
-		return nil, agentapi.Refuse(agentapi.ReasonMissingKey, "the key file has no age identity; create one with age-keygen")
+	if !keys.CanEncrypt() {
+		return Keys{}, agentapi.Refuse(agentapi.ReasonMissingKey, "the key file has no age identity; create one with age-keygen")
 	}
 	return keys, nil
 }
 
+// CanEncrypt reports whether there is a public key.
+func (k Keys) CanEncrypt() bool { return k.recipient != nil }
+
+// CanDecrypt reports whether there is a private key.
+func (k Keys) CanDecrypt() bool { return len(k.identities) > 0 }
+
+// WriteOnly reports whether what is written cannot be read again.
+func (k Keys) WriteOnly() bool { return k.CanEncrypt() && !k.CanDecrypt() }
+
 // ID identifies the encrypting key without revealing its public key. It is empty without keys.
 func (k Keys) ID() string {
-	if len(k) == 0 {
+	if !k.CanEncrypt() {
 		return ""
 	}
-	sum := sha256.Sum256([]byte(k[0].Recipient().String()))
+	sum := sha256.Sum256([]byte(k.recipient.String()))
 	return hex.EncodeToString(sum[:8])
 }
 
-// NewDigest returns a hash that is keyed with the encrypting key, so that its result can be stored unencrypted.
+// NewDigest returns a hash that is keyed with the public key. The backup does not contain that, so the result can be
+// stored unencrypted.
 func (k Keys) NewDigest() hash.Hash {
-	if len(k) == 0 {
+	if !k.CanEncrypt() {
 		return hmac.New(sha256.New, nil)
 	}
-	return hmac.New(sha256.New, []byte(k[0].String()))
+	return hmac.New(sha256.New, []byte(k.recipient.String()))
+}
+
+// DigestFor returns the hash that has made a stored digest, or nil if that needs a private key which is missing.
+func (k Keys) DigestFor(stored string) hash.Hash {
+	if len(stored) == 2*DigestBytes || !k.CanEncrypt() {
+		return k.NewDigest()
+	}
+	for _, identity := range k.identities { // Format 1 has used the private key.
+		if key, ok := identity.(*age.X25519Identity); ok && key.Recipient().String() == k.recipient.String() {
+			return hmac.New(sha256.New, []byte(key.String()))
+		}
+	}
+	return nil
 }

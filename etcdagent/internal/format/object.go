@@ -17,7 +17,7 @@ import (
 )
 
 // Version is the format that is written, and the newest that can be read.
-const Version = 1
+const Version = 2
 
 const (
 	startMagic  = "MPETCDBK"
@@ -40,9 +40,13 @@ type Writer struct {
 func NewWriter(out io.Writer, keys Keys, label Label) (*Writer, error) {
 	w := &Writer{out: out, sum: sha256.New()}
 	body := io.MultiWriter(out, w.sum)
-	_, err := body.Write(append([]byte(startMagic), Version, byte(min(len(keys), 1))))
-	if err == nil && len(keys) > 0 {
-		w.encrypter, err = age.Encrypt(body, keys[0].Recipient())
+	header := append([]byte(startMagic), Version, 0)
+	if keys.CanEncrypt() {
+		header[headerSize-1] = 1
+	}
+	_, err := body.Write(header)
+	if err == nil && keys.CanEncrypt() {
+		w.encrypter, err = age.Encrypt(body, keys.recipient)
 		body = w.encrypter
 	}
 	if err != nil {
@@ -116,14 +120,10 @@ func decode(body io.Reader, name string, keys Keys, label Label, consume func(*b
 }
 
 func decrypt(body io.Reader, name string, keys Keys) (io.Reader, error) {
-	if len(keys) == 0 {
-		return nil, agentapi.Refuse(agentapi.ReasonMissingKey, "%s is encrypted, but no key was given", name)
+	if !keys.CanDecrypt() {
+		return nil, agentapi.Refuse(agentapi.ReasonMissingKey, "%s is encrypted, but no private key was given", name)
 	}
-	identities := make([]age.Identity, len(keys))
-	for i, key := range keys {
-		identities[i] = key
-	}
-	plain, err := age.Decrypt(body, identities...)
+	plain, err := age.Decrypt(body, keys.identities...)
 	if _, wrong := errors.AsType[*age.NoIdentityMatchError](err); wrong {
 		return nil, agentapi.Refuse(agentapi.ReasonWrongKey,
 			"%s is encrypted with another key; add that key to the key file", name)

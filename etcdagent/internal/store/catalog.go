@@ -20,6 +20,8 @@ type Snapshot struct {
 // Catalog is the head and the manifests of a store.
 type Catalog struct {
 	Head format.Head
+	// HeadSequence is the number of the newest head.
+	HeadSequence int64
 	// HeadDamage is set if the head is missing (fs.ErrNotExist), truncated or corrupt. Head is then zero.
 	HeadDamage error
 	// Snapshots are ordered from oldest to newest.
@@ -33,7 +35,7 @@ type Catalog struct {
 // Catalog reads the head before the manifests, so that it never refers to something that is not listed yet.
 func (s *Store) Catalog(ctx context.Context) (*Catalog, error) {
 	c := &Catalog{}
-	if c.HeadDamage = s.GetDocument(ctx, HeadName, &c.Head); c.HeadDamage != nil && !IsDamage(c.HeadDamage) {
+	if c.Head, c.HeadSequence, c.HeadDamage = s.Head(ctx); c.HeadDamage != nil && !IsDamage(c.HeadDamage) {
 		return nil, c.HeadDamage
 	}
 	ids, sizes, err := s.listSnapshots(ctx)
@@ -64,7 +66,7 @@ func (s *Store) listSnapshots(ctx context.Context) (ids []string, sizes map[stri
 	sizes = map[string]int64{}
 	for _, object := range objects {
 		switch match := snapshotPattern.FindStringSubmatch(object.Name); {
-		case match == nil:
+		case match == nil, match[1] == fenceID, s.beforeSnapshot != "" && match[1] >= s.beforeSnapshot:
 		case match[2] == "json":
 			ids = append(ids, match[1])
 		default:
@@ -76,7 +78,7 @@ func (s *Store) listSnapshots(ctx context.Context) (ids []string, sizes map[stri
 
 func (s *Store) readManifest(ctx context.Context, id string) (Snapshot, error) {
 	snapshot := Snapshot{StoredBytes: -1}
-	err := s.GetDocument(ctx, ManifestName(id), &snapshot.Manifest)
+	err := s.getDocument(ctx, ManifestName(id), &snapshot.Manifest)
 	switch {
 	case err == nil && snapshot.ID != id:
 		err = format.Corrupt(ManifestName(id), "it describes snapshot "+snapshot.ID)

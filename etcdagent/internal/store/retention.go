@@ -3,12 +3,19 @@ package store
 import (
 	"context"
 	"errors"
+	"regexp"
 	"slices"
 	"time"
 )
 
-// abandonedAfter is the age at which a partial upload is removed.
-const abandonedAfter = time.Hour
+const (
+	// abandonedAfter is the age at which a partial upload is removed.
+	abandonedAfter = time.Hour
+	deleteBatch    = 64
+)
+
+// ErrDeleteRefused means that retention has removed what it could, and that a lock or a policy protects the rest.
+var ErrDeleteRefused = errors.New("the storage has refused to delete expired objects")
 
 // Retention limits the chains that are kept. Zero values mean no limit.
 type Retention struct {
@@ -52,39 +59,114 @@ func (s *Store) Prune(ctx context.Context, r Retention, latest string, now time.
 	if !found || catalog.Head.Snapshot != latest {
 		return errors.New("the latest snapshot has changed")
 	}
-	kept, archived := r.keep(catalog.Chains(), verified, now), r.archive(catalog.Readable(), now)
-	if first := kept[len(kept)-1].ID; len(archived) > 0 && archived[0] < first {
+	p := &pruner{Store: s, catalog: catalog, kept: r.keep(catalog.Chains(), verified, now)}
+	if err := p.removeSnapshots(ctx, r.archive(catalog.Readable(), now)); err != nil {
+		return err
+	}
+	if first := p.kept[len(p.kept)-1].ID; len(p.archived) > 0 && slices.Min(p.archived) < first {
 		if err := recordFirstChain(first); err != nil {
 			return err
 		}
 	}
-	manifests, data := expiredSnapshots(catalog, kept, archived)
-	deltas, err := s.expiredDeltas(ctx, kept)
-	if err != nil {
+	if err := p.removeUnused(ctx); err != nil {
 		return err
 	}
-	for _, names := range [][]string{manifests, data, deltas} {
-		if err := s.Delete(ctx, names); err != nil {
+	for _, folder := range []string{snapshotFolder, deltaFolder, headFolder, bundleFolder} {
+		err = errors.Join(err, s.Sweep(ctx, folder, now.Add(-abandonedAfter)))
+	}
+	if err == nil && p.refused {
+		return ErrDeleteRefused
+	}
+	return err
+}
+
+// pruner is one run of retention.
+type pruner struct {
+	*Store
+	catalog *Catalog
+	// kept are the chains that stay, newest first. archived are the IDs of other snapshots that stay.
+	kept     []Snapshot
+	archived []string
+	// unusedData are snapshots without a manifest.
+	unusedData []string
+	refused    bool
+}
+
+// removeSnapshots deletes the expired manifests, newest first. A locked one keeps its whole chain, unless a later
+// snapshot is gone: one object under a legal hold must not keep all deltas since.
+func (p *pruner) removeSnapshots(ctx context.Context, tiers []string) error {
+	latest, oldest := p.kept[0], p.kept[len(p.kept)-1]
+	first, unbroken := oldest.ID, true
+	for _, snapshot := range slices.Backward(p.catalog.Snapshots) {
+		if snapshot.ID >= oldest.ID || slices.Contains(tiers, snapshot.ID) || snapshot.Damage == nil && snapshot.Owner != latest.Owner {
+			continue
+		}
+		switch refused, err := p.Delete(ctx, []string{ManifestName(snapshot.ID)}); {
+		case err != nil:
+			return err
+		case len(refused) == 0:
+			unbroken, p.unusedData = false, append(p.unusedData, SnapshotName(snapshot.ID))
+		case unbroken:
+			first, p.refused = snapshot.ID, true
+		default:
+			p.archived, p.refused = append(p.archived, snapshot.ID), true
+		}
+	}
+	p.archived = append(p.archived, tiers...)
+	p.keepFrom(first)
+	return nil
+}
+
+// keepFrom adds the older chains, from an ID on, to those that stay.
+func (p *pruner) keepFrom(first string) {
+	for _, chain := range slices.Backward(p.catalog.Chains()) {
+		if chain.ID >= first && chain.ID < p.kept[len(p.kept)-1].ID {
+			p.kept = append(p.kept, chain)
+		}
+	}
+}
+
+// removeUnused deletes what neither a manifest nor the head needs.
+func (p *pruner) removeUnused(ctx context.Context) error {
+	for _, id := range p.catalog.uncommitted {
+		if id < p.kept[0].ID {
+			p.unusedData = append(p.unusedData, SnapshotName(id))
+		}
+	}
+	slices.Sort(p.unusedData)
+	deltas, deltasErr := p.expiredDeltas(ctx, p.kept)
+	heads, headsErr := p.olderNames(ctx, headFolder, headPattern, HeadName(p.catalog.HeadSequence))
+	bundles, bundlesErr := p.olderNames(ctx, bundleFolder, bundlePattern, p.catalog.Head.Bundle)
+	if err := errors.Join(deltasErr, headsErr, bundlesErr); err != nil {
+		return err
+	}
+	for _, names := range [][]string{p.unusedData, deltas, heads, bundles} {
+		if err := p.deleteOldestFirst(ctx, names); err != nil {
 			return err
 		}
 	}
-	before := now.Add(-abandonedAfter)
-	return errors.Join(s.Sweep(ctx, snapshotFolder, before), s.Sweep(ctx, deltaFolder, before))
+	v1 := []string{V1HeadName}
+	if p.catalog.Head.Bundle != "" {
+		v1 = append(v1, V1BundleName)
+	}
+	_, err := p.Delete(ctx, v1) // They may not exist, so a refusal means nothing.
+	return err
 }
 
-func expiredSnapshots(catalog *Catalog, kept []Snapshot, archived []string) (manifests, data []string) {
-	latest, oldest := kept[0], kept[len(kept)-1]
-	for _, snapshot := range catalog.Snapshots {
-		if snapshot.ID < oldest.ID && !slices.Contains(archived, snapshot.ID) && (snapshot.Damage != nil || snapshot.Owner == latest.Owner) {
-			manifests, data = append(manifests, ManifestName(snapshot.ID)), append(data, SnapshotName(snapshot.ID))
+func (s *Store) olderNames(ctx context.Context, folder string, pattern *regexp.Regexp, current string) ([]string, error) {
+	names, err := s.listNames(ctx, folder, pattern)
+	return slices.DeleteFunc(names, func(name string) bool { return name >= current }), err
+}
+
+// deleteOldestFirst stops when a whole batch is refused, because younger objects are locked for longer.
+func (p *pruner) deleteOldestFirst(ctx context.Context, names []string) error {
+	for batch := range slices.Chunk(names, deleteBatch) {
+		refused, err := p.Delete(ctx, batch)
+		if p.refused = p.refused || len(refused) > 0; err != nil || len(refused) == len(batch) {
+			return err
 		}
 	}
-	for _, id := range catalog.uncommitted {
-		if id < latest.ID {
-			data = append(data, SnapshotName(id))
-		}
-	}
-	return manifests, data
+	return nil
 }
 
 // expiredDeltas returns the deltas that follow no kept snapshot.

@@ -10,33 +10,39 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"path"
 	"regexp"
 	"strconv"
+	"strings"
+	"time"
 
 	"github.com/metapilot/metapilot/etcdagent/internal/blob"
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// Names in the store.
 const (
-	HeadName       = "head.json"
-	BundleName     = "credentials.bin"
 	snapshotFolder = "snapshots"
 	deltaFolder    = "deltas"
+	headFolder     = "heads"
+	bundleFolder   = "credentials"
 
 	maxDocumentBytes = 1 << 20
 )
 
 var (
 	snapshotPattern = regexp.MustCompile(`^(\d{10}-[0-9a-f]{8})\.(json|snapshot)$`)
-	deltaPattern    = regexp.MustCompile(`^(\d{10}-[0-9a-f]{8})_(\d{19})_(\d{19})\.delta$`)
+	deltaPattern    = regexp.MustCompile(`^(\d{10}-[0-9a-f]{8})_(\d{19})_(\d{19})(?:_(\d{19})_([0-9a-f]{16}))?\.delta$`)
+	headPattern     = regexp.MustCompile(`^\d{19}\.json$`)
+	bundlePattern   = regexp.MustCompile(`^\d{10}-[0-9a-f]{8}\.bin$`)
 )
 
-// Store is one prefix of a bucket or directory.
+// Store is one prefix of a bucket or directory. No name in it is written twice.
 type Store struct {
 	blob.Store
 	Keys format.Keys
+	// beforeSnapshot hides the snapshots from this ID on, unless it is empty.
+	beforeSnapshot string
 }
 
 // Open loads the keys and validates the options.
@@ -49,7 +55,7 @@ func Open(o agentapi.Storage) (*Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Store{blobs, keys}, nil
+	return &Store{blobs, keys, o.BeforeSnapshot}, nil
 }
 
 // NextID returns a snapshot ID that sorts after the given one. Its random part keeps two writers apart.
@@ -71,11 +77,18 @@ type Delta struct {
 	Timeline    string
 	First, Last int64
 	Size        int64
+	// Until and Digest complete the position at Last. Format 1 has them only in the head.
+	Until  time.Time
+	Digest string
 }
 
 // Name starts with the last revision, so that a listing can start after a snapshot.
 func (d Delta) Name() string {
-	return fmt.Sprintf("%s/%s_%019d_%019d.delta", deltaFolder, d.Timeline, d.Last, d.First)
+	name := fmt.Sprintf("%s/%s_%019d_%019d", deltaFolder, d.Timeline, d.Last, d.First)
+	if d.Digest != "" {
+		name += fmt.Sprintf("_%019d_%s", d.Until.UnixNano(), d.Digest)
+	}
+	return name + ".delta"
 }
 
 // Place is the delta's place in its label. It has only what is known when the delta is started.
@@ -93,7 +106,8 @@ func (s *Store) listDeltas(ctx context.Context, prefix, after string) ([]Delta, 
 		if match := deltaPattern.FindStringSubmatch(object.Name); match != nil {
 			last, _ := strconv.ParseInt(match[2], 10, 64)
 			first, _ := strconv.ParseInt(match[3], 10, 64)
-			deltas = append(deltas, Delta{match[1], first, last, object.Size})
+			until, _ := strconv.ParseInt(match[4], 10, 64)
+			deltas = append(deltas, Delta{match[1], first, last, object.Size, time.Unix(0, until).UTC(), match[5]})
 		}
 	}
 	return deltas, err
@@ -110,8 +124,36 @@ func Contiguous(deltas []Delta, from int64) (run []Delta, reached int64) {
 	return run, from
 }
 
-// PutDocument writes the head or a manifest.
-func (s *Store) PutDocument(ctx context.Context, name string, value any) error {
+// listNames returns the full names of a folder's objects that match, in order.
+func (s *Store) listNames(ctx context.Context, folder string, pattern *regexp.Regexp) (names []string, err error) {
+	objects, err := s.List(ctx, folder, "", "")
+	for _, object := range objects {
+		if pattern.MatchString(object.Name) {
+			names = append(names, folder+"/"+object.Name)
+		}
+	}
+	return names, err
+}
+
+// ignoreExisting is for a name that no other content has: an earlier attempt has succeeded, but its response was lost.
+func ignoreExisting(err error) error {
+	if errors.Is(err, fs.ErrExist) {
+		return nil
+	}
+	return err
+}
+
+// PutDelta stores an encoded delta. It can be repeated.
+func (s *Store) PutDelta(ctx context.Context, delta Delta, encoded io.ReaderAt) error {
+	return ignoreExisting(s.Put(ctx, delta.Name(), io.NewSectionReader(encoded, 0, delta.Size), delta.Size))
+}
+
+// PutManifest commits a snapshot.
+func (s *Store) PutManifest(ctx context.Context, manifest format.Manifest) error {
+	return ignoreExisting(s.putDocument(ctx, ManifestName(manifest.ID), manifest))
+}
+
+func (s *Store) putDocument(ctx context.Context, name string, value any) error {
 	data, err := format.MarshalDocument(value)
 	if err != nil {
 		return err
@@ -119,8 +161,7 @@ func (s *Store) PutDocument(ctx context.Context, name string, value any) error {
 	return s.Put(ctx, name, bytes.NewReader(data), int64(len(data)))
 }
 
-// GetDocument reads the head or a manifest.
-func (s *Store) GetDocument(ctx context.Context, name string, into any) error {
+func (s *Store) getDocument(ctx context.Context, name string, into any) error {
 	in, err := s.Get(ctx, name)
 	if err != nil {
 		return err
@@ -144,16 +185,30 @@ func (s *Store) PutObject(ctx context.Context, name, owner string, content io.Re
 	err := s.Put(ctx, name, reader, -1)
 	reader.Close()
 	<-done
-	return counted.n, err
+	return counted.n, ignoreExisting(err)
 }
 
-// PutBundle stores the credentials bundle.
-func (s *Store) PutBundle(ctx context.Context, owner string, bundle []byte) error {
-	var encoded bytes.Buffer
-	if err := s.encode(&encoded, BundleName, owner, bytes.NewReader(bundle)); err != nil {
-		return err
+// PutBundle stores a credentials bundle, and returns its name for the head.
+func (s *Store) PutBundle(ctx context.Context, owner string, bundle []byte) (string, error) {
+	newest, err := s.NewestBundle(ctx)
+	if err != nil {
+		return "", err
 	}
-	return s.Put(ctx, BundleName, bytes.NewReader(encoded.Bytes()), int64(encoded.Len()))
+	name := bundleFolder + "/" + NextID(path.Base(newest)) + ".bin"
+	var encoded bytes.Buffer
+	if err := s.encode(&encoded, name, owner, bytes.NewReader(bundle)); err != nil {
+		return "", err
+	}
+	return name, ignoreExisting(s.Put(ctx, name, bytes.NewReader(encoded.Bytes()), int64(encoded.Len())))
+}
+
+// NewestBundle returns the name of the bundle that was stored last. Without any, it is the name of format 1.
+func (s *Store) NewestBundle(ctx context.Context) (string, error) {
+	names, err := s.listNames(ctx, bundleFolder, bundlePattern)
+	if len(names) == 0 {
+		return V1BundleName, err
+	}
+	return names[len(names)-1], err
 }
 
 func (s *Store) encode(out io.Writer, name, owner string, content io.Reader) error {
@@ -172,7 +227,7 @@ func (s *Store) ReadObject(ctx context.Context, name, owner string, consume func
 	in, err := s.Get(ctx, name)
 	if errors.Is(err, fs.ErrNotExist) {
 		reason := agentapi.ReasonMissingSnapshot
-		if name == BundleName {
+		if strings.HasPrefix(name, bundleFolder) {
 			reason = agentapi.ReasonMissingBundle
 		}
 		return agentapi.Refuse(reason, "%s is missing from %s", name, s)

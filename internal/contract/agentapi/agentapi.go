@@ -71,6 +71,8 @@ const (
 	ReasonClusterMismatch = "ClusterMismatch"
 	// ReasonConflict means that another agent writes to the same prefix.
 	ReasonConflict = "WriterConflict"
+	// ReasonDataMoved means that the backup ends with the data as of a migration's cutover.
+	ReasonDataMoved = "DataMoved"
 	// ReasonNoSurvivorData means that the volume has no usable database and WAL.
 	ReasonNoSurvivorData = "NoSurvivorData"
 	// ReasonSourceUnreachable means that seed could not download from the prepare agent. It is worth a retry.
@@ -108,6 +110,14 @@ type Snapshot struct {
 	Time      time.Time `json:"time"`
 	Revision  int64     `json:"revision"`
 	SizeBytes int64     `json:"sizeBytes"`
+}
+
+// Move is where a migration has moved all data of a cluster.
+type Move struct {
+	// Cluster is the NAMESPACE/NAME of the target.
+	Cluster string `json:"cluster"`
+	// Backup names the target's EtcdBackup and its location, if it has one.
+	Backup string `json:"backup,omitempty"`
 }
 
 // BackupStatus is the state of a backup agent. With neither LastSnapshot nor Refusal, it is still starting.
@@ -161,6 +171,8 @@ type Result struct {
 	// KubernetesVersion and ServiceCIDRs are those of the tenant, if its credentials bundle records them.
 	KubernetesVersion string `json:"kubernetesVersion,omitempty"`
 	ServiceCIDRs      string `json:"serviceCIDRs,omitempty"`
+	// Moved is set if the backup records a migration of all its data.
+	Moved Move `json:"moved,omitzero"`
 	// KeepRevision tells seed to start the cluster at Revision, with its history. A migrate agent sets it.
 	KeepRevision bool `json:"keepRevision,omitempty"`
 

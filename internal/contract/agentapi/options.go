@@ -17,10 +17,12 @@ type Storage struct {
 	// CredentialsDir has AccessKeyIDFile and SecretAccessKeyFile, and optionally SessionTokenFile and CAFile.
 	CredentialsDir string
 	Prefix         string
-	// KeyFile has age identities, one per line.
+	// KeyFile has age identities, one per line. A backup agent needs only a recipient.
 	KeyFile string
 	// KMSKeyID makes the bucket encrypt new objects with SSE-KMS. Only a backup agent has a flag for it.
 	KMSKeyID string
+	// BeforeSnapshot hides the snapshots from this ID on, so that their revisions are replayed. It has no flag.
+	BeforeSnapshot string
 }
 
 // Register adds the flags, with the current values as defaults.
@@ -33,7 +35,8 @@ func (s *Storage) Register(f *pflag.FlagSet) {
 	f.StringVar(&s.CredentialsDir, "s3-credentials-dir", s.CredentialsDir,
 		"directory with the files accessKeyID, secretAccessKey and optionally ca.crt; defaults to the AWS_* variables")
 	f.StringVar(&s.Prefix, "prefix", s.Prefix, "folder in the bucket or directory")
-	f.StringVar(&s.KeyFile, "key-file", s.KeyFile, "file with age identities; the first encrypts, all decrypt")
+	f.StringVar(&s.KeyFile, "key-file", s.KeyFile,
+		"file with age identities; the first encrypts, all decrypt. A recipient (public key) only encrypts")
 }
 
 // Server configures the listeners. An empty address disables its listener.
@@ -82,6 +85,8 @@ type BackupOptions struct {
 	MaxAge time.Duration
 	// Daily and Weekly are the numbers of past days and weeks of which one snapshot is kept.
 	Daily, Weekly int
+	// Moved is recorded in the backup.
+	Moved Move
 }
 
 // Register adds the flags, with the current values as defaults.
@@ -102,6 +107,8 @@ func (o *BackupOptions) Register(f *pflag.FlagSet) {
 	f.DurationVar(&o.IdleInterval, "idle-interval", o.IdleInterval,
 		"time between uploads while only Leases, Events and the tenant's canary change; 0s means --delta-interval")
 	f.StringVar(&o.Storage.KMSKeyID, "s3-kms-key-id", o.Storage.KMSKeyID, "key with which the bucket encrypts objects (SSE-KMS)")
+	f.StringVar(&o.Moved.Cluster, "moved-to", o.Moved.Cluster, "NAMESPACE/NAME of the cluster to which all data was migrated")
+	f.StringVar(&o.Moved.Backup, "moved-to-backup", o.Moved.Backup, "name and location of that cluster's backup")
 	f.IntVar(&o.Daily, "daily", o.Daily, "number of past days of which one snapshot is kept")
 	f.IntVar(&o.Weekly, "weekly", o.Weekly, "number of past weeks of which one snapshot is kept")
 	f.DurationVar(&o.HashInterval, "hash-interval", o.HashInterval,
@@ -128,6 +135,10 @@ type PrepareOptions struct {
 	ScratchDir string
 	// Drill exits with the result instead of serving it.
 	Drill bool
+	// CompareSince makes a drill compare later snapshots with the chains before them, where the agent has not.
+	CompareSince time.Time
+	// AllowMoved accepts the latest revision of a cluster whose data was migrated.
+	AllowMoved bool
 	// CredentialsOnly reads nothing but the credentials bundle.
 	CredentialsOnly bool
 	// ResultFile defaults to /dev/termination-log, if that exists.
@@ -145,6 +156,9 @@ func (o *PrepareOptions) Register(f *pflag.FlagSet) {
 	f.TimeVar(&o.Time, "time", o.Time, []string{time.RFC3339Nano}, "restore the last revision at or before this time")
 	f.StringVar(&o.ScratchDir, "scratch-dir", o.ScratchDir, "writable directory with space for the database")
 	f.BoolVar(&o.Drill, "drill", o.Drill, "exit with the result instead of serving it")
+	f.TimeVar(&o.CompareSince, "compare-since", o.CompareSince, []string{time.RFC3339Nano},
+		"with --drill, compare the snapshots after this time with the chains before them, where the agent has not")
+	f.BoolVar(&o.AllowMoved, "allow-moved", o.AllowMoved, "accept the latest revision of a cluster whose data was migrated")
 	f.BoolVar(&o.CredentialsOnly, "credentials-only", o.CredentialsOnly, "read only the credentials bundle")
 	f.StringVar(&o.ResultFile, "result-file", o.ResultFile, resultFileUsage)
 }
