@@ -62,10 +62,10 @@ type EtcdBackupSpec struct {
 	// +kubebuilder:validation:MaxLength=100
 	// +optional
 	Schedule string `json:"schedule,omitempty"`
-	// DeltaInterval is how often changes are uploaded; 0s disables deltas. Defaults to 2s. Changes of Leases and
+	// DeltaInterval is how often changes are uploaded; 0s disables deltas. Defaults to 4s. Changes of Leases and
 	// Events alone are uploaded every two minutes.
 	//
-	// +kubebuilder:default="2s"
+	// +kubebuilder:default="4s"
 	// +kubebuilder:validation:XValidation:rule="duration(self) == duration('0s') || duration(self) >= duration('100ms')",message="must be 0s, or a duration of at least 100ms"
 	// +optional
 	DeltaInterval *metav1.Duration `json:"deltaInterval,omitempty"`
@@ -118,7 +118,8 @@ type BackupStorage struct {
 	// +optional
 	Prefix string `json:"prefix,omitempty"`
 	// EncryptionSecretRef refers to a Secret with age identities in the key "key", one per line. The first encrypts;
-	// all decrypt. The cluster's CAs and keys are backed up only with encryption.
+	// all decrypt. If it has an age public key in "recipient", that encrypts and the agent gets nothing else; only
+	// restores and drills then need "key". The cluster's CAs and keys are backed up only with encryption.
 	//
 	// +optional
 	EncryptionSecretRef *SecretRef `json:"encryptionSecretRef,omitempty"`
@@ -268,7 +269,7 @@ type BackupSnapshot struct {
 type RestoreDrill struct {
 	// Time is when the drill started.
 	Time metav1.Time `json:"time"`
-	// Succeeded is true if the backup was restored and verified.
+	// Succeeded is true if the backup was restored and verified, and fits the cluster.
 	Succeeded bool `json:"succeeded"`
 	// Revision is the restored revision.
 	//
@@ -286,7 +287,7 @@ type RestoreDrill struct {
 	//
 	// +optional
 	Hash string `json:"hash,omitempty"`
-	// Message is why the drill failed.
+	// Message is why the drill failed, or whose CAs a tenant would have.
 	//
 	// +optional
 	Message string `json:"message,omitempty"`

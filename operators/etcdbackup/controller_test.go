@@ -120,6 +120,9 @@ func TestController(t *testing.T) {
 		storage: {prefix: "$(HOME)", s3: {bucket: etcd, secretRef: {name: s3}}}}`), &f.backup.Spec), f.Create(t.Context(), f.backup))
 	f.checkSetupProblems()
 	f.checkSecret()
+	f.checkRecipient()
+	f.checkDrillFit()
+	f.checkMove()
 	f.checkPodProblems()
 
 	f.patch(`spec: {suspend: true}`)

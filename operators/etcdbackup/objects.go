@@ -33,7 +33,7 @@ const (
 	retryAnnotation    = "metapilot.io/retry"
 	retryPeriod        = 30 * time.Second
 
-	// idleInterval gives one PUT a minute: a delta and the head. It is shorter than the history that API servers keep.
+	// idleInterval is shorter than the history that API servers keep.
 	idleInterval = 2 * time.Minute
 )
 
@@ -130,7 +130,7 @@ func agentSpec(s *state, c Config, size corev1.ResourceRequirements) corev1.PodS
 	podspec.Place(s.target.Placement, &pod.PodSpec)
 	_, pod.ImagePullSecrets = s.inputs.PullSecrets(secretMeta(b), s.target.Tenant)
 	options := agentapi.BackupOptions{
-		Server: pod.Serve(secretName(b), apiPrefix), Storage: pod.MountStorage(b.Spec.Storage, clusterKey(b), false),
+		Server: pod.Serve(secretName(b), apiPrefix), Storage: mountForWriting(pod, s), Moved: s.moved,
 		EtcdCredentialsDir: pod.MountSecret("etcd", secretName(b)), ScratchDir: pod.MountScratch(),
 		Endpoints: s.target.StableEndpoints(), Owner: identity.ID, Cluster: clusterKey(b).String(), ClusterID: identity.ClusterID,
 		Schedule: b.Spec.Schedule, DeltaInterval: plan.DeltaInterval(b), IdleInterval: idleInterval,
@@ -144,6 +144,18 @@ func agentSpec(s *state, c Config, size corev1.ResourceRequirements) corev1.PodS
 	return pod.PodSpec
 }
 
+// mountForWriting keeps the private key from the agent if the Secret offers the public one.
+func mountForWriting(pod *agentrun.Pod, s *state) agentapi.Storage {
+	storage, encryption := s.Backup.Spec.Storage, s.Backup.Spec.Storage.EncryptionSecretRef
+	if !s.inputs.HasRecipient {
+		return pod.MountStorage(storage, clusterKey(s.Backup), false)
+	}
+	storage.EncryptionSecretRef = nil
+	flags := pod.MountStorage(storage, clusterKey(s.Backup), false)
+	flags.KeyFile = pod.MountRecipient(encryption)
+	return flags
+}
+
 func drillPod(s *state, c Config, node string) *corev1.Pod {
 	b := s.Backup
 	pod := agentrun.NewPod(c, b.Spec.MemoryLimit)
@@ -152,7 +164,7 @@ func drillPod(s *state, c Config, node string) *corev1.Pod {
 	_, pod.ImagePullSecrets = s.inputs.PullSecrets(secretMeta(b), s.target.Tenant)
 	pod.SetArgs(agentapi.PrepareOptions{
 		Storage: pod.MountStorage(b.Spec.Storage, clusterKey(b), true), ScratchDir: pod.MountScratch(),
-		Owner: s.Cluster.Status.Identity.ID, Drill: true,
+		Owner: s.Cluster.Status.Identity.ID, Drill: true, AllowMoved: true, CompareSince: comparedUntil(b),
 	}.Args())
 	meta := agentrun.OwnedMeta(b, kind, drillName(b), labels(b, drillRole))
 	meta.Annotations = map[string]string{startAnnotation: s.Now.UTC().Format(time.RFC3339)}

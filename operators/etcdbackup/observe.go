@@ -40,6 +40,7 @@ type state struct {
 	desired  []client.Object
 	template string // hash of the agent's pod template
 	newDrill *corev1.Pod
+	moved    agentapi.Move
 	// tenantDigests maps the digest of the current bundle to that of the tenant's part, for which a rotation waits.
 	tenantDigests map[string]string
 }
@@ -50,7 +51,9 @@ func (r *Reconciler) observe(ctx context.Context, b *v1alpha1.EtcdBackup) (s *st
 	if s.Cluster, err = agentrun.Find[v1alpha1.EtcdCluster](ctx, r.Client, clusterKey(b)); err != nil {
 		return nil, err
 	}
-	for _, step := range []func(context.Context, *state) error{r.observeObjects, r.render, r.observeAgent, r.observeDrill} {
+	for _, step := range []func(context.Context, *state) error{
+		r.observeObjects, r.observeMove, r.render, r.observeAgent, r.observeDrill,
+	} {
 		if err := step(ctx, s); err != nil {
 			return nil, err
 		}
@@ -139,64 +142,6 @@ func reportOf(status agentapi.BackupStatus) *plan.Report {
 		}
 	}
 	return report
-}
-
-func (r *Reconciler) observeDrill(ctx context.Context, s *state) (err error) {
-	b := s.Backup
-	key := client.ObjectKey{Namespace: b.Namespace, Name: drillName(b)}
-	if s.drillPod, err = agentrun.Find[corev1.Pod](ctx, r.Cache, key); err != nil {
-		return err
-	}
-	if s.drillPod != nil && s.drillPod.Labels[agentrun.RoleLabel] != drillRole {
-		s.drillPod = nil
-	}
-	if pod := s.drillPod; pod != nil {
-		s.Drill.State, s.Drill.Result = agentpod.StateOf(pod, s.Now), drillResult(agentrun.ExitResult(pod))
-		s.Drill.StartTime, _ = time.Parse(time.RFC3339, pod.Annotations[startAnnotation]) // Without it the drill times out.
-	}
-	s.observeDrillSchedule()
-	if s.desired == nil || !plan.DrillIsDue(s.Observed) {
-		return nil
-	}
-	node, problem, err := s.inputs.ShareVolume(ctx, r.Direct, key.Name)
-	if s.Drill.Blocked = problem; err != nil || problem.Reason != "" {
-		return err
-	}
-	s.newDrill = drillPod(s, r.Config, node)
-	s.Drill.Blocked, err = agentrun.CheckAdmission(ctx, r.Client, s.newDrill.DeepCopy())
-	return err
-}
-
-func (s *state) observeDrillSchedule() {
-	b := s.Backup
-	if b.Spec.DrillSchedule == "" {
-		return
-	}
-	schedule, problem := parseSchedule("drillSchedule", b.Spec.DrillSchedule)
-	if s.Drill.InvalidSchedule = problem; problem.Reason != "" {
-		return
-	}
-	last := b.CreationTimestamp
-	if b.Status.LastDrill != nil {
-		last = b.Status.LastDrill.Time
-	}
-	s.Drill.Due = schedule.Next(last.UTC())
-}
-
-func drillResult(result agentapi.Result) *v1alpha1.RestoreDrill {
-	if result.Refusal != nil {
-		return &v1alpha1.RestoreDrill{Message: agentpod.Truncate(result.Refusal.Error())}
-	}
-	if !result.Done {
-		return nil
-	}
-	rounded := func(d time.Duration) *metav1.Duration {
-		return &metav1.Duration{Duration: max(0, d).Round(time.Millisecond)}
-	}
-	return &v1alpha1.RestoreDrill{
-		Succeeded: true, Revision: result.Revision, Hash: result.Hash, RPO: rounded(result.StartTime.Sub(result.DataTime)),
-		Duration: rounded(time.Duration(result.Seconds * float64(time.Second))),
-	}
 }
 
 func parseSchedule(field, text string) (cron.Schedule, agentpod.Problem) {

@@ -101,7 +101,7 @@ func (r *Reconciler) observeTenant(ctx context.Context, s *state) (err error) {
 		return err
 	}
 	s.InitialData, s.placement = s.tenant.Spec.InitialData, s.tenant.Spec.Placement
-	s.Workload.KubernetesVersion, s.Workload.ServiceCIDRs = s.tenant.Spec.Version, v1alpha1.JoinCIDRs(s.tenant.Spec.Network.ServiceCIDRs)
+	s.Workload.ReadTenant(s.tenant)
 	if stalled := apimeta.FindStatusCondition(s.tenant.Status.Conditions, v1alpha1.StalledCondition); stalled != nil {
 		s.OwnerProblem = "the TenantCluster is stalled: " + stalled.Message
 	}
@@ -161,7 +161,7 @@ func (r *Reconciler) observeWorkload(ctx context.Context, s *state) (err error) 
 	} else if w != nil {
 		s.Workload.Exists, s.Workload.Stopped = true, *w.Spec.Replicas == 0 && w.Status.ObservedGeneration >= w.Generation
 	}
-	s.observeLimits()
+	s.Workload.ReadMembers(s.target.Storage, s.workload)
 	for i := range int32(etcdnames.MaxMembers) {
 		if err := r.observeMember(ctx, s, i); err != nil {
 			return err
@@ -223,6 +223,6 @@ func (r *Reconciler) observeSource(ctx context.Context, s *state) (err error) {
 	}
 	var shared agentpod.Problem
 	s.volumeNode, shared, err = s.inputs.ShareVolume(ctx, r.Direct, plan.PrepareName(s.Restore))
-	s.SourceProblem = cmp.Or(s.inputs.Problem, shared)
+	s.SourceProblem = cmp.Or(s.inputs.Problem, s.inputs.DecryptProblem, shared)
 	return err
 }

@@ -48,7 +48,7 @@ func resultOf(r agentapi.Result) *plan.Result {
 	return &plan.Result{
 		Revision: r.Revision, Time: r.DataTime, Hash: r.Hash, OwnerID: r.Owner, OwnerName: r.Cluster,
 		LatestRevision: r.HighestRevision, HasCredentials: r.HasBundle, ClusterID: r.ClusterID, NewRevision: r.NewRevision,
-		EtcdVersion: r.EtcdVersion, SizeBytes: r.SizeBytes, KubernetesVersion: r.KubernetesVersion, ServiceCIDRs: r.ServiceCIDRs,
+		Data: agentrun.RestoredData(r),
 	}
 }
 

@@ -116,7 +116,8 @@ spec:
                       encryptionSecretRef:
                         description: |-
                           EncryptionSecretRef refers to a Secret with age identities in the key "key", one per line. The first encrypts;
-                          all decrypt. The cluster's CAs and keys are backed up only with encryption.
+                          all decrypt. If it has an age public key in "recipient", that encrypts and the agent gets nothing else; only
+                          restores and drills then need "key". The cluster's CAs and keys are backed up only with encryption.
                         properties:
                           name:
                             description: Name is the name of the Secret.

@@ -86,9 +86,9 @@ spec:
                 - message: clusterRef is immutable
                   rule: self == oldSelf
               deltaInterval:
-                default: 2s
+                default: 4s
                 description: |-
-                  DeltaInterval is how often changes are uploaded; 0s disables deltas. Defaults to 2s. Changes of Leases and
+                  DeltaInterval is how often changes are uploaded; 0s disables deltas. Defaults to 4s. Changes of Leases and
                   Events alone are uploaded every two minutes.
                 type: string
                 x-kubernetes-validations:
@@ -155,7 +155,8 @@ spec:
                   encryptionSecretRef:
                     description: |-
                       EncryptionSecretRef refers to a Secret with age identities in the key "key", one per line. The first encrypts;
-                      all decrypt. The cluster's CAs and keys are backed up only with encryption.
+                      all decrypt. If it has an age public key in "recipient", that encrypts and the agent gets nothing else; only
+                      restores and drills then need "key". The cluster's CAs and keys are backed up only with encryption.
                     properties:
                       name:
                         description: Name is the name of the Secret.
@@ -334,7 +335,8 @@ spec:
                     description: Hash is the hash of the restored keys and values.
                     type: string
                   message:
-                    description: Message is why the drill failed.
+                    description: Message is why the drill failed, or whose CAs a tenant
+                      would have.
                     type: string
                   revision:
                     description: Revision is the restored revision.
@@ -346,7 +348,7 @@ spec:
                     type: string
                   succeeded:
                     description: Succeeded is true if the backup was restored and
-                      verified.
+                      verified, and fits the cluster.
                     type: boolean
                   time:
                     description: Time is when the drill started.

@@ -3,6 +3,7 @@ package plan
 import (
 	"fmt"
 	"regexp"
+	"strings"
 	"time"
 
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
@@ -66,7 +67,7 @@ func notes(o Observed, status v1alpha1.EtcdBackupStatus) (all []metav1.Condition
 	case drill == nil:
 	case drill.Succeeded:
 		all = append(all, phase.Condition(v1alpha1.DrillSucceededCondition, true, DrillPassedReason,
-			fmt.Sprintf("the last drill restored revision %d", drill.Revision)))
+			strings.TrimSuffix(fmt.Sprintf("the last drill restored revision %d; %s", drill.Revision, drill.Message), "; ")))
 	default:
 		all = append(all, phase.Condition(v1alpha1.DrillSucceededCondition, false, DrillFailedReason, drill.Message))
 	}

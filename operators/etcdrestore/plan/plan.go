@@ -12,6 +12,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
+	"github.com/metapilot/metapilot/operators/internal/restorefit"
 )
 
 const (
@@ -95,14 +96,8 @@ type Observed struct {
 type Workload struct {
 	Exists bool `json:"exists"`
 	// Stopped is true if its controller has seen that it has zero replicas.
-	Stopped bool `json:"stopped"`
-	// EtcdVersion, QuotaBytes and VolumeBytes are zero if they are unknown.
-	EtcdVersion string `json:"etcdVersion"`
-	QuotaBytes  int64  `json:"quotaBytes"`
-	VolumeBytes int64  `json:"volumeBytes"`
-	// KubernetesVersion and ServiceCIDRs are the tenant's, also before it has a StatefulSet.
-	KubernetesVersion string `json:"kubernetesVersion"`
-	ServiceCIDRs      string `json:"serviceCIDRs"`
+	Stopped           bool `json:"stopped"`
+	restorefit.Limits `json:",inline"`
 }
 
 // Member is the pod and the volume of one ordinal, and what its etcd reports.
@@ -145,15 +140,11 @@ type Result struct {
 	Hash     string    `json:"hash"`
 
 	// Of prepare only.
-	OwnerID        string `json:"ownerID"`
-	OwnerName      string `json:"ownerName"` // NAMESPACE/NAME
-	LatestRevision int64  `json:"latestRevision"`
-	HasCredentials bool   `json:"hasCredentials"`
-	EtcdVersion    string `json:"etcdVersion"`
-	SizeBytes      int64  `json:"sizeBytes"`
-	// KubernetesVersion and ServiceCIDRs are empty unless the backup has a tenant's credentials.
-	KubernetesVersion string `json:"kubernetesVersion"`
-	ServiceCIDRs      string `json:"serviceCIDRs"`
+	OwnerID         string `json:"ownerID"`
+	OwnerName       string `json:"ownerName"` // NAMESPACE/NAME
+	LatestRevision  int64  `json:"latestRevision"`
+	HasCredentials  bool   `json:"hasCredentials"`
+	restorefit.Data `json:",inline"`
 
 	// Of seed only.
 	ClusterID   string `json:"clusterID"`

@@ -20,7 +20,7 @@ func (d *decision) verify() phase.Outcome {
 func (d *decision) verifySource() phase.Outcome {
 	switch {
 	case d.spec.Backup != nil:
-		return phase.First(d.runPrepare, d.checkOwner, d.checkFit, d.checkTenant, d.checkCredentials, d.recordBackup)
+		return phase.First(d.runPrepare, d.checkOwner, d.checkFit, d.checkCredentials, d.recordBackup)
 	case d.spec.Survivor != nil:
 		return d.chooseSurvivor()
 	case d.spec.Agent != nil:

@@ -22,6 +22,10 @@ import (
 type Inputs struct {
 	// Problem is the first of them that is missing or unusable.
 	Problem agentpod.Problem
+	// DecryptProblem is why a pod cannot read the backup, although it can write to it.
+	DecryptProblem agentpod.Problem
+	// HasRecipient is true if the encryption Secret offers a public key.
+	HasRecipient bool
 	// Secrets are the contents of the S3 and encryption Secrets.
 	Secrets []map[string][]byte
 
@@ -40,7 +44,7 @@ func ReadInputs(ctx context.Context, r client.Reader, c Config, namespace string
 	}
 	if s.EncryptionSecretRef != nil {
 		key := client.ObjectKey{Namespace: namespace, Name: s.EncryptionSecretRef.Name}
-		if err := in.readSecret(ctx, r, key, encryptionKey); err != nil {
+		if err := in.readEncryptionSecret(ctx, r, key); err != nil {
 			return in, err
 		}
 	}
@@ -59,12 +63,16 @@ func (in *Inputs) reject(reason, format string, args ...any) {
 
 func (in *Inputs) readSecret(ctx context.Context, r client.Reader, key client.ObjectKey, required ...string) error {
 	secret, err := Find[corev1.Secret](ctx, r, key)
-	if err != nil {
-		return err
+	if err == nil {
+		in.checkSecret(secret, key, required...)
 	}
+	return err
+}
+
+func (in *Inputs) checkSecret(secret *corev1.Secret, key client.ObjectKey, required ...string) {
 	if secret == nil {
 		in.reject(agentpod.SecretInvalidReason, "Secret %s does not exist; create it with the keys %v", key, required)
-		return nil
+		return
 	}
 	for _, name := range required {
 		if len(secret.Data[name]) == 0 {
@@ -72,7 +80,6 @@ func (in *Inputs) readSecret(ctx context.Context, r client.Reader, key client.Ob
 		}
 	}
 	in.Secrets = append(in.Secrets, secret.Data)
-	return nil
 }
 
 func (in *Inputs) readClaim(ctx context.Context, r client.Reader, key client.ObjectKey) (err error) {

@@ -1,0 +1,122 @@
+package etcdbackup
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
+	"github.com/metapilot/metapilot/operators/etcdbackup/plan"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
+	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/restorefit"
+)
+
+// maxSnapshotUpload allows for a snapshot that was taken before the last drill, and stored after its start.
+const maxSnapshotUpload = time.Hour
+
+func (r *Reconciler) observeDrill(ctx context.Context, s *state) (err error) {
+	b := s.Backup
+	key := client.ObjectKey{Namespace: b.Namespace, Name: drillName(b)}
+	if s.drillPod, err = agentrun.Find[corev1.Pod](ctx, r.Cache, key); err != nil {
+		return err
+	}
+	if s.drillPod != nil && s.drillPod.Labels[agentrun.RoleLabel] != drillRole {
+		s.drillPod = nil
+	}
+	if pod := s.drillPod; pod != nil {
+		result := agentrun.ExitResult(pod)
+		s.Drill.State, s.Drill.Result = agentpod.StateOf(pod, s.Now), drillResult(result)
+		if err := r.checkFit(ctx, s, result); err != nil {
+			return err
+		}
+		s.Drill.StartTime, _ = time.Parse(time.RFC3339, pod.Annotations[startAnnotation]) // Without it the drill times out.
+	}
+	s.observeDrillSchedule()
+	if s.desired == nil || !plan.DrillIsDue(s.Observed) {
+		return nil
+	}
+	return r.renderDrill(ctx, s)
+}
+
+func (r *Reconciler) renderDrill(ctx context.Context, s *state) error {
+	node, problem, err := s.inputs.ShareVolume(ctx, r.Direct, drillName(s.Backup))
+	if s.Drill.Blocked = cmp.Or(s.inputs.DecryptProblem, problem); err != nil || s.Drill.Blocked.Reason != "" {
+		return err
+	}
+	s.newDrill = drillPod(s, r.Config, node)
+	s.Drill.Blocked, err = agentrun.CheckAdmission(ctx, r.Client, s.newDrill.DeepCopy())
+	return err
+}
+
+func (s *state) observeDrillSchedule() {
+	b := s.Backup
+	if b.Spec.DrillSchedule == "" {
+		return
+	}
+	schedule, problem := parseSchedule("drillSchedule", b.Spec.DrillSchedule)
+	if s.Drill.InvalidSchedule = problem; problem.Reason != "" {
+		return
+	}
+	last := b.CreationTimestamp
+	if b.Status.LastDrill != nil {
+		last = b.Status.LastDrill.Time
+	}
+	s.Drill.Due = schedule.Next(last.UTC())
+}
+
+func drillResult(result agentapi.Result) *v1alpha1.RestoreDrill {
+	if result.Refusal != nil {
+		return &v1alpha1.RestoreDrill{Message: agentpod.Truncate(result.Refusal.Error())}
+	}
+	if !result.Done {
+		return nil
+	}
+	rounded := func(d time.Duration) *metav1.Duration {
+		return &metav1.Duration{Duration: max(0, d).Round(time.Millisecond)}
+	}
+	return &v1alpha1.RestoreDrill{
+		Succeeded: true, Revision: result.Revision, Hash: result.Hash, RPO: rounded(result.StartTime.Sub(result.DataTime)),
+		Duration: rounded(time.Duration(result.Seconds * float64(time.Second))),
+	}
+}
+
+// checkFit makes a restore's checks of the data that a drill has restored.
+func (r *Reconciler) checkFit(ctx context.Context, s *state, result agentapi.Result) error {
+	drill := s.Drill.Result
+	if drill == nil || !drill.Succeeded || s.desired == nil || s.target.Imported {
+		return nil
+	}
+	members, err := agentrun.Find[appsv1.StatefulSet](ctx, r.Direct, client.ObjectKey{Namespace: s.target.Namespace, Name: s.target.Name})
+	if err != nil {
+		return err
+	}
+	var limits restorefit.Limits
+	if limits.ReadMembers(s.target.Storage, members); s.target.Tenant != nil {
+		limits.ReadTenant(s.target.Tenant)
+	}
+	switch problem := limits.Check(agentrun.RestoredData(result)); {
+	case problem.Reason != "":
+		drill.Succeeded, drill.Message = false, problem.Reason+": "+problem.Message
+	case s.target.Tenant != nil && s.Cluster.Spec.Tenant.Resource == "":
+		drill.Message = fmt.Sprintf("after a restore %s; after a rebuild %s",
+			restorefit.Credentials{TenantExists: true}, restorefit.Credentials{Stored: result.HasBundle})
+	}
+	return nil
+}
+
+// comparedUntil is the time of the snapshots that drills have found to match their chains. After a failure all are
+// compared again, so that the next drill does not pass over a damaged one.
+func comparedUntil(b *v1alpha1.EtcdBackup) time.Time {
+	if last := b.Status.LastDrill; last != nil && last.Succeeded {
+		return last.Time.Add(-maxSnapshotUpload).UTC()
+	}
+	return time.Unix(0, 0).UTC()
+}

@@ -1,0 +1,94 @@
+package etcdbackup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"filippo.io/age"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// awaitAgentArg returns the agent's pod once its arguments contain a text.
+func (f *fixture) awaitAgentArg(text string) (pod corev1.PodSpec) {
+	f.t.Helper()
+	f.eventually(func(context.Context) error {
+		d, _ := f.objects()
+		if pod = d.Spec.Template.Spec; !strings.Contains(strings.Join(pod.Containers[0].Args, " "), text) {
+			return fmt.Errorf("%q lacks %q", pod.Containers[0].Args, text)
+		}
+		return nil
+	})
+	return pod
+}
+
+func (f *fixture) checkRecipient() {
+	key, err := age.GenerateX25519Identity()
+	other, otherErr := age.GenerateX25519Identity()
+	must(f.t, err, otherErr)
+	public := key.Recipient().String() + "\n"
+	f.secret("key", map[string]string{"recipient": key.String()})
+	f.await("Stalled", "SecretInvalid", "one age public key")
+	f.secret("key", map[string]string{"recipient": public, "key": other.String()})
+	f.await("Stalled", "SecretInvalid", "could not be restored")
+
+	f.secret("key", map[string]string{"recipient": public})
+	for _, volume := range f.awaitAgentArg("/encryption/recipient").Volumes {
+		if s := volume.Secret; s != nil && s.SecretName == "key" && (len(s.Items) != 1 || s.Items[0].Key != "recipient") {
+			f.t.Errorf("the agent mounts more than the public key: %+v", s)
+		}
+	}
+	snapshot := `{"status": {"lastSnapshot": {"time": "2026-01-01T00:00:00Z", "revision": 1}}}`
+	must(f.t, f.Status().Patch(f.t.Context(), f.backup, client.RawPatch(types.MergePatchType, []byte(snapshot))))
+	f.patch(`spec: {drillSchedule: "@every 1m"}`)
+	f.await("DrillSucceeded", "DrillFailed", "only the public key")
+	f.secret("key", map[string]string{"recipient": public, "key": other.String() + "\n" + key.String()})
+}
+
+// finishDrill waits for the next drill, and ends it with a restored database of some size.
+func (f *fixture) finishDrill(sizeBytes int64) {
+	f.clock.SetTime(f.clock.Now().Add(2 * time.Minute))
+	pod := &corev1.Pod{ObjectMeta: named("b-drill")}
+	f.eventually(func(ctx context.Context) error {
+		err := f.Get(ctx, client.ObjectKeyFromObject(pod), pod)
+		if err == nil && pod.Status.Phase == corev1.PodSucceeded {
+			return errors.New("the previous drill is still there")
+		}
+		return err
+	})
+	if args := pod.Spec.Containers[0].Args; !slices.Contains(args, "--key-file=/etc/etcd-agent/encryption/key") ||
+		!slices.Contains(args, "--compare-since=1970-01-01T00:00:00Z") {
+		f.t.Errorf("the drill lacks the private key, or does not compare all snapshots after a failure: %q", args)
+	}
+	exit := &corev1.ContainerStateTerminated{Message: fmt.Sprintf(`{"done": true, "revision": 7, "sizeBytes": %d}`, sizeBytes)}
+	pod.Status.Phase = corev1.PodSucceeded
+	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "agent", State: corev1.ContainerState{Terminated: exit}}}
+	must(f.t, f.Status().Update(f.t.Context(), pod))
+}
+
+func (f *fixture) checkDrillFit() {
+	f.finishDrill(2 << 30)
+	f.await("DrillSucceeded", "DrillFailed", "DoesNotFit: the restored database takes 2048 MiB, and each volume has 1024 MiB")
+	f.finishDrill(1 << 20)
+	f.await("DrillSucceeded", "DrillPassed", "revision 7")
+	f.patch(`spec: {drillSchedule: null}`)
+}
+
+func (f *fixture) checkMove() {
+	ctx := f.t.Context()
+	must(f.t, f.Create(ctx, &v1alpha1.EtcdBackup{ObjectMeta: named("nightly"), Spec: v1alpha1.EtcdBackupSpec{
+		ClusterRef: v1alpha1.EtcdClusterRef{Name: "next"}, Storage: v1alpha1.BackupStorage{S3: &v1alpha1.S3Storage{Bucket: "etcd"}},
+	}}))
+	routes := `{"status": {"gateway": {"routes": [{"prefix": "", "cluster": "next"}]}}}`
+	must(f.t, f.Status().Patch(ctx, &v1alpha1.EtcdCluster{ObjectMeta: named("prod")}, client.RawPatch(types.MergePatchType, []byte(routes))))
+	f.awaitAgentArg("--moved-to=default/next --moved-to-backup=EtcdBackup default/nightly (s3://etcd/default/next)")
+	must(f.t, f.Delete(ctx, &v1alpha1.EtcdBackup{ObjectMeta: named("nightly")}))
+	f.awaitAgentArg("--moved-to=default/next --owner")
+}

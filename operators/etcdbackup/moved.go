@@ -1,0 +1,44 @@
+package etcdbackup
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// observeMove finds where a migration has moved all data. The backup records that, because it outlives these objects.
+func (r *Reconciler) observeMove(ctx context.Context, s *state) error {
+	target := s.Cluster.RoutedTo("")
+	if target == "" {
+		return nil
+	}
+	var backups v1alpha1.EtcdBackupList
+	if err := r.Client.List(ctx, &backups, client.InNamespace(s.Backup.Namespace), client.UnsafeDisableDeepCopy); err != nil {
+		return fmt.Errorf("listing EtcdBackups: %w", err)
+	}
+	var found []string
+	for i := range backups.Items {
+		if b := &backups.Items[i]; b.Spec.ClusterRef.Name == target {
+			found = append(found, fmt.Sprintf("EtcdBackup %s/%s (%s)", b.Namespace, b.Name, location(b)))
+		}
+	}
+	slices.Sort(found)
+	s.moved.Cluster, s.moved.Backup = s.Backup.Namespace+"/"+target, strings.Join(found, " or ")
+	return nil
+}
+
+func location(b *v1alpha1.EtcdBackup) string {
+	storage := b.Spec.Storage
+	prefix := cmp.Or(storage.Prefix, clusterKey(b).String())
+	if storage.S3 != nil {
+		return "s3://" + path.Join(storage.S3.Bucket, prefix)
+	}
+	return fmt.Sprintf("prefix %s on volume %s", prefix, storage.Volume.ClaimName)
+}

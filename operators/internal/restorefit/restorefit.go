@@ -1,0 +1,126 @@
+// Package restorefit decides whether a cluster can run with the data of a backup. Restores and drills share it.
+package restorefit
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/util/version"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/agentpod"
+	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
+)
+
+const (
+	doesNotFitReason      = "DoesNotFit"
+	newerVersionReason    = "NewerEtcdVersion"
+	newerKubernetesReason = "NewerKubernetesVersion"
+	otherNetworkReason    = "OtherServiceCIDRs"
+	mebibyte              = 1 << 20
+)
+
+// Data describes a restored database.
+type Data struct {
+	EtcdVersion string `json:"etcdVersion"`
+	SizeBytes   int64  `json:"sizeBytes"`
+	// KubernetesVersion and ServiceCIDRs are empty unless the backup has a tenant's credentials.
+	KubernetesVersion string `json:"kubernetesVersion"`
+	ServiceCIDRs      string `json:"serviceCIDRs"`
+}
+
+// Limits are what a cluster can start with. A zero field is unknown, and is not checked.
+type Limits struct {
+	EtcdVersion string `json:"etcdVersion"`
+	QuotaBytes  int64  `json:"quotaBytes"`
+	VolumeBytes int64  `json:"volumeBytes"`
+	// KubernetesVersion and ServiceCIDRs are the tenant's, also before it has a StatefulSet.
+	KubernetesVersion string `json:"kubernetesVersion"`
+	ServiceCIDRs      string `json:"serviceCIDRs"`
+}
+
+// ReadTenant sets the limits of the API servers.
+func (l *Limits) ReadTenant(t *v1alpha1.TenantCluster) {
+	l.KubernetesVersion, l.ServiceCIDRs = t.Spec.Version, v1alpha1.JoinCIDRs(t.Spec.Network.ServiceCIDRs)
+}
+
+// ReadMembers sets the limits of etcd. The StatefulSet may be nil.
+func (l *Limits) ReadMembers(storage v1alpha1.EtcdStorage, members *appsv1.StatefulSet) {
+	if l.VolumeBytes = storage.Size.Value(); members == nil {
+		return
+	}
+	template := members.Spec.Template
+	l.EtcdVersion = template.Annotations[tenantplan.VersionAnnotation]
+	for _, container := range template.Spec.Containers {
+		for _, arg := range container.Args {
+			if quota, found := strings.CutPrefix(arg, "--quota-backend-bytes="); found {
+				l.QuotaBytes, _ = strconv.ParseInt(quota, 10, 64) // etcd rejects an invalid one.
+			}
+		}
+	}
+}
+
+// Check returns why the members would not start or accept no write, or why the API servers could not use the data.
+func (l Limits) Check(d Data) agentpod.Problem {
+	size := (d.SizeBytes + mebibyte - 1) / mebibyte
+	switch {
+	case hasNewerMinor(d.EtcdVersion, l.EtcdVersion):
+		return problem(newerVersionReason, "the backup is from etcd %s, whose data the cluster's %s cannot read; raise its "+
+			"version first", d.EtcdVersion, l.EtcdVersion)
+	case l.QuotaBytes > 0 && d.SizeBytes >= l.QuotaBytes:
+		return problem(doesNotFitReason, "the restored database takes %d MiB, and the cluster's quota is %d MiB; raise "+
+			"quota-backend-bytes first", size, l.QuotaBytes/mebibyte)
+	case l.VolumeBytes > 0 && d.SizeBytes >= l.VolumeBytes:
+		return problem(doesNotFitReason, "the restored database takes %d MiB, and each volume has %d MiB; raise the storage "+
+			"size first", size, l.VolumeBytes/mebibyte)
+	case hasNewerMinor(d.KubernetesVersion, l.KubernetesVersion):
+		return problem(newerKubernetesReason, "the backup is from Kubernetes %s, and the tenant has %s; raise its "+
+			"spec.version first", d.KubernetesVersion, l.KubernetesVersion)
+	case d.ServiceCIDRs != "" && l.ServiceCIDRs != "" && d.ServiceCIDRs != l.ServiceCIDRs:
+		return problem(otherNetworkReason, "the backup's Services are in %s, and the tenant's in %s, so pods could not verify "+
+			"their API server; create the tenant with the backup's spec.network.serviceCIDRs", d.ServiceCIDRs, l.ServiceCIDRs)
+	}
+	return agentpod.Problem{}
+}
+
+func problem(reason, format string, args ...any) agentpod.Problem {
+	return agentpod.Problem{Reason: reason, Message: fmt.Sprintf(format, args...)}
+}
+
+// hasNewerMinor is false if either version is unknown.
+func hasNewerMinor(backup, cluster string) bool {
+	b, backupErr := version.ParseGeneric(backup)
+	c, clusterErr := version.ParseGeneric(cluster)
+	return backupErr == nil && clusterErr == nil && b.Minor() > c.Minor()
+}
+
+// Credentials are what decides whose CAs and keys a tenant has after a restore.
+type Credentials struct {
+	// TenantExists is false for a rebuild, and Stored is true if the backup has CAs and keys.
+	TenantExists, Stored bool
+	// Foreign is true if the backup is that of another cluster, whose NAMESPACE/NAME is Owner.
+	Foreign bool
+	Owner   string
+	// UseSource is the restore's spec.backup.useSourceCredentials.
+	UseSource bool
+}
+
+// String says whose CAs and keys the tenant has.
+func (c Credentials) String() string {
+	switch {
+	case c.TenantExists && c.Foreign:
+		return "the tenant keeps its own CAs, so the nodes, kubeconfigs and tokens of the backup's cluster do not work"
+	case c.TenantExists:
+		return "the tenant keeps its CAs"
+	case !c.Stored:
+		return "the tenant has new CAs, because the backup has none, so earlier nodes, kubeconfigs and tokens do not work"
+	case c.Foreign && c.UseSource:
+		return "the tenant gets the CAs and keys of " + c.Owner + ", so each accepts the other's kubeconfigs and tokens"
+	case c.Foreign:
+		return "the tenant gets CAs of its own, so the nodes, kubeconfigs and tokens of " + c.Owner +
+			" do not work; to keep them, set spec.backup.useSourceCredentials"
+	}
+	return "the tenant gets its former CAs and keys from the backup"
+}
