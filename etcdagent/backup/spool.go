@@ -52,7 +52,7 @@ func (r *streamer) cut() (err error) {
 		return nil
 	}
 	c := cut{position: r.position, held: r.mayHold()}
-	if r.lastCut = time.Now(); !c.held {
+	if r.lastCut, r.cutUntil = time.Now(), r.position.Until; !c.held {
 		if c, err = r.finishCut(); err != nil {
 			return err
 		}

@@ -52,6 +52,8 @@ type streamer struct {
 	// urgent is true if the segment has more than routine changes.
 	urgent bool
 
+	// cutUntil is the time of the last cut's position.
+	cutUntil                       time.Time
 	lastCut, lastUpload, lastEvent time.Time
 }
 
@@ -178,7 +180,7 @@ func (r *streamer) confirmMarks() (advanced bool) {
 func (r *streamer) cutIsDue(confirmed bool) bool {
 	interval, elapsed := r.options.DeltaInterval, time.Since(r.lastCut)
 	if confirmed {
-		return elapsed >= interval-min(interval, maxMarkInterval)/2
+		return r.position.Until.Sub(r.cutUntil) >= interval-min(interval, maxMarkInterval)/2
 	}
 	return r.segment != nil && (r.segment.rawBytes >= maxSegmentBytes || elapsed >= interval+maxMarkInterval)
 }

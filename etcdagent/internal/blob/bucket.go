@@ -66,7 +66,7 @@ func newBucket(o agentapi.Storage, prefix string, transport http.RoundTripper) (
 	if err != nil {
 		return nil, err
 	}
-	createOnly := &createOnlyTransport{next: transport}
+	createOnly := newCreateOnlyTransport(transport, endpoint.Host, o.Bucket)
 	client, err := minio.New(endpoint.Host, &minio.Options{
 		Creds: credentials, Secure: endpoint.Scheme == "https", Region: o.Region, Transport: createOnly, MaxRetries: 3,
 		BucketLookup: lookup,

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"net/http"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"github.com/minio/minio-go/v7"
@@ -18,7 +19,15 @@ import (
 type createOnlyTransport struct {
 	next http.RoundTripper
 	// unsupported is set once the bucket has accepted an object only without the header.
-	unsupported atomic.Bool
+	unsupported *atomic.Bool
+}
+
+// unsupportedByBucket outlives a Store, whose first upload may be a stream that cannot be repeated without the header.
+var unsupportedByBucket sync.Map
+
+func newCreateOnlyTransport(next http.RoundTripper, endpoint, bucket string) *createOnlyTransport {
+	unsupported, _ := unsupportedByBucket.LoadOrStore(endpoint+"/"+bucket, new(atomic.Bool))
+	return &createOnlyTransport{next: next, unsupported: unsupported.(*atomic.Bool)} //nolint:forcetypeassert // See above.
 }
 
 type unconditionalKey struct{}
