@@ -155,7 +155,9 @@ func TestHibernationWaitsForASplit(t *testing.T) {
 	w := splitting("Copying", false)
 	w.o.Tenant.Spec.Hibernate = true
 	s := Decide(w.o, w.c).Status
-	names := func(c metav1.Condition) bool { return strings.Contains(c.Message, "waiting for EtcdMigration demo-pods") }
+	names := func(c metav1.Condition) bool {
+		return strings.Contains(c.Message, "waiting for EtcdMigration demo-pods")
+	}
 	if s.Hibernation != nil || !slices.ContainsFunc(s.Conditions, names) {
 		t.Errorf("got %+v and %+v", s.Hibernation, s.Conditions)
 	}
