@@ -9,6 +9,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	format "github.com/metapilot/metapilot/internal/render"
 	"github.com/metapilot/metapilot/internal/rendered"
+	"github.com/metapilot/metapilot/internal/units"
 )
 
 // gapChange is a gap in two revisions, of which one may lack it.
@@ -62,7 +63,7 @@ func (v *review) judgeGaps(fleets [2]*Fleet, strays bool) {
 	if slices.Sort(untouched); len(untouched) > 0 {
 		untouched = slices.Compact(untouched)
 		v.Caveats = append(v.Caveats, fmt.Sprintf("%s not rendered: %s; metapilot gitops render gives the reasons",
-			format.Count(len(untouched), "unchanged part")+format.Plural(len(untouched), " is", " are"), abbreviateTo(untouched, 3)))
+			format.Count(len(untouched), "unchanged part")+format.Plural(len(untouched), " is", " are"), units.Abridge(untouched, 3, ", ")))
 	}
 	v.judgeBranches(comparison, cells[0])
 }
@@ -115,7 +116,7 @@ func isNewMistake(g *gapChange) bool {
 func (v *review) noteExclusion(subject string, hidden []string, cause error) {
 	v.addFinding(rendered.Finding{Subject: subject, Reason: "this change excludes it from review", Inert: true})
 	if len(hidden) > 0 {
-		v.Warnings = append(v.Warnings, fmt.Sprintf("no longer reviewed: %s; %v", abbreviateTo(hidden, 3), cause))
+		v.Warnings = append(v.Warnings, fmt.Sprintf("no longer reviewed: %s; %v", units.Abridge(hidden, 3, ", "), cause))
 	}
 }
 

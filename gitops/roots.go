@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/kustomize/api/types"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/units"
 )
 
 // root is a folder that no kustomization refers to, so it may be applied by itself.
@@ -285,14 +286,6 @@ func (r *repository) warnOfUnapplied(clusters []*cluster) {
 	}
 	if len(names) > 0 {
 		r.warnings = append(r.warnings, fmt.Sprintf(
-			"not rendered, because no kustomization, Flux object or Argo CD Application applies them: %s", abbreviateTo(names, 10)))
+			"not rendered, because no kustomization, Flux object or Argo CD Application applies them: %s", units.Abridge(names, 10, ", ")))
 	}
-}
-
-// abbreviateTo lists the first names and counts the rest.
-func abbreviateTo(names []string, shown int) string {
-	if len(names) > shown {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
-	}
-	return strings.Join(names, ", ")
 }

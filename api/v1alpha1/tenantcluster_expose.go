@@ -1,5 +1,10 @@
 package v1alpha1
 
+import (
+	"net"
+	"strconv"
+)
+
 // Endpoint is the address of a tenant's API.
 type Endpoint struct {
 	// Host is a DNS name or an IP address.
@@ -13,6 +18,9 @@ type Endpoint struct {
 	// +kubebuilder:validation:Maximum=65535
 	Port int32 `json:"port"`
 }
+
+// HostPort joins the host and the port as in a URL.
+func (e Endpoint) HostPort() string { return net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port))) }
 
 // ExposeType is how clients reach the API servers: ClusterIP, NodePort, LoadBalancer, TLSRoute or OpenShiftRoute.
 //

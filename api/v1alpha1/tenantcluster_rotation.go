@@ -1,6 +1,10 @@
 package v1alpha1
 
-import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+import (
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
 
 // Encryption configures encryption at rest. Secrets are always encrypted. Existing objects are rewritten whenever the
 // set of resources changes, and decrypted when this field is removed.
@@ -153,3 +157,13 @@ const KeyringSecret = "keyring"
 // NodeClientCAAnnotation on a Node of a tenant is the digest of the rotated CA that has issued its kubelet a client
 // certificate.
 const NodeClientCAAnnotation = "metapilot.io/client-ca"
+
+// RotationRequest returns the spec's request for a credential, which is empty if there is none.
+func (t *TenantCluster) RotationRequest(name Credential) RotationRequest {
+	if r := t.Spec.Rotation; r != nil {
+		if i := slices.IndexFunc(r.Requests, func(r RotationRequest) bool { return r.Name == name }); i >= 0 {
+			return r.Requests[i]
+		}
+	}
+	return RotationRequest{}
+}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/metapilot/metapilot/etcdagent/backup"
 	"github.com/metapilot/metapilot/etcdagent/prepare"
@@ -44,53 +45,44 @@ func logger(cmd *cobra.Command) *slog.Logger {
 	return slog.New(slog.NewJSONHandler(cmd.ErrOrStderr(), nil))
 }
 
+func command(name, summary string, register func(*pflag.FlagSet), run func(*cobra.Command) error) *cobra.Command {
+	cmd := &cobra.Command{Use: name, Short: summary, Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error { return run(cmd) }}
+	register(cmd.Flags())
+	return cmd
+}
+
 func backupCommand() *cobra.Command {
 	var o agentapi.BackupOptions
-	cmd := &cobra.Command{
-		Use: "backup", Short: "Store full snapshots and continuous deltas", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			if os.Getenv("GOMEMLIMIT") == "" {
-				debug.SetMemoryLimit(backupMemoryLimit)
-				go softlimit.Rule{Base: backupMemoryLimit, At: backupInitialLimit}.Follow(cmd.Context())
-			}
-			agent, err := backup.New(o, logger(cmd))
-			if err == nil {
-				err = agent.Run(cmd.Context())
-			}
-			if err != nil {
-				return report(cmd, "", agentapi.Result{}, err)
-			}
-			return nil
-		},
-	}
-	o.Register(cmd.Flags())
-	return cmd
+	return command("backup", "Store full snapshots and continuous deltas", o.Register, func(cmd *cobra.Command) error {
+		if os.Getenv("GOMEMLIMIT") == "" {
+			debug.SetMemoryLimit(backupMemoryLimit)
+			go softlimit.Rule{Base: backupMemoryLimit, At: backupInitialLimit}.Follow(cmd.Context())
+		}
+		agent, err := backup.New(o, logger(cmd))
+		if err == nil {
+			err = agent.Run(cmd.Context())
+		}
+		if err != nil {
+			return report(cmd, "", agentapi.Result{}, err)
+		}
+		return nil
+	})
 }
 
 func prepareCommand() *cobra.Command {
 	var o agentapi.PrepareOptions
-	cmd := &cobra.Command{
-		Use: "prepare", Short: "Restore a backup into scratch space, and serve the result", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			result, err := prepare.Run(cmd.Context(), o, logger(cmd))
-			return report(cmd, o.ResultFile, result, err)
-		},
-	}
-	o.Register(cmd.Flags())
-	return cmd
+	return command("prepare", "Restore a backup into scratch space, and serve the result", o.Register, func(cmd *cobra.Command) error {
+		result, err := prepare.Run(cmd.Context(), o, logger(cmd))
+		return report(cmd, o.ResultFile, result, err)
+	})
 }
 
 func seedCommand() *cobra.Command {
 	var o agentapi.SeedOptions
-	cmd := &cobra.Command{
-		Use: "seed", Short: "Replace a stopped member's data with a new one-member cluster", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			result, err := seed.Run(cmd.Context(), o, logger(cmd))
-			return report(cmd, o.ResultFile, result, err)
-		},
-	}
-	o.Register(cmd.Flags())
-	return cmd
+	return command("seed", "Replace a stopped member's data with a new one-member cluster", o.Register, func(cmd *cobra.Command) error {
+		result, err := seed.Run(cmd.Context(), o, logger(cmd))
+		return report(cmd, o.ResultFile, result, err)
+	})
 }
 
 // report prints the result and makes it the termination message. A run that a signal has interrupted has no result,

@@ -15,9 +15,8 @@ const migrateMemoryLimit = 64 << 20
 
 func migrateCommand() *cobra.Command {
 	var o agentapi.MigrateOptions
-	cmd := &cobra.Command{
-		Use: "migrate", Short: "Copy keys to another cluster, and replay their changes until the cutover", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
+	return command("migrate", "Copy keys to another cluster, and replay their changes until the cutover",
+		o.Register, func(cmd *cobra.Command) error {
 			if os.Getenv("GOMEMLIMIT") == "" {
 				debug.SetMemoryLimit(migrateMemoryLimit)
 			}
@@ -26,21 +25,13 @@ func migrateCommand() *cobra.Command {
 				return nil
 			}
 			return report(cmd, o.ResultFile, result, err)
-		},
-	}
-	o.Register(cmd.Flags())
-	return cmd
+		})
 }
 
 func cleanupCommand() *cobra.Command {
 	var o agentapi.CleanupOptions
-	cmd := &cobra.Command{
-		Use: "cleanup", Short: "Delete the keys that a migration has left behind", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			result, err := migrate.Cleanup(cmd.Context(), o, logger(cmd))
-			return report(cmd, o.ResultFile, result, err)
-		},
-	}
-	o.Register(cmd.Flags())
-	return cmd
+	return command("cleanup", "Delete the keys that a migration has left behind", o.Register, func(cmd *cobra.Command) error {
+		result, err := migrate.Cleanup(cmd.Context(), o, logger(cmd))
+		return report(cmd, o.ResultFile, result, err)
+	})
 }

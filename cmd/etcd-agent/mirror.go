@@ -17,22 +17,13 @@ const mirrorMemoryLimit = 80 << 20
 
 func mirrorCommand() *cobra.Command {
 	var o agentapi.MirrorOptions
-	cmd := &cobra.Command{
-		Use: "mirror", Short: "Keep a standby copy of keys, values and leases", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return runMirror(cmd, mirror.New, o) },
-	}
-	o.Register(cmd.Flags())
-	return cmd
+	return command("mirror", "Keep a standby copy of keys, values and leases", o.Register, func(cmd *cobra.Command) error { return runMirror(cmd, mirror.New, o) })
 }
 
 func learnerCommand() *cobra.Command {
 	var o agentapi.LearnerOptions
-	cmd := &cobra.Command{
-		Use: "learner", Short: "Join a learner to a cluster, report its lag, and serve its database", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return runMirror(cmd, mirror.NewLearner, o) },
-	}
-	o.Register(cmd.Flags())
-	return cmd
+	return command("learner", "Join a learner to a cluster, report its lag, and serve its database",
+		o.Register, func(cmd *cobra.Command) error { return runMirror(cmd, mirror.NewLearner, o) })
 }
 
 func runMirror[Options any, Agent interface{ Run(context.Context) error }](

@@ -13,6 +13,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -191,4 +192,12 @@ func send(ctx context.Context, c *clientv3.Client, action plan.Action) (err erro
 		err = fmt.Errorf("unknown operation %s", action.Operation)
 	}
 	return err
+}
+
+// evict bounds the request, because the client would otherwise follow the budget's Retry-After with an outdated decision.
+func (s *session) evict(ctx context.Context, pod metav1.ObjectMeta, uid string) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	eviction := &policyv1.Eviction{DeleteOptions: &metav1.DeleteOptions{Preconditions: metav1.NewUIDPreconditions(uid)}}
+	return client.IgnoreNotFound(s.Client.SubResource("eviction").Create(ctx, &corev1.Pod{ObjectMeta: pod}, eviction))
 }

@@ -23,10 +23,6 @@ import (
 // apiGatewayTimeout bounds reading the status of all of a tenant's gateways.
 const apiGatewayTimeout = time.Second
 
-func (r *Reconciler) apiGatewayFeature() feature {
-	return feature{observe: r.observeAPIGateways, act: r.deliverAPIGatewayRules}
-}
-
 func (r *Reconciler) observeAPIGateways(ctx context.Context, obs *plan.Observed, v *vault) error {
 	var list corev1.PodList
 	err := r.Client.List(ctx, &list, client.InNamespace(plan.Namespace(obs.Tenant)),

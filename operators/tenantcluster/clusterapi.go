@@ -37,8 +37,6 @@ const (
 // CRD need not exist.
 const pausedPollPeriod = 15 * time.Second
 
-func (r *Reconciler) clusterAPIFeature() feature { return feature{act: r.publishClusterSecrets} }
-
 // owningCluster is the reference that Cluster API sets on the object in a Cluster's controlPlaneRef; nil without one.
 func owningCluster(tc *v1alpha1.TenantCluster) *metav1.OwnerReference {
 	for i, owner := range tc.OwnerReferences {

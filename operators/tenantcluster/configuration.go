@@ -33,10 +33,6 @@ type fileSourceKey struct {
 	object     plan.FileObject
 }
 
-func (r *Reconciler) configurationFeature() feature {
-	return feature{observe: r.observeConfiguration, act: r.scaleHeldDeployments}
-}
-
 func (r *Reconciler) scaleHeldDeployments(
 	ctx context.Context, _ *v1alpha1.TenantCluster, _ *vault, p plan.Plan,
 ) (changed bool, problem error) {

@@ -17,10 +17,6 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-func (r *Reconciler) dedicatedEtcdFeature() feature {
-	return feature{observe: r.observeDedicatedEtcds, act: r.actOnDedicatedEtcds}
-}
-
 func (r *Reconciler) observeDedicatedEtcds(ctx context.Context, obs *plan.Observed, v *vault) error {
 	if s := obs.Tenant.Status; s.Initialization.ControlPlaneInitialized && len(s.DedicatedEtcds) == 0 {
 		return nil

@@ -18,8 +18,6 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-func (r *Reconciler) etcdGatewayFeature() feature { return feature{observe: r.observeEtcdGateways} }
-
 func (r *Reconciler) observeEtcdGateways(ctx context.Context, obs *plan.Observed, _ *vault) error {
 	var api appsv1.Deployment
 	var pods corev1.PodList

@@ -16,10 +16,6 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-func (r *Reconciler) hibernationFeature() feature {
-	return feature{observe: r.observeLastReadyTemplates, act: r.actOnHibernation}
-}
-
 // observeLastReadyTemplates finds the templates of the pods that serve in place of a rollout that has not succeeded.
 func (r *Reconciler) observeLastReadyTemplates(ctx context.Context, obs *plan.Observed, _ *vault) error {
 	if !obs.Tenant.Spec.Hibernate {

@@ -53,10 +53,6 @@ func (i *inspection) latest() (_ finding.Inspection, pending bool) {
 	}
 }
 
-func (r *Reconciler) inspectionFeature() feature {
-	return feature{observe: r.observeFindings, act: r.restartAPIServers}
-}
-
 func (r *Reconciler) observeFindings(ctx context.Context, obs *plan.Observed, v *vault) error {
 	f, key := &obs.Function, client.ObjectKeyFromObject(obs.Tenant)
 	if !f.Asked || f.Fault != "" && !obs.Tenant.Status.Initialization.ControlPlaneInitialized {

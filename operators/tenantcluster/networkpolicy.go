@@ -9,10 +9,6 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-func (r *Reconciler) networkPolicyFeature() feature {
-	return feature{observe: r.observeNetworkPolicies}
-}
-
 func (r *Reconciler) observeNetworkPolicies(ctx context.Context, obs *plan.Observed, _ *vault) error {
 	obs.NetworkPolicy = plan.NetworkPolicyState{MetaNetwork: r.Network}
 	var list networkingv1.NetworkPolicyList

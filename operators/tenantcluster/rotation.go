@@ -19,10 +19,6 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
 )
 
-func (r *Reconciler) rotationFeature() feature {
-	return feature{observe: r.observeRotation, act: r.writeKeyring}
-}
-
 func (r *Reconciler) observeRotation(ctx context.Context, obs *plan.Observed, v *vault) error {
 	state := &obs.Rotation
 	for _, source := range []string{plan.SourceBundle, plan.SourceRestored} {

@@ -23,10 +23,6 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-func (r *Reconciler) splitFeature() feature {
-	return feature{observe: r.observeSplits, act: r.actOnSplits}
-}
-
 // watchSplits follows the phases of migrations, which are named as their targets, and the routes of gateways.
 func watchSplits(b *builder.Builder) *builder.Builder {
 	phaseChanged := predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {

@@ -44,21 +44,19 @@ type StartQueue struct {
 
 type waiter struct{ since, seen time.Time }
 
-func (r *Reconciler) startQueueFeature() feature {
-	return feature{observe: func(ctx context.Context, obs *plan.Observed, _ *vault) error {
-		q, tc := r.StartQueue, obs.Tenant
-		waking := !tc.Spec.Hibernate && tc.Status.Hibernation != nil
-		switch {
-		case q == nil:
-		case tc.Status.Initialization.ControlPlaneInitialized && !waking || serves(obs.Function),
-			apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.StalledCondition): // It would only block the others.
-			q.release(tc.UID)
-		case waking && tc.Status.Hibernation.Phase == v1alpha1.PhaseHibernated,
-			obs.Etcd.Spec == nil && len(obs.Pods) == 0 && !plan.HasHadData(tc):
-			obs.StartQueue = q.acquire(tc.UID, q.capacity(ctx, r.Direct, obs.Now), obs.Now)
-		}
-		return nil
-	}}
+func (r *Reconciler) observeStartQueue(ctx context.Context, obs *plan.Observed, _ *vault) error {
+	q, tc := r.StartQueue, obs.Tenant
+	waking := !tc.Spec.Hibernate && tc.Status.Hibernation != nil
+	switch {
+	case q == nil:
+	case tc.Status.Initialization.ControlPlaneInitialized && !waking || serves(obs.Function),
+		apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.StalledCondition): // It would only block the others.
+		q.release(tc.UID)
+	case waking && tc.Status.Hibernation.Phase == v1alpha1.PhaseHibernated,
+		obs.Etcd.Spec == nil && len(obs.Pods) == 0 && !plan.HasHadData(tc):
+		obs.StartQueue = q.acquire(tc.UID, q.capacity(ctx, r.Direct, obs.Now), obs.Now)
+	}
+	return nil
 }
 
 func serves(f plan.Function) bool {

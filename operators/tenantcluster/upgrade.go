@@ -17,10 +17,6 @@ import (
 	policyplan "github.com/metapilot/metapilot/operators/upgradepolicy/plan"
 )
 
-func (r *Reconciler) upgradeFeature() feature {
-	return feature{observe: r.observeUpgrade, act: r.actOnUpgrade}
-}
-
 func (r *Reconciler) observeUpgrade(ctx context.Context, obs *plan.Observed, _ *vault) error {
 	var pods corev1.PodList
 	if err := r.Client.List(ctx, &pods, client.InNamespace(plan.Namespace(obs.Tenant)), client.UnsafeDisableDeepCopy); err != nil {

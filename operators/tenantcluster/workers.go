@@ -11,10 +11,6 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-func (r *Reconciler) workersFeature() feature {
-	return feature{observe: r.observeWorkers, act: r.applyRoutes}
-}
-
 func (r *Reconciler) observeWorkers(ctx context.Context, obs *plan.Observed, _ *vault) error {
 	var api, tunnel corev1.Service
 	if err := errors.Join(r.get(ctx, obs, plan.APIServer, &api), r.get(ctx, obs, plan.TunnelService, &tunnel)); err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/phase"
+	"github.com/metapilot/metapilot/operators/internal/restorefit"
 )
 
 // verify checks the request and its source while the cluster keeps running.
@@ -243,4 +244,24 @@ func RevisionFloor(status v1alpha1.EtcdRestoreStatus) int64 {
 		floor = max(floor, status.StartTime.UnixMicro())
 	}
 	return floor
+}
+
+// checkFit refuses a backup with which the cluster would not work.
+func (d *decision) checkFit() phase.Outcome {
+	if problem := d.Workload.Check(d.Prepare.Result.Data); problem.Reason != "" && !d.spec.Backup.CredentialsOnly {
+		return d.fail(problem.Reason, "%s. The cluster was not changed", problem.Message)
+	}
+	return phase.Proceed()
+}
+
+// credentialsReport says whose CAs and keys a tenant has after the restore of a backup.
+func (d *decision) credentialsReport() string {
+	if !d.isTenant() || d.Cluster.Spec.Tenant.Resource != "" {
+		return ""
+	}
+	source := d.Prepare.Result
+	return "; " + restorefit.Credentials{
+		TenantExists: d.Workload.Exists, Stored: source.HasCredentials, Foreign: d.foreign(), Owner: source.OwnerName,
+		UseSource: d.spec.Backup.UseSourceCredentials,
+	}.String()
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 	"github.com/metapilot/metapilot/internal/pki"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
+	"github.com/metapilot/metapilot/operators/internal/restorefit"
 )
 
 const (
@@ -110,4 +111,11 @@ func DeletePod(ctx context.Context, c client.Client, pod *corev1.Pod, force bool
 		options = append(options, client.GracePeriodSeconds(0))
 	}
 	return client.IgnoreNotFound(c.Delete(ctx, pod, options...))
+}
+
+// RestoredData describes the database that a prepare agent has restored.
+func RestoredData(r agentapi.Result) restorefit.Data {
+	return restorefit.Data{
+		EtcdVersion: r.EtcdVersion, SizeBytes: r.SizeBytes, KubernetesVersion: r.KubernetesVersion, ServiceCIDRs: r.ServiceCIDRs,
+	}
 }

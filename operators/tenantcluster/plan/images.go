@@ -95,3 +95,6 @@ func awaitsAPIServers(o Observed, component string) bool {
 	follower := component == ControllerManager || component == Scheduler
 	return deployed && follower && tenant.ImageOverride(o.Tenant, component) != "" && followers(o) != o.Tenant.Spec.Version
 }
+
+// Etcd returns the image of an etcd version.
+func (i Images) Etcd(version string) (string, error) { return i.find(Etcd, version) }

@@ -48,16 +48,16 @@ func pendingPreflight(o Observed, pod *corev1.Pod) *Preflight {
 	if pod == nil {
 		return nil
 	}
-	seen, exists := observedPreflight(o, pod.Name)
+	seen, exists := podNamed(o.Preflights, pod.Name)
 	if seen.Completed {
 		return nil
 	}
 	return &Preflight{Pod: pod, Create: !exists && o.PreflightRefusal == ""}
 }
 
-func observedPreflight(o Observed, name string) (Pod, bool) {
-	if i := slices.IndexFunc(o.Preflights, func(p Pod) bool { return p.Name == name }); i >= 0 {
-		return o.Preflights[i], true
+func podNamed(pods []Pod, name string) (Pod, bool) {
+	if i := slices.IndexFunc(pods, func(p Pod) bool { return p.Name == name }); i >= 0 {
+		return pods[i], true
 	}
 	return Pod{}, false
 }
@@ -86,7 +86,7 @@ func preflightFault(o Observed, pending *Preflight) tenant.Fault {
 		return tenant.Fault{}
 	}
 	const held = "etcd keeps its current image and flags, because the preflight check of the new ones fails: "
-	pod, _ := observedPreflight(o, pending.Pod.Name)
+	pod, _ := podNamed(o.Preflights, pending.Pod.Name)
 	p, failing := podstate.ProblemOf(pod, Etcd)
 	switch {
 	case o.PreflightRefusal != "":

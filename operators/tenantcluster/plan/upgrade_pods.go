@@ -107,16 +107,9 @@ func upgradeCheckPod(o Observed, component string, spec corev1.PodSpec) *corev1.
 	return pod
 }
 
-func observedCheckPod(o Observed, name string) (Pod, bool) {
-	if i := slices.IndexFunc(o.Upgrade.CheckPods, func(p Pod) bool { return p.Name == name }); i >= 0 {
-		return o.Upgrade.CheckPods[i], true
-	}
-	return Pod{}, false
-}
-
 func missingCheckPods(o Observed, c Config) []*corev1.Pod {
 	return slices.DeleteFunc(wantedCheckPods(o, c), func(p *corev1.Pod) bool {
-		_, exists := observedCheckPod(o, p.Name)
+		_, exists := podNamed(o.Upgrade.CheckPods, p.Name)
 		return exists
 	})
 }
@@ -138,7 +131,7 @@ func planCheckPods(o Observed, c Config, p *Plan) {
 func checkPodResults(o Observed, c Config) (failed []upgrade.FailedCheck, waiting string) {
 	var pending []string
 	for _, wanted := range wantedCheckPods(o, c) {
-		pod, exists := observedCheckPod(o, wanted.Name)
+		pod, exists := podNamed(o.Upgrade.CheckPods, wanted.Name)
 		failure, done := checkPodResult(o, pod, wanted.Spec.Containers[0].Image)
 		if (!exists || !done) && !upgrade.SkipsCheck(o.Tenant, v1alpha1.CheckImages) {
 			pending = append(pending, wanted.Name)

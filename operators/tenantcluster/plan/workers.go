@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
@@ -22,20 +21,13 @@ func workersPod(o Observed, c Config, r revision, t *corev1.PodTemplateSpec) err
 			t.Annotations[ManagedEndpointAnnotation] = "true"
 		}
 		if e := expose.Endpoint(exposureOf(o)); e != nil && IsExposed(o.Tenant) { // The default is at the advertised cluster IP.
-			addDefaultArg(&t.Spec.Containers[0], "service-account-jwks-uri", endpointURL(e)+"/openid/v1/jwks")
+			addDefaultArg(&t.Spec.Containers[0], "service-account-jwks-uri", "https://"+e.HostPort()+"/openid/v1/jwks")
 		}
 	}
 	if HasTunnel(o.Tenant) {
 		return addTunnel(o, c, t)
 	}
 	return nil
-}
-
-func endpointURL(e *v1alpha1.Endpoint) string {
-	if strings.Contains(e.Host, ":") { // IPv6
-		return fmt.Sprintf("https://[%s]:%d", e.Host, e.Port)
-	}
-	return fmt.Sprintf("https://%s:%d", e.Host, e.Port)
 }
 
 // addDefaultArg adds a flag unless the user has set it, and reports whether it did.

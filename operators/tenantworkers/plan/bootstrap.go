@@ -27,13 +27,6 @@ func bootstrap(o Observed) Addon {
 	return addon
 }
 
-func hostPort(e *v1alpha1.Endpoint) string {
-	if strings.Contains(e.Host, ":") {
-		return fmt.Sprintf("[%s]:%d", e.Host, e.Port)
-	}
-	return fmt.Sprintf("%s:%d", e.Host, e.Port)
-}
-
 func clusterInfo(t *v1alpha1.TenantCluster, bundle string) string {
 	return fmt.Sprintf(`apiVersion: v1
 kind: Config
@@ -42,7 +35,7 @@ clusters:
   cluster:
     server: %q
     certificate-authority-data: %s
-`, "https://"+hostPort(t.Spec.ControlPlaneEndpoint), base64.StdEncoding.EncodeToString([]byte(bundle)))
+`, "https://"+t.Spec.ControlPlaneEndpoint.HostPort(), base64.StdEncoding.EncodeToString([]byte(bundle)))
 }
 
 // clusterConfiguration is in v1beta4, which kubeadm reads from 1.31 on.
@@ -57,7 +50,7 @@ networking:
   dnsDomain: %q
   podSubnet: %q
   serviceSubnet: %q
-`, t.Name, t.AddonVersion(), hostPort(t.Spec.ControlPlaneEndpoint),
+`, t.Name, t.AddonVersion(), t.Spec.ControlPlaneEndpoint.HostPort(),
 		network.ClusterDomain, v1alpha1.JoinCIDRs(network.PodCIDRs), v1alpha1.JoinCIDRs(network.ServiceCIDRs))
 }
 

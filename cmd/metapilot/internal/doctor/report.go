@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/units"
 )
 
 // Status is the outcome of a check.
@@ -84,10 +85,4 @@ func (r Report) WriteText(w io.Writer) error {
 func (r Report) WriteJSON(w io.Writer) error { return render.JSON(w, r) }
 
 // summarize joins the first few items, so that a message stays readable for a large fleet.
-func summarize(items []string, separator string) string {
-	const shown = 5
-	if len(items) <= shown {
-		return strings.Join(items, separator)
-	}
-	return fmt.Sprintf("%s%sand %d more", strings.Join(items[:shown], separator), separator, len(items)-shown)
-}
+func summarize(items []string, separator string) string { return units.Abridge(items, 5, separator) }

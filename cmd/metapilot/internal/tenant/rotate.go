@@ -105,7 +105,7 @@ func confirmRotation(tc *v1alpha1.TenantCluster, name v1alpha1.Credential, force
 		return fmt.Errorf("the rotation of %s needs no confirmation (%s); add --force to remove the old key now", name, s.Message)
 	}
 	request := v1alpha1.RotationRequest{Name: name, ID: s.ID, Confirm: s.ID}
-	if queued := rotationRequest(tc, name).ID; queued != "" {
+	if queued := tc.RotationRequest(name).ID; queued != "" {
 		request.ID = queued
 	}
 	if force {
@@ -113,17 +113,6 @@ func confirmRotation(tc *v1alpha1.TenantCluster, name v1alpha1.Credential, force
 	}
 	setRequest(tc, request)
 	return nil
-}
-
-func rotationRequest(tc *v1alpha1.TenantCluster, name v1alpha1.Credential) v1alpha1.RotationRequest {
-	if tc.Spec.Rotation != nil {
-		for _, request := range tc.Spec.Rotation.Requests {
-			if request.Name == name {
-				return request
-			}
-		}
-	}
-	return v1alpha1.RotationRequest{}
 }
 
 func setRequest(tc *v1alpha1.TenantCluster, request v1alpha1.RotationRequest) {

@@ -46,7 +46,7 @@ func rotationState(tc *v1alpha1.TenantCluster, name v1alpha1.Credential) (s v1al
 			s = stored
 		}
 	}
-	id, idle := rotationRequest(tc, name).ID, s.Phase == "" || s.Phase == v1alpha1.RotationCompleted
+	id, idle := tc.RotationRequest(name).ID, s.Phase == "" || s.Phase == v1alpha1.RotationCompleted
 	firstKey := name == v1alpha1.CredentialEncryptionKey && tc.Spec.Encryption != nil && s.Phase == ""
 	if firstKey || idle && id != "" && id != s.ID {
 		return v1alpha1.RotationStatus{Name: name, ID: id, Phase: v1alpha1.RotationPending, Message: "waiting for the master-operator"}
@@ -65,7 +65,7 @@ func rotationStates(tc *v1alpha1.TenantCluster) (all []v1alpha1.RotationStatus) 
 
 // isMoving reports whether a rotation is expected to leave its phase without the user.
 func isMoving(tc *v1alpha1.TenantCluster, s v1alpha1.RotationStatus) bool {
-	request := rotationRequest(tc, s.Name)
+	request := tc.RotationRequest(s.Name)
 	switch {
 	case s.Phase == v1alpha1.RotationWaitingForClients:
 		return request.Force == s.ID || request.Confirm == s.ID && s.Name == v1alpha1.CredentialCA

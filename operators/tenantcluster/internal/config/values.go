@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
@@ -189,4 +190,14 @@ func checkMaskFamilies(podCIDRs []netip.Prefix, given []string) string {
 		}
 	}
 	return ""
+}
+
+// ParsedCIDRs leaves out what the CRD would not have admitted.
+func ParsedCIDRs(all []v1alpha1.CIDR) (prefixes []netip.Prefix) {
+	for _, cidr := range all {
+		if prefix, err := netip.ParsePrefix(string(cidr)); err == nil {
+			prefixes = append(prefixes, prefix)
+		}
+	}
+	return prefixes
 }

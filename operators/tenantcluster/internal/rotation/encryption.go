@@ -131,7 +131,7 @@ func (s *RotationSteps) startEncryption(in Input, r keyring.Rotation) {
 	case in.Tenant.Spec.Encryption == nil:
 		e.Next = keyring.Layout{}
 	case isRequested(in, name):
-		r.ID = requestFor(in.Tenant, name).ID
+		r.ID = in.Tenant.RotationRequest(name).ID
 		fallthrough
 	case e.Current.Key == "":
 		s.Generate = append(s.Generate, name)

@@ -65,7 +65,7 @@ func progressOf(in Input, name v1alpha1.Credential) keyring.Progress {
 }
 
 func awaitedClients(in Input, name v1alpha1.Credential, r keyring.Rotation) string {
-	t, request, progress := in.Tenant, requestFor(in.Tenant, name), progressOf(in, name)
+	t, request, progress := in.Tenant, in.Tenant.RotationRequest(name), progressOf(in, name)
 	switch {
 	case request.Force == r.ID:
 		return ""

@@ -77,20 +77,9 @@ type Input struct {
 	AcceptedLosses map[string]string
 }
 
-func requestFor(t *v1alpha1.TenantCluster, name v1alpha1.Credential) v1alpha1.RotationRequest {
-	if t.Spec.Rotation != nil {
-		for _, request := range t.Spec.Rotation.Requests {
-			if request.Name == name {
-				return request
-			}
-		}
-	}
-	return v1alpha1.RotationRequest{}
-}
-
 // isRequested reports whether the spec has a request that has not been started.
 func isRequested(in Input, name v1alpha1.Credential) bool {
-	id := requestFor(in.Tenant, name).ID
+	id := in.Tenant.RotationRequest(name).ID
 	return id != "" && id != credential.KeyringOf(in.Keys).Rotation(name).ID
 }
 
@@ -121,10 +110,10 @@ func (s *RotationSteps) advanceSigner(in Input, name v1alpha1.Credential) {
 	case r.Running() || !isRequested(in, name):
 		return
 	case !in.Keys.Initialized: // A new tenant's CAs and keys are new anyway.
-		r.ID = requestFor(in.Tenant, name).ID
+		r.ID = in.Tenant.RotationRequest(name).ID
 		r = r.Enter(v1alpha1.RotationCompleted, in.Now)
 	case cannotStartRotation(in) == "":
-		r.ID = requestFor(in.Tenant, name).ID
+		r.ID = in.Tenant.RotationRequest(name).ID
 		r, s.Generate = r.Enter(v1alpha1.RotationPreparing, in.Now), append(s.Generate, name)
 	default:
 		return

@@ -33,7 +33,7 @@ func statusOfRotation(in Input, name v1alpha1.Credential) v1alpha1.RotationStatu
 	r, isEncryption := credential.KeyringOf(in.Keys).Rotation(name), name == v1alpha1.CredentialEncryptionKey
 	s := v1alpha1.RotationStatus{Name: name, ID: r.ID, Phase: r.Phase, Since: new(tenant.TimeOf(r.Since))}
 	pending := v1alpha1.RotationStatus{
-		Name: name, ID: requestFor(in.Tenant, name).ID, Phase: v1alpha1.RotationPending,
+		Name: name, ID: in.Tenant.RotationRequest(name).ID, Phase: v1alpha1.RotationPending,
 		Message: cmp.Or(cannotStartRotation(in), "starting"),
 	}
 	switch {
