@@ -8,6 +8,7 @@ import (
 	"os"
 	"runtime/debug"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -28,6 +29,9 @@ const (
 	backupMemoryLimit = 80 << 20
 	// backupInitialLimit is the container's default memory limit.
 	backupInitialLimit = 256 << 20
+	// idleInterval is shorter than the history that API servers keep. The operator does not pass it, so that it can
+	// run an agent of the previous release, which lacks the flag.
+	idleInterval = 2 * time.Minute
 )
 
 func rootCommand() *cobra.Command {
@@ -52,7 +56,7 @@ func command(name, summary string, register func(*pflag.FlagSet), run func(*cobr
 }
 
 func backupCommand() *cobra.Command {
-	var o agentapi.BackupOptions
+	o := agentapi.BackupOptions{IdleInterval: idleInterval}
 	return command("backup", "Store full snapshots and continuous deltas", o.Register, func(cmd *cobra.Command) error {
 		if os.Getenv("GOMEMLIMIT") == "" {
 			debug.SetMemoryLimit(backupMemoryLimit)

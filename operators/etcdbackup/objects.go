@@ -32,9 +32,6 @@ const (
 	startAnnotation    = "metapilot.io/started-at"
 	retryAnnotation    = "metapilot.io/retry"
 	retryPeriod        = 30 * time.Second
-
-	// idleInterval is shorter than the history that API servers keep.
-	idleInterval = 2 * time.Minute
 )
 
 func agentName(b *v1alpha1.EtcdBackup) string  { return auxiliary.BackupAgent(b.Name).Deployment }
@@ -133,7 +130,7 @@ func agentSpec(s *state, c Config, size corev1.ResourceRequirements) corev1.PodS
 		Server: pod.Serve(secretName(b), apiPrefix), Storage: mountForWriting(pod, s), Moved: s.moved,
 		EtcdCredentialsDir: pod.MountSecret("etcd", secretName(b)), ScratchDir: pod.MountScratch(),
 		Endpoints: s.target.StableEndpoints(), Owner: identity.ID, Cluster: clusterKey(b).String(), ClusterID: identity.ClusterID,
-		Schedule: b.Spec.Schedule, DeltaInterval: plan.DeltaInterval(b), IdleInterval: idleInterval,
+		Schedule: b.Spec.Schedule, DeltaInterval: plan.DeltaInterval(b),
 		Daily: int(b.Spec.Retention.Daily), Weekly: int(b.Spec.Retention.Weekly),
 		Chains: int(b.Spec.Retention.Chains), MaxAge: cmp.Or(b.Spec.Retention.MaxAge, &metav1.Duration{}).Duration,
 	}

@@ -22,6 +22,9 @@ import (
 // operationLimit ends a wait that hangs.
 var operationLimit = timeout.Scale(5 * time.Minute)
 
+// withoutBackups leaves out the backup agents, which are restarted to stop their calls of HashKV.
+const withoutBackups = "app.kubernetes.io/component != backup"
+
 // withoutOperands selects the pods that keep running when the images of the agent and the etcd gateway change.
 const withoutOperands = "app.kubernetes.io/name notin (etcd-agent, etcd-gateway)"
 
@@ -45,14 +48,16 @@ func TestOperationsSurviveUpgrade(t *testing.T) {
 	pods := func(selector string) func() string {
 		return func() string { return podState(s, tc.Home, selector) + "\n" + podState(s, s.Namespace, selector) }
 	}
-	all, lasting, prober := pods("")(), pods(withoutOperands)(), hosted.Probe(tc.Tenant)
+	all, lasting, prober := pods(withoutBackups)(), pods(withoutOperands)(), hosted.Probe(tc.Tenant)
 	pinned := version{current.tree, maps.Clone(current.images)}
 	for _, program := range operands {
 		pinned.images[program] = released.images[program]
 	}
 	pinned.install(s, helm)
 	tc.awaitReconciled()
-	mustKeepPods(s, all, pods(""))
+	mustKeepPods(s, all, pods(withoutBackups))
+	s.Kubectl("rollout", "status", "deployment/protected-backup", "--timeout="+operationLimit.String())
+	runEtcd(s, "backup", tc.Name)
 
 	t.Log("upgrading the agent and the gateways")
 	current.install(s, helm)
