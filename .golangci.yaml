@@ -48,12 +48,12 @@ linters:
             - "${config-path}/operators/*/plan/**.go"
             - "${config-path}/operators/internal/{agentpod,etcdset,phase,podspec}/**.go"
             - "${config-path}/operators/tenantcluster/internal/{config,credential,expose,locate,netpol,podstate,rotation,sizing,tenant,upgrade}/**.go"
-            - "${config-path}/internal/etcdinspect/check/**.go"
+            - "${config-path}/internal/etcd/etcdinspect/check/**.go"
             - "${config-path}/recommender/{model,estimator}/**.go"
             - "${config-path}/scaler/{model,plan,estimator,cause,fleet,policy,replay}/**.go"
             - "${config-path}/scaler/internal/{boost,convert}/**.go"
             - "${config-path}/kvass/assign/**.go"
-            - "${config-path}/internal/{contract/auxiliary,contract/drainapi,etcd/etcdnames,node/nodefit,node/nodeplan,disruption,units}/**.go"
+            - "${config-path}/internal/{contract/auxiliary,contract/drainapi,etcd/etcdnames,node/nodefit,node/nodeplan,disruption,timeutil,units}/**.go"
             - "${config-path}/e2e/metacluster/supervisor/plan/**.go"
             - "!$test"
           allow:
@@ -85,6 +85,7 @@ linters:
             - github.com/metapilot/metapilot/internal/etcd/etcdnames
             - github.com/metapilot/metapilot/internal/render
             - github.com/metapilot/metapilot/internal/disruption
+            - github.com/metapilot/metapilot/internal/timeutil
             - github.com/metapilot/metapilot/internal/units
             - github.com/metapilot/metapilot/kvass/assign
             - github.com/metapilot/metapilot/operators # the pure ones of them; allow has no patterns, so archtest tells which

@@ -100,12 +100,11 @@ func (h handover) missedEvents(ctx context.Context) ([]byte, error) {
 // watchWithProgress writes the requests of one watch, until their reader is closed.
 func watchWithProgress(requests io.Writer, create *pb.WatchCreateRequest) {
 	next := &pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: create}}
-	for {
+	for ticks := time.Tick(progressInterval); ; <-ticks {
 		if _, err := requests.Write(wire.Frame(next)); err != nil {
 			return
 		}
 		next.RequestUnion = &pb.WatchRequest_ProgressRequest{ProgressRequest: &pb.WatchProgressRequest{}}
-		time.Sleep(progressInterval)
 	}
 }
 

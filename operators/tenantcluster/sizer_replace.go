@@ -104,8 +104,7 @@ func (c *sizedComponent) toReplace(tc *v1alpha1.TenantCluster) (rescued []*corev
 		}
 		pod, p := &c.pods[i], c.progress[c.pods[i].Name]
 		members[i] = c.member(pod, p.Step == podresize.Recreate && !r.Covers(pod))
-		useless := !isRunning(pod, c.container) || p.Stuck && (!plan.IsEtcd(c.name) || c.quorumSurvivesWithout(pod))
-		if members[i].Outdated && useless && running.Wait(disruption.Rescue) == "" {
+		if members[i].Outdated && c.servesNobody(pod, p.Stuck) && running.Wait(disruption.Rescue) == "" {
 			rescued = append(rescued, pod)
 		}
 	}
@@ -114,6 +113,10 @@ func (c *sizedComponent) toReplace(tc *v1alpha1.TenantCluster) (rescued []*corev
 		return []*corev1.Pod{&c.pods[i]}
 	}
 	return rescued
+}
+
+func (c *sizedComponent) servesNobody(pod *corev1.Pod, stuck bool) bool {
+	return !isRunning(pod, c.container) || stuck && (!plan.IsEtcd(c.name) || c.quorumSurvivesWithout(pod))
 }
 
 // member counts a ready pod as healthy, unless its EtcdCluster has found otherwise.

@@ -12,8 +12,8 @@ import (
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
 )
 
+// Names from format 1, which rewrites its head and its bundle.
 const (
-	// V1HeadName and V1BundleName are the objects that format 1 has rewritten.
 	V1HeadName   = "head.json"
 	V1BundleName = "credentials.bin"
 	// fenceID names a manifest without a snapshot. A release that knows only format 1 refuses it as too new. Otherwise

@@ -20,7 +20,10 @@ import (
 const certificateValidity, certificateRenewal = 7 * 24 * time.Hour, 6 * 24 * time.Hour
 
 // Prefixes of the files for the two clusters of a migration or a mirror.
-const SourcePrefix, TargetPrefix = "source-", "target-"
+const (
+	SourcePrefix = "source-"
+	TargetPrefix = "target-"
+)
 
 // TLSFiles are the files of NewTLS.
 var TLSFiles = []string{agentapi.CAFile, agentapi.CertFile, agentapi.KeyFile}

@@ -67,7 +67,7 @@ func apiGatewayContainer(image string, args []string) corev1.Container {
 		Ports:           []corev1.ContainerPort{{Name: "api", ContainerPort: apiGatewayPort, Protocol: corev1.ProtocolTCP}},
 		SecurityContext: podspec.ContainerSecurity(),
 		VolumeMounts: []corev1.VolumeMount{
-			{Name: credential.ApiServerServing, MountPath: path.Join(tenant.PKIFolder, credential.ApiServerServing), ReadOnly: true},
+			{Name: credential.APIServerServing, MountPath: path.Join(tenant.PKIFolder, credential.APIServerServing), ReadOnly: true},
 			{Name: credential.FrontProxyClient, MountPath: path.Join(tenant.PKIFolder, credential.FrontProxyClient), ReadOnly: true},
 			{Name: apiGatewayRules, MountPath: apiGatewayFolder, ReadOnly: true},
 		},
@@ -82,8 +82,8 @@ func apiGatewayContainer(image string, args []string) corev1.Container {
 // apiGatewayArgs repeats those of the API server's flags that concern clients' connections, which now end here.
 func apiGatewayArgs(serverArgs []string, graceSeconds int64) []string {
 	f := config.Flags{
-		"tls-cert-file": tenant.CertFile(credential.ApiServerServing), "tls-private-key-file": tenant.KeyFile(credential.ApiServerServing),
-		"client-ca-file":         tenant.CAFile(credential.ApiServerServing),
+		"tls-cert-file": tenant.CertFile(credential.APIServerServing), "tls-private-key-file": tenant.KeyFile(credential.APIServerServing),
+		"client-ca-file":         tenant.CAFile(credential.APIServerServing),
 		"proxy-client-cert-file": tenant.CertFile(credential.FrontProxyClient), "proxy-client-key-file": tenant.KeyFile(credential.FrontProxyClient),
 		"upstream":                   fmt.Sprintf("https://127.0.0.1:%d", tenant.APIPort),
 		"shutdown-wait-for-upstream": fmt.Sprintf("%ds", graceSeconds),

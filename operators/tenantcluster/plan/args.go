@@ -72,9 +72,9 @@ func apiServerIdentity(o Observed) config.Flags {
 // apiServerTrust: towards etcd, clients and kubelets.
 func apiServerTrust() config.Flags {
 	return config.Flags{
-		"etcd-cafile": tenant.CAFile(credential.ApiServerEtcd), "etcd-certfile": tenant.CertFile(credential.ApiServerEtcd), "etcd-keyfile": tenant.KeyFile(credential.ApiServerEtcd),
-		"tls-cert-file": tenant.CertFile(credential.ApiServerServing), "tls-private-key-file": tenant.KeyFile(credential.ApiServerServing), "client-ca-file": tenant.CAFile(credential.ApiServerServing),
-		"kubelet-client-certificate": tenant.CertFile(credential.ApiServerKubelet), "kubelet-client-key": tenant.KeyFile(credential.ApiServerKubelet),
+		"etcd-cafile": tenant.CAFile(credential.APIServerEtcd), "etcd-certfile": tenant.CertFile(credential.APIServerEtcd), "etcd-keyfile": tenant.KeyFile(credential.APIServerEtcd),
+		"tls-cert-file": tenant.CertFile(credential.APIServerServing), "tls-private-key-file": tenant.KeyFile(credential.APIServerServing), "client-ca-file": tenant.CAFile(credential.APIServerServing),
+		"kubelet-client-certificate": tenant.CertFile(credential.APIServerKubelet), "kubelet-client-key": tenant.KeyFile(credential.APIServerKubelet),
 		"kubelet-preferred-address-types": "InternalIP,Hostname,ExternalIP",
 	}
 }

@@ -60,7 +60,7 @@ func flowAllowed(policies []metav1.Object, from, to flowEnd, port int32) bool {
 
 func TestNetworkPoliciesAllowOnlyTheNeededFlows(t *testing.T) {
 	w := newWorld()
-	w.o.NetworkPolicy.MetaNetwork = MetaNetwork{"system", []netip.Addr{netip.MustParseAddr("169.254.20.10")}}
+	w.o.NetworkPolicy.MetaNetwork = MetaNetwork{SystemNamespace: "system", Nameservers: []netip.Addr{netip.MustParseAddr("169.254.20.10")}}
 	w.o.Tenant.Spec.NetworkPolicy = &v1alpha1.TenantNetworkPolicy{
 		APISources:     []v1alpha1.NetworkPeer{{CIDR: "198.51.100.0/24", Except: []v1alpha1.CIDR{"198.51.100.128/25"}}},
 		MetricsSources: []v1alpha1.NetworkPeer{{NamespaceName: "monitoring", PodLabels: map[string]string{"app": "a"}}},

@@ -66,7 +66,7 @@ func etcdProgram(o Observed) program {
 func apiServerProgram(o Observed) program {
 	return program{
 		component: APIServer, version: o.Tenant.Spec.Version, grace: config.ShutdownDelay + config.WatchDrain + 60 + 15,
-		secrets: []string{credential.ApiServerServing, credential.ApiServerKubelet, credential.ApiServerEtcd, credential.FrontProxyClient, ServiceAccount},
+		secrets: []string{credential.APIServerServing, credential.APIServerKubelet, credential.APIServerEtcd, credential.FrontProxyClient, ServiceAccount},
 		ports:   map[string]int32{"api": tenant.APIPort},
 		probe:   probes{tenant.APIPort, corev1.URISchemeHTTPS, "/livez?exclude=etcd", "/readyz", 300, 60},
 	}

@@ -47,7 +47,7 @@ func describeExposure(t *testing.T, w *world) (out string) {
 		out += string(raw)
 	}
 	for _, r := range p.Issue {
-		if r.Name == credential.ApiServerServing || r.Name == TunnelServer {
+		if r.Name == credential.APIServerServing || r.Name == TunnelServer {
 			out += fmt.Sprintln("issue", r.Name, slices.DeleteFunc(r.Hosts, func(h string) bool { return strings.HasPrefix(h, "kube") }))
 		}
 	}

@@ -49,16 +49,16 @@ func RunWithOutput(cmd *cobra.Command, run func(cmd *cobra.Command, args []strin
 	return cmd
 }
 
-// objectList is the List that kubectl get prints.
-type objectList[T any] struct {
+// List is what kubectl get prints.
+type List[T any] struct {
 	APIVersion string `json:"apiVersion"`
 	Kind       string `json:"kind"`
 	Items      []T    `json:"items"`
 }
 
 // NewList wraps items in a List, and sets the kind of those that are API objects.
-func NewList[T any](items []T) objectList[T] {
-	list := objectList[T]{APIVersion: "v1", Kind: "List", Items: append([]T{}, items...)}
+func NewList[T any](items []T) List[T] {
+	list := List[T]{APIVersion: "v1", Kind: "List", Items: append([]T{}, items...)}
 	for i := range list.Items {
 		if object, ok := any(&list.Items[i]).(runtime.Object); ok {
 			WithKind(object)

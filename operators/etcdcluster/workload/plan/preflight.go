@@ -15,9 +15,8 @@ func (p *Plan) preflight(o Observed, desired corev1.PodTemplateSpec) problem {
 	digest, pod := etcdset.StartDigest(desired.Spec), o.Preflight
 	required := o.StatefulSet != nil && o.Cluster.Status.Identity != nil && !templateHistory(o).Rejects(desired) &&
 		digest != etcdset.StartDigest(o.StatefulSet.Spec.Template.Spec)
-	evicted := pod != nil && pod.Status.Phase == corev1.PodFailed && o.Now.Sub(pod.CreationTimestamp.Time) >= failureGrace
 	switch {
-	case pod != nil && (!required || evicted || pod.Annotations[startDigestAnnotation] != digest):
+	case pod != nil && (!required || wasEvicted(o, pod) || pod.Annotations[startDigestAnnotation] != digest):
 		p.Remove = append(p.Remove, pod)
 	case pod == nil && required:
 		meta := OwnedMeta(o.Cluster, o.Cluster.Name+"-preflight")
@@ -30,6 +29,10 @@ func (p *Plan) preflight(o Observed, desired corev1.PodTemplateSpec) problem {
 		return problem{}
 	}
 	return trying
+}
+
+func wasEvicted(o Observed, pod *corev1.Pod) bool {
+	return pod.Status.Phase == corev1.PodFailed && o.Now.Sub(pod.CreationTimestamp.Time) >= failureGrace
 }
 
 var trying = problem{ProgressingReason, "trying the new image, flags and placement in a preflight pod"}

@@ -142,12 +142,14 @@ func FilesCopy(in Component) *corev1.Secret {
 
 func copyKey(i int) string { return fmt.Sprintf("file-%d", i) }
 
+// NamedFilesCopy returns the empty Secret for a copy of a component's files.
 func NamedFilesCopy(t *v1alpha1.TenantCluster, component, name string) *corev1.Secret {
 	secret := &corev1.Secret{TypeMeta: tenant.TypeMeta("v1", "Secret"), ObjectMeta: tenant.Meta(t, name, "")}
 	secret.Labels[FilesLabel] = component
 	return secret
 }
 
+// MountFiles mounts the copy of a component's files.
 func MountFiles(in Component, pod *corev1.PodSpec) {
 	secret := FilesCopy(in)
 	if secret == nil {

@@ -18,9 +18,10 @@ func (f Flags) values() Values {
 	return all
 }
 
-// args lists the flags in a stable order.
+// Args lists the flags in a stable order.
 func (f Flags) Args() []string { return f.values().args() }
 
+// Add sets more flags, and returns f.
 func (f Flags) Add(more Flags) Flags {
 	for name, value := range more {
 		f[name] = value
@@ -56,6 +57,7 @@ const (
 	WatchDrain    = 25
 )
 
+// ControllerDefaults are the flags of the controller manager that a user may replace.
 func ControllerDefaults() Flags {
 	return Flags{
 		"kube-api-qps": "50", "kube-api-burst": "100",

@@ -8,6 +8,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
+// DefaultIssuer is the issuer of service account tokens, unless the spec names one.
 func DefaultIssuer(t *v1alpha1.TenantCluster) string {
 	return "https://kubernetes.default.svc." + t.Spec.Network.ClusterDomain
 }

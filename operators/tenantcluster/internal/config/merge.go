@@ -24,7 +24,7 @@ const (
 // Values holds the values of flags by name, one for each time that the flag is given.
 type Values map[string][]string
 
-// last is the value that counts for a flag that is no list; empty if the flag is not given.
+// Last is the value that counts for a flag that is no list; empty if the flag is not given.
 func (f Values) Last(name string) string {
 	if len(f[name]) == 0 {
 		return ""
@@ -32,7 +32,7 @@ func (f Values) Last(name string) string {
 	return f[name][len(f[name])-1]
 }
 
-// entries are the elements of a comma-separated list flag.
+// Entries are the elements of a comma-separated list flag.
 func (f Values) Entries(name string) []string { return splitEntries(f[name]...) }
 
 func (f Values) args() (args []string) {

@@ -18,6 +18,7 @@ type kubernetesMinor struct {
 	WarmCacheGates string
 }
 
+// Supported versions, and their feature gates.
 const (
 	SupportedVersions = "Kubernetes 1.33 to 1.36, and etcd 3.6"
 
@@ -25,6 +26,7 @@ const (
 	serverConfigAPI = "apiserver.config.k8s.io/"
 )
 
+// Minors has what differs between the supported minor versions.
 var Minors = map[string]kubernetesMinor{
 	"1.33": {ConfigVersions: configVersions("v1beta1", "v1alpha1"), WarmCacheGates: WarmCacheGate},
 	"1.34": {ConfigVersions: configVersions("v1", "v1beta1", "v1alpha1"), WarmCacheGates: WarmCacheGate},

@@ -12,7 +12,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
-// Sources of a CredentialCopy.
+// Sources of a Copy.
 const (
 	// SourceKept are the copies of Secrets that a user has just deleted.
 	SourceKept = "kept"
@@ -24,8 +24,8 @@ const (
 	SourceKeyring = "keyring"
 )
 
-// CredentialCopy describes copies of CAs and signing keys.
-type CredentialCopy struct {
+// Copy describes copies of CAs and signing keys.
+type Copy struct {
 	Source string
 	// Namespace is the namespace that the copies were taken from; "" if that was a tenant with another name or fleet.
 	Namespace string
@@ -91,11 +91,13 @@ func WithoutChanged(in Input) map[string]Credential {
 	return in.Credentials
 }
 
+// Usable reports whether a credential exists and is valid.
 func Usable(in Input, name string) bool {
 	c, exists := in.Credentials[name]
 	return exists && c.Fault == ""
 }
 
+// Complete reports whether all CAs and keys are usable.
 func Complete(in Input) bool {
 	return !slices.ContainsFunc(protectedNames(in), func(name string) bool { return !Usable(in, name) })
 }
@@ -155,7 +157,7 @@ func sourceOf(in Input, name string) (source string, possible bool) {
 }
 
 // IsCloneSource reports whether a copy offers only encryption keys, to a tenant that is to get CAs of its own.
-func IsCloneSource(c CredentialCopy) bool {
+func IsCloneSource(c Copy) bool {
 	return c.Source == SourceRestored && c.Fault == "" && c.Digests[CA] == ""
 }
 
@@ -172,11 +174,12 @@ func Lost(in Input) []string {
 	})
 }
 
-func RestoredCopy(in Input) (CredentialCopy, bool) {
-	if i := slices.IndexFunc(in.Copies, func(c CredentialCopy) bool { return c.Source == SourceRestored }); i >= 0 {
+// RestoredCopy returns the copy that an EtcdRestore has handed over.
+func RestoredCopy(in Input) (Copy, bool) {
+	if i := slices.IndexFunc(in.Copies, func(c Copy) bool { return c.Source == SourceRestored }); i >= 0 {
 		return in.Copies[i], true
 	}
-	return CredentialCopy{}, false
+	return Copy{}, false
 }
 
 // RestoredIsSpent reports whether restored credentials exist, and nothing will need them after this plan.
@@ -215,12 +218,14 @@ func Fault(in Input) tenant.Fault {
 	return tenant.Fault{}
 }
 
+// RejectedFault explains why that copy is not used.
 func RejectedFault(t *v1alpha1.TenantCluster, why string) tenant.Fault {
 	return tenant.Stall(v1alpha1.RestoredCredentialsRejectedReason, fmt.Sprintf(
 		"the credentials in Secret %s are rejected: %s; delete the Secret and restore from this tenant's own backup",
 		v1alpha1.RestoredCredentialsSecret(t.Name), why))
 }
 
+// RegenerateRemedy says how to get new CAs and keys, and what that loses.
 func RegenerateRemedy(t *v1alpha1.TenantCluster, names []string) string {
 	loss := "invalidates all that the old ones signed"
 	if slices.Contains(names, v1alpha1.KeyringSecret) {

@@ -17,7 +17,7 @@ func UsesKeyring(t *v1alpha1.TenantCluster) bool {
 func expectsKeyring(in Input) bool {
 	_, exists := in.Credentials[v1alpha1.KeyringSecret]
 	return exists || UsesKeyring(in.Tenant) ||
-		slices.ContainsFunc(in.Copies, func(c CredentialCopy) bool { return c.Digests[v1alpha1.KeyringSecret] != "" })
+		slices.ContainsFunc(in.Copies, func(c Copy) bool { return c.Digests[v1alpha1.KeyringSecret] != "" })
 }
 
 // KeyringOf returns the tenant's keyring; nil if it has none that can be used.
@@ -38,6 +38,7 @@ func LacksKeyring(in Input) bool {
 	return exists || source != "" || !possible
 }
 
+// RotationOf returns the latest rotation of a CA or key.
 func RotationOf(in Input, name string) keyring.Rotation {
 	return KeyringOf(in).Rotation(v1alpha1.Credential(name))
 }

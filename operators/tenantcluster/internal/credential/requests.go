@@ -25,9 +25,9 @@ const (
 
 // Certificates, each a Secret.
 const (
-	ApiServerServing   = "kube-apiserver"
-	ApiServerKubelet   = "kube-apiserver-kubelet-client"
-	ApiServerEtcd      = "kube-apiserver-etcd-client"
+	APIServerServing   = "kube-apiserver"
+	APIServerKubelet   = "kube-apiserver-kubelet-client"
+	APIServerEtcd      = "kube-apiserver-etcd-client"
 	FrontProxyClient   = "front-proxy-client"
 	EtcdServer         = "etcd-server"
 	EtcdPeer           = "etcd-peer"
@@ -96,7 +96,7 @@ type Input struct {
 	// Credentials are the existing ones, by name.
 	Credentials map[string]Credential
 	// Copies are where a missing CA or signing key can be restored from, in the order of preference.
-	Copies []CredentialCopy
+	Copies []Copy
 	// Keyring is nil if the Secret is missing or invalid.
 	Keyring *keyring.Keyring
 	// Signers is the data of the Secrets of the cluster CA and of the service account key.
@@ -118,8 +118,8 @@ func Requests(in Input) []Request {
 		{Name: ServiceAccount, Kind: SigningKey},
 		server(t, EtcdServer, EtcdClientCA, etcdHosts(t)),
 		server(t, EtcdPeer, EtcdPeerCA, etcdHosts(t)),
-		Client(t, ApiServerEtcd, EtcdClientCA, "kube-apiserver"),
-		Client(t, ApiServerKubelet, CA, KubeletUser),
+		Client(t, APIServerEtcd, EtcdClientCA, "kube-apiserver"),
+		Client(t, APIServerKubelet, CA, KubeletUser),
 		Client(t, FrontProxyClient, FrontProxyCA, "front-proxy-client"),
 		Client(t, ControllerIdentity, CA, "system:kube-controller-manager"),
 		Client(t, SchedulerIdentity, CA, "system:kube-scheduler"),
@@ -135,7 +135,7 @@ func Requests(in Input) []Request {
 		all = append(all, admin)
 	}
 	if in.APIHosts != nil {
-		all = append(all, server(t, ApiServerServing, CA, in.APIHosts))
+		all = append(all, server(t, APIServerServing, CA, in.APIHosts))
 	}
 	return append(all, in.Further...)
 }
@@ -151,6 +151,7 @@ func server(t *v1alpha1.TenantCluster, name, signer string, hosts []string) Requ
 	return r
 }
 
+// Client requests a client certificate.
 func Client(t *v1alpha1.TenantCluster, name, signer, user string, groups ...string) Request {
 	return Request{
 		Name: name, Kind: Leaf, Signer: signer, CommonName: user, Organizations: groups, Client: true,

@@ -56,6 +56,7 @@ func IsExposed(t *v1alpha1.TenantCluster) bool {
 	return t.Spec.Expose.Type != "" && t.Spec.Expose.Type != v1alpha1.ExposeClusterIP
 }
 
+// APIService renders the Service of the API servers.
 func APIService(t *v1alpha1.TenantCluster) *corev1.Service {
 	s := &corev1.Service{
 		TypeMeta: tenant.TypeMeta("v1", "Service"), ObjectMeta: tenant.Meta(t, tenant.APIServer, tenant.APIServer),

@@ -21,6 +21,7 @@ const (
 	TunnelUser = "system:konnectivity-server"
 )
 
+// Ports of the tunnel server.
 const (
 	TunnelPortName   = "konnectivity"
 	TunnelPort       = 8132

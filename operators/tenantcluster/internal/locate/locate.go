@@ -13,6 +13,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
+// RecordedEtcdIdentity returns the identity that the TenantCluster has for its main etcd.
 func RecordedEtcdIdentity(t *v1alpha1.TenantCluster) *v1alpha1.EtcdIdentity {
 	if t.Spec.Identity == nil {
 		return nil
@@ -33,7 +34,7 @@ type Evidence struct {
 	// Reconciled is true if the TenantCluster has the operator's finalizer, which is added after status.namespace.
 	Reconciled bool
 	// Restored are the credentials that an EtcdRestore has handed over; nil if there are none.
-	Restored *credential.CredentialCopy
+	Restored *credential.Copy
 }
 
 // NamespaceState is the state of the namespace that Candidate names.
@@ -65,7 +66,7 @@ func (l Location) Stalled() bool { return l.stall.Reason != "" }
 // StallOf returns why a tenant cannot be placed.
 func StallOf(l Location) tenant.Fault { return l.stall }
 
-var namespaceSuffix = regexp.MustCompile(fmt.Sprintf(`^[0-9a-f]{%d}$`, tenant.UidInName))
+var namespaceSuffix = regexp.MustCompile(fmt.Sprintf(`^[0-9a-f]{%d}$`, tenant.UIDInName))
 
 // IsNamespaceName reports whether a tenant with this name can have a namespace of the given name.
 func IsNamespaceName(t *v1alpha1.TenantCluster, name string) bool {

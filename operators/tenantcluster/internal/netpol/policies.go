@@ -38,6 +38,7 @@ const (
 	policyOpenShiftDNSPort = 5353
 )
 
+// Names of NetworkPolicies.
 const (
 	DenyPolicy        = "default-deny"
 	controllersPolicy = "controllers"

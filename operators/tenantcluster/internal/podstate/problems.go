@@ -68,6 +68,7 @@ type Problem struct {
 	Capacity              bool // more memory or another node may end it without a user
 }
 
+// NeedsUser reports whether the problem has lasted too long to end by itself.
 func (p Problem) NeedsUser(now time.Time) bool {
 	if p.Capacity {
 		return now.Sub(p.Since) >= CapacityGrace
@@ -78,6 +79,7 @@ func (p Problem) NeedsUser(now time.Time) bool {
 // placementMismatch matches the scheduler's reasons that a node selector, a toleration or a spread can cause.
 var placementMismatch = regexp.MustCompile(`node affinity/selector|untolerated taint|topology spread`)
 
+// ProblemOf explains why a pod does not become ready.
 func ProblemOf(pod Pod, component string) (p Problem, failing bool) {
 	p = Problem{Cause: pod.Name + ": " + pod.Why, Since: pod.Since}
 	switch pod.Waiting {

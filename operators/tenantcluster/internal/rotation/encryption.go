@@ -25,6 +25,7 @@ func encryptedResources(t *v1alpha1.TenantCluster) []string {
 	return slices.Compact(all)
 }
 
+// EncryptionOf returns the keyring's state of encryption at rest.
 func EncryptionOf(in credential.Input) keyring.Encryption {
 	if k := credential.KeyringOf(in); k != nil {
 		return k.Encryption
@@ -76,7 +77,7 @@ func withAcceptedLosses(in Input, e keyring.Encryption) (_ keyring.Encryption, a
 	return e, accepted
 }
 
-func (s *RotationSteps) advanceEncryption(in Input) {
+func (s *Steps) advanceEncryption(in Input) {
 	const name = v1alpha1.CredentialEncryptionKey
 	e, added := withCopiedKeys(in.Keys, in.State.Copies)
 	e, restored := withClusterIDs(in, e)
@@ -124,7 +125,7 @@ func encryptionChanges(in Input) bool {
 		wanted != nil && isRequested(in, v1alpha1.CredentialEncryptionKey)
 }
 
-func (s *RotationSteps) startEncryption(in Input, r keyring.Rotation) {
+func (s *Steps) startEncryption(in Input, r keyring.Rotation) {
 	const name = v1alpha1.CredentialEncryptionKey
 	e := s.Keyring.Encryption.WithResources(encryptedResources(in.Tenant))
 	switch {
@@ -143,7 +144,7 @@ func (s *RotationSteps) startEncryption(in Input, r keyring.Rotation) {
 	s.Keyring.Encryption, s.Keyring.Rotations[name] = e, r.Enter(phase, in.Now)
 }
 
-func (s *RotationSteps) nextEncryptionPhase(in Input, r keyring.Rotation) {
+func (s *Steps) nextEncryptionPhase(in Input, r keyring.Rotation) {
 	const name = v1alpha1.CredentialEncryptionKey
 	phase := map[v1alpha1.RotationPhase]v1alpha1.RotationPhase{
 		v1alpha1.RotationPreparing: v1alpha1.RotationSwitching, v1alpha1.RotationSwitching: v1alpha1.RotationRewriting,

@@ -19,8 +19,8 @@ const (
 	defaultTokenOverlap = 25 * time.Hour
 )
 
-// RotationState is what the rotation feature has observed. Most of it is empty for a tenant without a keyring.
-type RotationState struct {
+// State is what the rotation feature has observed. Most of it is empty for a tenant without a keyring.
+type State struct {
 	// Keyring is nil if the Secret is missing or invalid.
 	Keyring *keyring.Keyring
 	// Copies are the keyrings in the tenant's credentials bundle and in a restored one.
@@ -30,7 +30,7 @@ type RotationState struct {
 	// Mounted are the Secrets that were derived from the keyring for pods.
 	Mounted []string
 	// Pods are the pods that may still run.
-	Pods []RotationPod
+	Pods []Pod
 	// Progress is the data of keyring.ProgressConfigMap.
 	Progress map[string]string
 	// BundleCurrent is true if the credentials bundle has the current CAs, keys and keyring.
@@ -41,8 +41,8 @@ type RotationState struct {
 	BackupsWithoutKeys []string
 }
 
-// RotationPod is a pod, as far as it shows which CAs and keys it has.
-type RotationPod struct {
+// Pod is a pod, as far as it shows which CAs and keys it has.
+type Pod struct {
 	Name string
 	// Component is "" for a pod that rotations do not replace.
 	Component   string
@@ -51,8 +51,8 @@ type RotationPod struct {
 	Ready       bool
 }
 
-// RotationSteps are the actions of the rotation feature.
-type RotationSteps struct {
+// Steps are the actions of the rotation feature.
+type Steps struct {
 	// Keyring replaces the observed one, unless that has changed since.
 	Keyring *keyring.Keyring
 	// Generate are the CAs and keys of which a new generation has to be added to Keyring first.
@@ -64,7 +64,7 @@ type Input struct {
 	Now    time.Time
 	Tenant *v1alpha1.TenantCluster
 	Keys   credential.Input
-	State  RotationState
+	State  State
 	// Wait is why no rotation may start now, and Unhealthy why none may enter its next phase.
 	Wait, Unhealthy string
 	// Unsettled are the components that are not ready, or are being rolled out.
@@ -84,25 +84,25 @@ func isRequested(in Input, name v1alpha1.Credential) bool {
 }
 
 // Advance moves each rotation by at most one phase. Adjacent phases are compatible with each other.
-func Advance(in Input) RotationSteps {
+func Advance(in Input) Steps {
 	observed := credential.KeyringOf(in.Keys)
 	if observed == nil {
-		return RotationSteps{}
+		return Steps{}
 	}
 	next := *observed
 	next.Rotations = maps.Clone(observed.Rotations)
-	steps := RotationSteps{Keyring: &next}
+	steps := Steps{Keyring: &next}
 	for _, name := range credential.AuthorityNames() {
 		steps.advanceSigner(in, v1alpha1.Credential(name))
 	}
 	steps.advanceEncryption(in)
 	if reflect.DeepEqual(observed, &next) {
-		return RotationSteps{}
+		return Steps{}
 	}
 	return steps
 }
 
-func (s *RotationSteps) advanceSigner(in Input, name v1alpha1.Credential) {
+func (s *Steps) advanceSigner(in Input, name v1alpha1.Credential) {
 	r := s.Keyring.Rotation(name)
 	switch {
 	case r.Running() && waitsFor(in, name) == "":
@@ -138,6 +138,7 @@ func nextSignerPhase(r keyring.Rotation, name v1alpha1.Credential, now time.Time
 	return r.Enter(v1alpha1.RotationRetiring, now)
 }
 
+// Recheck is the time until a rotation has to be looked at again.
 func Recheck(in credential.Input) time.Duration {
 	for _, name := range v1alpha1.Credentials() {
 		r := credential.KeyringOf(in).Rotation(name)

@@ -26,7 +26,8 @@ const (
 
 	encryptionVolume = "encryption-config"
 	encryptionFile   = "config.json"
-	PublicKeysFile   = "sa.pub"
+	// PublicKeysFile has the keys that verify service account tokens.
+	PublicKeysFile = "sa.pub"
 )
 
 // credentialsOfComponent lists the CAs and keys that a component reads only at startup, or has certificates from.

@@ -12,6 +12,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
+// Status adds the rotations to the status, and their conditions to the desired ones.
 func Status(in Input, s *v1alpha1.TenantClusterStatus, desired []metav1.Condition) []metav1.Condition {
 	if credential.KeyringOf(in.Keys) == nil {
 		s.Rotations = in.Tenant.Status.Rotations // Nothing is known until the keyring is back.

@@ -21,6 +21,7 @@ type Preset struct {
 	WarmCache bool
 }
 
+// Presets has the sizes and flags of each preset.
 var Presets = map[v1alpha1.Preset]Preset{
 	v1alpha1.PresetM: {
 		Nodes: 500, Services: 1000, dedicated: []string{"events"},

@@ -102,8 +102,8 @@ func (s StoredSizes) Annotate(annotations map[string]string) (map[string]string,
 	return all, nil
 }
 
-// SizingState is what the sizer has stored and what admission has objected to. Each message names a component or pod.
-type SizingState struct {
+// State is what the sizer has stored and what admission has objected to. Each message names a component or pod.
+type State struct {
 	Stored    StoredSizes
 	Refused   []string // decided sizes that pods do not get
 	Blocked   []string // pods that have their size and cannot be replaced
@@ -114,7 +114,7 @@ type SizingState struct {
 }
 
 // TemplateSize is the size for a pod template, where no admission policy sets it.
-func TemplateSize(s SizingState, t *v1alpha1.TenantCluster, component string) Size {
+func TemplateSize(s State, t *v1alpha1.TenantCluster, component string) Size {
 	if stored, ok := s.Stored[component]; ok {
 		return stored.Size
 	}
@@ -122,12 +122,12 @@ func TemplateSize(s SizingState, t *v1alpha1.TenantCluster, component string) Si
 }
 
 // Refusal is why a decided size is not applied.
-func Refusal(s SizingState) tenant.Fault {
+func Refusal(s State) tenant.Fault {
 	return sizingFault("SizeRefused", s.Refused, "lower spec.sizing, or change the quota, policy or node that rejects it")
 }
 
 // Fault is what an administrator has to fix about sizes.
-func Fault(s SizingState) tenant.Fault {
+func Fault(s State) tenant.Fault {
 	return cmp.Or(
 		Refusal(s),
 		sizingFault("ReplacementRefused", s.Blocked, "the pod is kept until its replacement would be admitted"),

@@ -5,10 +5,12 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
+// ConditionTrue returns a condition with the status True.
 func ConditionTrue(conditionType, reason, message string) metav1.Condition {
 	return metav1.Condition{Type: conditionType, Status: metav1.ConditionTrue, Reason: reason, Message: message}
 }
 
+// ConditionFalse returns a condition with the status False.
 func ConditionFalse(conditionType, reason, message string) metav1.Condition {
 	return metav1.Condition{Type: conditionType, Status: metav1.ConditionFalse, Reason: reason, Message: message}
 }
@@ -29,6 +31,7 @@ type Fault struct{ Reason, Message string }
 // Stall returns a fault. Its message names the cause and the remedy.
 func Stall(reason, message string) Fault { return Fault{Reason: reason, Message: message} }
 
+// IsFalse reports whether a condition exists and is False.
 func IsFalse(conditions []metav1.Condition, conditionType string) bool {
 	c := FindCondition(conditions, conditionType)
 	return c != nil && c.Status == metav1.ConditionFalse

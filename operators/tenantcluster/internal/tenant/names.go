@@ -22,10 +22,13 @@ const (
 	TmpFolder  = "/tmp"
 )
 
+// CertFile is the path of a mounted certificate.
 func CertFile(secret string) string { return path.Join(PKIFolder, secret, "tls.crt") }
 
+// KeyFile is the path of its key.
 func KeyFile(secret string) string { return path.Join(PKIFolder, secret, "tls.key") }
 
+// CAFile is the path of its CA bundle.
 func CAFile(secret string) string { return path.Join(PKIFolder, secret, "ca.crt") }
 
 // IsEtcd reports whether a component is the main etcd or a dedicated one.
@@ -63,6 +66,7 @@ func RecordedDigests(t *v1alpha1.TenantCluster) map[string]string {
 	return digests
 }
 
+// ImageOverride is the image that the spec sets for a component.
 func ImageOverride(t *v1alpha1.TenantCluster, component string) string {
 	return map[string]string{
 		Etcd: t.Spec.Etcd.Image, APIServer: t.Spec.APIServer.Image,
@@ -102,7 +106,7 @@ const (
 	MetricsPort    = 2381
 	ControllerPort = 10257
 	SchedulerPort  = 10259
-	UidInName      = 8 // characters of the UID: tenants of one name, one after another, never share a namespace
+	UIDInName      = 8 // characters of the UID: tenants of one name, one after another, never share a namespace
 	managedBy      = "metapilot"
 	partOf         = "metapilot-tenant"
 )
@@ -119,7 +123,7 @@ func IsAdopted(t *v1alpha1.TenantCluster) bool { return Namespace(t) != DerivedN
 // DerivedNamespace is the namespace of a new tenant.
 func DerivedNamespace(t *v1alpha1.TenantCluster) string {
 	uid := strings.ReplaceAll(string(t.UID), "-", "")
-	return "tc-" + t.Name + "-" + uid[:min(UidInName, len(uid))]
+	return "tc-" + t.Name + "-" + uid[:min(UIDInName, len(uid))]
 }
 
 // KubeconfigSecret is the name of the Secret with the administrator's kubeconfig, as Cluster API names it.
@@ -172,6 +176,7 @@ func KeepAnnotations() map[string]string {
 // RequestedAtAnnotation requests a reconcile, a retry or a snapshot.
 const RequestedAtAnnotation = "reconcile.fluxcd.io/requestedAt"
 
+// Meta returns the metadata of an object in the tenant's namespace.
 func Meta(t *v1alpha1.TenantCluster, name, component string) metav1.ObjectMeta {
 	return metav1.ObjectMeta{Name: name, Namespace: Namespace(t), Labels: ComponentLabels(t, component), Annotations: KeepAnnotations()}
 }
@@ -184,12 +189,15 @@ func PodCount(t *v1alpha1.TenantCluster, component string) int32 {
 	return Replicas(t, component)
 }
 
+// TypeMeta returns an object's API version and kind.
 func TypeMeta(version, kind string) metav1.TypeMeta {
 	return metav1.TypeMeta{APIVersion: version, Kind: kind}
 }
 
+// TimeOf truncates a time as the API server does.
 func TimeOf(t time.Time) metav1.Time { return metav1.NewTime(t.Truncate(time.Second)) }
 
+// SortedKeys returns the keys of a map in order.
 func SortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
 // DecidedSizing is the sizing of a stateless component; nil if there is none.

@@ -17,16 +17,19 @@ type FailedCheck struct {
 	Grace  time.Duration // from the start of the phase until Stalled
 }
 
+// StallingCheck returns a failure that needs a user.
 func StallingCheck(name v1alpha1.UpgradeCheck, message string) FailedCheck {
 	return FailedCheck{Name: name, Message: message, Reason: v1alpha1.UpgradeBlockedReason}
 }
 
+// CheckResult is the outcome of all checks.
 type CheckResult struct {
 	Failed  []FailedCheck
 	Skipped []v1alpha1.UpgradeBlocker
 	Waiting string // what has no result yet
 }
 
+// SkipsCheck reports whether the spec skips a check.
 func SkipsCheck(t *v1alpha1.TenantCluster, name v1alpha1.UpgradeCheck) bool {
 	return slices.Contains(Spec(t).SkipChecks, name)
 }

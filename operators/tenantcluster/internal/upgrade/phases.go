@@ -28,6 +28,7 @@ func Reached(u *v1alpha1.UpgradeStatus, component string) bool {
 	return u.InProgress() && slices.Index(phases, u.Phase) >= slices.Index(phases, phaseOf[component])
 }
 
+// Spec returns spec.upgrade, which is empty if it is not set.
 func Spec(t *v1alpha1.TenantCluster) v1alpha1.TenantUpgrade {
 	if t.Spec.Upgrade == nil {
 		return v1alpha1.TenantUpgrade{}
@@ -318,6 +319,7 @@ func (m *upgrader) etcdUpgraded() bool {
 	return DeployedVersions(m.in.Versions).Etcd == m.u.To.Etcd && (!restarted || m.in.RolledOut[tenant.Etcd] && (!needsHealth || m.in.EtcdHealthy))
 }
 
+// IsEtcdPod includes the pods of dedicated etcds.
 func IsEtcdPod(pod VersionedPod) bool { return strings.HasPrefix(pod.Component, tenant.Etcd) }
 
 // Describe names an upgrade in a sentence.

@@ -31,11 +31,13 @@ func MinorAndPatch(version string) (minor, patch int) {
 	return minor, patch
 }
 
+// MinorNumber returns 36 for v1.36.3.
 func MinorNumber(version string) int {
 	minor, _ := MinorAndPatch(version)
 	return minor
 }
 
+// CompareReleases orders two versions.
 func CompareReleases(a, b string) int {
 	minorA, patchA := MinorAndPatch(a)
 	minorB, patchB := MinorAndPatch(b)
