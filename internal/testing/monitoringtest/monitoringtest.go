@@ -71,7 +71,7 @@ func checkReference(t *testing.T, program string, known map[string][]string) {
 
 func read(t *testing.T, folder, file string, unmarshal func([]byte, any) error, into any) {
 	t.Helper()
-	raw, err := os.ReadFile(filepath.Join("../../../charts/metapilot", folder, file))
+	raw, err := os.ReadFile(filepath.Join("../../charts/metapilot", folder, file))
 	if err == nil {
 		err = unmarshal(raw, into)
 	}
