@@ -114,7 +114,8 @@ var declared = map[string]kindEffects{
 		etcd.extraArgs etcd.files etcd.image etcd.members etcd.version`, tenantFields)},
 	"EtcdCluster": {
 		harmless("it is created or imported"), deletesEtcd,
-		each(disrupts("its members restart one at a time"), "managed.extraArgs managed.image managed.imagePullSecrets managed.resources managed.version",
+		each(disrupts("its members restart one at a time"),
+			"managed.extraArgs managed.image managed.imagePullSecrets managed.placement managed.resources managed.version",
 			each(harmless("its members keep running"), "maintenance monitoring managed.deletionPolicy managed.initialData managed.storage imported"),
 			each(either(losesRedundancy, disrupts(noRedundancy), harmless("its members keep running")), "managed.members"),
 			each(harmless("the gateway applies it without a restart"), "gateway.classes gateway.observeOnly gateway.presets gateway.quota gateway.replicas gateway.rules"),
