@@ -10,7 +10,7 @@ import (
 // the meta cluster are not among them although they only render: they name types of network, supervisor and pki, which do real work.
 var pureRooms = []string{
 	"operators/*/plan", "operators/*/*/plan", "operators/internal/etcdset", "operators/internal/agentpod", "operators/internal/phase",
-	"operators/internal/podspec",
+	"operators/internal/podspec", "operators/internal/restorefit",
 	"operators/tenantcluster/internal/config", "operators/tenantcluster/internal/credential", "operators/tenantcluster/internal/expose",
 	"operators/tenantcluster/internal/finding", "operators/tenantcluster/internal/locate", "operators/tenantcluster/internal/netpol",
 	"operators/tenantcluster/internal/podstate", "operators/tenantcluster/internal/rotation", "operators/tenantcluster/internal/sizing",
