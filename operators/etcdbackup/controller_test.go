@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/bits"
 	"strings"
 	"sync"
 	"testing"
@@ -88,8 +89,11 @@ func (f *fixture) secret(name string, data map[string]string) {
 // eventually requests reconciles until the check passes, because users' Secrets are not watched.
 func (f *fixture) eventually(check func(context.Context) error) {
 	f.t.Helper()
+	start := time.Now()
 	etcdtest.Eventually(f.t, func(ctx context.Context) error {
-		f.patch(fmt.Sprintf(`metadata: {annotations: {reconcile.fluxcd.io/requestedAt: "%d"}}`, time.Now().UnixMilli()/200))
+		// Requests become rarer, because each makes the status write of a slow reconcile conflict.
+		request := bits.Len64(uint64(time.Since(start) / (200 * time.Millisecond)))
+		f.patch(fmt.Sprintf(`metadata: {annotations: {reconcile.fluxcd.io/requestedAt: "%d-%d"}}`, start.UnixNano(), request))
 		return check(ctx)
 	})
 }
