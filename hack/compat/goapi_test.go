@@ -54,24 +54,26 @@ func apiBreaks(t *testing.T, bundle []byte, current []*types.Package) (findings 
 	must(t, err)
 	report := apidiff.ModuleChanges(&apidiff.Module{Path: module, Packages: released}, &apidiff.Module{Path: module, Packages: current})
 	for _, change := range report.Changes {
-		if !change.Compatible {
+		if !change.Compatible && !onlyMoved(change.Message, released, current) {
 			findings = append(findings, change.Message)
 		}
 	}
 	return findings
 }
 
+func typeCheck(t *testing.T, path, source string) []*types.Package {
+	t.Helper()
+	files := token.NewFileSet()
+	file, err := parser.ParseFile(files, "p.go", source, 0)
+	must(t, err)
+	p, err := new(types.Config).Check(path, files, []*ast.File{file}, nil)
+	must(t, err)
+	return []*types.Package{p}
+}
+
 func TestGoAPIBreaksAreReported(t *testing.T) {
 	const released = "package p; type T struct{ A int }; type I interface{ M() }; func F(int) {}; const C = 1"
-	typeCheck := func(source []byte) []*types.Package {
-		files := token.NewFileSet()
-		file, err := parser.ParseFile(files, "p.go", source, 0)
-		must(t, err)
-		p, err := new(types.Config).Check(module+"/p", files, []*ast.File{file}, nil)
-		must(t, err)
-		return []*types.Package{p}
-	}
-	bundle := exportData(t, typeCheck([]byte(released)))
+	bundle := exportData(t, typeCheck(t, module+"/p", released))
 	for _, tc := range []struct{ old, with, want string }{
 		{"A int", "A, B int", ""},
 		{"A int", "B int", "T.A: removed"},
@@ -80,7 +82,7 @@ func TestGoAPIBreaksAreReported(t *testing.T) {
 		{"F(int)", "F(int, ...int)", "F: changed"},
 		{"C = 1", "C = 2", "C: value changed"},
 	} {
-		mustReport(t, apiBreaks(t, bundle, typeCheck(replaced(t, []byte(released), tc.old, tc.with))), tc.want)
+		mustReport(t, apiBreaks(t, bundle, typeCheck(t, module+"/p", string(replaced(t, []byte(released), tc.old, tc.with)))), tc.want)
 	}
 	mustReport(t, apiBreaks(t, bundle, nil), "/p: removed")
 }
