@@ -2454,6 +2454,43 @@ spec:
     message: "an override exceeds the chart's tenantPolicy.max of 16 CPUs and 64Gi of memory"
     reason: Forbidden
 ---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: etcdclusters.metapilot.io
+  labels:
+    app.kubernetes.io/name: master-operator
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    - {apiGroups: [metapilot.io], apiVersions: [v1alpha1], resources: [etcdclusters], operations: [CREATE, UPDATE]}
+  matchConditions:
+  - {name: not-exempt, expression: "!(request.userInfo.username in [\"system:serviceaccount:metapilot-system:master-operator\",\"system:serviceaccount:metapilot-system:cluster-scaler\"]) \u0026\u0026 !request.userInfo.?groups.orValue([]).exists(g, g in [])"}
+  variables:
+  - {name: placement, expression: "object.spec.?managed.?placement.orValue({})"}
+  - {name: oldPlacement, expression: "oldObject == null ? dyn({}) : dyn(oldObject.spec.?managed.?placement.orValue({}))"}
+  validations:
+  - expression: >-
+      !has(variables.placement.priorityClassName) || variables.placement.priorityClassName in ["metapilot-control-plane"] ||
+      variables.placement.?priorityClassName == variables.oldPlacement.?priorityClassName
+    message: "spec.managed.placement.priorityClassName is not allowed; the chart's tenantPolicy.priorityClasses has [metapilot-control-plane]"
+    reason: Forbidden
+  - expression: >-
+      !has(variables.placement.runtimeClassName) || variables.placement.runtimeClassName in [] ||
+      variables.placement.?runtimeClassName == variables.oldPlacement.?runtimeClassName
+    message: "spec.managed.placement.runtimeClassName is not allowed; the chart's tenantPolicy.runtimeClasses has []"
+    reason: Forbidden
+  - expression: >-
+      variables.placement.?tolerations.orValue([]).all(t,
+      t.?key.orValue('') in ["node.kubernetes.io/not-ready","node.kubernetes.io/unreachable"] || t in variables.oldPlacement.?tolerations.orValue([]))
+    message: "spec.managed.placement.tolerations has a key that is not allowed; the chart's tenantPolicy.tolerations has [node.kubernetes.io/not-ready node.kubernetes.io/unreachable]"
+    reason: Forbidden
+---
 # It compares with every tenant of a namespace, which is too slow for updates. It fails open, because API servers take
 # up to 30 seconds to find a new CRD as a parameter.
 apiVersion: admissionregistration.k8s.io/v1
@@ -2525,6 +2562,20 @@ metadata:
     helm.sh/chart: metapilot-0.1.0
 spec:
   policyName: overrides.metapilot.io
+  validationActions: [Deny]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: etcdclusters.metapilot.io
+  labels:
+    app.kubernetes.io/name: master-operator
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.1.0
+spec:
+  policyName: etcdclusters.metapilot.io
   validationActions: [Deny]
 ---
 apiVersion: admissionregistration.k8s.io/v1
