@@ -120,14 +120,14 @@ func TestClientReadsItsOwnWrites(t *testing.T) {
 func TestStreamsAreNotLimited(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t, etcdtest.Start(t, etcdtest.Options{TLS: true}))
-	ctx, client := f.ctx(), pb.NewWatchClient(f.ActiveConnection())
+	client := pb.NewWatchClient(f.ActiveConnection())
 	for range 2100 {
-		stream, err := client.Watch(ctx)
+		stream, err := client.Watch(t.Context()) // On a busy machine, opening them all takes longer than one request may.
 		must(t, err)
 		must(t, stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{Key: []byte("/a")}}}))
 		f.done(stream.Recv())
 	}
-	f.done(f.Get(ctx, "/a"))
+	f.done(f.Get(f.ctx(), "/a"))
 }
 
 func TestAllGatewaysAreAdvertised(t *testing.T) {
