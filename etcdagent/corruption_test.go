@@ -2,6 +2,7 @@ package etcdagent_test
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -51,6 +52,42 @@ func TestDamagedMemberDoesNotDisplaceTheGoodChain(t *testing.T) {
 	must(t, err)
 	if got := fileContent(t, restored)["setting"]; got != want || result.Revision != last {
 		t.Errorf("revision %d has %s, want revision %d with %s from revision %d", result.Revision, got, last, want, stored)
+	}
+}
+
+func TestDamageIsNoticedWithoutReadingTheBackup(t *testing.T) {
+	t.Parallel()
+	for name, damage := range map[string][2]string{"value": {"GOOD", "BAD!"}, "key": {"setting", "settinG"}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := newRig(t, etcdtest.Options{})
+			r.encrypt()
+			r.options.Chains = 1
+			r.put("setting", "value-GOOD-0001")
+			r.put("doomed", "in the first snapshot")
+			agent := r.withPublicKey().startAgent()
+			agent.catchUp()
+			for i := range 3 {
+				_, err := r.Delete(t.Context(), "doomed")
+				must(t, err)
+				r.put("doomed", fmt.Sprint(i))
+				r.put(fmt.Sprint("new", i), "added")
+				agent.snapshot(fmt.Sprint("intact ", i))
+			}
+			want := liveContent(t, r.Client, 0)["setting"]
+
+			r.damage(damage[0], damage[1])
+			r.put("other", "after the damage")
+			agent.catchUp()
+			agent.RequestSnapshot("damaged")
+			agent.waitRefusal(agentapi.ReasonHashMismatch)
+			restored := filepath.Join(t.TempDir(), "db")
+			_, err := r.backup().Restore(t.Context(), restore.Request{}, restored)
+			must(t, err)
+			if got := fileContent(t, restored)["setting"]; got != want {
+				t.Errorf("restored %s, want %s", got, want)
+			}
+		})
 	}
 }
 

@@ -76,8 +76,10 @@ func TestDrillComparesWhatTheAgentCannotRead(t *testing.T) {
 	_, err := r.drill(prepare.Options{CompareSince: start})
 	must(t, err)
 
+	agent.stop() // The next process has no digests of that snapshot.
 	r.damage("GOOD", "BAD!")
 	r.put("other", "after the damage")
+	agent = r.withPublicKey().startAgent()
 	agent.catchUp()
 	agent.snapshot("damaged")
 	r.put("other", "later")
@@ -110,6 +112,8 @@ func TestLatestRevisionIsRefusedAfterAMigration(t *testing.T) {
 		}
 		return nil
 	})
+	_, err := r.backup().Export(t.Context(), restore.Request{}, filepath.Join(t.TempDir(), "db"))
+	wantReason(t, err, agentapi.ReasonDataMoved)
 	for _, o := range []prepare.Options{{Revision: revision}, {Time: status.BackedUpUntil}, {CredentialsOnly: true}, {AllowMoved: true}} {
 		if result, err := r.drill(o); err != nil || result.Moved != r.options.Moved {
 			t.Errorf("with %+v: %+v, %v", o, result, err)
@@ -120,6 +124,6 @@ func TestLatestRevisionIsRefusedAfterAMigration(t *testing.T) {
 	r.etcd.Members[0].Start()
 	r.options.Moved = agentapi.Move{} // A rollback.
 	r.startAgent().catchUpAndStop()
-	_, err := r.drill(prepare.Options{})
+	_, err = r.drill(prepare.Options{})
 	must(t, err)
 }

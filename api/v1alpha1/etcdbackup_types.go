@@ -287,6 +287,10 @@ type RestoreDrill struct {
 	//
 	// +optional
 	Hash string `json:"hash,omitempty"`
+	// Reason is the cause of a failure, if the restore has named one. While it is HashMismatch, retention removes nothing.
+	//
+	// +optional
+	Reason string `json:"reason,omitempty"`
 	// Message is why the drill failed, or whose CAs a tenant would have.
 	//
 	// +optional

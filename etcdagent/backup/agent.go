@@ -21,6 +21,7 @@ import (
 
 	"github.com/metapilot/metapilot/etcdagent/internal/blob"
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
+	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/etcdagent/internal/server"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
@@ -58,6 +59,7 @@ type Agent struct {
 	bundle        storedBundle
 	// chainBytes is the size of the changes that this process has stored since the last snapshot, before compression.
 	chainBytes atomic.Int64
+	ledger     ledger
 
 	mu              sync.Mutex
 	status          Status
@@ -134,6 +136,7 @@ func (a *Agent) Run(ctx context.Context) error {
 }
 
 func (a *Agent) runSessions(ctx context.Context) error {
+	defer func() { a.ledger.digests.close() }()
 	delay := minRetryDelay
 	for {
 		start := time.Now()
@@ -145,7 +148,7 @@ func (a *Agent) runSessions(ctx context.Context) error {
 		if delay = min(2*delay, maxRetryDelay); time.Since(start) > 2*maxRetryDelay {
 			delay = minRetryDelay
 		}
-		if sleep(ctx, delay) != nil {
+		if replica.Sleep(ctx, delay) != nil {
 			return nil
 		}
 	}
@@ -226,15 +229,6 @@ func (a *Agent) scratchFile() (*os.File, error) {
 		return nil, err
 	}
 	return file, nil
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
 }
 
 func later(a, b time.Time) time.Time {

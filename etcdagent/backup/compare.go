@@ -12,6 +12,7 @@ import (
 
 	"github.com/metapilot/metapilot/etcdagent/internal/database"
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
+	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/etcdagent/restore"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
@@ -19,35 +20,60 @@ import (
 // catchUpTimeout is how long the deltas get to reach a snapshot, besides their interval.
 const catchUpTimeout = time.Minute
 
-// compareOrDefer returns the snapshot's hash if the comparison is left to a drill: the agent cannot read the chain, or
-// someone is waiting for a snapshot that was only requested.
-func (s *session) compareOrDefer(ctx context.Context, latest format.Manifest, snapshot database.Summary) (string, error) {
-	if s.store.Keys.WriteOnly() || !s.chainIsOver(latest) {
-		return snapshot.Hash, nil
+// inspect hashes a snapshot, writes the digests of its keys, and refuses it if it differs from the latest one with all
+// changes since. The stored objects have checksums and etcd's file has none, so it is the member that is damaged.
+func (s *session) inspect(ctx context.Context, file *os.File, m *format.Manifest, latest format.Manifest, keys *digestFile) error {
+	summary, checkpoint, err := database.Fingerprint(pathOf(file), func(revision int64, key, encoded []byte) {
+		keys.add(digestOf(revision, key, encoded))
+	})
+	if m.Checkpoint = checkpoint; err != nil || m.Timeline == m.ID {
+		return err
 	}
-	return "", s.compareWithChain(ctx, snapshot)
-}
-
-// compareWithChain refuses a snapshot that differs from the last one with all changes since. The stored objects have
-// checksums and etcd's file has none, so it is the member that is damaged, and the chain goes on instead.
-func (s *session) compareWithChain(ctx context.Context, snapshot database.Summary) error {
-	replayed, err := s.replayChain(ctx, snapshot.Revision)
+	equal, err := s.compare(ctx, latest, summary, keys.sum)
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case err != nil: // The new snapshot is then needed all the more.
-		s.metrics.failures.WithLabelValues("ComparisonFailed").Inc()
-		s.log.Warn("cannot compare the snapshot with the previous chain", "error", err)
-	case replayed.Hash != snapshot.Hash:
+		m.UncomparedHash = summary.Hash
+		s.log.Warn("leaving the comparison of the snapshot with the previous chain to the next drill", "cause", err)
+	case !equal:
 		return agentapi.Refuse(agentapi.ReasonHashMismatch, "at revision %d the data of %s differs from the last snapshot with "+
 			"all changes since, so the member is probably damaged; changes are still stored, but no snapshot is. Restore the "+
-			"cluster, or choose another prefix to back up its present data", snapshot.Revision, s.member.Endpoint())
+			"cluster, or choose another prefix to back up its present data", summary.Revision, s.member.Endpoint())
 	}
 	return nil
 }
 
+// compare replays the stored chain, which also proves that it can be restored. It uses the ledger instead if the agent
+// cannot read the chain, or someone is waiting for a snapshot that was only requested.
+func (s *session) compare(ctx context.Context, latest format.Manifest, snapshot database.Summary, sum uint64) (bool, error) {
+	inLedger, _ := s.ledger.covers(latest.ID)
+	if !s.store.Keys.WriteOnly() && (s.chainIsOver(latest) || !inLedger) {
+		replayed, err := s.replayChain(ctx, snapshot.Revision)
+		if err == nil {
+			return replayed.Hash == snapshot.Hash, nil
+		}
+		if s.metrics.failures.WithLabelValues("ComparisonFailed").Inc(); !inLedger {
+			return false, err
+		}
+	}
+	err := s.await(ctx, snapshot.Revision, func() bool {
+		covered, last := s.ledger.covers(latest.ID)
+		return !covered || last >= snapshot.Revision
+	})
+	if err != nil {
+		return false, err
+	}
+	expected, err := s.ledger.checksum(latest.ID, snapshot.Revision)
+	return expected == sum, err
+}
+
 func (s *session) replayChain(ctx context.Context, revision int64) (restore.Result, error) {
-	if err := s.awaitRevision(ctx, revision); err != nil {
+	stored := func() bool {
+		head, _ := s.state()
+		return head.Revision >= revision
+	}
+	if err := s.await(ctx, revision, stored); err != nil {
 		return restore.Result{}, err
 	}
 	chain, err := restore.Open(s.options.Storage)
@@ -64,11 +90,11 @@ func (s *session) replayChain(ctx context.Context, revision int64) (restore.Resu
 	return chain.Restore(ctx, restore.Request{Revision: revision, Owner: s.options.Owner}, filepath.Join(dir, "db"))
 }
 
-func (s *session) awaitRevision(ctx context.Context, revision int64) error {
+func (s *session) await(ctx context.Context, revision int64, reached func() bool) error {
 	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout+2*s.options.DeltaInterval)
 	defer cancel()
-	for head, _ := s.state(); head.Revision < revision; head, _ = s.state() {
-		if err := sleep(ctx, maintenanceInterval); err != nil {
+	for !reached() {
+		if err := replica.Sleep(ctx, maintenanceInterval); err != nil {
 			return fmt.Errorf("the deltas have not reached revision %d: %w", revision, err)
 		}
 	}

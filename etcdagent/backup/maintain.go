@@ -28,7 +28,7 @@ type storedBundle struct {
 // does.
 func (s *session) maintain(ctx context.Context) error {
 	auditedAt, failed := time.Now(), false
-	for delay := time.Duration(0); sleep(ctx, delay) == nil; {
+	for delay := time.Duration(0); replica.Sleep(ctx, delay) == nil; {
 		if delay = maintenanceInterval; s.spooling.Load() {
 			continue
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/metapilot/metapilot/etcdagent/internal/blob"
 	"github.com/metapilot/metapilot/etcdagent/internal/database"
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
+	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/etcdagent/internal/store"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
@@ -18,7 +19,7 @@ import (
 // snapshotWithBackoff takes a snapshot. If startTimeline is not nil, the snapshot starts a new timeline, and the
 // function is called before the upload, so that a slow upload cannot lose deltas to a compaction.
 func (s *session) snapshotWithBackoff(ctx context.Context, startTimeline func(format.Position)) error {
-	if err := sleep(ctx, min(time.Until(s.snapshotAfter), s.snapshotDelay)); err != nil {
+	if err := replica.Sleep(ctx, min(time.Until(s.snapshotAfter), s.snapshotDelay)); err != nil {
 		return err
 	}
 	s.snapshotting.Store(true)
@@ -57,19 +58,19 @@ func (s *session) snapshot(ctx context.Context, startTimeline func(format.Positi
 		manifest.Timeline, manifest.Previous = manifest.ID, head.Position
 		startTimeline(manifest.Position)
 	}
-	var summary database.Summary
-	if summary, manifest.Checkpoint, err = database.Fingerprint(pathOf(file)); err != nil {
+	keys, err := s.newDigestFile()
+	if err != nil {
 		return err
 	}
-	if startTimeline == nil {
-		if manifest.UncomparedHash, err = s.compareOrDefer(ctx, latest, summary); err != nil {
-			return err
-		}
+	defer keys.close()
+	if err := s.inspect(ctx, file, &manifest, latest, keys); err != nil {
+		return err
 	}
 	if err := s.upload(ctx, file, &manifest); err != nil {
 		return err
 	}
 	s.log.Info("stored a snapshot", "id", manifest.ID, "revision", manifest.Revision, "bytes", manifest.SizeBytes)
+	s.ledger.rebase(manifest, keys)
 	return s.commitSnapshot(ctx, manifest, request)
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/etcdagent/internal/format"
+	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
@@ -103,7 +104,7 @@ func (s *session) uploadSpool(ctx context.Context, q *spool) error {
 		for delay := minRetryDelay; isStorageUnreachable(err) && ctx.Err() == nil; delay = min(2*delay, maxRetryDelay) {
 			s.spooling.Store(true)
 			s.reportFailure(err)
-			_ = sleep(ctx, delay) // One more attempt follows if the session has ended.
+			_ = replica.Sleep(ctx, delay) // One more attempt follows if the session has ended.
 			err = s.uploadCut(uploadCtx, c)
 		}
 		if c.close(); err != nil {

@@ -65,7 +65,7 @@ func (s *session) keepStreaming(ctx context.Context, from format.Position) error
 			return err
 		}
 		s.reportFailure(err)
-		if err := sleep(ctx, maxRetryDelay); err != nil {
+		if err := replica.Sleep(ctx, maxRetryDelay); err != nil {
 			return err
 		}
 		s.headMu.Lock()
@@ -78,6 +78,11 @@ func (s *session) keepStreaming(ctx context.Context, from format.Position) error
 
 // stream returns when the watch has ended and the spool is stored, or when the storage refuses it.
 func (s *session) stream(ctx context.Context, from format.Position) error {
+	digests, err := s.newDigestFile()
+	if err != nil {
+		return err
+	}
+	s.ledger.resume(from, digests)
 	r := &streamer{
 		session: s, spool: newSpool(), position: from, digest: s.store.Keys.NewDigest(), leases: map[int64]int64{},
 		lastEvent: time.Now(),
@@ -126,10 +131,10 @@ func (s *session) makeMarks(ctx context.Context, revision int64, marks chan<- re
 			return errRestart // The next session names the mismatch.
 		default:
 			revision = mark.Revision
-			_ = send(ctx, marks, mark) // If the context has ended, sleep reports it.
+			_ = send(ctx, marks, mark) // If the context has ended, Sleep reports it.
 		}
 		failed = err != nil
-		if err := sleep(ctx, min(s.options.DeltaInterval, maxMarkInterval)); err != nil {
+		if err := replica.Sleep(ctx, min(s.options.DeltaInterval, maxMarkInterval)); err != nil {
 			return err
 		}
 	}
@@ -193,9 +198,9 @@ func (r *streamer) addBatch(ctx context.Context, batch replica.Revision) error {
 			return err
 		}
 	}
-	for _, event := range batch.Events {
+	for i, event := range batch.Events {
 		r.urgent = r.urgent || !isRoutine(event.Kv.Key)
-		if err := r.addEvent(ctx, event); err != nil {
+		if err := r.addEvent(ctx, event, !batch.Partial && i == len(batch.Events)-1); err != nil {
 			return err
 		}
 	}
@@ -226,7 +231,7 @@ func (r *streamer) addCheckpoint() error {
 	return r.segment.add(checkpoint.Record())
 }
 
-func (r *streamer) addEvent(ctx context.Context, event *mvccpb.Event) error {
+func (r *streamer) addEvent(ctx context.Context, event *mvccpb.Event, endsRevision bool) error {
 	if event.Kv.Lease != 0 {
 		if err := r.addLease(ctx, event.Kv.Lease); err != nil {
 			return err
@@ -236,6 +241,11 @@ func (r *streamer) addEvent(ctx context.Context, event *mvccpb.Event) error {
 	if err != nil {
 		return err
 	}
+	change := digestOf(r.position.Revision, event.Kv.Key, record.Body)
+	if event.Type == mvccpb.DELETE {
+		change.value = 0
+	}
+	r.ledger.add(change, endsRevision)
 	_ = record.Encode(r.digest) // A hash never fails.
 	return r.segment.add(record)
 }

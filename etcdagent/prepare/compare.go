@@ -9,8 +9,8 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 )
 
-// compareSnapshots makes the comparisons that the agent has left out, as one without the private key must. It
-// overwrites the restored database.
+// compareSnapshots makes the comparisons that the agent has left out, as one without the private key must after
+// a restart. It overwrites the restored database.
 func (p *preparer) compareSnapshots(ctx context.Context) error {
 	s, err := store.Open(p.options.Storage)
 	if err != nil {
@@ -23,7 +23,8 @@ func (p *preparer) compareSnapshots(ctx context.Context) error {
 	}
 	var previous store.Snapshot
 	for _, snapshot := range catalog.Chains() {
-		if snapshot.UncomparedHash != "" && snapshot.Timeline == previous.Timeline && snapshot.Time.After(p.options.CompareSince) {
+		current := snapshot.ClusterID == catalog.Head.ClusterID // A restore has left older damage behind.
+		if current && snapshot.UncomparedHash != "" && snapshot.Timeline == previous.Timeline && snapshot.Time.After(p.options.CompareSince) {
 			if err := p.compare(ctx, previous, snapshot); err != nil {
 				return err
 			}
@@ -47,7 +48,7 @@ func (p *preparer) compare(ctx context.Context, previous, snapshot store.Snapsho
 	}
 	if err == nil || agentapi.AsRefusal(err).Reason == agentapi.ReasonHashMismatch {
 		return agentapi.Refuse(agentapi.ReasonHashMismatch, "the snapshot of revision %d differs from that of revision %d with "+
-			"all changes since, so an etcd member is probably damaged; restore revision %d before retention removes it",
+			"all changes since, so an etcd member is probably damaged; restore revision %d, or choose another prefix to back up its present data",
 			snapshot.Revision, previous.Revision, max(previous.Revision, snapshot.Revision-1))
 	}
 	switch agentapi.AsRefusal(err).Reason {

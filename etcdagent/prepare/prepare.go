@@ -2,7 +2,6 @@
 package prepare
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"log/slog"
@@ -95,11 +94,8 @@ func (p *preparer) prepare(ctx context.Context) error {
 func (p *preparer) restoreData(
 	ctx context.Context, backup *restore.Backup, request restore.Request, moved agentapi.Move,
 ) (restore.Result, error) {
-	if moved.Cluster != "" && request.Revision == 0 && request.Time.IsZero() && !p.options.AllowMoved {
-		return restore.Result{}, agentapi.Refuse(agentapi.ReasonDataMoved, "a migration has moved the data to EtcdCluster %s, "+
-			"so this backup lacks all changes since the cutover; restore from %s instead. To accept the old data, name a "+
-			"revision or a time; for the CAs and keys alone, set credentialsOnly",
-			moved.Cluster, cmp.Or(moved.Backup, "a backup of that cluster (it had no EtcdBackup)"))
+	if err := moved.Check(request.Revision, request.Time); err != nil && !p.options.AllowMoved {
+		return restore.Result{}, err
 	}
 	result, err := backup.Restore(ctx, request, p.path)
 	if result.Moved = moved; err == nil && p.options.Drill && !p.options.CompareSince.IsZero() {

@@ -232,6 +232,10 @@ func (b *Backup) Verify(ctx context.Context, request Request, scratchDir string)
 
 // Export writes a snapshot that "etcdutl snapshot restore" accepts. The file appears only when it is complete.
 func (b *Backup) Export(ctx context.Context, request Request, path string) (Result, error) {
+	head, _, _ := b.store.Head(ctx) // The restore names a failure to read it.
+	if err := head.Moved.Check(request.Revision, request.Time); err != nil {
+		return Result{}, err
+	}
 	file, err := os.CreateTemp(filepath.Dir(path), ".etcd-export-")
 	if err != nil {
 		return Result{}, fmt.Errorf("cannot write %s: %w", path, err)

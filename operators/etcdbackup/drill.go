@@ -74,7 +74,7 @@ func (s *state) observeDrillSchedule() {
 
 func drillResult(result agentapi.Result) *v1alpha1.RestoreDrill {
 	if result.Refusal != nil {
-		return &v1alpha1.RestoreDrill{Message: agentpod.Truncate(result.Refusal.Error())}
+		return &v1alpha1.RestoreDrill{Reason: result.Refusal.Reason, Message: agentpod.Truncate(result.Refusal.Error())}
 	}
 	if !result.Done {
 		return nil
@@ -104,7 +104,7 @@ func (r *Reconciler) checkFit(ctx context.Context, s *state, result agentapi.Res
 	}
 	switch problem := limits.Check(agentrun.RestoredData(result)); {
 	case problem.Reason != "":
-		drill.Succeeded, drill.Message = false, problem.Reason+": "+problem.Message
+		drill.Succeeded, drill.Reason, drill.Message = false, problem.Reason, problem.Reason+": "+problem.Message
 	case s.target.Tenant != nil && s.Cluster.Spec.Tenant.Resource == "":
 		drill.Message = fmt.Sprintf("after a restore %s; after a rebuild %s",
 			restorefit.Credentials{TenantExists: true}, restorefit.Credentials{Stored: result.HasBundle})

@@ -52,8 +52,8 @@ func (f *fixture) checkRecipient() {
 	f.secret("key", map[string]string{"recipient": public, "key": other.String() + "\n" + key.String()})
 }
 
-// finishDrill waits for the next drill, and ends it with a restored database of some size.
-func (f *fixture) finishDrill(sizeBytes int64) {
+// finishDrill waits for the next drill, and ends it with a result.
+func (f *fixture) finishDrill(result string) {
 	f.clock.SetTime(f.clock.Now().Add(2 * time.Minute))
 	pod := &corev1.Pod{ObjectMeta: named("b-drill")}
 	f.eventually(func(ctx context.Context) error {
@@ -67,16 +67,25 @@ func (f *fixture) finishDrill(sizeBytes int64) {
 		!slices.Contains(args, "--compare-since=1970-01-01T00:00:00Z") {
 		f.t.Errorf("the drill lacks the private key, or does not compare all snapshots after a failure: %q", args)
 	}
-	exit := &corev1.ContainerStateTerminated{Message: fmt.Sprintf(`{"done": true, "revision": 7, "sizeBytes": %d}`, sizeBytes)}
+	exit := &corev1.ContainerStateTerminated{Message: result}
 	pod.Status.Phase = corev1.PodSucceeded
 	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "agent", State: corev1.ContainerState{Terminated: exit}}}
 	must(f.t, f.Status().Update(f.t.Context(), pod))
 }
 
 func (f *fixture) checkDrillFit() {
-	f.finishDrill(2 << 30)
+	f.finishDrill(`{"done": true, "revision": 7, "sizeBytes": 2147483648}`)
 	f.await("DrillSucceeded", "DrillFailed", "DoesNotFit: the restored database takes 2048 MiB, and each volume has 1024 MiB")
-	f.finishDrill(1 << 20)
+	f.finishDrill(`{"refusal": {"reason": "HashMismatch", "message": "a member is damaged"}}`)
+	f.eventually(func(context.Context) error {
+		d, _ := f.objects()
+		if args := d.Spec.Template.Spec.Containers[0].Args; slices.Contains(args, "--chains=8") {
+			return fmt.Errorf("retention goes on: %q", args)
+		}
+		return nil
+	})
+	f.finishDrill(`{"done": true, "revision": 7, "sizeBytes": 1048576}`)
+	f.awaitAgentArg("--chains=8")
 	f.await("DrillSucceeded", "DrillPassed", "revision 7")
 	f.patch(`spec: {drillSchedule: null}`)
 }

@@ -134,6 +134,9 @@ func agentSpec(s *state, c Config, size corev1.ResourceRequirements) corev1.PodS
 		Daily: int(b.Spec.Retention.Daily), Weekly: int(b.Spec.Retention.Weekly),
 		Chains: int(b.Spec.Retention.Chains), MaxAge: cmp.Or(b.Spec.Retention.MaxAge, &metav1.Duration{}).Duration,
 	}
+	if drill := b.Status.LastDrill; drill != nil && drill.Reason == agentapi.ReasonHashMismatch {
+		options.Chains, options.MaxAge = 0, 0 // The last good chain is an old one.
+	}
 	if s.hasBundle() {
 		options.BundleFile = path.Join(options.EtcdCredentialsDir, v1alpha1.CredentialsBundleKey)
 	}

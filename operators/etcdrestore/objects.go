@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -22,6 +23,8 @@ const (
 	seedRole    = "seed"
 	// sourceAnnotation on a seed pod is the UID of the prepare pod from which it downloads.
 	sourceAnnotation = "metapilot.io/prepare-uid"
+	// expectedAnnotation on a prepare pod is the revision that the backup was known to have when the pod was created.
+	expectedAnnotation = "metapilot.io/expected-revision"
 )
 
 // secretName is the name of the Secret for mutual TLS, next to the prepare pod and next to the seed pod.
@@ -64,7 +67,11 @@ func (r *Reconciler) newPreparePod(s *state) *corev1.Pod {
 		options.Server = pod.Serve(secretName(s.Restore), "")
 	}
 	pod.SetArgs(options.Args())
-	return &corev1.Pod{ObjectMeta: s.meta(s.Restore.Namespace, plan.PrepareName(s.Restore), prepareRole), Spec: pod.PodSpec}
+	meta := s.meta(s.Restore.Namespace, plan.PrepareName(s.Restore), prepareRole)
+	if options.Revision == 0 && from.Time == nil && !from.CredentialsOnly {
+		meta.Annotations[expectedAnnotation] = strconv.FormatInt(s.reportedRevision, 10)
+	}
+	return &corev1.Pod{ObjectMeta: meta, Spec: pod.PodSpec}
 }
 
 func (r *Reconciler) newSeedPod(s *state, ordinal int32, revisionFloor int64) *corev1.Pod {

@@ -36,13 +36,15 @@ type state struct {
 	pods      [etcdnames.MaxMembers]*corev1.Pod
 	claims    [etcdnames.MaxMembers]*corev1.PersistentVolumeClaim
 
-	storage    v1alpha1.BackupStorage
-	inputs     agentrun.Inputs
-	volumeNode string
-	tls        map[string][]byte
-	preparePod *corev1.Pod
-	prepare    *agentapi.Client
-	seedPod    *corev1.Pod
+	storage v1alpha1.BackupStorage
+	// reportedRevision is what the EtcdBackup of spec.backup.name has stored, according to its status.
+	reportedRevision int64
+	inputs           agentrun.Inputs
+	volumeNode       string
+	tls              map[string][]byte
+	preparePod       *corev1.Pod
+	prepare          *agentapi.Client
+	seedPod          *corev1.Pod
 }
 
 func (r *Reconciler) observe(ctx context.Context, restore *v1alpha1.EtcdRestore) (*state, error) {
@@ -215,7 +217,7 @@ func (r *Reconciler) observeSource(ctx context.Context, s *state) (err error) {
 				"EtcdBackup %s does not exist; create it, or create an EtcdRestore with spec.backup.storage", from.Name)}
 			return err
 		}
-		s.storage = backup.Spec.Storage
+		s.storage, s.reportedRevision = backup.Spec.Storage, backup.Status.Revision
 		s.storage.Prefix = cmp.Or(s.storage.Prefix, s.key(backup.Spec.ClusterRef.Name).String())
 	}
 	if s.inputs, err = agentrun.ReadInputs(ctx, r.Direct, r.Config, s.Restore.Namespace, s.storage); err != nil {

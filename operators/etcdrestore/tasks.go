@@ -3,6 +3,7 @@ package etcdrestore
 import (
 	"context"
 	"errors"
+	"strconv"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -67,6 +68,7 @@ func (r *Reconciler) observePrepare(ctx context.Context, s *state) (err error) {
 		return err
 	}
 	s.Prepare = s.taskOf(s.preparePod)
+	s.ExpectedRevision, _ = strconv.ParseInt(s.preparePod.Annotations[expectedAnnotation], 10, 64) // It is optional.
 	if s.Restore.Spec.DryRun {
 		return nil
 	}

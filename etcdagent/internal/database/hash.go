@@ -28,7 +28,7 @@ func Summarize(path string, checkpoints []format.Checkpoint) (summary Summary, e
 	err = transact(path, false, func(tx *bolt.Tx) error {
 		recorded := newestApplicable(checkpoints, currentRevision(tx), compactRevision(tx))
 		var found format.Checkpoint
-		switch summary, found = summarize(tx, recorded); {
+		switch summary, found = summarize(tx, recorded, func(int64, []byte, []byte) {}); {
 		case found.Revision == 0:
 		case found != recorded:
 			return agentapi.Refuse(agentapi.ReasonHashMismatch, "at revision %d the restored data has the hash %d, but the "+
@@ -41,11 +41,14 @@ func Summarize(path string, checkpoints []format.Checkpoint) (summary Summary, e
 	return summary, err
 }
 
+// Visitor receives each current key with its encoded mvccpb.KeyValue, in the order of their revisions.
+type Visitor func(revision int64, key, encoded []byte)
+
 // Fingerprint hashes a snapshot, and returns what etcd's HashKV would have, which blocks the member's writes.
-func Fingerprint(path string) (summary Summary, checkpoint format.Checkpoint, err error) {
+func Fingerprint(path string, visit Visitor) (summary Summary, checkpoint format.Checkpoint, err error) {
 	err = transact(path, false, func(tx *bolt.Tx) error {
 		at := format.Checkpoint{Revision: currentRevision(tx), CompactRevision: cmp.Or(compactRevision(tx), -1)}
-		summary, checkpoint = summarize(tx, at)
+		summary, checkpoint = summarize(tx, at, visit)
 		return nil
 	})
 	return summary, checkpoint, err
@@ -63,7 +66,7 @@ func newestApplicable(checkpoints []format.Checkpoint, revision, compacted int64
 
 // summarize also computes the hash of a checkpoint as etcd does: a CRC of the entries after the compaction, and of older
 // ones that are live. Without live keys there is none, because etcd then hashes whatever it has not removed yet.
-func summarize(tx *bolt.Tx, at format.Checkpoint) (Summary, format.Checkpoint) {
+func summarize(tx *bolt.Tx, at format.Checkpoint, visit Visitor) (Summary, format.Checkpoint) {
 	s := Summary{Revision: currentRevision(tx), SizeBytes: tx.Size()}
 	table, content, anyLive := crc32.MakeTable(crc32.Castagnoli), xxhash.New(), false
 	at.Hash = crc32.Checksum(keyBucket, table)
@@ -75,6 +78,7 @@ func summarize(tx *bolt.Tx, at format.Checkpoint) (Summary, format.Checkpoint) {
 		}
 		if liveAtEnd && len(e.value) > 0 { // An empty entry marks a revision bump.
 			_, _ = content.Write(e.value) // It never fails.
+			visit(mainRevision(e.key), userKey(e.value), e.value)
 			s.Keys, s.LiveBytes = s.Keys+1, s.LiveBytes+int64(len(e.key)+len(e.value))
 		}
 	}

@@ -3,6 +3,7 @@
 package agentapi
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -118,6 +119,16 @@ type Move struct {
 	Cluster string `json:"cluster"`
 	// Backup names the target's EtcdBackup and its location, if it has one.
 	Backup string `json:"backup,omitempty"`
+}
+
+// Check refuses the latest revision of a backup whose cluster has moved, but not a revision or time that is named.
+func (m Move) Check(revision int64, at time.Time) error {
+	if m.Cluster == "" || revision != 0 || !at.IsZero() {
+		return nil
+	}
+	return Refuse(ReasonDataMoved, "a migration has moved the data to EtcdCluster %s, so this backup lacks all changes "+
+		"since the cutover; restore from %s instead. To accept the old data, name a revision or a time; for the CAs and "+
+		"keys alone, set credentialsOnly", m.Cluster, cmp.Or(m.Backup, "a backup of that cluster (it had no EtcdBackup)"))
 }
 
 // BackupStatus is the state of a backup agent. With neither LastSnapshot nor Refusal, it is still starting.

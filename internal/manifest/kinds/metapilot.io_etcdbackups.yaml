@@ -338,6 +338,10 @@ spec:
                     description: Message is why the drill failed, or whose CAs a tenant
                       would have.
                     type: string
+                  reason:
+                    description: Reason is the cause of a failure, if the restore
+                      has named one. While it is HashMismatch, retention removes nothing.
+                    type: string
                   revision:
                     description: Revision is the restored revision.
                     format: int64

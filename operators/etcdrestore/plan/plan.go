@@ -86,6 +86,8 @@ type Observed struct {
 	SourceProblem agentpod.Problem `json:"sourceProblem"`
 	// SeedRefused is why admission would reject the seed pod.
 	SeedRefused agentpod.Problem `json:"seedRefused"`
+	// ExpectedRevision is the least that the prepare pod must find, if it restores the latest revision.
+	ExpectedRevision int64 `json:"expectedRevision"`
 	// BackedUpRevision is the highest revision that an EtcdBackup of the cluster reports.
 	BackedUpRevision int64 `json:"backedUpRevision"`
 	Prepare          Task  `json:"prepare"`

@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/phase"
 	"github.com/metapilot/metapilot/operators/internal/restorefit"
@@ -21,7 +22,7 @@ func (d *decision) verify() phase.Outcome {
 func (d *decision) verifySource() phase.Outcome {
 	switch {
 	case d.spec.Backup != nil:
-		return phase.First(d.runPrepare, d.checkOwner, d.checkFit, d.checkCredentials, d.recordBackup)
+		return phase.First(d.runPrepare, d.checkOwner, d.checkEnd, d.checkFit, d.checkCredentials, d.recordBackup)
 	case d.spec.Survivor != nil:
 		return d.chooseSurvivor()
 	case d.spec.Agent != nil:
@@ -86,6 +87,15 @@ func (d *decision) checkOwner() phase.Outcome {
 	if source := d.Prepare.Result; d.foreign() && !d.spec.Backup.AllowForeign {
 		return d.fail(ForeignBackupReason, "the backup belongs to another cluster, %s with identity %s; check the "+
 			"storage prefix, or set spec.backup.allowForeign", source.OwnerName, source.OwnerID)
+	}
+	return phase.Proceed()
+}
+
+// checkEnd notices that the last objects of a backup were deleted, which the remaining ones cannot show.
+func (d *decision) checkEnd() phase.Outcome {
+	if found := d.Prepare.Result.Revision; found < d.ExpectedRevision {
+		return d.fail(agentapi.ReasonMissingDelta, "the backup ends at revision %d, but EtcdBackup %s has stored revision %d, "+
+			"so objects were deleted; to accept the older data, restore revision %[1]d", found, d.spec.Backup.Name, d.ExpectedRevision)
 	}
 	return phase.Proceed()
 }

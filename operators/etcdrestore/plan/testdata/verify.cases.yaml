@@ -59,6 +59,10 @@ cases:
 - name: a foreign backup
   given: {prepare: {result: {ownerID: other}}}
   want: Failed Stalled/ForeignBackup []
+- name: a backup that ends before the revision that its EtcdBackup reports has lost deltas
+  given: {expectedRevision: 110, prepare: {result: {revision: 90}}}
+  want: Failed Stalled/MissingDelta []
+  message: to accept the older data, restore revision 90
 - name: an allowed foreign backup does not bring its CAs to a standalone cluster
   given:
     cluster: {spec: {tenant: null, managed: {}}}
