@@ -86,7 +86,7 @@ func TestDrillComparesWhatTheAgentCannotRead(t *testing.T) {
 	agent.snapshot("equally damaged")
 	agent.catchUpAndStop()
 	_, err = r.drill(prepare.Options{CompareSince: start})
-	if wantReason(t, err, agentapi.ReasonHashMismatch); !strings.Contains(err.Error(), "restore revision 3 ") {
+	if wantReason(t, err, agentapi.ReasonHashMismatch); !strings.Contains(err.Error(), "restore revision 3,") {
 		t.Errorf("%v does not name the last good revision", err)
 	}
 	_, err = r.drill(prepare.Options{CompareSince: time.Now()})

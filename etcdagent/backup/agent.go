@@ -24,6 +24,7 @@ import (
 	"github.com/metapilot/metapilot/etcdagent/internal/replica"
 	"github.com/metapilot/metapilot/etcdagent/internal/server"
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
+	"github.com/metapilot/metapilot/internal/timeutil"
 )
 
 const (
@@ -201,7 +202,7 @@ func (a *Agent) reportHead(head format.Head, latest format.Manifest) {
 		a.status.ClusterID, a.status.HandledRequest = latest.ClusterID, head.Request
 		a.status.IncludesCredentials = head.Credentials
 		a.status.Revision = max(head.Revision, latest.Revision)
-		a.status.BackedUpUntil = later(a.status.BackedUpUntil, later(head.Until, latest.Until)) // It may cover held changes.
+		a.status.BackedUpUntil = timeutil.Later(a.status.BackedUpUntil, timeutil.Later(head.Until, latest.Until)) // It may cover held changes.
 		a.status.LastSnapshot = &agentapi.Snapshot{Time: latest.Time, Revision: latest.Revision, SizeBytes: latest.SizeBytes}
 		if a.status.OldestRevision == 0 {
 			a.status.OldestRevision = latest.Revision
@@ -229,11 +230,4 @@ func (a *Agent) scratchFile() (*os.File, error) {
 		return nil, err
 	}
 	return file, nil
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
 }

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"slices"
 	"time"
+
+	"github.com/metapilot/metapilot/internal/timeutil"
 )
 
 // maxHeldRevisions keeps what a killed agent has to catch up with well below maxBacklog.
@@ -27,6 +29,6 @@ func (r *streamer) mayHold() bool {
 // reportHeld publishes the time up to which nothing but routine changes is missing from the store.
 func (s *session) reportHeld(c cut) {
 	if head, _ := s.state(); head.Timeline == c.position.Timeline {
-		s.locked(func() { s.status.BackedUpUntil = later(s.status.BackedUpUntil, c.position.Until) })
+		s.locked(func() { s.status.BackedUpUntil = timeutil.Later(s.status.BackedUpUntil, c.position.Until) })
 	}
 }

@@ -24,7 +24,7 @@ type Step struct {
 }
 
 // Next picks the outdated member that goes next. A broken member is restarted whatever the others' health, because it
-// serves nobody and may need the restart to recover. Any other is restarted only while all the others are healthy.
+// serves no clients and may need the restart to recover. Any other is restarted only while all the others are healthy.
 func Next(members []Member) Step {
 	outdated := slices.DeleteFunc(slices.Clone(members), func(m Member) bool { return !m.Outdated })
 	if len(outdated) == 0 {

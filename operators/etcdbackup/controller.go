@@ -83,7 +83,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		return reconcile.Result{}, err
 	}
 	if backup == nil || backup.DeletionTimestamp != nil {
-		agentrun.Forget(request.NamespacedName, gauges...)
+		exported.Forget(request.NamespacedName)
 		return reconcile.Result{}, nil
 	}
 	s, err := r.observe(ctx, backup)

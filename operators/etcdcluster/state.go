@@ -26,7 +26,6 @@ type state struct {
 	statusWritten time.Time
 	// inputs summarizes the spec and the reconcile request that were last seen.
 	inputs  string
-	series  map[series]float64
 	digests digests
 
 	workload plan.Workload
@@ -48,10 +47,8 @@ func (r *Reconciler) stateOf(ec *v1alpha1.EtcdCluster) *state {
 
 // forget drops the state and the metrics of a cluster.
 func (r *Reconciler) forget(key client.ObjectKey) {
-	stored, _ := r.states.LoadAndDelete(key)
-	if s, ok := stored.(*state); ok {
-		s.export(key, nil)
-		forgetOperations(key)
+	if _, known := r.states.LoadAndDelete(key); known {
+		forgetMetrics(key)
 	}
 }
 

@@ -47,7 +47,7 @@ func (s *session) report(ctx context.Context, p plan.Plan) error {
 		err = s.checkCurrent(ctx)
 	}
 	if err == nil {
-		s.state.export(client.ObjectKeyFromObject(after), measure(after, p))
+		measure(after, p)
 	}
 	return err
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	fluxmeta "github.com/fluxcd/pkg/apis/meta"
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	corev1 "k8s.io/api/core/v1"
 	eventsv1 "k8s.io/api/events/v1"
@@ -105,7 +106,11 @@ func awaitEvent(t *testing.T, c client.Client, reason, text string) {
 func awaitSeries(t *testing.T, want int, names ...string) {
 	t.Helper()
 	etcdtest.Eventually(t, func(context.Context) error {
-		if got := testutil.CollectAndCount(exported, names...); got != want {
+		got := 0
+		for _, gauge := range []prometheus.Collector{findingsGauge, unknownGauge, dueGauge, keysGauge, bytesGauge, writesGauge} {
+			got += testutil.CollectAndCount(gauge, names...)
+		}
+		if got != want {
 			return fmt.Errorf("%v has %d series, want %d", names, got, want)
 		}
 		return nil

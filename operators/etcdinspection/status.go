@@ -106,7 +106,7 @@ func (r *Reconciler) report(ctx context.Context, before, ei *v1alpha1.EtcdInspec
 	if request, ok := fluxmeta.ReconcileAnnotationValue(ei.Annotations); ok {
 		ei.Status.LastHandledReconcileAt = request
 	}
-	exported.set(ei)
+	measure(ei)
 	written, err := status.Write(ctx, r.Client, before, ei)
 	if written {
 		r.emitEvents(before, ei)

@@ -25,8 +25,6 @@ import (
 )
 
 const (
-	// A failed step is retried at a fixed interval: a growing back-off would keep clients paused after the cause is gone.
-	conflictRetry, errorRetry = 10 * time.Millisecond, time.Second
 	// urgentPoll is the time between polls of a gateway that is draining.
 	urgentPoll = 5 * time.Millisecond
 	// urgentLimit is how long one reconcile goes on without reading the EtcdMigration again.
@@ -55,14 +53,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 // Reconcile takes one step of a migration, or all steps for which clients are paused.
 func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 	recheck, err := r.reconcile(ctx, request.NamespacedName)
-	switch {
-	case apierrors.IsConflict(err):
-		recheck = conflictRetry
-	case err != nil:
-		ctrl.LoggerFrom(ctx).Error(err, "Failed to take the next step of the migration")
-		recheck = errorRetry
-	}
-	return reconcile.Result{RequeueAfter: recheck}, nil
+	return agentrun.NextStep(ctx, recheck, err), nil
 }
 
 func (r *Reconciler) reconcile(ctx context.Context, key client.ObjectKey) (time.Duration, error) {
@@ -71,7 +62,7 @@ func (r *Reconciler) reconcile(ctx context.Context, key client.ObjectKey) (time.
 		return 0, err
 	}
 	if m == nil {
-		agentrun.Forget(key, migrationPhase, migrationStalled, migrationLag, migrationAttempts, migrationPause)
+		exported.Forget(key)
 		return 0, nil
 	}
 	s := &state{Observed: plan.Observed{Migration: m}}

@@ -56,7 +56,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	mirror, err := agentrun.Find[v1alpha1.EtcdMirror](ctx, r.Direct, request.NamespacedName)
 	if mirror == nil {
 		if err == nil {
-			agentrun.Forget(request.NamespacedName, gauges...)
+			exported.Forget(request.NamespacedName)
 		}
 		return reconcile.Result{}, err
 	}

@@ -60,7 +60,7 @@ func testKeys(f *fixture) {
 	f.source.Members[0].Kill()
 	must(t, f.Delete(ctx, f.cluster("prod")))
 	f.await("dr", "SourceUnreachable", "")
-	if got := testutil.ToFloat64(mirrorPromotable.WithLabelValues("keys", "dr", "prod", "standby")); got != 1 {
+	if got := testutil.ToFloat64(mirrorPromotable); got != 1 {
 		t.Errorf("metapilot_etcd_mirror_promotable is %v", got)
 	}
 	must(t, f.patch("spec: {promote: {}}"))

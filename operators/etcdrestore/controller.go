@@ -23,9 +23,6 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/status"
 )
 
-// A failed write is retried at a fixed interval: a growing back-off would keep a cluster stopped after the cause is gone.
-const conflictRetry, errorRetry = 100 * time.Millisecond, 3 * time.Second
-
 // Config holds the operator's settings for agent pods.
 type Config = agentrun.Config
 
@@ -50,14 +47,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 // Reconcile takes one step of a restore.
 func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 	recheck, err := r.step(ctx, request.NamespacedName)
-	switch {
-	case apierrors.IsConflict(err):
-		recheck = conflictRetry
-	case err != nil:
-		ctrl.LoggerFrom(ctx).Error(err, "Failed to take the next step of the restore")
-		recheck = errorRetry
-	}
-	return reconcile.Result{RequeueAfter: recheck}, nil
+	return agentrun.NextStep(ctx, recheck, err), nil
 }
 
 // step observes, decides, acts and reports.
@@ -67,7 +57,7 @@ func (r *Reconciler) step(ctx context.Context, key client.ObjectKey) (time.Durat
 		return 0, err
 	}
 	if restore == nil {
-		agentrun.Forget(key, restoreStalled)
+		exported.Forget(key)
 		return 0, nil
 	}
 	p := plan.Plan{Status: restore.Status}

@@ -41,8 +41,6 @@ type Reconciler struct {
 	Clock    clock.PassiveClock
 	// Namespace is the only one in which NodeGroups take effect.
 	Namespace string
-
-	stalledFor map[client.ObjectKey]string // the exported reason of each group, or ""
 }
 
 // SetupWithManager registers the controller.
@@ -63,7 +61,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, _ reconcile.Request) (reconc
 	if err := r.Direct.List(ctx, &groups); err != nil {
 		return reconcile.Result{}, fmt.Errorf("listing NodeGroups: %w", err)
 	}
-	r.forgetDeleted(groups.Items)
+	forgetDeleted(groups.Items)
 	if len(groups.Items) == 0 {
 		return reconcile.Result{}, nil
 	}

@@ -49,7 +49,6 @@ type Reconciler struct {
 	Namespace string
 
 	lastActive time.Time
-	published  map[series]bool
 	// errors are those of the last actions. They only end up in messages.
 	errors map[types.UID]string
 }
@@ -69,7 +68,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, _ reconcile.Request) (reconc
 	if err != nil {
 		return retry(err)
 	}
-	defer func() { r.published = measure(o.Operations, r.published) }()
+	defer func() { measure(o.Operations) }()
 	if slices.ContainsFunc(o.Operations, func(op *v1alpha1.NodeOperation) bool {
 		return plan.NeedsDecision(op, o.Replan[op.UID])
 	}) {

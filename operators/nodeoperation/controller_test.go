@@ -187,7 +187,7 @@ func testDrain(f fixture, cluster *nodetest.Cluster) {
 	f.await("op:Draining/Draining/1 a1")
 	f.allow(budget, 1)
 	f.await("op:Draining/Draining/1 a1 second")
-	if got := testutil.ToFloat64(remainingPods.WithLabelValues("default", "op")); got != 1 {
+	if got := testutil.ToFloat64(remainingPods); got != 1 {
 		f.t.Errorf("the metric has %v remaining pods", got)
 	}
 	f.end(second)

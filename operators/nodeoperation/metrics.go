@@ -3,55 +3,43 @@ package nodeoperation
 import (
 	"github.com/prometheus/client_golang/prometheus"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/gauges"
 )
 
+var exported gauges.Set
+
 var (
-	operationStalled = prometheus.NewGaugeVec(prometheus.GaugeOpts{
-		Name: "metapilot_node_operation_stalled",
-		Help: "1 while an unfinished NodeOperation that is not a dry run is Stalled; absent otherwise.",
-	}, []string{"namespace", "name", "reason"})
-	remainingPods = prometheus.NewGaugeVec(prometheus.GaugeOpts{
-		Name: "metapilot_node_operation_remaining_pods",
-		Help: "Pods that have yet to leave the nodes of a NodeOperation that is draining, also while it is paused.",
-	}, []string{"namespace", "name"})
+	operationStalled = exported.Declare("metapilot_node_operation_stalled",
+		"1 while an unfinished NodeOperation that is not a dry run is Stalled; absent otherwise.", "reason")
+	remainingPods = exported.Declare("metapilot_node_operation_remaining_pods",
+		"Pods that have yet to leave the nodes of a NodeOperation that is draining, also while it is paused.")
 	movesStarted = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "metapilot_node_operation_moves_total",
 		Help: "Moves of pods that NodeOperations have started, by strategy.",
 	}, []string{"strategy"})
 )
 
-func init() { metrics.Registry.MustRegister(operationStalled, remainingPods, movesStarted) }
+func init() { metrics.Registry.MustRegister(movesStarted) }
 
-// measure publishes the state of the operations. Series that stay are never absent in between, which would reset alerts.
-func measure(operations []*v1alpha1.NodeOperation, published map[series]bool) map[series]bool {
-	current := map[series]bool{}
+func measure(operations []*v1alpha1.NodeOperation) {
+	var active []client.ObjectKey
 	for _, op := range operations {
 		if op.Finished() || op.Spec.DryRun {
 			continue
 		}
+		series := exported.For(op)
 		if op.Status.Phase == v1alpha1.NodeOperationDraining {
-			current[series{op.Namespace, op.Name, ""}] = true
-			remainingPods.WithLabelValues(op.Namespace, op.Name).Set(float64(op.Status.RemainingPods))
+			series.Add(remainingPods, float64(op.Status.RemainingPods))
 		}
 		if c := apimeta.FindStatusCondition(op.Status.Conditions, v1alpha1.StalledCondition); c != nil {
-			current[series{op.Namespace, op.Name, c.Reason}] = true
-			operationStalled.WithLabelValues(op.Namespace, op.Name, c.Reason).Set(1)
+			series.Add(operationStalled, 1, c.Reason)
 		}
+		series.Publish()
+		active = append(active, client.ObjectKeyFromObject(op))
 	}
-	for s := range published {
-		switch {
-		case current[s]:
-		case s.reason == "":
-			remainingPods.DeleteLabelValues(s.namespace, s.name)
-		default:
-			operationStalled.DeleteLabelValues(s.namespace, s.name, s.reason)
-		}
-	}
-	return current
+	exported.Retain(active)
 }
-
-// series is one of operationStalled if it has a reason, and otherwise one of remainingPods.
-type series struct{ namespace, name, reason string }

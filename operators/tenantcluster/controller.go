@@ -146,10 +146,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 func (r *Reconciler) forgetDeleted(key client.ObjectKey) {
 	r.admitted.Delete(key)
 	r.inspections.Delete(key)
-	tc := &v1alpha1.TenantCluster{}
-	tc.Namespace, tc.Name = key.Namespace, key.Name
-	forget(tc)
-	measureFeatures(tc)
+	forget(key)
 }
 
 // retry ends a reconcile that could not go on. A conflict only means that the cache is behind.
@@ -167,7 +164,6 @@ func (r *Reconciler) finish(
 	tc := obs.Tenant
 	reportErr := r.report(ctx, tc, p, actErr)
 	measure(tc, obs.Function)
-	measureFeatures(tc)
 	if isRefusal(actErr) {
 		ctrl.LoggerFrom(ctx).Error(actErr, "Admission rejected an object")
 		return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(refusalRetry)}, status.IgnoreConflict(reportErr)

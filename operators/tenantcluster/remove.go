@@ -40,7 +40,7 @@ func (r *Reconciler) remove(ctx context.Context, tc *v1alpha1.TenantCluster) (re
 	if left != "" {
 		return reconcile.Result{RequeueAfter: removePeriod}, r.reportDeleting(ctx, tc, left)
 	}
-	forget(tc)
+	forget(client.ObjectKeyFromObject(tc))
 	r.writes.Forget(plan.Namespace(tc))
 	before := tc.DeepCopy()
 	controllerutil.RemoveFinalizer(tc, Finalizer)

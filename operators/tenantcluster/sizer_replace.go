@@ -19,7 +19,7 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// atOnce, in seconds: a container that is killed again and again has nobody to say farewell to.
+// atOnce is the grace period of a pod in a crash loop, which has no requests to finish.
 const atOnce = client.GracePeriodSeconds(1)
 
 // replace deletes the pods that cannot get the decided size in place, once new pods are known to get it. Of the
@@ -90,7 +90,7 @@ func (s *Sizer) reportRefusal(ctx context.Context, c *sizedComponent) (problem e
 }
 
 // toReplace returns the pods that need a replacement and may be deleted now. A container that does not run serves
-// nobody, and neither does a stuck one, unless it is an etcd member that the others need: replacing those is a rescue.
+// no clients, and neither does a stuck one, unless it is an etcd member that the others need: replacing those is a rescue.
 // Other pods are replaced one at a time.
 func (c *sizedComponent) toReplace(tc *v1alpha1.TenantCluster) (rescued []*corev1.Pod) {
 	running, r := disruption.Running{}, c.replacement()

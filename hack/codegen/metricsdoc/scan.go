@@ -49,7 +49,8 @@ func scan(files fs.FS, dir string) ([]metric, error) {
 	return all, err
 }
 
-// scanFile reads direct constructor calls, and calls of local closures such as gauge := func(name, help string) {...}.
+// scanFile reads calls of constructors, of gauges.Set.Declare, and of local closures such as
+// gauge := func(name, help string) {...}.
 func scanFile(file *ast.File) (metrics []metric) {
 	var visit func(root ast.Node, args bindings)
 	visit = func(root ast.Node, args bindings) {
@@ -66,12 +67,17 @@ func scanFile(file *ast.File) (metrics []metric) {
 			if call, ok := n.(*ast.CallExpr); ok {
 				if match := constructor.FindStringSubmatch(types.ExprString(call.Fun)); match != nil {
 					metrics = append(metrics, args.metric(file, call, match[1], match[2] == "Vec"))
+				} else if strings.HasSuffix(types.ExprString(call.Fun), ".Declare") {
+					labels := append([]string{"namespace", "name"}, args.list(&ast.CompositeLit{Elts: call.Args[2:]})...)
+					metrics = append(metrics, metric{args.text(call.Args[0]), "gauge", args.text(call.Args[1]), labels})
 				}
 			}
 			return true
 		})
 	}
-	visit(file, globals(file))
+	if file.Name.Name != "gauges" { // It implements Declare.
+		visit(file, globals(file))
+	}
 	return metrics
 }
 

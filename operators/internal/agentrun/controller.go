@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/fluxcd/pkg/runtime/predicates"
-	"github.com/prometheus/client_golang/prometheus"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -30,11 +29,4 @@ func EnqueueOwner(roles ...string) handler.EventHandler {
 		}
 		return []reconcile.Request{{NamespacedName: client.ObjectKey{Namespace: o.GetNamespace(), Name: labels[InstanceLabel]}}}
 	})
-}
-
-// Forget deletes the series of a deleted object.
-func Forget(key client.ObjectKey, gauges ...*prometheus.GaugeVec) {
-	for _, gauge := range gauges {
-		gauge.DeletePartialMatch(prometheus.Labels{"namespace": key.Namespace, "name": key.Name})
-	}
 }

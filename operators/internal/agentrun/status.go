@@ -1,12 +1,14 @@
 package agentrun
 
 import (
+	"context"
 	"errors"
 	"time"
 
 	"github.com/fluxcd/pkg/runtime/jitter"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/log"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -28,6 +30,18 @@ func Result(recheck time.Duration, actErr, reportErr error) (reconcile.Result, e
 		return reconcile.Result{}, errors.Join(actErr, reportErr)
 	}
 	return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(recheck)}, nil
+}
+
+// NextStep schedules the next step of an operation. A failed one is retried at a fixed interval: a growing back-off would
+// keep a cluster stopped, or its clients paused, after the cause is gone.
+func NextStep(ctx context.Context, recheck time.Duration, err error) reconcile.Result {
+	if apierrors.IsConflict(err) {
+		recheck = 10 * time.Millisecond
+	} else if err != nil {
+		log.FromContext(ctx).Error(err, "Failed to take the next step")
+		recheck = time.Second
+	}
+	return reconcile.Result{RequeueAfter: recheck}
 }
 
 // WriteFailed returns the conditions for a write that has failed: Stalled if it was rejected, and otherwise Reconciling.

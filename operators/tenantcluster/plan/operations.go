@@ -83,7 +83,7 @@ func restart(o Observed) *Restart {
 }
 
 // MayRestartMember reports whether an etcd pod may be deleted without getting in the way of another operation. A broken
-// member serves nobody, and may need a new pod to finish joining. The cluster may be nil.
+// member serves no clients, and may need a new pod to finish joining. The cluster may be nil.
 func MayRestartMember(t *v1alpha1.TenantCluster, c *v1alpha1.EtcdCluster, broken bool) bool {
 	m := disruption.Member{Name: Etcd, Outdated: true, Broken: broken}
 	return c == nil || c.Spec.Tenant == nil || disruption.Of(t, c).Next(disruption.Rollout, []disruption.Member{m}).Wait == ""
