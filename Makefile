@@ -273,6 +273,12 @@ bin/weed:
 	micromamba create -qy -p "$(CURDIR)/bin/seaweedfs" -c conda-forge seaweedfs=4.18
 	ln -sf seaweedfs/bin/weed $@
 
+# HAProxy with the libraries that a minimal Debian 12 lacks. The packages are only unpacked, so no service starts.
+bin/haproxy:
+	mkdir -p $@.d && cd $@.d && apt-get download haproxy liblua5.3-0 libopentracing-c-wrapper0 libopentracing1
+	cd $@.d && for package in *.deb; do dpkg-deb -x $$package . && rm $$package || exit; done
+	printf '#!/bin/sh\nLD_LIBRARY_PATH=$$(echo "$$0".d/usr/lib/*-gnu) exec "$$0".d/usr/sbin/haproxy "$$@"\n' >$@ && chmod +x $@
+
 # An etcd that serves the v2 API. The package is only unpacked, so no service starts.
 bin/etcd-3.4:
 	mkdir -p $@.d && cd $@.d && apt-get download etcd-server && dpkg-deb -x etcd-server_*.deb .

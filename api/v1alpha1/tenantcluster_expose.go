@@ -48,6 +48,7 @@ const ExposedCondition = "Exposed"
 // +kubebuilder:validation:XValidation:rule="(self.type == 'TLSRoute') == (has(self.route) && has(self.route.gateway))",message="expose.route.gateway is required for type TLSRoute, and not allowed for other types"
 // +kubebuilder:validation:XValidation:rule="!has(self.route) || self.type in ['TLSRoute', 'OpenShiftRoute']",message="expose.route needs type TLSRoute or OpenShiftRoute"
 // +kubebuilder:validation:XValidation:rule="!has(self.loadBalancer) || self.type == 'LoadBalancer'",message="expose.loadBalancer needs type LoadBalancer"
+// +kubebuilder:validation:XValidation:rule="!has(self.externalTrafficPolicy) || self.type in ['NodePort', 'LoadBalancer']",message="expose.externalTrafficPolicy needs type NodePort or LoadBalancer"
 // +kubebuilder:validation:XValidation:rule="!has(self.advertiseAddress) || self.type != 'ClusterIP'",message="expose.advertiseAddress is not allowed for type ClusterIP"
 // +kubebuilder:validation:XValidation:rule="self.type == oldSelf.type && has(self.hostname) == has(oldSelf.hostname) && (!has(self.hostname) || self.hostname == oldSelf.hostname) && (has(self.route) && has(self.route.port) ? self.route.port : 443) == (has(oldSelf.route) && has(oldSelf.route.port) ? oldSelf.route.port : 443)",message="expose is immutable, because kubeconfigs refer to the endpoint; create a new TenantCluster to change its type, hostname or port"
 // +kubebuilder:validation:XValidation:rule="has(self.loadBalancer) && has(self.loadBalancer.class) ? has(oldSelf.loadBalancer) && has(oldSelf.loadBalancer.class) && self.loadBalancer.class == oldSelf.loadBalancer.class : !(has(oldSelf.loadBalancer) && has(oldSelf.loadBalancer.class))",message="expose.loadBalancer.class is immutable, as it is in a Service; create a new TenantCluster"
@@ -86,6 +87,35 @@ type Expose struct {
 	//
 	// +optional
 	Route *ExposeRoute `json:"route,omitempty"`
+	// ExternalTrafficPolicy is that of the tenant's NodePort and LoadBalancer Services. With Local they keep the
+	// client's address, and only nodes with an API server answer. If unset, it is Cluster.
+	//
+	// +kubebuilder:validation:Enum=Cluster;Local
+	// +optional
+	ExternalTrafficPolicy string `json:"externalTrafficPolicy,omitempty"`
+	// Rollout makes a rollout of the API servers wait for a load balancer.
+	//
+	// +optional
+	Rollout *ExposeRollout `json:"rollout,omitempty"`
+}
+
+// ExposeRollout keeps an old API server until the load balancer sends requests to its successor.
+type ExposeRollout struct {
+	// MinReadySeconds is how long a new API server must be ready before an old one is stopped.
+	//
+	// +kubebuilder:validation:Minimum=0
+	// +kubebuilder:validation:Maximum=540
+	// +optional
+	MinReadySeconds int32 `json:"minReadySeconds,omitempty"`
+	// ReadinessGates are pod conditions that a load balancer's controller sets once it has registered the pod. Until
+	// then the pod is not ready. A change replaces the API servers.
+	//
+	// +kubebuilder:validation:MaxItems=8
+	// +kubebuilder:validation:items:MaxLength=317
+	// +kubebuilder:validation:items:Pattern=`^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*/[a-zA-Z0-9]([a-zA-Z0-9._-]{0,61}[a-zA-Z0-9])?$`
+	// +listType=set
+	// +optional
+	ReadinessGates []string `json:"readinessGates,omitempty"`
 }
 
 // SubjectAltName is a DNS name, which may start with "*.", or an IP address.

@@ -124,8 +124,8 @@ func CredentialsDigest(bundle []byte) string {
 // restored bundle to the tenant controller.
 func RestoredCredentialsSecret(tenant string) string { return tenant + "-restored-credentials" }
 
-// TemplateLabelsAnnotation on a tenant's namespace lists the labels that it has from the master-operator's template, so
-// that those which leave the template are removed.
+// TemplateLabelsAnnotation on a tenant's namespace lists the labels that it has from the master-operator's template and
+// from spec.namespaceMetadata, so that those which leave them are removed.
 const TemplateLabelsAnnotation = "metapilot.io/template-labels"
 
 // OwnCredentialsAnnotation on that Secret makes a new tenant take only the encryption keys from another tenant's bundle.

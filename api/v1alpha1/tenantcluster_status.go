@@ -94,8 +94,8 @@ type TenantClusterStatus struct {
 	//
 	// +optional
 	UpgradeCheck *UpgradeCheckStatus `json:"upgradeCheck,omitempty"`
-	// OutdatedTemplates lists the components that keep the pod template of an earlier release of Metapilot. See
-	// spec.upgrade.podTemplates.
+	// OutdatedTemplates lists the components and add-ons that keep the pod template or the image of an earlier release
+	// of Metapilot. See spec.upgrade.podTemplates.
 	//
 	// +listType=atomic
 	// +optional

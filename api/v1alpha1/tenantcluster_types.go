@@ -131,6 +131,18 @@ type TenantClusterSpec struct {
 	// +optional
 	Placement *Placement `json:"placement,omitempty"`
 
+	// PodMetadata adds labels and annotations to the pods of the control plane. A change replaces those pods.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=5
+	// +listType=atomic
+	PodMetadata []PodMetadata `json:"podMetadata,omitempty"`
+
+	// NamespaceMetadata adds labels and annotations to the namespace of the control plane.
+	//
+	// +optional
+	NamespaceMetadata *ExtraMetadata `json:"namespaceMetadata,omitempty"`
+
 	// ImageRepository is the registry, with an optional path, for this tenant's images. If unset, the images configured
 	// in the master-operator are used, by default from registry.k8s.io.
 	//
@@ -306,4 +318,22 @@ type Certificates struct {
 	//
 	// +optional
 	RenewBefore *metav1.Duration `json:"renewBefore,omitempty"`
+	// ServiceAccountKeyType is ECDSA or RSA, which some identity providers require. It applies to the next key that is
+	// generated: at creation or in a rotation. If unset, a new tenant gets ECDSA, and a rotation keeps the type.
+	//
+	// +optional
+	ServiceAccountKeyType KeyType `json:"serviceAccountKeyType,omitempty"`
 }
+
+// KeyType is the algorithm of a signing key.
+//
+// +kubebuilder:validation:Enum=ECDSA;RSA
+type KeyType string
+
+// Values of KeyType.
+const (
+	// KeyTypeECDSA is a P-256 key, which signs with ES256.
+	KeyTypeECDSA KeyType = "ECDSA"
+	// KeyTypeRSA is a key of 2048 bits, which signs with RS256.
+	KeyTypeRSA KeyType = "RSA"
+)

@@ -160,4 +160,9 @@ type AddonStatus struct {
 	//
 	// +optional
 	Image string `json:"image,omitempty"`
+	// NextImage is another version of that image, which the tenant's next upgrade rolls out. See
+	// spec.upgrade.podTemplates.
+	//
+	// +optional
+	NextImage string `json:"nextImage,omitempty"`
 }

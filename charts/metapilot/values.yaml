@@ -53,6 +53,8 @@ tenantPolicy:
   runtimeClasses: []
   # Keys of the taints that may be tolerated.
   tolerations: [node.kubernetes.io/not-ready, node.kubernetes.io/unreachable]
+  # Keys of the labels and annotations in `spec.podMetadata` and `spec.namespaceMetadata`.
+  metadataKeys: [elbv2.k8s.aws/pod-readiness-gate-inject]
   # Registries, with an optional path, of images that run in the meta cluster, besides `tenantImages.repository`.
   registries: []
   # Allowed values of `spec.expose.type`.

@@ -29,6 +29,8 @@ func TestTenantPolicy(t *testing.T) {
   gateways: [edge/public], presets: [S], exposeTypes: [ClusterIP, NodePort, TLSRoute], max: {cpu: 2.5}}`)
 	for spec, want := range map[string]string{
 		"placement: {priorityClassName: system-node-critical}":                        "tenantPolicy.priorityClasses",
+		"podMetadata: [{annotations: {k8s.v1.cni.cncf.io/networks: storage}}]":        "tenantPolicy.metadataKeys",
+		"namespaceMetadata: {labels: {trusted: 'true'}}":                              "tenantPolicy.metadataKeys",
 		"placement: {runtimeClassName: gpu}":                                          "tenantPolicy.runtimeClasses",
 		"placement: {tolerations: [{operator: Exists}]}":                              "tenantPolicy.tolerations",
 		"imageRepository: registry.k8s.io.example.org":                                "allowed registry",
@@ -49,6 +51,7 @@ func TestTenantPolicy(t *testing.T) {
 		})
 	}
 	for _, spec := range []string{
+		"namespaceMetadata: {labels: {elbv2.k8s.aws/pod-readiness-gate-inject: enabled}}",
 		"", route("c.example.org", ""), "expose: {type: NodePort, hostname: a.example.org}",
 		`placement: {priorityClassName: metapilot-control-plane, tolerations: [{key: node.kubernetes.io/unreachable, operator: Exists}]},
   imageRepository: mirror.example.org/k8s, apiServer: {image: 'registry.k8s.io/kube-apiserver:v1.36.3'},

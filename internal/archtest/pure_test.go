@@ -14,7 +14,7 @@ var pureRooms = []string{
 	"operators/tenantcluster/internal/config", "operators/tenantcluster/internal/credential", "operators/tenantcluster/internal/expose",
 	"operators/tenantcluster/internal/finding", "operators/tenantcluster/internal/locate", "operators/tenantcluster/internal/netpol",
 	"operators/tenantcluster/internal/podstate", "operators/tenantcluster/internal/rotation", "operators/tenantcluster/internal/sizing",
-	"operators/tenantcluster/internal/tenant", "operators/tenantcluster/internal/upgrade",
+	"operators/tenantcluster/internal/tenant", "operators/tenantcluster/internal/upgrade", "operators/tenantcluster/internal/metadata",
 	"recommender/model", "recommender/estimator",
 	"scaler/model", "scaler/plan", "scaler/estimator", "scaler/cause", "scaler/fleet", "scaler/report", "scaler/sizetable", "scaler/fit", "scaler/replay", "scaler/policy", "scaler/record",
 	"scaler/internal/boost", "scaler/internal/convert",
@@ -32,7 +32,7 @@ var valueLibraries = []string{
 	"k8s.io/api/networking/v1",
 	"k8s.io/apimachinery/pkg/api/resource",
 	"k8s.io/apimachinery/pkg/apis/meta/v1/validation",
-	"k8s.io/apimachinery/pkg/util/validation/field",
+	"k8s.io/apimachinery/pkg/util/validation", "k8s.io/apimachinery/pkg/util/validation/field",
 	"k8s.io/apimachinery/pkg/util/version",
 	"k8s.io/apimachinery/pkg/labels",
 	"k8s.io/component-helpers/resource", "k8s.io/component-helpers/storage/volume", // the scheduler's predicates

@@ -10,6 +10,7 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/rsa"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
@@ -135,7 +136,20 @@ func (a *Authority) Check(certificate []byte, at time.Time) error {
 
 // NewSigningKey makes a key pair that signs and checks service-account tokens: Key is the private half, Cert the public one.
 func NewSigningKey() (Pair, error) {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	return encodeSigningKey(ecdsa.GenerateKey(elliptic.P256(), rand.Reader))
+}
+
+// NewRSASigningKey is NewSigningKey for verifiers that accept only RS256.
+func NewRSASigningKey() (Pair, error) { return encodeSigningKey(rsa.GenerateKey(rand.Reader, 2048)) }
+
+// IsRSA reports whether a PEM private key is an RSA key.
+func IsRSA(key []byte) bool {
+	parsed, _ := keyutil.ParsePrivateKeyPEM(key) // An invalid key is none.
+	_, is := parsed.(*rsa.PrivateKey)
+	return is
+}
+
+func encodeSigningKey(key crypto.Signer, err error) (Pair, error) {
 	if err != nil {
 		return Pair{}, fmt.Errorf("generating signing key: %w", err)
 	}

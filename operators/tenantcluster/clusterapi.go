@@ -94,8 +94,12 @@ func (r *Reconciler) pauseCause(ctx context.Context, tc *v1alpha1.TenantCluster)
 	return "", nil
 }
 
+// withheldKey stands for the CA's key, which stays in the tenant's namespace. The kubeadm bootstrap provider demands one
+// that is not empty, but does not use it for a worker.
+const withheldKey = "# Metapilot does not publish the key of a tenant's CA.\n"
+
 // publishClusterSecrets maintains the Secrets that Cluster API looks up by the Cluster's name. The CA Secret has the
-// trust bundle and no key: joining a worker needs only the certificates' hashes.
+// trust bundle, whose hashes a worker needs to join.
 func (r *Reconciler) publishClusterSecrets(ctx context.Context, tc *v1alpha1.TenantCluster, v *vault, _ plan.Plan) (bool, error) {
 	owner := owningCluster(tc)
 	if owner == nil {
@@ -103,17 +107,20 @@ func (r *Reconciler) publishClusterSecrets(ctx context.Context, tc *v1alpha1.Ten
 	}
 	var problem error
 	if serving := v.secrets[plan.APIServer]; serving != nil {
-		problem = r.writeClusterSecret(ctx, tc, owner.Name, owner.Name+"-ca", certKey, serving.Data[caKey])
+		problem = r.writeClusterSecret(ctx, tc, owner.Name, owner.Name+"-ca",
+			map[string][]byte{certKey: serving.Data[caKey], keyKey: []byte(withheldKey)})
 	}
 	if admin := v.secrets[plan.Admin]; admin != nil && owner.Name != tc.Name { // Otherwise it is the tenant's own.
-		problem = errors.Join(problem,
-			r.writeClusterSecret(ctx, tc, owner.Name, plan.KubeconfigSecret(owner.Name), kubeconfigKey, admin.Data[kubeconfigKey]))
+		problem = errors.Join(problem, r.writeClusterSecret(ctx, tc, owner.Name, plan.KubeconfigSecret(owner.Name),
+			map[string][]byte{kubeconfigKey: admin.Data[kubeconfigKey]}))
 	}
 	return false, problem
 }
 
 // writeClusterSecret never overwrites a Secret that the tenant does not own. It is garbage-collected with the tenant.
-func (r *Reconciler) writeClusterSecret(ctx context.Context, tc *v1alpha1.TenantCluster, cluster, name, key string, value []byte) error {
+func (r *Reconciler) writeClusterSecret(
+	ctx context.Context, tc *v1alpha1.TenantCluster, cluster, name string, data map[string][]byte,
+) error {
 	secret, at := &corev1.Secret{}, client.ObjectKey{Namespace: tc.Namespace, Name: name}
 	err := r.Client.Get(ctx, at, secret)
 	if apierrors.IsNotFound(err) { // The cache has only Secrets with a tenant's labels.
@@ -128,7 +135,7 @@ func (r *Reconciler) writeClusterSecret(ctx context.Context, tc *v1alpha1.Tenant
 			at, cluster)
 	}
 	before := secret.DeepCopy()
-	secret.Namespace, secret.Name, secret.Type, secret.Data = at.Namespace, name, clusterAPISecretType, map[string][]byte{key: value}
+	secret.Namespace, secret.Name, secret.Type, secret.Data = at.Namespace, name, clusterAPISecretType, data
 	secret.OwnerReferences = []metav1.OwnerReference{{
 		APIVersion: v1alpha1.GroupVersion.String(), Kind: "TenantCluster", Name: tc.Name, UID: tc.UID,
 	}}

@@ -2,6 +2,7 @@ package tenantcluster
 
 import (
 	"fmt"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -68,7 +69,11 @@ func (f *clusterAPIFixture) wantSecret(name, key, value string) {
 	f.Helper()
 	var s corev1.Secret
 	f.must(f.r.Client.Get(f.Context(), client.ObjectKey{Namespace: "default", Name: name}, &s))
-	if len(s.Data) != 1 || string(s.Data[key]) != value || s.Type != clusterAPISecretType ||
+	want := map[string][]byte{key: []byte(value)}
+	if key == certKey {
+		want[keyKey] = []byte(withheldKey)
+	}
+	if !reflect.DeepEqual(s.Data, want) || s.Type != clusterAPISecretType ||
 		s.Labels[clusterAPINameLabel] != "shop" || s.OwnerReferences[0].UID != f.tc.UID {
 		f.Errorf("Secret %s = %+v", name, s)
 	}

@@ -20,7 +20,7 @@ import (
 // issue makes the credentials of a plan and writes them. What cannot be written does not hold up the others, unless they hang on it.
 func (r *Reconciler) issue(ctx context.Context, tc *v1alpha1.TenantCluster, v *vault, p plan.Plan) (problem error) {
 	for _, request := range p.Issue {
-		data, err := r.make(v, request, p)
+		data, err := r.make(tc, v, request, p)
 		if err == nil {
 			err = r.write(ctx, tc, v, request, data)
 		}
@@ -35,7 +35,7 @@ func (r *Reconciler) issue(ctx context.Context, tc *v1alpha1.TenantCluster, v *v
 	return problem
 }
 
-func (r *Reconciler) make(v *vault, request plan.Request, p plan.Plan) (map[string][]byte, error) {
+func (r *Reconciler) make(tc *v1alpha1.TenantCluster, v *vault, request plan.Request, p plan.Plan) (map[string][]byte, error) {
 	if request.From == plan.SourceKeyring {
 		signer := v.rotation(request.Name).Signer()
 		public, private := pairKeys(request.Name)
@@ -48,7 +48,7 @@ func (r *Reconciler) make(v *vault, request plan.Request, p plan.Plan) (map[stri
 	case plan.Keyring:
 		return keyring.New(randomID()).Data()
 	case plan.SigningKey:
-		pair, err := pki.NewSigningKey()
+		pair, err := newSigningKey(tc, v)
 		return map[string][]byte{publicKey: pair.Cert, privateKey: pair.Key}, err
 	case plan.Authority:
 		a, err := pki.NewAuthority(request.CommonName, r.Clock.Now(), request.Validity)
@@ -60,6 +60,15 @@ func (r *Reconciler) make(v *vault, request plan.Request, p plan.Plan) (map[stri
 	default:
 		return r.sign(v, request, p.Endpoint)
 	}
+}
+
+// newSigningKey generates a service account key of the type in the spec, or else of the current one's.
+func newSigningKey(tc *v1alpha1.TenantCluster, v *vault) (pki.Pair, error) {
+	wanted := tc.Spec.Certificates.ServiceAccountKeyType
+	if wanted == v1alpha1.KeyTypeRSA || wanted == "" && pki.IsRSA(v.data(plan.ServiceAccount)[privateKey]) {
+		return pki.NewRSASigningKey()
+	}
+	return pki.NewSigningKey()
 }
 
 // sign makes a certificate, and of the administrator's a kubeconfig.

@@ -213,10 +213,14 @@ func (r *Reconciler) repairNamespace(ctx context.Context, tc *v1alpha1.TenantClu
 		return fmt.Errorf("namespace %s is no longer labeled as this tenant's", before.Name)
 	}
 	after := before.DeepCopy()
-	for key := range strings.SplitSeq(before.Annotations[v1alpha1.TemplateLabelsAnnotation], ",") {
-		delete(after.Labels, key)
+	for record, added := range map[string]map[string]string{
+		v1alpha1.TemplateLabelsAnnotation: after.Labels, v1alpha1.ExtraAnnotationsAnnotation: after.Annotations,
+	} {
+		for key := range strings.SplitSeq(before.Annotations[record], ",") {
+			delete(added, key)
+		}
+		delete(after.Annotations, record)
 	}
-	delete(after.Annotations, v1alpha1.TemplateLabelsAnnotation)
 	after.Labels = labels.Merge(after.Labels, wanted.GetLabels())
 	after.Annotations = labels.Merge(after.Annotations, wanted.GetAnnotations())
 	if equality.Semantic.DeepEqual(before, after) {

@@ -108,7 +108,7 @@ func (r *Reconciler) writeKeyring(ctx context.Context, _ *v1alpha1.TenantCluster
 		return false, nil
 	}
 	for _, name := range p.Rotation.Generate {
-		if err := r.addGeneration(v, next, name); err != nil {
+		if err := r.addGeneration(tc, v, next, name); err != nil {
 			return false, fmt.Errorf("generating a new %s: %w", name, err)
 		}
 	}
@@ -128,7 +128,7 @@ func (r *Reconciler) writeKeyring(ctx context.Context, _ *v1alpha1.TenantCluster
 	return true, nil
 }
 
-func (r *Reconciler) addGeneration(v *vault, k *keyring.Keyring, name v1alpha1.Credential) error {
+func (r *Reconciler) addGeneration(tc *v1alpha1.TenantCluster, v *vault, k *keyring.Keyring, name v1alpha1.Credential) error {
 	if name == v1alpha1.CredentialEncryptionKey {
 		key := keyring.Key{Name: "key-" + randomID(), Secret: make([]byte, keyring.KeySize)}
 		_, err := rand.Read(key.Secret)
@@ -137,15 +137,17 @@ func (r *Reconciler) addGeneration(v *vault, k *keyring.Keyring, name v1alpha1.C
 	}
 	public, private := pairKeys(string(name))
 	old := keyring.Pair{Public: v.data(string(name))[public], Private: v.data(string(name))[private]}
-	next, crossSigned, err := r.successor(v, name)
+	next, crossSigned, err := r.successor(tc, v, name)
 	k.Rotations[name] = k.Rotations[name].WithPairs(old, keyring.Pair{Public: next.Cert, Private: next.Key}, crossSigned)
 	return err
 }
 
 // successor generates a signing key, or a CA that the current one cross-signs.
-func (r *Reconciler) successor(v *vault, name v1alpha1.Credential) (next pki.Pair, crossSigned []byte, err error) {
+func (r *Reconciler) successor(
+	tc *v1alpha1.TenantCluster, v *vault, name v1alpha1.Credential,
+) (next pki.Pair, crossSigned []byte, err error) {
 	if name == v1alpha1.CredentialServiceAccount {
-		next, err = pki.NewSigningKey()
+		next, err = newSigningKey(tc, v)
 		return next, nil, err
 	}
 	old, err := v.authority(string(name))

@@ -50,6 +50,9 @@ func (r *Reconciler) observeDeployedImages(ctx context.Context, obs *plan.Observ
 		if len(spec.Containers) > 0 {
 			obs.Upgrade.Images[component] = spec.Containers[0].Image
 		}
+		for _, sidecar := range spec.InitContainers {
+			obs.Upgrade.Images[sidecar.Name] = sidecar.Image
+		}
 	}
 	if set := obs.Etcd.Spec; set != nil {
 		record(plan.Etcd, set.Template.Spec)

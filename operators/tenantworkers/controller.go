@@ -67,7 +67,11 @@ func controlPlaneChanged(e event.UpdateEvent) bool {
 	before, wasTenant := e.ObjectOld.(*v1alpha1.TenantCluster)
 	after, isTenant := e.ObjectNew.(*v1alpha1.TenantCluster)
 	return wasTenant && isTenant && (isServing(before) != isServing(after) || before.AddonVersion() != after.AddonVersion() ||
-		before.Status.Replicas != after.Status.Replicas)
+		before.Status.Replicas != after.Status.Replicas || upgradesAddons(before) != upgradesAddons(after))
+}
+
+func upgradesAddons(tc *v1alpha1.TenantCluster) bool {
+	return tc.Status.Upgrade != nil && tc.Status.Upgrade.Phase == v1alpha1.UpgradeAddons
 }
 
 // tenantOf maps the Secret with the CA bundle, and the Services of the API servers and the tunnel, to their tenant.
@@ -133,6 +137,9 @@ func (r *Reconciler) converge(ctx context.Context, tc *v1alpha1.TenantCluster) (
 		return outcome{}, err
 	}
 	addons := plan.Decide(observed)
+	if err := api.yieldToUserBudgets(ctx, addons); err != nil {
+		return outcome{}, err
+	}
 	next, due, err := r.nextSchedule(observed, addons)
 	if err != nil || !due {
 		return outcome{schedule: next}, err

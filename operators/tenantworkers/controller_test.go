@@ -33,6 +33,7 @@ func TestOnAControlPlane(t *testing.T) {
 		{"a node joins and renews its certificate", testJoin},
 		{"the endpoint is taken over after the rollout", testEndpoint},
 		{"built-in add-ons are applied", testBuiltins},
+		{"budgets need two nodes, and yield to a user's", testBudgets},
 		{"drift is repaired", testRepair},
 		{"referenced add-ons are applied and pruned", testReferenced},
 		{"labeled objects and managed Secrets are not read", testUntrusted},

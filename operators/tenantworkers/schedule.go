@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// pollPeriod is how often nodes, sources and DNS are read. It costs one request to the tenant.
+	// pollPeriod is how often nodes, sources and DNS are read. It costs up to two requests to the tenant.
 	pollPeriod = 30 * time.Second
 	// repairPeriod is how often the objects are compared when no input changes. It costs one request for each kind and object.
 	repairPeriod = 2 * time.Minute

@@ -93,6 +93,7 @@ var builtinResources = map[string]metav1.APIResource{
 	"v1 ServiceAccount":                 {Name: "serviceaccounts", Namespaced: true},
 	"apps/v1 DaemonSet":                 {Name: "daemonsets", Namespaced: true},
 	"apps/v1 Deployment":                {Name: "deployments", Namespaced: true},
+	"policy/v1 PodDisruptionBudget":     {Name: "poddisruptionbudgets", Namespaced: true},
 	"discovery.k8s.io/v1 EndpointSlice": {Name: "endpointslices", Namespaced: true},
 
 	"rbac.authorization.k8s.io/v1 ClusterRole":        {Name: "clusterroles"},

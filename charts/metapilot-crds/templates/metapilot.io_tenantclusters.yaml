@@ -785,6 +785,14 @@ spec:
                       RenewBefore is how long before expiry a certificate is renewed, from 10m to two thirds of leafValidity. Defaults
                       to one third of leafValidity.
                     type: string
+                  serviceAccountKeyType:
+                    description: |-
+                      ServiceAccountKeyType is ECDSA or RSA, which some identity providers require. It applies to the next key that is
+                      generated: at creation or in a rotation. If unset, a new tenant gets ECDSA, and a rotation keeps the type.
+                    enum:
+                    - ECDSA
+                    - RSA
+                    type: string
                 type: object
                 x-kubernetes-validations:
                 - message: certificates.renewBefore must be between 10m and two thirds
@@ -1171,6 +1179,14 @@ spec:
                     - message: must be an IP address that is not loopback, link-local,
                         multicast or unspecified
                       rule: isIP(self) && ip(self).isGlobalUnicast()
+                  externalTrafficPolicy:
+                    description: |-
+                      ExternalTrafficPolicy is that of the tenant's NodePort and LoadBalancer Services. With Local they keep the
+                      client's address, and only nodes with an API server answer. If unset, it is Cluster.
+                    enum:
+                    - Cluster
+                    - Local
+                    type: string
                   extraSANs:
                     description: ExtraSANs are further DNS names and IP addresses
                       for the API servers' certificate. A change restarts nothing.
@@ -1231,6 +1247,29 @@ spec:
                           them if annotations select a fixed address or name.
                         maxProperties: 64
                         type: object
+                    type: object
+                  rollout:
+                    description: Rollout makes a rollout of the API servers wait for
+                      a load balancer.
+                    properties:
+                      minReadySeconds:
+                        description: MinReadySeconds is how long a new API server
+                          must be ready before an old one is stopped.
+                        format: int32
+                        maximum: 540
+                        minimum: 0
+                        type: integer
+                      readinessGates:
+                        description: |-
+                          ReadinessGates are pod conditions that a load balancer's controller sets once it has registered the pod. Until
+                          then the pod is not ready. A change replaces the API servers.
+                        items:
+                          maxLength: 317
+                          pattern: ^[a-z0-9]([a-z0-9-]*[a-z0-9])?([.][a-z0-9]([a-z0-9-]*[a-z0-9])?)*/[a-zA-Z0-9]([a-zA-Z0-9._-]{0,61}[a-zA-Z0-9])?$
+                          type: string
+                        maxItems: 8
+                        type: array
+                        x-kubernetes-list-type: set
                     type: object
                   route:
                     description: Route configures the TLS-passthrough routes.
@@ -1305,6 +1344,9 @@ spec:
                   rule: '!has(self.route) || self.type in [''TLSRoute'', ''OpenShiftRoute'']'
                 - message: expose.loadBalancer needs type LoadBalancer
                   rule: '!has(self.loadBalancer) || self.type == ''LoadBalancer'''
+                - message: expose.externalTrafficPolicy needs type NodePort or LoadBalancer
+                  rule: '!has(self.externalTrafficPolicy) || self.type in [''NodePort'',
+                    ''LoadBalancer'']'
                 - message: expose.advertiseAddress is not allowed for type ClusterIP
                   rule: '!has(self.advertiseAddress) || self.type != ''ClusterIP'''
                 - message: expose is immutable, because kubeconfigs refer to the endpoint;
@@ -1461,6 +1503,23 @@ spec:
                 - Empty
                 - Restore
                 type: string
+              namespaceMetadata:
+                description: NamespaceMetadata adds labels and annotations to the
+                  namespace of the control plane.
+                properties:
+                  annotations:
+                    additionalProperties:
+                      type: string
+                    description: Annotations are added to the object's annotations.
+                    maxProperties: 32
+                    type: object
+                  labels:
+                    additionalProperties:
+                      type: string
+                    description: Labels are added to the object's labels.
+                    maxProperties: 32
+                    type: object
+                type: object
               network:
                 default: {}
                 description: Network is the network configuration of the tenant cluster.
@@ -1768,6 +1827,39 @@ spec:
                     - Required
                     type: string
                 type: object
+              podMetadata:
+                description: PodMetadata adds labels and annotations to the pods of
+                  the control plane. A change replaces those pods.
+                items:
+                  description: PodMetadata is added to the pods of a tenant's control
+                    plane.
+                  properties:
+                    annotations:
+                      additionalProperties:
+                        type: string
+                      description: Annotations are added to the object's annotations.
+                      maxProperties: 32
+                      type: object
+                    component:
+                      description: |-
+                        Component is etcd, kube-apiserver, kube-controller-manager or kube-scheduler. etcd includes dedicated etcds. If
+                        unset, all of them are meant.
+                      enum:
+                      - etcd
+                      - kube-apiserver
+                      - kube-controller-manager
+                      - kube-scheduler
+                      type: string
+                    labels:
+                      additionalProperties:
+                        type: string
+                      description: Labels are added to the object's labels.
+                      maxProperties: 32
+                      type: object
+                  type: object
+                maxItems: 5
+                type: array
+                x-kubernetes-list-type: atomic
               preset:
                 description: |-
                   Preset selects flags and initial sizes by the expected number of nodes: S (100), M (500), L (2,000) or XL
@@ -3208,8 +3300,8 @@ spec:
                 type: integer
               outdatedTemplates:
                 description: |-
-                  OutdatedTemplates lists the components that keep the pod template of an earlier release of Metapilot. See
-                  spec.upgrade.podTemplates.
+                  OutdatedTemplates lists the components and add-ons that keep the pod template or the image of an earlier release
+                  of Metapilot. See spec.upgrade.podTemplates.
                 items:
                   type: string
                 type: array
@@ -3665,6 +3757,11 @@ spec:
                           type: string
                         name:
                           description: Name is the name of the add-on.
+                          type: string
+                        nextImage:
+                          description: |-
+                            NextImage is another version of that image, which the tenant's next upgrade rolls out. See
+                            spec.upgrade.podTemplates.
                           type: string
                         state:
                           description: State is Ready, Progressing, WaitingForNodes,

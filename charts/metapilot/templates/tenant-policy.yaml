@@ -8,6 +8,11 @@
 [{{ . }}.spec.expose].filter(e, has(e.hostname) && e.type in ['LoadBalancer', 'TLSRoute', 'OpenShiftRoute']).map(e, e.hostname) +
 [{{ . }}.spec.expose].filter(e, e.type in ['TLSRoute', 'OpenShiftRoute']).map(e, e.?route.?tunnelHostname.orValue('konnectivity-' + e.hostname))
 {{- end }}
+{{- /* CEL for a list of the maps with a TenantCluster's extra labels and annotations. */}}
+{{- define "metapilot.policy.metadata" -}}
+[{{ . }}.spec.?podMetadata.orValue([]) + [{{ . }}.spec.?namespaceMetadata.orValue({})]].map(all,
+all.map(m, m.?labels.orValue({})) + all.map(m, m.?annotations.orValue({})))[0]
+{{- end }}
 {{- define "metapilot.policy.sizes" -}}
 [{{ . }}.spec.?sizing.orValue({})].map(s, s.filter(k, k != 'auxiliary').map(k, s[k]) +
 s.?auxiliary.orValue({}).map(k, s.auxiliary[k]))[0].map(c, c.?resources.orValue({}))
@@ -60,6 +65,8 @@ spec:
   - {name: oldImages, expression: {{ include "metapilot.policy.images" "variables.old" | toJson }}}
   - {name: sizes, expression: {{ include "metapilot.policy.sizes" "object" | toJson }}}
   - {name: oldSizes, expression: {{ include "metapilot.policy.sizes" "variables.old" | toJson }}}
+  - {name: metadata, expression: {{ include "metapilot.policy.metadata" "object" | toJson }}}
+  - {name: oldMetadata, expression: {{ include "metapilot.policy.metadata" "variables.old" | toJson }}}
   - {name: route, expression: "object.spec.expose.?route.orValue({})"}
   - {name: oldRoute, expression: "variables.old.spec.?expose.?route.orValue({})"}
   validations:
@@ -68,6 +75,11 @@ spec:
       variables.images.all(i, i == '' || i in variables.oldImages ||
       {{ toJson $registries }}.exists(r, i == r || i.startsWith(r + '/')))
     message: {{ printf "an image or spec.imageRepository is not from an allowed registry; the chart's tenantPolicy.registries allows %v" $registries | toJson }}
+    reason: Forbidden
+  - expression: >-
+      variables.metadata.all(m, m.all(key,
+      key in {{ toJson ($policy.metadataKeys | default list) }} || variables.oldMetadata.exists(old, key in old && old[key] == m[key])))
+    message: {{ printf "spec.podMetadata or spec.namespaceMetadata has a key that is not allowed; the chart's tenantPolicy.metadataKeys has %v" $policy.metadataKeys | toJson }}
     reason: Forbidden
   - expression: >-
       oldObject != null || object.spec.expose.type in {{ toJson $policy.exposeTypes }}

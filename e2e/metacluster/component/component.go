@@ -46,6 +46,7 @@ const (
 	EtcdGateway         = "etcd-gateway"
 	Console             = "console"
 	ClusterAPI          = "cluster-api"
+	KubeadmBootstrap    = "cluster-api-kubeadm"
 	Kwok                = "kwok"
 	NetworkPolicies     = "network-policies"
 	VPARecommender      = "vpa-recommender"
@@ -109,6 +110,7 @@ func All() []Component {
 			Tags: []string{"netgo", "slicelabels"}, Usually: "10 min",
 		},
 		{Name: ClusterAPI, Version: "v1.14.2", Folder: ClusterAPI, Package: "sigs.k8s.io/cluster-api/core", Usually: "4 min"},
+		{Name: KubeadmBootstrap, Version: "v1.14.2", Folder: ClusterAPI, Package: "sigs.k8s.io/cluster-api/bootstrap/kubeadm", Usually: "1 min"},
 		{Name: Kwok, Version: "v0.8.0", Folder: Kwok, Package: "sigs.k8s.io/kwok/cmd/kwok", Usually: "1 min"},
 		{Name: NetworkPolicies, Version: "v0.7.0", Folder: NetworkPolicies, Package: ".", Usually: "30 s"},
 	}, slices.Concat(workerComponents(), conformanceComponents())...)

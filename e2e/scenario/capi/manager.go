@@ -40,20 +40,36 @@ subjects: [{apiGroup: rbac.authorization.k8s.io, kind: User, name: ` + managerUs
 // registered. It watches all namespaces, because with --namespace its MachineSet controller fails on every reconcile.
 func StartManager(s *scenario.Scenario) {
 	s.Helper()
-	built, folder := s.Build(component.ClusterAPI, ""), s.TempDir()
 	config := filepath.Join(sourceFolder(s), "core", "config")
 	s.Kubectl("apply", "--server-side", "-f", filepath.Join(config, "crd", "bases"), "-f", filepath.Join(config, "rbac", "role.yaml"))
 	s.Kubectl("label", "--overwrite", "clusterrole", "manager-role", "cluster.x-k8s.io/aggregate-to-manager=true")
 	s.Apply(managerRBAC)
 	s.Kubectl("wait", "--for=condition=Established", "--timeout=2m", "-f", filepath.Join(config, "crd", "bases"))
+	run(s, component.ClusterAPI, managerUser)
+}
 
+// StartWithKubeadm starts the manager and the kubeadm bootstrap provider, and installs the CRDs of local machines.
+func StartWithKubeadm(s *scenario.Scenario) {
+	s.Helper()
+	s.Apply(providerManifests)
+	crds := filepath.Join(sourceFolder(s), "bootstrap", "kubeadm", "config", "crd", "bases")
+	s.Kubectl("apply", "--server-side", "-f", crds)
+	s.Kubectl("label", "--overwrite", "-f", crds, "cluster.x-k8s.io/v1beta2=v1beta2")
+	StartManager(s)
+	run(s, component.KubeadmBootstrap, "")
+}
+
+// run starts a manager as a process. It acts as the given user, or else as the cluster's admin.
+func run(s *scenario.Scenario, name, user string) {
+	s.Helper()
+	built, folder := s.Build(name, ""), s.TempDir()
 	cert, key, err := certutil.GenerateSelfSignedCertKey("localhost", nil, nil)
 	must(s, err)
 	must(s, os.WriteFile(filepath.Join(folder, "tls.crt"), cert, 0o600))
 	must(s, os.WriteFile(filepath.Join(folder, "tls.key"), key, 0o600))
 	log, err := os.Create(filepath.Join(folder, "manager.log"))
 	must(s, err)
-	manager := exec.Command(built.Path(component.ClusterAPI), "--kubeconfig="+managerKubeconfig(s, folder),
+	manager := exec.Command(built.Path(name), "--kubeconfig="+managerKubeconfig(s, folder, user),
 		"--webhook-cert-dir="+folder, fmt.Sprint("--webhook-port=", freePort(s)),
 		"--health-addr=0", "--diagnostics-address=0", "--insecure-diagnostics")
 	manager.Stdout, manager.Stderr, manager.SysProcAttr = log, log, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
@@ -62,7 +78,7 @@ func StartManager(s *scenario.Scenario) {
 		stopErr := manager.Process.Kill()
 		exit, closeErr := manager.Wait(), log.Close()
 		if text, err := os.ReadFile(log.Name()); s.Failed() {
-			s.Logf("Cluster API's manager (%v, %v, %v, %v):\n%s", stopErr, exit, closeErr, err, text[max(0, len(text)-8000):])
+			s.Logf("%s (%v, %v, %v, %v):\n%s", name, stopErr, exit, closeErr, err, text[max(0, len(text)-8000):])
 		}
 	})
 }
@@ -80,12 +96,12 @@ func sourceFolder(s *scenario.Scenario) string {
 	return module.Dir
 }
 
-func managerKubeconfig(s *scenario.Scenario, folder string) string {
+func managerKubeconfig(s *scenario.Scenario, folder, as string) string {
 	s.Helper()
 	config, err := clientcmd.Load([]byte(strings.TrimSpace(s.Kubectl("config", "view", "--raw", "--flatten", "--minify"))))
 	must(s, err)
 	for _, user := range config.AuthInfos {
-		user.Impersonate = managerUser
+		user.Impersonate = as
 	}
 	path := filepath.Join(folder, "kubeconfig")
 	must(s, clientcmd.WriteToFile(*config, path))

@@ -4,7 +4,7 @@ metadata:
   name: capi-local-provider
   labels: {cluster.x-k8s.io/aggregate-to-manager: "true"}
 rules:
-- {apiGroups: [local.metapilot.io], resources: ["*"], verbs: ["*"]}
+- {apiGroups: [local.metapilot.io, bootstrap.cluster.x-k8s.io], resources: ["*"], verbs: ["*"]}
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition

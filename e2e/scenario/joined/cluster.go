@@ -34,6 +34,15 @@ type Cluster struct {
 // New creates a tenant with Spec and further fields, joins a worker, and waits for the add-ons.
 func New(s *scenario.Scenario, version, spec string) *Cluster {
 	s.Helper()
+	c := Beside(hosted.NewOf(s, "complete", version, Spec+spec), version)
+	c.Join(c.JoinCommand())
+	return c
+}
+
+// Beside starts a worker for a tenant, and does not join it yet.
+func Beside(tenant *hosted.Tenant, version string) *Cluster {
+	s := tenant.Scenario
+	s.Helper()
 	worker, err := s.Cluster.StartWorker(s.Context(), progress.New(s.Output()), version)
 	if worker != nil {
 		s.Cleanup(func() {
@@ -45,14 +54,13 @@ func New(s *scenario.Scenario, version, spec string) *Cluster {
 	if err != nil {
 		s.Fatal(err)
 	}
-	c := &Cluster{Tenant: hosted.NewOf(s, "complete", version, Spec+spec), Worker: worker}
+	c := &Cluster{Tenant: tenant, Worker: worker}
 	s.Cleanup(c.describeIfFailed)
-	c.join()
-	c.AwaitAddons()
 	return c
 }
 
-func (c *Cluster) join() {
+// JoinCommand returns what "metapilot join-command" prints.
+func (c *Cluster) JoinCommand() string {
 	c.Helper()
 	var printed struct{ Command string }
 	c.Eventually("join-command succeeds", hosted.Usable, func(ctx context.Context) (bool, string) {
@@ -60,9 +68,15 @@ func (c *Cluster) join() {
 		_, document, _ := strings.Cut(out, "{") // Warnings come first.
 		return err == nil && json.NewDecoder(strings.NewReader("{"+document)).Decode(&printed) == nil, fmt.Sprint(out, err)
 	})
-	start := time.Now()
 	// The machine may have cgroup v1, and hides its kernel configuration.
-	c.Shell(printed.Command + " --ignore-preflight-errors=SystemVerification")
+	return printed.Command + " --ignore-preflight-errors=SystemVerification"
+}
+
+// Join runs a script that joins the worker, and waits for the node and the add-ons.
+func (c *Cluster) Join(script string) {
+	c.Helper()
+	start := time.Now()
+	c.Shell(script)
 	c.Eventually("the worker is Ready", hosted.Usable, func(ctx context.Context) (bool, string) {
 		node, err := c.API.CoreV1().Nodes().Get(ctx, c.Worker.Name, metav1.GetOptions{})
 		if err != nil {
@@ -75,6 +89,7 @@ func (c *Cluster) join() {
 		return err == nil && ready(node), fmt.Sprint(err, node.Status.Conditions)
 	})
 	c.JoinTime = time.Since(start)
+	c.AwaitAddons()
 }
 
 func ready(node *corev1.Node) bool {

@@ -63,8 +63,8 @@ spec:
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(ca.Data) != 1 || string(ca.Data["tls.crt"]) != string(tc.Config.CAData) {
-		t.Errorf("Secret shop-ca has %d keys, or not the tenant's trust bundle", len(ca.Data))
+	if strings.Contains(string(ca.Data["tls.key"]), "PRIVATE KEY") || string(ca.Data["tls.crt"]) != string(tc.Config.CAData) {
+		t.Error("Secret shop-ca has a private key, or not the tenant's trust bundle")
 	}
 
 	s.Kubectl("patch", cluster, "--type=merge", "-p", `{"spec":{"paused":true}}`)

@@ -3,6 +3,9 @@
 package podspec
 
 import (
+	"path"
+	"strings"
+
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
@@ -72,4 +75,15 @@ func Avoid(pod *corev1.PodSpec, peers map[string]string, topologyKeys ...string)
 func PlaceLike(pod *corev1.PodSpec, other corev1.PodSpec) {
 	pod.ImagePullSecrets, pod.NodeSelector, pod.Tolerations = other.ImagePullSecrets, other.NodeSelector, other.Tolerations
 	pod.PriorityClassName, pod.RuntimeClassName = other.PriorityClassName, other.RuntimeClassName
+}
+
+// OtherVersion reports whether two images have the same name, but differ in their tags or digests.
+func OtherVersion(a, b string) bool {
+	name := func(image string) string {
+		image, _, _ = strings.Cut(image, "@")
+		folder, base := path.Split(image)
+		base, _, _ = strings.Cut(base, ":")
+		return folder + base
+	}
+	return a != b && name(a) == name(b)
 }

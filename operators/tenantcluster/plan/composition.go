@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/metadata"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/netpol"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/rotation"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
@@ -36,9 +37,23 @@ func ours(o Observed, component string) config.Flags {
 func completePod(o Observed, c Config, component string, r revision, t *corev1.PodTemplateSpec) error {
 	config.MountFiles(configOf(o, component), &t.Spec)
 	rotation.AddToPod(credentialsOf(o), component, r >= revisionIntegrity, t)
-	if component != APIServer {
-		return nil
+	if component == APIServer {
+		if err := completeAPIServer(o, c, r, t); err != nil {
+			return err
+		}
 	}
+	metadata.AddToPod(o.Tenant, component, &t.ObjectMeta)
+	if component != Etcd && r >= revisionEviction {
+		allowEviction(t)
+	}
+	return nil
+}
+
+func completeAPIServer(o Observed, c Config, r revision, t *corev1.PodTemplateSpec) error {
+	if r >= revisionEviction {
+		t.Spec.TerminationGracePeriodSeconds = new(gracePeriod(t.Spec.Containers[0].Args))
+	}
+	addReadinessGates(o, &t.Spec)
 	if err := workersPod(o, c, r, t); err != nil {
 		return err
 	}

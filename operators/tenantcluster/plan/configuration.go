@@ -10,6 +10,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/metadata"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
@@ -30,7 +31,7 @@ func configurationFault(o Observed, component string) tenant.Fault {
 		return tenant.Stall(v1alpha1.InvalidExtraArgsReason, wrong)
 	}
 	c := configOf(o, component)
-	wrong := cmp.Or(placementFault(o.Tenant), config.FilesFault(c), config.FileFlagsFault(c))
+	wrong := cmp.Or(placementFault(o.Tenant), metadata.Check(o.Tenant), config.FilesFault(c), config.FileFlagsFault(c))
 	switch component {
 	case Etcd:
 		return cmp.Or(wrong, quotaFault(o))

@@ -1,30 +1,36 @@
 package plan
 
 import (
-	"maps"
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/metadata"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
 // quotaName is the name of the ResourceQuota from the operator's template.
 const quotaName = "metapilot-template"
 
-// namespace has the labels of the operator's template, unless they are Metapilot's own.
+// namespace has Metapilot's own labels, then those of the operator's template, then those of the spec.
 func namespace(t *v1alpha1.TenantCluster, c Config) *corev1.Namespace {
 	ns := &corev1.Namespace{TypeMeta: tenant.TypeMeta("v1", "Namespace"), ObjectMeta: metav1.ObjectMeta{Name: Namespace(t), Labels: tenant.ComponentLabels(t, "")}}
 	ns.Annotations = KeepAnnotations()
 	for _, mode := range []string{"enforce", "warn"} {
 		ns.Labels["pod-security.kubernetes.io/"+mode] = "restricted"
 	}
-	added := maps.Clone(c.NamespaceLabels)
-	maps.DeleteFunc(added, func(key, _ string) bool { return ns.Labels[key] != "" })
-	if maps.Copy(ns.Labels, added); len(added) > 0 {
-		ns.Annotations[v1alpha1.TemplateLabelsAnnotation] = strings.Join(tenant.SortedKeys(added), ",")
+	extra := metadata.OfNamespace(t)
+	labels := slices.Concat(metadata.AddMissing(ns.Labels, c.NamespaceLabels), metadata.AddMissing(ns.Labels, extra.Labels))
+	for record, added := range map[string][]string{
+		v1alpha1.TemplateLabelsAnnotation:   labels,
+		v1alpha1.ExtraAnnotationsAnnotation: metadata.AddMissing(ns.Annotations, extra.Annotations),
+	} {
+		if len(added) > 0 {
+			ns.Annotations[record] = strings.Join(added, ",")
+		}
 	}
 	return ns
 }

@@ -159,6 +159,10 @@ current-context: tenant
 
 func deployment(t *v1alpha1.TenantCluster, pods corev1.PodTemplateSpec, component string) *appsv1.Deployment {
 	count, surge, unavailable, history := tenant.Replicas(t, component), intstr.FromInt32(1), intstr.FromInt32(0), int32(2)
+	var minReady int32
+	if rollout := t.Spec.Expose.Rollout; rollout != nil && component == APIServer {
+		minReady = rollout.MinReadySeconds
+	}
 	return &appsv1.Deployment{
 		TypeMeta: tenant.TypeMeta("apps/v1", "Deployment"), ObjectMeta: tenant.Meta(t, component, component),
 		Spec: appsv1.DeploymentSpec{
@@ -167,7 +171,7 @@ func deployment(t *v1alpha1.TenantCluster, pods corev1.PodTemplateSpec, componen
 				Type:          appsv1.RollingUpdateDeploymentStrategyType,
 				RollingUpdate: &appsv1.RollingUpdateDeployment{MaxSurge: &surge, MaxUnavailable: &unavailable},
 			},
-			Template: pods,
+			Template: pods, MinReadySeconds: minReady,
 		},
 	}
 }

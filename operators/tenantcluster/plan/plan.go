@@ -29,6 +29,8 @@ type Config struct {
 	// NamespaceLabels and NamespaceQuota are the template of every tenant's namespace.
 	NamespaceLabels map[string]string
 	NamespaceQuota  corev1.ResourceList
+
+	tunnelImage string // replaces the default image of the konnectivity server
 }
 
 // Observed is all that a decision rests on.

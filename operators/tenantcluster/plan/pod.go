@@ -16,7 +16,6 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/podspec"
-	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/credential"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/sizing"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
@@ -65,7 +64,7 @@ func etcdProgram(o Observed) program {
 // apiServerProgram is alive without etcd: or a blip of etcd would restart every API server.
 func apiServerProgram(o Observed) program {
 	return program{
-		component: APIServer, version: o.Tenant.Spec.Version, grace: config.ShutdownDelay + config.WatchDrain + 60 + 15,
+		component: APIServer, version: o.Tenant.Spec.Version, grace: gracePeriod(nil),
 		secrets: []string{credential.APIServerServing, credential.APIServerKubelet, credential.APIServerEtcd, credential.FrontProxyClient, ServiceAccount},
 		ports:   map[string]int32{"api": tenant.APIPort},
 		probe:   probes{tenant.APIPort, corev1.URISchemeHTTPS, "/livez?exclude=etcd", "/readyz", 300, 60},

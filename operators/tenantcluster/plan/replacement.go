@@ -10,6 +10,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/config"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/metadata"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
 
@@ -48,7 +49,7 @@ func specFault(o Observed, component string) tenant.Fault {
 	if component != Etcd {
 		return tenant.Fault{}
 	}
-	return cmp.Or(placementFault(o.Tenant), quotaFault(o))
+	return cmp.Or(placementFault(o.Tenant), metadata.Check(o.Tenant), quotaFault(o))
 }
 
 // because of which version or flags pods are replaced.
@@ -58,12 +59,7 @@ func because(old, next Observed, component string) string {
 		parts = append(parts, fmt.Sprintf("%s -> %s", was, is))
 	}
 	parts = append(parts, imageChanges(old.Tenant, next.Tenant, component)...)
-	if !slices.Equal(config.MountedFiles(old.Tenant, component), config.MountedFiles(next.Tenant, component)) {
-		parts = append(parts, "files changed")
-	}
-	if !reflect.DeepEqual(old.Tenant.Spec.Placement, next.Tenant.Spec.Placement) {
-		parts = append(parts, "placement changed")
-	}
+	parts = append(parts, podChanges(old.Tenant, next.Tenant, component)...)
 	had, has := componentArgs(old, component), componentArgs(next, component)
 	for _, arg := range has {
 		if !slices.Contains(had, arg) {
@@ -85,6 +81,22 @@ func imageChanges(before, after *v1alpha1.TenantCluster, component string) (part
 	}
 	if !slices.Equal(before.Spec.ImagePullSecrets, after.Spec.ImagePullSecrets) {
 		parts = append(parts, "image pull secrets changed")
+	}
+	return parts
+}
+
+func podChanges(before, after *v1alpha1.TenantCluster, component string) (parts []string) {
+	if !slices.Equal(config.MountedFiles(before, component), config.MountedFiles(after, component)) {
+		parts = append(parts, "files changed")
+	}
+	if !reflect.DeepEqual(before.Spec.Placement, after.Spec.Placement) {
+		parts = append(parts, "placement changed")
+	}
+	if !reflect.DeepEqual(before.Spec.PodMetadata, after.Spec.PodMetadata) {
+		parts = append(parts, "pod metadata changed")
+	}
+	if component == APIServer && !reflect.DeepEqual(before.Spec.Expose.Rollout, after.Spec.Expose.Rollout) {
+		parts = append(parts, "readiness gates changed")
 	}
 	return parts
 }

@@ -6,7 +6,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/metapilot/metapilot/operators/internal/podspec"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/podstate"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/upgrade"
 )
 
 // revision identifies how a release of Metapilot renders pod templates. Upgrading Metapilot must restart no healthy
@@ -28,8 +30,10 @@ const (
 	// revisionIntegrity mounts the cluster CA and the service account key from Secrets that are named after their
 	// content also without a rotation. etcd compares its members at each compaction, and is alive while it defragments.
 	revisionIntegrity
+	// revisionEviction lets cluster-autoscaler evict stateless pods, and derives an API server's grace period from its flags.
+	revisionEviction
 
-	latestRevision = revisionIntegrity
+	latestRevision = revisionEviction
 )
 
 // outageBeforeUpgrade is how long a component that used to work must fail to start before it gets the latest revision.
@@ -40,11 +44,7 @@ const outageBeforeUpgrade = 5 * time.Minute
 func template(o Observed, c Config, component string) (corev1.PodTemplateSpec, error) {
 	wantsLatest := slices.Contains(o.Upgrade.latestTemplates, component) || cannotStart(o, component)
 	if deployed := deployedHash(o, component); deployed != "" && !wantsLatest {
-		kept, last := c, latestRevision-1
-		// The gateway's image changes with every release of Metapilot, so it is kept like an older revision.
-		if image := o.Deployments[component].GatewayImage; image != "" && image != c.APIGatewayImage {
-			kept.APIGatewayImage, last = image, latestRevision
-		}
+		kept, last := withDeployedSidecars(o, c, component)
 		for r := revisionInitial; r <= last; r++ {
 			if t, found := releasedTemplate(o, kept.at(r), component, r, deployed); found {
 				return t, nil
@@ -52,6 +52,22 @@ func template(o Observed, c Config, component string) (corev1.PodTemplateSpec, e
 		}
 	}
 	return templateAt(o, c, component, latestRevision)
+}
+
+// withDeployedSidecars keeps the images that a release of Metapilot changes, like an older revision. It also returns the
+// last revision that can differ from the latest template.
+func withDeployedSidecars(o Observed, c Config, component string) (_ Config, last revision) {
+	last = latestRevision - 1
+	if image := o.Deployments[component].GatewayImage; image != "" && image != c.APIGatewayImage {
+		c.APIGatewayImage, last = image, latestRevision
+	}
+	if component == APIServer && HasTunnel(o.Tenant) && o.Tenant.Spec.Workers.Konnectivity.ServerImage == "" {
+		deployed := o.Upgrade.Images[TunnelServer]
+		if image, err := tunnelImage(o, c); err == nil && podspec.OtherVersion(deployed, image) {
+			c.tunnelImage, last = deployed, latestRevision
+		}
+	}
+	return c, last
 }
 
 // releasedTemplate renders an older revision, and reports whether it has the given hash. etcd's hash then covered the
@@ -107,7 +123,8 @@ func cannotStart(o Observed, component string) bool {
 	})
 }
 
-// outdatedTemplates lists the components whose deployed template is that of an older revision, and differs.
+// outdatedTemplates lists the components whose deployed template is that of an older revision, and differs, and the
+// add-ons that keep an older image.
 func outdatedTemplates(o Observed, c Config) (outdated []string) {
 	o.Upgrade.latestTemplates = nil
 	for _, component := range Components {
@@ -122,5 +139,5 @@ func outdatedTemplates(o Observed, c Config) (outdated []string) {
 			outdated = append(outdated, component)
 		}
 	}
-	return outdated
+	return append(outdated, upgrade.OutdatedAddons(o.Tenant)...)
 }

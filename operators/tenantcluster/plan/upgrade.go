@@ -19,7 +19,7 @@ const upgradeHoldLimit = 5 * time.Minute
 
 // UpgradeState is what the upgrade feature has observed.
 type UpgradeState struct {
-	// Images are those of the deployed workloads, by component.
+	// Images are those of the deployed workloads and of the konnectivity server, by component.
 	Images map[string]string
 	// Pods are the control plane pods that have not finished, including those of dedicated etcds.
 	Pods []VersionedPod

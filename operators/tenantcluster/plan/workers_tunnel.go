@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -111,9 +112,14 @@ current-context: local
 	}
 }
 
+func tunnelImage(o Observed, c Config) (string, error) {
+	override := cmp.Or(o.Tenant.Spec.Workers.Konnectivity.ServerImage, v1alpha1.ImageReference(c.tunnelImage))
+	return AddonImage(o.Tenant, c.Images, TunnelServer, override)
+}
+
 // addTunnel adds the konnectivity server as a native sidecar, which the kubelet stops only after the API server.
 func addTunnel(o Observed, c Config, t *corev1.PodTemplateSpec) error {
-	image, err := AddonImage(o.Tenant, c.Images, TunnelServer, o.Tenant.Spec.Workers.Konnectivity.ServerImage)
+	image, err := tunnelImage(o, c)
 	if err != nil {
 		return err
 	}

@@ -65,6 +65,8 @@ type Addon struct {
 	// is in the tenant.
 	State   v1alpha1.AddonState
 	Message string
+
+	nextImage string
 }
 
 // ExistingPolicy is what to do about an object that Metapilot did not create.

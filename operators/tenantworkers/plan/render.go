@@ -27,6 +27,8 @@ type values struct {
 	CABundle         string
 	Image            string
 	Replicas         int32
+	App              string // the pods' label k8s-app
+	Budget           bool
 
 	Domain, DNSAddress string
 	Addresses          []string

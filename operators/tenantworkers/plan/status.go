@@ -78,7 +78,7 @@ func hasCurrentBundle(addon Addon, result Result, nodes Nodes) bool {
 }
 
 func addonStatus(o Observed, addon Addon, result Result) v1alpha1.AddonStatus {
-	s := v1alpha1.AddonStatus{Name: addon.Name, Image: addon.Image}
+	s := v1alpha1.AddonStatus{Name: addon.Name, Image: addon.Image, NextImage: addon.nextImage}
 	switch {
 	case len(result.Errors) > 0:
 		s.State, s.Message = v1alpha1.AddonFailed, units.Abridge(result.Errors, 1, ", ")

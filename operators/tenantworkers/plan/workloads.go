@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/podspec"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -35,7 +36,7 @@ func konnectivity(o Observed) Addon {
 			"waiting for the address of Service %s/%s in the meta cluster", o.Tenant.Status.Namespace, tenantplan.TunnelService)}
 	}
 	v.Tunnel = *tunnel
-	return render(Konnectivity, v)
+	return renderReplicated(o, Konnectivity, o.Tenant.Spec.Workers.Konnectivity.Image, v)
 }
 
 func coreDNS(o Observed) Addon {
@@ -46,7 +47,24 @@ func coreDNS(o Observed) Addon {
 	if err != nil {
 		return failed(CoreDNS, err.Error())
 	}
-	return render(CoreDNS, v)
+	return renderReplicated(o, CoreDNS, o.Tenant.Spec.Workers.CoreDNS.Image, v)
+}
+
+// appLabels are the values of the label k8s-app on the pods of the add-ons that are Deployments.
+var appLabels = map[string]string{CoreDNS: "kube-dns", Konnectivity: "konnectivity-agent"}
+
+// renderReplicated renders CoreDNS or the tunnel's agents. A new default version of the image waits for an upgrade, so
+// that UpgradePolicies pace it.
+func renderReplicated(o Observed, name string, override v1alpha1.ImageReference, v values) Addon {
+	u, next := o.Tenant.Status.Upgrade, ""
+	upgrading := u.InProgress() && u.Phase == v1alpha1.UpgradeAddons
+	if previous := previousImage(o.Tenant, name); override == "" && !upgrading && podspec.OtherVersion(previous, v.Image) {
+		v.Image, next = previous, v.Image
+	}
+	v.App, v.Budget = appLabels[name], o.Nodes.Total > 1 // A budget would block the drain of an only node for good.
+	addon := render(name, v)
+	addon.nextImage = next
+	return addon
 }
 
 // kubeProxy is never newer than an API server, and never too new for a kubelet. Until then it keeps its image, and

@@ -52,6 +52,8 @@ func route(t *v1alpha1.TenantCluster, service, host, portName string, port int64
 	r := Route{Meta: tenant.Meta(t, service, "")}
 	gateway := routeOptions(t).Gateway
 	if gateway == nil {
+		// By default the router picks a backend by the client's address, so an agent would reach only one API server.
+		metav1.SetMetaDataAnnotation(&r.Meta, "haproxy.router.openshift.io/balance", "roundrobin")
 		r.Spec = map[string]any{
 			"host": host,
 			"to":   map[string]any{"kind": "Service", "name": service},

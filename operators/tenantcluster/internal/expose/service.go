@@ -61,7 +61,7 @@ func APIService(t *v1alpha1.TenantCluster) *corev1.Service {
 	s := &corev1.Service{
 		TypeMeta: tenant.TypeMeta("v1", "Service"), ObjectMeta: tenant.Meta(t, tenant.APIServer, tenant.APIServer),
 		Spec: corev1.ServiceSpec{
-			Type: serviceType(t), Selector: tenant.Selector(tenant.APIServer),
+			Type: serviceType(t), Selector: tenant.Selector(tenant.APIServer), ExternalTrafficPolicy: trafficPolicy(t),
 			Ports: []corev1.ServicePort{{
 				Name: "api", Port: tenant.APIPort, TargetPort: intstr.FromString("api"), Protocol: corev1.ProtocolTCP, NodePort: nodePort(t),
 			}},
@@ -81,6 +81,10 @@ func serviceType(t *v1alpha1.TenantCluster) corev1.ServiceType {
 		return corev1.ServiceTypeClusterIP
 	}
 	return corev1.ServiceType(t.Spec.Expose.Type)
+}
+
+func trafficPolicy(t *v1alpha1.TenantCluster) corev1.ServiceExternalTrafficPolicy {
+	return corev1.ServiceExternalTrafficPolicy(t.Spec.Expose.ExternalTrafficPolicy)
 }
 
 func configureLoadBalancer(s *corev1.Service, lb *v1alpha1.ExposeLoadBalancerOptions, annotations map[string]string) {

@@ -63,6 +63,7 @@ func TunnelServiceObject(t *v1alpha1.TenantCluster) *corev1.Service {
 		TypeMeta: tenant.TypeMeta("v1", "Service"), ObjectMeta: tenant.Meta(t, TunnelService, ""),
 		Spec: corev1.ServiceSpec{
 			Type: serviceType(t), Selector: tenant.Selector(tenant.APIServer), PublishNotReadyAddresses: true,
+			ExternalTrafficPolicy: trafficPolicy(t),
 			Ports: []corev1.ServicePort{{
 				Name: TunnelPortName, Port: TunnelPort, TargetPort: intstr.FromInt32(TunnelPort), Protocol: corev1.ProtocolTCP,
 			}},

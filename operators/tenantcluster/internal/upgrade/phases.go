@@ -2,6 +2,7 @@
 package upgrade
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -257,22 +258,45 @@ func (m *upgrader) remaining(phase v1alpha1.UpgradePhase) string {
 	return "rolling out " + strings.Join(left, " and ") + " " + m.u.To.Kubernetes
 }
 
-// remainingAddons waits until the add-ons are applied for the new version. The pods of kube-proxy get a limited time,
-// because a node that is down would keep them from ever being updated.
+// OutdatedAddons names the add-ons that keep the image of an earlier release, unless they cannot be applied anyway.
+func OutdatedAddons(t *v1alpha1.TenantCluster) (names []string) {
+	for _, addon := range cmp.Or(t.Status.Workers, &v1alpha1.WorkersStatus{}).Addons {
+		if addon.NextImage != "" && addon.State != v1alpha1.AddonFailed && addon.State != v1alpha1.AddonUnmanaged {
+			names = append(names, addon.Name)
+		}
+	}
+	return names
+}
+
+// remainingAddons waits until the add-ons are applied for the new version. Their pods get a limited time, because a node
+// that is down would keep them from ever being updated.
 func (m *upgrader) remainingAddons() string {
-	workers := m.t.Status.Workers
-	if workers == nil || m.u.From.Kubernetes == m.u.To.Kubernetes {
+	workers, newVersion := m.t.Status.Workers, m.u.From.Kubernetes != m.u.To.Kubernetes
+	if workers == nil || !newVersion && !m.u.PodTemplates {
 		return ""
 	}
-	if workers.Version != m.u.To.Kubernetes {
+	if newVersion && workers.Version != m.u.To.Kubernetes {
 		m.stallOnFailedAddon(workers.Addons)
 		return "waiting for the add-ons to be applied for " + m.u.To.Kubernetes + "; see status.workers.addons"
 	}
-	rolling := slices.ContainsFunc(workers.Addons, func(a v1alpha1.AddonStatus) bool {
-		return a.Name == tenant.KubeProxy && a.State == v1alpha1.AddonProgressing
-	})
-	if rolling && (m.u.Phase != v1alpha1.UpgradeAddons || m.in.Now.Sub(m.u.PhaseStartedAt.Time) < addonRolloutLimit) {
-		return "rolling out kube-proxy " + m.u.To.Kubernetes
+	if outdated := OutdatedAddons(m.t); len(outdated) > 0 {
+		return "updating " + strings.Join(outdated, " and ")
+	}
+	return m.rollingAddon(workers.Addons)
+}
+
+func (m *upgrader) rollingAddon(addons []v1alpha1.AddonStatus) string {
+	if m.u.Phase == v1alpha1.UpgradeAddons && m.in.Now.Sub(m.u.PhaseStartedAt.Time) >= addonRolloutLimit {
+		return ""
+	}
+	for _, a := range addons {
+		switch {
+		case a.State != v1alpha1.AddonProgressing:
+		case a.Name == tenant.KubeProxy:
+			return "rolling out kube-proxy " + m.u.To.Kubernetes
+		case a.Image != "": // It is built in.
+			return "rolling out " + a.Name
+		}
 	}
 	return ""
 }

@@ -136,3 +136,4 @@ spec:
       volumes:
       - {{ template "apiAccessVolume" }}
       - {name: config, configMap: {name: coredns}}
+{{ template "budget" . -}}

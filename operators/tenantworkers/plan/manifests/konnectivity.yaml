@@ -133,3 +133,4 @@ spec:
         projected:
           sources:
           - serviceAccountToken: {path: token, audience: "system:konnectivity-server", expirationSeconds: 3600}
+{{ template "budget" . -}}

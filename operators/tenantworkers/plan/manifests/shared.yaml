@@ -26,3 +26,17 @@ name: api-access
 - {name: KUBERNETES_SERVICE_HOST, value: {{ json .Endpoint.Host }}}
         - {name: KUBERNETES_SERVICE_PORT, value: "{{ .Endpoint.Port }}"}
 {{- end }}
+
+{{ define "budget" -}}
+{{ if .Budget -}}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: metapilot-{{ .App }}, namespace: kube-system}
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels: {k8s-app: {{ .App }}}
+{{ end -}}
+{{ end }}
