@@ -122,6 +122,13 @@ func TestAPIServersRestartOnlyAfterAnIntendedEmptyStart(t *testing.T) {
 
 func TestRegeneratedKeyIsMountedUnderANewName(t *testing.T) {
 	w, names := servingWorld(1), map[string]bool{}
+	released, err := templateAt(w.o, w.c, APIServer, revisionWorkers)
+	if err != nil {
+		t.Fatal(err)
+	}
+	deployed := w.o.Deployments[APIServer]
+	deployed.Hash = released.Annotations[HashAnnotation]
+	w.o.Deployments[APIServer] = deployed
 	for _, key := range []string{"old", "new"} {
 		w.o.Rotation.Signers = map[string]map[string][]byte{ServiceAccount: {rotation.PublicKeysFile: []byte(key)}, CA: {"tls.crt": []byte(key)}}
 		pods, err := templateAt(w.o, w.c, ControllerManager, latestRevision)
