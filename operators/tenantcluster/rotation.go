@@ -102,7 +102,7 @@ func (r *Reconciler) observeKeyCopies(ctx context.Context, obs *plan.Observed, v
 }
 
 // writeKeyring stores the next phases. Nothing uses them, or a generated key, before they have been observed.
-func (r *Reconciler) writeKeyring(ctx context.Context, _ *v1alpha1.TenantCluster, v *vault, p plan.Plan) (bool, error) {
+func (r *Reconciler) writeKeyring(ctx context.Context, tc *v1alpha1.TenantCluster, v *vault, p plan.Plan) (bool, error) {
 	next := p.Rotation.Keyring
 	if next == nil {
 		return false, nil
