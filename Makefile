@@ -153,7 +153,8 @@ generate: bin/controller-gen bin/crd-ref-docs ## Regenerate CRDs, deep copies, t
 	bin/controller-gen object crd paths=./api/... output:crd:dir=charts/metapilot-crds/templates
 	cp charts/metapilot-crds/templates/*.yaml internal/manifest/kinds
 	bin/crd-ref-docs --log-level=error --source-path=api/v1alpha1 --config=hack/codegen/apidocs/config.yaml \
-		--templates-dir=hack/codegen/apidocs/templates --renderer=markdown --max-depth=20 --output-path=docs/reference/api.md
+		--templates-dir=hack/codegen/apidocs/templates --renderer=markdown --max-depth=20 --output-path=bin/api-reference.md
+	cd hack/codegen && go run ./apisplit ../../bin/api-reference.md ../../docs/reference
 	cd hack/codegen && go run ./metricsdoc ../..
 	@set -e; for module in $(MODULES); do echo "tidy $$module"; (cd $$module && go mod tidy); done
 	hack/align-modules $(ALIGNED)

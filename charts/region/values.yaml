@@ -13,9 +13,9 @@ defaults:
   # Labels on the objects of each tenant and etcd cluster.
   labels: {}
   # TenantCluster spec, such as `deletionPolicy`, `initialData` and `etcd.members` (1, 3 or 5); see
-  # docs/reference/api.md.
+  # docs/reference/api/tenantcluster.md.
   spec: {}
-  # ClusterScaler spec; see docs/reference/api.md.
+  # ClusterScaler spec; see docs/reference/api/clusterscaler.md.
   scaler: {}
   # EtcdBackup spec without `clusterRef`, also for `etcdClusters`. A cluster is backed up once `storage` is set, unless
   # `enabled` is `false`. `/<namespace>/<name>` is appended to a `storage.prefix` that is set here. `drillSchedule`
@@ -100,10 +100,10 @@ tenants: {}
 # `labels`, `backup` and `inspection` as in `defaults`. Removing an entry does not delete the cluster.
 etcdClusters: {}
 
-# ScalingPolicy specs for the namespace, by name; see docs/reference/api.md.
+# ScalingPolicy specs for the namespace, by name; see docs/reference/api/scalingpolicy.md.
 policies: {}
 
-# UpgradePolicy specs for the namespace, by name; see docs/reference/api.md.
+# UpgradePolicy specs for the namespace, by name; see docs/reference/api/upgradepolicy.md.
 upgradePolicies: {}
 
 # Settings of the `autopilot` stage.

@@ -113,7 +113,7 @@ func TestEveryPageIsIndexed(t *testing.T) {
 	const index = "docs/README.md"
 	// The old location of the runbooks exists only for the links in alerts that are already installed.
 	indexed := map[string]bool{index: true, "docs/runbooks.md": true}
-	for _, page := range []string{index, "docs/adr/README.md"} {
+	for _, page := range []string{index, "docs/adr/README.md", "docs/reference/api.md"} {
 		for _, link := range relativeLinks(read(t, page)) {
 			name, _ := destination(page, link)
 			indexed[name] = true
@@ -121,7 +121,7 @@ func TestEveryPageIsIndexed(t *testing.T) {
 	}
 	for _, page := range filesWith(t, ".md") {
 		if strings.HasPrefix(page, "docs/") && !indexed[page] {
-			t.Errorf("%s is not linked from %s or the ADR index", page, index)
+			t.Errorf("%s is not linked from %s, the ADR index or the API index", page, index)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-# Configuration of crd-ref-docs, which generates docs/reference/api.md.
+# Configuration of crd-ref-docs. hack/codegen/apisplit splits its output into docs/reference/api.md and a page per kind.
 processor:
   ignoreTypes: ["List$"]
   ignoreFields: ["TypeMeta$"]
