@@ -159,7 +159,7 @@ workloadRecommender:
   # More kinds whose workloads get a profile automatically, such as
   # `{group: argoproj.io, version: v1alpha1, kind: Rollout, resource: rollouts}`. They must have a scale subresource.
   extraKinds: []
-  # Measured heap: 391 MiB with 100,000 containers. Allow twice the heap for garbage collection.
+  # The heap grows with the containers; see docs/operations/capacity.md. Allow twice the heap for garbage collection.
   resources:
     requests: {cpu: 100m, memory: 128Mi}
     limits: {memory: 1Gi}

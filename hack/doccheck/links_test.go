@@ -125,3 +125,20 @@ func TestEveryPageIsIndexed(t *testing.T) {
 		}
 	}
 }
+
+// The alerts of release 0.1.0 have a runbook_url in docs/runbooks.md. Later ones link to the runbooks directly.
+func TestOldRunbookURLsRedirect(t *testing.T) {
+	page := read(t, "docs/runbooks.md")
+	for _, alert := range []string{
+		"KvassNoLeader", "KvassShardsLost", "KvassTargetsNotConfirmed",
+		"KvassTargetsUncovered", "MetapilotFleetDownsStopped", "MetapilotFleetStopped",
+		"MetapilotGrowthHeld", "MetapilotOOMKillsRepeat", "MetapilotOperatorDown",
+		"MetapilotOperatorFailing", "MetapilotRecommenderBlind", "MetapilotRecommenderSilent",
+		"MetapilotScalerDown", "MetapilotTenantCertificateEnds", "MetapilotTenantNotReady",
+	} {
+		anchor := strings.ToLower(alert)
+		if !slices.Contains(anchors(page), anchor) || !slices.Contains(relativeLinks(page), "operations/runbooks.md#"+anchor) {
+			t.Errorf("docs/runbooks.md does not redirect %s", alert)
+		}
+	}
+}
