@@ -93,6 +93,21 @@ func TestDrillComparesWhatTheAgentCannotRead(t *testing.T) {
 	must(t, err)
 }
 
+func TestExportReplacesOnlyASnapshot(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, etcdtest.Options{})
+	r.encrypt()
+	r.startAgent().catchUpAndStop()
+	if _, err := r.backup().Export(t.Context(), restore.Request{}, r.options.Storage.KeyFile); err == nil {
+		t.Fatal("the export has replaced the key")
+	}
+	path := filepath.Join(t.TempDir(), "db")
+	for range 2 {
+		_, err := r.backup().Export(t.Context(), restore.Request{}, path)
+		must(t, err)
+	}
+}
+
 func TestLatestRevisionIsRefusedAfterAMigration(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, etcdtest.Options{})

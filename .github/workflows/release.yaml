@@ -8,6 +8,7 @@ permissions: {}
 
 env:
   TAG: ${{ github.ref_name }}
+  REGISTRY: ${{ vars.REGISTRY }}
 
 jobs:
   build:
@@ -15,9 +16,8 @@ jobs:
     timeout-minutes: 120
     permissions:
       contents: read
-      packages: write
     steps:
-    - name: Derive the version and the registry
+    - name: Derive the version
       # make expands the version in its recipes, so reject all characters that a version does not need.
       run: |
         if [[ ! $TAG =~ ^v[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?$ ]]; then
@@ -25,7 +25,7 @@ jobs:
           exit 1
         fi
         echo "VERSION=${TAG#v}" >>"$GITHUB_ENV"
-        echo "REGISTRY=ghcr.io/${GITHUB_REPOSITORY,,}" >>"$GITHUB_ENV"
+        : "${REGISTRY:?set the repository variable REGISTRY}"
     - uses: actions/checkout@v5
       with:
         persist-credentials: false
@@ -37,8 +37,9 @@ jobs:
       run: make release REGISTRY="$REGISTRY" VERSION="$VERSION"
     - name: Log in to the registry
       env:
-        TOKEN: ${{ github.token }}
-      run: docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
+        LOGIN: ${{ secrets.REGISTRY_USERNAME }}
+        TOKEN: ${{ secrets.REGISTRY_PASSWORD }}
+      run: docker login "${REGISTRY%%/*}" --username "$LOGIN" --password-stdin <<<"$TOKEN"
     - name: Push the images
       run: make images REGISTRY="$REGISTRY" VERSION="$VERSION"
     - uses: actions/upload-artifact@v4

@@ -230,8 +230,14 @@ func (b *Backup) Verify(ctx context.Context, request Request, scratchDir string)
 	return result, nil
 }
 
-// Export writes a snapshot that "etcdutl snapshot restore" accepts. The file appears only when it is complete.
+// Export writes a snapshot that "etcdutl snapshot restore" accepts. The file appears only when it is complete,
+// and replaces nothing but another snapshot.
 func (b *Backup) Export(ctx context.Context, request Request, path string) (Result, error) {
+	if info, err := os.Stat(path); err == nil && info.Size() > 0 {
+		if _, err := database.Revision(path); err != nil {
+			return Result{}, fmt.Errorf("%s exists and is not an etcd snapshot, so it is not replaced; choose another file", path)
+		}
+	}
 	head, _, _ := b.store.Head(ctx) // The restore names a failure to read it.
 	if err := head.Moved.Check(request.Revision, request.Time); err != nil {
 		return Result{}, err

@@ -12,13 +12,10 @@ import (
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 )
 
-// apiPrefix marks the keys of the agent's Secret that secure its own API. The others are for etcd.
-const apiPrefix = "api-"
-
 // secretData returns the contents of the agent's Secret. What is still good in the stored one is kept.
 func (r *Reconciler) secretData(ctx context.Context, s *state) (agentrun.Files, error) {
 	stored := agentrun.Stored(s.secret)
-	data, err := agentrun.NewFiles(stored, apiPrefix, s.Now)
+	data, err := agentrun.NewFiles(stored, agentrun.BackupAPIPrefix, s.Now)
 	if err == nil {
 		err = data.AddCluster(ctx, r.credentialsReader(s.target), "", s.target, stored, s.Now)
 	}

@@ -25,7 +25,7 @@ import (
 
 const (
 	kind       = "EtcdBackup"
-	backupRole = "backup"
+	backupRole = agentrun.BackupRole
 	drillRole  = "drill"
 
 	templateAnnotation = "metapilot.io/template-hash"
@@ -35,7 +35,7 @@ const (
 )
 
 func agentName(b *v1alpha1.EtcdBackup) string  { return auxiliary.BackupAgent(b.Name).Deployment }
-func secretName(b *v1alpha1.EtcdBackup) string { return b.Name + "-backup-agent" }
+func secretName(b *v1alpha1.EtcdBackup) string { return agentrun.BackupSecret(b) }
 func drillName(b *v1alpha1.EtcdBackup) string  { return b.Name + "-drill" }
 
 func clusterKey(b *v1alpha1.EtcdBackup) client.ObjectKey {
@@ -127,7 +127,7 @@ func agentSpec(s *state, c Config, size corev1.ResourceRequirements) corev1.PodS
 	podspec.Place(s.target.Placement, &pod.PodSpec)
 	_, pod.ImagePullSecrets = s.inputs.PullSecrets(secretMeta(b), s.target.Tenant)
 	options := agentapi.BackupOptions{
-		Server: pod.Serve(secretName(b), apiPrefix), Storage: mountForWriting(pod, s), Moved: s.moved,
+		Server: pod.Serve(secretName(b), agentrun.BackupAPIPrefix), Storage: mountForWriting(pod, s), Moved: s.moved,
 		EtcdCredentialsDir: pod.MountSecret("etcd", secretName(b)), ScratchDir: pod.MountScratch(),
 		Endpoints: s.target.StableEndpoints(), Owner: identity.ID, Cluster: clusterKey(b).String(), ClusterID: identity.ClusterID,
 		Schedule: b.Spec.Schedule, DeltaInterval: plan.DeltaInterval(b),

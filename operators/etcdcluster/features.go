@@ -34,7 +34,11 @@ type featureObject struct {
 func featureOf(o client.Object) featureObject {
 	switch o := o.(type) {
 	case *v1alpha1.EtcdBackup:
-		return newFeatureObject("EtcdBackup "+o.Name, o.Spec.ClusterRef, o.Spec.Suspend, o.Status.Conditions)
+		f := newFeatureObject("EtcdBackup "+o.Name, o.Spec.ClusterRef, o.Spec.Suspend, o.Status.Conditions)
+		if drill := o.Status.LastDrill; f.state == featureHealthy && drill != nil && !drill.Succeeded {
+			f.state, f.message = featureFailing, "the last drill of EtcdBackup "+o.Name+" has failed"
+		}
+		return f
 	case *v1alpha1.EtcdInspection:
 		f := newFeatureObject("EtcdInspection "+o.Name, o.Spec.ClusterRef, o.Spec.Suspend, o.Status.Conditions)
 		if f.state == featureHealthy && o.Status.Severity == "Critical" {

@@ -37,7 +37,8 @@ type state struct {
 	claims    [etcdnames.MaxMembers]*corev1.PersistentVolumeClaim
 
 	storage v1alpha1.BackupStorage
-	// reportedRevision is what the EtcdBackup of spec.backup.name has stored, according to its status.
+	// backup is that of spec.backup.name, and reportedRevision what it has stored. That is read for a new prepare pod.
+	backup           *v1alpha1.EtcdBackup
 	reportedRevision int64
 	inputs           agentrun.Inputs
 	volumeNode       string
@@ -51,7 +52,7 @@ func (r *Reconciler) observe(ctx context.Context, restore *v1alpha1.EtcdRestore)
 	s := &state{Observed: plan.Observed{Now: r.Clock.Now(), Restore: restore}}
 	for _, step := range []func(context.Context, *state) error{
 		r.observeCluster, r.observeTenant, r.observeOthers, r.observeOperations, r.observeWorkload, r.observeSource,
-		r.observePrepare, r.observeAgent, r.observeSeed,
+		r.observePrepare, r.observeBackupEnd, r.observeAgent, r.observeSeed,
 	} {
 		if err := step(ctx, s); err != nil {
 			return nil, err
@@ -217,7 +218,7 @@ func (r *Reconciler) observeSource(ctx context.Context, s *state) (err error) {
 				"EtcdBackup %s does not exist; create it, or create an EtcdRestore with spec.backup.storage", from.Name)}
 			return err
 		}
-		s.storage, s.reportedRevision = backup.Spec.Storage, backup.Status.Revision
+		s.backup, s.storage = backup, backup.Spec.Storage
 		s.storage.Prefix = cmp.Or(s.storage.Prefix, s.key(backup.Spec.ClusterRef.Name).String())
 	}
 	if s.inputs, err = agentrun.ReadInputs(ctx, r.Direct, r.Config, s.Restore.Namespace, s.storage); err != nil {

@@ -80,6 +80,13 @@ func (r *Reconciler) observePrepare(ctx context.Context, s *state) (err error) {
 	return nil
 }
 
+func (r *Reconciler) observeBackupEnd(ctx context.Context, s *state) (err error) {
+	if s.backup != nil && s.preparePod == nil && s.Restore.Status.Phase == v1alpha1.RestoreVerifying {
+		s.reportedRevision, err = agentrun.StoredRevision(ctx, r.Direct, r.Locate, s.backup)
+	}
+	return err
+}
+
 // observeAgent lets the pod of spec.agent take the place of the prepare pod.
 func (r *Reconciler) observeAgent(ctx context.Context, s *state) error {
 	from := s.Restore.Spec.Agent

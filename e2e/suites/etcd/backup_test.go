@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -52,7 +53,7 @@ func TestBadBackupsAreRefused(t *testing.T) {
 	}
 	newKey(s, "other-key")
 	refused(agentapi.ReasonWrongKey, strings.Replace(b.storage(), "backup-key", "other-key", 1))
-	newStandalone(s, "other", 1).backUpTo(b.storage(), "")
+	mustMissLastDelta(newStandalone(s, "other", 1), b)
 	refused(agentapi.ReasonForeign, "{prefix: "+s.Namespace+"/other, "+b.storage()[1:])
 	b.server.Stop()
 	refused(agentapi.ReasonStorageUnreachable, b.storage())
@@ -92,4 +93,22 @@ func TestRestoreToATime(t *testing.T) {
 		t.Fatalf("a write after the restore returned %v, %v; want a revision above %d", put, err, last)
 	}
 	e.awaitBackedUp(put.Header.Revision)
+}
+
+// mustMissLastDelta deletes the only delta of a running agent, which no other object of the backup mentions yet.
+func mustMissLastDelta(e etcd, b bucket) {
+	e.backUpTo(b.storage(), "")
+	before := len(b.objects(".delta"))
+	if _, err := e.connect(1)[0].Put(e.Context(), "last", "write"); err != nil {
+		e.Fatal(err)
+	}
+	var deltas []string
+	e.Eventually("the write is stored", time.Minute, func(context.Context) (bool, string) {
+		deltas = b.objects(".delta")
+		return len(deltas) > before, fmt.Sprint(deltas)
+	})
+	time.Sleep(time.Second) // The agent has to get the response to its upload.
+	b.change(deltas[len(deltas)-1], func([]byte) []byte { return nil })
+	e.startRestore("lost-end", "dryRun: true\n  backup: {name: other}")
+	awaitStalled(e.Scenario, "etcdrestore/lost-end", agentapi.ReasonMissingDelta)
 }

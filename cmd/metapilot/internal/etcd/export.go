@@ -46,8 +46,8 @@ flags override them. Without one, the flags alone locate the backup, and no meta
 	f.VisitAll(func(flag *pflag.Flag) { flag.Usage = strings.ToUpper(flag.Usage[:1]) + flag.Usage[1:] + "." })
 	e.point.register(f)
 	addBackupFlag(f, &e.backup)
-	f.StringVar(&e.file, "file", "", "Snapshot file to write.")
-	f.BoolVar(&e.list, "list", false, "List the chains of snapshots and deltas instead.")
+	f.StringVar(&e.file, "file", "", "Snapshot file to write. An existing snapshot is replaced, but no other file.")
+	f.BoolVar(&e.list, "list", false, "List the chains of snapshots and deltas instead, without verifying them.")
 	f.BoolVar(&e.allowForeign, "allow-foreign", false, "Accept the backup of another cluster.")
 	cmd.MarkFlagsOneRequired("file", "list")
 	for _, name := range []string{"file", "revision", "time"} {
