@@ -237,8 +237,10 @@ func testRollout(t *testing.T, c *cluster) {
 	c.write()
 	c.kubelet.takeStarted()
 
-	must(t, c.patch(`spec: {managed: {extraArgs: [{name: election-timeout, value: "1"}]}}`))
-	c.await(plan.RolledBackReason, "--election-timeout[1ms] should be at least")
+	must(t, c.patch(`spec: {managed: {extraArgs: [{name: heartbeat-interval, value: "900"}]}}`))
+	c.await(plan.InvalidExtraArgsReason, "at least five heartbeats")
+	must(t, c.patch(`spec: {managed: {extraArgs: [{name: auto-compaction-mode, value: never}]}}`))
+	c.await(plan.RolledBackReason, "unknown auto-compaction-mode")
 	must(t, c.patch(`spec: {managed: {extraArgs: null}}`))
 	c.await(plan.UpToDateReason, "")
 	if started := slices.Compact(c.kubelet.takeStarted()); len(started) != 1 {

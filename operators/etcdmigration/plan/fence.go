@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/disruption"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/phase"
 )
@@ -83,6 +84,10 @@ func (d *decision) awaitDestination() phase.Outcome {
 		}
 		if Reversed(d.Migration) {
 			return phase.Proceed()
+		}
+		// A rollout may start during a migration, and a member that restarts would prolong the pause.
+		if rollout := disruption.Of(d.Tenant, d.Source.Object, c)[disruption.Rollout]; rollout != "" {
+			return phase.Wait(OperationInProgressReason, "the cutover waits for "+rollout+" to end")
 		}
 		return agentpod.Block(d.Backups.Pending)
 	})

@@ -108,6 +108,21 @@ func TestPreflightRefusesWithoutAChange(t *testing.T) {
 	}
 }
 
+func TestCutoverWaitsForARollout(t *testing.T) {
+	w := newWorld(t)
+	w.reach(v1alpha1.MigrationCopying)
+	w.o.Target.Object.Status.RollingOut = true
+	for range 50 {
+		w.step(false)
+		w.pass(time.Second)
+	}
+	if w.expect("Fencing Reconciling/OperationInProgress", "the rollout of EtcdCluster new"); slices.Contains(w.actions, plan.SetFence) {
+		t.Errorf("got the actions %v", w.actions)
+	}
+	w.o.Target.Object.Status.RollingOut = false
+	w.reach(v1alpha1.MigrationSucceeded)
+}
+
 func TestDryRunClaimsNothing(t *testing.T) {
 	w := newWorld(t)
 	w.o.Migration.Spec.DryRun = true

@@ -168,7 +168,7 @@ func (d *decision) awaitServing(c *v1alpha1.EtcdCluster) phase.Outcome {
 	ready := cmp.Or(apimeta.FindStatusCondition(c.Status.Conditions, v1alpha1.ReadyCondition),
 		&metav1.Condition{Message: "it has no status yet"})
 	if ready.Status != metav1.ConditionTrue || c.Status.Hibernated || c.Status.Identity == nil {
-		return d.awaitOthers(ClusterUnavailableReason, "waiting for EtcdCluster %s to serve: %s", c.Name, ready.Message)
+		return d.awaitOthers(ClusterUnavailableReason, "waiting for EtcdCluster %s to be Ready: %s", c.Name, ready.Message)
 	}
 	return phase.Proceed()
 }

@@ -13,7 +13,7 @@ import (
 
 // checkRequest refuses what must not run. It is repeated until the lock is taken.
 func (d *decision) checkRequest() phase.Outcome {
-	return phase.First(d.checkCanceled, d.checkCluster, d.checkExclusive, d.checkMigrations, d.checkUnchanged,
+	return phase.First(d.checkCanceled, d.checkCluster, d.checkMigrations, d.checkExclusive, d.checkUnchanged,
 		d.checkQuorum, d.checkConfirmed)
 }
 

@@ -1,9 +1,11 @@
 package etcdset
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"path"
+	"strconv"
 	"strings"
 
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
@@ -76,4 +78,17 @@ func ForbiddenFlag(name string) string {
 		"unsafe-no-fsync":         "loses data on a power failure",
 		"listen-client-http-urls": "serves clients without certificate authentication",
 	}[name]
+}
+
+// CheckTiming returns why etcd would not start with the values of heartbeat-interval and election-timeout, or "". etcd
+// checks them after it has handled --version, so a preflight pod does not. An empty value stands for the default.
+func CheckTiming(heartbeat, election string) string {
+	const minHeartbeats, maxElection = 5, 50_000
+	h, heartbeatErr := strconv.ParseUint(cmp.Or(heartbeat, TunableFlags()["heartbeat-interval"]), 0, 32)
+	e, electionErr := strconv.ParseUint(cmp.Or(election, TunableFlags()["election-timeout"]), 0, 32)
+	if heartbeatErr != nil || electionErr != nil || h > 0 && minHeartbeats*h <= e && e <= maxElection {
+		return ""
+	}
+	return fmt.Sprintf("--election-timeout is %d ms and --heartbeat-interval %d ms; the heartbeat must be positive, and the "+
+		"timeout at least five heartbeats and at most %d ms", e, h, maxElection)
 }

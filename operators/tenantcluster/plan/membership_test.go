@@ -136,6 +136,10 @@ func TestFlagThatDoesNotStartIsRolledBack(t *testing.T) {
 	w := servingWorld(1)
 	good, member := w.o.EtcdHash, w.o.Pods[0]
 	w.o.Tenant.Spec.Etcd.ExtraArgs = []v1alpha1.Arg{{Name: "election-timeout", Value: "1"}}
+	if wrong := checkArgs(w.o, Etcd); !strings.Contains(wrong, "at least five heartbeats") {
+		t.Errorf("a timeout below the heartbeat gives %q", wrong)
+	}
+	w.o.Tenant.Spec.Etcd.ExtraArgs = []v1alpha1.Arg{{Name: "auto-compaction-mode", Value: "never"}}
 	w.o.Preflights = []Pod{{Name: w.step().Preflight.Pod.Name, Completed: true}}
 	w.step()
 	w.o.Preflights = nil
@@ -144,7 +148,7 @@ func TestFlagThatDoesNotStartIsRolledBack(t *testing.T) {
 	}
 
 	w.o.Pods[0].Hash = w.o.EtcdHash
-	w.fail(Etcd, time.Minute, Pod{Waiting: "CrashLoopBackOff", Restarts: 3, Why: "--election-timeout is too low"})
+	w.fail(Etcd, time.Minute, Pod{Waiting: "CrashLoopBackOff", Restarts: 3, Why: "unknown auto-compaction-mode"})
 	w.syncEtcdPods()
 	w.step()
 	if p := w.step(); w.o.EtcdHash != good || p.Restart == nil {
@@ -155,7 +159,7 @@ func TestFlagThatDoesNotStartIsRolledBack(t *testing.T) {
 	w.syncEtcdPods()
 	p := w.step()
 	stalled := tenant.FindCondition(p.Status.Conditions, v1alpha1.StalledCondition)
-	if w.o.EtcdHash != good || stalled == nil || !strings.Contains(stalled.Message, "--election-timeout is too low") {
+	if w.o.EtcdHash != good || stalled == nil || !strings.Contains(stalled.Message, "unknown auto-compaction-mode") {
 		t.Fatalf("the rollback does not last, or its cause is not reported\n%s", describe(p))
 	}
 	w.o.Tenant.Spec.Etcd.ExtraArgs = nil

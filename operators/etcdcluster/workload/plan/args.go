@@ -67,6 +67,9 @@ func args(ec *v1alpha1.EtcdCluster, r revision) ([]string, problem) {
 		}
 		flags[arg.Name] = arg.Value
 	}
+	if wrong := etcdset.CheckTiming(flags["heartbeat-interval"], flags["election-timeout"]); wrong != "" {
+		return nil, problem{InvalidExtraArgsReason, "spec.managed.extraArgs: " + wrong}
+	}
 	var all []string
 	for _, name := range slices.Sorted(maps.Keys(flags)) {
 		all = append(all, "--"+name+"="+flags[name])

@@ -46,6 +46,8 @@ func preflightResult(o Observed, pod *corev1.Pod) problem {
 	case exited && !state.Running, state.Failing && age >= failureGrace, age >= startTimeout:
 		return problem{v1alpha1.PreflightFailedReason, "the members keep their image, flags and placement, because pod " +
 			pod.Name + " does not run with the new ones: " + state.Problem + "; correct spec.managed"}
+	case pod.Spec.NodeName == "" && len(pod.Status.Conditions) > 0:
+		return problem{trying.reason, trying.message + ", which has no node: " + state.Problem}
 	}
 	return trying
 }

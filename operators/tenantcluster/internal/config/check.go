@@ -44,6 +44,10 @@ func CheckFlags(in Component, own Flags) string {
 	if in.Name == tenant.ControllerManager {
 		wrong = cmp.Or(wrong, checkNodeMasks(ParsedCIDRs(in.Tenant.Spec.Network.PodCIDRs), user))
 	}
+	if in.Name == tenant.Etcd {
+		value := func(name string) string { return cmp.Or(user.Last(name), own[name]) }
+		wrong = cmp.Or(wrong, etcdset.CheckTiming(value("heartbeat-interval"), value("election-timeout")))
+	}
 	if wrong == "" {
 		return ""
 	}
