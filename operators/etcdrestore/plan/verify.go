@@ -8,7 +8,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/internal/contract/agentapi"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/phase"
 	"github.com/metapilot/metapilot/operators/internal/restorefit"
@@ -91,10 +90,13 @@ func (d *decision) checkOwner() phase.Outcome {
 	return phase.Proceed()
 }
 
+// missingDeltaReason is also what the agent reports for a gap within a backup.
+const missingDeltaReason = "MissingDelta"
+
 // checkEnd notices that the last objects of a backup were deleted, which the remaining ones cannot show.
 func (d *decision) checkEnd() phase.Outcome {
 	if found := d.Prepare.Result.Revision; found < d.ExpectedRevision {
-		return d.fail(agentapi.ReasonMissingDelta, "the backup ends at revision %d, but EtcdBackup %s has stored revision %d, "+
+		return d.fail(missingDeltaReason, "the backup ends at revision %d, but EtcdBackup %s has stored revision %d, "+
 			"so objects were deleted; to accept the older data, restore revision %[1]d", found, d.spec.Backup.Name, d.ExpectedRevision)
 	}
 	return phase.Proceed()

@@ -108,7 +108,7 @@ func TestOutdatedAddonTakesAnUpgrade(t *testing.T) {
 	}
 }
 
-func TestMetadataReachesPodsAndNamespace(t *testing.T) {
+func TestMetadataReachesPods(t *testing.T) {
 	w := newWorld()
 	w.run()
 	spec := &w.o.Tenant.Spec
@@ -122,6 +122,12 @@ func TestMetadataReachesPodsAndNamespace(t *testing.T) {
 			t.Errorf("%s has %q, want %q (%v)", component, got, want, err)
 		}
 	}
+}
+
+func TestMetadataReachesTheNamespace(t *testing.T) {
+	w := newWorld()
+	w.run()
+	spec := &w.o.Tenant.Spec
 	w.c.NamespaceLabels = map[string]string{"center": "operator"}
 	spec.NamespaceMetadata = &v1alpha1.ExtraMetadata{
 		Labels: map[string]string{"center": "user", "team": "a"}, Annotations: map[string]string{"owner": "a"},
