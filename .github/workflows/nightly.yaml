@@ -22,6 +22,7 @@ jobs:
         target: [e2e]
         suite: # The folders of e2e/suites.
         - admin
+        - adopt
         - basic
         - clusterapi
         - complete

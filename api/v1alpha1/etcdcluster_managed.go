@@ -2,11 +2,11 @@ package v1alpha1
 
 // ManagedEtcd is a standalone etcd cluster that Metapilot runs.
 type ManagedEtcd struct {
-	// Version is an etcd 3.6 version, such as v3.6.8, or a 3.5 version from v3.5.32 on. Changing it restarts one member
-	// at a time. A cluster that runs 3.6 cannot go back to 3.5.
+	// Version is an etcd 3.6 or 3.7 version, such as v3.6.14, or a 3.5 version from v3.5.32 on. Changing it restarts one
+	// member at a time. The minor version can be raised by one, and cannot be lowered.
 	//
 	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:XValidation:rule="self.matches('^v3[.](6[.](0|[1-9][0-9]{0,2})|5[.](3[2-9]|[4-9][0-9]))$')",message="must be an etcd 3.6 version with a leading v, such as v3.6.8, or a 3.5 version from v3.5.32 on"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^v3[.]([67][.](0|[1-9][0-9]{0,2})|5[.](3[2-9]|[4-9][0-9]))$')",message="must be an etcd 3.6 or 3.7 version with a leading v, such as v3.6.14, or a 3.5 version from v3.5.32 on"
 	Version string `json:"version"`
 	// Image overrides the etcd image. It must contain the specified version, with etcd on its PATH.
 	//

@@ -50,6 +50,7 @@ func (r *EtcdRestore) SetConditions(conditions []metav1.Condition) { r.Status.Co
 // EtcdRestoreSpec is the request. Exactly one of backup, survivor, empty and agent is set. Immutable.
 //
 // +kubebuilder:validation:XValidation:rule="[has(self.backup), has(self.survivor), has(self.empty) && self.empty, has(self.agent)].exists_one(x, x)",message="set exactly one of backup, survivor and empty"
+// +kubebuilder:validation:XValidation:rule="!self.?backup.?upload.orValue(false) || !self.?dryRun.orValue(false)",message="an upload has no dry run; use metapilot adopt --dry-run"
 // +kubebuilder:validation:XValidation:rule="self == oldSelf",message="an EtcdRestore is immutable; create a new one"
 type EtcdRestoreSpec struct {
 	// ClusterRef names the EtcdCluster. A tenant's has the name of its TenantCluster.
@@ -111,7 +112,7 @@ const (
 
 // RestoreFromBackup selects a point in a backup: the latest, unless revision or time is set.
 //
-// +kubebuilder:validation:XValidation:rule="has(self.name) != has(self.storage)",message="set exactly one of name and storage"
+// +kubebuilder:validation:XValidation:rule="[has(self.name), has(self.storage), has(self.upload) && self.upload].exists_one(x, x)",message="set exactly one of name and storage, or upload"
 // +kubebuilder:validation:XValidation:rule="!(has(self.credentialsOnly) && self.credentialsOnly && has(self.allowForeign) && self.allowForeign)",message="the credentials of another cluster cannot be restored; remove allowForeign"
 // +kubebuilder:validation:XValidation:rule="!(has(self.useSourceCredentials) && self.useSourceCredentials) || has(self.allowForeign) && self.allowForeign",message="useSourceCredentials is for the backup of another cluster; also set allowForeign"
 // +kubebuilder:validation:XValidation:rule="!(has(self.revision) && has(self.time))",message="set at most one of revision and time"
@@ -125,6 +126,10 @@ type RestoreFromBackup struct {
 	//
 	// +optional
 	Storage *BackupStorage `json:"storage,omitempty"`
+	// Upload waits for a snapshot and credentials from "metapilot adopt", instead of reading a storage.
+	//
+	// +optional
+	Upload bool `json:"upload,omitempty"`
 	// Revision is the revision to restore.
 	//
 	// +kubebuilder:validation:Minimum=1

@@ -7,6 +7,8 @@ const (
 	NodeRestrictionEnabledCondition = "NodeRestrictionEnabled"
 	// NetworkFitsPresetCondition is false while the pod or Service range is too small for the preset.
 	NetworkFitsPresetCondition = "NetworkFitsPreset"
+	// VersionSupportedCondition is false while the tenant runs a later Kubernetes version than this release supports.
+	VersionSupportedCondition = "VersionSupported"
 )
 
 // Reasons for which a TenantCluster is Stalled because of its configuration. The running pods are kept.

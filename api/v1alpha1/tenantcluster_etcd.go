@@ -7,12 +7,13 @@ import (
 
 // Etcd configures a tenant's etcd cluster.
 type Etcd struct {
-	// Version is an etcd 3.6 version, such as v3.6.14. If unset, an existing tenant keeps its version, and a new one
-	// gets the newest version for which the master-operator has an image configured, or else v3.6.14.
+	// Version is an etcd 3.6 or 3.7 version, such as v3.6.14. If unset, an existing tenant keeps its version, and a new
+	// one gets the newest 3.6 version for which the master-operator has an image configured, or else v3.6.14. An upgrade
+	// to 3.7 needs v3.6.11 or later, and cannot be taken back.
 	//
 	// +optional
 	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:XValidation:rule="self.matches('^v3[.]6[.][0-9]+$')",message="must be an etcd 3.6 version with a leading v, such as v3.6.14"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^v3[.][67][.][0-9]+$')",message="must be an etcd 3.6 or 3.7 version with a leading v, such as v3.6.14"
 	Version string `json:"version,omitempty"`
 	// Image overrides the etcd image. It must contain the specified version, with etcd on its PATH.
 	//

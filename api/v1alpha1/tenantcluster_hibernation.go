@@ -20,6 +20,9 @@ const (
 // HibernatedReason is the reason of Ready=True for a hibernated tenant, and for the objects that pause with it.
 const HibernatedReason = string(PhaseHibernated)
 
+// ExportAnnotation on a TenantCluster keeps its etcd running while it hibernates. "metapilot export" sets and removes it.
+const ExportAnnotation = "metapilot.io/export"
+
 // HibernationStatus is the progress of hibernating or waking. A tenant that is awake has none.
 type HibernationStatus struct {
 	// Phase is Hibernating, Hibernated or Waking.

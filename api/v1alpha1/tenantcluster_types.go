@@ -23,7 +23,7 @@ import (
 // +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`
 // +kubebuilder:printcolumn:name="Message",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].message`,priority=1
 // +kubebuilder:validation:XValidation:rule="self.metadata.name.size() <= 50 && !self.metadata.name.contains('.')",message="metadata.name must have at most 50 characters and no dots, because it is part of a namespace name"
-// +kubebuilder:validation:XValidation:rule="!self.spec.version.matches('^v1[.][0-9]+[.][0-9]+$') || !oldSelf.spec.version.matches('^v1[.][0-9]+[.][0-9]+$') || (int(self.spec.version.split('.')[1]) - int(oldSelf.spec.version.split('.')[1])) in [0, 1] || oldSelf.spec.version.startsWith('v1.37.') && self.spec.version.startsWith('v1.36.') || oldSelf.?status.?upgrade.?phase.orValue('none') in ['Preflight', 'Queued'] && self.spec.version == oldSelf.?status.?version.orValue('none')",fieldPath=".spec.version",message="the minor version cannot be lowered or skipped; upgrade one minor version at a time"
+// +kubebuilder:validation:XValidation:rule="!self.spec.version.matches('^v1[.][0-9]+[.][0-9]+$') || !oldSelf.spec.version.matches('^v1[.][0-9]+[.][0-9]+$') || (int(self.spec.version.split('.')[1]) - int(oldSelf.spec.version.split('.')[1])) in [0, 1] || oldSelf.?status.?upgrade.?phase.orValue('none') in ['Preflight', 'Queued'] && self.spec.version == oldSelf.?status.?version.orValue('none')",fieldPath=".spec.version",message="the minor version cannot be lowered or skipped; upgrade one minor version at a time"
 type TenantCluster struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
@@ -49,13 +49,20 @@ type TenantClusterList struct {
 //
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.controlPlaneEndpoint) || oldSelf.controlPlaneEndpoint == self.?controlPlaneEndpoint.orValue(oldSelf.controlPlaneEndpoint)",message="controlPlaneEndpoint is immutable once set, because kubeconfigs refer to it; create a new TenantCluster"
 // +kubebuilder:validation:XValidation:rule="oldSelf.hasValue() || has(self.identity) || has(self.initialData) || !has(self.preset) || self.preset == 'S' || self.network.podCIDRs.all(c, !isCIDR(c) || (c.contains(':') ? 64 : self.network.?nodeCIDRMaskSize.orValue(24)) - cidr(c).prefixLength() >= (self.preset == 'M' ? 9 : self.preset == 'L' ? 11 : 13))",optionalOldSelf=true,message="network.podCIDRs is too small for the preset's nodes and cannot be changed later; with a /24 per node use 10.128.0.0/15 for M, 10.128.0.0/13 for L or 10.128.0.0/11 for XL (IPv6: /55, /53, /51)"
+// +kubebuilder:validation:XValidation:rule="!self.version.matches('^v1[.](39|[4-9][0-9])[.]') || self.?allowUnsupportedVersion.orValue(false)",fieldPath=".version",message="this release supports Kubernetes up to 1.38; to run a later one untested, set allowUnsupportedVersion"
 type TenantClusterSpec struct {
-	// Version is the Kubernetes version, 1.33 to 1.36, such as v1.36.3. The minor version can be raised by one at a
-	// time and cannot be lowered. An upgrade that has not started, such as one beyond 1.36, can be taken back.
+	// Version is the Kubernetes version, 1.33 to 1.38, such as v1.36.3. The minor version can be raised by one at a
+	// time and cannot be lowered. An upgrade that has not started can be taken back.
 	//
 	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:XValidation:rule="self.matches('^v1[.]3[3-6][.][0-9]+$') || oldSelf.hasValue() && self.matches('^v1[.]37[.][0-9]+$')",optionalOldSelf=true,message="must be a Kubernetes 1.33 to 1.36 version with a leading v, such as v1.36.3"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^v1[.](3[3-9]|[4-9][0-9])[.][0-9]+$')",message="must be Kubernetes 1.33 or later with a leading v, such as v1.36.3"
 	Version string `json:"version"`
+
+	// AllowUnsupportedVersion accepts a version after 1.38, with which this release is not tested. It gets the flags of
+	// 1.38, and the condition VersionSupported is false.
+	//
+	// +optional
+	AllowUnsupportedVersion bool `json:"allowUnsupportedVersion,omitempty"`
 
 	// Preset selects flags and initial sizes by the expected number of nodes: S (100), M (500), L (2,000) or XL
 	// (5,000). If unset, S applies. The preset at creation also decides which resources get a dedicated etcd.

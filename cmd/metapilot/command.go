@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/metapilot/metapilot/cmd/metapilot/internal/adopt"
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/doctor"
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/etcd"
@@ -38,7 +39,7 @@ binary is also a kubectl plugin.`,
 	f.StringVar(&o.SystemNamespace, "system-namespace", "metapilot-system", "Namespace of Metapilot's controllers.")
 	addGroup(root, "Tenant Commands:", tenant.StatusCommand(o), scaling.ExplainCommand(o), scaling.RecordsCommand(o),
 		scaling.OverrideCommand(o), tenant.KubeconfigCommand(o), tenant.HibernateCommand(o), tenant.WakeCommand(o),
-		tenant.JoinCommand(o), tenant.RotateCommand(o), tenant.TopCommand(o))
+		tenant.JoinCommand(o), tenant.RotateCommand(o), tenant.TopCommand(o), adopt.Command(o), adopt.ExportCommand(o))
 	addGroup(root, "Fleet Commands:", doctor.Command(o), scaling.ScaleDownsCommand(o), scaling.ReportCommand(o),
 		etcd.Command(o), tenant.UpgradeCommand(o), nodes.Command(o), tenant.ConsoleCommand(o))
 	addGroup(root, "Planning Commands:", scaling.SnapshotCommand(o), scaling.SimulateCommand(o), gitops.Command())

@@ -24,6 +24,7 @@ type preparer struct {
 	options Options
 	log     *slog.Logger
 	path    string
+	upload  *upload // nil unless options.AwaitUpload is set
 
 	mu     sync.Mutex
 	result restore.Result
@@ -43,6 +44,9 @@ func Run(ctx context.Context, o Options, log *slog.Logger) (restore.Result, erro
 	// A fixed name, so that a restarted container reuses the space.
 	p := &preparer{options: o, log: log, path: filepath.Join(o.ScratchDir, "restored.db")}
 	defer os.Remove(p.path)
+	if o.AwaitUpload {
+		p.upload = newUpload(o.ScratchDir)
+	}
 	err := server.Run(ctx, o.Server, p.routes(), prometheus.NewRegistry(), func(ctx context.Context) error {
 		if err := p.prepare(ctx); err != nil || o.Drill || o.Server.Listen == "" {
 			return err
@@ -56,7 +60,7 @@ func Run(ctx context.Context, o Options, log *slog.Logger) (restore.Result, erro
 
 func (p *preparer) prepare(ctx context.Context) error {
 	o := p.options
-	backup, err := restore.Open(o.Storage)
+	backup, err := p.open(ctx)
 	if err != nil {
 		return err
 	}
@@ -68,6 +72,10 @@ func (p *preparer) prepare(ctx context.Context) error {
 		},
 	}
 	bundle, result, err := backup.Bundle(ctx, request)
+	if p.upload != nil {
+		bundle = p.upload.bundle
+		defer os.RemoveAll(p.upload.dir)
+	}
 	switch {
 	case err != nil:
 		return err
@@ -89,6 +97,21 @@ func (p *preparer) prepare(ctx context.Context) error {
 	p.log.Info("verified the backup", "revision", result.Revision, "hash", result.Hash)
 	p.setState(result, bundle)
 	return nil
+}
+
+// open returns the backup, or waits for the snapshot that takes its place.
+func (p *preparer) open(ctx context.Context) (*restore.Backup, error) {
+	if p.upload == nil {
+		return restore.Open(p.options.Storage)
+	}
+	p.setState(restore.Result{Progress: agentapi.AwaitingUpload}, nil)
+	select {
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	case <-p.upload.complete:
+	}
+	p.setState(restore.Result{Progress: "verifying the upload"}, nil)
+	return restore.Open(agentapi.Storage{Dir: p.upload.dir})
 }
 
 func (p *preparer) restoreData(
@@ -118,6 +141,10 @@ func (p *preparer) state() (restore.Result, []byte) {
 
 func (p *preparer) routes() http.Handler {
 	mux := http.NewServeMux()
+	if p.upload != nil {
+		mux.HandleFunc("PUT "+agentapi.BundlePath, p.upload.accept(p.upload.storeBundle))
+		mux.HandleFunc("PUT "+agentapi.UploadPath, p.upload.accept(p.upload.storeSnapshot))
+	}
 	mux.HandleFunc("GET "+agentapi.ResultPath, func(w http.ResponseWriter, _ *http.Request) {
 		result, _ := p.state()
 		server.WriteJSON(w, result)

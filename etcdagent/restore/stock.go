@@ -16,7 +16,7 @@ import (
 
 const (
 	// stockName is a file of "etcdctl snapshot save", which is restored from a prefix that holds no backup.
-	stockName = "snapshot.db"
+	stockName = agentapi.StockSnapshotName
 	// stockAlignment divides the size of a database, after which etcd appends its SHA-256.
 	stockAlignment = 512
 )

@@ -54,11 +54,14 @@ func (r *Reconciler) newPreparePod(s *state) *corev1.Pod {
 	podspec.Place(s.placement, &pod.PodSpec)
 	_, pod.ImagePullSecrets = s.pullSecrets()
 	options := agentapi.PrepareOptions{
-		Storage: pod.MountStorage(s.storage, s.clusterKey(), true), ScratchDir: pod.MountScratch(),
+		AwaitUpload: from.Upload, ScratchDir: pod.MountScratch(),
 		Owner: plan.ExpectedOwner(s.Observed), Cluster: s.clusterKey().String(), AllowForeign: from.AllowForeign,
 		Drill: spec.DryRun, CredentialsOnly: from.CredentialsOnly,
 		// A pod that replaces another must restore what that one has verified, also if the backup has grown.
 		Revision: cmp.Or(s.Restore.Status.Revision, from.Revision),
+	}
+	if !from.Upload {
+		options.Storage = pod.MountStorage(s.storage, s.clusterKey(), true)
 	}
 	if from.Time != nil && options.Revision == 0 {
 		options.Time = from.Time.UTC()

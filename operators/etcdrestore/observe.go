@@ -211,7 +211,7 @@ func (r *Reconciler) observeSource(ctx context.Context, s *state) (err error) {
 	}
 	if from.Storage != nil {
 		s.storage = *from.Storage
-	} else {
+	} else if !from.Upload {
 		backup, err := agentrun.Find[v1alpha1.EtcdBackup](ctx, r.Direct, s.key(from.Name))
 		if backup == nil {
 			s.SourceProblem = agentpod.Problem{Reason: plan.BackupNotFoundReason, Message: fmt.Sprintf(

@@ -15,28 +15,16 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/tenantbundle"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// bundleVersion is the version of the bundle's format. Backups keep bundles, so every version must stay readable.
-const bundleVersion = 1
+const bundleVersion = tenantbundle.Version
 
-// secretsData is the data of Secrets, by name.
-type secretsData map[string]map[string][]byte
-
-// bundle is a tenant's identity, CAs and signing key in one value, which backups copy without reading it.
-type bundle struct {
-	Version   int         `json:"version"`
-	Fleet     string      `json:"fleet"`
-	Tenant    string      `json:"tenant"`
-	Namespace string      `json:"namespace"`
-	Secrets   secretsData `json:"secrets"`
-	// DedicatedEtcds tell a rebuilt tenant which resources the backup of its main etcd lacks.
-	DedicatedEtcds []v1alpha1.DedicatedEtcd `json:"dedicatedEtcds,omitempty"`
-	// KubernetesVersion and ServiceCIDRs, joined by commas, let a restore refuse data that does not suit its tenant.
-	KubernetesVersion string `json:"kubernetesVersion,omitempty"`
-	ServiceCIDRs      string `json:"serviceCIDRs,omitempty"`
-}
+type (
+	bundle      = tenantbundle.Bundle
+	secretsData = tenantbundle.Secrets
+)
 
 // bundledNames are the Secrets that a bundle has copies of.
 func bundledNames(withKeyring bool) []string {

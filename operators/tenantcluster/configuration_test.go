@@ -88,10 +88,6 @@ func flagsCanBeRepeated(t *testing.T, c client.Client) {
 	if got := tc.Spec.APIServer.ExtraArgs; !slices.Equal(got, want) {
 		t.Errorf("stored %v, want %v", got, want)
 	}
-	applySpec(t, c, "repeated", `{version: v1.37.0}`)
-	awaitCondition(t, c, tc, v1alpha1.StalledCondition, "True UnsupportedVersion", "v1.37.0")
-	applySpec(t, c, "repeated", `{version: v1.36.3}`)
-	awaitCondition(t, c, tc, v1alpha1.StalledCondition, "absent")
 }
 
 func placementReachesPods(t *testing.T, c client.Client) {

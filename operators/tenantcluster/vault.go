@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/tenantbundle"
 	"github.com/metapilot/metapilot/internal/pki"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
@@ -26,8 +27,8 @@ const (
 	certKey       = corev1.TLSCertKey
 	keyKey        = corev1.TLSPrivateKeyKey
 	caKey         = corev1.ServiceAccountRootCAKey
-	publicKey     = "sa.pub"
-	privateKey    = "sa.key"
+	publicKey     = tenantbundle.PublicKey
+	privateKey    = tenantbundle.PrivateKey
 	kubeconfigKey = "value" // as Cluster API has it
 )
 

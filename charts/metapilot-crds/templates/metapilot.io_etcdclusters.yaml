@@ -612,14 +612,14 @@ spec:
                         >= 0'
                   version:
                     description: |-
-                      Version is an etcd 3.6 version, such as v3.6.8, or a 3.5 version from v3.5.32 on. Changing it restarts one member
-                      at a time. A cluster that runs 3.6 cannot go back to 3.5.
+                      Version is an etcd 3.6 or 3.7 version, such as v3.6.14, or a 3.5 version from v3.5.32 on. Changing it restarts one
+                      member at a time. The minor version can be raised by one, and cannot be lowered.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
-                    - message: must be an etcd 3.6 version with a leading v, such
-                        as v3.6.8, or a 3.5 version from v3.5.32 on
-                      rule: self.matches('^v3[.](6[.](0|[1-9][0-9]{0,2})|5[.](3[2-9]|[4-9][0-9]))$')
+                    - message: must be an etcd 3.6 or 3.7 version with a leading v,
+                        such as v3.6.14, or a 3.5 version from v3.5.32 on
+                      rule: self.matches('^v3[.]([67][.](0|[1-9][0-9]{0,2})|5[.](3[2-9]|[4-9][0-9]))$')
                 required:
                 - version
                 type: object

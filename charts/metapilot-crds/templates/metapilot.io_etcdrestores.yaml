@@ -208,6 +208,10 @@ spec:
                       time.
                     format: date-time
                     type: string
+                  upload:
+                    description: Upload waits for a snapshot and credentials from
+                      "metapilot adopt", instead of reading a storage.
+                    type: boolean
                   useSourceCredentials:
                     description: |-
                       UseSourceCredentials gives a new tenant the CAs and signing key of the other tenant whose backup this is, so that each
@@ -215,8 +219,9 @@ spec:
                     type: boolean
                 type: object
                 x-kubernetes-validations:
-                - message: set exactly one of name and storage
-                  rule: has(self.name) != has(self.storage)
+                - message: set exactly one of name and storage, or upload
+                  rule: '[has(self.name), has(self.storage), has(self.upload) && self.upload].exists_one(x,
+                    x)'
                 - message: the credentials of another cluster cannot be restored;
                     remove allowForeign
                   rule: '!(has(self.credentialsOnly) && self.credentialsOnly && has(self.allowForeign)
@@ -285,6 +290,8 @@ spec:
             - message: set exactly one of backup, survivor and empty
               rule: '[has(self.backup), has(self.survivor), has(self.empty) && self.empty,
                 has(self.agent)].exists_one(x, x)'
+            - message: an upload has no dry run; use metapilot adopt --dry-run
+              rule: '!self.?backup.?upload.orValue(false) || !self.?dryRun.orValue(false)'
             - message: an EtcdRestore is immutable; create a new one
               rule: self == oldSelf
           status:

@@ -33,6 +33,13 @@ func (u *upping) build(ctx context.Context) (err error) {
 		return err
 	}
 	u.tenants = append(u.tenants, tunnel)
+	if slices.Contains(u.TenantVersions, component.NextVersion) {
+		etcd, err := BuildVersion(ctx, u.store, u.r, component.Etcd, component.NewestEtcdVersion)
+		if err != nil {
+			return err
+		}
+		u.tenants = append(u.tenants, etcd)
+	}
 	return u.locateAddons()
 }
 

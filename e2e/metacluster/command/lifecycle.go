@@ -50,7 +50,7 @@ func showDemo() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			r := reporter()
 			if len(o.TenantVersions) == 0 {
-				o.TenantVersions = []string{component.DefaultVersion}
+				o.TenantVersions = []string{component.SelectedVersion()}
 			}
 			c, err := cluster.Up(cmd.Context(), o, r)
 			if err != nil {

@@ -6,7 +6,9 @@
 package component
 
 import (
+	"cmp"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 )
@@ -72,17 +74,34 @@ const fluxcd = "github.com/fluxcd/"
 // DefaultVersion is the Kubernetes version of the meta cluster itself.
 const DefaultVersion = "v1.36.3"
 
+// Versions after the default ones. Only suites that are not part of CI build them.
+const (
+	NextVersion = "v1.37.3"
+	// NewestVersion is built from its release candidate.
+	NewestVersion     = "v1.38.0"
+	NewestEtcdVersion = "v3.7.4"
+)
+
+// toolchains has the Go version for each module file that needs a later one than this repository.
+var toolchains = map[string]string{"v1.38.mod": "go1.27.3"}
+
+// SelectedVersion is DefaultVersion, unless METAPILOT_KUBERNETES names another for the meta cluster and its tenants.
+func SelectedVersion() string { return cmp.Or(os.Getenv("METAPILOT_KUBERNETES"), DefaultVersion) }
+
 // All lists every component that can be built, the longest builds first.
 func All() []Component {
 	return append([]Component{
 		kubernetes("v1.36.3", "", []string{"node"}, "kubelet", "kube-proxy"),
 		kubernetes("v1.35.4", "v1.35.mod", nil),
+		kubernetes(NextVersion, "v1.37.mod", []string{"node"}, "kubelet", "kube-proxy"),
+		kubernetes(NewestVersion, "v1.38.mod", []string{"node"}, "kubelet", "kube-proxy"),
 		{Name: CoreDNS, Version: "v1.14.6", Folder: CoreDNS, Package: ".", Usually: "2 min"},
 		{
 			Name: MetricsServer, Version: "v0.9.0", Folder: MetricsServer,
 			Package: "sigs.k8s.io/metrics-server/cmd/metrics-server", Usually: "2 min",
 		},
 		{Name: Etcd, Version: "v3.6.14", Folder: Etcd, Package: ".", Programs: []string{"etcdctl"}, Usually: "1 min"},
+		{Name: Etcd, Version: NewestEtcdVersion, Folder: Etcd, ModFile: "v3.7.mod", Package: ".", Programs: []string{"etcdctl"}, Usually: "1 min"},
 		{Name: VolumeProvisioner, Version: "v1", Folder: VolumeProvisioner, Package: ".", Usually: "1 min"},
 		{Name: Workload, Version: "v1", Folder: Workload, Package: ".", Usually: "10 s"},
 		{Name: Pause, Version: "v1", Folder: Pause, Package: ".", Usually: "5 s"},
@@ -163,8 +182,11 @@ func kubernetes(version, modFile string, tags []string, nodePrograms ...string) 
 	}
 }
 
-// Find returns the component with the name and, if one is given, the version.
+// Find returns the component with the name and, if one is given, the version. Programs of Kubernetes default to SelectedVersion.
 func Find(name, version string) (Component, error) {
+	if version == "" && slices.ContainsFunc(All(), func(c Component) bool { return c.Name == name && c.Version == DefaultVersion }) {
+		version = SelectedVersion()
+	}
 	var known []string
 	for _, c := range All() {
 		if c.Name == name && (version == "" || c.Version == version) {

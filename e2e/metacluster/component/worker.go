@@ -1,5 +1,7 @@
 package component
 
+import "slices"
+
 // Names of the components that a tenant's worker nodes need.
 const (
 	Kubeadm            = "kubeadm"
@@ -21,7 +23,10 @@ const (
 
 func workerComponents() []Component {
 	all := []Component{konnectivity(KonnectivityServer, "server"), konnectivity(KonnectivityAgent, "agent")}
-	for _, k := range []Component{kubernetes("v1.36.3", "", nil), kubernetes("v1.35.4", "v1.35.mod", nil)} {
+	for _, k := range []Component{
+		kubernetes("v1.36.3", "", nil), kubernetes("v1.35.4", "v1.35.mod", nil),
+		kubernetes(NextVersion, "v1.37.mod", nil), kubernetes(NewestVersion, "v1.38.mod", nil),
+	} {
 		for _, name := range []string{Kubeadm, Kubelet, KubeProxy} {
 			k.Name, k.Package, k.Programs, k.Usually = name, "k8s.io/kubernetes/cmd/"+name, nil, "2 min"
 			if name == KubeProxy {
@@ -59,8 +64,24 @@ func kubeProxyRoot() *Root {
 }
 
 func conformanceComponents() []Component {
+	nginx := shellRoot("nginx", "-g", "daemon off; user root; pid /tmp/nginx.pid;", "-c", "/etc/nginx.conf")
+	nginx.Packages = append(nginx.Packages, "nginx", "libc6", "libcrypt1", "libpcre2-8-0", "libssl3", "zlib1g")
+	nginx.Files = map[string]string{
+		"etc/nginx.conf":     "events {}\nhttp { access_log off; server { listen 80; return 200; } }\n",
+		"etc/passwd":         "root:x:0:0::/:/bin/sh\n",
+		"etc/group":          "root:x:0:\n",
+		"var/lib/nginx/keep": "",
+	}
+	return slices.Concat(upstreamTests(DefaultVersion, ""), upstreamTests(NextVersion, "v1.37.mod"), upstreamTests(NewestVersion, "v1.38.mod"), []Component{
+		{Name: Busybox, Version: "debian", Root: shellRoot("sh"), Usually: "10 s"},
+		{Name: Nginx, Version: "debian", Root: nginx, Usually: "10 s"},
+	})
+}
+
+// upstreamTests are the parts of the conformance tests that come with a Kubernetes version.
+func upstreamTests(version, modFile string) []Component {
 	upstream := func(name, pkg, usually string) Component {
-		c := kubernetes(DefaultVersion, "", nil)
+		c := kubernetes(version, modFile, nil)
 		c.Name, c.Folder, c.Package, c.Programs, c.Usually = name, Conformance, pkg, nil, usually
 		return c
 	}
@@ -70,19 +91,7 @@ func conformanceComponents() []Component {
 	agnhost.Root = shellRoot("pause")
 	sample := upstream(SampleAPIServer, "k8s.io/sample-apiserver", "1 min")
 	sample.Root = &Root{}
-	nginx := shellRoot("nginx", "-g", "daemon off; user root; pid /tmp/nginx.pid;", "-c", "/etc/nginx.conf")
-	nginx.Packages = append(nginx.Packages, "nginx", "libc6", "libcrypt1", "libpcre2-8-0", "libssl3", "zlib1g")
-	nginx.Files = map[string]string{
-		"etc/nginx.conf":     "events {}\nhttp { access_log off; server { listen 80; return 200; } }\n",
-		"etc/passwd":         "root:x:0:0::/:/bin/sh\n",
-		"etc/group":          "root:x:0:\n",
-		"var/lib/nginx/keep": "",
-	}
-	return []Component{
-		tests, agnhost, sample, upstream(Ginkgo, "github.com/onsi/ginkgo/v2/ginkgo", "30 s"),
-		{Name: Busybox, Version: "debian", Root: shellRoot("sh"), Usually: "10 s"},
-		{Name: Nginx, Version: "debian", Root: nginx, Usually: "10 s"},
-	}
+	return []Component{tests, agnhost, sample, upstream(Ginkgo, "github.com/onsi/ginkgo/v2/ginkgo", "30 s")}
 }
 
 // shellRoot has BusyBox, and runs the command by default.

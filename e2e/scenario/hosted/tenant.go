@@ -16,6 +16,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 
+	"github.com/metapilot/metapilot/e2e/metacluster/component"
 	"github.com/metapilot/metapilot/e2e/scenario"
 )
 
@@ -36,7 +37,7 @@ type Tenant struct {
 // New makes a tenant and waits until it is Ready. spec is what its spec holds beside version and exposure.
 func New(s *scenario.Scenario, name, spec string) *Tenant {
 	s.Helper()
-	return NewOf(s, name, "v1.36.3", spec)
+	return NewOf(s, name, component.SelectedVersion(), spec)
 }
 
 // NewOf is New for a version of Kubernetes.

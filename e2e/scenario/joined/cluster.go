@@ -41,7 +41,14 @@ func New(s *scenario.Scenario, version, spec string) *Cluster {
 
 // Beside starts a worker for a tenant, and does not join it yet.
 func Beside(tenant *hosted.Tenant, version string) *Cluster {
-	s := tenant.Scenario
+	tenant.Helper()
+	c := &Cluster{Tenant: tenant, Worker: StartWorker(tenant.Scenario, version)}
+	tenant.Cleanup(c.describeIfFailed)
+	return c
+}
+
+// StartWorker starts a machine that can join a cluster, until the test ends.
+func StartWorker(s *scenario.Scenario, version string) *cluster.Worker {
 	s.Helper()
 	worker, err := s.Cluster.StartWorker(s.Context(), progress.New(s.Output()), version)
 	if worker != nil {
@@ -54,9 +61,7 @@ func Beside(tenant *hosted.Tenant, version string) *Cluster {
 	if err != nil {
 		s.Fatal(err)
 	}
-	c := &Cluster{Tenant: tenant, Worker: worker}
-	s.Cleanup(c.describeIfFailed)
-	return c
+	return worker
 }
 
 // JoinCommand returns what "metapilot join-command" prints.
@@ -86,13 +91,14 @@ func (c *Cluster) Join(script string) {
 		if err == nil {
 			err = c.Worker.SetPodCIDR(pods)
 		}
-		return err == nil && ready(node), fmt.Sprint(err, node.Status.Conditions)
+		return err == nil && Ready(node), fmt.Sprint(err, node.Status.Conditions)
 	})
 	c.JoinTime = time.Since(start)
 	c.AwaitAddons()
 }
 
-func ready(node *corev1.Node) bool {
+// Ready reports whether a node has the condition Ready.
+func Ready(node *corev1.Node) bool {
 	for _, condition := range node.Status.Conditions {
 		if condition.Type == corev1.NodeReady {
 			return condition.Status == corev1.ConditionTrue

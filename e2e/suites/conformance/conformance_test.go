@@ -26,11 +26,11 @@ func TestMain(m *testing.M) { scenario.Main(m) }
 const focus = `\[sig-(api-machinery|auth)\].*\[Conformance\]`
 
 func TestConformance(t *testing.T) {
-	run(joined.New(scenario.NewOwn(t), component.DefaultVersion, "  encryption: {}\n"), "conformance")
+	run(joined.New(scenario.NewOwn(t), component.SelectedVersion(), "  encryption: {}\n"), "conformance")
 }
 
 func TestConformanceThroughGateways(t *testing.T) {
-	c := joined.New(scenario.NewOwn(t), component.DefaultVersion, "  encryption: {}\n  apiGateway: {}\n")
+	c := joined.New(scenario.NewOwn(t), component.SelectedVersion(), "  encryption: {}\n  apiGateway: {}\n")
 	c.Kubectl("patch", "etcdcluster", c.Name, "--type=merge", "-p", `{"spec":{"gateway":{}}}`)
 	c.Eventually("every API server uses both gateways", hosted.Usable, func(ctx context.Context) (bool, string) {
 		pods := c.Pods(ctx, "kube-apiserver")
@@ -135,7 +135,7 @@ func count(t *testing.T, report string) []bench.Row {
 	if passed == 0 {
 		t.Error("no test passed")
 	}
-	how := fmt.Sprintf("e2e.test %s, focus %s", component.DefaultVersion, focus)
+	how := fmt.Sprintf("e2e.test %s, focus %s", component.SelectedVersion(), focus)
 	return []bench.Row{
 		bench.AtMost("conformance_failed", "tests", failed, 0, how),
 		bench.Plain("conformance_passed", "tests", passed, how), bench.Plain("conformance_skipped", "tests", skipped, how),

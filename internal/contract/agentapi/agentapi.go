@@ -27,11 +27,19 @@ const (
 	ResultPath = "/v1/result"
 	// BundlePath (GET) returns the credentials bundle from a prepare agent.
 	BundlePath = "/v1/bundle"
+	// UploadPath (PUT) takes a snapshot of etcdctl for a prepare agent that awaits one. A PUT of BundlePath comes first.
+	UploadPath = "/v1/upload"
 	// MetricsPath serves Prometheus metrics.
 	MetricsPath = "/metrics"
 	// HealthPath succeeds while the process serves, whether or not its work does.
 	HealthPath = "/healthz"
 )
+
+// StockSnapshotName is the file of "etcdctl snapshot save" in a storage that holds no backup.
+const StockSnapshotName = "snapshot.db"
+
+// AwaitingUpload is the Progress of a prepare agent that has no snapshot yet.
+const AwaitingUpload = "waiting for the upload"
 
 // File names in the mounted directories.
 const (

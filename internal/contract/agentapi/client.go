@@ -1,6 +1,7 @@
 package agentapi
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -46,6 +47,28 @@ func NewClient(baseURL string, ca, cert, key []byte) (*Client, error) {
 		DisableKeepAlives:     true,
 	}
 	return &Client{url: strings.TrimSuffix(baseURL, "/"), http: &http.Client{Transport: transport}}, nil
+}
+
+// SetDialer replaces the network dialer, such as by a port-forward.
+func (c *Client) SetDialer(dial func(ctx context.Context, address string) (net.Conn, error)) {
+	c.http.Transport.(*http.Transport).DialContext = func(ctx context.Context, _, address string) (net.Conn, error) {
+		return dial(ctx, address)
+	}
+}
+
+// Upload sends a credentials bundle, which may be empty, and a snapshot to a prepare agent that awaits them.
+func (c *Client) Upload(ctx context.Context, bundle []byte, snapshot io.Reader) error {
+	for _, part := range []struct {
+		path    string
+		content io.Reader
+	}{{BundlePath, bytes.NewReader(bundle)}, {UploadPath, snapshot}} {
+		body, err := c.send(ctx, http.MethodPut, part.path, part.content)
+		if err != nil {
+			return err
+		}
+		body.Close()
+	}
+	return nil
 }
 
 // Status returns the status of a backup agent.
@@ -106,7 +129,11 @@ func (c *Client) read(ctx context.Context, method, path string) ([]byte, error) 
 }
 
 func (c *Client) open(ctx context.Context, method, path string) (io.ReadCloser, error) {
-	request, err := http.NewRequestWithContext(ctx, method, c.url+path, nil)
+	return c.send(ctx, method, path, nil)
+}
+
+func (c *Client) send(ctx context.Context, method, path string, content io.Reader) (io.ReadCloser, error) {
+	request, err := http.NewRequestWithContext(ctx, method, c.url+path, content)
 	if err != nil {
 		return nil, err
 	}

@@ -139,6 +139,8 @@ type PrepareOptions struct {
 	CompareSince time.Time
 	// AllowMoved accepts the latest revision of a cluster whose data was migrated.
 	AllowMoved bool
+	// AwaitUpload takes a snapshot of etcdctl and a credentials bundle from a client, instead of reading Storage.
+	AwaitUpload bool
 	// CredentialsOnly reads nothing but the credentials bundle.
 	CredentialsOnly bool
 	// ResultFile defaults to /dev/termination-log, if that exists.
@@ -159,6 +161,7 @@ func (o *PrepareOptions) Register(f *pflag.FlagSet) {
 	f.TimeVar(&o.CompareSince, "compare-since", o.CompareSince, []string{time.RFC3339Nano},
 		"with --drill, compare the snapshots after this time with the chains before them, where the agent has not")
 	f.BoolVar(&o.AllowMoved, "allow-moved", o.AllowMoved, "accept the latest revision of a cluster whose data was migrated")
+	f.BoolVar(&o.AwaitUpload, "await-upload", o.AwaitUpload, "restore a snapshot that a client uploads, instead of a backup")
 	f.BoolVar(&o.CredentialsOnly, "credentials-only", o.CredentialsOnly, "read only the credentials bundle")
 	f.StringVar(&o.ResultFile, "result-file", o.ResultFile, resultFileUsage)
 }

@@ -77,6 +77,11 @@ spec:
           spec:
             description: Spec is the desired state.
             properties:
+              allowUnsupportedVersion:
+                description: |-
+                  AllowUnsupportedVersion accepts a version after 1.38, with which this release is not tested. It gets the flags of
+                  1.38, and the condition VersionSupported is false.
+                type: boolean
               apiGateway:
                 description: APIGateway puts a gateway before each API server that
                   protects it from expensive list requests.
@@ -1153,14 +1158,15 @@ spec:
                         >= 0'
                   version:
                     description: |-
-                      Version is an etcd 3.6 version, such as v3.6.14. If unset, an existing tenant keeps its version, and a new one
-                      gets the newest version for which the master-operator has an image configured, or else v3.6.14.
+                      Version is an etcd 3.6 or 3.7 version, such as v3.6.14. If unset, an existing tenant keeps its version, and a new
+                      one gets the newest 3.6 version for which the master-operator has an image configured, or else v3.6.14. An upgrade
+                      to 3.7 needs v3.6.11 or later, and cannot be taken back.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
-                    - message: must be an etcd 3.6 version with a leading v, such
-                        as v3.6.14
-                      rule: self.matches('^v3[.]6[.][0-9]+$')
+                    - message: must be an etcd 3.6 or 3.7 version with a leading v,
+                        such as v3.6.14
+                      rule: self.matches('^v3[.][67][.][0-9]+$')
                 type: object
               expose:
                 default:
@@ -2721,16 +2727,14 @@ spec:
                 type: object
               version:
                 description: |-
-                  Version is the Kubernetes version, 1.33 to 1.36, such as v1.36.3. The minor version can be raised by one at a
-                  time and cannot be lowered. An upgrade that has not started, such as one beyond 1.36, can be taken back.
+                  Version is the Kubernetes version, 1.33 to 1.38, such as v1.36.3. The minor version can be raised by one at a
+                  time and cannot be lowered. An upgrade that has not started can be taken back.
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
-                - message: must be a Kubernetes 1.33 to 1.36 version with a leading
-                    v, such as v1.36.3
-                  optionalOldSelf: true
-                  rule: self.matches('^v1[.]3[3-6][.][0-9]+$') || oldSelf.hasValue()
-                    && self.matches('^v1[.]37[.][0-9]+$')
+                - message: must be Kubernetes 1.33 or later with a leading v, such
+                    as v1.36.3
+                  rule: self.matches('^v1[.](3[3-9]|[4-9][0-9])[.][0-9]+$')
               workers:
                 description: Workers configures the tunnel to worker nodes and the
                   add-ons that run on them.
@@ -2862,6 +2866,10 @@ spec:
                 !isCIDR(c) || (c.contains('':'') ? 64 : self.network.?nodeCIDRMaskSize.orValue(24))
                 - cidr(c).prefixLength() >= (self.preset == ''M'' ? 9 : self.preset
                 == ''L'' ? 11 : 13))'
+            - fieldPath: .version
+              message: this release supports Kubernetes up to 1.38; to run a later
+                one untested, set allowUnsupportedVersion
+              rule: '!self.version.matches(''^v1[.](39|[4-9][0-9])[.]'') || self.?allowUnsupportedVersion.orValue(false)'
           status:
             description: Status is the observed state.
             properties:
@@ -3811,8 +3819,7 @@ spec:
             version at a time
           rule: '!self.spec.version.matches(''^v1[.][0-9]+[.][0-9]+$'') || !oldSelf.spec.version.matches(''^v1[.][0-9]+[.][0-9]+$'')
             || (int(self.spec.version.split(''.'')[1]) - int(oldSelf.spec.version.split(''.'')[1]))
-            in [0, 1] || oldSelf.spec.version.startsWith(''v1.37.'') && self.spec.version.startsWith(''v1.36.'')
-            || oldSelf.?status.?upgrade.?phase.orValue(''none'') in [''Preflight'',
+            in [0, 1] || oldSelf.?status.?upgrade.?phase.orValue(''none'') in [''Preflight'',
             ''Queued''] && self.spec.version == oldSelf.?status.?version.orValue(''none'')'
     served: true
     storage: true

@@ -59,6 +59,9 @@ func (d *decision) runPrepare() phase.Outcome {
 	if !task.Exists {
 		d.do(CreatePrepare)
 	}
+	if d.spec.Backup.Upload {
+		return d.wait("waiting for metapilot adopt to upload the snapshot to pod %s; if it has ended, run it again", PrepareName(d.Restore))
+	}
 	return d.wait("downloading and verifying the backup in pod %s", PrepareName(d.Restore))
 }
 

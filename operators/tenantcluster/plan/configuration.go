@@ -2,7 +2,6 @@ package plan
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -22,10 +21,8 @@ type ConfigurationSteps struct {
 
 // configurationFault is why a component must not get the template of the spec.
 func configurationFault(o Observed, component string) tenant.Fault {
-	if component != Etcd {
-		if wrong := versionFault(programOf(o, component).version); wrong != (tenant.Fault{}) {
-			return wrong
-		}
+	if wrong := versionFault(o, component); wrong != (tenant.Fault{}) {
+		return wrong
 	}
 	if wrong := checkArgs(o, component); wrong != "" {
 		return tenant.Stall(v1alpha1.InvalidExtraArgsReason, wrong)
@@ -41,17 +38,9 @@ func configurationFault(o Observed, component string) tenant.Fault {
 	return wrong
 }
 
-func versionFault(version string) tenant.Fault {
-	if SupportedVersion(version) {
-		return tenant.Fault{}
-	}
-	return tenant.Stall(v1alpha1.UnsupportedVersionReason, fmt.Sprintf("spec.version %s is not rolled out, because this release "+
-		"of Metapilot supports %s; set the previous version, or upgrade Metapilot", version, config.SupportedVersions))
-}
-
 // firstConfigurationFault also covers the components of a new tenant that are not due yet.
 func firstConfigurationFault(o Observed) tenant.Fault {
-	wrong := versionFault(cmp.Or(o.Upgrade.requested, o.Tenant).Spec.Version)
+	wrong := kubernetesFault(o.Tenant, cmp.Or(o.Upgrade.requested, o.Tenant).Spec.Version)
 	for _, component := range Components {
 		if _, deployed := o.Deployments[component]; wrong == (tenant.Fault{}) && !deployed {
 			wrong = configurationFault(o, component)
@@ -61,7 +50,9 @@ func firstConfigurationFault(o Observed) tenant.Fault {
 }
 
 func configurationStatus(o Observed, desired []metav1.Condition) []metav1.Condition {
-	for _, c := range []metav1.Condition{nodeRestrictionEnabled(o), quorumSpread(o), networkFitsPreset(o.Tenant)} {
+	for _, c := range []metav1.Condition{
+		nodeRestrictionEnabled(o), quorumSpread(o), networkFitsPreset(o.Tenant), versionSupported(o.Tenant),
+	} {
 		if c.Status == metav1.ConditionFalse || tenant.FindCondition(o.Tenant.Status.Conditions, c.Type) != nil {
 			desired = append(desired, c)
 		}

@@ -134,7 +134,7 @@ func TestBadConfigurationIsStalledAndKeepsThePods(t *testing.T) {
 	)
 	api := func(args ...string) string { return withArgs(APIServer, args...) }
 	for _, test := range []struct{ component, spec, file, want string }{
-		{APIServer, "version: v1.37.0", "", "UnsupportedVersion: spec.version v1.37.0"},
+		{APIServer, "version: v1.39.0", "", "UnsupportedVersion: spec.version v1.39.0"},
 		{APIServer, api("event-ttl=1d"), "", `InvalidExtraArgs: spec.apiServer.extraArgs: --event-ttl has the invalid value "1d"`},
 		{APIServer, api("profiling=yes"), "", "use true or false"},
 		{APIServer, api("max-requests-inflight=1k"), "", "use a whole number"},

@@ -3,6 +3,7 @@ package plan
 import (
 	"slices"
 
+	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/rotation"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/tenant"
 )
@@ -106,10 +107,14 @@ func remainingPods(o Observed, component string) (names []string) {
 	return names
 }
 
-// shouldStopEtcd keeps etcd, or starts it again, for the final backup of a deleted tenant.
+// shouldStopEtcd keeps etcd, or starts it again, for an export and for the final backup of a deleted tenant.
 func shouldStopEtcd(o Observed) bool {
 	running := slices.ContainsFunc(Components[1:], func(component string) bool { return !isStopped(o, component) })
-	return shouldSleep(o) && !running && !AwaitsFinalBackup(o.Tenant)
+	return shouldSleep(o) && !running && !AwaitsFinalBackup(o.Tenant) && !awaitsExport(o.Tenant)
+}
+
+func awaitsExport(t *v1alpha1.TenantCluster) bool {
+	return t.Annotations[v1alpha1.ExportAnnotation] != ""
 }
 
 // mayStop waits for the membership controller, which must not take stopped members for failed ones, and knows whether a

@@ -93,6 +93,9 @@ func pendingStop(o Observed) string {
 	if AwaitsFinalBackup(o.Tenant) {
 		return "etcd runs for the final backup"
 	}
+	if awaitsExport(o.Tenant) {
+		return "etcd runs for an export; if none is running, remove the annotation " + v1alpha1.ExportAnnotation
+	}
 	for _, e := range allEtcds(o) {
 		if !mayStop(e) {
 			return "waiting for EtcdCluster " + etcdClusterName(e) + " to pause its repairs"

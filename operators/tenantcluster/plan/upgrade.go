@@ -121,7 +121,7 @@ func withoutNewerFlags(args []v1alpha1.Arg, component, version, wanted string) [
 		return args
 	}
 	return slices.DeleteFunc(slices.Clone(args), func(a v1alpha1.Arg) bool {
-		return !slices.Contains(now, a.Name) && slices.Contains(later, a.Name)
+		return !slices.Contains(now, a.Name) && (slices.Contains(later, a.Name) || config.IsNewerThanKnown(wanted))
 	})
 }
 

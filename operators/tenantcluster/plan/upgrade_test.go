@@ -318,16 +318,39 @@ func TestUpgradeCheckChangesNothing(t *testing.T) {
 }
 
 func TestForcedUpgradeToAnUnsupportedVersionIsWithdrawn(t *testing.T) {
-	w := newUpgradeWorld(t, "v1.36.3")
+	w := newUpgradeWorld(t, "v1.38.0")
 	w.spec().Upgrade = &v1alpha1.TenantUpgrade{SkipChecks: []v1alpha1.UpgradeCheck{v1alpha1.CheckFlags}}
-	w.spec().Version = "v1.37.0"
+	w.spec().Version = "v1.39.0"
 	w.runUntil(v1alpha1.UpgradeAPIServers)
 	w.wantRollouts()
 	w.wantCondition(v1alpha1.StalledCondition, v1alpha1.UnsupportedVersionReason, "set the previous version")
-	w.spec().Version = "v1.36.3"
+	w.spec().Version = "v1.38.0"
 	w.wantRollouts()
 	if s := w.status(); s.Upgrade.Phase != v1alpha1.UpgradeCanceled || !tenant.IsTrue(s.Conditions, v1alpha1.ReadyCondition) {
 		t.Errorf("upgrade %+v, conditions %+v", s.Upgrade, s.Conditions)
+	}
+}
+
+func TestUnsupportedVersionRunsOnRequest(t *testing.T) {
+	w := newUpgradeWorld(t, "v1.38.0")
+	w.spec().Version, w.spec().AllowUnsupportedVersion = "v1.39.0", true
+	w.spec().APIServer.ExtraArgs = []v1alpha1.Arg{{Name: "new-in-this-version", Value: "1"}}
+	w.wantRollouts(kubernetesRollouts("v1.39.0")...)
+	s := w.status()
+	if !tenant.IsFalse(s.Conditions, v1alpha1.VersionSupportedCondition) || !tenant.IsTrue(s.Conditions, v1alpha1.ReadyCondition) {
+		t.Errorf("conditions %+v", s.Conditions)
+	}
+}
+
+func TestEtcdVersionChangesThatEtcdForbidsAreBlocked(t *testing.T) {
+	for _, step := range []struct{ from, to, want string }{
+		{"v3.6.8", "v3.7.4", "needs 3.6.11 or later"}, {"v3.7.4", "v3.6.14", "set a 3.7 release"}, {"v3.6.11", "v3.7.4", ""},
+	} {
+		o := configuredWorld(t, "{etcd: {version: "+step.to+"}}").o
+		o.Etcd.Version = step.from
+		if got := configurationFault(o, Etcd).Message; !strings.Contains(got, step.want) || (got == "") != (step.want == "") {
+			t.Errorf("%s to %s: got %q, want %q", step.from, step.to, got, step.want)
+		}
 	}
 }
 

@@ -2378,6 +2378,8 @@ spec:
   - {name: oldImages, expression: "[variables.old.spec.?imageRepository, variables.old.spec.?etcd.?image, variables.old.spec.?apiServer.?image, variables.old.spec.?scheduler.?image,\nvariables.old.spec.?controllerManager.?image, variables.old.spec.?workers.?konnectivity.?serverImage].map(i, i.orValue(''))"}
   - {name: sizes, expression: "[object.spec.?sizing.orValue({})].map(s, s.filter(k, k != 'auxiliary').map(k, s[k]) +\ns.?auxiliary.orValue({}).map(k, s.auxiliary[k]))[0].map(c, c.?resources.orValue({}))"}
   - {name: oldSizes, expression: "[variables.old.spec.?sizing.orValue({})].map(s, s.filter(k, k != 'auxiliary').map(k, s[k]) +\ns.?auxiliary.orValue({}).map(k, s.auxiliary[k]))[0].map(c, c.?resources.orValue({}))"}
+  - {name: metadata, expression: "[object.spec.?podMetadata.orValue([]) + [object.spec.?namespaceMetadata.orValue({})]].map(all,\nall.map(m, m.?labels.orValue({})) + all.map(m, m.?annotations.orValue({})))[0]"}
+  - {name: oldMetadata, expression: "[variables.old.spec.?podMetadata.orValue([]) + [variables.old.spec.?namespaceMetadata.orValue({})]].map(all,\nall.map(m, m.?labels.orValue({})) + all.map(m, m.?annotations.orValue({})))[0]"}
   - {name: route, expression: "object.spec.expose.?route.orValue({})"}
   - {name: oldRoute, expression: "variables.old.spec.?expose.?route.orValue({})"}
   validations:
@@ -2400,6 +2402,11 @@ spec:
       variables.images.all(i, i == '' || i in variables.oldImages ||
       [].exists(r, i == r || i.startsWith(r + '/')))
     message: "an image or spec.imageRepository is not from an allowed registry; the chart's tenantPolicy.registries allows []"
+    reason: Forbidden
+  - expression: >-
+      variables.metadata.all(m, m.all(key,
+      key in ["elbv2.k8s.aws/pod-readiness-gate-inject"] || variables.oldMetadata.exists(old, key in old && old[key] == m[key])))
+    message: "spec.podMetadata or spec.namespaceMetadata has a key that is not allowed; the chart's tenantPolicy.metadataKeys has [elbv2.k8s.aws/pod-readiness-gate-inject]"
     reason: Forbidden
   - expression: >-
       oldObject != null || object.spec.expose.type in ["ClusterIP","NodePort","LoadBalancer","TLSRoute","OpenShiftRoute"]

@@ -23,16 +23,14 @@ func minorOf(version string) int {
 // versionProblem compares the desired version with what all members have run, not with the previous spec, so that an
 // upgrade that did not complete can be reverted.
 func versionProblem(o Observed) problem {
-	current, desired := minorOf(o.Cluster.Status.Version), o.Cluster.Spec.Managed.Version
-	if good := templateHistory(o).Good; good != nil {
-		current = max(current, minorOf(good.Annotations[tenantplan.VersionAnnotation]))
+	current := o.Cluster.Status.Version
+	if good := templateHistory(o).Good; good != nil && minorOf(good.Annotations[tenantplan.VersionAnnotation]) >= minorOf(current) {
+		current = good.Annotations[tenantplan.VersionAnnotation]
 	}
-	if step := minorOf(desired) - current; current == 0 || step == 0 || step == 1 {
-		return problem{}
+	if wrong := etcdset.CheckVersionChange(current, o.Cluster.Spec.Managed.Version); wrong != "" {
+		return problem{UnsupportedVersionChangeReason, "spec.managed.version: " + wrong}
 	}
-	return problem{UnsupportedVersionChangeReason, fmt.Sprintf("the cluster runs etcd 3.%[1]d and cannot change to %[2]s, "+
-		"because only patch releases and the next minor version are supported; set spec.managed.version to a 3.%[1]d release",
-		current, desired)}
+	return problem{}
 }
 
 // forVersion translates flags of etcd 3.6 for an older version.

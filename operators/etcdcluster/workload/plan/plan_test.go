@@ -195,6 +195,9 @@ func TestVersionChanges(t *testing.T) {
 		{"v3.6.8", "v3.6.5", RollingOutReason, "3.6.5"},
 		{"v3.5.32", "v3.6.8", RollingOutReason, "3.6.8"},
 		{"v3.6.8", "v3.5.32", UnsupportedVersionChangeReason, "3.6.8"},
+		{"v3.6.8", "v3.7.4", UnsupportedVersionChangeReason, "3.6.8"},
+		{"v3.6.11", "v3.7.4", RollingOutReason, "3.7.4"},
+		{"v3.7.4", "v3.6.14", UnsupportedVersionChangeReason, "3.7.4"},
 		{"v3.5.32", "v3.7.0", UnsupportedVersionChangeReason, "3.5.32"},
 	} {
 		o := running(tc.from)
@@ -204,7 +207,7 @@ func TestVersionChanges(t *testing.T) {
 		if p.Condition.Reason != tc.reason || etcd.Image != "registry.k8s.io/etcd:"+tc.image+"-0" {
 			t.Errorf("%s to %s: got %s with image %s", tc.from, tc.to, p.Condition.Reason, etcd.Image)
 		}
-		if gates := slices.Contains(etcd.Args, "--feature-gates=CompactHashCheck=true,InitialCorruptCheck=true"); gates != (minorOf(tc.image) == 6) {
+		if gates := slices.Contains(etcd.Args, "--feature-gates=CompactHashCheck=true,InitialCorruptCheck=true"); gates != (minorOf(tc.image) >= 6) {
 			t.Errorf("etcd %s gets %v", tc.image, etcd.Args)
 		}
 	}

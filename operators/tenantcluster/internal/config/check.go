@@ -55,7 +55,7 @@ func CheckFlags(in Component, own Flags) string {
 }
 
 func checkArg(in Component, own Flags, name string, types map[string]string) string {
-	if _, exists := types[name]; !exists {
+	if _, exists := types[name]; !exists && !IsNewerThanKnown(in.Version) {
 		return fmt.Sprintf("%s %s has no flag --%s%s", in.Name, in.Version, name, didYouMean(name, tenant.SortedKeys(types)))
 	}
 	why := dangerous[in.Name][name]

@@ -62,7 +62,7 @@ func contentFault(in Component, flag string, f MountedFile) tenant.Fault {
 		return tenant.Fault{}
 	}
 	version := in.Version
-	accepted := Minors[MinorSeries(version)].ConfigVersions[format.kind]
+	accepted := Minors[nearestSeries(version)].ConfigVersions[format.kind]
 	content, _ := f.content(in)
 	var file configFile
 	var wrong string

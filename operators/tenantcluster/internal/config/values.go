@@ -116,7 +116,7 @@ func checkValues(in Component, name, flagType string, values []string) string {
 // checkNames looks up feature gates and admission plugins. An image of the user's may have further ones.
 func checkNames(in Component, flag string, entries []string) string {
 	kind := map[string]string{FeatureGatesFlag: "gate", EnablePluginsFlag: "plugin", DisablePluginsFlag: "plugin"}[flag]
-	if kind == "" || in.Name == tenant.Etcd || tenant.ImageOverride(in.Tenant, in.Name) != "" {
+	if kind == "" || in.Name == tenant.Etcd || tenant.ImageOverride(in.Tenant, in.Name) != "" || IsNewerThanKnown(in.Version) {
 		return ""
 	}
 	names := knownNames(MinorSeries(in.Version), kind)

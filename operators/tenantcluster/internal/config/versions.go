@@ -20,7 +20,9 @@ type kubernetesMinor struct {
 
 // Supported versions, and their feature gates.
 const (
-	SupportedVersions = "Kubernetes 1.33 to 1.36, and etcd 3.6"
+	SupportedVersions = "Kubernetes 1.33 to 1.38, and etcd 3.6 and 3.7"
+	// newestMinor also stands in for the versions after it.
+	newestMinor = 38
 
 	WarmCacheGate   = "WatchCacheInitializationPostStartHook=true"
 	serverConfigAPI = "apiserver.config.k8s.io/"
@@ -32,6 +34,8 @@ var Minors = map[string]kubernetesMinor{
 	"1.34": {ConfigVersions: configVersions("v1", "v1beta1", "v1alpha1"), WarmCacheGates: WarmCacheGate},
 	"1.35": {ConfigVersions: configVersions("v1", "v1beta1", "v1alpha1"), WarmCacheGates: WarmCacheGate},
 	"1.36": {ConfigVersions: configVersions("v1", "v1beta1", "v1alpha1")},
+	"1.37": {ConfigVersions: configVersions("v1", "v1beta1", "v1alpha1")},
+	"1.38": {ConfigVersions: configVersions("v1", "v1beta1", "v1alpha1")},
 }
 
 // configVersions adds the kinds that are the same in all versions to the versions of AuthenticationConfiguration.
@@ -53,6 +57,20 @@ func SupportedVersion(version string) bool {
 	return found
 }
 
+// IsNewerThanKnown reports whether a Kubernetes version is of a later minor version than all supported ones.
+func IsNewerThanKnown(version string) bool {
+	minor, err := strconv.Atoi(strings.TrimPrefix(MinorSeries(version), "1."))
+	return err == nil && minor > newestMinor
+}
+
+// nearestSeries is MinorSeries, with the newest supported one in place of a later one.
+func nearestSeries(version string) string {
+	if IsNewerThanKnown(version) {
+		return fmt.Sprint("1.", newestMinor)
+	}
+	return MinorSeries(version)
+}
+
 // MinorSeries returns 1.36 for v1.36.3.
 func MinorSeries(version string) string {
 	return strings.TrimSuffix(strings.TrimPrefix(version, "v"), path.Ext(version))
@@ -71,7 +89,7 @@ var known embed.FS
 
 // knownTable returns the second word of each line of a file in known, by the first.
 func knownTable(component, version string) (map[string]string, error) {
-	raw, err := known.ReadFile(fmt.Sprintf("known/%s-%s.txt", component, MinorSeries(version)))
+	raw, err := known.ReadFile(fmt.Sprintf("known/%s-%s.txt", component, nearestSeries(version)))
 	if err != nil {
 		return nil, fmt.Errorf("unsupported version: %s %s; use %s", component, version, SupportedVersions)
 	}

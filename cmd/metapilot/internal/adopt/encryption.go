@@ -1,0 +1,105 @@
+package adopt
+
+import (
+	"bytes"
+	"context"
+	"crypto/aes"
+	"encoding/base64"
+	"errors"
+	"fmt"
+
+	apiserverv1 "k8s.io/apiserver/pkg/apis/apiserver/v1"
+	"k8s.io/apiserver/pkg/storage/value"
+	aesvalue "k8s.io/apiserver/pkg/storage/value/encrypt/aes"
+	"k8s.io/apiserver/pkg/storage/value/encrypt/secretbox"
+	"sigs.k8s.io/yaml"
+)
+
+const encryptedPrefix = "k8s:enc:"
+
+// decrypter has the keys of an EncryptionConfiguration, by the prefix of the values that they have encrypted. Several
+// resources may use the same name for different keys.
+type decrypter map[string][]value.Transformer
+
+// parseEncryptionConfig quotes nothing of the file, which holds keys.
+func parseEncryptionConfig(text []byte) (decrypter, error) {
+	var config apiserverv1.EncryptionConfiguration
+	if yaml.UnmarshalStrict(text, &config) != nil || config.Kind != "EncryptionConfiguration" {
+		return nil, errors.New("it is not a valid EncryptionConfiguration")
+	}
+	d := decrypter{}
+	for _, resource := range config.Resources {
+		for _, provider := range resource.Providers {
+			if err := d.addProvider(provider); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return d, nil
+}
+
+func (d decrypter) addProvider(p apiserverv1.ProviderConfiguration) error {
+	var provider string
+	var keys []apiserverv1.Key
+	switch {
+	case p.KMS != nil:
+		return errors.New("it has a KMS provider, whose plugin a tenant cannot run; rewrite the data with another provider first")
+	case p.AESCBC != nil:
+		provider, keys = "aescbc", p.AESCBC.Keys
+	case p.AESGCM != nil:
+		provider, keys = "aesgcm", p.AESGCM.Keys
+	case p.Secretbox != nil:
+		provider, keys = "secretbox", p.Secretbox.Keys
+	}
+	for _, key := range keys {
+		transformer, err := newTransformer(provider, key.Secret)
+		if err != nil {
+			return fmt.Errorf("%s key %q is invalid: %w", provider, key.Name, err)
+		}
+		prefix := encryptedPrefix + provider + ":v1:" + key.Name + ":"
+		d[prefix] = append(d[prefix], transformer)
+	}
+	return nil
+}
+
+func newTransformer(provider, encoded string) (value.Transformer, error) {
+	secret, err := base64.StdEncoding.DecodeString(encoded)
+	if err != nil {
+		return nil, err
+	}
+	if provider == "secretbox" && len(secret) != 32 {
+		return nil, errors.New("it must have 32 bytes")
+	}
+	block, err := aes.NewCipher(secret)
+	switch {
+	case err != nil:
+		return nil, err
+	case provider == "secretbox":
+		return secretbox.NewSecretboxTransformer([32]byte(secret)), nil
+	case provider == "aesgcm":
+		return aesvalue.NewGCMTransformer(block)
+	}
+	return aesvalue.NewCBCTransformer(block), nil
+}
+
+// decrypt returns a value as the API server would read it, and false if no key decrypts it.
+func (d decrypter) decrypt(ctx context.Context, key, stored []byte) ([]byte, bool) {
+	if !bytes.HasPrefix(stored, []byte(encryptedPrefix)) {
+		return stored, true
+	}
+	for prefix, transformers := range d {
+		encrypted, found := bytes.CutPrefix(stored, []byte(prefix))
+		for i := 0; found && i < len(transformers); i++ {
+			plain, _, err := transformers[i].TransformFromStorage(ctx, encrypted, value.DefaultContext(key))
+			// CBC does not authenticate, so the result must also look like protobuf, JSON or CBOR.
+			if err == nil && hasStorageEncoding(plain) {
+				return plain, true
+			}
+		}
+	}
+	return nil, false
+}
+
+func hasStorageEncoding(plain []byte) bool {
+	return bytes.HasPrefix(plain, []byte("k8s\x00")) || bytes.HasPrefix(plain, []byte(`{"`)) || bytes.HasPrefix(plain, []byte("\xd9\xd9\xf7"))
+}

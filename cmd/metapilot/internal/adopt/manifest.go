@@ -1,0 +1,209 @@
+package adopt
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	utiljson "k8s.io/apimachinery/pkg/util/json"
+	utilversion "k8s.io/apimachinery/pkg/util/version"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+const (
+	issuerFlag     = "service-account-issuer"
+	nodeMaskFlag   = "node-cidr-mask-size"
+	encryptionFlag = "encryption-provider-config"
+	encryptionPath = "/etc/kubernetes/encryption.yaml"
+	encryptionKey  = "encryption.yaml"
+
+	// The limits of preset S.
+	defaultQuotaBytes = 2 << 30
+	defaultNodes      = 100
+)
+
+// carriedFlags change what a cluster's objects and tokens mean, and name no file or address.
+var carriedFlags = []string{
+	"api-audiences", "cloud-provider", "disable-admission-plugins", "enable-admission-plugins", "feature-gates", "runtime-config",
+	"service-node-port-range",
+}
+
+func encryptionSecret(tenant string) string { return tenant + "-encryption-config" }
+
+// toManifest sets the TenantCluster that continues the cluster, and refuses one that cannot.
+func (c *cluster) toManifest(s *source, overridesFile string) error {
+	var base object
+	raw, err := json.Marshal(object{"spec": c.spec(s.snapshots[0].EtcdVersion)})
+	if err = cmp.Or(err, utiljson.Unmarshal(raw, &base)); err != nil {
+		return err
+	}
+	if err := s.setManifest(base, overridesFile); err != nil {
+		return err
+	}
+	spec, err := s.spec()
+	if err != nil {
+		return err
+	}
+	if err := cmp.Or(c.checkFlags(s, spec), c.checkVersion(spec), c.checkNetwork(spec)); err != nil {
+		return err
+	}
+	c.warnOfEndpoint(s, spec)
+	if spec.Preset == "" && (len(c.nodeRanges) > defaultNodes || s.snapshots[0].SizeBytes >= defaultQuotaBytes/2) {
+		s.warn("the cluster has %d nodes and %d MiB of data; set spec.preset with -f, because the default is for %d nodes and "+
+			"has a quota of 2 GiB.", len(c.nodeRanges), s.snapshots[0].SizeBytes>>20, defaultNodes)
+	}
+	return errors.Join(s.addEncryption(), s.addFlags("apiServer", c.APIServer.ExtraArgs, spec.APIServer.ExtraArgs),
+		s.addFlags("controllerManager", c.ControllerManager.ExtraArgs, spec.ControllerManager.ExtraArgs),
+		s.addFlags("scheduler", c.Scheduler.ExtraArgs, spec.Scheduler.ExtraArgs))
+}
+
+// spec leaves the cluster its own CoreDNS and kube-proxy.
+func (c *cluster) spec(etcdVersion string) object {
+	host, _ := c.endpoint()
+	// The endpoint's name stays valid if the user gives the tenant another.
+	names := slices.DeleteFunc(append([]string{host}, c.servingNames...), func(name string) bool {
+		return name == "" || name == "kubernetes" || strings.HasPrefix(name, "kubernetes.default")
+	})
+	spec := object{
+		"version": c.KubernetesVersion,
+		"expose":  withoutEmpty(object{"type": "LoadBalancer", "hostname": host, "extraSANs": slices.Compact(slices.Sorted(slices.Values(names)))}),
+		"workers": object{"coreDNS": object{"disabled": true}, "kubeProxy": object{"disabled": true}},
+	}
+	network := object{
+		"serviceCIDRs": splitList(c.Networking.ServiceSubnet), "podCIDRs": splitList(c.Networking.PodSubnet), "clusterDomain": c.Networking.DNSDomain,
+	}
+	for _, mask := range slices.Concat(c.ControllerManager.ExtraArgs.values(nodeMaskFlag), c.ControllerManager.ExtraArgs.values(nodeMaskFlag+"-ipv4")) {
+		network["nodeCIDRMaskSize"], _ = strconv.Atoi(mask) // The CRD refuses 0.
+	}
+	spec["network"] = withoutEmpty(network)
+	if issuers := c.APIServer.ExtraArgs.values(issuerFlag); len(issuers) > 0 {
+		spec["authentication"] = withoutEmpty(object{"serviceAccountIssuer": issuers[0], "acceptedIssuers": issuers[1:]})
+	}
+	if strings.HasPrefix(etcdVersion, "3.7.") {
+		spec["etcd"] = object{"version": "v3.7.0"} // The snapshot has no patch level. kubeadm 1.37 installs this one.
+	}
+	return spec
+}
+
+func splitList(list string) []string {
+	return strings.FieldsFunc(list, func(r rune) bool { return r == ',' || r == ' ' })
+}
+
+func withoutEmpty(fields object) object {
+	maps.DeleteFunc(fields, func(_ string, value any) bool {
+		list, isList := value.([]string)
+		return value == "" || isList && len(list) == 0
+	})
+	return fields
+}
+
+func (c *cluster) checkFlags(s *source, spec v1alpha1.TenantClusterSpec) error {
+	switch flags := c.APIServer.ExtraArgs; {
+	case len(flags.values("etcd-servers-overrides")) > 0:
+		return errors.New("the source is incomplete: with --etcd-servers-overrides, some of its objects are in another etcd")
+	case len(flags.values(encryptionFlag)) > 0 && s.encryptionConfig == nil:
+		return fmt.Errorf("the source is incomplete: its API servers have --%s; pass that file with --encryption-config", encryptionFlag)
+	case s.encryptionConfig != nil && spec.Encryption != nil:
+		return errors.New("spec.encryption cannot be combined with the source's own encryption configuration; remove it")
+	}
+	return nil
+}
+
+func (c *cluster) checkVersion(spec v1alpha1.TenantClusterSpec) error {
+	if spec.Version == "" {
+		return errors.New("the source has no ConfigMap kube-system/kubeadm-config; set spec.version and spec.network.podCIDRs with -f")
+	}
+	had, hadErr := utilversion.ParseGeneric(c.KubernetesVersion)
+	gets, getsErr := utilversion.ParseGeneric(spec.Version)
+	if hadErr == nil && getsErr == nil && had.Minor() != gets.Minor() {
+		return fmt.Errorf("the source runs %s, so spec.version cannot be %s; upgrade the tenant afterwards", c.KubernetesVersion, spec.Version)
+	}
+	return nil
+}
+
+func (c *cluster) checkNetwork(spec v1alpha1.TenantClusterSpec) error {
+	had, gets := strings.Join(splitList(c.Networking.ServiceSubnet), ","), v1alpha1.JoinCIDRs(spec.Network.ServiceCIDRs)
+	if had != "" && had != gets {
+		return fmt.Errorf("the source's Services are in %s, so spec.network.serviceCIDRs cannot be %s", had, gets)
+	}
+	if had := c.Networking.DNSDomain; had != "" && had != spec.Network.ClusterDomain {
+		return fmt.Errorf("the source's DNS domain is %s, so spec.network.clusterDomain cannot be %s", had, spec.Network.ClusterDomain)
+	}
+	for _, node := range slices.Sorted(maps.Keys(c.nodeRanges)) {
+		for _, pods := range c.nodeRanges[node] {
+			if !slices.ContainsFunc(spec.Network.PodCIDRs, func(all v1alpha1.CIDR) bool { return covers(string(all), pods) }) {
+				return fmt.Errorf("node %s has the pod range %s, which is outside %s; set spec.network.podCIDRs with -f",
+					node, pods, v1alpha1.JoinCIDRs(spec.Network.PodCIDRs))
+			}
+		}
+	}
+	return nil
+}
+
+func covers(outer, inner string) bool {
+	o, outerErr := netip.ParsePrefix(outer)
+	i, innerErr := netip.ParsePrefix(inner)
+	return outerErr == nil && innerErr == nil && o.Bits() <= i.Bits() && o.Contains(i.Addr())
+}
+
+func (c *cluster) warnOfEndpoint(s *source, spec v1alpha1.TenantClusterSpec) {
+	host, port := c.endpoint()
+	if _, err := netip.ParseAddr(host); err == nil {
+		s.warn("nodes use the address %s, which has to move to the tenant; otherwise change their kubeconfigs.", host)
+	}
+	gets := map[v1alpha1.ExposeType]int32{v1alpha1.ExposeLoadBalancer: 6443, v1alpha1.ExposeTLSRoute: 443, v1alpha1.ExposeOpenShiftRoute: 443}[spec.Expose.Type]
+	if route := spec.Expose.Route; route != nil {
+		gets = cmp.Or(route.Port, gets)
+	}
+	if e := spec.ControlPlaneEndpoint; e != nil {
+		gets = e.Port
+	}
+	if host == "" {
+		s.warn("the source does not name its endpoint; set spec.expose.hostname with -f to the name that its nodes use.")
+	} else if fmt.Sprint(gets) != port {
+		s.warn("nodes use port %s, at which the tenant will not listen; change spec.expose with -f, or forward that port.", port)
+	}
+}
+
+// addFlags copies the flags that carry over, unless the user has set them, and warns of the others.
+func (s *source) addFlags(field string, had, given extraArgs) error {
+	for _, arg := range had {
+		hasField := arg.Name == issuerFlag || arg.Name == encryptionFlag || arg.Name == nodeMaskFlag || arg.Name == nodeMaskFlag+"-ipv4"
+		switch {
+		case hasField || len(given.values(arg.Name)) > 0:
+		case slices.Contains(carriedFlags, arg.Name):
+			if err := s.appendTo(field, "extraArgs", object{"name": arg.Name, "value": arg.Value}); err != nil {
+				return err
+			}
+		default:
+			s.warn("--%s of the source's %s does not carry over; if it is needed, configure it with -f.", arg.Name, field)
+		}
+	}
+	return nil
+}
+
+func (s *source) addEncryption() error {
+	if s.encryptionConfig == nil {
+		return nil
+	}
+	secret := object{"name": encryptionSecret(s.key.Name), "key": encryptionKey}
+	return errors.Join(s.appendTo("apiServer", "files", object{"path": encryptionPath, "secret": secret}),
+		s.appendTo("apiServer", "extraArgs", object{"name": encryptionFlag, "value": encryptionPath}))
+}
+
+// appendTo adds an entry to a list of a component, unless the list has it.
+func (s *source) appendTo(component, list string, entry object) error {
+	entries, _, err := unstructured.NestedSlice(s.manifest.Object, "spec", component, list)
+	if err != nil || slices.ContainsFunc(entries, func(other any) bool { return fmt.Sprint(other) == fmt.Sprint(entry) }) {
+		return err
+	}
+	return unstructured.SetNestedSlice(s.manifest.Object, append(entries, entry), "spec", component, list)
+}

@@ -1,0 +1,128 @@
+package adopt
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/contract/agentapi"
+	"github.com/metapilot/metapilot/internal/etcd/etcdops"
+	restoreplan "github.com/metapilot/metapilot/operators/etcdrestore/plan"
+)
+
+// restoreKey names the one EtcdRestore of an adoption, within the 50 characters that its name may have.
+func restoreKey(ec *v1alpha1.EtcdCluster) client.ObjectKey {
+	return client.ObjectKey{Namespace: ec.Namespace, Name: fmt.Sprintf("%.35s-adopt-%.8s", ec.Name, ec.UID)}
+}
+
+// restore runs an EtcdRestore, and uploads the snapshot whenever its pod has none.
+func (in *installer) restore(ctx context.Context, s snapshot) error {
+	er, err := in.createRestore(ctx, s)
+	if err != nil {
+		return err
+	}
+	if revision := er.Status.Revision; revision != 0 && revision != s.Revision {
+		return fmt.Errorf("EtcdRestore %s has taken revision %d, but the source has %d; to start again, delete the tenant", er.Name, revision, s.Revision)
+	}
+	ctx, stop := context.WithCancelCause(ctx)
+	uploads := make(chan struct{})
+	go func() {
+		defer close(uploads)
+		stop(poll(ctx, func(string) {}, func() (string, error) { return "uploading", in.upload(ctx, er, s) }))
+	}()
+	defer func() { stop(nil); <-uploads }()
+	if _, err = etcdops.AwaitRestore(ctx, in.client, er.DeepCopy(), in.progress); err != nil && apierrors.IsForbidden(context.Cause(ctx)) {
+		return context.Cause(ctx)
+	}
+	return err
+}
+
+// createRestore sets no replaceClusterID, so the restore can never replace data.
+func (in *installer) createRestore(ctx context.Context, s snapshot) (*v1alpha1.EtcdRestore, error) {
+	ec, key := &v1alpha1.EtcdCluster{}, in.key
+	if s.resource != "" {
+		key.Name = s.resource.ClusterName(key.Name)
+	}
+	er := &v1alpha1.EtcdRestore{}
+	return er, poll(ctx, in.progress, func() (string, error) {
+		if err := in.client.Get(ctx, key, ec); err != nil {
+			return "Waiting for the master-operator to create EtcdCluster " + key.Name + ".", client.IgnoreNotFound(err)
+		}
+		name := restoreKey(ec)
+		switch err := in.client.Get(ctx, name, er); {
+		case err == nil && er.Status.Phase == v1alpha1.RestoreFailed:
+			return "Replacing EtcdRestore " + name.Name + ", which has failed.", client.IgnoreNotFound(in.client.Delete(ctx, er))
+		case !apierrors.IsNotFound(err):
+			return "", err
+		}
+		*er = v1alpha1.EtcdRestore{ObjectMeta: metav1.ObjectMeta{Namespace: name.Namespace, Name: name.Name}}
+		er.Spec.ClusterRef.Name = ec.Name
+		er.Spec.Backup = &v1alpha1.RestoreFromBackup{Upload: true, AllowForeign: true, UseSourceCredentials: true}
+		return "", in.client.Create(ctx, er, client.FieldOwner(fieldManager), client.FieldValidation(metav1.FieldValidationStrict))
+	})
+}
+
+// upload returns an error only if trying again cannot help.
+func (in *installer) upload(ctx context.Context, er *v1alpha1.EtcdRestore, s snapshot) error {
+	agent, err := in.prepareAgent(ctx, er)
+	var result agentapi.Result
+	if agent != nil {
+		result, err = agent.Result(ctx)
+	}
+	if result.Progress == agentapi.AwaitingUpload {
+		in.progress(fmt.Sprintf("Uploading %d MiB.", s.SizeBytes>>20+1))
+		if err = in.send(ctx, agent, s); err != nil && ctx.Err() == nil {
+			in.progress("The upload has failed, and is repeated: " + err.Error())
+		}
+	}
+	if apierrors.IsForbidden(err) {
+		return fmt.Errorf("uploading the snapshot: %w", err)
+	}
+	return nil
+}
+
+func (in *installer) send(ctx context.Context, agent *agentapi.Client, s snapshot) (err error) {
+	var bundle []byte
+	if s.resource == "" {
+		if bundle, err = json.Marshal(in.bundle); err != nil {
+			return err
+		}
+	}
+	file, err := os.Open(s.path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	return agent.Upload(ctx, bundle, file)
+}
+
+// prepareAgent returns a client for the restore's prepare pod; nil unless that runs.
+func (in *installer) prepareAgent(ctx context.Context, er *v1alpha1.EtcdRestore) (*agentapi.Client, error) {
+	pod, secret := &corev1.Pod{}, &corev1.Secret{}
+	err := in.client.Get(ctx, client.ObjectKey{Namespace: er.Namespace, Name: restoreplan.PrepareName(er)}, pod)
+	if err != nil || pod.Status.Phase != corev1.PodRunning || !metav1.IsControlledBy(pod, er) {
+		return nil, err
+	}
+	for _, volume := range pod.Spec.Volumes {
+		if volume.Secret != nil && strings.HasPrefix(volume.Secret.SecretName, er.Name+"-") {
+			secret.Name = volume.Secret.SecretName
+		}
+	}
+	if err := in.client.Get(ctx, client.ObjectKey{Namespace: er.Namespace, Name: secret.Name}, secret); err != nil {
+		return nil, err
+	}
+	url := fmt.Sprintf("https://%s.agent.%s.svc:%d", pod.Name, pod.Namespace, agentapi.Port) // as the dialer reads it
+	agent, err := agentapi.NewClient(url, secret.Data[agentapi.CAFile], secret.Data[agentapi.CertFile], secret.Data[agentapi.KeyFile])
+	if err == nil {
+		agent.SetDialer(in.dial)
+	}
+	return agent, err
+}
