@@ -110,7 +110,7 @@ var (
 
 var declared = map[string]kindEffects{
 	"TenantCluster": {planned, planned, each(planned, `apiGateway apiServer audit authentication controllerManager hibernate
-		imagePullSecrets imageRepository placement preset replicas scheduler version
+		imagePullSecrets imageRepository placement podMetadata preset replicas scheduler version
 		etcd.extraArgs etcd.files etcd.image etcd.members etcd.version`, tenantFields)},
 	"EtcdCluster": {
 		harmless("it is created or imported"), deletesEtcd,
@@ -172,17 +172,19 @@ var declared = map[string]kindEffects{
 
 // tenantFields are those whose effect the plan of pod templates does not show, or not all of it.
 var tenantFields = map[string]rule{
-	"certificates":         harmless("it applies to certificates at their renewal"),
-	"controlPlaneEndpoint": immutable,
-	"deletionPolicy":       harmless("it decides what a later deletion does to the data"),
-	"encryption":           disrupts("the API servers are replaced, and stored objects are rewritten"),
-	"etcd.dedicated":       disrupts("resources move between etcd clusters, and the API servers are replaced"),
-	"etcd.splitSoak":       harmless("it applies to later splits"),
-	"etcd.storage":         harmless("volumes are expanded"),
-	"expose":               harmless("its Services, routes and certificates are updated"),
-	"identity":             always(effect.Unassessed, "the master-operator writes it, and stops the tenant if it does not match the data"),
-	"initialData":          harmless("it has no effect on an initialized tenant"),
-	"network":              immutable,
+	"allowUnsupportedVersion": harmless("it decides whether a minor newer than Metapilot knows may run"),
+	"certificates":            harmless("it applies to certificates at their renewal"),
+	"controlPlaneEndpoint":    immutable,
+	"deletionPolicy":          harmless("it decides what a later deletion does to the data"),
+	"encryption":              disrupts("the API servers are replaced, and stored objects are rewritten"),
+	"etcd.dedicated":          disrupts("resources move between etcd clusters, and the API servers are replaced"),
+	"etcd.splitSoak":          harmless("it applies to later splits"),
+	"etcd.storage":            harmless("volumes are expanded"),
+	"expose":                  harmless("its Services, routes and certificates are updated"),
+	"identity":                always(effect.Unassessed, "the master-operator writes it, and stops the tenant if it does not match the data"),
+	"initialData":             harmless("it has no effect on an initialized tenant"),
+	"namespaceMetadata":       harmless("the namespace's labels and annotations are updated"),
+	"network":                 immutable,
 	"networkPolicy": either(isRemoved, harmless("traffic is no longer denied"),
 		disrupts("clients and webhooks that it does not list lose their connection")),
 	"rotation.requests": either(addsItems, disrupts("a rotation replaces pods and cannot be aborted; "+
