@@ -22,10 +22,9 @@ type trial struct {
 	storage agentapi.Storage
 	source  *member
 
-	schedule     string
-	idleInterval time.Duration
-	backup       *process
-	api          *agentapi.Client
+	schedule string
+	backup   *process
+	api      *agentapi.Client
 
 	rssMiB, rpoSeconds, sizeRatio               float64
 	writesWith, writesWithout                   []float64
@@ -43,7 +42,11 @@ func measureAgent(ctx context.Context, o options) ([]bench.Row, error) {
 	if err != nil {
 		return nil, err
 	}
-	s3, err := s3server.Start(ctx, filepath.Join(dir, "s3"), "127.0.0.1:0")
+	if w.backupDir, err = os.MkdirTemp(o.backupDir, "bench-etcd-"); err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(w.backupDir)
+	s3, err := s3server.Start(ctx, filepath.Join(w.backupDir, "s3"), "127.0.0.1:0")
 	if err != nil {
 		return nil, err
 	}
@@ -89,8 +92,8 @@ func (t *trial) run(ctx context.Context) (err error) {
 
 func (t *trial) startBackup(ctx context.Context) (err error) {
 	o := agentapi.BackupOptions{
-		Storage: t.storage, Owner: "bench", Endpoints: []string{t.source.url}, ScratchDir: t.dir, Chains: 1,
-		DeltaInterval: deltaInterval, IdleInterval: t.idleInterval, Schedule: t.schedule,
+		Storage: t.storage, Owner: "bench", Endpoints: []string{t.source.url}, ScratchDir: t.backupDir, Chains: 1,
+		DeltaInterval: deltaInterval, IdleInterval: idleInterval, Schedule: t.schedule,
 	}
 	if o.Server, t.api, err = t.newServer(); err != nil {
 		return err

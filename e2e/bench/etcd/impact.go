@@ -105,7 +105,7 @@ func (t *trial) measurePuts(ctx context.Context) (rows []bench.Row, err error) {
 	puts := &putLog{next: httputil.NewSingleHostReverseProxy(target)}
 	proxy := httptest.NewServer(puts)
 	defer proxy.Close()
-	t.storage.Endpoint, t.idleInterval = proxy.URL, idleInterval
+	t.storage.Endpoint = proxy.URL
 	defer func() { t.storage.Endpoint, err = t.s3.URL, errors.Join(err, t.stopBackup()) }()
 	if err := t.startBackup(ctx); err != nil {
 		return nil, err

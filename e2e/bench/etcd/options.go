@@ -18,7 +18,9 @@ type options struct {
 	latencySize int
 	phase       time.Duration
 	rounds      int
-	out         string
+	// backupDir holds the bucket and the scratch space of the backup agent.
+	backupDir string
+	out       string
 }
 
 func parseFlags() (options, error) {
@@ -27,6 +29,7 @@ func parseFlags() (options, error) {
 	seconds := flag.Int("seconds", 5, "duration of each period of writes")
 	flag.IntVar(&o.latencySize, "latency-size", 2048, "amount of data in MiB for the latency of writes")
 	flag.IntVar(&o.rounds, "rounds", 3, "repetitions of the throughput and restore measurements")
+	flag.StringVar(&o.backupDir, "backup-dir", "", "folder for the bucket and the agent's scratch space; by default on etcd's disk")
 	flag.StringVar(&o.out, "out", "../bench", "folder for etcd.json")
 	flag.Parse()
 	for text := range strings.SplitSeq(*sizes, ",") {

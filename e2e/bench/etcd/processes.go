@@ -26,6 +26,7 @@ const waitTimeout = 5 * time.Minute
 // workspace has the binaries and credentials that all sizes share.
 type workspace struct {
 	dir, etcd, agent string
+	backupDir        string
 	tlsDir, keyFile  string
 	ca               []byte
 	pair             pki.Pair

@@ -82,7 +82,7 @@ func (t *trial) restoreBothWays(ctx context.Context, exported, want string) erro
 	}
 	defer restored.stop()
 	got, err := restored.contentHash(ctx)
-	if got != want {
+	if err == nil && got != want {
 		t.mismatches++
 	}
 	return err

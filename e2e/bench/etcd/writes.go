@@ -47,7 +47,8 @@ func (m *member) write(ctx context.Context, prefix string, bytes int) error {
 	return group.Wait()
 }
 
-// throughput returns the small puts per second that concurrent writers achieve.
+// throughput returns the small puts per second that concurrent writers achieve. The keys are covered by the RPO, which
+// Leases and Events are not.
 func (m *member) throughput(ctx context.Context, duration time.Duration) (float64, error) {
 	var count atomic.Int64
 	group, ctx := errgroup.WithContext(ctx)
@@ -55,7 +56,8 @@ func (m *member) throughput(ctx context.Context, duration time.Duration) (float6
 	for range writers {
 		group.Go(func() error {
 			for time.Since(start) < duration {
-				if _, err := m.client.Put(ctx, fmt.Sprint("/registry/leases/", count.Add(1)%1000), value(smallBytes)); err != nil {
+				key := fmt.Sprint("/registry/configmaps/default/", count.Add(1)%1000)
+				if _, err := m.client.Put(ctx, key, value(smallBytes)); err != nil {
 					return err
 				}
 			}
