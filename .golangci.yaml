@@ -53,7 +53,7 @@ linters:
             - "${config-path}/scaler/{model,plan,estimator,cause,fleet,policy,replay}/**.go"
             - "${config-path}/scaler/internal/{boost,convert}/**.go"
             - "${config-path}/kvass/assign/**.go"
-            - "${config-path}/internal/{contract/auxiliary,contract/drainapi,etcd/etcdnames,node/nodefit,node/nodeplan,disruption,timeutil,units}/**.go"
+            - "${config-path}/internal/{contract/auxiliary,contract/drainapi,etcd/etcdnames,node/nodefit,node/nodeplan,node/nodeusage,disruption,timeutil,units}/**.go"
             - "${config-path}/e2e/metacluster/supervisor/plan/**.go"
             - "!$test"
           allow:
@@ -70,12 +70,14 @@ linters:
             - k8s.io/apimachinery/pkg/util/intstr$
             - k8s.io/apimachinery/pkg/labels$
             - k8s.io/api/networking/v1$
+            - k8s.io/api/storage/v1$
             - k8s.io/component-helpers
             - k8s.io/klog/v2$
             - github.com/metapilot/metapilot/internal/contract/auxiliary
             - github.com/metapilot/metapilot/internal/contract/drainapi
             - github.com/metapilot/metapilot/internal/node/nodefit
             - github.com/metapilot/metapilot/internal/node/nodeplan
+            - github.com/metapilot/metapilot/internal/node/nodeusage
             - k8s.io/apimachinery/pkg/apis/meta/v1/validation$
             - k8s.io/apimachinery/pkg/util/validation/field$
             - k8s.io/apimachinery/pkg/util/version$

@@ -151,7 +151,7 @@ var declared = map[string]kindEffects{
 		either(drainsNodes, replacesNodes, harmless("it only reports the nodes that it needs or could free")), harmless("its nodes stay, and are no longer managed"),
 		each(either(drainsNodes, replacesNodes, harmless("no node is drained")), "paused provider repair scaleIn selector upgrade",
 			each(harmless("it changes how many nodes the group has, or how fast"), "headroom maxNodes minNodes rollout scaleOut"),
-			each(harmless("it describes or labels the nodes"), "template.architecture template.cpu template.gpu template.labels template.memory"),
+			each(harmless("it describes or labels the nodes"), "monthlyNodePrice template.architecture template.cpu template.gpu template.labels template.memory"),
 			each(either(addsItems, disrupts("a new taint may evict the pods of tenants"), harmless("taints are removed")), "template.taints")),
 	},
 	"UpgradePolicy": {
@@ -181,10 +181,12 @@ var tenantFields = map[string]rule{
 	"etcd.splitSoak":          harmless("it applies to later splits"),
 	"etcd.storage":            harmless("volumes are expanded"),
 	"expose":                  harmless("its Services, routes and certificates are updated"),
-	"identity":                always(effect.Unassessed, "the master-operator writes it, and stops the tenant if it does not match the data"),
-	"initialData":             harmless("it has no effect on an initialized tenant"),
-	"namespaceMetadata":       harmless("the namespace's labels and annotations are updated"),
-	"network":                 immutable,
+	"hibernationSchedule": either(isRemoved, harmless("the tenant no longer hibernates on a schedule"),
+		disrupts("the tenant's API is unavailable during the windows")),
+	"identity":          always(effect.Unassessed, "the master-operator writes it, and stops the tenant if it does not match the data"),
+	"initialData":       harmless("it has no effect on an initialized tenant"),
+	"namespaceMetadata": harmless("the namespace's labels and annotations are updated"),
+	"network":           immutable,
 	"networkPolicy": either(isRemoved, harmless("traffic is no longer denied"),
 		disrupts("clients and webhooks that it does not list lose their connection")),
 	"rotation.requests": either(addsItems, disrupts("a rotation replaces pods and cannot be aborted; "+
@@ -201,6 +203,7 @@ var tenantFields = map[string]rule{
 	"workers.konnectivity":              addon,
 	"workers.kubeProxy":                 addon,
 	"workers.kubeletConfiguration":      harmless("it applies to nodes that join later"),
+	"workers.takeOverJoinConfig":        harmless("it applies to nodes that join later"),
 }
 
 // redundantMembers is the size of the smallest etcd cluster that survives the failure of a member.

@@ -175,7 +175,7 @@ type Pause struct {
 	Until *metav1.Time `json:"until,omitempty"`
 }
 
-// MaintenanceWindow is a recurring period in which etcd's memory may be scaled down.
+// MaintenanceWindow is a recurring period, in which etcd's memory may be scaled down or a tenant hibernates.
 type MaintenanceWindow struct {
 	// Schedule is the start of the window in cron format: minute, hour, day of month, month, day of week.
 	//

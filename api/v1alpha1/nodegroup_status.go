@@ -48,6 +48,10 @@ type NodeGroupStatus struct {
 	// +listType=atomic
 	// +optional
 	RemovableNodes []RemovableNode `json:"removableNodes,omitempty"`
+	// Usage is how full the nodes are, and what limits them.
+	//
+	// +optional
+	Usage *NodeUsage `json:"usage,omitempty"`
 	// Demand describes the first 10 pods that the needed nodes are for.
 	//
 	// +listType=atomic
@@ -144,6 +148,18 @@ type ReportNodeGroup struct {
 	//
 	// +optional
 	Freed Quantities `json:"freed,omitzero"`
+	// MonthlyCost is the price of all its nodes; 0 if the group has no price.
+	//
+	// +optional
+	MonthlyCost int64 `json:"monthlyCost,omitempty"`
+	// MonthlySaving is the price of the removable nodes.
+	//
+	// +optional
+	MonthlySaving int64 `json:"monthlySaving,omitempty"`
+	// Usage is how full the nodes are, and what limits them.
+	//
+	// +optional
+	Usage *NodeUsage `json:"usage,omitempty"`
 	// State is the reason and message of its Ready condition.
 	State string `json:"state"`
 }

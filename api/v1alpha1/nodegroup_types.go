@@ -75,6 +75,10 @@ type NodeGroupSpec struct {
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=5000
 	MaxNodes int32 `json:"maxNodes"`
+	// MonthlyNodePrice is what one node costs in a month, in whole units of a currency that all groups share.
+	// +kubebuilder:validation:Minimum=0
+	// +optional
+	MonthlyNodePrice int32 `json:"monthlyNodePrice,omitempty"`
 	// Headroom is capacity that is kept free.
 	//
 	// +optional

@@ -35,6 +35,42 @@ type HibernationStatus struct {
 	StopEtcd bool `json:"stopEtcd,omitempty"`
 }
 
+// InvalidHibernationScheduleReason means that a window of spec.hibernationSchedule cannot be parsed, or never ends.
+const InvalidHibernationScheduleReason = "InvalidHibernationSchedule"
+
+// HibernationSchedule hibernates a tenant at recurring times. It never changes spec.hibernate.
+type HibernationSchedule struct {
+	// Windows are the periods in which the tenant hibernates. They may overlap.
+	//
+	// +kubebuilder:validation:MaxItems=16
+	// +listType=atomic
+	// +optional
+	Windows []MaintenanceWindow `json:"windows,omitempty"`
+	// ResumeTime suspends the schedule until this time. "metapilot wake" sets it; keep it out of Git.
+	//
+	// +kubebuilder:validation:XValidation:rule="self > timestamp('1970-01-01T00:00:00Z')",message="must be an RFC 3339 timestamp, such as 2026-12-01T08:00:00Z"
+	// +optional
+	ResumeTime *metav1.Time `json:"resumeTime,omitempty"`
+}
+
+// HibernationScheduleStatus is the state of a valid hibernation schedule.
+type HibernationScheduleStatus struct {
+	// Active is true while the schedule asks for hibernation.
+	//
+	// +optional
+	Active bool `json:"active,omitempty"`
+	// NextTransitionTime is when active changes next.
+	NextTransitionTime metav1.Time `json:"nextTransitionTime"`
+}
+
+// IsActive reports whether the schedule asks for hibernation. The receiver may be nil.
+func (s *HibernationScheduleStatus) IsActive() bool { return s != nil && s.Active }
+
+// HibernationRequested reports whether spec.hibernate or the schedule asks for hibernation.
+func (t *TenantCluster) HibernationRequested() bool {
+	return t.Spec.Hibernate || t.Status.HibernationSchedule.IsActive()
+}
+
 // Asleep reports whether the tenant's pods are stopped or being stopped. It is false while the tenant wakes.
 func (t *TenantCluster) Asleep() bool {
 	return t.Status.Hibernation != nil && t.Status.Hibernation.Phase != PhaseWaking
@@ -42,5 +78,5 @@ func (t *TenantCluster) Asleep() bool {
 
 // Awake reports whether the tenant is meant to serve, and is not on its way into or out of hibernation.
 func (t *TenantCluster) Awake() bool {
-	return t.Status.Hibernation == nil && (!t.Spec.Hibernate || !t.Status.Initialization.ControlPlaneInitialized)
+	return t.Status.Hibernation == nil && (!t.HibernationRequested() || !t.Status.Initialization.ControlPlaneInitialized)
 }

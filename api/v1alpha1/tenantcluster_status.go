@@ -110,6 +110,10 @@ type TenantClusterStatus struct {
 	//
 	// +optional
 	Hibernation *HibernationStatus `json:"hibernation,omitempty"`
+	// HibernationSchedule is the state of spec.hibernationSchedule.
+	//
+	// +optional
+	HibernationSchedule *HibernationScheduleStatus `json:"hibernationSchedule,omitempty"`
 	// DedicatedEtcds is the state of the etcd clusters that hold one resource each.
 	//
 	// +listType=map

@@ -203,6 +203,11 @@ type TenantClusterSpec struct {
 	// +optional
 	Hibernate bool `json:"hibernate,omitempty"`
 
+	// HibernationSchedule also hibernates the tenant at recurring times.
+	//
+	// +optional
+	HibernationSchedule *HibernationSchedule `json:"hibernationSchedule,omitempty"`
+
 	// APIGateway puts a gateway before each API server that protects it from expensive list requests.
 	//
 	// +optional

@@ -26,6 +26,11 @@ type Workers struct {
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +optional
 	KubeletConfiguration *runtime.RawExtension `json:"kubeletConfiguration,omitempty"`
+	// TakeOverJoinConfig overwrites the ConfigMaps of "kubeadm join" if somebody else has created them. They then
+	// follow the tenant's endpoint, CA and version. "metapilot adopt" sets it.
+	//
+	// +optional
+	TakeOverJoinConfig bool `json:"takeOverJoinConfig,omitempty"`
 	// Addons are further manifests to apply in the tenant, such as a CNI plugin.
 	//
 	// +kubebuilder:validation:MaxItems=32

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	_ "time/tzdata" // Schedules use time zones, and container images have no zone files.
 
 	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"

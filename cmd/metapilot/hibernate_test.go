@@ -37,6 +37,8 @@ func TestHibernateAndWake(t *testing.T) {
 		{`{}`, "explain demo", "Hibernated: ", true},
 		{only("Stalled"), "wake demo", "tenant demo is stalled: Cause: why", false},
 		{only("Available"), "wake demo", "Tenant demo is awake.", false},
+		{`{}`, "wake demo --for 1h", "has no spec.hibernationSchedule", false},
+		{`{}`, "wake demo --for -1h", "must not be negative", false},
 	} {
 		patch := client.RawPatch(types.MergePatchType, []byte(`{"status":`+step.status+`}`))
 		must(t, c.Status().Patch(t.Context(), tc, patch))

@@ -20,7 +20,8 @@ var pureRooms = []string{
 	"scaler/internal/boost", "scaler/internal/convert",
 	"kvass/assign", "gitops/report", "internal/render", "internal/effect", "internal/private", "internal/timeutil",
 	"internal/contract/auxiliary", "internal/disruption", "internal/units", "internal/etcd/etcdnames", "internal/etcd/etcdinspect/check",
-	"internal/contract/drainapi", "internal/node/nodefit", "internal/node/nodeplan",
+	"internal/contract/drainapi", "internal/node/nodefit", "internal/node/nodeplan", "internal/node/nodeusage",
+	"internal/cronspec", "operators/tenantcluster/internal/hibernation",
 	"e2e/metacluster/supervisor/plan",
 }
 
@@ -29,7 +30,8 @@ var valueLibraries = []string{
 	module + "/api/v1alpha1",
 	"k8s.io/api/apps/v1", "k8s.io/api/core/v1", "k8s.io/api/policy/v1", // what a plan renders
 	"k8s.io/apimachinery/pkg/api/meta", // conditions, given their time
-	"k8s.io/api/networking/v1",
+	"k8s.io/api/networking/v1", "k8s.io/api/storage/v1",
+	"github.com/robfig/cron/v3", // parsing and arithmetic of schedules
 	"k8s.io/apimachinery/pkg/api/resource",
 	"k8s.io/apimachinery/pkg/apis/meta/v1/validation",
 	"k8s.io/apimachinery/pkg/util/validation", "k8s.io/apimachinery/pkg/util/validation/field",

@@ -1,5 +1,5 @@
-// Package cronspec parses the cron schedules and time zones of maintenance windows and freezes. The cluster-scaler and
-// offline validation share it, so that both accept the same values.
+// Package cronspec parses and evaluates recurring windows: maintenance, freezes and hibernation. The controllers and
+// offline validation share it, so that all accept the same values.
 package cronspec
 
 import (

@@ -10,6 +10,7 @@ import (
 
 	fluxmeta "github.com/fluxcd/pkg/apis/meta"
 	"github.com/fluxcd/pkg/runtime/predicates"
+	storagev1 "k8s.io/api/storage/v1"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/client-go/util/workqueue"
 	"k8s.io/utils/clock"
@@ -22,6 +23,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/node/nodeplan"
 	"github.com/metapilot/metapilot/internal/node/nodesnapshot"
 	"github.com/metapilot/metapilot/operators/nodegroup/plan"
 )
@@ -103,7 +105,19 @@ func (r *Reconciler) observe(ctx context.Context, groups []v1alpha1.NodeGroup) (
 		return obs, fmt.Errorf("listing ClusterScalers: %w", err)
 	}
 	obs.Operations, obs.Scalers = operations.Items, scalers.Items
-	obs.Cluster, err = nodesnapshot.Read(ctx, r.Cluster, r.Client)
+	obs.Cluster, err = r.readCluster(ctx)
 	obs.Now = r.Clock.Now()
 	return obs, err
+}
+
+func (r *Reconciler) readCluster(ctx context.Context) (nodeplan.Snapshot, error) {
+	var csiNodes storagev1.CSINodeList
+	if err := r.Cluster.List(ctx, &csiNodes, client.UnsafeDisableDeepCopy); err != nil {
+		return nodeplan.Snapshot{}, fmt.Errorf("listing CSINodes: %w", err)
+	}
+	cluster, err := nodesnapshot.Read(ctx, r.Cluster, r.Client)
+	for i := range csiNodes.Items {
+		cluster.CSINodes = append(cluster.CSINodes, &csiNodes.Items[i])
+	}
+	return cluster, err
 }

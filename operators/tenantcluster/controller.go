@@ -55,6 +55,8 @@ type Reconciler struct {
 	writes      apply.History
 	agentIndex  agentIndex
 
+	namespacesIndexed bool
+
 	pullSecretsOnce sync.Once
 	pullSecretCache *utilcache.Expiring
 }
@@ -62,6 +64,9 @@ type Reconciler struct {
 // SetupWithManager registers the controller.
 func (r *Reconciler) SetupWithManager(m ctrl.Manager) (err error) {
 	if r.agentIndex, err = newAgentIndex(m, "tenantcluster"); err != nil {
+		return err
+	}
+	if err := r.indexNamespaces(m); err != nil {
 		return err
 	}
 	b := ctrl.NewControllerManagedBy(m).Named("tenantcluster").

@@ -18,7 +18,7 @@ import (
 
 // observeLastReadyTemplates finds the templates of the pods that serve in place of a rollout that has not succeeded.
 func (r *Reconciler) observeLastReadyTemplates(ctx context.Context, obs *plan.Observed, _ *vault) error {
-	if !obs.Tenant.Spec.Hibernate {
+	if !obs.Tenant.HibernationRequested() {
 		return nil
 	}
 	for component, d := range obs.Deployments {

@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
+	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
@@ -57,7 +58,7 @@ func (r *Reconciler) gatherEvidence(ctx context.Context, reader client.Reader, o
 	tc := obs.Tenant
 	e := plan.Evidence{Reconciled: controllerutil.ContainsFinalizer(tc, Finalizer)}
 	var err error
-	if e.Namespaces, err = labeledNamespaces(ctx, reader, tc); err != nil {
+	if e.Namespaces, err = r.labeledNamespaces(ctx, reader, tc); err != nil {
 		return e, err
 	}
 	if obs.EtcdCluster, err = etcdClusterOf(ctx, reader, tc); err != nil {
@@ -81,11 +82,25 @@ func (r *Reconciler) gatherEvidence(ctx context.Context, reader client.Reader, o
 	return e, err
 }
 
+// tenantIndex is the cache index of namespaces by their tenant's name. A label selector alone scans the whole fleet.
+const tenantIndex = "tenantcluster/tenant"
+
+func (r *Reconciler) indexNamespaces(m ctrl.Manager) error {
+	r.namespacesIndexed = true
+	return m.GetFieldIndexer().IndexField(context.Background(), &corev1.Namespace{}, tenantIndex,
+		func(o client.Object) []string { return []string{o.GetLabels()[v1alpha1.TenantLabel]} })
+}
+
 // labeledNamespaces lists the tenant's namespaces that are not being deleted.
-func labeledNamespaces(ctx context.Context, reader client.Reader, tc *v1alpha1.TenantCluster) (names []string, err error) {
+func (r *Reconciler) labeledNamespaces(ctx context.Context, reader client.Reader, tc *v1alpha1.TenantCluster) (names []string, err error) {
+	options := []client.ListOption{
+		client.UnsafeDisableDeepCopy, client.MatchingLabels{v1alpha1.TenantLabel: tc.Name, v1alpha1.FleetLabel: tc.Namespace},
+	}
+	if r.namespacesIndexed && reader != r.Direct {
+		options = append(options, client.MatchingFields{tenantIndex: tc.Name})
+	}
 	var list corev1.NamespaceList
-	err = reader.List(ctx, &list, client.UnsafeDisableDeepCopy,
-		client.MatchingLabels{v1alpha1.TenantLabel: tc.Name, v1alpha1.FleetLabel: tc.Namespace})
+	err = reader.List(ctx, &list, options...)
 	for i := range list.Items {
 		if ns := &list.Items[i]; ns.DeletionTimestamp.IsZero() && plan.IsNamespaceName(tc, ns.Name) {
 			names = append(names, ns.Name)

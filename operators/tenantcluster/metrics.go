@@ -56,7 +56,7 @@ func measure(tc *v1alpha1.TenantCluster, f plan.Function) {
 		first := slices.MinFunc(all, func(a, b v1alpha1.CertificateStatus) int { return a.NotAfter.Compare(b.NotAfter.Time) })
 		series.Add(tenantNotAfter, float64(first.NotAfter.Unix()))
 	}
-	if !tc.Spec.Hibernate {
+	if !tc.HibernationRequested() {
 		measureFeatures(series, &tc.Status)
 	}
 	if !f.Asked {

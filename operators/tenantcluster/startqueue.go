@@ -46,7 +46,7 @@ type waiter struct{ since, seen time.Time }
 
 func (r *Reconciler) observeStartQueue(ctx context.Context, obs *plan.Observed, _ *vault) error {
 	q, tc := r.StartQueue, obs.Tenant
-	waking := !tc.Spec.Hibernate && tc.Status.Hibernation != nil
+	waking := !tc.HibernationRequested() && tc.Status.Hibernation != nil
 	switch {
 	case q == nil:
 	case tc.Status.Initialization.ControlPlaneInitialized && !waking || serves(obs.Function),

@@ -47,7 +47,7 @@ func isApplyingSpec(tc *v1alpha1.TenantCluster, actErr error) bool {
 	if apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.StalledCondition) {
 		return false
 	}
-	wakingOrWaiting := tc.Spec.Hibernate == (tc.Status.Hibernation == nil) // Changes are held during a wake.
+	wakingOrWaiting := tc.HibernationRequested() == (tc.Status.Hibernation == nil) // Changes are held during a wake.
 	return actErr != nil || wakingOrWaiting || tc.Status.Upgrade.Pending() ||
 		apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.RollingOutCondition)
 }

@@ -169,13 +169,19 @@ func (s *syncer) classify(ctx context.Context, addon plan.Addon) (ours []target,
 			ours = append(ours, t)
 		case err != nil:
 			return nil, nil, fmt.Errorf("reading %s: %w", t, err)
-		case addon.Existing == plan.Adopt || appliedByUs(live) || labels.Set(live.GetLabels()).Has(plan.AddonLabel):
+		case overwrites(addon, t) || appliedByUs(live) || labels.Set(live.GetLabels()).Has(plan.AddonLabel):
 			s.live[t.key()], ours = target{live, t.resource}, append(ours, t)
 		case t.GetKind() != "Namespace":
 			foreign = append(foreign, t.String())
 		}
 	}
 	return ours, foreign, nil
+}
+
+// overwrites reports whether an add-on takes an object that somebody else created. The RBAC of kubeadm join is left
+// alone, because admins add subjects to it.
+func overwrites(addon plan.Addon, t target) bool {
+	return addon.Existing == plan.Adopt && (addon.Name != plan.Bootstrap || t.GetKind() == "ConfigMap")
 }
 
 // applyObject writes an object unless it is current or a user has taken it over, and returns it as it is stored.

@@ -8,6 +8,7 @@ import (
 	"k8s.io/utils/lru"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/cronspec"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/policy"
 )
@@ -30,10 +31,10 @@ func (c *Calendar) At(w v1alpha1.MaintenanceWindow, now time.Time) State {
 	defer c.mu.Unlock()
 	known, ok := c.known.Get(w)
 	if !ok {
-		known = newWindow(&w)
+		known = cronspec.NewWindow(w)
 		c.known.Add(w, known)
 	}
-	return known.(*window).at(now)
+	return known.(*cronspec.Window).At(now)
 }
 
 // Maintenance tells whether one of the windows that count is open now, and when the next one opens. What is wrong with the ClusterScaler's own is told

@@ -24,7 +24,7 @@ func at(t testing.TB, text string) time.Time {
 // slowly looks at each minute whether a window opens in it.
 func slowly(t *testing.T, w v1alpha1.MaintenanceWindow, now time.Time) (open bool, until time.Time) {
 	t.Helper()
-	s, err := read(&w)
+	s, err := Parse(w.Schedule, w.TimeZone)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -26,6 +26,7 @@ func fleetDocument(r *v1alpha1.FleetReport) *render.Document {
 	}
 	if len(s.NodeGroups) > 0 {
 		d.Fields, d.Tables = append(d.Fields, nodeTotals(s.NodeGroups)), append(d.Tables, nodeGroupTable(s.NodeGroups))
+		d.Fields, d.Tables = append(d.Fields, nodeCosts(s.NodeGroups)...), append(d.Tables, nodeUsageTables(s.NodeGroups)...)
 	}
 	return d
 }

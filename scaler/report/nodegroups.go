@@ -15,6 +15,8 @@ import (
 func NodeGroupLine(g *v1alpha1.NodeGroup) v1alpha1.ReportNodeGroup {
 	s, template := &g.Status, &g.Spec.Template
 	line := v1alpha1.ReportNodeGroup{Name: g.Name, Nodes: s.Nodes, Needed: s.Needed, Removable: s.Removable, State: "Unknown"}
+	price := int64(g.Spec.MonthlyNodePrice)
+	line.Usage, line.MonthlyCost, line.MonthlySaving = s.Usage, price*int64(s.Nodes), price*int64(s.Removable)
 	if ready := apimeta.FindStatusCondition(s.Conditions, v1alpha1.ReadyCondition); ready != nil {
 		line.State = ready.Reason + ": " + ready.Message
 	}
@@ -48,4 +50,49 @@ func nodeGroupTable(groups []v1alpha1.ReportNodeGroup) render.Table {
 			cores(amounts.CPU), gib(amounts.Memory), g.State)
 	}
 	return t
+}
+
+// nodeCosts returns no field unless a group has a price.
+func nodeCosts(groups []v1alpha1.ReportNodeGroup) []render.Field {
+	var cost, saving int64
+	unpriced := 0
+	for i := range groups {
+		g := &groups[i]
+		if cost, saving = cost+g.MonthlyCost, saving+g.MonthlySaving; g.MonthlyCost == 0 && g.Nodes > 0 {
+			unpriced++
+		}
+	}
+	if cost == 0 {
+		return nil
+	}
+	value := fmt.Sprintf("%s a month, of which %s for removable nodes", render.Thousands(cost), render.Thousands(saving))
+	if unpriced > 0 {
+		value += ", without " + render.Count(unpriced, "group") + " with no price"
+	}
+	return []render.Field{{Name: "Node cost", Value: value}}
+}
+
+// nodeUsageTables returns no table unless a group has measured its nodes.
+func nodeUsageTables(groups []v1alpha1.ReportNodeGroup) []render.Table {
+	t := render.Table{Title: "What limits the nodes", Columns: []render.Column{
+		{Name: "Group"}, {Name: "Limit"}, numeric("CPU"), numeric("Memory"), numeric("Pods"), numeric("Volumes"),
+		numeric("Cost a month"), numeric("Removable cost"), below("Remedy"),
+	}}
+	percent := func(n int32) string { return fmt.Sprintf("%d%%", n) }
+	money := func(n int64) string {
+		if n == 0 {
+			return "-"
+		}
+		return render.Thousands(n)
+	}
+	for i := range groups {
+		if g, u := &groups[i], groups[i].Usage; u != nil {
+			t.Add(g.Name, string(u.LimitedBy), percent(u.CPUPercent), percent(u.MemoryPercent), percent(u.PodsPercent),
+				percent(u.VolumesPercent), money(g.MonthlyCost), money(g.MonthlySaving), u.Remedy)
+		}
+	}
+	if len(t.Rows) == 0 {
+		return nil
+	}
+	return []render.Table{t}
 }

@@ -76,6 +76,16 @@ func TestKubeadmClusterIsAdopted(t *testing.T) {
 	if err != nil || len(slice.Endpoints) != 1 || slice.Endpoints[0].Addresses[0] != node {
 		t.Errorf("the kubernetes Service does not lead to the tenant: %v, %v", slice, err)
 	}
+	awaitJoinConfig(s, api, "kube-public", "cluster-info", "kubeconfig", node+":"+endpointPort)
+	awaitJoinConfig(s, api, "kube-system", "kubelet-config", "kubelet", "healthzPort: 10248") // Only the source has set it.
+}
+
+// awaitJoinConfig waits until the master-operator owns a ConfigMap of kubeadm join, and it has a text.
+func awaitJoinConfig(s *scenario.Scenario, api *kubernetes.Clientset, namespace, name, key, want string) {
+	s.Eventually(name+" is taken over, and has "+want, hosted.Usable, func(ctx context.Context) (bool, string) {
+		m, err := api.CoreV1().ConfigMaps(namespace).Get(ctx, name, metav1.GetOptions{})
+		return err == nil && m.Labels["metapilot.io/addon"] == "bootstrap" && strings.Contains(m.Data[key], want), fmt.Sprint(m, err)
+	})
 }
 
 func keepState(s *scenario.Scenario) {

@@ -1282,8 +1282,8 @@ spec:
                   ScalingPolicies; without any window etcd's memory is never scaled down. A StatefulSet in workloads counts as etcd
                   if its name or its container's name contains "etcd".
                 items:
-                  description: MaintenanceWindow is a recurring period in which etcd's
-                    memory may be scaled down.
+                  description: MaintenanceWindow is a recurring period, in which etcd's
+                    memory may be scaled down or a tenant hibernates.
                   properties:
                     duration:
                       description: Duration is the length of the window, from 1m to

@@ -189,6 +189,15 @@ spec:
                           pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                           x-kubernetes-int-or-string: true
                       type: object
+                    monthlyCost:
+                      description: MonthlyCost is the price of all its nodes; 0 if
+                        the group has no price.
+                      format: int64
+                      type: integer
+                    monthlySaving:
+                      description: MonthlySaving is the price of the removable nodes.
+                      format: int64
+                      type: integer
                     name:
                       description: Name is the name of the NodeGroup.
                       type: string
@@ -208,6 +217,49 @@ spec:
                     state:
                       description: State is the reason and message of its Ready condition.
                       type: string
+                    usage:
+                      description: Usage is how full the nodes are, and what limits
+                        them.
+                      properties:
+                        cpuPercent:
+                          description: CPUPercent is the requested share of the allocatable
+                            CPU.
+                          format: int32
+                          type: integer
+                        limitedBy:
+                          description: LimitedBy is the limit with the highest share,
+                            which decides how many nodes are needed.
+                          enum:
+                          - CPU
+                          - Memory
+                          - Pods
+                          - Volumes
+                          type: string
+                        memoryPercent:
+                          description: MemoryPercent is the requested share of the
+                            allocatable memory.
+                          format: int32
+                          type: integer
+                        podsPercent:
+                          description: PodsPercent is the used share of the kubelets'
+                            maxPods.
+                          format: int32
+                          type: integer
+                        remedy:
+                          description: Remedy is how to need fewer nodes.
+                          type: string
+                        volumesPercent:
+                          description: VolumesPercent is the used share of the attachment
+                            limit of the fullest CSI driver; 0 if none has a limit.
+                          format: int32
+                          type: integer
+                      required:
+                      - cpuPercent
+                      - limitedBy
+                      - memoryPercent
+                      - podsPercent
+                      - volumesPercent
+                      type: object
                   required:
                   - name
                   - needed

@@ -1767,8 +1767,8 @@ spec:
                   Maintenance lists the windows in which etcd's memory may be scaled down. Only the highest layer that sets any
                   applies.
                 items:
-                  description: MaintenanceWindow is a recurring period in which etcd's
-                    memory may be scaled down.
+                  description: MaintenanceWindow is a recurring period, in which etcd's
+                    memory may be scaled down or a tenant hibernates.
                   properties:
                     duration:
                       description: Duration is the length of the window, from 1m to

@@ -1372,6 +1372,53 @@ spec:
                 description: Hibernate stops all pods and keeps the data. Unset it
                   to wake the tenant at its last size.
                 type: boolean
+              hibernationSchedule:
+                description: HibernationSchedule also hibernates the tenant at recurring
+                  times.
+                properties:
+                  resumeTime:
+                    description: ResumeTime suspends the schedule until this time.
+                      "metapilot wake" sets it; keep it out of Git.
+                    format: date-time
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be an RFC 3339 timestamp, such as 2026-12-01T08:00:00Z
+                      rule: self > timestamp('1970-01-01T00:00:00Z')
+                  windows:
+                    description: Windows are the periods in which the tenant hibernates.
+                      They may overlap.
+                    items:
+                      description: MaintenanceWindow is a recurring period, in which
+                        etcd's memory may be scaled down or a tenant hibernates.
+                      properties:
+                        duration:
+                          description: Duration is the length of the window, from
+                            1m to 168h.
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be a duration between 1m and 168h, such
+                              as 2h
+                            rule: duration(self) >= duration('1m') && duration(self)
+                              <= duration('168h')
+                        schedule:
+                          description: 'Schedule is the start of the window in cron
+                            format: minute, hour, day of month, month, day of week.'
+                          maxLength: 64
+                          minLength: 9
+                          type: string
+                        timeZone:
+                          description: TimeZone is the IANA time zone of the schedule.
+                            Defaults to UTC.
+                          maxLength: 64
+                          type: string
+                      required:
+                      - duration
+                      - schedule
+                      type: object
+                    maxItems: 16
+                    type: array
+                    x-kubernetes-list-type: atomic
+                type: object
               identity:
                 description: |-
                   Identity is recorded by the master-operator once the tenant has data. It is in the spec so that it survives an
@@ -2848,6 +2895,11 @@ spec:
                       over the defaults. Nodes read it when they join, and with "kubeadm upgrade node".
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
+                  takeOverJoinConfig:
+                    description: |-
+                      TakeOverJoinConfig overwrites the ConfigMaps of "kubeadm join" if somebody else has created them. They then
+                      follow the tenant's endpoint, CA and version. "metapilot adopt" sets it.
+                    type: boolean
                 type: object
             required:
             - version
@@ -3175,6 +3227,19 @@ spec:
                 required:
                 - phase
                 - since
+                type: object
+              hibernationSchedule:
+                description: HibernationSchedule is the state of spec.hibernationSchedule.
+                properties:
+                  active:
+                    description: Active is true while the schedule asks for hibernation.
+                    type: boolean
+                  nextTransitionTime:
+                    description: NextTransitionTime is when active changes next.
+                    format: date-time
+                    type: string
+                required:
+                - nextTransitionTime
                 type: object
               identity:
                 description: Identity is a copy of spec.identity, from which that

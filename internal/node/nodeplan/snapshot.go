@@ -10,6 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
+	storagev1 "k8s.io/api/storage/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
@@ -28,6 +29,8 @@ type Snapshot struct {
 	Volumes      []*corev1.PersistentVolume
 	Tenants      []*v1alpha1.TenantCluster
 	EtcdClusters []*v1alpha1.EtcdCluster
+	// CSINodes are needed only to measure usage.
+	CSINodes []*storagev1.CSINode
 }
 
 // Planner plans drains on one snapshot. It is not safe for concurrent use.

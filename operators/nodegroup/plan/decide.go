@@ -12,6 +12,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/node/nodefit"
 	"github.com/metapilot/metapilot/internal/node/nodeplan"
+	"github.com/metapilot/metapilot/internal/node/nodeusage"
 )
 
 // Observed is the input of a decision. It is not modified.
@@ -95,8 +96,9 @@ func Decide(o Observed) []GroupPlan {
 		}
 		d.syncPlaceholders(g)
 	}
-	plans := make([]GroupPlan, len(d.groups))
+	plans, meter := make([]GroupPlan, len(d.groups)), nodeusage.NewMeter(d.Cluster)
 	for i, g := range d.groups {
+		g.out.Status.Usage = meter.Measure(g.nodes).Status()
 		g.conclude()
 		plans[i] = g.out
 	}

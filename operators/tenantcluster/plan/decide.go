@@ -47,15 +47,15 @@ func Decide(o Observed, c Config) Plan {
 	p.Status = status(o, p, cmp.Or(
 		finalBackupFault(o), credential.Fault(keys), dataLoss(o), namespaceConflict(o), invalid, dedicated, split,
 		firstConfigurationFault(o), routes, rules, blocked, preflightFault(o, p.Preflight), etcdClusterFault(o),
-		blockedLeasesFirst(startFault(o), findingFault(o)), sizing.Fault(o.Sizing), findingFault(o)))
-	p.Recheck = cmp.Or(hibernatedRecheck(o, p), recheck(o, p))
+		blockedLeasesFirst(startFault(o), findingFault(o)), sizing.Fault(o.Sizing), findingFault(o), o.schedule.fault))
+	p.Recheck = scheduleRecheck(o, cmp.Or(hibernatedRecheck(o, p), recheck(o, p)))
 	return p
 }
 
 // effective returns the observation with the tenant as it is to run now, which may differ from its spec. Each step
 // copies the tenant, and the comments name what it needs from earlier ones.
 func effective(o Observed, c Config) Observed {
-	o = WithDedicatedEtcds(withEtcdVersion(o, c))
+	o = WithDedicatedEtcds(withEtcdVersion(withScheduledHibernation(o), c))
 	o = adjustForSplits(o)       // the set of dedicated etcds
 	o = adjustForEtcdGateways(o) // that set, without those that are being removed
 	o = withPermittedHibernation(o)

@@ -22,6 +22,7 @@ const (
 )
 
 func hibernationStatus(o Observed, p Plan, s *v1alpha1.TenantClusterStatus, desired []metav1.Condition) []metav1.Condition {
+	s.HibernationSchedule = o.schedule.status
 	switch {
 	case !p.Hibernation.planned:
 		s.Hibernation = o.Tenant.Status.Hibernation
@@ -45,7 +46,7 @@ func inPhase(o Observed, phase v1alpha1.HibernationPhase) *v1alpha1.HibernationS
 
 // sleepStatus makes a hibernated tenant Ready: it is as its spec says, and Flux and Argo CD would otherwise wait for it.
 func sleepStatus(o Observed, s *v1alpha1.TenantClusterStatus, desired []metav1.Condition) []metav1.Condition {
-	phase, message := v1alpha1.PhaseHibernated, "all pods are stopped; unset spec.hibernate to wake the tenant"
+	phase, message := v1alpha1.PhaseHibernated, "all pods are stopped; "+wakeHint(o)
 	if pending := pendingStop(o); pending != "" {
 		phase, message = v1alpha1.PhaseHibernating, pending
 	}

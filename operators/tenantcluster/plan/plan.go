@@ -86,6 +86,7 @@ type Observed struct {
 	NetworkPolicy NetworkPolicyState
 	Upgrade       UpgradeState
 
+	schedule        scheduleState
 	hibernationWait string // why spec.hibernate does not apply yet
 }
 

@@ -24,6 +24,9 @@ func bootstrap(o Observed) Addon {
 		ClusterInfo: clusterInfo(t, o.CABundle), ClusterConfiguration: clusterConfiguration(t), Configuration: kubelet,
 	})
 	addon.Existing = Skip
+	if t.Spec.Workers != nil && t.Spec.Workers.TakeOverJoinConfig {
+		addon.Existing = Adopt
+	}
 	return addon
 }
 

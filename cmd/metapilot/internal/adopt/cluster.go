@@ -37,6 +37,8 @@ type cluster struct {
 
 	// servingNames are those of the API servers' certificate.
 	servingNames []string
+	// kubelet is the configuration that joining nodes get.
+	kubelet object
 	// nodeRanges has the pod ranges of each node.
 	nodeRanges map[string][]string
 }
@@ -73,11 +75,15 @@ func describeCluster(data content, servingNames []string) (*cluster, error) {
 	var services networkingv1.ServiceCIDR
 	config, configErr := data.configMap(kubeadmConfigKey)
 	info, infoErr := data.configMap(clusterInfoKey)
-	if err := errors.Join(configErr, infoErr, data.decode(serviceCIDRKey, &services)); err != nil {
+	kubelet, kubeletErr := data.configMap(kubeletConfigKey)
+	if err := errors.Join(configErr, infoErr, kubeletErr, data.decode(serviceCIDRKey, &services)); err != nil {
 		return nil, err
 	}
 	if err := yaml.Unmarshal([]byte(config["ClusterConfiguration"]), c); err != nil {
 		return nil, fmt.Errorf("reading the source's ConfigMap kube-system/kubeadm-config: %w", err)
+	}
+	if err := yaml.Unmarshal([]byte(kubelet["kubelet"]), &c.kubelet); err != nil {
+		return nil, fmt.Errorf("reading the source's ConfigMap kube-system/kubelet-config: %w", err)
 	}
 	c.Networking.ServiceSubnet = cmp.Or(strings.Join(services.Spec.CIDRs, ","), c.Networking.ServiceSubnet)
 	c.ControlPlaneEndpoint = cmp.Or(publishedEndpoint(info["kubeconfig"]), c.ControlPlaneEndpoint)

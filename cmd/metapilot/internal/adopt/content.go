@@ -17,6 +17,7 @@ import (
 // Keys of a cluster's etcd that describe it.
 const (
 	kubeadmConfigKey  = "/registry/configmaps/kube-system/kubeadm-config"
+	kubeletConfigKey  = "/registry/configmaps/kube-system/kubelet-config"
 	clusterInfoKey    = "/registry/configmaps/kube-public/cluster-info"
 	authenticationKey = "/registry/configmaps/kube-system/extension-apiserver-authentication"
 	serviceCIDRKey    = "/registry/servicecidrs/kubernetes"
@@ -67,7 +68,7 @@ func readContent(ctx context.Context, file string, keys decrypter) (content, err
 }
 
 func describesCluster(key string) bool {
-	return slices.Contains([]string{kubeadmConfigKey, clusterInfoKey, authenticationKey, serviceCIDRKey}, key) ||
+	return slices.Contains([]string{kubeadmConfigKey, kubeletConfigKey, clusterInfoKey, authenticationKey, serviceCIDRKey}, key) ||
 		strings.HasPrefix(key, nodePrefix) || strings.HasPrefix(key, apiServerPrefix)
 }
 

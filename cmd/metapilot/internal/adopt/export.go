@@ -32,8 +32,8 @@ func ExportCommand(o *cli.Options) *cobra.Command {
 		Short: "Hibernate a tenant, and write all that metapilot adopt needs to move it",
 		Long: `Hibernate a tenant, and write all that metapilot adopt needs to move it to another meta cluster.
 
-The data is read after the API servers have stopped, so no write is lost. The tenant stays hibernated.
-The files are not encrypted, and contain its CAs and all Secrets.`,
+The data is read after the API servers have stopped, so no write is lost.
+The tenant stays hibernated. The files are not encrypted, and contain its CAs and all Secrets.`,
 		Example: "  metapilot export prod -n fleet --dir ./prod-export",
 		Args:    cli.ExactArgs("TENANT"),
 	}

@@ -135,6 +135,9 @@ func TestKubeadmSource(t *testing.T) {
 		},
 		"extraSANs: - api.example.org hostname: new.example.org": func(f *fixture) { f.override("{expose: {hostname: new.example.org}}") },
 		"Warning: nodes use port 6443":                           func(f *fixture) { f.override("{expose: {type: OpenShiftRoute}}") },
+		"kubeletConfiguration: clusterDNS: - 169.254.20.10 maxPods: 250": func(f *fixture) {
+			f.putConfigMap(kubeletConfigKey, map[string]string{"kubelet": "{clusterDNS: [169.254.20.10], maxPods: 250}"})
+		},
 		"lacks ca.key, sa.key; ": func(f *fixture) {
 			f.must(os.Remove(filepath.Join(f.pkiDir, "ca.key")))
 			f.must(os.Remove(filepath.Join(f.pkiDir, "sa.key")))

@@ -72,10 +72,14 @@ func (c *cluster) spec(etcdVersion string) object {
 	names := slices.DeleteFunc(append([]string{host}, c.servingNames...), func(name string) bool {
 		return name == "" || name == "kubernetes" || strings.HasPrefix(name, "kubernetes.default")
 	})
+	workers := object{"coreDNS": object{"disabled": true}, "kubeProxy": object{"disabled": true}, "takeOverJoinConfig": true}
+	if len(c.kubelet) > 0 {
+		workers["kubeletConfiguration"] = c.kubelet
+	}
 	spec := object{
 		"version": c.KubernetesVersion,
 		"expose":  withoutEmpty(object{"type": "LoadBalancer", "hostname": host, "extraSANs": slices.Compact(slices.Sorted(slices.Values(names)))}),
-		"workers": object{"coreDNS": object{"disabled": true}, "kubeProxy": object{"disabled": true}},
+		"workers": workers,
 	}
 	network := object{
 		"serviceCIDRs": splitList(c.Networking.ServiceSubnet), "podCIDRs": splitList(c.Networking.PodSubnet), "clusterDomain": c.Networking.DNSDomain,

@@ -54,6 +54,7 @@ func (c *cluster) checks() []check {
 		{"metrics-api", c.checkMetrics, Fail},
 		{"storage-class", c.checkStorageClass, Fail},
 		{"nodes", c.checkNodes, Fail},
+		{"node-packing", c.checkPacking, Warn},
 		{"kubelet-certificates", c.checkKubeletCertificates, Warn},
 		{"openshift", c.checkOpenShift, Warn},
 		{"install-permissions", c.checkInstallPermissions, Warn},

@@ -2,11 +2,12 @@ package tenant
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -17,12 +18,12 @@ import (
 	"github.com/metapilot/metapilot/internal/render"
 )
 
-// hibernateManager is the field manager of spec.hibernate. Flux removes the fields of managers named kubectl*.
+// hibernateManager is the field manager of what these commands set. Flux removes the fields of managers named kubectl*.
 const hibernateManager = "metapilot-hibernate"
 
 // HibernateCommand returns metapilot hibernate.
 func HibernateCommand(o *cli.Options) *cobra.Command {
-	return hibernationCommand(o, true, &cobra.Command{
+	return hibernationCommand(o, true, hibernatePatch, &cobra.Command{
 		Use:   "hibernate TENANT",
 		Short: "Stop all pods of a tenant, and keep its data, endpoint and size",
 		Long: `Stop all pods of a tenant, and keep its data, endpoint and size. This sets spec.hibernate.
@@ -34,19 +35,48 @@ The tenant's API is unavailable until metapilot wake. Its worker nodes and their
 
 // WakeCommand returns metapilot wake.
 func WakeCommand(o *cli.Options) *cobra.Command {
-	return hibernationCommand(o, false, &cobra.Command{
-		Use:     "wake TENANT",
-		Short:   "Start a hibernated tenant at its last size",
-		Example: "  metapilot wake demo -n fleet",
-	})
+	cmd := &cobra.Command{
+		Use:   "wake TENANT",
+		Short: "Start a hibernated tenant at its last size",
+		Long: `Start a hibernated tenant at its last size. This unsets spec.hibernate.
+
+If spec.hibernationSchedule has hibernated the tenant, it stays awake for the rest of that window,
+or as long as --for says.`,
+		Example: "  metapilot wake demo -n fleet\n  metapilot wake demo -n fleet --for 3h",
+	}
+	duration := cmd.Flags().Duration("for", 0, "suspend the hibernation schedule for this long, also if no window is open yet")
+	patch := func(tc *v1alpha1.TenantCluster) (map[string]any, error) { return wakePatch(tc, *duration) }
+	return hibernationCommand(o, false, patch, cmd)
 }
 
-func hibernationCommand(o *cli.Options, hibernate bool, cmd *cobra.Command) *cobra.Command {
+// specPatch returns the fields of a tenant's spec to merge.
+type specPatch func(*v1alpha1.TenantCluster) (map[string]any, error)
+
+func hibernatePatch(*v1alpha1.TenantCluster) (map[string]any, error) {
+	return map[string]any{"hibernate": true}, nil
+}
+
+func wakePatch(tc *v1alpha1.TenantCluster, duration time.Duration) (map[string]any, error) {
+	spec := map[string]any{"hibernate": nil}
+	switch schedule := tc.Spec.HibernationSchedule; {
+	case duration < 0:
+		return nil, errors.New("--for must not be negative")
+	case duration > 0 && (schedule == nil || len(schedule.Windows) == 0):
+		return nil, fmt.Errorf("tenant %s has no spec.hibernationSchedule that would hibernate it again; omit --for", tc.Name)
+	case duration > 0:
+		spec["hibernationSchedule"] = v1alpha1.HibernationSchedule{ResumeTime: new(metav1.NewTime(time.Now().Add(duration)))}
+	case schedule != nil && tc.Status.HibernationSchedule.IsActive():
+		spec["hibernationSchedule"] = v1alpha1.HibernationSchedule{ResumeTime: &tc.Status.HibernationSchedule.NextTransitionTime}
+	}
+	return spec, nil
+}
+
+func hibernationCommand(o *cli.Options, hibernate bool, patch specPatch, cmd *cobra.Command) *cobra.Command {
 	var waiting cli.WaitOptions
 	cmd.Args = cli.ExactArgs("TENANT")
 	waiting.Register(cmd.Flags(), 15*time.Minute)
 	return o.RunWithClient(cmd, func(cmd *cobra.Command, c client.Client, key client.ObjectKey) (cli.Result, error) {
-		tc, err := setHibernate(cmd.Context(), c, key, hibernate)
+		tc, err := patchSpec(cmd.Context(), c, key, patch)
 		if err != nil {
 			return cli.Result{}, err
 		}
@@ -67,19 +97,25 @@ func hibernationCommand(o *cli.Options, hibernate bool, cmd *cobra.Command) *cob
 	})
 }
 
-func setHibernate(ctx context.Context, c client.Client, key client.ObjectKey, hibernate bool) (*v1alpha1.TenantCluster, error) {
-	patch := `{"spec":{"hibernate":null}}`
-	if hibernate {
-		patch = `{"spec":{"hibernate":true}}`
+func patchSpec(ctx context.Context, c client.Client, key client.ObjectKey, patch specPatch) (*v1alpha1.TenantCluster, error) {
+	tc, err := cli.GetTenant(ctx, c, key)
+	if err != nil {
+		return nil, err
 	}
-	tc := &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}
+	spec, err := patch(tc)
+	if err != nil {
+		return nil, err
+	}
+	body, err := json.Marshal(map[string]any{"spec": spec})
+	if err != nil {
+		return nil, err
+	}
+	// A new object, because decoding would keep the fields that the patch removes.
+	tc = &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}
 	// Strict, because a CRD of an earlier release would drop the field silently.
-	switch err := c.Patch(ctx, tc, client.RawPatch(types.MergePatchType, []byte(patch)),
-		client.FieldOwner(hibernateManager), client.FieldValidation(metav1.FieldValidationStrict)); {
-	case apierrors.IsNotFound(err):
-		return nil, cli.TenantNotFound(key.Namespace, key.Name)
-	case err != nil:
-		return nil, fmt.Errorf("writing spec.hibernate of TenantCluster %s: %w", key, err)
+	if err := c.Patch(ctx, tc, client.RawPatch(types.MergePatchType, body),
+		client.FieldOwner(hibernateManager), client.FieldValidation(metav1.FieldValidationStrict)); err != nil {
+		return nil, fmt.Errorf("writing the spec of TenantCluster %s: %w", key, err)
 	}
 	return tc, nil
 }

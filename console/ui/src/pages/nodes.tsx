@@ -8,10 +8,39 @@ import { pathOf, query, withQuery } from "../router";
 import type { Listed, Page, Resource } from "../types";
 import { Drained, type NodeOperation } from "./node-operation";
 
+type Usage = {
+  cpuPercent: number;
+  memoryPercent: number;
+  podsPercent: number;
+  volumesPercent: number;
+  limitedBy: string;
+  remedy?: string;
+};
+
 type NodeGroup = Resource<
-  { minNodes?: number; maxNodes: number; paused?: boolean; template: { cpu: string; memory: string } },
-  { nodes: number; unhealthy: number; outdated: number; needed: number; removable: number }
+  {
+    minNodes?: number;
+    maxNodes: number;
+    monthlyNodePrice?: number;
+    paused?: boolean;
+    template: { cpu: string; memory: string };
+  },
+  { nodes: number; unhealthy: number; outdated: number; needed: number; removable: number; usage?: Usage }
 >;
+
+function describeLimit(usage: Usage | undefined): string {
+  if (!usage) return "–";
+  const percent = Math.max(usage.cpuPercent, usage.memoryPercent, usage.podsPercent, usage.volumesPercent);
+  return `${usage.limitedBy}, ${percent}% full${usage.remedy ? `: ${usage.remedy}` : ""}`;
+}
+
+function describeCost({ spec, status }: NodeGroup): string {
+  const price = spec.monthlyNodePrice;
+  if (!price || !status) return "–";
+  const of = (nodes: number) => (nodes * price).toLocaleString("en-US");
+  const { nodes = 0, removable = 0 } = status;
+  return removable > 0 ? `${of(nodes)} (${of(removable)} removable)` : of(nodes);
+}
 
 const counted = ["nodes", "unhealthy", "outdated", "needed", "removable"] as const;
 
@@ -29,6 +58,8 @@ const groupColumns: Column<Listed<NodeGroup>>[] = [
     numeric: true,
     cell: (row: Listed<NodeGroup>) => row.object.status?.[name] ?? "–",
   })),
+  { title: "Cost a month", numeric: true, cell: (row) => describeCost(row.object) },
+  { title: "Limited by", wide: true, cell: (row) => describeLimit(row.object.status?.usage) },
 ];
 
 const operationColumns: Column<Listed<NodeOperation>>[] = [

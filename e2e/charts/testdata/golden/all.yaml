@@ -565,6 +565,7 @@ rules:
 - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
 # NodeGroups label nodes, read blocked scale-ups, and scale and replace Machines.
 - {apiGroups: [metapilot.io], resources: [nodegroups, clusterscalers], verbs: [get, list, watch]}
+- {apiGroups: [storage.k8s.io], resources: [csinodes], verbs: [list, watch]}
 - {apiGroups: [metapilot.io], resources: [nodegroups/status], verbs: [update]}
 - {apiGroups: [cluster.x-k8s.io], resources: [machinedeployments], verbs: [get]}
 - {apiGroups: [cluster.x-k8s.io], resources: [machinedeployments/scale], verbs: [patch]}

@@ -58,7 +58,7 @@ func awaitedRemoval(in Input, name v1alpha1.Credential, r keyring.Rotation) stri
 	return "removing the old CA from the tenant's ConfigMap kube-system/extension-apiserver-authentication"
 }
 
-func isAsleep(t *v1alpha1.TenantCluster) bool { return t.Spec.Hibernate || !t.Awake() }
+func isAsleep(t *v1alpha1.TenantCluster) bool { return t.HibernationRequested() || !t.Awake() }
 
 func progressOf(in Input, name v1alpha1.Credential) keyring.Progress {
 	return credential.KeyringOf(in.Keys).Progress(name, in.State.Progress)

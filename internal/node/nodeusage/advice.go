@@ -1,0 +1,93 @@
+package nodeusage
+
+import (
+	"fmt"
+	"math"
+	"strings"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+const (
+	// packedShare is how full a well-packed node is.
+	packedShare = 0.9
+	// minNodes keeps the three members of an etcd apart.
+	minNodes = 3
+	// imbalance is how much fuller than its CPU or memory a node has to be before another configuration is advised.
+	imbalance = 1.25
+)
+
+// Status summarizes the usage. It returns nil if no node is schedulable.
+func (u Usage) Status() *v1alpha1.NodeUsage {
+	if u.Nodes == 0 {
+		return nil
+	}
+	percent := func(a amount) int32 { return int32(math.Round(100 * a.share())) }
+	limit, _ := u.limit()
+	return &v1alpha1.NodeUsage{
+		CPUPercent: percent(u.cpu), MemoryPercent: percent(u.memory), PodsPercent: percent(u.pods), VolumesPercent: percent(u.volumes),
+		LimitedBy: limit, Remedy: u.remedy(),
+	}
+}
+
+// Wasteful reports whether another configuration of the same machines would save at least a fifth of them, and two.
+func (u Usage) Wasteful() bool {
+	saved := u.Nodes - u.needed(u.cpu, u.memory)
+	return saved >= 2 && saved*5 >= u.Nodes
+}
+
+func (u Usage) limit() (v1alpha1.NodeLimit, amount) {
+	limit, fullest := v1alpha1.NodeLimitCPU, u.cpu
+	others := []amount{u.memory, u.pods, u.volumes}
+	for i, name := range []v1alpha1.NodeLimit{v1alpha1.NodeLimitMemory, v1alpha1.NodeLimitPods, v1alpha1.NodeLimitVolumes} {
+		if others[i].share() > fullest.share() {
+			limit, fullest = name, others[i]
+		}
+	}
+	return limit, fullest
+}
+
+// needed estimates the well-packed nodes that some limits require. It ignores affinities and the sizes of single pods.
+func (u Usage) needed(limits ...amount) int {
+	needed := minNodes
+	for _, a := range limits {
+		if a.allocatable == 0 {
+			continue
+		}
+		room := packedShare*float64(a.allocatable) - float64(a.perNode)
+		if room <= 0 {
+			return u.Nodes
+		}
+		needed = max(needed, int(math.Ceil(float64(u.Nodes)*float64(a.used-a.perNode)/room)))
+	}
+	return min(needed, u.Nodes)
+}
+
+func (u Usage) remedy() string {
+	var steps []string
+	packed := u.needed(u.cpu, u.memory, u.pods, u.volumes)
+	if saved := u.Nodes - packed; saved >= 2 && saved*10 >= u.Nodes {
+		steps = append(steps, fmt.Sprintf("the pods would fit on about %d of %d nodes: set the scheduler's scoring strategy "+
+			"to MostAllocated, and remove emptied nodes", packed, u.Nodes))
+	}
+	if packed > minNodes {
+		steps = append(steps, u.limitRemedy())
+	}
+	return strings.Join(steps, "; ")
+}
+
+func (u Usage) limitRemedy() string {
+	limit, fullest := u.limit()
+	requests := max(u.cpu.share(), u.memory.share())
+	switch {
+	case limit == v1alpha1.NodeLimitPods && fullest.share() > imbalance*requests:
+		return "smaller requests free no node: raise the kubelets' maxPods and the nodes' pod ranges, or use smaller machines"
+	case limit == v1alpha1.NodeLimitVolumes && fullest.share() > imbalance*requests:
+		return "smaller requests free no node: use machines that attach more volumes of " + u.driver + ", or smaller machines"
+	case limit == v1alpha1.NodeLimitCPU && fullest.share() > imbalance*u.memory.share():
+		return "lower the CPU requests with mode.down: Auto, or use machines with more CPU for their memory"
+	case limit == v1alpha1.NodeLimitMemory && fullest.share() > imbalance*u.cpu.share():
+		return "lower the memory requests with mode.down: Auto, or use machines with more memory for their CPU"
+	}
+	return "the limits are about equally full: hibernate the tenants that are not needed"
+}
