@@ -48,10 +48,10 @@ type NodeGroupStatus struct {
 	// +listType=atomic
 	// +optional
 	RemovableNodes []RemovableNode `json:"removableNodes,omitempty"`
-	// Usage is how full the nodes are, and what limits them.
+	// NodeUsage is how full the nodes are, and what limits them.
 	//
 	// +optional
-	Usage *NodeUsage `json:"usage,omitempty"`
+	NodeUsage *NodeUsage `json:"nodeUsage,omitempty"`
 	// Demand describes the first 10 pods that the needed nodes are for.
 	//
 	// +listType=atomic
@@ -156,10 +156,10 @@ type ReportNodeGroup struct {
 	//
 	// +optional
 	MonthlySaving int64 `json:"monthlySaving,omitempty"`
-	// Usage is how full the nodes are, and what limits them.
+	// NodeUsage is how full the nodes are, and what limits them.
 	//
 	// +optional
-	Usage *NodeUsage `json:"usage,omitempty"`
+	NodeUsage *NodeUsage `json:"nodeUsage,omitempty"`
 	// State is the reason and message of its Ready condition.
 	State string `json:"state"`
 }

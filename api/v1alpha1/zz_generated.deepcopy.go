@@ -4033,8 +4033,8 @@ func (in *NodeGroupStatus) DeepCopyInto(out *NodeGroupStatus) {
 			(*in)[i].DeepCopyInto(&(*out)[i])
 		}
 	}
-	if in.Usage != nil {
-		in, out := &in.Usage, &out.Usage
+	if in.NodeUsage != nil {
+		in, out := &in.NodeUsage, &out.NodeUsage
 		*out = new(NodeUsage)
 		**out = **in
 	}
@@ -4940,8 +4940,8 @@ func (in *ReportLine) DeepCopy() *ReportLine {
 func (in *ReportNodeGroup) DeepCopyInto(out *ReportNodeGroup) {
 	*out = *in
 	in.Freed.DeepCopyInto(&out.Freed)
-	if in.Usage != nil {
-		in, out := &in.Usage, &out.Usage
+	if in.NodeUsage != nil {
+		in, out := &in.NodeUsage, &out.NodeUsage
 		*out = new(NodeUsage)
 		**out = **in
 	}

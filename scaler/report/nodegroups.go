@@ -16,7 +16,7 @@ func NodeGroupLine(g *v1alpha1.NodeGroup) v1alpha1.ReportNodeGroup {
 	s, template := &g.Status, &g.Spec.Template
 	line := v1alpha1.ReportNodeGroup{Name: g.Name, Nodes: s.Nodes, Needed: s.Needed, Removable: s.Removable, State: "Unknown"}
 	price := int64(g.Spec.MonthlyNodePrice)
-	line.Usage, line.MonthlyCost, line.MonthlySaving = s.Usage, price*int64(s.Nodes), price*int64(s.Removable)
+	line.NodeUsage, line.MonthlyCost, line.MonthlySaving = s.NodeUsage, price*int64(s.Nodes), price*int64(s.Removable)
 	if ready := apimeta.FindStatusCondition(s.Conditions, v1alpha1.ReadyCondition); ready != nil {
 		line.State = ready.Reason + ": " + ready.Message
 	}
@@ -86,7 +86,7 @@ func nodeUsageTables(groups []v1alpha1.ReportNodeGroup) []render.Table {
 		return render.Thousands(n)
 	}
 	for i := range groups {
-		if g, u := &groups[i], groups[i].Usage; u != nil {
+		if g, u := &groups[i], groups[i].NodeUsage; u != nil {
 			t.Add(g.Name, string(u.LimitedBy), percent(u.CPUPercent), percent(u.MemoryPercent), percent(u.PodsPercent),
 				percent(u.VolumesPercent), money(g.MonthlyCost), money(g.MonthlySaving), u.Remedy)
 		}

@@ -30,7 +30,7 @@ func TestReportShowsNodesNeededAndRemovable(t *testing.T) {
 func TestReportShowsCostsAndLimits(t *testing.T) {
 	var priced, unpriced v1alpha1.NodeGroup
 	priced.Name, priced.Spec.MonthlyNodePrice = "priced", 450
-	priced.Status = v1alpha1.NodeGroupStatus{Nodes: 10, Removable: 2, Usage: &v1alpha1.NodeUsage{
+	priced.Status = v1alpha1.NodeGroupStatus{Nodes: 10, Removable: 2, NodeUsage: &v1alpha1.NodeUsage{
 		CPUPercent: 35, MemoryPercent: 25, PodsPercent: 98, LimitedBy: v1alpha1.NodeLimitPods, Remedy: "raise maxPods",
 	}}
 	unpriced.Status.Nodes = 3

@@ -205,20 +205,8 @@ spec:
                       description: Needed is the number of nodes that it lacks.
                       format: int32
                       type: integer
-                    nodes:
-                      description: Nodes is the number of its nodes.
-                      format: int32
-                      type: integer
-                    removable:
-                      description: Removable is the number of nodes that could be
-                        removed.
-                      format: int32
-                      type: integer
-                    state:
-                      description: State is the reason and message of its Ready condition.
-                      type: string
-                    usage:
-                      description: Usage is how full the nodes are, and what limits
+                    nodeUsage:
+                      description: NodeUsage is how full the nodes are, and what limits
                         them.
                       properties:
                         cpuPercent:
@@ -260,6 +248,18 @@ spec:
                       - podsPercent
                       - volumesPercent
                       type: object
+                    nodes:
+                      description: Nodes is the number of its nodes.
+                      format: int32
+                      type: integer
+                    removable:
+                      description: Removable is the number of nodes that could be
+                        removed.
+                      format: int32
+                      type: integer
+                    state:
+                      description: State is the reason and message of its Ready condition.
+                      type: string
                   required:
                   - name
                   - needed

@@ -553,6 +553,48 @@ spec:
                   or not they have been requested.
                 format: int32
                 type: integer
+              nodeUsage:
+                description: NodeUsage is how full the nodes are, and what limits
+                  them.
+                properties:
+                  cpuPercent:
+                    description: CPUPercent is the requested share of the allocatable
+                      CPU.
+                    format: int32
+                    type: integer
+                  limitedBy:
+                    description: LimitedBy is the limit with the highest share, which
+                      decides how many nodes are needed.
+                    enum:
+                    - CPU
+                    - Memory
+                    - Pods
+                    - Volumes
+                    type: string
+                  memoryPercent:
+                    description: MemoryPercent is the requested share of the allocatable
+                      memory.
+                    format: int32
+                    type: integer
+                  podsPercent:
+                    description: PodsPercent is the used share of the kubelets' maxPods.
+                    format: int32
+                    type: integer
+                  remedy:
+                    description: Remedy is how to need fewer nodes.
+                    type: string
+                  volumesPercent:
+                    description: VolumesPercent is the used share of the attachment
+                      limit of the fullest CSI driver; 0 if none has a limit.
+                    format: int32
+                    type: integer
+                required:
+                - cpuPercent
+                - limitedBy
+                - memoryPercent
+                - podsPercent
+                - volumesPercent
+                type: object
               nodes:
                 description: Nodes is the number of selected nodes.
                 format: int32
@@ -706,47 +748,6 @@ spec:
                   without those that are still starting.
                 format: int32
                 type: integer
-              usage:
-                description: Usage is how full the nodes are, and what limits them.
-                properties:
-                  cpuPercent:
-                    description: CPUPercent is the requested share of the allocatable
-                      CPU.
-                    format: int32
-                    type: integer
-                  limitedBy:
-                    description: LimitedBy is the limit with the highest share, which
-                      decides how many nodes are needed.
-                    enum:
-                    - CPU
-                    - Memory
-                    - Pods
-                    - Volumes
-                    type: string
-                  memoryPercent:
-                    description: MemoryPercent is the requested share of the allocatable
-                      memory.
-                    format: int32
-                    type: integer
-                  podsPercent:
-                    description: PodsPercent is the used share of the kubelets' maxPods.
-                    format: int32
-                    type: integer
-                  remedy:
-                    description: Remedy is how to need fewer nodes.
-                    type: string
-                  volumesPercent:
-                    description: VolumesPercent is the used share of the attachment
-                      limit of the fullest CSI driver; 0 if none has a limit.
-                    format: int32
-                    type: integer
-                required:
-                - cpuPercent
-                - limitedBy
-                - memoryPercent
-                - podsPercent
-                - volumesPercent
-                type: object
               waitingSince:
                 description: WaitingSince is when the group began to wait for the
                   provider's next node.

@@ -98,7 +98,7 @@ func Decide(o Observed) []GroupPlan {
 	}
 	plans, meter := make([]GroupPlan, len(d.groups)), nodeusage.NewMeter(d.Cluster)
 	for i, g := range d.groups {
-		g.out.Status.Usage = meter.Measure(g.nodes).Status()
+		g.out.Status.NodeUsage = meter.Measure(g.nodes).Status()
 		g.conclude()
 		plans[i] = g.out
 	}

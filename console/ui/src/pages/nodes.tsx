@@ -25,7 +25,7 @@ type NodeGroup = Resource<
     paused?: boolean;
     template: { cpu: string; memory: string };
   },
-  { nodes: number; unhealthy: number; outdated: number; needed: number; removable: number; usage?: Usage }
+  { nodes: number; unhealthy: number; outdated: number; needed: number; removable: number; nodeUsage?: Usage }
 >;
 
 function describeLimit(usage: Usage | undefined): string {
@@ -59,7 +59,7 @@ const groupColumns: Column<Listed<NodeGroup>>[] = [
     cell: (row: Listed<NodeGroup>) => row.object.status?.[name] ?? "–",
   })),
   { title: "Cost a month", numeric: true, cell: (row) => describeCost(row.object) },
-  { title: "Limited by", wide: true, cell: (row) => describeLimit(row.object.status?.usage) },
+  { title: "Limited by", wide: true, cell: (row) => describeLimit(row.object.status?.nodeUsage) },
 ];
 
 const operationColumns: Column<Listed<NodeOperation>>[] = [
