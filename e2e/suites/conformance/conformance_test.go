@@ -52,6 +52,7 @@ func run(c *joined.Cluster, name string) {
 		c.Fatal(err)
 	}
 	loadImages(c, tests)
+	avoidPulls(c)
 	checkout, err := component.Checkout()
 	if err != nil {
 		c.Fatal(err)
@@ -97,6 +98,36 @@ func loadImages(c *joined.Cluster, tests string) {
 		if err := c.Worker.Load(c.Context(), c.Build(name, ""), names...); err != nil {
 			c.Fatal(err)
 		}
+	}
+}
+
+// localImages is for the tests of pod certificates, whose pods always pull. The worker reaches no registry.
+const localImages = `
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicy
+metadata: {name: local-images}
+spec:
+  reinvocationPolicy: Never
+  matchConstraints:
+    namespaceSelector: {matchLabels: {e2e-framework: projected-podcertificate}}
+    resourceRules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}]
+  mutations:
+  - patchType: JSONPatch
+    jsonPatch: {expression: '[JSONPatch{op: "add", path: "/spec/containers/0/imagePullPolicy", value: "IfNotPresent"}]'}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingAdmissionPolicyBinding
+metadata: {name: local-images}
+spec: {policyName: local-images}
+`
+
+func avoidPulls(c *joined.Cluster) {
+	file := filepath.Join(c.TempDir(), "policy.yaml")
+	if err := os.WriteFile(file, []byte(localImages), 0o600); err != nil {
+		c.Fatal(err)
+	}
+	if out, err := c.Inside(c.Context(), "apply", "--filename", file); err != nil {
+		c.Fatal(err, out)
 	}
 }
 
