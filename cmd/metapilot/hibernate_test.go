@@ -30,7 +30,11 @@ func TestHibernateAndWake(t *testing.T) {
 		hibernate          bool
 	}{
 		{`{}`, "hibernate nobody", "tenant nobody not found", false},
-		{`{}`, "hibernate demo --wait=false", "Tenant demo will hibernate.", true},
+		{
+			`{"hibernation":{"phase":"Hibernated","since":` + since + `},"hibernationSchedule":{"active":true,"nextTransitionTime":` + since + `}}`,
+			"explain demo", "spec.hibernationSchedule stops the tenant's pods until 2026-01-01", false,
+		},
+		{`{"hibernation":null,"hibernationSchedule":null}`, "hibernate demo --wait=false", "Tenant demo will hibernate.", true},
 		{`{}`, "hibernate demo --timeout 1s", "stopped waiting for tenant demo", true},
 		{`{"hibernation":{"phase":"Hibernated","since":` + since + `}}`, "hibernate demo", "is hibernated.", true},
 		{`{}`, "status", "Hibernated", true},

@@ -30,6 +30,9 @@ func podOf(p *corev1.Pod, component string) plan.Pod {
 		switch {
 		case c.Type == corev1.PodReady:
 			pod.Ready, pod.Since = c.Status == corev1.ConditionTrue, c.LastTransitionTime.Time
+			if c.Reason == "ReadinessGatesNotReady" { // The kubelet's message names the gates.
+				detail = c.Message
+			}
 		case c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse:
 			pod.Waiting, detail = c.Reason, c.Message
 		}

@@ -14,6 +14,9 @@ func TestWhyAPodIsNotReady(t *testing.T) {
 		"starting": `{}`,
 		"Unschedulable: 0/2 nodes are available": `
 conditions: [{type: PodScheduled, status: "False", reason: Unschedulable, message: 0/2 nodes are available}]`,
+		`the status of pod readiness gate "example.org/lb" is not "True"`: `
+conditions: [{type: Ready, status: "False", reason: ReadinessGatesNotReady, message: 'the status of pod readiness gate "example.org/lb" is not "True"'}]
+containerStatuses: [{name: etcd, ready: true, state: {running: {}}}]`,
 		"ErrImagePull: not found": `
 containerStatuses:
 - {name: etcd, state: {waiting: {reason: ErrImagePull, message: not found}}, lastState: {terminated: {reason: Error, exitCode: 1}}}`,

@@ -158,8 +158,12 @@ func (e *Explanation) hibernated() *Headline {
 	if e.Tenant == nil || !e.Tenant.Asleep() {
 		return nil
 	}
+	cause := "spec.hibernate stops the tenant's pods"
+	if schedule := e.Tenant.Status.HibernationSchedule; schedule.IsActive() && !e.Tenant.Spec.Hibernate {
+		cause = "spec.hibernationSchedule stops the tenant's pods until " + schedule.NextTransitionTime.UTC().Format(time.RFC3339)
+	}
 	return &Headline{
-		Summary: string(e.Tenant.Status.Hibernation.Phase) + ": spec.hibernate stops the tenant's pods, so nothing is scaled",
+		Summary: string(e.Tenant.Status.Hibernation.Phase) + ": " + cause + ", so nothing is scaled",
 		Remedy:  fmt.Sprintf("to start it at its last size, run metapilot wake %s -n %s", e.Tenant.Name, e.Tenant.Namespace),
 	}
 }

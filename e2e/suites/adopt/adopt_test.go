@@ -44,6 +44,9 @@ func TestKubeadmClusterIsAdopted(t *testing.T) {
 	}
 	run(s, false, "the source is still being written", adopt...)
 	run(s, true, "--audit-log-maxage of the source's apiServer does not carry over", append(adopt, "--dry-run")...)
+	run(s, false, "would not start: spec.scheduler.extraArgs", append(adopt, "--dry-run", "-f", overrides(s, "{scheduler: {extraArgs: [{name: nonsense}]}}"))...)
+	run(s, false, "its spec names ConfigMap absent",
+		append(adopt, "--dry-run", "-f", overrides(s, "{scheduler: {files: [{path: /etc/a, configMap: {name: absent, key: a}}]}}"))...)
 	if created := s.Kubectl("get", "tenantclusters,secrets", "-o", "name"); created != "" {
 		t.Fatalf("a refusal or a dry run has created %s", created)
 	}
@@ -78,6 +81,18 @@ func TestKubeadmClusterIsAdopted(t *testing.T) {
 	}
 	awaitJoinConfig(s, api, "kube-public", "cluster-info", "kubeconfig", node+":"+endpointPort)
 	awaitJoinConfig(s, api, "kube-system", "kubelet-config", "kubelet", "healthzPort: 10248") // Only the source has set it.
+
+	// An export has the source's encryption keys, without which its data is unreadable.
+	dir := filepath.Join(t.TempDir(), "export")
+	run(s, true, "is exported", "export", "prod", "--dir", dir)
+	s.Kubectl("delete", "tenantcluster/prod", "--timeout=3m")
+	s.Kubectl("patch", "secret/prod-encryption-config", "-p", `{"stringData":{"encryption.yaml":"other"}}`)
+	run(s, false, "exists with other content", "adopt", "moved", "--from", dir, "--dry-run")
+	s.Kubectl("delete", "secret/prod-encryption-config")
+	run(s, false, "keep both in spec.apiServer", "adopt", "moved", "--from", dir, "-f", overrides(s, "{apiServer: {extraArgs: null}}"))
+	run(s, true, "The tenant serves", "adopt", "moved", "--from", dir)
+	hosted.In(s, s.Namespace, "moved")
+	mustReadSecret(s, through(byToken, node))
 }
 
 // awaitJoinConfig waits until the master-operator owns a ConfigMap of kubeadm join, and it has a text.

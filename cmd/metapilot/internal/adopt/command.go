@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/util/validation"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -60,9 +61,19 @@ first, except for a dry run. If the command is interrupted, run it again.`,
 	})
 }
 
-func (a *options) run(cmd *cobra.Command, o *cli.Options, c client.Client, key client.ObjectKey) (cli.Result, error) {
+func (a *options) check(name string) error {
 	if a.exportDir == "" && a.snapshot == "" && a.etcd.endpoint == "" {
-		return cli.Result{}, errors.New("--pki needs --snapshot or --etcd-endpoint")
+		return errors.New("--pki needs --snapshot or --etcd-endpoint")
+	}
+	if problems := validation.IsDNS1123Subdomain(name); len(problems) > 0 {
+		return fmt.Errorf("%q is not a valid name for a tenant: use lower-case letters, digits and hyphens", name)
+	}
+	return nil
+}
+
+func (a *options) run(cmd *cobra.Command, o *cli.Options, c client.Client, key client.ObjectKey) (cli.Result, error) {
+	if err := a.check(key.Name); err != nil {
+		return cli.Result{}, err
 	}
 	ctx, cancel := (&cli.WaitOptions{Timeout: a.timeout}).Context(cmd)
 	defer cancel()
@@ -108,5 +119,5 @@ func writeResult(out *render.Text, s *source, tc *v1alpha1.TenantCluster, dryRun
 		out.Linef("This was a dry run. Add -o yaml to see the TenantCluster.")
 		return
 	}
-	out.Linef("The tenant serves. Point the endpoint's name to it, and do not start the old API servers again.")
+	out.Linef("The tenant serves. Make the old endpoint lead to it, and do not start the old API servers again.")
 }

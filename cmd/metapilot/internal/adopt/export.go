@@ -124,13 +124,27 @@ func (e *exporter) write(ctx context.Context) error {
 		}
 	}
 	manifest, err := e.manifest(ctx, generation)
-	if err != nil {
+	if err = errors.Join(err, e.saveEncryptionConfig(ctx)); err != nil {
 		return err
 	}
 	if err := os.WriteFile(filepath.Join(e.dir, bundleFile), secret.Data[v1alpha1.CredentialsBundleKey], 0o600); err != nil {
 		return err
 	}
 	return os.WriteFile(filepath.Join(e.dir, manifestFile), manifest, 0o600)
+}
+
+func (e *exporter) saveEncryptionConfig(ctx context.Context) error {
+	ref, secret := ownEncryptionConfig(e.tenant.Spec), &corev1.Secret{}
+	if ref == nil {
+		return nil
+	}
+	if err := e.client.Get(ctx, client.ObjectKey{Namespace: e.key.Namespace, Name: ref.Name}, secret); err != nil {
+		return fmt.Errorf("reading the encryption configuration: %w", err)
+	}
+	if len(secret.Data[ref.Key]) == 0 {
+		return fmt.Errorf("reading the encryption configuration: Secret %s lacks the key %s", ref.Name, ref.Key)
+	}
+	return os.WriteFile(filepath.Join(e.dir, encryptionKey), secret.Data[ref.Key], 0o600)
 }
 
 func (e *exporter) awaitStopped(ctx context.Context) (waiting string, _ error) {
@@ -184,7 +198,7 @@ func (e *exporter) manifest(ctx context.Context, generation int64) ([]byte, erro
 	if tc.GetGeneration() != generation {
 		return nil, errors.New("the spec has changed during the export, so the tenant may have served requests since; export it again")
 	}
-	dropped := []string{"identity", "hibernate", "sizing"}
+	dropped := []string{"identity", "hibernate", "hibernationSchedule", "sizing"}
 	if !tenantplan.IsExposed(e.tenant) || e.tenant.Spec.Expose.Hostname == "" {
 		dropped = append(dropped, "controlPlaneEndpoint")
 	}

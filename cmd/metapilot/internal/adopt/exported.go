@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/tenantbundle"
@@ -66,10 +68,38 @@ func (a *options) readExport(ctx context.Context, s *source) error {
 	if err != nil {
 		return err
 	}
+	if err := a.readExportedEncryption(s, spec); err != nil {
+		return err
+	}
 	exported := &cluster{KubernetesVersion: s.bundle.KubernetesVersion}
 	exported.Networking.ServiceSubnet = s.bundle.ServiceCIDRs
 	if err := exported.checkVersion(spec); err != nil {
 		return err
 	}
 	return exported.checkNetwork(spec)
+}
+
+// ownEncryptionConfig returns the Secret with the user's own EncryptionConfiguration; nil if the spec has none.
+func ownEncryptionConfig(spec v1alpha1.TenantClusterSpec) *v1alpha1.FileKeyRef {
+	paths := extraArgs(spec.APIServer.ExtraArgs).values(encryptionFlag)
+	for _, file := range spec.APIServer.Files {
+		if slices.Contains(paths, file.Path) {
+			return file.Secret
+		}
+	}
+	return nil
+}
+
+// readExportedEncryption keeps the keys with the data, which cannot be read without them.
+func (a *options) readExportedEncryption(s *source, spec v1alpha1.TenantClusterSpec) error {
+	ref := ownEncryptionConfig(spec)
+	if ref == nil {
+		if _, err := os.Stat(filepath.Join(a.exportDir, encryptionKey)); err == nil {
+			return fmt.Errorf("the data needs --%s and its file from a Secret; keep both in spec.apiServer", encryptionFlag)
+		}
+		return nil
+	}
+	files, err := readFiles(a.exportDir, encryptionKey)
+	s.encryptionConfig, s.encryptionRef = files[encryptionKey], *ref
+	return err
 }

@@ -45,6 +45,9 @@ func (in *installer) create(ctx context.Context, dryRun bool) (*v1alpha1.TenantC
 		return nil, fmt.Errorf("reading TenantCluster %s: %w", in.key, err)
 	}
 	tc, err := in.createObjects(ctx, client.NewDryRunClient(in.client))
+	if err == nil {
+		err = in.checkStarts(ctx, tc)
+	}
 	if err != nil || dryRun {
 		return tc, err
 	}
@@ -68,13 +71,13 @@ func (in *installer) createEncryptionSecret(ctx context.Context, c client.Client
 		return nil
 	}
 	secret := &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Namespace: in.key.Namespace, Name: encryptionSecret(in.key.Name)},
-		Data:       map[string][]byte{encryptionKey: in.encryptionConfig},
+		ObjectMeta: metav1.ObjectMeta{Namespace: in.key.Namespace, Name: in.encryptionRef.Name},
+		Data:       map[string][]byte{in.encryptionRef.Key: in.encryptionConfig},
 	}
 	key, existing := client.ObjectKeyFromObject(secret), &corev1.Secret{}
 	err := c.Create(ctx, secret, client.FieldOwner(fieldManager))
 	if apierrors.IsAlreadyExists(err) {
-		if err = c.Get(ctx, key, existing); err == nil && !bytes.Equal(existing.Data[encryptionKey], in.encryptionConfig) {
+		if err = c.Get(ctx, key, existing); err == nil && !bytes.Equal(existing.Data[in.encryptionRef.Key], in.encryptionConfig) {
 			err = errors.New("it exists with other content; delete it if no tenant or backup needs its keys")
 		}
 	}
@@ -108,7 +111,9 @@ func (in *installer) checkResumable(ctx context.Context, tc *v1alpha1.TenantClus
 // restoreAll gives each etcd its data, and waits until the tenant serves.
 func (in *installer) restoreAll(ctx context.Context, tc *v1alpha1.TenantCluster) (*v1alpha1.TenantCluster, error) {
 	for _, s := range in.snapshots {
-		if err := in.restore(ctx, s); err != nil {
+		if err := in.restore(ctx, s); errors.Is(err, errOtherData) {
+			return nil, err
+		} else if err != nil {
 			return nil, fmt.Errorf("%w; the source is unchanged, and the same command continues the adoption", err)
 		}
 	}

@@ -36,8 +36,6 @@ var carriedFlags = []string{
 	"service-node-port-range",
 }
 
-func encryptionSecret(tenant string) string { return tenant + "-encryption-config" }
-
 // toManifest sets the TenantCluster that continues the cluster, and refuses one that cannot.
 func (c *cluster) toManifest(s *source, overridesFile string) error {
 	var base object
@@ -198,7 +196,8 @@ func (s *source) addEncryption() error {
 	if s.encryptionConfig == nil {
 		return nil
 	}
-	secret := object{"name": encryptionSecret(s.key.Name), "key": encryptionKey}
+	s.encryptionRef = v1alpha1.FileKeyRef{Name: s.key.Name + "-encryption-config", Key: encryptionKey}
+	secret := object{"name": s.encryptionRef.Name, "key": s.encryptionRef.Key}
 	return errors.Join(s.appendTo("apiServer", "files", object{"path": encryptionPath, "secret": secret}),
 		s.appendTo("apiServer", "extraArgs", object{"name": encryptionFlag, "value": encryptionPath}))
 }

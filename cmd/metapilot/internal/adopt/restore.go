@@ -3,10 +3,12 @@ package adopt
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"strings"
 
+	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -17,6 +19,8 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdops"
 	restoreplan "github.com/metapilot/metapilot/operators/etcdrestore/plan"
 )
+
+var errOtherData = errors.New("the tenant has other data")
 
 // restoreKey names the one EtcdRestore of an adoption, within the 50 characters that its name may have.
 func restoreKey(ec *v1alpha1.EtcdCluster) client.ObjectKey {
@@ -30,9 +34,10 @@ func (in *installer) restore(ctx context.Context, s snapshot) error {
 		return err
 	}
 	if revision := er.Status.Revision; revision != 0 && revision != s.Revision {
-		return fmt.Errorf("EtcdRestore %s has taken revision %d, but the source has %d; to start again, delete the tenant", er.Name, revision, s.Revision)
+		return fmt.Errorf("%w: EtcdRestore %s has taken revision %d, but this source has %d; pass the first source, or delete the tenant, "+
+			"which loses what was written to it", errOtherData, er.Name, revision, s.Revision)
 	}
-	ctx, stop := context.WithCancelCause(ctx)
+	ctx, stop := context.WithCancelCause(logr.NewContext(ctx, logr.Discard())) // client-go logs a read that stop interrupts.
 	uploads := make(chan struct{})
 	go func() {
 		defer close(uploads)

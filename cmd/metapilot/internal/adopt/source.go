@@ -31,8 +31,9 @@ type source struct {
 	bundle   tenantbundle.Bundle
 	// snapshots has that of the main etcd first.
 	snapshots []snapshot
-	// encryptionConfig is the file of a kubeadm cluster's API servers, if any.
+	// encryptionConfig is the user's own file for the API servers, if any. The tenant reads it from encryptionRef.
 	encryptionConfig []byte
+	encryptionRef    v1alpha1.FileKeyRef
 }
 
 // snapshot is a verified, private copy of an etcd's data.

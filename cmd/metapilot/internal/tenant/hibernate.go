@@ -44,7 +44,7 @@ If spec.hibernationSchedule has hibernated the tenant, it stays awake for the re
 or as long as --for says.`,
 		Example: "  metapilot wake demo -n fleet\n  metapilot wake demo -n fleet --for 3h",
 	}
-	duration := cmd.Flags().Duration("for", 0, "suspend the hibernation schedule for this long, also if no window is open yet")
+	duration := cmd.Flags().Duration("for", 0, "Suspend the hibernation schedule for this long, also if no window is open yet.")
 	patch := func(tc *v1alpha1.TenantCluster) (map[string]any, error) { return wakePatch(tc, *duration) }
 	return hibernationCommand(o, false, patch, cmd)
 }
