@@ -74,7 +74,10 @@ func (t *trial) run(ctx context.Context) (err error) {
 	}
 	defer t.source.stop()
 	defer func() { err = errors.Join(err, t.stopBackup()) }()
-	fill := func(ctx context.Context) error { return t.source.write(ctx, "/registry/pods", t.size<<20) }
+	fill := func(ctx context.Context) error {
+		_, err := t.source.client.Put(ctx, "compact_rev_key", "0") // API servers write it, and a restore adds it if it is missing.
+		return errors.Join(err, t.source.write(ctx, "/registry/pods", t.size<<20))
+	}
 	for _, step := range []struct {
 		name string
 		run  func(context.Context) error
