@@ -25,18 +25,7 @@ func podOf(p *corev1.Pod, component string) plan.Pod {
 			return slices.Contains(c.Args, "--initial-cluster-state=new")
 		}),
 	}
-	detail := p.Status.Message
-	for _, c := range p.Status.Conditions {
-		switch {
-		case c.Type == corev1.PodReady:
-			pod.Ready, pod.Since = c.Status == corev1.ConditionTrue, c.LastTransitionTime.Time
-			if c.Reason == "ReadinessGatesNotReady" { // The kubelet's message names the gates.
-				detail = c.Message
-			}
-		case c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse:
-			pod.Waiting, detail = c.Reason, c.Message
-		}
-	}
+	detail := readConditions(&pod, p)
 	status := relevantContainer(p, component)
 	if status != nil {
 		detail = cmp.Or(readContainer(&pod, status), detail)
@@ -52,6 +41,23 @@ func podOf(p *corev1.Pod, component string) plan.Pod {
 		pod.Why = whySidecarNotReady(pod, status, own.Ready, agentpod.Truncate(detail))
 	}
 	return pod
+}
+
+// readConditions copies readiness and scheduling into the pod, and returns a message about what it waits for.
+func readConditions(pod *plan.Pod, p *corev1.Pod) string {
+	detail := p.Status.Message
+	for _, c := range p.Status.Conditions {
+		switch {
+		case c.Type == corev1.PodReady:
+			pod.Ready, pod.Since = c.Status == corev1.ConditionTrue, c.LastTransitionTime.Time
+			if c.Reason == "ReadinessGatesNotReady" { // The kubelet's message names the gates.
+				detail = c.Message
+			}
+		case c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse:
+			pod.Waiting, detail = c.Reason, c.Message
+		}
+	}
+	return detail
 }
 
 func whySidecarNotReady(pod plan.Pod, sidecar *corev1.ContainerStatus, componentReady bool, detail string) string {
