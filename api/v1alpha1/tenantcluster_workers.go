@@ -26,7 +26,7 @@ type Workers struct {
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +optional
 	KubeletConfiguration *runtime.RawExtension `json:"kubeletConfiguration,omitempty"`
-	// TakeOverJoinConfig overwrites the ConfigMaps of "kubeadm join" if somebody else has created them. They then
+	// TakeOverJoinConfig overwrites the ConfigMaps of "kubeadm join" even if Metapilot did not create them. They then
 	// follow the tenant's endpoint, CA and version. "metapilot adopt" sets it.
 	//
 	// +optional

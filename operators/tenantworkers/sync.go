@@ -178,8 +178,8 @@ func (s *syncer) classify(ctx context.Context, addon plan.Addon) (ours []target,
 	return ours, foreign, nil
 }
 
-// overwrites reports whether an add-on takes an object that somebody else created. The RBAC of kubeadm join is left
-// alone, because admins add subjects to it.
+// overwrites reports whether an add-on adopts an object that Metapilot did not create. The RBAC of kubeadm join is
+// left alone, because admins add subjects to it.
 func overwrites(addon plan.Addon, t target) bool {
 	return addon.Existing == plan.Adopt && (addon.Name != plan.Bootstrap || t.GetKind() == "ConfigMap")
 }

@@ -2897,7 +2897,7 @@ spec:
                     x-kubernetes-preserve-unknown-fields: true
                   takeOverJoinConfig:
                     description: |-
-                      TakeOverJoinConfig overwrites the ConfigMaps of "kubeadm join" if somebody else has created them. They then
+                      TakeOverJoinConfig overwrites the ConfigMaps of "kubeadm join" even if Metapilot did not create them. They then
                       follow the tenant's endpoint, CA and version. "metapilot adopt" sets it.
                     type: boolean
                 type: object

@@ -53,6 +53,8 @@ func (t *trial) measureImpact(ctx context.Context) (rows []bench.Row, err error)
 		return nil, err
 	}
 	without, err := t.source.writeSteadily(ctx, podKey, waitFor(ctx, min(time.Since(start), time.Minute)))
+	rows = append(rows, bench.AtMost("agent_rss_mib_while_verifying", "MiB", t.rssMiB, 128,
+		"peak RSS, with mapped file pages, while a scheduled snapshot is compared with the replayed chain"))
 	return append(rows, bench.AtMost("backup_write_p99_ratio", "ratio", with/without, 2, fmt.Sprintf("%d MiB, 100 puts/s: "+
 		"%.1f ms through two snapshots, a verification and a catch-up, and %.1f ms without the agent; all processes share "+
 		"the machine", t.size, with*1000, without*1000))), err
