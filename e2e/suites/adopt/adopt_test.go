@@ -44,7 +44,7 @@ func TestKubeadmClusterIsAdopted(t *testing.T) {
 	}
 	run(s, false, "the source is still being written", adopt...)
 	run(s, true, "--audit-log-maxage of the source's apiServer does not carry over", append(adopt, "--dry-run")...)
-	run(s, false, "would not start: spec.scheduler.extraArgs", append(adopt, "--dry-run", "-f", overrides(s, "{scheduler: {extraArgs: [{name: nonsense}]}}"))...)
+	run(s, false, "would not start: spec.scheduler.extraArgs", append(adopt, "--dry-run", "-f", overrides(s, "{scheduler: {extraArgs: [{name: nonsense, value: x}]}}"))...)
 	run(s, false, "its spec names ConfigMap absent",
 		append(adopt, "--dry-run", "-f", overrides(s, "{scheduler: {files: [{path: /etc/a, configMap: {name: absent, key: a}}]}}"))...)
 	if created := s.Kubectl("get", "tenantclusters,secrets", "-o", "name"); created != "" {
