@@ -151,7 +151,7 @@ func (r *replayer) apply(record format.Record) (err error) {
 	if !r.applying {
 		return nil
 	}
-	if r.appender == nil { // Opening for writing scans the database, which a snapshot alone does not need.
+	if r.appender == nil {
 		appender, err := database.NewAppender(r.path)
 		if err != nil {
 			return err

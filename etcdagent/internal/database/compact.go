@@ -17,8 +17,7 @@ func Compact(ctx context.Context, path string) (size int64, err error) {
 	if err := os.RemoveAll(compacted); err != nil {
 		return 0, err
 	}
-	// The freelist is stored, because bbolt otherwise reads the whole file when it is next opened for writing.
-	db, err := bolt.Open(compacted, 0o600, &bolt.Options{Timeout: lockTimeout, NoSync: true, NoGrowSync: true})
+	db, err := open(compacted, false)
 	if err != nil {
 		return 0, err
 	}

@@ -42,7 +42,13 @@ func mainRevision(key []byte) int64 {
 
 func isTombstone(key []byte) bool { return len(key) > revisionSize }
 
+// open is for writing only on a private copy, because it changes the file before it has the lock.
 func open(path string, readOnly bool) (*bolt.DB, error) {
+	if !readOnly {
+		if err := storeEmptyFreelist(path); err != nil {
+			return nil, fmt.Errorf("opening the etcd database: %w", err)
+		}
+	}
 	db, err := bolt.Open(path, 0o600, &bolt.Options{
 		ReadOnly: readOnly, Timeout: lockTimeout, FreelistType: bolt.FreelistMapType,
 		NoSync: true, NoGrowSync: true, NoFreelistSync: true,

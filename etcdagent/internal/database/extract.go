@@ -29,8 +29,7 @@ func Extract(ctx context.Context, path string, e Extraction) (err error) {
 	if err := Create(path); err != nil {
 		return err
 	}
-	// The freelist is stored, because bbolt otherwise reads the whole file when it is next opened for writing.
-	db, err := bolt.Open(path, 0o600, &bolt.Options{Timeout: lockTimeout, NoSync: true, NoGrowSync: true})
+	db, err := open(path, false)
 	if err != nil {
 		return err
 	}
