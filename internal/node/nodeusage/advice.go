@@ -22,7 +22,7 @@ func (u Usage) Status() *v1alpha1.NodeUsage {
 	if u.Nodes == 0 {
 		return nil
 	}
-	percent := func(a amount) int32 { return int32(math.Round(100 * a.share())) }
+	percent := func(a amount) int32 { return int32(math.Round(100 * float64(a.used) / float64(max(1, a.allocatable)))) }
 	limit, _ := u.limit()
 	return &v1alpha1.NodeUsage{
 		CPUPercent: percent(u.cpu), MemoryPercent: percent(u.memory), PodsPercent: percent(u.pods), VolumesPercent: percent(u.volumes),
