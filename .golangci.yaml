@@ -53,7 +53,7 @@ linters:
             - "${config-path}/scaler/{model,plan,estimator,cause,fleet,policy,replay}/**.go"
             - "${config-path}/scaler/internal/{boost,convert}/**.go"
             - "${config-path}/kvass/assign/**.go"
-            - "${config-path}/internal/{contract/auxiliary,contract/drainapi,etcd/etcdnames,node/nodefit,node/nodeplan,node/nodeusage,disruption,timeutil,units}/**.go"
+            - "${config-path}/internal/{contract/auxiliary,contract/drainapi,etcd/etcdnames,node/nodefit,node/nodeplan,node/nodepack,node/nodeusage,disruption,timeutil,units}/**.go"
             - "${config-path}/e2e/metacluster/supervisor/plan/**.go"
             - "!$test"
           allow:
@@ -77,6 +77,7 @@ linters:
             - github.com/metapilot/metapilot/internal/contract/drainapi
             - github.com/metapilot/metapilot/internal/node/nodefit
             - github.com/metapilot/metapilot/internal/node/nodeplan
+            - github.com/metapilot/metapilot/internal/node/nodepack
             - github.com/metapilot/metapilot/internal/node/nodeusage
             - k8s.io/apimachinery/pkg/apis/meta/v1/validation$
             - k8s.io/apimachinery/pkg/util/validation/field$

@@ -151,6 +151,8 @@ var declared = map[string]kindEffects{
 		either(drainsNodes, replacesNodes, harmless("it only reports the nodes that it needs or could free")), harmless("its nodes stay, and are no longer managed"),
 		each(either(drainsNodes, replacesNodes, harmless("no node is drained")), "paused provider repair scaleIn selector upgrade",
 			each(harmless("it changes how many nodes the group has, or how fast"), "headroom maxNodes minNodes rollout scaleOut"),
+			each(either(specHas("Auto", "packing", "mode"), disrupts("CPU requests fall to the mean usage, and pods are moved off hot nodes"),
+				harmless("pods have their usual CPU requests, which may take more nodes")), "packing"),
 			each(harmless("it describes or labels the nodes"), "monthlyNodePrice template.architecture template.cpu template.gpu template.labels template.memory"),
 			each(either(addsItems, disrupts("a new taint may evict the pods of tenants"), harmless("taints are removed")), "template.taints")),
 	},
@@ -182,7 +184,7 @@ var tenantFields = map[string]rule{
 	"etcd.storage":            harmless("volumes are expanded"),
 	"expose":                  harmless("its Services, routes and certificates are updated"),
 	"hibernationSchedule": either(isRemoved, harmless("the tenant no longer hibernates on a schedule"),
-		disrupts("the tenant's API is unavailable during the windows")),
+		disrupts("the tenant's API is unavailable while it hibernates")),
 	"identity":          always(effect.Unassessed, "the master-operator writes it, and stops the tenant if it does not match the data"),
 	"initialData":       harmless("it has no effect on an initialized tenant"),
 	"namespaceMetadata": harmless("the namespace's labels and annotations are updated"),
@@ -219,7 +221,8 @@ func losesRedundancy(c change) bool {
 
 // drainsNodes is true if a NodeGroup may remove or replace nodes by itself.
 func drainsNodes(c change) bool {
-	return c.spec["paused"] != true && (c.spec["provider"] != nil || specHas("Auto", "scaleIn", "mode")(c))
+	return c.spec["paused"] != true && (c.spec["provider"] != nil || specHas("Auto", "scaleIn", "mode")(c) ||
+		specHas("Auto", "packing", "mode")(c))
 }
 
 func deletesEtcd(c change) outcome {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/gitops"
 	"github.com/metapilot/metapilot/gitops/proposal"
 	"github.com/metapilot/metapilot/gitops/report"
@@ -46,6 +47,7 @@ func Compare(ctx context.Context, old, next []gitops.Cell, c *Config, r *report.
 	all := &forecast{
 		Config: c, report: r, owners: rendered.Compare(describeAll(old), describeAll(next)),
 		matches: snapshotMatches{}, tenants: tenantKeys(slices.Concat(old, next)), unrendered: map[string]string{},
+		nodeGroups: map[string][]v1alpha1.ReportNodeGroup{},
 	}
 	moves := gitops.Moves(old, next)
 	r.Warnings = append(r.Warnings, moveWarnings(moves)...)
@@ -58,6 +60,7 @@ func Compare(ctx context.Context, old, next []gitops.Cell, c *Config, r *report.
 			return err
 		}
 	}
+	all.addNodeGroups(files)
 	all.reportMismatches(files, slices.Concat(old, next))
 	addFindings(r, private.Of(c).Findings, all.unrendered)
 	return nil
@@ -71,6 +74,8 @@ type forecast struct {
 	matches    snapshotMatches
 	tenants    map[objectKey]bool // Those of either revision.
 	unrendered map[string]string  // By namespace, another tenant that a snapshot has.
+
+	nodeGroups map[string][]v1alpha1.ReportNodeGroup // By the name of their snapshot.
 }
 
 // reportMismatches names the snapshots that fit no region. They cannot be expected to if tenants may be unrendered.

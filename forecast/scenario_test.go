@@ -65,7 +65,7 @@ var commands = map[string]func(*testing.T, *world, *datadriven.TestData) string{
 		w.cells["new"] = append(w.cells["new"], c)
 		return ""
 	},
-	// snapshot FILE: lines "NAMESPACE/NAME COMPONENT replicas=3 cpu=2 memory=1Gi/4Gi uses=200m/600Mi [until=1.5Gi]"; the use of memory grows to until.
+	// snapshot FILE [groups]: lines "NAMESPACE/NAME COMPONENT replicas=3 cpu=2 memory=1Gi/4Gi uses=200m/600Mi [until=1.5Gi]"; the use of memory grows to until.
 	"snapshot": func(t *testing.T, w *world, d *datadriven.TestData) string {
 		w.snapshots[d.CmdArgs[0].Key] = &fstest.MapFile{Data: snapshotOf(t, d)}
 		return ""
@@ -146,6 +146,12 @@ func cell(t *testing.T, w *world, d *datadriven.TestData) string {
 func snapshotOf(t *testing.T, d *datadriven.TestData) []byte {
 	var file bytes.Buffer
 	h := snapshot.Header{From: monday, To: monday.Add(72 * time.Hour), StepSeconds: 300, AdviceSeconds: 1800, Usage: "prometheus"}
+	if d.HasArg("groups") { // Ten nodes of 2 cores: CPU binds, and then pods.
+		h.NodeGroups = &[]v1alpha1.ReportNodeGroup{{
+			Name: "general", Nodes: 10, MonthlyCost: 4500, NodeSize: v1alpha1.Quantities{CPU: quantity("2"), Memory: quantity("16Gi")},
+			NodeUsage: &v1alpha1.NodeUsage{CPUPercent: 80, MemoryPercent: 20, PodsPercent: 60, LimitedBy: v1alpha1.NodeLimitCPU},
+		}}
+	}
 	out, err := snapshot.NewWriter(&file, h)
 	must(t, err)
 	var all []*snapshot.Scaler

@@ -211,6 +211,9 @@ func (p *snapshotReplay) addSizes(s *snapshot.Scaler) map[string]componentSize {
 
 func (p *snapshotReplay) addToReport(h *snapshot.Header, findings *simulate.Findings) {
 	r := p.report
+	if h.NodeGroups != nil {
+		p.nodeGroups[p.file.name] = *h.NodeGroups
+	}
 	r.Effects = append(r.Effects, p.effects...)
 	r.Fleet.Scalers += p.fleet.Scalers
 	r.Fleet.Pods += p.fleet.Pods

@@ -127,6 +127,14 @@ type ScaledComponent struct {
 	//
 	// +optional
 	BoostedFrom *resource.Quantity `json:"boostedFrom,omitempty"`
+	// MeanCPU is the mean CPU usage of a pod over about a week, to within 10%. Unset if unknown.
+	//
+	// +optional
+	MeanCPU *resource.Quantity `json:"meanCPU,omitempty"`
+	// Packed is true while all pods run on nodes that a NodeGroup packs. The CPU request then follows meanCPU.
+	//
+	// +optional
+	Packed bool `json:"packed,omitempty"`
 	// Replicas is the desired number of pods. Unset if unknown.
 	//
 	// +optional

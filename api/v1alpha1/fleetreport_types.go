@@ -91,6 +91,10 @@ type FleetReportStatus struct {
 	// +optional
 	// +listType=atomic
 	NodeGroups []ReportNodeGroup `json:"nodeGroups,omitempty"`
+	// Hibernation lists the tenants that could hibernate, and what that would free.
+	//
+	// +optional
+	Hibernation *ReportHibernation `json:"hibernation,omitempty"`
 	// Riskiest lists the tenants with the highest risk score, highest first.
 	//
 	// +optional
@@ -104,6 +108,33 @@ type FleetReportStatus struct {
 	// +optional
 	// +listType=atomic
 	Unknown []string `json:"unknown,omitempty"`
+}
+
+// ReportHibernation sums the tenants that are awake, older than a day and without nodes, and have no idleAfter.
+type ReportHibernation struct {
+	// Tenants is their number.
+	Tenants int32 `json:"tenants"`
+	// Pods is the number of their pods.
+	Pods int32 `json:"pods"`
+	// Requests is the sum over those pods.
+	Requests Quantities `json:"requests"`
+	// Candidates lists the largest of the tenants.
+	//
+	// +listType=atomic
+	// +optional
+	Candidates []ReportHibernationCandidate `json:"candidates,omitempty"`
+}
+
+// ReportHibernationCandidate is a tenant that could hibernate.
+type ReportHibernationCandidate struct {
+	// Namespace is the namespace of the TenantCluster.
+	Namespace string `json:"namespace"`
+	// Name is its name.
+	Name string `json:"name"`
+	// Pods is the number of its pods.
+	Pods int32 `json:"pods"`
+	// Requests is the sum over those pods.
+	Requests Quantities `json:"requests"`
 }
 
 // ReportSummary has one line per owner, component or label value.

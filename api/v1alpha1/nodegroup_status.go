@@ -52,6 +52,10 @@ type NodeGroupStatus struct {
 	//
 	// +optional
 	NodeUsage *NodeUsage `json:"nodeUsage,omitempty"`
+	// Packing is what has been measured for spec.packing.
+	//
+	// +optional
+	Packing *NodeGroupPackingStatus `json:"packing,omitempty"`
 	// Demand describes the first 10 pods that the needed nodes are for.
 	//
 	// +listType=atomic
@@ -138,6 +142,14 @@ type NodeGroupRevision struct {
 type ReportNodeGroup struct {
 	// Name is the name of the NodeGroup.
 	Name string `json:"name"`
+	// NodeSize is the allocatable capacity of a node, according to the group's template.
+	//
+	// +optional
+	NodeSize Quantities `json:"nodeSize,omitzero"`
+	// Packed is true if packing.mode is Auto.
+	//
+	// +optional
+	Packed bool `json:"packed,omitempty"`
 	// Nodes is the number of its nodes.
 	Nodes int32 `json:"nodes"`
 	// Needed is the number of nodes that it lacks.
@@ -156,6 +168,14 @@ type ReportNodeGroup struct {
 	//
 	// +optional
 	MonthlySaving int64 `json:"monthlySaving,omitempty"`
+	// PackingFrees is about how many of its nodes packing would free, or has yet to. It includes the removable ones.
+	//
+	// +optional
+	PackingFrees int32 `json:"packingFrees,omitempty"`
+	// PackingMonthlySaving is the price of those nodes.
+	//
+	// +optional
+	PackingMonthlySaving int64 `json:"packingMonthlySaving,omitempty"`
 	// NodeUsage is how full the nodes are, and what limits them.
 	//
 	// +optional

@@ -38,7 +38,7 @@ type HibernationStatus struct {
 // InvalidHibernationScheduleReason means that a window of spec.hibernationSchedule cannot be parsed, or never ends.
 const InvalidHibernationScheduleReason = "InvalidHibernationSchedule"
 
-// HibernationSchedule hibernates a tenant at recurring times. It never changes spec.hibernate.
+// HibernationSchedule hibernates a tenant at recurring times, or when it is idle. It never changes spec.hibernate.
 type HibernationSchedule struct {
 	// Windows are the periods in which the tenant hibernates. They may overlap.
 	//
@@ -46,6 +46,12 @@ type HibernationSchedule struct {
 	// +listType=atomic
 	// +optional
 	Windows []MaintenanceWindow `json:"windows,omitempty"`
+	// IdleAfter hibernates the tenant once it has had neither nodes nor requests of users for this long. It then stays
+	// hibernated until "metapilot wake". Requests in the group system:masters are not seen.
+	//
+	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('1m')",message="must be a duration of at least 1m"
+	// +optional
+	IdleAfter *metav1.Duration `json:"idleAfter,omitempty"`
 	// ResumeTime suspends the schedule until this time. "metapilot wake" sets it; keep it out of Git.
 	//
 	// +kubebuilder:validation:XValidation:rule="self > timestamp('1970-01-01T00:00:00Z')",message="must be an RFC 3339 timestamp, such as 2026-12-01T08:00:00Z"
@@ -59,8 +65,40 @@ type HibernationScheduleStatus struct {
 	//
 	// +optional
 	Active bool `json:"active,omitempty"`
-	// NextTransitionTime is when active changes next.
-	NextTransitionTime metav1.Time `json:"nextTransitionTime"`
+	// NextTransitionTime is when a window next opens or closes. Unset if there are no windows.
+	//
+	// +optional
+	NextTransitionTime metav1.Time `json:"nextTransitionTime,omitzero"`
+	// InWindow is true while a window is open.
+	//
+	// +optional
+	InWindow bool `json:"inWindow,omitempty"`
+}
+
+// IdleStatus is the state of spec.hibernationSchedule.idleAfter.
+type IdleStatus struct {
+	// StartTime is since when the tenant has had neither nodes nor requests of users. A restart of an API server resets it.
+	//
+	// +optional
+	StartTime *metav1.Time `json:"startTime,omitempty"`
+	// RequestDigest stands for the API servers' counts of those requests.
+	//
+	// +optional
+	RequestDigest string `json:"requestDigest,omitempty"`
+	// HibernationTime is when the tenant was found idle for long enough.
+	//
+	// +optional
+	HibernationTime *metav1.Time `json:"hibernationTime,omitempty"`
+	// Message says when the tenant will hibernate, or why it will not.
+	//
+	// +optional
+	Message string `json:"message,omitempty"`
+}
+
+// Hibernates reports whether the tenant was found idle, and has not been woken since. Both may be nil.
+func (s *IdleStatus) Hibernates(spec *HibernationSchedule) bool {
+	return s != nil && s.HibernationTime != nil && spec != nil && spec.IdleAfter != nil &&
+		(spec.ResumeTime == nil || !spec.ResumeTime.After(s.HibernationTime.Time))
 }
 
 // IsActive reports whether the schedule asks for hibernation. The receiver may be nil.

@@ -114,6 +114,10 @@ type TenantClusterStatus struct {
 	//
 	// +optional
 	HibernationSchedule *HibernationScheduleStatus `json:"hibernationSchedule,omitempty"`
+	// Idle is the state of spec.hibernationSchedule.idleAfter.
+	//
+	// +optional
+	Idle *IdleStatus `json:"idle,omitempty"`
 	// DedicatedEtcds is the state of the etcd clusters that hold one resource each.
 	//
 	// +listType=map

@@ -203,7 +203,7 @@ type TenantClusterSpec struct {
 	// +optional
 	Hibernate bool `json:"hibernate,omitempty"`
 
-	// HibernationSchedule also hibernates the tenant at recurring times.
+	// HibernationSchedule also hibernates the tenant at recurring times, or when it is idle.
 	//
 	// +optional
 	HibernationSchedule *HibernationSchedule `json:"hibernationSchedule,omitempty"`

@@ -156,6 +156,10 @@ type ResourceProfile struct {
 	// +listType=map
 	// +listMapKey=window
 	Usage []UsageWindow `json:"usage,omitempty"`
+	// Mean is the mean CPU usage of a replica over about a week. Unset for memory.
+	//
+	// +optional
+	Mean *resource.Quantity `json:"mean,omitempty"`
 	// GrowthPerHour is the trend of peak usage over the last six hours.
 	//
 	// +optional

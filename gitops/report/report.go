@@ -26,6 +26,8 @@ type Report struct {
 	Unknown  []string `json:"unknown,omitempty"`
 	// Manifests are what changes, object by object.
 	Manifests []Manifest `json:"manifests"`
+
+	nodeGroupsField //nolint:unused // private.Of reads it.
 }
 
 // Revision of the repository.
@@ -171,7 +173,7 @@ func (r *Report) summary() []render.Field {
 			trimmed(f.Node.MilliCPU, 1000), trimmed(f.Node.Bytes, 1<<30),
 			render.Count(f.Pods, "pod"), render.Count(f.Scalers, "ClusterScaler"))})
 	}
-	return fields
+	return append(fields, r.nodeGroupFields()...)
 }
 
 func (a Amounts) signed() string {

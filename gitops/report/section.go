@@ -76,7 +76,7 @@ func (r *Report) tables() (tables []render.Table) {
 			}
 		}
 	}
-	return tables
+	return append(tables, r.nodeGroupTables()...)
 }
 
 func effectTable(when timing, kind Kind, effects []Effect) render.Table {

@@ -30,8 +30,9 @@ func (r *Report) withDetails() any {
 	}
 	return struct {
 		*Report
-		Effects []detailed `json:"effects"`
-	}{r, effects}
+		Effects    []detailed         `json:"effects"`
+		NodeGroups []effect.NodeGroup `json:"nodeGroups,omitempty"`
+	}{r, effects, *private.Of(r)}
 }
 
 // Table writes text that fits a terminal. It omits manifests, which metapilot gitops diff shows.

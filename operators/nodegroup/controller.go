@@ -43,10 +43,15 @@ type Reconciler struct {
 	Clock    clock.PassiveClock
 	// Namespace is the only one in which NodeGroups take effect.
 	Namespace string
+
+	usage usageReader
 }
 
 // SetupWithManager registers the controller.
-func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
+func (r *Reconciler) SetupWithManager(m ctrl.Manager) (err error) {
+	if r.usage.api, err = newMetricsClient(m); err != nil {
+		return err
+	}
 	all := handler.EnqueueRequestsFromMapFunc(func(context.Context, client.Object) []reconcile.Request {
 		return []reconcile.Request{{}}
 	})
@@ -65,12 +70,13 @@ func (r *Reconciler) Reconcile(ctx context.Context, _ reconcile.Request) (reconc
 	}
 	forgetDeleted(groups.Items)
 	if len(groups.Items) == 0 {
-		return reconcile.Result{}, nil
+		return reconcile.Result{}, r.unpackAll(ctx)
 	}
 	obs, err := r.observe(ctx, groups.Items)
 	if err != nil {
 		return reconcile.Result{}, err
 	}
+	err = r.unpackStrays(ctx, groups.Items, obs.Cluster.Nodes)
 	for i, p := range plan.Decide(obs) {
 		actErr := r.act(ctx, obs.Groups[i], &p)
 		err = errors.Join(err, actErr, r.report(ctx, obs.Groups[i].NodeGroup, p.Status, actErr))
@@ -106,6 +112,7 @@ func (r *Reconciler) observe(ctx context.Context, groups []v1alpha1.NodeGroup) (
 	}
 	obs.Operations, obs.Scalers = operations.Items, scalers.Items
 	obs.Cluster, err = r.readCluster(ctx)
+	obs.Usage = r.usage.read(ctx, r.Clock.Now(), groups, &obs.Cluster)
 	obs.Now = r.Clock.Now()
 	return obs, err
 }

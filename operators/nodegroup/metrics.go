@@ -13,7 +13,7 @@ var exported gauges.Set
 
 var (
 	groupNodes = exported.Declare("metapilot_node_group_nodes",
-		"Nodes of the NodeGroup by state: selected, unhealthy, outdated, needed or removable.", "state")
+		"Nodes of the NodeGroup by state: selected, unhealthy, outdated, needed or removable; with packing also full and hot.", "state")
 	groupStalled = exported.Declare("metapilot_node_group_stalled",
 		"1 while the NodeGroup is Stalled, with the reason. Absent otherwise.", "reason")
 	groupBreakerOpen = exported.Declare("metapilot_node_group_breaker_open",
@@ -27,6 +27,10 @@ func measure(g *v1alpha1.NodeGroup) {
 		"selected": s.Nodes, "unhealthy": s.Unhealthy, "outdated": s.Outdated, "needed": s.Needed, "removable": s.Removable,
 	} {
 		series.Add(groupNodes, float64(n), state)
+	}
+	if p := s.Packing; p != nil {
+		series.Add(groupNodes, float64(p.FullNodes), "full")
+		series.Add(groupNodes, float64(p.HotNodes), "hot")
 	}
 	health := apimeta.FindStatusCondition(s.Conditions, v1alpha1.NodesHealthyCondition)
 	series.AddBool(groupBreakerOpen,

@@ -66,7 +66,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) (err error) {
 	if r.agentIndex, err = newAgentIndex(m, "tenantcluster"); err != nil {
 		return err
 	}
-	if err := r.indexNamespaces(m); err != nil {
+	if err := errors.Join(r.indexNamespaces(m), r.setupIdle(m)); err != nil {
 		return err
 	}
 	b := ctrl.NewControllerManagedBy(m).Named("tenantcluster").

@@ -9,7 +9,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/client-go/kubernetes"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -67,18 +66,10 @@ func (r *Reconciler) inspect(
 ) []v1alpha1.UpgradeBlocker {
 	ctx, cancel := context.WithTimeout(ctx, inspectionTimeout)
 	defer cancel()
-	var servers []kubernetes.Interface
-	for _, dial := range apiServerDialers(pods) {
-		connection, err := tenantaccess.Connect(ctx, r.Client, tc, tenantaccess.Admin, tenantaccess.WithDialer(dial))
-		if err != nil {
-			return upgradecheck.NotRun(err)
-		}
-		defer connection.Close()
-		api, err := kubernetes.NewForConfigAndClient(connection.Config, connection.HTTPClient)
-		if err != nil {
-			return upgradecheck.NotRun(err)
-		}
-		servers = append(servers, api)
+	servers, closeAll, err := r.connectAPIServers(ctx, tc, pods)
+	defer closeAll()
+	if err != nil {
+		return upgradecheck.NotRun(err)
 	}
 	return upgradecheck.Run(ctx, servers, needs.From, needs.To)
 }

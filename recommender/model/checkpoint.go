@@ -26,7 +26,7 @@ func (c *Container) Save() []byte {
 		w.usage(&c.use[r], r)
 		w.learned(&c.Learned[r])
 	}
-	w.replicas(c.replicasWithCalibration())
+	w.replicas(c.replicasWithRecords())
 	w.floor(c.floor)
 	w.buffer = append(w.buffer, c.faults[:]...)
 	return w.sealed()
@@ -58,7 +58,7 @@ func Restore(state []byte) (*Container, error) {
 	c.replicas = rd.replicas()
 	rd.floor(&c.floor)
 	copy(c.faults[:], rd.bytes(len(c.faults)))
-	rd.calibration(c)
+	rd.records(c)
 	if rd.err == nil && len(rd.buffer) > 0 {
 		rd.fail("%d trailing bytes", len(rd.buffer))
 	}

@@ -12,6 +12,7 @@ type Container struct {
 	use      [Resources]Usage
 	replicas []replica // that were seen within a day; the order says nothing
 	floor    Floor
+	meanCPU  decayingMean
 	faults   [faults]uint8
 	// DailyLow is true while the CPU recommendation is lowered for the quiet hours of the day.
 	DailyLow bool
@@ -106,6 +107,7 @@ func (c *Container) add(now time.Time, r Resource, s Sample) Fault {
 	p.last[r] = at
 	if r == CPU {
 		c.countExcess(p, s.Amount, interval)
+		c.meanCPU.add(s.Amount, interval, int64(at), c.use[CPU].End())
 	}
 	c.learn(p, r, s)
 	if jumped {

@@ -33,8 +33,8 @@ func TestExcessIsTheTimeAboveTheRecommendation(t *testing.T) {
 }
 
 // The allocator adds a header of 8 bytes, and the next size class is 128 bytes larger.
-func TestContainerFitsOneKiB(t *testing.T) {
-	if size := reflect.TypeFor[Container]().Size(); size > 1024-8 {
+func TestContainerFitsItsSizeClass(t *testing.T) {
+	if size := reflect.TypeFor[Container]().Size(); size > 1152-8 {
 		t.Errorf("a Container has %d bytes", size)
 	}
 }

@@ -53,6 +53,9 @@ func figures(c *model.Container, r model.Resource, now time.Time, a advised) v1a
 	}
 	p.Since = timeOf(time.Unix(u.First(), 0))
 	p.Usage, p.Recent = windows(u, r), recent(u, r)
+	if r == model.CPU {
+		p.Mean = amount(r, max(c.MeanCPU(), 1))
+	}
 	if growth := u.Trend(sixHours) * perHour; growth != 0 {
 		p.GrowthPerHour = signed(r, growth)
 	}

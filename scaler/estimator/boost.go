@@ -120,6 +120,9 @@ func stillNeeded(o *model.Observed, p *model.Policy, base int64) (need int64) {
 		if boost.Saturated(pod) != "" {
 			need = max(need, boost.SaturationRequest(o))
 		}
+		if contended, _ := boost.Trigger(o, p, pod); !contended.Enabled && boost.ReservesMean(o, p) {
+			continue // usage is above the mean half of the time
+		}
 		for j, s := range pod.Usage {
 			recent := j == len(pod.Usage)-1 || o.Now.Sub(s.At) < p.BoostCooldown
 			if recent && s.CPU*100 > base*trigger.Above {

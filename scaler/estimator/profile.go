@@ -32,7 +32,7 @@ func byProfile(o *model.Observed, p *model.Policy, r model.Resource) model.Propo
 		return abstain(r, nothing(o, r))
 	case target > have && premature(o, r) != "":
 		return abstain(r, premature(o, r))
-	case target > have && o.Profile.Doubt(o.Now) == "":
+	case target > have && mayRaise(o, r):
 		value := target
 		if requestOnly(o, r) && peak(o.Pods, r) > have { // otherwise the tolerance could keep it below usage for good
 			value = max(value, up(have*(100+p.Tolerance), 100))
@@ -44,6 +44,11 @@ func byProfile(o *model.Observed, p *model.Policy, r model.Resource) model.Propo
 		}
 	}
 	return less(o, p, r)
+}
+
+// mayRaise reports whether the profile is recent enough to follow upwards. Any is better than a mean that nobody measures.
+func mayRaise(o *model.Observed, r model.Resource) bool {
+	return o.Profile.Doubt(o.Now) == "" || r == model.CPU && o.OnPackingGroup
 }
 
 // premature says why a recommendation above the present size is not followed; empty if it is.
@@ -63,6 +68,9 @@ func premature(o *model.Observed, r model.Resource) string {
 func calls(o *model.Observed, p *model.Policy, r model.Resource) string {
 	if r == model.CPU && Follows(o, p) {
 		return "expects the next hours to need"
+	}
+	if byMean(o, p, r) {
+		return "has, for the packed nodes, a weekly mean of"
 	}
 	return "recommends"
 }
@@ -89,11 +97,14 @@ func less(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal {
 	if value >= have {
 		return abstain(r, "the current size is needed")
 	}
+	finding := "at most " + model.Short(r, spell.Highest) + " has been needed"
+	if byMean(o, p, r) {
+		finding = "the weekly mean, which is requested on packed nodes, has been at most " + model.Short(r, spell.Highest)
+	}
 	return model.Proposal{
 		Resource: r, Value: value, Proven: spell.Highest, Less: true, Source: "profile",
-		Says: fmt.Sprintf("WorkloadProfile %s shows that at most %s has been needed since %s (%d%% of %s)",
-			o.Profile.Name, model.Short(r, spell.Highest), since,
-			spell.Highest*100/have, model.Short(r, have)),
+		Says: fmt.Sprintf("WorkloadProfile %s shows that %s since %s (%d%% of %s)",
+			o.Profile.Name, finding, since, spell.Highest*100/have, model.Short(r, have)),
 	}
 }
 
@@ -111,7 +122,7 @@ func Enough(o *model.Observed, p *model.Policy, r model.Resource, spell *model.I
 	case r == model.Memory:
 		aboveRequest := o.Size.Steered(model.MemoryRequest) * model.Spare / 100 // the request has a rule of its own
 		return max(spell.Highest, aboveRequest, roomy(o, p, r, p.Memory, p.MemoryTarget))
-	case r == model.MemoryRequest:
+	case r == model.MemoryRequest, byMean(o, p, r):
 		return spell.Highest
 	case Follows(o, p), p.CPU.Above == 0 && o.Size.Limits.CPU == 0:
 		return max(spell.Highest, peak(o.Pods, r))

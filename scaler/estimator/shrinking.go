@@ -3,6 +3,7 @@ package estimator
 import (
 	"time"
 
+	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -26,7 +27,7 @@ func Shrinks(o *model.Observed, p *model.Policy, r model.Resource) Shrinking {
 	switch {
 	case followed(o, p, r):
 		s.Below, s.Window, s.Step, s.Needs = p.FollowBelow, p.FollowWindow, 100, s.Worth
-	case p.Below == 0 && requestOnly(o, r):
+	case p.Below == 0 && requestOnly(o, r), byMean(o, p, r):
 		s.Below, s.Needs = 100-p.Tolerance, s.Worth
 		if r == model.CPU && p.CPUWindow > 0 { // the recommendation has a stabilization of its own
 			s.Window = min(s.Window, p.CPUWindow)
@@ -44,6 +45,8 @@ func Shrinks(o *model.Observed, p *model.Policy, r model.Resource) Shrinking {
 func recommendedSize(o *model.Observed, p *model.Policy, r model.Resource) int64 {
 	known := o.Profile.Of(r)
 	switch {
+	case byMean(o, p, r):
+		return wholeCPU(known.Mean)
 	case r == model.CPU && Follows(o, p):
 		return comingCPU(known)
 	case r == model.CPU && o.Size.Limits.CPU == 0:
@@ -59,6 +62,11 @@ func requestOnly(o *model.Observed, r model.Resource) bool {
 	return !o.Replaced && (r == model.MemoryRequest || r == model.CPU && o.Size.Limits.CPU == 0)
 }
 
+// byMean reports whether the resource is a CPU request that follows the week's mean.
+func byMean(o *model.Observed, p *model.Policy, r model.Resource) bool {
+	return r == model.CPU && boost.ReservesMean(o, p)
+}
+
 // followed reports whether the follow section of the policy lowers the resource, in place of scaleDown.
 func followed(o *model.Observed, p *model.Policy, r model.Resource) bool {
 	return r == model.CPU && Follows(o, p) || r == model.MemoryRequest && p.Follow && !o.Replaced
@@ -66,12 +74,15 @@ func followed(o *model.Observed, p *model.Policy, r model.Resource) bool {
 
 // spikesAllowed reports whether usage above the request is left to the recommendation's target exceedance.
 func spikesAllowed(o *model.Observed, p *model.Policy, r model.Resource) bool {
-	return r == model.CPU && p.Below == 0 && requestOnly(o, r) && !Follows(o, p)
+	return r == model.CPU && p.Below == 0 && requestOnly(o, r) && !Follows(o, p) || byMean(o, p, r)
 }
 
 // wanted is what a profile raises a resource to.
 func wanted(o *model.Observed, p *model.Policy, r model.Resource) int64 {
-	if r == model.CPU && Follows(o, p) {
+	switch have, mean := o.Size.Requests.CPU, o.Profile.CPU.Mean; {
+	case byMean(o, p, r) && mean*100 < have*(100+p.Tolerance):
+		return min(have, mean)
+	case byMean(o, p, r), r == model.CPU && Follows(o, p):
 		return Shrinks(o, p, r).Worth
 	}
 	return o.Profile.Of(r).Target

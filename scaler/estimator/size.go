@@ -30,6 +30,8 @@ func bySize(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal
 		return abstain(r, o.BySize.Unknown)
 	case floor == 0:
 		return abstain(r, "the size table has no entry for this component and resource")
+	case byMean(o, p, r):
+		return abstain(r, "the pods run on packed nodes, where they request their mean usage")
 	case p.Profile && o.Profile.Doubt(o.Now) == "" && o.Profile.Thin(r, o.Now, max(week, p.History)) == "":
 		return abstain(r, "WorkloadProfile "+o.Profile.Name+" has a week of history, which replaces the size table")
 	}

@@ -161,6 +161,9 @@ func (e *Explanation) hibernated() *Headline {
 	cause := "spec.hibernate stops the tenant's pods"
 	if schedule := e.Tenant.Status.HibernationSchedule; schedule.IsActive() && !e.Tenant.Spec.Hibernate {
 		cause = "spec.hibernationSchedule stops the tenant's pods until " + schedule.NextTransitionTime.UTC().Format(time.RFC3339)
+		if e.Tenant.Status.Idle.Hibernates(e.Tenant.Spec.HibernationSchedule) {
+			cause = "the tenant was idle for spec.hibernationSchedule.idleAfter"
+		}
 	}
 	return &Headline{
 		Summary: string(e.Tenant.Status.Hibernation.Phase) + ": " + cause + ", so nothing is scaled",

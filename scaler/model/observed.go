@@ -67,6 +67,9 @@ type Observed struct {
 	Peer          Peer
 	RequestsWait  string // why the fleet's budget allows no larger memory request now; empty if it does
 
+	OnPackingGroup bool // a pod runs on a node of a NodeGroup with packing
+	Packed         bool // all do, and the groups have fresh usage of those nodes
+
 	PressureRescues []time.Time // of the last MaxPressureRescues scale-ups for memory pressure, oldest first
 }
 

@@ -12,6 +12,7 @@ type Component struct {
 	Quorum     bool // its pods are members of a quorum
 	Replaced   bool // writing its size replaces its pods, as of a plain Deployment
 	GoMemLimit bool // its program is told its memory limit when a pod starts, so that a new limit leaves a restart to be made
+	Packed     bool // its pods run on packed nodes
 	Replicas   int  // at least one
 	Size       model.Size
 	Initial    model.Size   // without any decision of the scaler; Size if it is zero

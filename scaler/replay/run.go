@@ -57,7 +57,7 @@ func New(c Component, config Config) *Run {
 	r := &Run{config: config, component: c}
 	r.o = model.Observed{
 		Now: config.From, Component: c.Name, Quorum: c.Quorum, Replaced: c.Replaced, Resizable: true, Replicas: c.Replicas, Size: c.Size, Scale: c.Scale, BySize: c.BySize,
-		Pods: make([]model.Pod, c.Replicas),
+		Pods: make([]model.Pod, c.Replicas), Packed: c.Packed, OnPackingGroup: c.Packed,
 	}
 	if !c.Replaced { // the cluster-scaler does not know it of a plain workload
 		r.o.Initial = cmp.Or(c.Initial, c.Size)

@@ -42,6 +42,9 @@ type Builder struct {
 	sizeless  int // components of which it is not known how many pods they have
 	gone      int // decisions of ClusterScalers that are no more
 	earlier   int // statuses of a scaler that told not yet what would be done
+
+	awake      map[name]bool // TenantClusters for which mayHibernate holds
+	candidates []v1alpha1.ReportHibernationCandidate
 }
 
 type name struct{ namespace, name string }
@@ -71,7 +74,7 @@ type part struct {
 func New(o Options) (*Builder, error) {
 	b := &Builder{
 		options: o, labels: map[name]map[string]string{}, tenants: map[name]*tenant{}, total: newLine(""),
-		holds: map[string]*hold{}, reactions: map[string]*reaction{}, causes: map[string]*cause{},
+		holds: map[string]*hold{}, reactions: map[string]*reaction{}, causes: map[string]*cause{}, awake: map[name]bool{},
 	}
 	if o.To.Before(o.From) {
 		return nil, errors.New("the end of the report period is before its start")
@@ -88,6 +91,9 @@ func New(o Options) (*Builder, error) {
 
 // Tenant notes the labels of a TenantCluster.
 func (b *Builder) Tenant(tc *v1alpha1.TenantCluster) {
+	if b.mayHibernate(tc) {
+		b.awake[name{tc.Namespace, tc.Name}] = true
+	}
 	if len(tc.Labels) > 0 {
 		b.labels[name{tc.Namespace, tc.Name}] = tc.Labels
 	}
@@ -98,6 +104,7 @@ func (b *Builder) Scaler(cs *v1alpha1.ClusterScaler, target string) {
 	t := &tenant{name: name{cs.Namespace, cmp.Or(target, cs.Name)}, scaler: cs.Name, parts: map[string]*part{}, labels: cs.Labels, keeps: cs.Spec.Records}
 	if target != "" {
 		t.labels = b.labels[t.name]
+		b.addCandidate(t.name, cs)
 	}
 	b.tenants[name{cs.Namespace, cs.Name}] = t
 	t.risks = b.risksOf(cs)
@@ -307,6 +314,7 @@ func (b *Builder) Report() *v1alpha1.FleetReport {
 		Spec:     v1alpha1.FleetReportSpec{Namespace: o.Namespace, From: metav1.NewTime(o.From), To: metav1.NewTime(o.To), By: o.By, Top: int32(o.Top)},
 		Status: v1alpha1.FleetReportStatus{
 			Total: b.total.api(), Holds: b.holdsFound(), Reactions: b.reactionsFound(), Causes: b.causesFound(), Riskiest: b.riskiest(), Saving: b.saving(), Unknown: b.unknown(),
+			Hibernation: b.hibernation(),
 		},
 	}
 	for i, by := range o.By {

@@ -27,6 +27,10 @@ func fleetDocument(r *v1alpha1.FleetReport) *render.Document {
 	if len(s.NodeGroups) > 0 {
 		d.Fields, d.Tables = append(d.Fields, nodeTotals(s.NodeGroups)), append(d.Tables, nodeGroupTable(s.NodeGroups))
 		d.Fields, d.Tables = append(d.Fields, nodeCosts(s.NodeGroups)...), append(d.Tables, nodeUsageTables(s.NodeGroups)...)
+		d.Fields = append(d.Fields, packingFields(s.NodeGroups)...)
+	}
+	if h := s.Hibernation; h != nil {
+		d.Fields, d.Tables = append(d.Fields, hibernationField(h, s.NodeGroups)), append(d.Tables, hibernationTable(h))
 	}
 	return d
 }

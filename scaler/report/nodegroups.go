@@ -17,6 +17,12 @@ func NodeGroupLine(g *v1alpha1.NodeGroup) v1alpha1.ReportNodeGroup {
 	line := v1alpha1.ReportNodeGroup{Name: g.Name, Nodes: s.Nodes, Needed: s.Needed, Removable: s.Removable, State: "Unknown"}
 	price := int64(g.Spec.MonthlyNodePrice)
 	line.NodeUsage, line.MonthlyCost, line.MonthlySaving = s.NodeUsage, price*int64(s.Nodes), price*int64(s.Removable)
+	line.NodeSize = v1alpha1.Quantities{CPU: new(template.CPU), Memory: new(template.Memory)}
+	line.Packed = g.Spec.Packing != nil && g.Spec.Packing.Mode == v1alpha1.ModeAuto
+	if p := s.Packing; p != nil && p.EstimatedNodes > 0 {
+		line.PackingFrees = max(0, s.Nodes-p.EstimatedNodes)
+		line.PackingMonthlySaving = price * int64(line.PackingFrees)
+	}
 	if ready := apimeta.FindStatusCondition(s.Conditions, v1alpha1.ReadyCondition); ready != nil {
 		line.State = ready.Reason + ": " + ready.Message
 	}
@@ -70,6 +76,22 @@ func nodeCosts(groups []v1alpha1.ReportNodeGroup) []render.Field {
 		value += ", without " + render.Count(unpriced, "group") + " with no price"
 	}
 	return []render.Field{{Name: "Node cost", Value: value}}
+}
+
+// packingFields returns no field unless packing would free a node.
+func packingFields(groups []v1alpha1.ReportNodeGroup) []render.Field {
+	var nodes, saving int64
+	for i := range groups {
+		nodes, saving = nodes+int64(groups[i].PackingFrees), saving+groups[i].PackingMonthlySaving
+	}
+	if nodes == 0 {
+		return nil
+	}
+	value := "would free about " + render.Count(nodes, "node")
+	if saving > 0 {
+		value += " and " + render.Thousands(saving) + " a month"
+	}
+	return []render.Field{{Name: "Packing", Value: value}}
 }
 
 // nodeUsageTables returns no table unless a group has measured its nodes.

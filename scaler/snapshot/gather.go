@@ -8,6 +8,7 @@ import (
 	"io"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -52,6 +53,9 @@ func (g *Gatherer) Write(ctx context.Context, out io.Writer, h Header) (s Summar
 	if h.Usage = "checkpoints"; g.Usage != nil {
 		h.Usage = "prometheus"
 	}
+	if h.NodeGroups, err = g.nodeGroups(ctx); err != nil {
+		return s, err
+	}
 	w, err := NewWriter(out, h)
 	if err != nil {
 		return s, err
@@ -74,6 +78,26 @@ func (g *Gatherer) Write(ctx context.Context, out io.Writer, h Header) (s Summar
 		return s, problem
 	}
 	return s, w.Close()
+}
+
+// nodeGroups returns nil also if they may not be listed.
+func (g *Gatherer) nodeGroups(ctx context.Context) (*[]v1alpha1.ReportNodeGroup, error) {
+	var all []v1alpha1.ReportNodeGroup
+	list := &v1alpha1.NodeGroupList{}
+	err := g.list(ctx, "NodeGroups", "", list, func() {
+		for i := range list.Items {
+			line := report.NodeGroupLine(&list.Items[i])
+			line.State = "" // It is free text.
+			all = append(all, line)
+		}
+	})
+	if len(all) == 0 || err != nil {
+		if apierrors.IsForbidden(err) {
+			err = nil
+		}
+		return nil, err
+	}
+	return &all, nil
 }
 
 // policies that may reach the ClusterScalers are written first.

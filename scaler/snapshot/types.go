@@ -25,6 +25,8 @@ type Header struct {
 	AdviceSeconds int `json:"adviceSeconds"`
 	// Usage is where it is from: a Prometheus, or what the workload-recommender keeps.
 	Usage string `json:"usage"`
+	// NodeGroups is nil if there were none. It is a pointer so that headers stay comparable.
+	NodeGroups *[]v1alpha1.ReportNodeGroup `json:"nodeGroups,omitempty"`
 }
 
 // Step of the usage.

@@ -124,6 +124,51 @@ spec:
                 format: int32
                 minimum: 0
                 type: integer
+              packing:
+                description: |-
+                  Packing lowers the CPU requests on the group's nodes to each pod's mean usage, keeps room on each node for its
+                  measured peak, and moves pods off hot nodes.
+                properties:
+                  hotPercent:
+                    default: 95
+                    description: HotPercent is the CPU usage, as a share of the allocatable
+                      CPU, from which pods are moved off a node. Defaults to 95.
+                    format: int32
+                    maximum: 100
+                    minimum: 20
+                    type: integer
+                  mode:
+                    default: DryRun
+                    description: Mode is Auto, DryRun (measure and report only) or
+                      "Off". Defaults to DryRun.
+                    maxLength: 16
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be Auto (apply changes), DryRun (only record them)
+                        or Off (show them as blocked)
+                      rule: self in ['Off', 'DryRun', 'Auto']
+                  targetPercent:
+                    default: 90
+                    description: |-
+                      TargetPercent is how full a node gets. It takes pods while both its expected CPU peak and its memory requests are
+                      below this share of its allocatable capacity. Defaults to 90.
+                    format: int32
+                    maximum: 100
+                    minimum: 20
+                    type: integer
+                  window:
+                    default: 5m
+                    description: Window is the period over which a node's usage is
+                      averaged. Shorter spikes are not peaks. Defaults to 5m.
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be a duration from 20s to 15m
+                      rule: duration(self) >= duration('20s') && duration(self) <=
+                        duration('15m')
+                type: object
+                x-kubernetes-validations:
+                - message: targetPercent must not exceed hotPercent
+                  rule: self.targetPercent <= self.hotPercent
               paused:
                 description: Paused stops all changes, and cancels the group's NodeOperations.
                 type: boolean
@@ -440,6 +485,10 @@ spec:
             x-kubernetes-validations:
             - message: minNodes must not exceed maxNodes
               rule: self.?minNodes.orValue(0) <= self.maxNodes
+            - message: 'packing.mode Auto cannot be used with provider.placeholders:
+                a node autoscaler sees only requests, and would remove the capacity
+                that is kept for peaks'
+              rule: self.?packing.mode.orValue('') != 'Auto' || !self.?provider.placeholders.hasValue()
           status:
             description: Status is the observed state.
             properties:
@@ -609,6 +658,34 @@ spec:
                   from the MachineDeployment.
                 format: int32
                 type: integer
+              packing:
+                description: Packing is what has been measured for spec.packing.
+                properties:
+                  estimatedNodes:
+                    description: |-
+                      EstimatedNodes is about how many nodes the pods need once they are packed. Unset until every Ready node has a day
+                      of history.
+                    format: int32
+                    type: integer
+                  fullNodes:
+                    description: FullNodes is the number of nodes that have reached
+                      targetPercent. In a dry run they are not tainted.
+                    format: int32
+                    type: integer
+                  hotNodes:
+                    description: HotNodes is the number of nodes above hotPercent.
+                    format: int32
+                    type: integer
+                  measuredNodes:
+                    description: MeasuredNodes is the number of nodes with fresh CPU
+                      usage.
+                    format: int32
+                    type: integer
+                required:
+                - fullNodes
+                - hotNodes
+                - measuredNodes
+                type: object
               removable:
                 description: Removable is the number of nodes that could be removed
                   together.

@@ -22,6 +22,9 @@ type options struct {
 
 	seed          uint64
 	tenants, days int
+
+	fleet, kinds int
+	nodesOnly    bool
 }
 
 func parseOptions(args []string) (*options, error) {
@@ -38,6 +41,9 @@ func parseOptions(args []string) (*options, error) {
 	f.Uint64Var(&o.seed, "seed", 1, "seed of the synthetic set")
 	f.IntVar(&o.tenants, "tenants", 12, "tenants in the synthetic set, with four series each")
 	f.IntVar(&o.days, "days", 42, "length of the synthetic series, including the warm-up")
+	f.IntVar(&o.fleet, "fleet", 1000, "tenants that are packed onto nodes for each trace set; 0 for none")
+	f.IntVar(&o.kinds, "kinds", 65, "kinds of tenants in a fleet, each with its own size and series")
+	f.BoolVar(&o.nodesOnly, "nodes-only", false, "only pack the fleets")
 	if err := f.Parse(args); err != nil {
 		return nil, err
 	}
@@ -57,10 +63,10 @@ func parseOptions(args []string) (*options, error) {
 
 func (o *options) validate() error {
 	switch {
-	case o.series < 0 || o.warmUp < 0:
-		return errors.New("-series and -warmup must not be negative")
-	case o.peakCPU < 1 || o.tenants < 1 || o.days < 1:
-		return errors.New("-peak-cpu, -tenants and -days must be at least 1")
+	case min(o.series, o.fleet) < 0 || o.warmUp < 0:
+		return errors.New("-series, -fleet and -warmup must not be negative")
+	case min(o.peakCPU, o.tenants, o.days, o.kinds) < 1:
+		return errors.New("-peak-cpu, -tenants, -days and -kinds must be at least 1")
 	case o.traces == "":
 		return nil
 	}

@@ -18,6 +18,7 @@ type sample struct {
 	requests                 model.Amounts // in force when the sample began
 	changes, kills, restarts int
 	recommendedCPU           int64 // after the sample; only for Metapilot
+	meanCPU                  int64 // when it began; only for Metapilot
 }
 
 // observer is told of each decision that would get a ScalingRecord, and of the demand and the profile at that time.
@@ -66,7 +67,7 @@ func replayOurs(w *workload, down v1alpha1.ModeType, observe observer) []sample 
 			need = replay.Need{Unknown: true}
 			advance(p.At.Add(-interval))
 		}
-		current.requests = run.Size().Requests
+		current.requests, current.meanCPU = run.Size().Requests, recommender.status.CPU.Mean
 		need = replay.Need{CPU: roundUp(p.Amount, 1), Memory: roundUp(w.memory.Points[i].Amount, 1)}
 		advance(p.At)
 		current.recommendedCPU = recommender.status.CPU.Target

@@ -55,6 +55,7 @@ func (p *profile) Profile(now time.Time, used *model.Sample, kills []model.Kill)
 	if p.published != previous || now.Sub(p.refreshed) >= statusInterval {
 		p.refreshed = now
 		p.status.CPU = toRecommendation(history.CPU, &advice[history.CPU], p.container.Usage(history.CPU), now)
+		p.status.CPU.Mean = roundUp(max(p.container.MeanCPU(), 1), 1)
 		p.status.Memory = toRecommendation(history.Memory, &advice[history.Memory], p.container.Usage(history.Memory), now)
 	}
 	return &p.status

@@ -21,7 +21,26 @@ func run(out io.Writer, o *options) error {
 		return printDecisions(out, sets, o.decisions)
 	}
 	fmt.Fprintf(out, "warm-up %s, traces scaled to a peak of %dm, seed %d\n\n", o.warmUp, o.peakCPU, o.seed)
-	var all []*measurement
+	var rows []bench.Row
+	if !o.nodesOnly {
+		rows = allRows(measureRequests(out, sets, o))
+	}
+	var fleets []*nodeResults
+	for _, s := range sets {
+		if o.fleet == 0 || s.missing != "" || s.name == syntheticSet {
+			continue
+		}
+		results, err := measureNodes(s, o)
+		if err != nil {
+			return err
+		}
+		fleets = append(fleets, results)
+		fmt.Fprintln(out, results)
+	}
+	return bench.Write(out, o.out, "savings", append(rows, nodeRows(fleets)...))
+}
+
+func measureRequests(out io.Writer, sets []*set, o *options) (all []*measurement) {
 	for _, s := range sets {
 		m := measure(s, o)
 		all = append(all, m)
@@ -33,5 +52,5 @@ func run(out io.Writer, o *options) error {
 		}
 		printSummary(out, m)
 	}
-	return bench.Write(out, o.out, "savings", allRows(all))
+	return all
 }

@@ -31,7 +31,7 @@ func writeTrace(t *testing.T, traces, file string, from int) {
 func runWith(t *testing.T, args ...string) (string, map[string]bench.Row, error) {
 	t.Helper()
 	var printed strings.Builder
-	o, err := parseOptions(append([]string{"-out", t.TempDir(), "-tenants", "1", "-days", "2"}, args...))
+	o, err := parseOptions(append([]string{"-out", t.TempDir(), "-tenants", "1", "-days", "2", "-fleet", "0"}, args...))
 	if err != nil {
 		return "", nil, err
 	}
@@ -44,6 +44,20 @@ func runWith(t *testing.T, args ...string) (string, map[string]bench.Row, error)
 		byMetric[row.Metric] = row
 	}
 	return printed.String(), byMetric, err
+}
+
+func TestFleetIsPackedByEveryEntrant(t *testing.T) {
+	traces := t.TempDir()
+	writeTrace(t, traces, "nab/a.csv", 0)
+	printed, rows, err := runWith(t, "-traces", traces, "-sets", "nab", "-nodes-only", "-fleet", "3", "-kinds", "1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, metric := range []string{"nab_nodes_vs_gardener_vpa", "nab_nodes_vs_tuned_vpa", "node_overload_percent", "moves_per_pod_week"} {
+		if row := rows[metric]; row.Ours == nil || row.Holds == nil || !strings.Contains(printed, "21 pods") {
+			t.Errorf("%s has no value or no verdict: %+v\n%s", metric, row, printed)
+		}
+	}
 }
 
 func TestMissingSetsHaveNullRowsWithTheReason(t *testing.T) {

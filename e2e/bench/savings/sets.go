@@ -140,14 +140,20 @@ func generateSet(o *options) (*set, error) {
 	for number := range o.tenants {
 		tenant := synthetic.Generate(o.seed, number, o.days)
 		for _, usage := range tenant.Components {
-			c := presetComponent(usage.Name)
-			c.Scale = model.Scale{At: usage.CPU.Points[0].At, Nodes: int64(tenant.Nodes)}
-			c.BySize.Floor, c.BySize.Row = table.Floor(c.Name, &c.Scale)
+			c := sizedComponent(&table, usage.Name, tenant.Nodes)
 			name := fmt.Sprintf("%s/%d-%s", syntheticSet, number, c.Name)
 			s.workloads = append(s.workloads, workload{name: name, component: c, cpu: usage.CPU, memory: usage.Memory})
 		}
 	}
 	return s, nil
+}
+
+// sizedComponent returns a component of a tenant with this many nodes.
+func sizedComponent(table *sizetable.Table, name string, nodes int) replay.Component {
+	c := presetComponent(name)
+	c.Scale = model.Scale{At: synthetic.Start, Nodes: int64(nodes)}
+	c.BySize.Floor, c.BySize.Row = table.Floor(c.Name, &c.Scale)
+	return c
 }
 
 // presetComponent returns a component of a new tenant of preset S. Only API servers have a GOMEMLIMIT.

@@ -42,7 +42,7 @@ func NewGrid(series []trace.Series, warmUp time.Duration, halfLives ...time.Dura
 	trace.Each(len(series), func(i int) {
 		estimates := map[time.Duration]map[float64][]float64{}
 		for _, halfLife := range halfLives {
-			estimates[halfLife] = percentilesOf(series[i], halfLife)
+			estimates[halfLife] = Percentiles(series[i], halfLife, gridPercentiles)
 		}
 		for _, trial := range g {
 			estimate, margin := estimates[trial.Settings.CPUHalfLife][trial.Settings.CPUPercentile], trial.Settings.Margin
@@ -54,14 +54,14 @@ func NewGrid(series []trace.Series, warmUp time.Duration, halfLives ...time.Dura
 	return g
 }
 
-// percentilesOf returns VPA's estimate without a margin, by percentile and sample.
-func percentilesOf(s trace.Series, halfLife time.Duration) map[float64][]float64 {
+// Percentiles returns VPA's estimate without a margin, by percentile and sample.
+func Percentiles(s trace.Series, halfLife time.Duration, percentiles []float64) map[float64][]float64 {
 	settings := Default
 	settings.CPUHalfLife = halfLife
 	estimates, recommender := map[float64][]float64{}, New(settings)
 	for _, p := range s.Points {
 		recommender.See("pod", model.CPU, p.At, p.Amount)
-		for _, percentile := range gridPercentiles {
+		for _, percentile := range percentiles {
 			estimates[percentile] = append(estimates[percentile], recommender.cpuPercentile(percentile))
 		}
 	}

@@ -1,10 +1,14 @@
 package admin
 
 import (
+	"context"
 	"fmt"
 	"testing"
 	"time"
 	_ "time/tzdata"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/e2e/scenario"
 	"github.com/metapilot/metapilot/e2e/scenario/hosted"
@@ -34,4 +38,29 @@ func TestHibernationSchedule(t *testing.T) {
 	openUntil(time.Now().Add(10 * time.Second))
 	tc.awaitCondition("Available=True")
 	tc.AwaitReady()
+}
+
+// Requests keep the tenant awake, Metapilot's own do not, and metapilot wake ends the hibernation.
+func TestIdleHibernation(t *testing.T) {
+	tc := tenant{hosted.New(scenario.New(t), "dozy", "  replicas: 2\n  hibernationSchedule: {idleAfter: 1m}")}
+	tc.Apply(`{apiVersion: metapilot.io/v1alpha1, kind: ClusterScaler, metadata: {name: dozy}, spec: {}}`)
+	tc.Remember("kept")
+	for range 4 {
+		time.Sleep(20 * time.Second)
+		tc.MustRemember("kept")
+	}
+	if state := tc.Get("{.status.hibernation}{.status.idle.hibernationTime}"); state != "" {
+		t.Fatalf("the tenant hibernates while it is used: %s", state)
+	}
+	tc.awaitCondition("Ready=True Hibernated")
+
+	tc.metapilot("wake", tc.Name)
+	tc.awaitCondition("Available=True")
+	tc.MustRemember("kept")
+	tc.patch(`{"hibernationSchedule": null}`)
+	tc.Eventually("nothing is left of idleAfter", hosted.Usable, func(ctx context.Context) (bool, string) {
+		_, err := tc.API.FlowcontrolV1().FlowSchemas().Get(ctx, "metapilot-housekeeping", metav1.GetOptions{})
+		state, _ := tc.Field(ctx, "{.status.idle}")
+		return state == "" && apierrors.IsNotFound(err), fmt.Sprint(state, err)
+	})
 }

@@ -58,12 +58,13 @@ kind: ClusterScaler
 metadata: {name: hungry}
 spec: {workloads: [{kind: Deployment, name: hungry}]}`
 
-func startNodeGroup(s *scenario.Scenario) {
+// startGroup creates a NodeGroup whose machines have this much memory, and these images.
+func startGroup(s *scenario.Scenario, manifest string, memory int64, images ...string) {
 	capi.StartMachines(s, cluster.NodeOptions{
-		Memory: 512 << 20, Labels: map[string]string{"pool": "e2e"}, Images: []string{s.Cluster.Images[component.Workload]},
+		Memory: memory, Labels: map[string]string{"pool": "e2e"}, Images: images,
 		Taints: []corev1.Taint{{Key: "e2e", Effect: corev1.TaintEffectNoSchedule}},
 	})
-	s.ApplyIn(install.Namespace, fmt.Sprintf(nodeGroupManifest, s.Namespace))
+	s.ApplyIn(install.Namespace, fmt.Sprintf(manifest, s.Namespace))
 	s.Cleanup(func() {
 		ctx := context.WithoutCancel(s.Context())
 		if s.Failed() {
@@ -108,7 +109,7 @@ func awaitNodeGroup(s *scenario.Scenario, want string) {
 // A container is OOM-killed on a full node, and no other node accepts it.
 func TestRescueGetsANewNodeAndScaleInReturnsOne(t *testing.T) {
 	s := scenario.NewOwn(t)
-	startNodeGroup(s)
+	startGroup(s, nodeGroupManifest, 512<<20, s.Cluster.Images[component.Workload])
 	s.Apply(fmt.Sprintf(groupWorkload, "neighbor", "wait", 416))
 	first := awaitOnlyPod(s, "neighbor", 416)
 	s.Apply(fmt.Sprintf(groupWorkload, "hungry", `hog, "70"`, 64))

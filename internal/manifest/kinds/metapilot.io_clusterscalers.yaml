@@ -1837,6 +1837,14 @@ spec:
                       description: LastRecord is the name of the ScalingRecord of
                         the latest decision.
                       type: string
+                    meanCPU:
+                      anyOf:
+                      - type: integer
+                      - type: string
+                      description: MeanCPU is the mean CPU usage of a pod over about
+                        a week, to within 10%. Unset if unknown.
+                      pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                      x-kubernetes-int-or-string: true
                     name:
                       description: Name is the name of the component.
                       type: string
@@ -1846,6 +1854,10 @@ spec:
                         are autoscaled.
                       format: date-time
                       type: string
+                    packed:
+                      description: Packed is true while all pods run on nodes that
+                        a NodeGroup packs. The CPU request then follows meanCPU.
+                      type: boolean
                     replicas:
                       description: Replicas is the desired number of pods. Unset if
                         unknown.

@@ -129,6 +129,83 @@ spec:
                   type: object
                 type: array
                 x-kubernetes-list-type: atomic
+              hibernation:
+                description: Hibernation lists the tenants that could hibernate, and
+                  what that would free.
+                properties:
+                  candidates:
+                    description: Candidates lists the largest of the tenants.
+                    items:
+                      description: ReportHibernationCandidate is a tenant that could
+                        hibernate.
+                      properties:
+                        name:
+                          description: Name is its name.
+                          type: string
+                        namespace:
+                          description: Namespace is the namespace of the TenantCluster.
+                          type: string
+                        pods:
+                          description: Pods is the number of its pods.
+                          format: int32
+                          type: integer
+                        requests:
+                          description: Requests is the sum over those pods.
+                          properties:
+                            cpu:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              description: CPU is in cores, such as 500m.
+                              pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            memory:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              description: Memory is in bytes, such as 512Mi.
+                              pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                          type: object
+                      required:
+                      - name
+                      - namespace
+                      - pods
+                      - requests
+                      type: object
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  pods:
+                    description: Pods is the number of their pods.
+                    format: int32
+                    type: integer
+                  requests:
+                    description: Requests is the sum over those pods.
+                    properties:
+                      cpu:
+                        anyOf:
+                        - type: integer
+                        - type: string
+                        description: CPU is in cores, such as 500m.
+                        pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                        x-kubernetes-int-or-string: true
+                      memory:
+                        anyOf:
+                        - type: integer
+                        - type: string
+                        description: Memory is in bytes, such as 512Mi.
+                        pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                        x-kubernetes-int-or-string: true
+                    type: object
+                  tenants:
+                    description: Tenants is their number.
+                    format: int32
+                    type: integer
+                required:
+                - pods
+                - requests
+                - tenants
+                type: object
               holds:
                 description: Holds counts blocked changes by guard, most frequent
                   first.
@@ -205,6 +282,25 @@ spec:
                       description: Needed is the number of nodes that it lacks.
                       format: int32
                       type: integer
+                    nodeSize:
+                      description: NodeSize is the allocatable capacity of a node,
+                        according to the group's template.
+                      properties:
+                        cpu:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          description: CPU is in cores, such as 500m.
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                        memory:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          description: Memory is in bytes, such as 512Mi.
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                      type: object
                     nodeUsage:
                       description: NodeUsage is how full the nodes are, and what limits
                         them.
@@ -251,6 +347,18 @@ spec:
                     nodes:
                       description: Nodes is the number of its nodes.
                       format: int32
+                      type: integer
+                    packed:
+                      description: Packed is true if packing.mode is Auto.
+                      type: boolean
+                    packingFrees:
+                      description: PackingFrees is about how many of its nodes packing
+                        would free, or has yet to. It includes the removable ones.
+                      format: int32
+                      type: integer
+                    packingMonthlySaving:
+                      description: PackingMonthlySaving is the price of those nodes.
+                      format: int64
                       type: integer
                     removable:
                       description: Removable is the number of nodes that could be

@@ -1374,8 +1374,16 @@ spec:
                 type: boolean
               hibernationSchedule:
                 description: HibernationSchedule also hibernates the tenant at recurring
-                  times.
+                  times, or when it is idle.
                 properties:
+                  idleAfter:
+                    description: |-
+                      IdleAfter hibernates the tenant once it has had neither nodes nor requests of users for this long. It then stays
+                      hibernated until "metapilot wake". Requests in the group system:masters are not seen.
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be a duration of at least 1m
+                      rule: duration(self) >= duration('1m')
                   resumeTime:
                     description: ResumeTime suspends the schedule until this time.
                       "metapilot wake" sets it; keep it out of Git.
@@ -3234,12 +3242,14 @@ spec:
                   active:
                     description: Active is true while the schedule asks for hibernation.
                     type: boolean
+                  inWindow:
+                    description: InWindow is true while a window is open.
+                    type: boolean
                   nextTransitionTime:
-                    description: NextTransitionTime is when active changes next.
+                    description: NextTransitionTime is when a window next opens or
+                      closes. Unset if there are no windows.
                     format: date-time
                     type: string
-                required:
-                - nextTransitionTime
                 type: object
               identity:
                 description: Identity is a copy of spec.identity, from which that
@@ -3335,6 +3345,29 @@ spec:
                     type: string
                 required:
                 - namespace
+                type: object
+              idle:
+                description: Idle is the state of spec.hibernationSchedule.idleAfter.
+                properties:
+                  hibernationTime:
+                    description: HibernationTime is when the tenant was found idle
+                      for long enough.
+                    format: date-time
+                    type: string
+                  message:
+                    description: Message says when the tenant will hibernate, or why
+                      it will not.
+                    type: string
+                  requestDigest:
+                    description: RequestDigest stands for the API servers' counts
+                      of those requests.
+                    type: string
+                  startTime:
+                    description: StartTime is since when the tenant has had neither
+                      nodes nor requests of users. A restart of an API server resets
+                      it.
+                    format: date-time
+                    type: string
                 type: object
               initialization:
                 description: Initialization follows the Cluster API control plane

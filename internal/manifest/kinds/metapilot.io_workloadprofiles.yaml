@@ -462,6 +462,14 @@ spec:
                             the recommendation more often than the target exceedance allows. Unset for memory and other algorithms.
                           format: int32
                           type: integer
+                        mean:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          description: Mean is the mean CPU usage of a replica over
+                            about a week. Unset for memory.
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
                         reason:
                           description: Reason explains the target.
                           type: string
@@ -674,6 +682,14 @@ spec:
                             the recommendation more often than the target exceedance allows. Unset for memory and other algorithms.
                           format: int32
                           type: integer
+                        mean:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          description: Mean is the mean CPU usage of a replica over
+                            about a week. Unset for memory.
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
                         reason:
                           description: Reason explains the target.
                           type: string

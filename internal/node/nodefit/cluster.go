@@ -28,6 +28,7 @@ type Cluster struct {
 type node struct {
 	*corev1.Node
 	allocatable, requested resources
+	withheld               resources // only CPU and memory
 	ports                  []corev1.ContainerPort
 	ready, excluded        bool
 }
@@ -89,6 +90,16 @@ func (c *Cluster) Exclude(name string) {
 	if n := c.byName[name]; n != nil && !n.excluded {
 		n.excluded = true
 		c.undo = append(c.undo, func() { n.excluded = false })
+	}
+}
+
+// LimitFree withholds a node's free CPU and memory beyond these amounts, which may be negative.
+func (c *Cluster) LimitFree(name string, milliCPU, memory int64) {
+	if n := c.byName[name]; n != nil {
+		before := n.withheld
+		n.withheld.milliCPU = max(0, n.allocatable.milliCPU-n.requested.milliCPU-milliCPU)
+		n.withheld.memory = max(0, n.allocatable.memory-n.requested.memory-memory)
+		c.undo = append(c.undo, func() { n.withheld = before })
 	}
 }
 

@@ -51,9 +51,9 @@ func (n *node) lacks(r resources) corev1.ResourceName {
 	switch {
 	case n.requested.pods+r.pods > n.allocatable.pods:
 		return corev1.ResourcePods
-	case r.milliCPU > 0 && n.requested.milliCPU+r.milliCPU > n.allocatable.milliCPU:
+	case r.milliCPU > 0 && n.requested.milliCPU+r.milliCPU > n.allocatable.milliCPU-n.withheld.milliCPU:
 		return corev1.ResourceCPU
-	case r.memory > 0 && n.requested.memory+r.memory > n.allocatable.memory:
+	case r.memory > 0 && n.requested.memory+r.memory > n.allocatable.memory-n.withheld.memory:
 		return corev1.ResourceMemory
 	}
 	var first corev1.ResourceName

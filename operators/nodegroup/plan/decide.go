@@ -11,6 +11,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/node/nodefit"
+	"github.com/metapilot/metapilot/internal/node/nodepack"
 	"github.com/metapilot/metapilot/internal/node/nodeplan"
 	"github.com/metapilot/metapilot/internal/node/nodeusage"
 )
@@ -24,6 +25,7 @@ type Observed struct {
 	Cluster    nodeplan.Snapshot
 	Scalers    []v1alpha1.ClusterScaler
 	Operations []v1alpha1.NodeOperation
+	Usage      nodepack.Usage
 }
 
 // Group is a NodeGroup, with the defaults of its CRD, and the state of its provider.
@@ -67,7 +69,8 @@ type decision struct {
 	targets []target
 	planner *nodeplan.Planner
 
-	localClaims map[string][]string // by node; nil until it is needed
+	targetIndex map[string][]*target // by indexKey; nil until it is needed
+	localClaims map[string][]string  // by node; nil until it is needed
 
 	demand    []*demand
 	homeless  []string // demand that fits no template
@@ -84,6 +87,7 @@ func Decide(o Observed) []GroupPlan {
 			active = append(active, g)
 			d.rollOut(g)
 			d.assess(g)
+			d.measure(g)
 		}
 	}
 	d.placeDemand(active)
@@ -93,12 +97,14 @@ func Decide(o Observed) []GroupPlan {
 		if !g.inactive {
 			d.scaleOut(g)
 			d.startOperations(g)
+			d.markNodes(g)
 		}
 		d.syncPlaceholders(g)
 	}
 	plans, meter := make([]GroupPlan, len(d.groups)), nodeusage.NewMeter(d.Cluster)
 	for i, g := range d.groups {
 		g.out.Status.NodeUsage = meter.Measure(g.nodes).Status()
+		d.reportPacking(g)
 		g.conclude()
 		plans[i] = g.out
 	}

@@ -21,7 +21,7 @@ const (
 
 // followOperations cancels the group's operations or removes the nodes that they have drained.
 func (d *decision) followOperations(g *group) {
-	for _, p := range []purpose{repair, move, upgrade, scaleIn} {
+	for _, p := range []purpose{repair, move, relief, upgrade, scaleIn} {
 		switch op := g.operations[p]; {
 		case op == nil:
 		case op.DeletionTimestamp != nil:
@@ -53,7 +53,7 @@ func (g *group) unmarkAborted() {
 }
 
 func (d *decision) follow(g *group, p purpose, op *v1alpha1.NodeOperation) {
-	g.busy = &metav1.Condition{Reason: p.reason(), Message: describe(op)}
+	g.busy = &metav1.Condition{Reason: p.reason(), Message: describe(p, op)}
 	node := d.drainedNode(op)
 	switch {
 	case node == nil:
@@ -66,7 +66,7 @@ func (d *decision) follow(g *group, p purpose, op *v1alpha1.NodeOperation) {
 			failure += ": " + ready.Message
 		}
 		d.retire(g, op, failure)
-	case p == move:
+	case p == move, p == relief:
 		d.retire(g, op, "")
 	default:
 		d.removeNode(g, p, op, node)
@@ -76,7 +76,7 @@ func (d *decision) follow(g *group, p purpose, op *v1alpha1.NodeOperation) {
 func (d *decision) followDrain(g *group, p purpose, op *v1alpha1.NodeOperation, node *corev1.Node) {
 	stalled := apimeta.FindStatusCondition(op.Status.Conditions, v1alpha1.StalledCondition)
 	switch {
-	case !g.mayDrain() || g.mode(p) != v1alpha1.ModeAuto || d.obsolete(g, p, node):
+	case !g.allows(p) || d.obsolete(g, p, node):
 		g.drop(op)
 	case p == scaleIn && g.granted+g.denied > 0:
 		d.retire(g, op, "")
@@ -86,6 +86,13 @@ func (d *decision) followDrain(g *group, p purpose, op *v1alpha1.NodeOperation, 
 	default:
 		g.stall(ReasonDrainBlocked, "NodeOperation "+op.Name+": "+stalled.Message)
 	}
+}
+
+func (g *group) allows(p purpose) bool {
+	if p == relief {
+		return g.mayRelieve()
+	}
+	return g.mayDrain() && g.mode(p) == v1alpha1.ModeAuto
 }
 
 // obsolete reports whether the reason for a drain has gone.

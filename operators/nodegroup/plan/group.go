@@ -43,6 +43,10 @@ const (
 	ReasonMovingPod          = "MovingPod"
 	ReasonDrainBlocked       = "DrainBlocked"
 	ReasonNodeNotRemoved     = "NodeNotRemoved"
+
+	reasonRelievingNode    = "RelievingNode"
+	reasonNodeHot          = "NodeHot"
+	reasonUsageUnavailable = "UsageUnavailable"
 )
 
 // group is a NodeGroup during a decision.
@@ -67,6 +71,7 @@ type group struct {
 	outdated    []*corev1.Node
 	replace     *corev1.Node // the next node to repair or upgrade
 	replaceFor  purpose
+	loads       map[string]*load // by node; nil without packing
 
 	stalled, busy *metav1.Condition // the first of each
 	notes         []string

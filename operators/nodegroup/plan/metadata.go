@@ -105,6 +105,15 @@ func (d *decision) change(g *group, i int, after *corev1.Node) {
 	if sameMetadata(before, after) && before.Annotations[AppliedAnnotation] == after.Annotations[AppliedAnnotation] {
 		return
 	}
-	g.out.Nodes = append(g.out.Nodes, NodeChange{before, after})
+	d.write(g, i, after)
+}
+
+// write joins the changes of one node, because a second write would fail its precondition.
+func (d *decision) write(g *group, i int, after *corev1.Node) {
+	if j := slices.IndexFunc(g.out.Nodes, func(c NodeChange) bool { return c.After.Name == after.Name }); j >= 0 {
+		g.out.Nodes[j].After = after
+	} else {
+		g.out.Nodes = append(g.out.Nodes, NodeChange{g.nodes[i], after})
+	}
 	g.nodes[i], d.nodes[after.Name] = after, after
 }

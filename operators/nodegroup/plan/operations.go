@@ -18,6 +18,7 @@ type purpose string
 const (
 	repair  purpose = "repair"
 	move    purpose = "move"
+	relief  purpose = "relief"
 	upgrade purpose = "upgrade"
 	scaleIn purpose = "scale-in"
 )
@@ -27,13 +28,14 @@ const componentAnnotation = "metapilot.io/moved-component"
 
 func (p purpose) reason() string {
 	return map[purpose]string{
-		repair: ReasonRepairing, move: ReasonMovingPod, upgrade: ReasonUpgrading, scaleIn: ReasonScalingIn,
+		repair: ReasonRepairing, move: ReasonMovingPod, relief: reasonRelievingNode, upgrade: ReasonUpgrading, scaleIn: ReasonScalingIn,
 	}[p]
 }
 
 func (g *group) mode(p purpose) v1alpha1.ModeType {
 	return map[purpose]v1alpha1.ModeType{
 		repair: g.Spec.Repair.Mode, move: g.Spec.ScaleOut.Mode, upgrade: g.Spec.Upgrade.Mode, scaleIn: g.Spec.ScaleIn.Mode,
+		relief: g.packingMode(),
 	}[p]
 }
 
@@ -55,22 +57,32 @@ func (g *group) start(p purpose, node string, pods ...v1alpha1.PodReference) *v1
 	}
 	g.operations[p] = op
 	g.out.CreateOperations = append(g.out.CreateOperations, op)
-	g.busy = &metav1.Condition{Reason: p.reason(), Message: describe(op)}
+	g.busy = &metav1.Condition{Reason: p.reason(), Message: describe(p, op)}
 	return op
 }
 
-func describe(op *v1alpha1.NodeOperation) string {
+func describe(p purpose, op *v1alpha1.NodeOperation) string {
 	if pods := op.Spec.Pods; len(pods) > 0 {
-		return fmt.Sprintf("NodeOperation %s moves pod %s/%s off node %s, which is too full for its scale-up",
-			op.Name, pods[0].Namespace, pods[0].Name, nodeOf(op))
+		why := "is too full for its scale-up"
+		if p == relief {
+			why = "is short of CPU"
+		}
+		return fmt.Sprintf("NodeOperation %s moves pod %s/%s off node %s, which %s",
+			op.Name, pods[0].Namespace, pods[0].Name, nodeOf(op), why)
 	}
 	return fmt.Sprintf("NodeOperation %s drains node %s", op.Name, nodeOf(op))
 }
 
 func (d *decision) startOperations(g *group) {
-	if !g.mayDrain() {
-		return
+	if g.mayRelieve() && g.operations[relief] == nil {
+		d.startRelief(g)
 	}
+	if g.mayDrain() {
+		d.startDrains(g)
+	}
+}
+
+func (d *decision) startDrains(g *group) {
 	if g.replace != nil && g.operations[g.replaceFor] == nil {
 		d.startReplacement(g)
 	}

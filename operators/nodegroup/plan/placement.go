@@ -31,7 +31,10 @@ func (d *decision) placeDemand(groups []*group) {
 		}
 	}
 	slices.SortStableFunc(p.groups, cheaperFirst)
-	unplaced := slices.DeleteFunc(slices.Clone(d.demand), p.placeOnExisting)
+	urgent, _ := slices.BinarySearchFunc(d.demand, hotPod, func(w *demand, kind demandKind) int { return cmp.Compare(w.kind, kind) })
+	unplaced := slices.DeleteFunc(slices.Clone(d.demand[:urgent]), p.placeOnExisting)
+	reserve(p.cluster, groups, false)
+	unplaced = append(unplaced, slices.DeleteFunc(slices.Clone(d.demand[urgent:]), p.placeOnExisting)...)
 	p.addExpectedNodes()
 	unplaced = slices.DeleteFunc(unplaced, func(w *demand) bool { return p.placeOnFuture(w, false) })
 	for _, w := range unplaced {

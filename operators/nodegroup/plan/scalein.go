@@ -30,6 +30,7 @@ type consolidation struct {
 // findRemovable lists the nodes that can all be removed together. Groups that act on it choose first.
 func (d *decision) findRemovable(groups []*group) {
 	c := consolidation{d, d.newCluster(), map[string]bool{}}
+	reserve(c.cluster, groups, true)
 	for _, mode := range []v1alpha1.ModeType{v1alpha1.ModeAuto, v1alpha1.ModeDryRun} {
 		for _, g := range groups {
 			if g.Spec.ScaleIn.Mode == mode && g.upcoming+g.granted+g.denied == 0 && g.replace == nil {
@@ -47,7 +48,7 @@ func (c *consolidation) shrink(g *group) {
 	}
 	var removed []*corev1.Node
 	for _, node := range c.candidates(g, since) {
-		if g.size-int32(len(g.unhealthy))-status.Removable <= g.Spec.MinNodes || !c.remove(node) {
+		if g.size-int32(len(g.unhealthy))-status.Removable <= g.Spec.MinNodes || !c.remove(g, node) {
 			continue
 		}
 		status.Removable++
@@ -88,7 +89,7 @@ func (c *consolidation) candidates(g *group, since map[string]metav1.Time) []*co
 }
 
 // remove takes a node out of the simulation if its pods, and all demand that fits today, fit on the others.
-func (c *consolidation) remove(node *corev1.Node) bool {
+func (c *consolidation) remove(g *group, node *corev1.Node) bool {
 	if c.received[node.Name] || c.dataLostWith(node.Name) != "" {
 		return false
 	}
@@ -96,7 +97,7 @@ func (c *consolidation) remove(node *corev1.Node) bool {
 	c.cluster.Exclude(node.Name)
 	var destinations []string
 	for _, pod := range c.movablePods(node.Name) {
-		destination, _ := c.cluster.Place(pod, c.volumesAfterMove(pod)...)
+		destination, _ := c.cluster.Place(c.withPeak(g, pod), c.volumesAfterMove(pod)...)
 		destinations = append(destinations, destination)
 	}
 	if slices.Contains(destinations, "") || !c.demandFits() || c.planDrain(node.Name).Problem.Reason != "" {

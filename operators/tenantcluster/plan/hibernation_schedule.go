@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -16,6 +17,8 @@ type scheduleState struct {
 	changed bool
 	// onlyCause is true if the tenant hibernates because of the schedule, and not because of spec.hibernate.
 	onlyCause bool
+	// idle is true if the tenant was found idle, and has not been woken since.
+	idle bool
 }
 
 // withScheduledHibernation folds the schedule into spec.hibernate. It follows the stored status, so that other
@@ -23,6 +26,10 @@ type scheduleState struct {
 func withScheduledHibernation(o Observed) Observed {
 	t := *o.Tenant
 	o.schedule.status, o.schedule.fault = hibernation.Evaluate(t.Spec.HibernationSchedule, o.Now)
+	if o.schedule.idle = t.Status.Idle.Hibernates(t.Spec.HibernationSchedule) && o.schedule.fault.Reason == ""; o.schedule.idle {
+		o.schedule.status = cmp.Or(o.schedule.status, &v1alpha1.HibernationScheduleStatus{})
+		o.schedule.status.Active = true
+	}
 	stored := t.Status.HibernationSchedule.IsActive()
 	o.schedule.changed = stored != o.schedule.status.IsActive()
 	missed := o.schedule.changed && t.Status.Hibernation == nil // The window closed before the hibernation could begin.
@@ -37,7 +44,7 @@ func scheduleRecheck(o Observed, recheck time.Duration) time.Duration {
 	switch s := o.schedule; {
 	case s.changed:
 		return startPeriod / 10
-	case s.status != nil:
+	case s.status != nil && !s.status.NextTransitionTime.IsZero():
 		return min(recheck, max(s.status.NextTransitionTime.Sub(o.Now), startPeriod))
 	}
 	return recheck
@@ -45,7 +52,10 @@ func scheduleRecheck(o Observed, recheck time.Duration) time.Duration {
 
 // wakeHint explains what ends a hibernation.
 func wakeHint(o Observed) string {
-	if s := o.schedule; s.onlyCause && s.status.IsActive() {
+	switch s := o.schedule; {
+	case s.onlyCause && s.idle:
+		return "it was idle for spec.hibernationSchedule.idleAfter, and metapilot wake starts it"
+	case s.onlyCause && s.status.IsActive():
 		return "spec.hibernationSchedule wakes the tenant at " + s.status.NextTransitionTime.UTC().Format(time.RFC3339) +
 			", and metapilot wake does so now"
 	}

@@ -30,6 +30,7 @@ func status(o Observed, p Plan, wrong tenant.Fault) v1alpha1.TenantClusterStatus
 		Etcd:     etcdStatus(o), Initialization: t.Status.Initialization, ExternalManagedControlPlane: true,
 		KubeconfigSecretRef: t.Status.KubeconfigSecretRef, Sizes: append(sizing.Status(t, ComponentsOf(t)), o.Sizing.Auxiliary...),
 		Certificates: credential.CertificateStatus(credentialsOf(o)), APIGateway: apiGatewayStatus(o), Workers: t.Status.Workers,
+		Idle:       t.Status.Idle,
 		Conditions: slices.Clone(t.Status.Conditions), Identity: identityOf(o),
 	}
 	if d := o.Deployments[APIServer]; d.rolled() {

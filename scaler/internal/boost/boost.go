@@ -48,6 +48,11 @@ func Trigger(o *model.Observed, p *model.Policy, pod *model.Pod) (trigger model.
 		trigger.Above = sufferingPercent
 		return trigger, evidence
 	}
+	if ReservesMean(o, p) { // the node is meant to be busy at its peak
+		evidence = Saturated(pod)
+		trigger.Enabled = trigger.Enabled && evidence != ""
+		return trigger, evidence
+	}
 	if pod.NodeCPU.Used == 0 || pod.NodeCPU.Allocatable == 0 {
 		return trigger, "its node's CPU usage is unknown"
 	}

@@ -51,11 +51,15 @@ func filter[T any](items []T, keep func(T) bool) (kept []T) {
 	return kept
 }
 
-// trimNode keeps a node's capacity, its readiness and the address of its kubelet. Most of a node is its image list.
+// trimNode keeps a node's capacity, its readiness, its packing and the address of its kubelet. Most of a node is its image list.
 func trimNode(node *corev1.Node) *corev1.Node {
+	meta := metav1.ObjectMeta{Name: node.Name, UID: node.UID, ResourceVersion: node.ResourceVersion}
+	if until, found := node.Annotations[v1alpha1.PackedUntilAnnotation]; found {
+		meta.Annotations = map[string]string{v1alpha1.PackedUntilAnnotation: until}
+	}
 	return &corev1.Node{
 		TypeMeta:   node.TypeMeta,
-		ObjectMeta: metav1.ObjectMeta{Name: node.Name, UID: node.UID, ResourceVersion: node.ResourceVersion},
+		ObjectMeta: meta,
 		Spec:       corev1.NodeSpec{Unschedulable: node.Spec.Unschedulable},
 		Status: corev1.NodeStatus{
 			Allocatable:     node.Status.Allocatable,

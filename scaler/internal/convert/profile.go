@@ -57,6 +57,7 @@ func recommendation(r model.Resource, p *v1alpha1.ResourceProfile, recentUnit in
 		Lower:    QuantityFromAPI(r, p.Lower),
 		Upper:    QuantityFromAPI(r, p.Upper),
 		Uncapped: QuantityFromAPI(r, p.Uncapped),
+		Mean:     QuantityFromAPI(r, p.Mean),
 		Since:    TimeFromAPI(p.Since),
 		Gaps:     int64(p.GapsPercent),
 		Says:     p.Reason,

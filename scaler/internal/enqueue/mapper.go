@@ -133,7 +133,7 @@ var ProfileChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool 
 func recommendations(p *v1alpha1.WorkloadProfile) (all []model.Profile) {
 	for i := range p.Status.Containers {
 		profile := convert.ProfileFromAPI(p, p.Status.Containers[i].Name)
-		profile.LastSample, profile.CPU.Recent, profile.Memory.Recent = time.Time{}, nil, nil
+		profile.LastSample, profile.CPU.Recent, profile.Memory.Recent, profile.CPU.Mean = time.Time{}, nil, nil, 0
 		all = append(all, profile)
 	}
 	return all

@@ -100,6 +100,7 @@ func (r *Observer) Observe(
 		obs.addHistory(recordsOf(records, c))
 		obs.Observed.StormRecorded = lastStorm(records, c)
 		obs.addPods()
+		r.addPacking(ctx, obs)
 		obs.addSources(r.sources, t.TenantKey)
 		r.addAllocatableCPU(ctx, obs.Observed.Pods)
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -32,6 +33,8 @@ func (c *Component) build() v1alpha1.ScaledComponent {
 		TargetUID:     obs.Component.UID,
 		Size:          convert.SizeToAPI(state.Size),
 		BoostedFrom:   convert.BoostedFromToAPI(boost.Base(state)),
+		MeanCPU:       meanCPU(obs.Previous.MeanCPU, state.Profile.CPU.Mean),
+		Packed:        state.Packed,
 		Replicas:      int32(state.Replicas),
 		Says:          c.message(),
 		WhyNotSmaller: c.whyNotSmaller(),
@@ -52,6 +55,17 @@ func (c *Component) build() v1alpha1.ScaledComponent {
 		UsageUnknown:  state.Metrics,
 		Autoscaler:    hpa.Describe(state.HPA),
 	}
+}
+
+// meanCPU keeps the reported mean while it is within 10% or 2m, because each change is a write.
+func meanCPU(old *resource.Quantity, mean int64) *resource.Quantity {
+	if mean == 0 {
+		return nil
+	}
+	if old != nil && max(old.MilliValue()-mean, mean-old.MilliValue()) <= max(2, mean/10) {
+		return old
+	}
+	return resource.NewMilliQuantity(mean, resource.DecimalSI)
 }
 
 func (c *Component) message() string {

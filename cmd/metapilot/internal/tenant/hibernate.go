@@ -16,6 +16,7 @@ import (
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
 	"github.com/metapilot/metapilot/internal/etcd/etcdops"
 	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/timeutil"
 )
 
 // hibernateManager is the field manager of what these commands set. Flux removes the fields of managers named kubectl*.
@@ -41,7 +42,7 @@ func WakeCommand(o *cli.Options) *cobra.Command {
 		Long: `Start a hibernated tenant at its last size. This unsets spec.hibernate.
 
 If spec.hibernationSchedule has hibernated the tenant, it stays awake for the rest of that window,
-or as long as --for says.`,
+or as long as --for says. A tenant that was idle stays awake until it has been idle again.`,
 		Example: "  metapilot wake demo -n fleet\n  metapilot wake demo -n fleet --for 3h",
 	}
 	duration := cmd.Flags().Duration("for", 0, "Suspend the hibernation schedule for this long, also if no window is open yet.")
@@ -57,18 +58,31 @@ func hibernatePatch(*v1alpha1.TenantCluster) (map[string]any, error) {
 }
 
 func wakePatch(tc *v1alpha1.TenantCluster, duration time.Duration) (map[string]any, error) {
-	spec := map[string]any{"hibernate": nil}
-	switch schedule := tc.Spec.HibernationSchedule; {
+	spec, schedule := map[string]any{"hibernate": nil}, tc.Spec.HibernationSchedule
+	switch {
 	case duration < 0:
 		return nil, errors.New("--for must not be negative")
-	case duration > 0 && (schedule == nil || len(schedule.Windows) == 0):
+	case duration > 0 && (schedule == nil || len(schedule.Windows) == 0 && schedule.IdleAfter == nil):
 		return nil, fmt.Errorf("tenant %s has no spec.hibernationSchedule that would hibernate it again; omit --for", tc.Name)
-	case duration > 0:
-		spec["hibernationSchedule"] = v1alpha1.HibernationSchedule{ResumeTime: new(metav1.NewTime(time.Now().Add(duration)))}
-	case schedule != nil && tc.Status.HibernationSchedule.IsActive():
-		spec["hibernationSchedule"] = v1alpha1.HibernationSchedule{ResumeTime: &tc.Status.HibernationSchedule.NextTransitionTime}
+	}
+	if until := resumeTime(tc, duration); schedule != nil && !until.IsZero() {
+		spec["hibernationSchedule"] = v1alpha1.HibernationSchedule{ResumeTime: new(metav1.NewTime(until))}
 	}
 	return spec, nil
+}
+
+// resumeTime returns until when the schedule has to be suspended, or zero if it does not hibernate the tenant.
+func resumeTime(tc *v1alpha1.TenantCluster, duration time.Duration) (until time.Time) {
+	switch state := tc.Status.HibernationSchedule; {
+	case duration > 0:
+		until = time.Now().Add(duration)
+	case state != nil && state.InWindow:
+		until = state.NextTransitionTime.Time
+	}
+	if idle := tc.Status.Idle; idle.Hibernates(tc.Spec.HibernationSchedule) { // This machine's clock may be behind.
+		until = timeutil.Later(until, idle.HibernationTime.Add(time.Second))
+	}
+	return until
 }
 
 func hibernationCommand(o *cli.Options, hibernate bool, patch specPatch, cmd *cobra.Command) *cobra.Command {

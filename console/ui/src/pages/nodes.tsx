@@ -25,7 +25,15 @@ type NodeGroup = Resource<
     paused?: boolean;
     template: { cpu: string; memory: string };
   },
-  { nodes: number; unhealthy: number; outdated: number; needed: number; removable: number; nodeUsage?: Usage }
+  {
+    nodes: number;
+    unhealthy: number;
+    outdated: number;
+    needed: number;
+    removable: number;
+    nodeUsage?: Usage;
+    packing?: { fullNodes: number; hotNodes: number; estimatedNodes?: number };
+  }
 >;
 
 function describeLimit(usage: Usage | undefined): string {
@@ -40,6 +48,16 @@ function describeCost({ spec, status }: NodeGroup): string {
   const of = (nodes: number) => (nodes * price).toLocaleString("en-US");
   const { nodes = 0, removable = 0 } = status;
   return removable > 0 ? `${of(nodes)} (${of(removable)} removable)` : of(nodes);
+}
+
+function describePacking({ spec, status }: NodeGroup): string {
+  if (!status?.packing) return "–";
+  const { fullNodes, hotNodes, estimatedNodes } = status.packing;
+  const state = `${fullNodes} full, ${hotNodes} hot`;
+  const freed = estimatedNodes ? status.nodes - estimatedNodes : 0;
+  if (freed <= 0) return state;
+  const saving = spec.monthlyNodePrice ? ` (${(freed * spec.monthlyNodePrice).toLocaleString("en-US")} a month)` : "";
+  return `${state}; would free about ${freed}${saving}`;
 }
 
 const counted = ["nodes", "unhealthy", "outdated", "needed", "removable"] as const;
@@ -59,6 +77,7 @@ const groupColumns: Column<Listed<NodeGroup>>[] = [
     cell: (row: Listed<NodeGroup>) => row.object.status?.[name] ?? "–",
   })),
   { title: "Cost a month", numeric: true, cell: (row) => describeCost(row.object) },
+  { title: "Packing", cell: (row) => describePacking(row.object) },
   { title: "Limited by", wide: true, cell: (row) => describeLimit(row.object.status?.nodeUsage) },
 ];
 

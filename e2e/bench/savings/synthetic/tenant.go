@@ -21,8 +21,8 @@ const (
 	stepsPerYear = 365 * stepsPerDay
 )
 
-// start is a Monday.
-var start = time.Date(2026, 3, 2, 0, 0, 0, 0, time.UTC)
+// Start is the time of the first sample, a Monday.
+var Start = time.Date(2026, 3, 2, 0, 0, 0, 0, time.UTC)
 
 // Indices of a tenant's components.
 const (
@@ -62,7 +62,7 @@ func Generate(seed uint64, number, days int) Tenant {
 	g := newGenerator(rand.New(rand.NewPCG(seed, uint64(number))), steps)
 	t := Tenant{Nodes: int(math.Ceil(g.nodes(0)))}
 	for now := range steps {
-		at := start.Add(time.Duration(now) * step)
+		at := Start.Add(time.Duration(now) * step)
 		nodes, busy := g.nodes(now), g.season.at(at)
 		g.noise.next(g.random)
 		for i := range t.Components {

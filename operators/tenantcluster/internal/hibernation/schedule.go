@@ -39,7 +39,7 @@ func Evaluate(spec *v1alpha1.HibernationSchedule, now time.Time) (*v1alpha1.Hibe
 	if start.After(now) {
 		return &v1alpha1.HibernationScheduleStatus{NextTransitionTime: metav1.NewTime(start)}, tenant.Fault{}
 	}
-	return &v1alpha1.HibernationScheduleStatus{Active: true, NextTransitionTime: metav1.NewTime(end)}, tenant.Fault{}
+	return &v1alpha1.HibernationScheduleStatus{Active: true, InWindow: true, NextTransitionTime: metav1.NewTime(end)}, tenant.Fault{}
 }
 
 func invalid(problem string) tenant.Fault {

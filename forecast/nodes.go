@@ -1,0 +1,103 @@
+package forecast
+
+import (
+	"math"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/gitops/report"
+	"github.com/metapilot/metapilot/internal/effect"
+	"github.com/metapilot/metapilot/internal/private"
+	"github.com/metapilot/metapilot/scaler/plan"
+)
+
+// packedPercent is how full a well-packed node is.
+const packedPercent = 90
+
+// addNodeGroups estimates the nodes that the effects free or need, for the groups that each snapshot describes.
+func (f *forecast) addNodeGroups(files []snapshotFile) {
+	for _, file := range files {
+		var adds report.Amounts
+		for i := range f.report.Effects {
+			if e := &f.report.Effects[i]; file.covers(e.Region) {
+				adds = adds.Plus(e.Adds)
+			}
+		}
+		if adds == (report.Amounts{}) {
+			continue
+		}
+		groups := f.nodeGroups[file.name]
+		for i := range groups {
+			g := &groups[i]
+			if g.Packed {
+				f.report.Unknown = append(f.report.Unknown, "CPU sizes are forecast without packing, but follow the mean usage in NodeGroup "+g.Name)
+			}
+			if estimate, known := estimateNodes(g, shareOf(g, groups), adds); known {
+				estimate.Snapshot = file.name
+				*private.Of(f.report) = append(*private.Of(f.report), estimate)
+			}
+		}
+	}
+}
+
+func nodeSize(g *v1alpha1.ReportNodeGroup) (milliCPU, bytes float64) {
+	size := plan.SizeOf(v1alpha1.Size{Requests: g.NodeSize}).Requests
+	return float64(size.CPU), float64(size.Memory)
+}
+
+// shareOf is a group's part of all requested memory. A snapshot does not say where each pod runs.
+func shareOf(g *v1alpha1.ReportNodeGroup, all []v1alpha1.ReportNodeGroup) float64 {
+	requested := func(g *v1alpha1.ReportNodeGroup) float64 {
+		if g.NodeUsage == nil {
+			return 0
+		}
+		_, bytes := nodeSize(g)
+		return bytes * float64(g.Nodes) * float64(max(g.NodeUsage.MemoryPercent, 1))
+	}
+	var total float64
+	for i := range all {
+		total += requested(&all[i])
+	}
+	return requested(g) / max(total, 1)
+}
+
+func estimateNodes(g *v1alpha1.ReportNodeGroup, share float64, adds report.Amounts) (estimate effect.NodeGroup, known bool) {
+	milliCPU, bytes := nodeSize(g)
+	if g.NodeUsage == nil || g.Nodes == 0 || milliCPU <= 0 || bytes <= 0 {
+		return estimate, false
+	}
+	if g.Packed {
+		adds.MilliCPU = 0
+	}
+	estimate = effect.NodeGroup{Name: g.Name, Nodes: int64(g.Nodes)}
+	estimate.Before, _ = neededNodes(g, 0, 0)
+	after, limit := neededNodes(g, share*float64(adds.MilliCPU)/milliCPU, share*float64(adds.Bytes)/bytes)
+	estimate.After, estimate.LimitedBy = after, string(limit)
+	estimate.MonthlyCostChange = (estimate.After - estimate.Before) * (g.MonthlyCost / int64(g.Nodes))
+	switch {
+	case limit == g.NodeUsage.LimitedBy:
+		estimate.Remedy = g.NodeUsage.Remedy
+	case limit == v1alpha1.NodeLimitPods:
+		estimate.Remedy = "smaller requests free no further node: raise the kubelets' maxPods"
+	case limit == v1alpha1.NodeLimitVolumes:
+		estimate.Remedy = "smaller requests free no further node: use machines that attach more volumes"
+	}
+	return estimate, true
+}
+
+// neededNodes takes the further CPU and memory in whole nodes.
+func neededNodes(g *v1alpha1.ReportNodeGroup, cpu, memory float64) (int64, v1alpha1.NodeLimit) {
+	u, limit, most := g.NodeUsage, v1alpha1.NodeLimitCPU, 0.0
+	for _, one := range []struct {
+		limit   v1alpha1.NodeLimit
+		percent int32
+		more    float64
+	}{
+		{v1alpha1.NodeLimitCPU, u.CPUPercent, cpu}, {v1alpha1.NodeLimitMemory, u.MemoryPercent, memory},
+		{v1alpha1.NodeLimitPods, u.PodsPercent, 0}, {v1alpha1.NodeLimitVolumes, u.VolumesPercent, 0},
+	} {
+		if need := (float64(g.Nodes)*float64(one.percent) + 100*one.more) / packedPercent; need > most {
+			limit, most = one.limit, need
+		}
+	}
+	return int64(math.Ceil(most)), limit
+}

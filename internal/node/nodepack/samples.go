@@ -1,0 +1,93 @@
+package nodepack
+
+import (
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+const (
+	// maxWindow is the longest spec.packing.window.
+	maxWindow = 15 * time.Minute
+	// maxGap is how old the last sample may be, and how far apart two may be.
+	maxGap = 3 * time.Minute
+)
+
+// Sample is one reading of the metrics API.
+type Sample struct {
+	At  time.Time
+	CPU int64
+}
+
+// Samples are the recent readings for one node, the oldest first.
+type Samples []Sample
+
+// With returns the samples with a further one, unless that is not newer. A gap starts them again.
+func (all Samples) With(s Sample) Samples {
+	if len(all) > 0 {
+		switch gap := s.At.Sub(all[len(all)-1].At); {
+		case gap.Abs() > maxGap:
+			return Samples{s}
+		case gap <= 0:
+			return all
+		}
+	}
+	for len(all) > 1 && s.At.Sub(all[1].At) >= maxWindow {
+		all = all[1:]
+	}
+	return append(slices.Clip(all), s)
+}
+
+// Average returns the average over the last window, and the last reading. It is known once the samples cover the window.
+func (all Samples) Average(now time.Time, window time.Duration) (average, latest int64, known bool) {
+	if len(all) == 0 {
+		return 0, 0, false
+	}
+	last := all[len(all)-1]
+	if now.Sub(last.At).Abs() > maxGap || last.At.Sub(all[0].At) < window {
+		return 0, 0, false
+	}
+	var sum, n int64
+	for _, s := range all {
+		if last.At.Sub(s.At) < window {
+			sum, n = sum+s.CPU, n+1
+		}
+	}
+	return sum / max(n, 1), last.CPU, true
+}
+
+// Usage is what the metrics API has reported.
+type Usage struct {
+	// Nodes have the summed usage of their pods. The system's own processes are outside the allocatable CPU.
+	Nodes map[string]Samples
+	// Pods have their last sample, by namespace/name.
+	Pods map[string]Sample
+	// Error is why the last request failed.
+	Error string
+}
+
+// With returns the usage after a further reading. A node gets no sample if most of its running pods lack a fresh one.
+func (u Usage) With(now time.Time, reported map[string]Sample, nodes []*corev1.Node, pods []*corev1.Pod) Usage {
+	type sum struct{ cpu, running, fresh int64 }
+	sums := map[string]sum{}
+	for _, pod := range pods {
+		if pod.Status.Phase != corev1.PodRunning {
+			continue
+		}
+		s := sums[pod.Spec.NodeName]
+		if sample := reported[pod.Namespace+"/"+pod.Name]; now.Sub(sample.At).Abs() <= maxGap {
+			s.cpu, s.fresh = s.cpu+sample.CPU, s.fresh+1
+		}
+		s.running++
+		sums[pod.Spec.NodeName] = s
+	}
+	next := Usage{Nodes: make(map[string]Samples, len(nodes)), Pods: reported}
+	for _, node := range nodes {
+		next.Nodes[node.Name] = u.Nodes[node.Name]
+		if s := sums[node.Name]; 2*s.fresh >= s.running {
+			next.Nodes[node.Name] = u.Nodes[node.Name].With(Sample{At: now, CPU: s.cpu})
+		}
+	}
+	return next
+}

@@ -1,0 +1,121 @@
+package tenantcluster
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/client-go/kubernetes"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/operators/internal/status"
+	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/idle"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
+)
+
+const (
+	idleWorkers = 4
+	idleTimeout = 20 * time.Second
+)
+
+// setupIdle registers the controller that writes status.idle. It has its own workers, so its scrapes delay no tenant.
+func (r *Reconciler) setupIdle(m ctrl.Manager) error {
+	return ctrl.NewControllerManagedBy(m).Named("tenantidle").
+		For(&v1alpha1.TenantCluster{}, builder.WithPredicates(predicate.GenerationChangedPredicate{})).
+		WithOptions(controller.Options{MaxConcurrentReconciles: idleWorkers}).Complete(reconcile.Func(r.reconcileIdle))
+}
+
+func (r *Reconciler) reconcileIdle(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
+	tc := &v1alpha1.TenantCluster{}
+	if err := r.Client.Get(ctx, request.NamespacedName, tc); err != nil || !tc.DeletionTimestamp.IsZero() {
+		return reconcile.Result{}, client.IgnoreNotFound(err)
+	}
+	spec := tc.Spec.HibernationSchedule
+	if spec == nil || spec.IdleAfter == nil {
+		return reconcile.Result{}, r.stopWatchingIdle(ctx, tc)
+	}
+	var next *v1alpha1.IdleStatus
+	switch {
+	case tc.Status.Idle.Hibernates(spec):
+		return reconcile.Result{}, nil // Only a change of the spec ends that.
+	case tc.Awake() && apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.AvailableCondition):
+		var activity idle.Activity
+		err := r.withAPIServers(ctx, tc, func(ctx context.Context, servers []kubernetes.Interface) (err error) {
+			activity, err = idle.Read(ctx, servers)
+			return err
+		})
+		next = idle.Next(spec, tc.Status.Idle, activity, err, r.Clock.Now())
+	}
+	err := status.Merge(ctx, r.Client, r.Direct, tc, func(latest *v1alpha1.TenantCluster) {
+		if latest.Generation == tc.Generation {
+			latest.Status.Idle = next
+		}
+	})
+	return reconcile.Result{RequeueAfter: idle.Period(spec.IdleAfter.Duration)}, err
+}
+
+func (r *Reconciler) stopWatchingIdle(ctx context.Context, tc *v1alpha1.TenantCluster) error {
+	if tc.Status.Idle == nil {
+		return nil
+	}
+	if tc.Awake() { // Otherwise the FlowSchema stays, which does no harm.
+		_ = r.withAPIServers(ctx, tc, func(ctx context.Context, servers []kubernetes.Interface) error { return idle.Forget(ctx, servers[0]) })
+	}
+	return status.Merge(ctx, r.Client, r.Direct, tc, func(latest *v1alpha1.TenantCluster) { latest.Status.Idle = nil })
+}
+
+// withAPIServers fails unless it can reach every API server, because each counts only its own requests.
+func (r *Reconciler) withAPIServers(
+	ctx context.Context, tc *v1alpha1.TenantCluster, use func(context.Context, []kubernetes.Interface) error,
+) error {
+	ctx, cancel := context.WithTimeout(ctx, idleTimeout)
+	defer cancel()
+	var pods corev1.PodList
+	err := r.Client.List(ctx, &pods, client.InNamespace(tc.Status.Namespace), client.MatchingLabels{v1alpha1.ComponentLabel: plan.APIServer})
+	if err != nil {
+		return err
+	}
+	servers, closeAll, err := r.connectAPIServers(ctx, tc, pods.Items)
+	defer closeAll()
+	if err != nil {
+		return err
+	}
+	if len(servers) < len(pods.Items) {
+		return errors.New("an API server is not ready")
+	}
+	return use(ctx, servers)
+}
+
+// connectAPIServers returns a client for each ready API server. Call closeAll also after an error.
+func (r *Reconciler) connectAPIServers(
+	ctx context.Context, tc *v1alpha1.TenantCluster, pods []corev1.Pod,
+) (servers []kubernetes.Interface, closeAll func(), err error) {
+	var connections []*tenantaccess.Connection
+	closeAll = func() {
+		for _, connection := range connections {
+			connection.Close()
+		}
+	}
+	for _, dial := range apiServerDialers(pods) {
+		connection, err := tenantaccess.Connect(ctx, r.Client, tc, tenantaccess.Admin, tenantaccess.WithDialer(dial))
+		if err != nil {
+			return nil, closeAll, err
+		}
+		connections = append(connections, connection)
+		api, err := kubernetes.NewForConfigAndClient(connection.Config, connection.HTTPClient)
+		if err != nil {
+			return nil, closeAll, err
+		}
+		servers = append(servers, api)
+	}
+	return servers, closeAll, nil
+}

@@ -1,0 +1,44 @@
+package model
+
+import (
+	"math"
+	"time"
+)
+
+// meanAge is the time constant of the mean. Its samples are then as old, on average, as those of a whole week.
+const meanAge = 84 * time.Hour
+
+// decayingMean is a mean in which each sample weighs the seconds that it stands for, and fades with age.
+type decayingMean struct{ value, weight float32 }
+
+// add takes a sample that lasted for an interval. Both times are Unix seconds: its own, and the newest so far.
+func (m *decayingMean) add(amount float64, interval uint32, at, newest int64) {
+	kept, added := float64(m.weight), min(float64(interval), Slot.Seconds())
+	if int64(interval) == at { // The first sample of a replica shows its start.
+		added = 1
+	}
+	if fade := math.Exp(-math.Abs(float64(at-newest)) / meanAge.Seconds()); at > newest {
+		kept *= fade
+	} else {
+		added *= fade
+	}
+	if total := kept + added; total > 0 {
+		m.value, m.weight = float32((float64(m.value)*kept+amount*added)/total), float32(total)
+	}
+}
+
+// MeanCPU returns the mean usage of a replica over about a week, in millicores, or 0 if there is no sample.
+func (c *Container) MeanCPU() float64 { return float64(c.meanCPU.value) }
+
+// meanFromHistogram stands in for the mean that an older checkpoint lacks. The histogram covers about a day.
+func meanFromHistogram(u *Usage) decayingMean {
+	const quantiles = 50
+	if u.histogram == nil || u.histogram.IsEmpty() {
+		return decayingMean{}
+	}
+	var cores float64
+	for i := range quantiles {
+		cores += u.Percentile((float64(i)+0.5)/quantiles) / quantiles
+	}
+	return decayingMean{value: float32(1000 * cores), weight: float32(max(time.Second, min(u.Span(), halfLife)).Seconds())}
+}
