@@ -59,7 +59,7 @@ func (g *NodeGroup) SetConditions(conditions []metav1.Condition) { g.Status.Cond
 // NodeGroupSpec is the desired state of a NodeGroup.
 //
 // +kubebuilder:validation:XValidation:rule="self.?minNodes.orValue(0) <= self.maxNodes",message="minNodes must not exceed maxNodes"
-// +kubebuilder:validation:XValidation:rule="self.?packing.mode.orValue(”) != 'Auto' || !self.?provider.placeholders.hasValue()",message="packing.mode Auto cannot be used with provider.placeholders: a node autoscaler sees only requests, and would remove the capacity that is kept for peaks"
+// +kubebuilder:validation:XValidation:rule="self.?packing.mode.orValue('Off') != 'Auto' || !self.?provider.placeholders.hasValue()",message="packing.mode Auto cannot be used with provider.placeholders: a node autoscaler sees only requests, and would remove the capacity that is kept for peaks"
 type NodeGroupSpec struct {
 	// Selector selects the nodes, by labels that they have when they join. It must not be empty, and no node may be in
 	// two groups.

@@ -41,13 +41,13 @@ func (r *Reconciler) reconcileIdle(ctx context.Context, request reconcile.Reques
 	}
 	spec := tc.Spec.HibernationSchedule
 	if spec == nil || spec.IdleAfter == nil {
-		return reconcile.Result{}, r.stopWatchingIdle(ctx, tc)
+		return r.stopWatchingIdle(ctx, tc)
 	}
-	var next *v1alpha1.IdleStatus
+	next := &v1alpha1.IdleStatus{Message: "the tenant is not serving"}
 	switch {
 	case tc.Status.Idle.Hibernates(spec):
 		return reconcile.Result{}, nil // Only a change of the spec ends that.
-	case tc.Awake() && apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.AvailableCondition):
+	case isAvailable(tc):
 		var activity idle.Activity
 		err := r.withAPIServers(ctx, tc, func(ctx context.Context, servers []kubernetes.Interface) (err error) {
 			activity, err = idle.Read(ctx, servers)
@@ -63,14 +63,21 @@ func (r *Reconciler) reconcileIdle(ctx context.Context, request reconcile.Reques
 	return reconcile.Result{RequeueAfter: idle.Period(spec.IdleAfter.Duration)}, err
 }
 
-func (r *Reconciler) stopWatchingIdle(ctx context.Context, tc *v1alpha1.TenantCluster) error {
+func isAvailable(tc *v1alpha1.TenantCluster) bool {
+	return tc.Awake() && apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.AvailableCondition)
+}
+
+// stopWatchingIdle keeps status.idle until the FlowSchema is deleted, which needs a tenant that serves.
+func (r *Reconciler) stopWatchingIdle(ctx context.Context, tc *v1alpha1.TenantCluster) (result reconcile.Result, err error) {
 	if tc.Status.Idle == nil {
-		return nil
+		return result, nil
 	}
-	if tc.Awake() { // Otherwise the FlowSchema stays, which does no harm.
-		_ = r.withAPIServers(ctx, tc, func(ctx context.Context, servers []kubernetes.Interface) error { return idle.Forget(ctx, servers[0]) })
+	forget := func(ctx context.Context, servers []kubernetes.Interface) error { return idle.Forget(ctx, servers[0]) }
+	var next *v1alpha1.IdleStatus
+	if !isAvailable(tc) || r.withAPIServers(ctx, tc, forget) != nil {
+		next, result.RequeueAfter = &v1alpha1.IdleStatus{Message: "idleAfter is unset, and its FlowSchema has yet to be deleted"}, time.Minute
 	}
-	return status.Merge(ctx, r.Client, r.Direct, tc, func(latest *v1alpha1.TenantCluster) { latest.Status.Idle = nil })
+	return result, status.Merge(ctx, r.Client, r.Direct, tc, func(latest *v1alpha1.TenantCluster) { latest.Status.Idle = next })
 }
 
 // withAPIServers fails unless it can reach every API server, because each counts only its own requests.

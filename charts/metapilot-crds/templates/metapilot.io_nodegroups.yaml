@@ -131,8 +131,9 @@ spec:
                 properties:
                   hotPercent:
                     default: 95
-                    description: HotPercent is the CPU usage, as a share of the allocatable
-                      CPU, from which pods are moved off a node. Defaults to 95.
+                    description: |-
+                      HotPercent is the summed CPU usage of a node's pods, as a share of its allocatable CPU, from which pods are moved off
+                      it. Defaults to 95.
                     format: int32
                     maximum: 100
                     minimum: 20
@@ -488,7 +489,7 @@ spec:
             - message: 'packing.mode Auto cannot be used with provider.placeholders:
                 a node autoscaler sees only requests, and would remove the capacity
                 that is kept for peaks'
-              rule: self.?packing.mode.orValue('') != 'Auto' || !self.?provider.placeholders.hasValue()
+              rule: self.?packing.mode.orValue('Off') != 'Auto' || !self.?provider.placeholders.hasValue()
           status:
             description: Status is the observed state.
             properties:

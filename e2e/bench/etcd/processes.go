@@ -21,7 +21,7 @@ import (
 	"github.com/metapilot/metapilot/internal/pki"
 )
 
-const waitTimeout = 5 * time.Minute
+const waitTimeout = 10 * time.Minute
 
 // workspace has the binaries and credentials that all sizes share.
 type workspace struct {

@@ -4,8 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -15,7 +13,6 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/e2e/load"
-	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
 	"github.com/metapilot/metapilot/e2e/metacluster/install"
 	"github.com/metapilot/metapilot/e2e/scenario"
@@ -74,9 +71,9 @@ spec: {workloads: [{kind: Deployment, name: %[1]s}], mode: {up: "Off", down: "Of
 
 func TestPacking(t *testing.T) {
 	s := scenario.NewOwn(t)
-	images := slices.AppendSeq([]string{s.Cluster.Images[component.Workload], s.Cluster.Images[component.EtcdAgent]},
-		maps.Values(cluster.TenantImages(s.Cluster.Images)))
-	startGroup(s, packedGroup, 6<<30, images...)
+	images := s.Cluster.Images
+	startGroup(s, packedGroup, 6<<30, images[component.Workload], images[component.Etcd], images[component.Kubernetes],
+		images["kube-apiserver@"+component.SelectedVersion()])
 	awaitNodeGroup(s, "2 nodes; dry run: packing needs a day of usage for an estimate")
 	nodes := groupNodes(s)
 	var tenants []*hosted.Tenant
