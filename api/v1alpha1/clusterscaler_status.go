@@ -131,7 +131,8 @@ type ScaledComponent struct {
 	//
 	// +optional
 	MeanCPU *resource.Quantity `json:"meanCPU,omitempty"`
-	// Packed is true while all pods run on nodes that a NodeGroup packs. The CPU request then follows meanCPU.
+	// Packed is true while all pods run on nodes that a NodeGroup packs. A CPU request without a limit that can be
+	// changed in place then follows meanCPU.
 	//
 	// +optional
 	Packed bool `json:"packed,omitempty"`

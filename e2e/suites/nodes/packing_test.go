@@ -164,7 +164,7 @@ func relieve(s *scenario.Scenario) (hot string) {
 	if out := s.Kubectl("-n", install.Namespace, "get", "events", "--field-selector", events); !strings.Contains(out, s.Namespace+"/spin-") {
 		s.Errorf("the NodeGroup did not move a spinner:\n%s", out)
 	}
-	s.Kubectl("delete", "deployments", "spin-a", "spin-b")
+	s.Kubectl("delete", "deployments,clusterscalers", "spin-a", "spin-b")
 	patchGroup(s, `{"scaleIn": {"mode": "Off"}, "packing": {"hotPercent": 100}}`)
 	return hot
 }
