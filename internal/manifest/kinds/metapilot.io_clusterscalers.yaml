@@ -1855,8 +1855,9 @@ spec:
                       format: date-time
                       type: string
                     packed:
-                      description: Packed is true while all pods run on nodes that
-                        a NodeGroup packs. The CPU request then follows meanCPU.
+                      description: |-
+                        Packed is true while all pods run on nodes that a NodeGroup packs. A CPU request without a limit that can be
+                        changed in place then follows meanCPU.
                       type: boolean
                     replicas:
                       description: Replicas is the desired number of pods. Unset if
