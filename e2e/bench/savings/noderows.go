@@ -25,7 +25,7 @@ func nodeRows(all []*nodeResults) (rows []bench.Row) {
 			bench.AtMost(r.set+"_nodes_vs_gardener_vpa", "", r.packed.Nodes/r.gardener.Nodes, maxNodesOverGardener,
 				how+fmt.Sprintf("%.1f with Gardener's settings", r.gardener.Nodes)),
 			bench.AtMost(r.set+"_nodes_vs_tuned_vpa", "", r.packed.Nodes/r.tuned.Nodes, maxNodesOverTuned,
-				how+fmt.Sprintf("%.1f at %s", r.tuned.Nodes, r.tunedSettings)),
+				how+fmt.Sprintf("%.1f at %s; half-lives below a day are not tried", r.tuned.Nodes, r.tunedSettings)),
 			bench.Plain(r.set+"_nodes_vs_unpacked", "", r.packed.Nodes/r.unpacked.Nodes, how+fmt.Sprintf("%.1f without packing", r.unpacked.Nodes)),
 		}
 		if r.gardener.Nodes == 0 {
