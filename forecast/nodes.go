@@ -29,7 +29,7 @@ func (f *forecast) addNodeGroups(files []snapshotFile) {
 		for i := range groups {
 			g := &groups[i]
 			if g.Packed {
-				f.report.Unknown = append(f.report.Unknown, "CPU sizes are forecast without packing, but follow the mean usage in NodeGroup "+g.Name)
+				f.report.Unknown = append(f.report.Unknown, "CPU sizes are forecast without packing, so lower ones free no node of NodeGroup "+g.Name)
 			}
 			if estimate, known := estimateNodes(g, shareOf(g, groups), adds); known {
 				estimate.Snapshot = file.name
@@ -65,20 +65,20 @@ func estimateNodes(g *v1alpha1.ReportNodeGroup, share float64, adds report.Amoun
 	if g.NodeUsage == nil || g.Nodes == 0 || milliCPU <= 0 || bytes <= 0 {
 		return estimate, false
 	}
-	if g.Packed {
-		adds.MilliCPU = 0
+	if g.Packed { // Its requests are at the mean already, whereas those of a new tenant are not.
+		adds.MilliCPU = max(adds.MilliCPU, 0)
 	}
 	estimate = effect.NodeGroup{Name: g.Name, Nodes: int64(g.Nodes)}
 	estimate.Before, _ = neededNodes(g, 0, 0)
 	after, limit := neededNodes(g, share*float64(adds.MilliCPU)/milliCPU, share*float64(adds.Bytes)/bytes)
 	estimate.After, estimate.LimitedBy = after, string(limit)
 	estimate.MonthlyCostChange = (estimate.After - estimate.Before) * (g.MonthlyCost / int64(g.Nodes))
-	switch {
-	case limit == g.NodeUsage.LimitedBy:
+	switch limit {
+	case g.NodeUsage.LimitedBy:
 		estimate.Remedy = g.NodeUsage.Remedy
-	case limit == v1alpha1.NodeLimitPods:
+	case v1alpha1.NodeLimitPods:
 		estimate.Remedy = "smaller requests free no further node: raise the kubelets' maxPods"
-	case limit == v1alpha1.NodeLimitVolumes:
+	case v1alpha1.NodeLimitVolumes:
 		estimate.Remedy = "smaller requests free no further node: use machines that attach more volumes"
 	}
 	return estimate, true

@@ -15,7 +15,7 @@ const (
 
 // NodeGroupPacking sizes CPU for each node instead of each pod.
 //
-// +kubebuilder:validation:XValidation:rule="self.targetPercent <= self.hotPercent",message="targetPercent must not exceed hotPercent"
+// +kubebuilder:validation:XValidation:rule="self.targetPercent <= self.hotPercent",message="targetPercent (90 by default) must not exceed hotPercent (95 by default)"
 type NodeGroupPacking struct {
 	// Mode is Auto, DryRun (measure and report only) or "Off". Defaults to DryRun.
 	//

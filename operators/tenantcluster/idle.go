@@ -18,6 +18,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
+	"github.com/metapilot/metapilot/operators/tenantcluster/internal/hibernation"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/idle"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
@@ -43,28 +44,36 @@ func (r *Reconciler) reconcileIdle(ctx context.Context, request reconcile.Reques
 	if spec == nil || spec.IdleAfter == nil {
 		return r.stopWatchingIdle(ctx, tc)
 	}
-	next := &v1alpha1.IdleStatus{Message: "the tenant is not serving"}
-	switch {
-	case tc.Status.Idle.Hibernates(spec):
-		return reconcile.Result{}, nil // Only a change of the spec ends that.
-	case isAvailable(tc):
-		var activity idle.Activity
-		err := r.withAPIServers(ctx, tc, func(ctx context.Context, servers []kubernetes.Interface) (err error) {
-			activity, err = idle.Read(ctx, servers)
-			return err
-		})
-		next = idle.Next(spec, tc.Status.Idle, activity, err, r.Clock.Now())
-	}
+	next := r.observeIdle(ctx, tc)
 	err := status.Merge(ctx, r.Client, r.Direct, tc, func(latest *v1alpha1.TenantCluster) {
-		if latest.Generation == tc.Generation {
+		if latest.Generation == tc.Generation && latest.Asleep() == tc.Asleep() {
 			latest.Status.Idle = next
 		}
 	})
 	return reconcile.Result{RequeueAfter: idle.Period(spec.IdleAfter.Duration)}, err
 }
 
+// observeIdle keeps the finding that a tenant is idle only while it sleeps. For as long as it serves, it may be used again.
+func (r *Reconciler) observeIdle(ctx context.Context, tc *v1alpha1.TenantCluster) *v1alpha1.IdleStatus {
+	spec := tc.Spec.HibernationSchedule
+	switch _, fault := hibernation.Evaluate(spec, r.Clock.Now()); {
+	case fault.Reason != "":
+		return &v1alpha1.IdleStatus{Message: "the tenant stays awake, because its hibernation schedule is invalid"}
+	case tc.Asleep() && tc.Status.Idle.Hibernates(spec):
+		return tc.Status.Idle
+	case !isAvailable(tc):
+		return &v1alpha1.IdleStatus{Message: "the tenant is not serving"}
+	}
+	var activity idle.Activity
+	err := r.withAPIServers(ctx, tc, func(ctx context.Context, servers []kubernetes.Interface) (err error) {
+		activity, err = idle.Read(ctx, servers)
+		return err
+	})
+	return idle.Next(spec, tc.Status.Idle, activity, err, r.Clock.Now())
+}
+
 func isAvailable(tc *v1alpha1.TenantCluster) bool {
-	return tc.Awake() && apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.AvailableCondition)
+	return tc.Status.Hibernation == nil && apimeta.IsStatusConditionTrue(tc.Status.Conditions, v1alpha1.AvailableCondition)
 }
 
 // stopWatchingIdle keeps status.idle until the FlowSchema is deleted, which needs a tenant that serves.

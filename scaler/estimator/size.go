@@ -32,7 +32,7 @@ func bySize(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal
 		return abstain(r, "the size table has no entry for this component and resource")
 	case byMean(o, p, r):
 		return abstain(r, "the pods run on packed nodes, where they request their mean usage")
-	case p.Profile && o.Profile.Doubt(o.Now) == "" && o.Profile.Thin(r, o.Now, max(week, p.History)) == "":
+	case hasWeekOfHistory(o, p, r):
 		return abstain(r, "WorkloadProfile "+o.Profile.Name+" has a week of history, which replaces the size table")
 	}
 	says := fmt.Sprintf("a cluster with %s needs at least %s (size table, %s)",
@@ -50,6 +50,10 @@ func bySize(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal
 		return model.Proposal{Resource: r, Value: floor, Floor: true, Says: says, Source: "size"}
 	}
 	return model.Proposal{Resource: r, Value: value, Says: says, Source: "size", Signal: o.Scale.At}
+}
+
+func hasWeekOfHistory(o *model.Observed, p *model.Policy, r model.Resource) bool {
+	return p.Profile && o.Profile.Doubt(o.Now) == "" && o.Profile.Thin(r, o.Now, max(week, p.History)) == ""
 }
 
 // unmeasured: no profile knows it for long enough, and nobody knew better when it was made smaller once.

@@ -199,6 +199,7 @@ func (d *decision) reportPacking(g *group) {
 	case status.MeasuredNodes == 0:
 		g.note("packing: waiting for %s of node usage", g.Spec.Packing.Window.Duration)
 	case g.packs():
+		g.note("packed: %d full, %d hot", status.FullNodes, status.HotNodes)
 	case status.EstimatedNodes == 0:
 		g.note("dry run: packing needs a day of usage for an estimate")
 	default:

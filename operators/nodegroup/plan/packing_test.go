@@ -154,6 +154,17 @@ func TestHotNodeIsRelieved(t *testing.T) {
 	}
 }
 
+func TestHotNodeWithoutADestinationIsReported(t *testing.T) {
+	w := newWorld(t)
+	g := w.group("a", 2, packing)
+	w.busyPod("steady", "a-1", "2", "2")
+	w.busyPod("burst", "a-1", "200m", "200m")
+	w.busyPod("other", "a-2", "2", "2")
+	w.use(map[string]int64{"steady": 2100, "burst": 1800, "other": 2000})
+	w.step(0, "update a-1", "update a-2")
+	w.expect(g, stalled, reasonNodeHot, "pod burst/kcm of the hot node a-1 cannot move")
+}
+
 func TestHotNodeWithoutAMovablePodIsReported(t *testing.T) {
 	w := newWorld(t)
 	g := w.group("a", 2, packing)

@@ -82,7 +82,14 @@ func workloadOf(pod *corev1.Pod) string {
 // startRelief moves one pod at a time, once another node has room for what it uses.
 func (d *decision) startRelief(g *group) {
 	for _, w := range d.demand {
-		if w.kind != hotPod || w.owner != g || w.node == "" || d.inOperation(w.running.Spec.NodeName) {
+		if w.kind != hotPod || w.owner != g {
+			continue
+		}
+		if w.node == "" {
+			if w.group == nil || w.denied {
+				g.stall(reasonNodeHot, fmt.Sprintf("%s cannot move: its usage and the expected peak of each other node exceed %d%%, "+
+					"and no node can be requested; add a node, or set spec.provider", w.description, g.limits().Target))
+			}
 			continue
 		}
 		requests := nodefit.Requests(w.pod)

@@ -53,11 +53,13 @@ func scheduleRecheck(o Observed, recheck time.Duration) time.Duration {
 // wakeHint explains what ends a hibernation.
 func wakeHint(o Observed) string {
 	switch s := o.schedule; {
-	case s.onlyCause && s.idle:
+	case s.idle:
 		return "it was idle for spec.hibernationSchedule.idleAfter, and metapilot wake starts it"
 	case s.onlyCause && s.status.IsActive():
 		return "spec.hibernationSchedule wakes the tenant at " + s.status.NextTransitionTime.UTC().Format(time.RFC3339) +
 			", and metapilot wake does so now"
+	case s.onlyCause:
+		return "the tenant is about to wake"
 	}
 	return "unset spec.hibernate to wake the tenant"
 }

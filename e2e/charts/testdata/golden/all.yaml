@@ -567,6 +567,7 @@ rules:
 - {apiGroups: [metapilot.io], resources: [nodegroups, clusterscalers], verbs: [get, list, watch]}
 - {apiGroups: [storage.k8s.io], resources: [csinodes], verbs: [list, watch]}
 - {apiGroups: [metapilot.io], resources: [nodegroups/status], verbs: [update]}
+- {apiGroups: [metrics.k8s.io], resources: [pods], verbs: [list]}
 - {apiGroups: [cluster.x-k8s.io], resources: [machinedeployments], verbs: [get]}
 - {apiGroups: [cluster.x-k8s.io], resources: [machinedeployments/scale], verbs: [patch]}
 - {apiGroups: [cluster.x-k8s.io], resources: [machines], verbs: [list, patch, delete]}

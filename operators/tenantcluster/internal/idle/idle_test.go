@@ -49,11 +49,18 @@ func TestHibernationNeedsAnUnbrokenIdlePeriod(t *testing.T) {
 			t.Fatalf("hour %d: %+v", hour, status)
 		}
 	}
-	spec.ResumeTime = new(metav1.NewTime(start.Add(20 * time.Hour)))
-	if status.Hibernates(spec) || Next(spec, status, Activity{Digest: "b"}, nil, start.Add(19*time.Hour)).Hibernates(spec) {
-		t.Error("the tenant hibernates before resumeTime")
+	at := func(hour time.Duration, digest string) *v1alpha1.IdleStatus {
+		return Next(spec, status, Activity{Digest: digest}, nil, start.Add(hour*time.Hour))
 	}
-	if !Next(spec, status, Activity{Digest: "b"}, nil, start.Add(20*time.Hour)).Hibernates(spec) {
-		t.Error("the tenant does not hibernate at resumeTime")
+	if at(9, "c").Hibernates(spec) {
+		t.Error("a request before the hibernation has begun does not cancel it")
+	}
+	spec.ResumeTime = new(metav1.NewTime(start.Add(9 * time.Hour)))
+	if status = at(10, "b"); status.Hibernates(spec) {
+		t.Error("a wake does not start the period again")
+	}
+	spec.ResumeTime = new(metav1.NewTime(start.Add(20 * time.Hour)))
+	if at(19, "b").Hibernates(spec) || !at(20, "b").Hibernates(spec) {
+		t.Error("the tenant does not hibernate exactly at resumeTime")
 	}
 }

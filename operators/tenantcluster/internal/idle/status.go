@@ -17,7 +17,7 @@ func Period(idleAfter time.Duration) time.Duration {
 // Next returns the status after a reading. Only a reading that succeeded can hibernate the tenant.
 func Next(spec *v1alpha1.HibernationSchedule, stored *v1alpha1.IdleStatus, a Activity, err error, now time.Time) *v1alpha1.IdleStatus {
 	next, at := &v1alpha1.IdleStatus{}, metav1.NewTime(now.Truncate(time.Second))
-	if stored != nil {
+	if stored != nil && (stored.HibernationTime == nil || stored.Hibernates(spec)) { // A wake starts the period again.
 		next.StartTime, next.RequestDigest = stored.StartTime, stored.RequestDigest
 	}
 	switch {
