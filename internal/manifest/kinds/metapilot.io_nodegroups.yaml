@@ -168,7 +168,8 @@ spec:
                         duration('15m')
                 type: object
                 x-kubernetes-validations:
-                - message: targetPercent must not exceed hotPercent
+                - message: targetPercent (90 by default) must not exceed hotPercent
+                    (95 by default)
                   rule: self.targetPercent <= self.hotPercent
               paused:
                 description: Paused stops all changes, and cancels the group's NodeOperations.
