@@ -220,7 +220,7 @@ func snapshotOfATeam(t *testing.T, c client.Client) {
 			"ClusterScaler fleet 1", "ScalingPolicy fleet 1", "ScalingPolicy metapilot-system 1", "ScalingRecord fleet 1", "TenantCluster fleet 1", "WorkloadProfile fleet-shop 1",
 		}, 1, false},
 		"all": {"", nil, []string{
-			"ClusterScaler  1", "ScalingPolicy  1", "ScalingRecord fleet 1", "ScalingRecord others 1", "TenantCluster fleet 1", "TenantCluster others 1",
+			"ClusterScaler  1", "NodeGroup  1", "ScalingPolicy  1", "ScalingRecord fleet 1", "ScalingRecord others 1", "TenantCluster fleet 1", "TenantCluster others 1",
 			"WorkloadProfile fleet-shop 1", "WorkloadProfile others 1", "WorkloadProfileCheckpoint fleet-shop 1", "WorkloadProfileCheckpoint others 1",
 		}, 3, true},
 	} {

@@ -80,8 +80,11 @@ func (g *Gatherer) Write(ctx context.Context, out io.Writer, h Header) (s Summar
 	return s, w.Close()
 }
 
-// nodeGroups returns nil also if they may not be listed.
+// nodeGroups returns nil also if they may not be listed, and for a snapshot of one namespace.
 func (g *Gatherer) nodeGroups(ctx context.Context) (*[]v1alpha1.ReportNodeGroup, error) {
+	if g.Namespace != "" {
+		return nil, nil
+	}
 	var all []v1alpha1.ReportNodeGroup
 	list := &v1alpha1.NodeGroupList{}
 	err := g.list(ctx, "NodeGroups", "", list, func() {
