@@ -52,17 +52,28 @@ func (f *fixture) checkRecipient() {
 	f.secret("key", map[string]string{"recipient": public, "key": other.String() + "\n" + key.String()})
 }
 
-// finishDrill waits for the next drill, and ends it with a result.
+// finishDrill waits for the next drill, and ends it with a result. The clock is an hour ahead of the API server's, so the
+// controller may give the pod up before it has ended. The drill is then repeated.
 func (f *fixture) finishDrill(result string) {
 	f.clock.SetTime(f.clock.Now().Add(2 * time.Minute))
-	pod := &corev1.Pod{ObjectMeta: named("b-drill")}
 	f.eventually(func(ctx context.Context) error {
-		err := f.Get(ctx, client.ObjectKeyFromObject(pod), pod)
-		if err == nil && pod.Status.Phase == corev1.PodSucceeded {
-			return errors.New("the previous drill is still there")
+		last := f.backup.Status.LastDrill
+		switch {
+		case last == nil || last.Time.Time.Before(f.clock.Now().Truncate(time.Second)):
+			return errors.Join(f.endDrillPod(ctx, result), errors.New("the drill is not recorded"))
+		case strings.Contains(last.Message, "has not started"):
+			f.clock.SetTime(f.clock.Now().Add(2 * time.Minute))
+			return errors.New(last.Message)
 		}
-		return err
+		return nil
 	})
+}
+
+func (f *fixture) endDrillPod(ctx context.Context, result string) error {
+	pod := &corev1.Pod{ObjectMeta: named("b-drill")}
+	if err := f.Get(ctx, client.ObjectKeyFromObject(pod), pod); err != nil || pod.Status.Phase == corev1.PodSucceeded {
+		return err
+	}
 	if args := pod.Spec.Containers[0].Args; !slices.Contains(args, "--key-file=/etc/etcd-agent/encryption/key") ||
 		!slices.Contains(args, "--compare-since=1970-01-01T00:00:00Z") {
 		f.t.Errorf("the drill lacks the private key, or does not compare all snapshots after a failure: %q", args)
@@ -70,7 +81,7 @@ func (f *fixture) finishDrill(result string) {
 	exit := &corev1.ContainerStateTerminated{Message: result}
 	pod.Status.Phase = corev1.PodSucceeded
 	pod.Status.ContainerStatuses = []corev1.ContainerStatus{{Name: "agent", State: corev1.ContainerState{Terminated: exit}}}
-	must(f.t, f.Status().Update(f.t.Context(), pod))
+	return f.Status().Update(ctx, pod)
 }
 
 func (f *fixture) checkDrillFit() {

@@ -3,11 +3,13 @@ package etcdmirror
 import (
 	"context"
 	"fmt"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
 
 	"github.com/prometheus/client_golang/prometheus/testutil"
+	"github.com/prometheus/common/expfmt"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -60,8 +62,10 @@ func testKeys(f *fixture) {
 	f.source.Members[0].Kill()
 	must(t, f.Delete(ctx, f.cluster("prod")))
 	f.await("dr", "SourceUnreachable", "")
-	if got := testutil.ToFloat64(mirrorPromotable); got != 1 {
-		t.Errorf("metapilot_etcd_mirror_promotable is %v", got)
+	// The other subtests have series too.
+	series, err := testutil.CollectAndFormat(mirrorPromotable, expfmt.TypeTextPlain, "metapilot_etcd_mirror_promotable")
+	if err != nil || !regexp.MustCompile(`(?m)name="dr",namespace="keys".*} 1$`).Match(series) {
+		t.Errorf("the mirror is not promotable (%v):\n%s", err, series)
 	}
 	must(t, f.patch("spec: {promote: {}}"))
 	f.await("dr", "Promoted", fmt.Sprint("every write after revision ", last))

@@ -54,7 +54,7 @@ function describePacking({ spec, status }: NodeGroup): string {
   if (!status?.packing) return "–";
   const { fullNodes, hotNodes, estimatedNodes } = status.packing;
   const state = `${fullNodes} full, ${hotNodes} hot`;
-  const freed = estimatedNodes ? status.nodes - estimatedNodes : 0;
+  const freed = estimatedNodes ? (status.nodes ?? 0) - estimatedNodes : 0;
   if (freed <= 0) return state;
   const saving = spec.monthlyNodePrice ? ` (${(freed * spec.monthlyNodePrice).toLocaleString("en-US")} a month)` : "";
   return `${state}; would free about ${freed}${saving}`;
