@@ -13,6 +13,12 @@ import (
 // packedPercent is how full a well-packed node is.
 const packedPercent = 90
 
+// boundRemedies are for a limit that binds only after the change.
+var boundRemedies = map[v1alpha1.NodeLimit]string{
+	v1alpha1.NodeLimitPods:    "smaller requests free no further node: raise the kubelets' maxPods",
+	v1alpha1.NodeLimitVolumes: "smaller requests free no further node: use machines that attach more volumes",
+}
+
 // addNodeGroups estimates the nodes that the effects free or need, for the groups that each snapshot describes.
 func (f *forecast) addNodeGroups(files []snapshotFile) {
 	for _, file := range files {
@@ -73,13 +79,8 @@ func estimateNodes(g *v1alpha1.ReportNodeGroup, share float64, adds report.Amoun
 	after, limit := neededNodes(g, share*float64(adds.MilliCPU)/milliCPU, share*float64(adds.Bytes)/bytes)
 	estimate.After, estimate.LimitedBy = after, string(limit)
 	estimate.MonthlyCostChange = (estimate.After - estimate.Before) * (g.MonthlyCost / int64(g.Nodes))
-	switch limit {
-	case g.NodeUsage.LimitedBy:
+	if estimate.Remedy = boundRemedies[limit]; limit == g.NodeUsage.LimitedBy {
 		estimate.Remedy = g.NodeUsage.Remedy
-	case v1alpha1.NodeLimitPods:
-		estimate.Remedy = "smaller requests free no further node: raise the kubelets' maxPods"
-	case v1alpha1.NodeLimitVolumes:
-		estimate.Remedy = "smaller requests free no further node: use machines that attach more volumes"
 	}
 	return estimate, true
 }

@@ -96,7 +96,7 @@ func (r *Reconciler) labeledNamespaces(ctx context.Context, reader client.Reader
 	options := []client.ListOption{
 		client.UnsafeDisableDeepCopy, client.MatchingLabels{v1alpha1.TenantLabel: tc.Name, v1alpha1.FleetLabel: tc.Namespace},
 	}
-	if r.namespacesIndexed && reader != r.Direct {
+	if r.namespacesIndexed && tc.Status.Namespace != "" { // Until then the reader is the API server, which has no index.
 		options = append(options, client.MatchingFields{tenantIndex: tc.Name})
 	}
 	var list corev1.NamespaceList
