@@ -28,15 +28,18 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// countingKV adds up the keys that etcd has walked over.
+// countingKV counts the requests, and those for which etcd walked over more than maxCountedKeys.
 type countingKV struct {
 	pb.KVClient
-	counted int64
+	requests, wide int
 }
 
 func (c *countingKV) Range(ctx context.Context, r *pb.RangeRequest, options ...grpc.CallOption) (*pb.RangeResponse, error) {
 	response, err := c.KVClient.Range(ctx, r, options...)
-	c.counted += response.GetCount()
+	c.requests++
+	if response.GetCount() > maxCountedKeys {
+		c.wide++
+	}
 	return response, err
 }
 
@@ -82,8 +85,9 @@ func TestCursorReadsALargeScopeExactly(t *testing.T) {
 		_, err := cursor.next(t.Context())
 		must(t, err)
 	}
-	if unbounded := int64(len(keys) * len(keys) / pageKeys / 2); kv.counted > unbounded/3 {
-		t.Errorf("etcd has counted %d keys; with unbounded pages it counts %d", kv.counted, unbounded)
+	// Without narrowing, half of the requests are wide. With it, at most one for each byte of a folder's name is.
+	if kv.wide > kv.requests/10 {
+		t.Errorf("etcd counted more than %d keys for %d of %d requests", maxCountedKeys, kv.wide, kv.requests)
 	}
 }
 
