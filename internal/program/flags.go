@@ -30,6 +30,7 @@ type Options struct {
 	logging        logger.Options
 	development    bool
 	version        bool
+	sharding       sharding
 	flags          *pflag.FlagSet
 }
 
@@ -94,12 +95,14 @@ func (o *Options) Check() error {
 	if o.Workers < 1 {
 		return fmt.Errorf("invalid --concurrent %d: must be at least 1", o.Workers)
 	}
+	_, invalidShard := o.shardSelector()
 	// Flux's logger silently ignores values that it does not know.
 	return cmp.Or(
 		oneOf("log-level", o.logging.LogLevel, "trace", "debug", "info", "error"),
 		oneOf("log-encoding", o.logging.LogEncoding, "json", "console"),
 		o.checkLeaderElection(),
 		o.checkMetrics(),
+		invalidShard,
 	)
 }
 

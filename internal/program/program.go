@@ -23,6 +23,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/jsonwatch"
+	"github.com/metapilot/metapilot/internal/shard"
 )
 
 // Lease is the one by which the program of the given name leads: events of the program as a whole are about it.
@@ -62,14 +63,23 @@ func (o *Options) Manager(name string, narrowed cache.Options, add ...func(*runt
 			return nil, err
 		}
 	}
+	lease, err := o.setShard(name)
+	if err != nil {
+		return nil, err
+	}
 	m, err := ctrl.NewManager(config, ctrl.Options{
+		BaseContext: func() context.Context { return shard.Into(context.Background(), o.Shard()) },
+
 		Scheme: scheme, Cache: narrowed, NewCache: jsonwatch.NewCache,
 		Metrics: o.metricsOptions(), HealthProbeBindAddress: o.probeAddress, PprofBindAddress: o.pprofAddress,
-		LeaderElection: o.election.Enable, LeaderElectionID: name, LeaderElectionNamespace: o.namespace,
+		LeaderElection: o.election.Enable, LeaderElectionID: lease, LeaderElectionNamespace: o.namespace,
 		LeaderElectionReleaseOnCancel: o.election.ReleaseOnCancel, LeaseDuration: &o.election.LeaseDuration,
 		RenewDeadline: &o.election.RenewDeadline, RetryPeriod: &o.election.RetryPeriod,
 		GracefulShutdownTimeout: ptr.To(ending), Controller: managerconfig.Controller{CacheSyncTimeout: reading},
 	})
+	if err == nil && o.Shard() != nil {
+		err = o.Shard().SetupWithManager(m)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,113 @@
+package shard
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	coordinationv1 "k8s.io/api/coordination/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// claimLabel marks the claims of the program that it names.
+const claimLabel = "metapilot.io/shard-claim"
+
+// claim is a tenant's Lease, which is never renewed: it lasts as long as its holder has a leader. The default shard's
+// claims are not stored.
+type claim struct {
+	lease *coordinationv1.Lease
+	// holder is the name of a shard's leader election Lease, or empty if the tenant has been released.
+	holder string
+}
+
+func (s *Shard) readClaim(ctx context.Context, tenant client.ObjectKey) (claim, error) {
+	lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{
+		Namespace: s.config.Namespace, Name: s.config.Program + "." + tenant.Namespace + "." + tenant.Name,
+	}}
+	err := s.direct.Get(ctx, client.ObjectKeyFromObject(lease), lease)
+	if apierrors.IsNotFound(err) {
+		return claim{lease, s.config.Program}, nil
+	}
+	return claim{lease, ptr.Deref(lease.Spec.HolderIdentity, "")}, err
+}
+
+// listClaims returns the holders of all stored claims.
+func (s *Shard) listClaims(ctx context.Context) (map[client.ObjectKey]string, error) {
+	var list coordinationv1.LeaseList
+	err := s.direct.List(ctx, &list, client.InNamespace(s.config.Namespace), client.MatchingLabels{claimLabel: s.config.Program})
+	if err != nil {
+		return nil, fmt.Errorf("listing the claims of shards: %w", err)
+	}
+	holders := map[client.ObjectKey]string{}
+	for i := range list.Items {
+		namespace, name, _ := strings.Cut(strings.TrimPrefix(list.Items[i].Name, s.config.Program+"."), ".")
+		holders[client.ObjectKey{Namespace: namespace, Name: name}] = ptr.Deref(list.Items[i].Spec.HolderIdentity, "")
+	}
+	return holders, nil
+}
+
+// writeClaim fails if the claim has changed since it was read.
+func (s *Shard) writeClaim(ctx context.Context, c claim, holder string) error {
+	lease := c.lease
+	if holder == s.config.Program {
+		return s.client.Delete(ctx, lease, client.Preconditions{UID: &lease.UID, ResourceVersion: &lease.ResourceVersion})
+	}
+	lease.Labels, lease.Spec.HolderIdentity = map[string]string{claimLabel: s.config.Program}, &holder
+	if lease.ResourceVersion == "" {
+		return s.client.Create(ctx, lease)
+	}
+	return s.client.Update(ctx, lease)
+}
+
+// holderSighting is since when a holder's leader election Lease has been seen unchanged. As in leader election, only
+// this process's clock is used.
+type holderSighting struct {
+	name, version  string
+	since, waiting time.Time
+}
+
+// leaderVersion returns the resource version of a leader election Lease, or "" if there is none.
+func (s *Shard) leaderVersion(ctx context.Context, name string) (string, error) {
+	lease := &coordinationv1.Lease{}
+	err := s.direct.Get(ctx, client.ObjectKey{Namespace: s.config.Namespace, Name: name}, lease)
+	return lease.ResourceVersion, client.IgnoreNotFound(err)
+}
+
+// take makes a claim this shard's if it is released, or if its holder has had no leader for a lease duration.
+func (s *Shard) take(ctx context.Context, tenant client.ObjectKey, c claim, seen *holderSighting) (taken bool, _ error) {
+	if c.holder == "" {
+		err := s.writeClaim(ctx, c, s.LeaseName())
+		return err == nil, err
+	}
+	version, err := s.leaderVersion(ctx, c.holder)
+	if err != nil {
+		return false, err
+	}
+	if seen.name != c.holder || seen.version != version {
+		seen.name, seen.version, seen.since = c.holder, version, time.Now()
+	}
+	if time.Since(seen.since) <= s.config.LeaseDuration {
+		return false, nil
+	}
+	if err := s.writeClaim(ctx, c, s.LeaseName()); err != nil {
+		return false, err
+	}
+	return s.confirmTakeover(ctx, tenant, seen)
+}
+
+// confirmTakeover gives a claim back if its holder has got a leader meanwhile, which may have read it before the write.
+func (s *Shard) confirmTakeover(ctx context.Context, tenant client.ObjectKey, seen *holderSighting) (taken bool, _ error) {
+	version, err := s.leaderVersion(ctx, seen.name)
+	if err != nil || version == seen.version {
+		return err == nil, err
+	}
+	c, err := s.readClaim(ctx, tenant)
+	if err != nil || c.holder != s.LeaseName() {
+		return false, err
+	}
+	return false, s.writeClaim(ctx, c, seen.name)
+}

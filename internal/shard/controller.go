@@ -1,0 +1,146 @@
+package shard
+
+import (
+	"context"
+	"maps"
+	"time"
+
+	"k8s.io/client-go/util/workqueue"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+	"sigs.k8s.io/controller-runtime/pkg/source"
+)
+
+const (
+	workers = 8
+	// A shard that waits for a claim reads it after a fifth of the time that it has waited, within these bounds.
+	minPoll, maxPoll = 100 * time.Millisecond, 30 * time.Second
+)
+
+// SetupWithManager registers the controller that takes and hands over claims.
+func (s *Shard) SetupWithManager(m ctrl.Manager) error {
+	s.client, s.direct = m.GetClient(), m.GetAPIReader()
+	if _, err := m.GetCache().GetInformer(context.Background(), s.config.Tenant); err != nil { // It syncs before any gate opens.
+		return err
+	}
+	return ctrl.NewControllerManagedBy(m).Named("shard").
+		For(s.config.Tenant, builder.WithPredicates(predicate.LabelChangedPredicate{})).
+		WatchesRawSource(source.Func(s.start)).
+		WithOptions(controller.Options{
+			MaxConcurrentReconciles: workers,
+			RateLimiter:             workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](minPoll, maxPoll),
+		}).Complete(reconcile.Func(s.reconcile))
+}
+
+// start reads the claims once. Those of this shard change only through this process for as long as it leads.
+func (s *Shard) start(ctx context.Context, queue workqueue.TypedRateLimitingInterface[reconcile.Request]) error {
+	holders, err := s.listClaims(ctx)
+	if err != nil {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for tenant, holder := range holders {
+		s.stateOf(tenant).held = holder == s.LeaseName()
+		queue.Add(reconcile.Request{NamespacedName: tenant}) // The tenant may be gone.
+	}
+	close(s.claimsAreKnown)
+	return nil
+}
+
+func (s *Shard) reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
+	tenant := request.NamespacedName
+	selected, exists := s.selects(ctx, tenant)
+	defer s.settle(ctx, tenant, exists)
+
+	s.mu.Lock()
+	state := s.stateOf(tenant)
+	if state.held && !selected {
+		state.held, state.releasing = false, true
+	}
+	settled, busy, admitted := !state.releasing && state.held == selected, state.active > 0, maps.Clone(state.admitted)
+	s.mu.Unlock()
+
+	switch {
+	case settled:
+		state.holder = holderSighting{}
+		return reconcile.Result{}, nil
+	case busy:
+		return reconcile.Result{RequeueAfter: minPoll}, nil
+	}
+	if err := s.release(ctx, state, admitted); err != nil {
+		return reconcile.Result{}, err
+	}
+	return s.move(ctx, tenant, state, selected)
+}
+
+// release has the controllers drop a tenant's objects.
+func (s *Shard) release(ctx context.Context, state *tenantState, admitted map[gatedRequest]struct{}) error {
+	for request := range admitted {
+		if release := request.gate.Release; release != nil {
+			if err := release(ctx, request.object); err != nil {
+				return err
+			}
+		}
+		s.mu.Lock()
+		delete(state.admitted, request)
+		remember(&state.skipped, &request)
+		s.mu.Unlock()
+	}
+	return nil
+}
+
+// move brings the claim of a tenant that is not in use into line with the selector.
+func (s *Shard) move(ctx context.Context, tenant client.ObjectKey, state *tenantState, selected bool) (reconcile.Result, error) {
+	c, err := s.readClaim(ctx, tenant)
+	if err != nil {
+		return reconcile.Result{}, err
+	}
+	held := c.holder == s.LeaseName()
+	switch {
+	case held && !selected:
+		held, err = false, s.writeClaim(ctx, c, "")
+	case held && state.holder.name != "" && time.Since(state.holder.since) > s.config.LeaseDuration: // An error ended a takeover.
+		held, err = s.confirmTakeover(ctx, tenant, &state.holder)
+	case !held && selected:
+		held, err = s.take(ctx, tenant, c, &state.holder)
+	}
+	if err != nil {
+		return reconcile.Result{}, err
+	}
+	return s.record(ctx, state, held, selected), nil
+}
+
+// record notes the outcome of a move, and schedules the next attempt to get a claim.
+func (s *Shard) record(ctx context.Context, state *tenantState, held, selected bool) reconcile.Result {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	state.held, state.releasing = held, false
+	if held == selected {
+		state.holder = holderSighting{}
+		ctrl.LoggerFrom(ctx).Info(map[bool]string{true: "Tenant joined this shard", false: "Tenant left this shard"}[held])
+		return reconcile.Result{}
+	}
+	if state.holder.waiting.IsZero() {
+		state.holder.waiting = time.Now()
+	}
+	return reconcile.Result{RequeueAfter: min(max(time.Since(state.holder.waiting)/5, minPoll), maxPoll)}
+}
+
+// settle queues the requests that were skipped for a tenant of this shard, and updates the metrics.
+func (s *Shard) settle(ctx context.Context, tenant client.ObjectKey, exists bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	state, owned := s.stateOf(tenant), s.owns(ctx, tenant)
+	s.count(state, exists, exists && owned)
+	if owned {
+		for request := range state.skipped {
+			request.gate.queue.Add(reconcile.Request{NamespacedName: request.object})
+		}
+		state.skipped = nil
+	}
+}

@@ -1,0 +1,58 @@
+package shard
+
+import (
+	"context"
+
+	"k8s.io/client-go/util/workqueue"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+)
+
+// Gate limits a controller to the objects of its shard's tenants. Pass the gate to the builder's WatchesRawSource, and
+// the result of Wrap to Complete. When a tenant arrives, the requests that were skipped for it are queued again.
+type Gate struct {
+	// TenantOf returns the TenantCluster that an object belongs to, or the empty key. It must not change during the
+	// object's life. If it is nil, the objects are TenantClusters.
+	TenantOf func(ctx context.Context, object client.ObjectKey) client.ObjectKey
+	// Release, if set, stores and drops what the controller has in memory for an object, including its metrics. It runs
+	// after the tenant's last reconcile and before another shard's first. After an error it is called again.
+	Release func(ctx context.Context, object client.ObjectKey) error
+
+	queue workqueue.TypedRateLimitingInterface[reconcile.Request]
+}
+
+type gatedRequest struct {
+	gate   *Gate
+	object client.ObjectKey
+}
+
+// Start implements source.Source.
+func (g *Gate) Start(_ context.Context, queue workqueue.TypedRateLimitingInterface[reconcile.Request]) error {
+	g.queue = queue
+	return nil
+}
+
+// String names the source in the controller's log.
+func (g *Gate) String() string { return "tenants that join the shard" }
+
+// Wrap returns a reconciler that skips the objects of other shards.
+func (g *Gate) Wrap(r reconcile.Reconciler) reconcile.Reconciler {
+	return reconcile.Func(func(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
+		leave, ok := g.Enter(ctx, request.NamespacedName)
+		if !ok {
+			return reconcile.Result{}, nil
+		}
+		defer leave()
+		return r.Reconcile(ctx, request)
+	})
+}
+
+// Enter is Shard.Enter for an object's work outside its reconcile. If it is refused, a reconcile follows when the tenant
+// is back.
+func (g *Gate) Enter(ctx context.Context, object client.ObjectKey) (leave func(), ok bool) {
+	s, tenant := From(ctx), object
+	if s != nil && g.TenantOf != nil {
+		tenant = g.TenantOf(ctx, object)
+	}
+	return s.enter(ctx, tenant, &gatedRequest{g, object})
+}

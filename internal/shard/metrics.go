@@ -1,0 +1,31 @@
+package shard
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+	"sigs.k8s.io/controller-runtime/pkg/metrics"
+)
+
+var (
+	fleetTenants = prometheus.NewGaugeVec(prometheus.GaugeOpts{
+		Name: "metapilot_shard_fleet_tenants",
+		Help: "TenantClusters in the whole fleet, as the leader of a shard sees it. Absent without shards.",
+	}, []string{"program", "shard"})
+	ownedTenants = prometheus.NewGaugeVec(prometheus.GaugeOpts{
+		Name: "metapilot_shard_tenants",
+		Help: "TenantClusters that the leader of a shard acts for. Absent without shards.",
+	}, []string{"program", "shard"})
+)
+
+func init() { metrics.Registry.MustRegister(fleetTenants, ownedTenants) }
+
+// counted is what a tenant has added to the gauges.
+type counted struct{ fleet, owned float64 }
+
+// count needs s.mu.
+func (s *Shard) count(state *tenantState, exists, owned bool) {
+	one := map[bool]float64{true: 1}
+	next := counted{one[exists], one[owned]}
+	fleetTenants.WithLabelValues(s.config.Program, s.config.Selector.String()).Add(next.fleet - state.counted.fleet)
+	ownedTenants.WithLabelValues(s.config.Program, s.config.Selector.String()).Add(next.owned - state.counted.owned)
+	state.counted = next
+}
