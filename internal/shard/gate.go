@@ -2,18 +2,23 @@ package shard
 
 import (
 	"context"
+	"time"
 
 	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
+const provisionalPeriod = 5 * time.Second
+
 // Gate limits a controller to the objects of its shard's tenants. Pass the gate to the builder's WatchesRawSource, and
 // the result of Wrap to Complete. When a tenant arrives, the requests that were skipped for it are queued again.
 type Gate struct {
-	// TenantOf returns the TenantCluster that an object belongs to, or the empty key. It must not change during the
-	// object's life. If it is nil, the objects are TenantClusters.
+	// TenantOf returns the TenantCluster that an object belongs to, or the empty key. If it is nil, the objects are
+	// TenantClusters.
 	TenantOf func(ctx context.Context, object client.ObjectKey) client.ObjectKey
+	// Provisional, if set, reports whether the result of TenantOf may still change, which it otherwise must not.
+	Provisional func(ctx context.Context, object client.ObjectKey) bool
 	// Release, if set, stores and drops what the controller has in memory for an object, including its metrics. It runs
 	// after the tenant's last reconcile and before another shard's first. After an error it is called again.
 	Release func(ctx context.Context, object client.ObjectKey) error
@@ -40,11 +45,19 @@ func (g *Gate) Wrap(r reconcile.Reconciler) reconcile.Reconciler {
 	return reconcile.Func(func(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 		leave, ok := g.Enter(ctx, request.NamespacedName)
 		if !ok {
-			return reconcile.Result{}, nil
+			return g.Skip(ctx, request.NamespacedName), nil
 		}
 		defer leave()
 		return r.Reconcile(ctx, request)
 	})
+}
+
+// Skip is the result for an object of another shard.
+func (g *Gate) Skip(ctx context.Context, object client.ObjectKey) reconcile.Result {
+	if g.Provisional != nil && g.Provisional(ctx, object) {
+		return reconcile.Result{RequeueAfter: provisionalPeriod}
+	}
+	return reconcile.Result{}
 }
 
 // Enter is Shard.Enter for an object's work outside its reconcile. If it is refused, a reconcile follows when the tenant

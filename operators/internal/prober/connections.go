@@ -1,0 +1,90 @@
+package prober
+
+import (
+	"context"
+	"math/rand/v2"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// maxKept bounds the memory of kept connections. In a larger fleet, the other checks connect each time.
+	maxKept = 2048
+	// A connection is replaced after at most maxConnectionAge, well before the certificate that opened it expires.
+	maxConnectionAge = 8 * time.Minute
+)
+
+var keptCount atomic.Int64
+
+// connections are those that the check of one object keeps. A reconcile closes them, and never uses one: it has to see
+// what a new client would.
+type connections struct {
+	mu     sync.Mutex
+	byName map[string]connection
+}
+
+type connection struct {
+	client  any
+	close   func()
+	expires time.Time
+}
+
+type connectionsKey struct{}
+
+// Connect calls open, unless this is a check that has kept the named connection. Call done after using it.
+func Connect[C any](ctx context.Context, name string, open func() (C, func(), error)) (_ C, done func(), _ error) {
+	kept, inCheck := ctx.Value(connectionsKey{}).(*connections)
+	if !inCheck {
+		return open()
+	}
+	c, found := kept.take(name)
+	if !found {
+		client, closeClient, err := open()
+		if err != nil {
+			return client, nil, err
+		}
+		c = connection{client, closeClient, time.Now().Add(maxConnectionAge - rand.N(maxConnectionAge/2))}
+	}
+	return c.client.(C), func() { kept.put(name, c) }, nil
+}
+
+func (k *connections) take(name string) (connection, bool) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	c, found := k.byName[name]
+	if !found {
+		return c, false
+	}
+	delete(k.byName, name)
+	keptCount.Add(-1)
+	if time.Now().After(c.expires) {
+		c.close()
+		return c, false
+	}
+	return c, true
+}
+
+func (k *connections) put(name string, c connection) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if _, taken := k.byName[name]; taken || keptCount.Load() >= maxKept {
+		c.close()
+		return
+	}
+	if k.byName == nil {
+		k.byName = map[string]connection{}
+	}
+	k.byName[name] = c
+	keptCount.Add(1)
+}
+
+func (k *connections) close() {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for _, c := range k.byName {
+		keptCount.Add(-1)
+		go c.close() // It may wait for a peer that does not answer.
+	}
+	k.byName = nil
+}

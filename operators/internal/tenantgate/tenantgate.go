@@ -1,0 +1,48 @@
+// Package tenantgate assigns the objects of the etcd kinds to shards: each goes with the tenant of its EtcdCluster, and
+// those of other clusters stay in the default shard.
+package tenantgate
+
+import (
+	"context"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/shard"
+)
+
+// ForClusters returns the gate of a controller of EtcdClusters.
+func ForClusters(cache client.Reader) *shard.Gate {
+	return For(cache, func(ec *v1alpha1.EtcdCluster) string { return ec.Name })
+}
+
+// For returns the gate of a controller whose objects name an EtcdCluster in their namespace.
+func For[T any, P interface {
+	*T
+	client.Object
+}](cache client.Reader, clusterOf func(P) string) *shard.Gate {
+	resolve := func(ctx context.Context, key client.ObjectKey) (tenant client.ObjectKey, clusterMissing bool) {
+		object, cluster := P(new(T)), &v1alpha1.EtcdCluster{}
+		if cache.Get(ctx, key, object, client.UnsafeDisableDeepCopy) != nil {
+			return tenant, false
+		}
+		key.Name = clusterOf(object)
+		if cache.Get(ctx, key, cluster, client.UnsafeDisableDeepCopy) != nil {
+			return key, true // A tenant's main etcd has its name.
+		}
+		if key.Name = cluster.TenantName(); key.Name == "" {
+			return tenant, false
+		}
+		return key, false
+	}
+	return &shard.Gate{
+		TenantOf: func(ctx context.Context, key client.ObjectKey) client.ObjectKey {
+			tenant, _ := resolve(ctx, key)
+			return tenant
+		},
+		Provisional: func(ctx context.Context, key client.ObjectKey) bool {
+			_, clusterMissing := resolve(ctx, key)
+			return clusterMissing
+		},
+	}
+}
