@@ -139,7 +139,9 @@ func (s *Shard) settle(ctx context.Context, tenant client.ObjectKey, exists bool
 	s.count(state, exists, exists && owned)
 	if owned {
 		for request := range state.skipped {
-			request.gate.queue.Add(reconcile.Request{NamespacedName: request.object})
+			if queue := request.gate.queue; queue != nil { // The gate of a periodic loop has none.
+				queue.Add(reconcile.Request{NamespacedName: request.object})
+			}
 		}
 		state.skipped = nil
 	}

@@ -80,6 +80,9 @@ func (s *Shard) LeaseName() string {
 	return leaderelection.GenerateID(s.config.Program, s.config.Selector.String())
 }
 
+// Namespace is where the Leases of the program are.
+func (s *Shard) Namespace() string { return s.config.Namespace }
+
 // Owns is for work that only reads, such as a scrape. Work that writes uses Enter. The empty key, like that of a
 // TenantCluster that does not exist, belongs to the default shard.
 func (s *Shard) Owns(ctx context.Context, tenant client.ObjectKey) bool {
