@@ -4,16 +4,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/scaler/actuator"
 	"github.com/metapilot/metapilot/scaler/internal/boost"
+	"github.com/metapilot/metapilot/scaler/internal/budget"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/internal/history"
 	"github.com/metapilot/metapilot/scaler/internal/observe"
@@ -23,21 +26,33 @@ import (
 	"github.com/metapilot/metapilot/scaler/record"
 )
 
+// ledgerRetryDelay is the least time until a decision that found the budget ledger busy is made again.
+const ledgerRetryDelay = 250 * time.Millisecond
+
 // result is the outcome of executing one decision.
 type result struct {
 	state   model.Observed // the component afterwards; the same as the decision's input if nothing was changed
 	record  string         // name of the decision's ScalingRecord, if it has one
 	recheck time.Duration  // when a resize in progress needs attention; zero for never
+	// deferred is true if the decision was not executed because the budget ledger was busy.
+	deferred bool
 }
 
 // act executes the decisions. A failure of one component does not stop the others.
 func (r *Reconciler) act(ctx context.Context, cs *v1alpha1.ClusterScaler, e *evaluation) ([]result, error) {
 	results := make([]result, len(e.decisions))
 	var errs []error
-	for i := range e.decisions {
+	for _, i := range executionOrder(ctx, e.decisions) {
 		d, res := &e.decisions[i], &results[i]
 		err := r.preflight(ctx, d)
+		if err == nil {
+			err = r.reserveInLedger(ctx, d)
+		}
 		res.state = d.input
+		if errors.Is(err, budget.ErrBusy) {
+			res.deferred, res.recheck = true, wait.Jitter(ledgerRetryDelay, 2)
+			continue
+		}
 		if err == nil && d.plan.Record() {
 			*res, err = r.execute(ctx, cs, e.target, d)
 		}
@@ -53,6 +68,19 @@ func (r *Reconciler) act(ctx context.Context, cs *v1alpha1.ClusterScaler, e *eva
 	return results, errors.Join(errs...)
 }
 
+// executionOrder puts the decisions that need the budget ledger last, so that no rescue waits for it.
+func executionOrder(ctx context.Context, decisions []decision) []int {
+	var first, last []int
+	for i := range decisions {
+		if decisions[i].usage().NeedsLedger(ctx) {
+			last = append(last, i)
+		} else {
+			first = append(first, i)
+		}
+	}
+	return slices.Concat(first, last)
+}
+
 // execute records a decision and then applies it. The record comes first and has a deterministic name, so no change goes
 // unrecorded, and a scaler that crashes in between continues with the same record.
 func (r *Reconciler) execute(
@@ -65,7 +93,7 @@ func (r *Reconciler) execute(
 	rec := record.New(cs, &d.input, &d.plan)
 	created, err := r.history.Create(ctx, rec)
 	if err != nil {
-		r.budgets.Release(d.request, d.usage())
+		r.ledger.Release(ctx, d.request, d.usage())
 		return result{state: d.input}, err
 	}
 	res := result{state: d.input, record: rec.Name}
@@ -77,7 +105,7 @@ func (r *Reconciler) execute(
 		return res, r.history.SetStatus(ctx, rec, history.Skipped(&d.plan))
 	}
 	if err := r.apply(ctx, t, d, liveTenant); err != nil {
-		r.budgets.Release(d.request, d.usage()) // otherwise every retry would use the disruption budget
+		r.ledger.Release(ctx, d.request, d.usage()) // otherwise every retry would use the disruption budget
 		if created {
 			r.reporter.ApplyFailed(subject(cs, t), rec, err)
 		}

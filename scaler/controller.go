@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -46,6 +47,7 @@ type Reconciler struct {
 	writes   *target.Writes
 	observer *observe.Observer
 	budgets  *budget.Tracker
+	ledger   *budget.Ledger
 	history  *history.Store
 	status   *status.Writer
 	reporter *telemetry.Reporter
@@ -73,6 +75,11 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	if !cs.DeletionTimestamp.IsZero() {
 		return reconcile.Result{}, nil
 	}
+	leave, ok := target.Enter(ctx, cs)
+	if !ok {
+		return reconcile.Result{}, nil
+	}
+	defer leave()
 	e, err := r.evaluate(ctx, request, cs)
 	if err != nil {
 		return reconcile.Result{}, err
@@ -153,6 +160,9 @@ func (r *Reconciler) followRecords(
 func (r *Reconciler) report(
 	ctx context.Context, cs *v1alpha1.ClusterScaler, e *evaluation, results []result, actErr error,
 ) error {
+	if slices.ContainsFunc(results, func(res result) bool { return res.deferred }) {
+		return nil // the status would describe a change that was not made
+	}
 	in := status.Input{Scaler: cs, Target: e.target, ActErr: actErr, Now: r.Clock.Now()}
 	for i := range e.decisions {
 		d := &e.decisions[i]

@@ -38,6 +38,13 @@ func (d *decision) replan() { d.plan = plan.Decide(&d.input, &d.policy) }
 
 func (d *decision) usage() budget.Usage { return budget.UsageOf(&d.input, &d.plan) }
 
+// replanWith decides again with the given state of the budgets.
+func (d *decision) replanWith(state budget.State) budget.Usage {
+	state.ApplyTo(&d.input, &d.policy)
+	d.replan()
+	return d.usage()
+}
+
 func (d *decision) changesTemplate() bool {
 	return boost.ChangesTemplate(&d.input, d.plan.To, d.plan.BoostedFrom)
 }
@@ -74,7 +81,7 @@ func (r *Reconciler) decide(
 				return nil, err
 			}
 		}
-		r.reserve(d)
+		r.reserve(ctx, d)
 
 		nodes = observe.NodesAfter(nodes, d.input.Pods, &d.plan)
 		if d.plan.Acts() {
@@ -119,16 +126,22 @@ func (r *Reconciler) replanWithFleetState(
 }
 
 // reserve finalizes a plan. One that uses a budget is decided again under the tracker's lock, so that concurrent
-// reconciles cannot exceed the budget together.
-func (r *Reconciler) reserve(d *decision) {
-	if d.usage().NeedsReservation() {
-		r.budgets.Reserve(d.request, func(state budget.State) budget.Usage {
-			state.ApplyTo(&d.input, &d.policy)
-			d.replan()
-			return d.usage()
-		})
+// reconciles cannot exceed the budget together. With shards that takes API requests, so it is left to reserveInLedger.
+func (r *Reconciler) reserve(ctx context.Context, d *decision) {
+	if usage := d.usage(); usage.NeedsReservation() && !usage.NeedsLedger(ctx) {
+		r.budgets.Reserve(d.request, d.replanWith)
 	}
 	d.preview = preview(d)
+}
+
+// reserveInLedger finalizes a plan that competes with other shards for a budget.
+func (r *Reconciler) reserveInLedger(ctx context.Context, d *decision) error {
+	if !d.usage().NeedsLedger(ctx) {
+		return nil
+	}
+	err := r.ledger.Reserve(ctx, d.request, d.replanWith)
+	d.preview = preview(d)
+	return err
 }
 
 // preview returns the change that would be made if no mode were Off, or that a guard blocks. It is nil if no change is
@@ -179,7 +192,7 @@ func (r *Reconciler) preflight(ctx context.Context, d *decision) error {
 		d.input.Admission.Refusals = append(slices.Clip(d.input.Admission.Refusals), refusal)
 		r.budgets.Release(d.request, d.usage())
 		d.replan()
-		r.reserve(d)
+		r.reserve(ctx, d)
 	}
 	if !d.plan.Acts() {
 		return nil

@@ -60,6 +60,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	r.observer = observe.New(r.Client, r.Clock, r.Sources, profiles, sizes)
 	r.observer.SizeInTemplate = r.SizeInTemplate
 	r.budgets = budget.NewTracker(r.Budget.policy())
+	r.ledger = budget.NewLedger(r.budgets, r.Client, r.Live)
 	r.history = history.NewStore(r.Client, r.Clock, r.Records, resync.ScalerCount)
 	r.status = status.NewWriter(r.Client, r.Clock)
 	r.reporter = telemetry.NewReporter(r.Recorder)
@@ -81,9 +82,11 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 		ctrl.Log.WithName("policies").Info("The ScalingPolicy CRD is not installed, so only ClusterScaler settings " +
 			"apply; install it and restart the cluster-scaler to use policies")
 	}
-	b := watches(m, mapper, installed).WatchesRawSource(resync.Source()).WatchesRawSource(scheduler.Source()).
+	gate := target.NewGate(r.Client)
+	b := watches(m, mapper, installed).
+		WatchesRawSource(resync.Source()).WatchesRawSource(scheduler.Source()).WatchesRawSource(gate).
 		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers, NewQueue: r.cpu.NewQueue})
-	return errors.Join(append(errs, b.Complete(r))...)
+	return errors.Join(append(errs, b.Complete(gate.Wrap(r)))...)
 }
 
 // watches lists the objects whose changes trigger a reconcile.

@@ -81,15 +81,7 @@ func TestTellsPeople(t *testing.T) {
 	t.Parallel()
 	env := testenv.Start(t, testenv.Options{CRDs: []string{"../charts/metapilot-crds/templates"}})
 	w := &tellingWorld{newWorld(t, env.Config, clock.RealClock{}), &centre{has: map[string]notify.Event{}, came: map[string]int{}}, clocktesting.NewFakeClock(time.Now())}
-	server := httptest.NewServer(w.centre)
-	t.Cleanup(server.Close)
-	w.also = func(m ctrl.Manager, recorder events.EventRecorder) events.EventRecorder {
-		s, err := notify.New(notify.Options{URL: server.URL, Source: "/metapilot", PlainHTTP: true, Timeout: 10 * time.Second, Replay: time.Hour}, clock.RealClock{})
-		must(t, err)
-		must(t, m.Add(notify.Follower{Cache: m.GetCache(), Sender: s}))
-		must(t, m.Add(w.writer(m, recorder)))
-		return s.Recorder(recorder)
-	}
+	w.export(t)
 	w.again()
 	for _, test := range []struct {
 		says string
@@ -101,6 +93,20 @@ func TestTellsPeople(t *testing.T) {
 		{"without the kind no report is written, and with it they go on", withoutReports},
 	} {
 		t.Run(test.says, func(t *testing.T) { test.run(t, w) })
+	}
+}
+
+// export adds the CloudEvents sender and the report writer to the scalers that start from now on.
+func (w *tellingWorld) export(t *testing.T) {
+	t.Helper()
+	server := httptest.NewServer(w.centre)
+	t.Cleanup(server.Close)
+	w.also = func(m ctrl.Manager, recorder events.EventRecorder) events.EventRecorder {
+		s, err := notify.New(notify.Options{URL: server.URL, Source: "/metapilot", PlainHTTP: true, Timeout: 10 * time.Second, Replay: time.Hour}, clock.RealClock{})
+		must(t, err)
+		must(t, m.Add(notify.Follower{Cache: m.GetCache(), Sender: s}))
+		must(t, m.Add(w.writer(m, recorder)))
+		return s.Recorder(recorder)
 	}
 }
 

@@ -34,6 +34,7 @@ import (
 	"github.com/metapilot/metapilot/internal/conditions/conditionstest"
 	"github.com/metapilot/metapilot/internal/jsonwatch"
 	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/internal/testing/twoshards"
 	"github.com/metapilot/metapilot/scaler"
 	"github.com/metapilot/metapilot/scaler/actuator"
 	"github.com/metapilot/metapilot/scaler/model"
@@ -54,6 +55,7 @@ type world struct {
 	lag            *lag
 	stop           func()
 	sizeInTemplate bool
+	shard          *twoshards.Shard                                              // nil for no shards
 	also           func(ctrl.Manager, events.EventRecorder) events.EventRecorder // what else a scaler runs; nil for nothing
 }
 
@@ -126,7 +128,7 @@ func (w *world) start() {
 	t := w.t
 	t.Helper()
 	again := true
-	m, err := ctrl.NewManager(w.config, ctrl.Options{
+	m, err := w.shard.NewManager(w.config, ctrl.Options{
 		Scheme: w.scheme, Cache: scaler.Cached(), NewCache: jsonwatch.NewCache, Metrics: metricsserver.Options{BindAddress: "0"},
 		Controller:              ctrlconfig.Controller{SkipNameValidation: &again}, // a program starts it once
 		GracefulShutdownTimeout: new(5 * time.Second),
@@ -166,8 +168,15 @@ func (w *world) start() {
 
 func newWorld(t *testing.T, config *rest.Config, clock clock.PassiveClock) *world {
 	t.Helper()
+	w := newWorldWithoutScaler(t, config, clock)
+	w.start()
+	return w
+}
+
+func newWorldWithoutScaler(t *testing.T, config *rest.Config, clock clock.PassiveClock) *world {
+	t.Helper()
 	w := &world{t: t, config: config, scheme: runtime.NewScheme(), clock: clock}
-	w.meter = &meter{clock: clock, looks: map[string]int{}, usage: map[string][]model.Sample{}, probe: map[string]model.Probe{}, says: map[string]model.Reading{}}
+	w.meter = newMeter(clock)
 	for _, add := range []func(*runtime.Scheme) error{clientgoscheme.AddToScheme, v1alpha1.AddToScheme} {
 		if err := add(w.scheme); err != nil {
 			t.Fatal(err)
@@ -178,7 +187,6 @@ func newWorld(t *testing.T, config *rest.Config, clock clock.PassiveClock) *worl
 		t.Fatal(err)
 	}
 	w.node(t)
-	w.start()
 	return w
 }
 
@@ -206,6 +214,13 @@ type meter struct {
 	says  map[string]model.Reading  // the same
 
 	starved sync.Map // pods that wait for CPU, by namespace and name
+}
+
+func newMeter(clock clock.PassiveClock) *meter {
+	return &meter{
+		clock: clock, looks: map[string]int{}, usage: map[string][]model.Sample{}, probe: map[string]model.Probe{},
+		says: map[string]model.Reading{},
+	}
 }
 
 func (m *meter) Start(ctx context.Context, wake func()) error {

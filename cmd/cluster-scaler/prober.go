@@ -9,13 +9,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/shard"
 	"github.com/metapilot/metapilot/scaler/actuator"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/source"
 	"github.com/metapilot/metapilot/scaler/source/probes"
 )
 
-// prober asks tenants from outside.
+// prober probes the tenants of this shard.
 func (w *wiring) prober() (source.Source, error) {
 	if w.probes.Period == 0 {
 		return nil, nil
@@ -26,22 +27,30 @@ func (w *wiring) prober() (source.Source, error) {
 			return err
 		}
 		for i := range list.Items {
-			take(&list.Items[i])
+			// Unlike Owns, Enter waits until a new leader knows its tenants.
+			if leave, ok := shard.From(ctx).Enter(ctx, client.ObjectKeyFromObject(&list.Items[i])); ok {
+				take(&list.Items[i])
+				leave()
+			}
 		}
 		return nil
 	}
 	return probes.New(tenants, w.cluster.GetAPIReader(), clock.RealClock{}, w.probes, w.outage(w.recorder)), nil
 }
 
-// outage tells once that nothing is made smaller in the whole fleet, and once that it goes on.
+// outage emits an event when failing probes suspend scale-down, and one when it resumes. Each shard decides that for
+// its own tenants.
 func (o *options) outage(recorder events.EventRecorder) func(model.Fleet) {
-	lease := o.Lease(actuator.Owner)
+	lease, prefix, scope := o.Lease(actuator.Owner), "", "fleet-wide"
+	if s := o.Shard(); s != nil {
+		lease, prefix, scope = o.Lease(s.LeaseName()), "shard "+s.LeaseName()+": ", "in shard "+s.LeaseName()
+	}
 	return func(f model.Fleet) {
 		if f.Outage {
-			recorder.Eventf(lease, nil, corev1.EventTypeWarning, "FleetStopped", "Scale", "%s", f.Stopped())
+			recorder.Eventf(lease, nil, corev1.EventTypeWarning, "FleetStopped", "Scale", "%s%s", prefix, f.Stopped())
 			return
 		}
 		recorder.Eventf(lease, nil, corev1.EventTypeNormal, "FleetGoesOn", "Scale",
-			"scale-down resumed fleet-wide: API probes are failing for %d of %d tenants", f.Failing, f.Tenants)
+			"scale-down resumed %s: API probes are failing for %d of %d tenants", scope, f.Failing, f.Tenants)
 	}
 }

@@ -62,6 +62,7 @@ func (o *options) flagSet() *pflag.FlagSet {
 	registerEventFlags(f, &o.events)
 	registerReportFlags(f, &o.report)
 	o.Register(f, "ClusterScalers")
+	o.RegisterShard(f, false)
 	return f
 }
 
@@ -108,8 +109,10 @@ func run(ctx context.Context, o options) error {
 	if err := r.SetupWithManager(m); err != nil {
 		return err
 	}
-	if err := metrics.Registry.Register(scaler.HeldChanges(m.GetClient(), m.Elected())); err != nil {
-		return err
+	if o.Shard().IsDefault() {
+		if err := metrics.Registry.Register(scaler.HeldChanges(m.GetClient(), m.Elected())); err != nil {
+			return err
+		}
 	}
 	if err := o.reports(m, recorder); err != nil {
 		return err

@@ -20,6 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/shard"
 	"github.com/metapilot/metapilot/scaler/actuator"
 	"github.com/metapilot/metapilot/scaler/report"
 )
@@ -63,8 +64,11 @@ type Writer struct {
 // patience with a report that cannot be written.
 var patience = wait.Backoff{Duration: time.Minute, Factor: 2, Jitter: 0.1, Steps: 20, Cap: time.Hour}
 
-// Start writes reports until the context ends.
+// Start writes reports until the context ends. Only the default shard does.
 func (w *Writer) Start(ctx context.Context) (err error) {
+	if !shard.From(ctx).IsDefault() {
+		return nil
+	}
 	if w.schedule, err = w.Options.parse(); err != nil {
 		return err
 	}

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/shard"
 	"github.com/metapilot/metapilot/scaler/internal/target"
 )
 
@@ -32,8 +33,13 @@ var kinds = []struct {
 	{&v1alpha1.ClusterScaler{}, func(o client.Object) []Event { return ofScaler(o.(*v1alpha1.ClusterScaler)) }},
 }
 
-// Start follows the objects, and delivers, until the context ends.
+// Start follows the objects, and delivers, until the context ends. The default shard follows the objects of the whole
+// fleet, so that a tenant's move neither drops nor repeats an event. The others deliver only what their Recorder gets.
 func (f Follower) Start(ctx context.Context) error {
+	if !shard.From(ctx).IsDefault() {
+		f.Sender.Run(ctx)
+		return nil
+	}
 	past := &past{since: f.Sender.clock.Now().Add(-f.Sender.options.Replay)}
 	var synced []toolscache.InformerSynced
 	for kind := range kinds {

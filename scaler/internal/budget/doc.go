@@ -4,4 +4,6 @@
 // A Tracker is fed by informer events, so reconciling one tenant never reads all of them. It keeps no state of its own
 // across restarts: it rebuilds everything from ClusterScalers and ScalingRecords before it admits a scale-down. The
 // order of the queue is computed by the pure package scaler/fleet.
+//
+// With shards, each one has a Tracker of the whole fleet, and a Ledger tells it the reservations of the others.
 package budget

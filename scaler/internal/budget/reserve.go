@@ -12,6 +12,7 @@ type Usage struct {
 	entry    entry
 	from     model.Size
 	recorded bool
+	urgent   bool // a rescue or a rollback
 }
 
 // UsageOf returns the usage of a plan.
@@ -28,6 +29,7 @@ func UsageOf(o *model.Observed, p *model.Plan) Usage {
 		},
 		from:     o.Size,
 		recorded: p.Record(),
+		urgent:   model.IsRescue(p.Source) || p.Decision == model.Revert,
 	}
 }
 

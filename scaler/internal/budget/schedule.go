@@ -50,6 +50,9 @@ func (t *Tracker) reschedule(now time.Time) (admitted []fleet.Key, suspensions [
 	t.schedule, t.turns, t.scheduled = schedule, turns, true
 	t.mu.Unlock()
 
+	if t.silent {
+		return admitted, nil
+	}
 	updateMetrics(&schedule)
 	return admitted, suspensions
 }

@@ -19,6 +19,7 @@ import (
 	ctrlsource "sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/shard"
 	"github.com/metapilot/metapilot/scaler/fleet"
 )
 
@@ -92,6 +93,7 @@ func (s *Scheduler) Source() ctrlsource.Source {
 
 // Start recomputes the queue until the context ends. It waits until the Tracker has seen all existing objects.
 func (s *Scheduler) Start(ctx context.Context) error {
+	s.tracker.silent = !shard.From(ctx).IsDefault()
 	ticker := time.NewTicker(schedulePeriod)
 	defer ticker.Stop()
 	for {

@@ -44,6 +44,8 @@ type Tracker struct {
 	scheduled    bool                    // the first schedule has been computed
 	dirty        bool                    // the schedule is out of date
 	reservations int                     // counts them, to detect one that was made while a schedule was computed
+
+	silent bool // another shard exports the metrics and events of the queue; only the Scheduler uses it
 }
 
 type scalerInfo struct {

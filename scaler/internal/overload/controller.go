@@ -82,11 +82,12 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager, scalersOf handler.MapFunc)
 		return hasListStormCause(e.ObjectNew.(*v1alpha1.ClusterScaler)) &&
 			!hasListStormCause(e.ObjectOld.(*v1alpha1.ClusterScaler))
 	}}
-	return ctrl.NewControllerManagedBy(m).Named("liststorm").
+	gate := target.NewGate(r.client)
+	return ctrl.NewControllerManagedBy(m).Named("liststorm").WatchesRawSource(gate).
 		For(&v1alpha1.ClusterScaler{}, builder.WithPredicates(predicate.Or(specChanged, diagnosed))).
 		Watches(&v1alpha1.TenantCluster{}, handler.EnqueueRequestsFromMapFunc(scalersOf), builder.WithPredicates(specChanged)).
 		WithOptions(controller.Options{MaxConcurrentReconciles: workers}).
-		Complete(r)
+		Complete(gate.Wrap(r))
 }
 
 // Reconcile handles the tenant of one ClusterScaler.
@@ -95,6 +96,15 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	if cs == nil || err != nil {
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
+	leave, ok := target.Enter(ctx, cs)
+	if !ok {
+		return reconcile.Result{}, nil
+	}
+	defer leave()
+	return r.protect(ctx, cs)
+}
+
+func (r *Reconciler) protect(ctx context.Context, cs *v1alpha1.ClusterScaler) (reconcile.Result, error) {
 	idle := reconcile.Result{RequeueAfter: wait.Jitter(idlePeriod, 0.2)}
 	active := reconcile.Result{RequeueAfter: activePeriod}
 	t, err := r.targets.Resolve(ctx, cs)

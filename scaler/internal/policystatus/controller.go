@@ -24,6 +24,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/conditions"
+	"github.com/metapilot/metapilot/internal/shard"
 	"github.com/metapilot/metapilot/scaler/actuator"
 	"github.com/metapilot/metapilot/scaler/calendar"
 	"github.com/metapilot/metapilot/scaler/internal/target"
@@ -68,8 +69,11 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 		Complete(r)
 }
 
-// Reconcile evaluates all ScalingPolicies against all ClusterScalers.
+// Reconcile evaluates all ScalingPolicies against all ClusterScalers. Only the default shard does.
 func (r *Reconciler) Reconcile(ctx context.Context, _ reconcile.Request) (reconcile.Result, error) {
+	if !shard.From(ctx).IsDefault() {
+		return reconcile.Result{}, nil
+	}
 	var policies v1alpha1.ScalingPolicyList
 	if err := r.client.List(ctx, &policies); err != nil || len(policies.Items) == 0 {
 		return reconcile.Result{}, err

@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/shard"
 	"github.com/metapilot/metapilot/scaler/fit"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/internal/observe"
@@ -110,17 +111,25 @@ func (e *Estimator) train(ctx context.Context) error {
 		}
 	}
 	models := map[modelKey]fit.Model{}
-	fitError.Reset()
-	fitTenants.Reset()
 	for key, tenants := range samples {
 		if m, ok := fit.Of(tenants); ok {
 			models[key] = m
-			fitError.WithLabelValues(key.component, string(key.resource)).Set(float64(m.Error))
-			fitTenants.WithLabelValues(key.component, string(key.resource)).Set(float64(m.Tenants))
 		}
 	}
 	e.models.Store(&models)
+	if shard.From(ctx).IsDefault() { // every shard trains the same models
+		updateMetrics(models)
+	}
 	return nil
+}
+
+func updateMetrics(models map[modelKey]fit.Model) {
+	fitError.Reset()
+	fitTenants.Reset()
+	for key, m := range models {
+		fitError.WithLabelValues(key.component, string(key.resource)).Set(float64(m.Error))
+		fitTenants.WithLabelValues(key.component, string(key.resource)).Set(float64(m.Tenants))
+	}
 }
 
 // addSamples adds those profiles of one tenant that are current and have enough history.
