@@ -22,6 +22,7 @@ type checkpoint struct {
 	version string    // resource version; empty if there is none
 	samples int64     // that it rests on
 	saved   time.Time // zero if it was not
+	retries int       // failed saves while its tenant leaves the shard
 	trouble fault     // why it cannot be written, or what was wrong with it
 	locked  bool      // it must not be written over
 }
@@ -29,16 +30,18 @@ type checkpoint struct {
 // page is how many checkpoints are read at once: of one tenant each has some KiB.
 const page = 200
 
-// restore reads the checkpoints of all profiles. Nothing is recommended before: a history that begins anew would take the place of one that is longer.
-func (r *Recommender) restore(ctx context.Context) error {
+// restore reads the checkpoints of the wanted profiles. Nothing is recommended before: a history that begins anew would
+// take the place of one that is longer.
+func (r *Recommender) restore(ctx context.Context, wanted func(profile types.UID) bool) error {
 	next := ""
 	for {
+		r.alive()
 		var list v1alpha1.WorkloadProfileCheckpointList
 		if err := r.Live.List(ctx, &list, client.Limit(page), client.Continue(next)); err != nil {
 			return fmt.Errorf("reading checkpoints: %w", err)
 		}
 		for i := range list.Items {
-			if uid := profileOf(&list.Items[i]); uid != "" {
+			if uid := profileOf(&list.Items[i]); uid != "" && wanted(uid) {
 				r.histories[uid] = r.restored(ctx, &list.Items[i])
 			}
 		}

@@ -22,6 +22,8 @@ type history struct {
 	last       time.Time            // newest of all samples
 	fillings   int                  // how often the past was asked for since the last sample, in vain
 	checkpoint checkpoint
+	tenant     types.NamespacedName    // set only with shards
+	profile    types.NamespacedName    // the same
 	told       time.Time               // when the status was written last
 	kills      int                     // that were learned and are not saved yet
 	published  targets                 // nil until the status was read

@@ -24,6 +24,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/shard"
 )
 
 // Names of this program where field managers, labels and leases need one.
@@ -69,11 +70,12 @@ type Keeper struct {
 func (k *Keeper) SetupWithManager(m ctrl.Manager) error {
 	ours := predicate.NewPredicateFuncs(func(o client.Object) bool { return o.GetLabels()[profileLabel] == strings.ToLower(k.Kind.Name) })
 	changed := predicate.Or(predicate.GenerationChangedPredicate{}, predicate.AnnotationChangedPredicate{})
-	return ctrl.NewControllerManagedBy(m).Named("workload-"+strings.ToLower(k.Kind.Name)).
+	gate := &shard.Gate{TenantOf: k.tenantOf}
+	return ctrl.NewControllerManagedBy(m).Named("workload-"+strings.ToLower(k.Kind.Name)).WatchesRawSource(gate).
 		For(k.Kind.empty()).
 		Watches(&v1alpha1.WorkloadProfile{}, handler.EnqueueRequestsFromMapFunc(workloadOf), builder.WithPredicates(ours, changed)).
 		WithOptions(controller.Options{MaxConcurrentReconciles: k.Workers}).
-		Complete(k)
+		Complete(gate.Wrap(k))
 }
 
 func workloadOf(_ context.Context, o client.Object) []reconcile.Request {

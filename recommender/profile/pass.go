@@ -32,7 +32,12 @@ func (r *Recommender) pass(ctx context.Context) {
 	}
 	r.profiled.Store(int64(len(profiles)))
 	vpas, err := r.autoscalers(ctx)
-	problem := errors.Join(err, r.adopt(ctx, vpas, append(rivals, profiles...)))
+	all := slices.Concat(profiles, rivals) // of every shard
+	problem := errors.Join(err, r.adopt(ctx, vpas, all))
+	profiles, leave := r.acquire(ctx, profiles)
+	defer leave()
+	rivals, leaveRivals := r.acquire(ctx, rivals)
+	defer leaveRivals()
 	r.recall(ctx, profiles)
 	used := r.ask(ctx, profiles)
 	r.past = archive{until: r.Clock.Now().Add(r.Options.Period / 2)} // the rest is for what is used now
@@ -41,7 +46,7 @@ func (r *Recommender) pass(ctx context.Context) {
 	for _, p := range rivals {
 		problem = errors.Join(problem, r.reportDuplicate(ctx, p))
 	}
-	r.forget(append(profiles, rivals...))
+	r.forget(all)
 	maps.DeleteFunc(r.told, func(types.UID, testimony) bool { return len(r.told) > mostTold })
 	if problem != nil && ctx.Err() == nil {
 		ctrl.LoggerFrom(ctx).Error(problem, "Failed to update some WorkloadProfiles; retrying in the next pass")

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/shard"
 	"github.com/metapilot/metapilot/recommender/source"
 	"github.com/metapilot/metapilot/recommender/source/oom"
 )
@@ -35,6 +36,8 @@ type Recommender struct {
 	faults    map[string]string      // of the sources, at the last pass
 	suspects  chan *corev1.Pod       // that tell of a kill
 	requests  chan client.ObjectKey  // profiles with a pending reconcile request
+	gate      *shard.Gate            // its objects are TenantClusters
+	releases  chan release           // tenants that leave the shard
 	past      archive
 	told      map[types.UID]testimony   // of pods that have ended in a doubtful way
 	recalled  int                       // how often it was asked what happened while nobody watched
@@ -65,6 +68,7 @@ type Options struct {
 func (r *Recommender) SetupWithManager(m ctrl.Manager) error {
 	r.histories, r.faults = map[types.UID]*history{}, map[string]string{}
 	r.suspects, r.told = make(chan *corev1.Pod, 1024), map[types.UID]testimony{}
+	r.gate, r.releases = &shard.Gate{Release: r.requestRelease}, make(chan release)
 	pods, err := m.GetCache().GetInformer(context.Background(), &corev1.Pod{}) // registering waits for nothing
 	if err != nil {
 		return err
@@ -173,9 +177,9 @@ func (r *Recommender) NeedLeaderElection() bool { return true }
 // Start works until the context ends, and then saves what it knows.
 func (r *Recommender) Start(ctx context.Context) error {
 	defer r.beat.Store(nil)
-	for {
+	for shard.From(ctx) == nil { // a shard restores the checkpoints of each tenant that it gets
 		r.alive()
-		err := r.restore(ctx)
+		err := r.restore(ctx, func(types.UID) bool { return true })
 		if err == nil {
 			break
 		}
@@ -213,6 +217,8 @@ func (r *Recommender) rest(ctx context.Context, tick <-chan time.Time) bool {
 			r.rescue(ctx, pod)
 		case key := <-r.requests:
 			r.handleRequest(ctx, key)
+		case request := <-r.releases:
+			request.done <- r.release(ctx, request.tenant)
 		}
 	}
 }
@@ -224,6 +230,8 @@ func (r *Recommender) rescue(ctx context.Context, pod *corev1.Pod) {
 		ctrl.LoggerFrom(ctx).Error(err, "Failed to find the WorkloadProfile of a killed pod", "pod", client.ObjectKeyFromObject(pod))
 		return
 	}
+	profiles, leave := r.acquire(ctx, profiles)
+	defer leave()
 	for _, p := range profiles {
 		t, err := r.find(ctx, p)
 		if err != nil || t.object == nil || !t.selector.Matches(labelsOf(pod)) || !owns(t.object, pod) {

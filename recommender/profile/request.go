@@ -36,6 +36,8 @@ func (r *Recommender) handleRequest(ctx context.Context, key client.ObjectKey) {
 	ctx, cancel := context.WithTimeout(ctx, 2*brief)
 	defer cancel()
 	profiles, _, err := r.profiles(ctx, client.InNamespace(key.Namespace))
+	profiles, leave := r.acquire(ctx, profiles)
+	defer leave()
 	for _, p := range profiles {
 		if _, pending := pendingRequest(p); !pending || p.Name != key.Name || r.histories[p.UID] == nil {
 			continue

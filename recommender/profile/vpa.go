@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/shard"
 	"github.com/metapilot/metapilot/recommender/estimator"
 	"github.com/metapilot/metapilot/recommender/model"
 )
@@ -75,6 +76,10 @@ func (r *Recommender) adopt(ctx context.Context, vpas map[string][]*vpav1.Vertic
 			continue
 		}
 		v := all[0]
+		leave, ok := shard.From(ctx).Enter(ctx, tenantOfWorkload(ctx, r.Client, v.Namespace, targetOf(v)))
+		if !ok {
+			continue
+		}
 		err := r.Client.Create(ctx, &v1alpha1.WorkloadProfile{
 			ObjectMeta: metav1.ObjectMeta{
 				Name: NameFor(v.Spec.TargetRef.Kind, v.Spec.TargetRef.Name), Namespace: v.Namespace, Labels: map[string]string{managedBy: Owner},
@@ -82,6 +87,7 @@ func (r *Recommender) adopt(ctx context.Context, vpas map[string][]*vpav1.Vertic
 			},
 			Spec: v1alpha1.WorkloadProfileSpec{TargetRef: targetOf(v)},
 		}, client.FieldOwner(Owner))
+		leave()
 		problem = errors.Join(problem, client.IgnoreAlreadyExists(err))
 	}
 	return problem

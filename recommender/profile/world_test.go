@@ -1,6 +1,7 @@
 package profile_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,6 +32,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/conditions/conditionstest"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
+	"github.com/metapilot/metapilot/internal/testing/twoshards"
 	"github.com/metapilot/metapilot/recommender/model"
 	"github.com/metapilot/metapilot/recommender/profile"
 	"github.com/metapilot/metapilot/recommender/source"
@@ -46,6 +48,8 @@ type world struct {
 	meter         *meter
 	namespace     string
 	stop          func()
+	saveInterval  time.Duration    // zero for 5 minutes
+	shard         *twoshards.Shard // nil for no shards
 }
 
 // newWorld has a namespace of its own, and one recommender that sees no other.
@@ -76,7 +80,7 @@ func (w *world) start() {
 		w.t.Fatal(err)
 	}
 	options := profile.Cached(admitted)
-	m, err := ctrl.NewManager(w.config, ctrl.Options{
+	m, err := w.shard.NewManager(w.config, ctrl.Options{
 		Scheme: w.scheme, Cache: options, Metrics: metricsserver.Options{BindAddress: "0"},
 		Controller: ctrlconfig.Controller{SkipNameValidation: &again}, // a program starts it once
 	})
@@ -85,7 +89,7 @@ func (w *world) start() {
 	}
 	r := &profile.Recommender{
 		Client: m.GetClient(), Live: m.GetAPIReader(), Recorder: m.GetEventRecorder(profile.Owner), Clock: w.clock, Sources: []source.Source{w.meter}, Workers: 4,
-		Options: profile.Options{Algorithm: "auto", Period: time.Minute, Save: 5 * time.Minute, Tell: time.Minute},
+		Options: profile.Options{Algorithm: "auto", Period: time.Minute, Save: cmp.Or(w.saveInterval, 5*time.Minute), Tell: time.Minute},
 	}
 	if err := r.SetupWithManager(m); err != nil {
 		w.t.Fatal(err)
@@ -294,6 +298,7 @@ func TestProfiles(t *testing.T) {
 		"ASourceThatStopsIsTold":             testSilence,
 		"ATargetThatIsGoneFreezes":           testFrozen,
 		"AKillIsSavedAtOnce":                 testKill,
+		"AMoveBetweenShardsKeepsTheHistory":  testMoveBetweenShards,
 		"ARestartChangesNothing":             testRestart,
 		"ADamagedCheckpointIsPutAside":       testDamaged,
 		"AForeignCheckpointIsLeft":           testForeign,

@@ -1,0 +1,133 @@
+package profile
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/types"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/shard"
+)
+
+// maxReleaseRetries bounds how long a checkpoint that cannot be written keeps its tenant from moving: about a minute.
+const maxReleaseRetries = 9
+
+// acquire returns the profiles that this shard may work on, with their histories in memory. Their tenants stay in the
+// shard until leave is called.
+func (r *Recommender) acquire(
+	ctx context.Context, profiles []*v1alpha1.WorkloadProfile,
+) (own []*v1alpha1.WorkloadProfile, leave func()) {
+	if shard.From(ctx) == nil {
+		return profiles, func() {}
+	}
+	var leaves []func()
+	tenants := map[types.UID]client.ObjectKey{}
+	for _, p := range profiles {
+		tenant := r.tenantOf(ctx, p)
+		if leave, ok := r.gate.Enter(ctx, tenant); ok {
+			own, leaves, tenants[p.UID] = append(own, p), append(leaves, leave), tenant
+		} else if h := r.histories[p.UID]; h != nil && h.tenant != tenant { // relabeled, so no release will follow
+			delete(r.histories, p.UID)
+		}
+	}
+	if err := r.load(ctx, own); err != nil {
+		ctrl.LoggerFrom(ctx).Error(err, "Failed to restore checkpoints; their profiles are paused until this succeeds")
+		own = slices.DeleteFunc(own, func(p *v1alpha1.WorkloadProfile) bool { return r.histories[p.UID] == nil })
+	}
+	for _, p := range own {
+		h := r.history(p)
+		h.tenant, h.profile = tenants[p.UID], client.ObjectKeyFromObject(p)
+	}
+	return own, func() {
+		for _, leave := range leaves {
+			leave()
+		}
+	}
+}
+
+// load restores the checkpoints of those profiles that have no history in memory.
+func (r *Recommender) load(ctx context.Context, profiles []*v1alpha1.WorkloadProfile) error {
+	missing := map[types.UID]client.ObjectKey{}
+	for _, p := range profiles {
+		if r.histories[p.UID] == nil {
+			missing[p.UID] = client.ObjectKeyFromObject(p)
+		}
+	}
+	if len(missing) > page { // as after a start
+		r.recalled = 0
+		return r.restore(ctx, func(uid types.UID) bool { return missing[uid].Name != "" })
+	}
+	for uid, key := range missing {
+		r.alive()
+		c := &v1alpha1.WorkloadProfileCheckpoint{}
+		bounded, cancel := context.WithTimeout(ctx, brief)
+		err := r.Live.Get(bounded, key, c)
+		cancel()
+		if client.IgnoreNotFound(err) != nil {
+			return fmt.Errorf("reading checkpoint %s: %w", key, err)
+		}
+		if profileOf(c) == uid {
+			r.histories[uid] = r.restored(ctx, c)
+			r.recalled = 0 // a pod may have been evicted while no shard had the tenant
+		}
+	}
+	return nil
+}
+
+// release asks the loop to give up a tenant.
+type release struct {
+	tenant client.ObjectKey
+	done   chan error
+}
+
+// requestRelease passes a release to the loop, which alone touches the histories, and waits for the result.
+func (r *Recommender) requestRelease(ctx context.Context, tenant client.ObjectKey) error {
+	request := release{tenant, make(chan error, 1)}
+	select {
+	case r.releases <- request:
+		return <-request.done
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// release saves and drops the histories of a tenant. After an error it keeps them all for the next attempt.
+func (r *Recommender) release(ctx context.Context, tenant client.ObjectKey) error {
+	var errs []error
+	for uid, h := range r.histories {
+		if h.tenant == tenant {
+			errs = append(errs, r.saveForRelease(ctx, uid, h))
+		}
+	}
+	if err := errors.Join(errs...); err != nil {
+		return err
+	}
+	maps.DeleteFunc(r.histories, func(_ types.UID, h *history) bool { return h.tenant == tenant })
+	return nil
+}
+
+func (r *Recommender) saveForRelease(ctx context.Context, uid types.UID, h *history) error {
+	r.alive()
+	ctx, cancel := context.WithTimeout(ctx, brief)
+	defer cancel()
+	p := &v1alpha1.WorkloadProfile{}
+	if err := r.Client.Get(ctx, h.profile, p); err != nil || p.UID != uid {
+		return client.IgnoreNotFound(err)
+	}
+	c := &h.checkpoint
+	if r.save(ctx, p, h); c.trouble.reason != "NotSaved" { // no retry helps with the other reasons
+		return nil
+	}
+	err := fmt.Errorf("WorkloadProfile %s: %s", h.profile, c.trouble.message)
+	if c.retries++; c.retries <= maxReleaseRetries {
+		return err
+	}
+	ctrl.LoggerFrom(ctx).Error(err, "Releasing a tenant without the samples since its last checkpoint")
+	return nil
+}

@@ -1,0 +1,50 @@
+package profile
+
+import (
+	"context"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// noTenant stands for the workloads of no TenantCluster, which belong to the default shard.
+var noTenant client.ObjectKey
+
+// tenantInLabels returns the TenantCluster that an object's labels name.
+func tenantInLabels(o client.Object) client.ObjectKey {
+	tenant := client.ObjectKey{Namespace: o.GetLabels()[v1alpha1.FleetLabel], Name: o.GetLabels()[v1alpha1.TenantLabel]}
+	if tenant.Namespace == "" || tenant.Name == "" {
+		return noTenant
+	}
+	return tenant
+}
+
+// tenantOfCached is tenantInLabels for an object in the cache, which is read into empty.
+func tenantOfCached(ctx context.Context, cache client.Reader, key client.ObjectKey, empty client.Object) client.ObjectKey {
+	if empty == nil || cache.Get(ctx, key, empty, client.UnsafeDisableDeepCopy) != nil {
+		return noTenant
+	}
+	return tenantInLabels(empty)
+}
+
+func tenantOfWorkload(ctx context.Context, cache client.Reader, namespace string, ref v1alpha1.ProfileTarget) client.ObjectKey {
+	return tenantOfCached(ctx, cache, client.ObjectKey{Namespace: namespace, Name: ref.Name}, builtin(ref))
+}
+
+// tenantOf prefers the labels that the Keeper copied to the profile, because they outlast the workload's.
+func (r *Recommender) tenantOf(ctx context.Context, p *v1alpha1.WorkloadProfile) client.ObjectKey {
+	if tenant := tenantInLabels(p); tenant != noTenant {
+		return tenant
+	}
+	return tenantOfWorkload(ctx, r.Client, p.Namespace, p.Spec.TargetRef)
+}
+
+// tenantOf follows the same rule as Recommender.tenantOf, starting from the workload.
+func (k *Keeper) tenantOf(ctx context.Context, workload client.ObjectKey) client.ObjectKey {
+	profile := client.ObjectKey{Namespace: workload.Namespace, Name: NameFor(k.Kind.Name, workload.Name)}
+	if tenant := tenantOfCached(ctx, k.Client, profile, &v1alpha1.WorkloadProfile{}); tenant != noTenant {
+		return tenant
+	}
+	return tenantOfCached(ctx, k.Client, workload, k.Kind.empty())
+}
