@@ -23,6 +23,8 @@ type scraping struct {
 	bytes   int64  // per second; 0 disables scraping
 	account string // ServiceAccount for kubelets; empty disables kubelet scraping
 	caFile  string // verifies the kubelets' serving certificates
+
+	prometheus querying
 }
 
 func (s *scraping) register(f *pflag.FlagSet) {
@@ -34,6 +36,7 @@ func (s *scraping) register(f *pflag.FlagSet) {
 	f.StringVar(&s.caFile, "kubelet-ca-file", "",
 		"CA bundle that verifies the kubelets' serving certificates. If empty, the cluster CA is used.")
 	program.Alias(f, "kubelet-authority", "kubelet-ca-file")
+	s.prometheus.register(f)
 }
 
 // minBytesPerSecond allows about one scrape of one API server per minute.
@@ -43,6 +46,9 @@ func (s *scraping) check() error {
 	if s.bytes < 0 || s.bytes > 0 && s.bytes < minBytesPerSecond {
 		return fmt.Errorf("invalid --metrics-bytes-per-second %d: must be at least %d, or 0 to disable scraping",
 			s.bytes, minBytesPerSecond)
+	}
+	if err := s.prometheus.check(); err != nil {
+		return err
 	}
 	if s.account == "" {
 		return nil
@@ -116,12 +122,12 @@ func (w *wiring) kubelets() (source.Source, error) {
 		return nil, fmt.Errorf("loading --kubelet-ca-file %q: %w", w.scraping.caFile, err)
 	}
 	c := w.cluster.GetClient()
-	return kubelets.New(c, kubelets.TokenOf(c, account), trust, clock.RealClock{}, w.purse), nil
+	return w.scraping.prometheus.apply(kubelets.New(c, kubelets.TokenOf(c, account), trust, clock.RealClock{}, w.purse))
 }
 
 func (w *wiring) programs() (source.Source, error) {
 	if w.scraping.bytes == 0 {
 		return nil, nil
 	}
-	return programs.New(w.cluster.GetAPIReader(), clock.RealClock{}, w.purse), nil
+	return w.scraping.prometheus.apply(programs.New(w.cluster.GetAPIReader(), clock.RealClock{}, w.purse))
 }

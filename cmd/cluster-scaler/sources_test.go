@@ -123,7 +123,7 @@ func TestEverySourceHasScenariosAndALine(t *testing.T) {
 	}
 	for _, f := range folders {
 		name := f.Name()
-		if !f.IsDir() || name == "exposition" { // with which sources ask, and none itself
+		if !f.IsDir() || name == "exposition" || name == "internal" { // with which sources ask, and none themselves
 			continue
 		}
 		if files, _ := filepath.Glob(filepath.Join(home, name, "testdata/scenarios/*.txt")); len(files) == 0 {

@@ -12,6 +12,19 @@ type container struct {
 	shares []model.Throttle
 	looked time.Time
 	memory memory
+
+	limited   bool      // it has a CPU limit
+	queriedAt time.Time // of the last sample if that came from Prometheus, or else zero
+}
+
+// addAnswer takes what one scrape has about the container. Either part may be missing.
+func (c *container) addAnswer(n count, sample *memorySample, at time.Time) {
+	if n.periods > 0 {
+		c.add(n)
+	}
+	if sample != nil {
+		c.memory.add(*sample, at)
+	}
 }
 
 // count is how many of the scheduler's periods a container has had, and in how many of them it had used up its limit.

@@ -23,6 +23,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/source"
 	"github.com/metapilot/metapilot/scaler/source/exposition"
+	"github.com/metapilot/metapilot/scaler/source/internal/feed"
 )
 
 // Name of the source, as its questions are counted.
@@ -45,7 +46,8 @@ type Source struct {
 	trust *tls.Config
 	clock clock.WithTicker
 	turns *exposition.Turns[string]
-	wake  func() // set by Start
+	wake  func()     // set by Start
+	feed  *feed.Feed // nil without Prometheus
 
 	mu         sync.RWMutex
 	containers map[key]*container
@@ -104,9 +106,10 @@ func (s *Source) Look(c source.Component, o *model.Observed) {
 		if !seen.Running || seen.Node == "" || !limited && alarmAt == 0 {
 			continue
 		}
-		tracked := s.track(key{pod.Namespace, pod.Name, c.Container}, seen.Node, trouble, o.Now)
-		tracked.memory.alarmAt = alarmAt
-		if seen.Reclaim = tracked.memory.since(source.Started(pod, c.Container), o.Now); !seen.Reclaim.At.IsZero() {
+		started := source.Started(pod, c.Container)
+		tracked := s.track(key{pod.Namespace, pod.Name, c.Container}, seen.Node, trouble, started, o.Now)
+		tracked.limited, tracked.memory.alarmAt = limited, alarmAt
+		if seen.Reclaim = tracked.memory.since(started, o.Now); !seen.Reclaim.At.IsZero() {
 			seen.CPUWait = tracked.memory.cpuWait
 		}
 		if n := len(tracked.shares); limited && n > 0 && o.Now.Sub(tracked.shares[n-1].At) <= fresh {
@@ -115,15 +118,19 @@ func (s *Source) Look(c source.Component, o *model.Observed) {
 	}
 }
 
-// track returns what is known of a container, and has its node scraped. The caller holds the lock.
-func (s *Source) track(k key, node string, trouble bool, now time.Time) *container {
+// track returns what is known of a container, and has it queried or its node scraped. The caller holds the lock.
+func (s *Source) track(k key, node string, trouble bool, started, now time.Time) *container {
 	c := s.containers[k]
 	if c == nil {
 		c = &container{}
 		s.containers[key{unique.Make(k[0]).Value(), strings.Clone(k[1]), unique.Make(k[2]).Value()}] = c // or the key would hold the whole pod
 	}
 	c.looked = now
-	if trouble || c.throttled() {
+	trouble = trouble || c.throttled()
+	if s.feed.Want(k.target(), started, trouble) {
+		return c
+	}
+	if trouble {
 		s.troubled[node] = now
 	}
 	s.turns.Want(node, node, now.Sub(s.troubled[node]) < unhurried)
@@ -186,41 +193,56 @@ const (
 
 // wanted are the counters of the containers that somebody looks at.
 func (s *Source) wanted() exposition.Wanted {
-	by := []string{"namespace", "pod", "container"}
-	foreign := func(label func(string) string) bool {
+	return families(func(label func(string) string) bool {
 		s.mu.RLock()
 		defer s.mu.RUnlock()
 		return s.containers[key{label("namespace"), label("pod"), label("container")}] == nil
-	}
+	})
+}
+
+// families are those of the containers that foreign does not reject.
+func families(foreign func(label func(string) string) bool) exposition.Wanted {
+	by := []string{"namespace", "pod", "container"}
 	return exposition.Want(append(memoryFamilies(by, foreign),
 		exposition.Family{Name: periods, Kind: exposition.Counter, By: by, Skip: foreign},
 		exposition.Family{Name: throttled, Kind: exposition.Counter, By: by, Skip: foreign},
 	)...)
 }
 
-// keep takes what a kubelet told of containers.
-func (s *Source) keep(a *exposition.Answer) {
-	told := map[exposition.Labels]count{}
+// counts reads the CPU periods from a scrape.
+func counts(a *exposition.Answer) map[key]count {
+	all := map[key]count{}
 	for labels, n := range a.Of(periods) {
-		told[labels] = count{at: a.At, periods: n}
+		all[key(labels)] = count{at: a.At, periods: n}
 	}
 	for labels, n := range a.Of(throttled) {
-		c := told[labels]
+		c := all[key(labels)]
 		c.throttled = n
-		told[labels] = c
+		all[key(labels)] = c
+	}
+	return all
+}
+
+// keep takes what a kubelet told of the containers that Prometheus does not cover.
+func (s *Source) keep(a *exposition.Answer) {
+	cpu, samples := counts(a), memorySamples(a)
+	for k := range samples {
+		if _, listed := cpu[k]; !listed {
+			cpu[k] = count{}
+		}
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for labels, n := range told {
-		if c := s.containers[key(labels)]; c != nil && n.periods > 0 {
-			c.add(n)
+	for k, n := range cpu {
+		c := s.containers[k]
+		if c == nil || s.feed.Covers(k.target()) {
+			continue
 		}
-	}
-	for k, sample := range memorySamples(a) {
-		if c := s.containers[k]; c != nil {
-			if c.memory.add(*sample, a.At); c.memory.pressing(a.At) {
-				s.wake()
-			}
+		if !c.queriedAt.IsZero() {
+			c.rebase(a.At)
+		}
+		if c.addAnswer(n, samples[k], a.At); c.memory.pressing(a.At) {
+			s.wake()
 		}
 	}
 }

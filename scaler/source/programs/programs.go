@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/clock"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -19,6 +20,7 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/source"
 	"github.com/metapilot/metapilot/scaler/source/exposition"
+	"github.com/metapilot/metapilot/scaler/source/internal/feed"
 )
 
 // How old what is told may be.
@@ -56,8 +58,11 @@ type Source struct {
 	turns       *exposition.Turns[target]
 	programs    map[string]program
 
-	mu    sync.Mutex
-	known map[types.UID]*reading
+	apiServerFeed, etcdFeed *feed.Feed // nil without Prometheus
+
+	mu      sync.Mutex
+	known   map[types.UID]*reading
+	queried map[feed.Target]*reading // from Prometheus, which knows pods by name
 }
 
 // target is a program in a pod.
@@ -69,6 +74,7 @@ type target struct {
 
 // reading is what a pod's program has told.
 type reading struct {
+	pod    string             // its name
 	fault  string             // why the last question had no answer
 	at     time.Time          // of the last answer; zero if there was none
 	answer *exposition.Answer // the last one, while the next one may be compared with it
@@ -107,6 +113,7 @@ func (s *Source) forget(ctx context.Context) {
 		}
 		s.mu.Lock()
 		maps.DeleteFunc(s.known, func(_ types.UID, r *reading) bool { return s.clock.Since(r.looked) > forgotten })
+		maps.DeleteFunc(s.queried, func(_ feed.Target, r *reading) bool { return s.clock.Since(r.looked) > forgotten })
 		for _, r := range s.known {
 			if r.answer != nil && r.answer.Past(s.clock.Now()) {
 				r.answer = nil // of a large fleet, whose round takes longer, these are most of what is known
@@ -118,6 +125,9 @@ func (s *Source) forget(ctx context.Context) {
 
 // ask asks one program.
 func (s *Source) ask(ctx context.Context, t target) (int64, error) {
+	if s.feedOf(t.component).Covers(s.nameOf(t)) {
+		return 0, nil // Prometheus has taken over since this turn was queued
+	}
 	p := s.programs[t.component]
 	q := exposition.Question{URL: "http://" + net.JoinHostPort(t.ip, strconv.Itoa(p.port)) + "/metrics"}
 	var answer *exposition.Answer
@@ -132,6 +142,16 @@ func (s *Source) ask(ctx context.Context, t target) (int64, error) {
 	exposition.Count(Name, err)
 	s.keep(t, answer, err)
 	return size, err
+}
+
+// nameOf returns the name by which Prometheus knows a target.
+func (s *Source) nameOf(t target) feed.Target {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if r := s.known[t.pod]; r != nil {
+		return feed.Target{Namespace: t.home, Pod: r.pod}
+	}
+	return feed.Target{}
 }
 
 // equip has the question asked as the tenant's Secret for us says.
@@ -155,9 +175,14 @@ func (s *Source) keep(t target, answer *exposition.Answer, err error) {
 		r.fault = err.Error()
 		return
 	}
+	r.add(t.component, s.programs[t.component].wanted, answer)
+}
+
+// add computes the reading between the last answer and a newer one.
+func (r *reading) add(component string, wanted exposition.Wanted, answer *exposition.Answer) {
 	before, last := r.answer, r.at
 	r.answer, r.at, r.fault, r.over, r.said = answer, answer.At, "", 0, model.Reading{At: answer.At}
-	r.rest = told(t.component, answer, nil)
+	r.rest = told(component, answer, nil)
 	switch {
 	case last.IsZero():
 		r.said.Unknown = "scraped only once so far; rates need two scrapes"
@@ -166,12 +191,12 @@ func (s *Source) keep(t target, answer *exposition.Answer, err error) {
 		r.said.Unknown = exposition.Apart(answer.At.Sub(last)).Error()
 		return
 	}
-	rates, err := s.programs[t.component].wanted.Compare(before, answer)
+	rates, err := wanted.Compare(before, answer)
 	if err != nil {
 		r.said.Unknown = err.Error()
 		return
 	}
-	r.said = told(t.component, answer, rates)
+	r.said = told(component, answer, rates)
 	if r.said.APIServer != nil {
 		r.said.APIServer.Objects = r.rest.APIServer.Objects // the same, once
 	}
@@ -203,23 +228,27 @@ func (s *Source) Look(c source.Component, o *model.Observed) {
 		case !o.Pods[i].Running || pod.Status.PodIP == "":
 			o.Pods[i].Reading.Unknown = "the container is not running"
 		default:
-			o.Pods[i].Reading = s.look(target{pod.UID, c.Name, c.Home, pod.Status.PodIP}, &c, o)
+			o.Pods[i].Reading = s.look(target{pod.UID, c.Name, c.Home, pod.Status.PodIP}, pod, &c, o)
 		}
 	}
 }
 
-func (s *Source) look(t target, c *source.Component, o *model.Observed) model.Reading {
+func (s *Source) look(t target, pod *corev1.Pod, c *source.Component, o *model.Observed) model.Reading {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r := s.known[t.pod]
 	if r == nil {
-		r = &reading{}
+		r = &reading{pod: strings.Clone(pod.Name)}
 		s.known[types.UID(strings.Clone(string(t.pod)))] = r // or the key would hold the whole pod
 	}
 	r.looked = o.Now
-	said := r.now(o.Now)
+	name, startedAt := feed.Target{Namespace: t.home, Pod: pod.Name}, source.Started(pod, c.Container)
+	said := best(r, s.queried[name], startedAt, o.Now).now(o.Now)
 	// Which seats are taken has to be known without a break for an API server to go.
-	s.turns.Want(string(t.pod), t, exposition.Troubled(c, o) || o.Extra || crowded(said.APIServer))
+	urgent := exposition.Troubled(c, o) || o.Extra || crowded(said.APIServer)
+	if !s.feedOf(t.component).Want(name, startedAt, urgent) {
+		s.turns.Want(string(t.pod), t, urgent)
+	}
 	return said
 }
 
@@ -233,10 +262,10 @@ func (r *reading) now(now time.Time) model.Reading {
 	if r.at.IsZero() {
 		return model.Reading{Unknown: orElse(r.fault, "not scraped yet")}
 	}
-	age := now.Sub(r.at)
-	if age <= fresh && r.said.Unknown == "" {
+	if r.isCurrent(now) {
 		return r.said
 	}
+	age := now.Sub(r.at)
 	said := model.Reading{At: r.at}
 	if age <= slow {
 		said = r.rest
@@ -246,6 +275,11 @@ func (r *reading) now(now time.Time) model.Reading {
 		said.Unknown = fmt.Sprintf("last scraped %s ago", model.ShortDuration(age.Round(time.Second)))
 	}
 	return said
+}
+
+// isCurrent reports whether the reading has rates that may be acted on.
+func (r *reading) isCurrent(now time.Time) bool {
+	return now.Sub(r.at) <= fresh && r.said.Unknown == ""
 }
 
 func orElse(said, otherwise string) string {

@@ -1,0 +1,24 @@
+package exposition
+
+import "github.com/metapilot/metapilot/scaler/source/internal/feed"
+
+// FromSnapshot returns the Answer for a scrape that Prometheus made, under the limits of a direct scrape. Family.Skip
+// is not applied: the query must leave those series out.
+func (w Wanted) FromSnapshot(snapshot feed.Snapshot) (*Answer, error) {
+	r := &reading{wanted: w, sums: map[key]float64{}}
+	for _, sample := range snapshot.Samples {
+		family := w[sample.Family]
+		if family == nil {
+			continue
+		}
+		s := series{key: key{family: family.Name}}
+		for i, name := range family.By {
+			s.key.labels[i] = sample.Labels[name]
+		}
+		r.seen |= family.bit
+		if err := r.add(family, &s, sample.Value); err != nil {
+			return nil, err
+		}
+	}
+	return r.answer(snapshot.At), nil
+}

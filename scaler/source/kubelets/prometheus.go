@@ -1,0 +1,113 @@
+package kubelets
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/metapilot/metapilot/internal/promclient"
+	"github.com/metapilot/metapilot/scaler/model"
+	"github.com/metapilot/metapilot/scaler/source"
+	"github.com/metapilot/metapilot/scaler/source/exposition"
+	"github.com/metapilot/metapilot/scaler/source/internal/feed"
+)
+
+// queriedSource is a Source that reads from Prometheus, and scrapes only the nodes with a container that Prometheus
+// does not cover.
+type queriedSource struct{ *Source }
+
+// WithPrometheus returns the source to run in place of s. It reads cAdvisor's series from Prometheus, and falls back to
+// the kubelet for each container whose series are missing or stale.
+func (s *Source) WithPrometheus(polling promclient.Polling) source.Source {
+	wanted := families(func(func(string) string) bool { return false })
+	s.feed = feed.New(feed.Spec{
+		Name: "container", Matchers: `container!="",container!="POD"`, Containers: true, Timestamp: workingSet,
+		Families: []feed.Family{
+			{Name: startTime, Required: true},
+			{Name: workingSet, Required: true},
+			{Name: pageFaults, Required: true, Matchers: majorFaults},
+			{Name: periods, KeepZeros: true},
+			{Name: throttled, KeepZeros: true},
+			{Name: limitHits}, {Name: stallTime}, {Name: cpuWaitTime},
+		},
+		Alarms: alarms, Window: 30 * time.Second, MaxAge: reclaimAge,
+		Count: func(err error) { exposition.Count("prometheus", err) },
+		Keep:  func(t feed.Target, snapshots []feed.Snapshot) bool { return s.keepQueried(wanted, t, snapshots) },
+	}, polling, s.clock)
+	return queriedSource{s}
+}
+
+// Start queries and scrapes until the context ends. It wakes the controller for containers under pressure.
+func (s queriedSource) Start(ctx context.Context, wake func()) error {
+	var running sync.WaitGroup
+	defer running.Wait()
+	running.Go(func() { s.feed.Run(ctx, wake) })
+	return s.Source.Start(ctx, wake)
+}
+
+// Pressing adds the pods that are throttled or stalled to those that are thrashing near their memory limit.
+func (s queriedSource) Pressing() (pods, tenants []types.NamespacedName) {
+	pods, _ = s.Source.Pressing()
+	return append(pods, s.feed.Pressing()...), nil
+}
+
+const majorFaults = `failure_type="pgmajfault",scope="container"`
+
+// alarms find the containers to read at once. The thresholds for memory are those of model.Reclaim.Thrashing.
+func alarms(selector func(name, matchers string) string) []string {
+	rate := func(name, matchers string) string { return fmt.Sprintf("irate(%s[90s])", selector(name, matchers)) }
+	return []string{
+		rate(throttled, "") + " / " + rate(periods, "") + " >= 0.1",
+		rate(pageFaults, majorFaults) + " >= 100",
+		rate(limitHits, "") + " >= 100",
+		rate(stallTime, "") + " >= 0.1",
+		rate(cpuWaitTime, "") + " >= 0.1",
+	}
+}
+
+func (k key) target() feed.Target { return feed.Target{Namespace: k[0], Pod: k[1], Container: k[2]} }
+
+// keepQueried adds the snapshots that are new, and reports whether they have all that is needed of the container.
+func (s *Source) keepQueried(wanted exposition.Wanted, t feed.Target, snapshots []feed.Snapshot) bool {
+	k := key{t.Namespace, t.Pod, t.Container}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	c := s.containers[k]
+	if c == nil {
+		return false
+	}
+	var answers []*exposition.Answer
+	for _, snapshot := range snapshots {
+		answer, err := wanted.FromSnapshot(snapshot)
+		if err != nil || c.limited && (!answer.Tells(periods) || !answer.Tells(throttled)) {
+			return false
+		}
+		answers = append(answers, answer)
+	}
+	if c.queriedAt.IsZero() && len(answers) < 2 {
+		return false // direct scrapes go on until Prometheus has a rate
+	}
+	if c.queriedAt.IsZero() {
+		c.rebase(answers[0].At)
+	}
+	for _, answer := range answers {
+		if answer.At.After(c.queriedAt) {
+			c.queriedAt = answer.At
+			c.addAnswer(counts(answer)[k], memorySamples(answer)[k], answer.At)
+		}
+	}
+	return true
+}
+
+// rebase prepares a container for samples from the other path, which begin at the given time. Prometheus has cAdvisor's
+// sample times and a direct scrape has its own, so a rate between the two would be wrong.
+func (c *container) rebase(at time.Time) {
+	c.last, c.memory.last, c.queriedAt = count{}, memorySample{}, time.Time{}
+	if i := slices.IndexFunc(c.shares, func(t model.Throttle) bool { return t.At.After(at) }); i >= 0 {
+		c.shares = c.shares[:i:i]
+	}
+}
