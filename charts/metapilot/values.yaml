@@ -85,7 +85,8 @@ monitoring:
   # Create the ConfigMap `metapilot-rules` from `alerts/`, which the region chart's Thanos Ruler loads.
   ruleConfigMap: false
   # Prometheus API with the series of all shards, such as `http://thanos-query.metapilot-system:9090`. It is the default
-  # of `workloadRecommender.prometheus.url`, and with `dashboards` their Grafana data source.
+  # of `workloadRecommender.prometheus.url` and `clusterScaler.prometheus.url`, and with `dashboards` their Grafana data
+  # source.
   queryURL: ""
   # Create ConfigMaps from `dashboards/`, labeled for the dashboard sidecar of Grafana's chart.
   dashboards: false
@@ -202,6 +203,9 @@ clusterScaler:
   # TenantClusters. To grant them in one namespace, bind the ClusterRole `metapilot:cluster-scaler-workloads` with a
   # RoleBinding instead.
   workloads: false
+  # Prometheus with the series of tenants and kubelets, read in place of direct scrapes. It has the keys of
+  # `workloadRecommender.prometheus`; `url` defaults to `monitoring.queryURL`.
+  prometheus: {}
   # Memory usage grows with the fleet; 10,000 tenants need at least 1.5 GiB. Raise the request to match your fleet; see
   # docs/operations/capacity.md.
   resources:

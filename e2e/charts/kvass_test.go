@@ -118,8 +118,10 @@ func TestShardsTakeContainersAndVolumes(t *testing.T) {
 
 func TestQueryEndpointIsUsed(t *testing.T) {
 	all := manifestsOf(t, Metapilot, queryClients)
-	if args := all["Deployment workload-recommender"].Spec.Template.Spec.Containers[0].Args; !slices.Contains(args, "--prometheus-url=http://thanos-query:9090") {
-		t.Errorf("the recommender has the flags %q", args)
+	for _, name := range []string{"workload-recommender", "cluster-scaler"} {
+		if args := all["Deployment "+name].Spec.Template.Spec.Containers[0].Args; !slices.Contains(args, "--prometheus-url=http://thanos-query:9090") {
+			t.Errorf("%s has the flags %q", name, args)
+		}
 	}
 	if source := all["ConfigMap metapilot-datasource"].Data["metapilot.yaml"]; !strings.Contains(source, `url: "http://thanos-query:9090"`) {
 		t.Errorf("the data source is %q", source)

@@ -3,7 +3,14 @@
 {{- $account := printf "--kubelet-metrics-account=%s/cluster-scaler-kubelets" $.Release.Namespace }}
 {{- $args := concat (list $account) (include "metapilot.logArgs" $ | fromYamlArray) }}
 {{- if eq (include "metapilot.sizing" $) "false" }}{{ $args = append $args "--sizing-policy=false" }}{{ end }}
+{{- $source := deepCopy (.prometheus | default dict) }}
+{{- if not (or $source.url (contains "--prometheus-url" (join " " .args))) }}
+{{- $_ := set $source "url" ($.Values.monitoring.queryURL | default "") }}
+{{- end }}
+{{- $prometheus := include "metapilot.prometheus" (dict "prometheus" $source "args" .args "section" "clusterScaler") | fromJson }}
+{{- $args = concat $args $prometheus.args }}
 {{- $program := dict "root" $ "name" "cluster-scaler" "image" "cluster-scaler" "values" . "args" $args
+  "volumes" $prometheus.volumes "mounts" $prometheus.mounts
   "port" (dict "name" "metrics" "number" 8080) "healthPort" "health" }}
 {{- $kubelets := merge (dict "name" "cluster-scaler-kubelets") $program }}
 {{- include "metapilot.program" $program }}
