@@ -132,7 +132,7 @@ kvass:
   config: {global: {scrape_interval: 30s, external_labels: {shard: "${POD_NAME}"}}, scrape_config_files: ["/tenants/*.yml"]}
   # Scrape jobs that are added to `config`.
   jobs:
-    # Container usage from the kubelets, for the workload-recommender and for reports. Requires
+    # Container usage and pressure from the kubelets, for the workload-recommender, the cluster-scaler and reports. Requires
     # `kvass.kubernetesDiscovery` in the `metapilot` chart.
     cadvisor:
       # Add the job.

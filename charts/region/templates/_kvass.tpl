@@ -53,11 +53,18 @@ imagePullSecrets:
 - job_name: cadvisor
   scheme: https
   metrics_path: /metrics/cadvisor
+  scrape_interval: 15s # the cluster-scaler ignores memory pressure that is older than a minute
   authorization: {credentials_file: {{ $account }}/token}
   tls_config: {ca_file: {{ $account }}/ca.crt, insecure_skip_verify: {{ $cadvisor.insecureSkipVerify | default false }}}
   kubernetes_sd_configs: [{role: node}]
   metric_relabel_configs:
-  - {source_labels: [__name__], regex: container_cpu_usage_seconds_total|container_memory_working_set_bytes, action: keep}
+  - source_labels: [__name__, failure_type, scope]
+    regex: {{ join "|" (list
+      "container_(cpu_usage_seconds_total|memory_working_set_bytes|start_time_seconds|memory_failcnt);;"
+      "container_cpu_cfs_(throttled_)?periods_total;;"
+      "container_pressure_(cpu|memory)_waiting_seconds_total;;"
+      "container_memory_failures_total;pgmajfault;container") | quote }}
+    action: keep
 {{- end }}
 {{- if $metapilot.enabled }}
 {{- range $job, $port := dict "metapilot-controllers" "metrics" "metapilot-kvass" "web" }}

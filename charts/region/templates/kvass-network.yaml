@@ -5,6 +5,7 @@
 {{- $query := "{matchLabels: {app.kubernetes.io/name: thanos-query, app.kubernetes.io/part-of: metapilot-region}}" }}
 {{- $ruler := "{matchLabels: {app.kubernetes.io/name: thanos-ruler, app.kubernetes.io/part-of: metapilot-region}}" }}
 {{- $recommender := "{matchLabels: {app.kubernetes.io/name: workload-recommender, app.kubernetes.io/part-of: metapilot}}" }}
+{{- $scaler := "{matchLabels: {app.kubernetes.io/name: cluster-scaler, app.kubernetes.io/part-of: metapilot}}" }}
 {{- $dns := "{ports: [{port: 53, protocol: UDP}, {port: 53}, {port: 5353, protocol: UDP}, {port: 5353}]}" }}
 {{- $thanos := dig "thanos" "enabled" false .Values.kvass }}
 {{- /* The coordinator scrapes targets too, so it has the same egress. The metapilot chart limits its ingress. */}}
@@ -74,6 +75,7 @@ spec:
     from:
     - podSelector: {{ $ruler }}
     - podSelector: {{ $recommender }}
+    - podSelector: {{ $scaler }}
     {{- include "region.items" $policy.from | indent 4 }}
   egress:
   - {{ $dns }}
