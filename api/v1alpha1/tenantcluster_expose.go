@@ -148,6 +148,11 @@ type ExposeLoadBalancerOptions struct {
 	// +listType=set
 	// +optional
 	SourceRanges []CIDR `json:"sourceRanges,omitempty"`
+	// AllocateNodePorts is the Services' allocateLoadBalancerNodePorts. Set it to false if the load balancer sends
+	// traffic straight to pods. A Service keeps the node ports that it already has. If unset, it is true.
+	//
+	// +optional
+	AllocateNodePorts *bool `json:"allocateNodePorts,omitempty"`
 }
 
 // ExposeRoute configures the TLS-passthrough routes to the API servers and to the konnectivity tunnel.

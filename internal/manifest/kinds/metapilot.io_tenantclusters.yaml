@@ -1222,6 +1222,11 @@ spec:
                   loadBalancer:
                     description: LoadBalancer configures the Services of type LoadBalancer.
                     properties:
+                      allocateNodePorts:
+                        description: |-
+                          AllocateNodePorts is the Services' allocateLoadBalancerNodePorts. Set it to false if the load balancer sends
+                          traffic straight to pods. A Service keeps the node ports that it already has. If unset, it is true.
+                        type: boolean
                       annotations:
                         additionalProperties:
                           type: string

@@ -23,7 +23,7 @@ import (
 // whose spec is wrong is left as it is; the first fault is returned.
 func render(o Observed, c Config, pending *Preflight, supporting []metav1.Object) ([]metav1.Object, tenant.Fault) {
 	t := o.Tenant
-	all := []metav1.Object{namespace(t, c), expose.APIService(t)}
+	all := []metav1.Object{namespace(t, c), withNodePortAllocation(t, expose.APIService(t))}
 	for _, e := range allEtcds(o) {
 		all = append(all, etcdSet(t, EtcdNames(e).Name).Service(true, "client", "peer"))
 	}

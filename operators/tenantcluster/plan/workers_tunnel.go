@@ -67,7 +67,7 @@ func tunnelObjects(o Observed) (wanted, unwanted []metav1.Object) {
 	t := o.Tenant
 	switch {
 	case HasTunnel(t):
-		return []metav1.Object{expose.TunnelServiceObject(t), tunnelConfig(t)}, nil
+		return []metav1.Object{withNodePortAllocation(t, expose.TunnelServiceObject(t)), tunnelConfig(t)}, nil
 	case o.Workers.Tunnel.Exists && !o.Workers.TunnelInUse:
 		secret := &corev1.Secret{TypeMeta: tenant.TypeMeta("v1", "Secret"), ObjectMeta: tenant.Meta(t, TunnelServer, "")}
 		return nil, []metav1.Object{secret, tunnelConfig(t), expose.TunnelServiceObject(t)}
