@@ -5,13 +5,13 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/duration"
 	"k8s.io/apimachinery/pkg/util/sets"
 	utilversion "k8s.io/apimachinery/pkg/util/version"
 
+	"github.com/metapilot/metapilot/internal/shardlease"
 	"github.com/metapilot/metapilot/scaler/explain"
 )
 
@@ -91,9 +91,17 @@ func (r *request) visibleTenants(in *region) (func(string) bool, error) {
 	if err := r.await(in, in.tenants, in.scalers); err != nil {
 		return nil, err
 	}
-	if downtime := time.Duration(in.downtime.Load()); downtime > 0 {
-		r.warn("The cluster-scaler of region %s has been down for %s, so OOM kills are not handled. Run metapilot doctor.",
-			in.Name, duration.HumanDuration(downtime))
+	downtimes := *in.downtimes.Load()
+	for _, shard := range slices.Sorted(maps.Keys(downtimes)) {
+		if downtimes[shard] == 0 {
+			continue
+		}
+		subject := "The cluster-scaler"
+		if shard != shardlease.Default {
+			subject = "Shard " + shard + " of the cluster-scaler"
+		}
+		r.warn("%s of region %s has been down for %s, so OOM kills are not handled. Run metapilot doctor.",
+			subject, in.Name, duration.HumanDuration(downtimes[shard]))
 	}
 	return r.visibleNamespaces(in.tenants, in.scalers, in.records)
 }

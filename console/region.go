@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/shardlease"
 	"github.com/metapilot/metapilot/scaler/explain"
 	"github.com/metapilot/metapilot/scaler/fleetreport"
 )
@@ -44,6 +45,7 @@ const (
 	byName   = "name"   // The name in the console's URLs: that of the tenant, for a ClusterScaler.
 	byScaler = "scaler" // ScalingRecords by their ClusterScaler.
 	byRule   = "rule"   // Like byScaler, but only records of API gateway rules.
+	byShard  = "shard"  // TenantClusters by their shard, across namespaces.
 )
 
 const leaseInterval = 10 * time.Second
@@ -56,7 +58,7 @@ type region struct {
 	etcdRelated                map[string]*store // By kind.
 	nodeGroups, nodeOperations *store
 	rows                       rowCache
-	downtime                   atomic.Int64 // Of the cluster-scaler, as a time.Duration.
+	downtimes                  atomic.Pointer[map[string]time.Duration] // Of the cluster-scaler, by shard.
 }
 
 func newRegion(ctx context.Context, o Region) (*region, error) {
@@ -72,7 +74,10 @@ func newRegion(ctx context.Context, o Region) (*region, error) {
 	}
 	r := &region{
 		Region: o, client: c,
-		tenants: watch("TenantCluster", toolscache.Indexers{byName: indexBy((*v1alpha1.TenantCluster).GetName)}),
+		tenants: watch("TenantCluster", toolscache.Indexers{
+			byName:  indexBy((*v1alpha1.TenantCluster).GetName),
+			byShard: func(o any) ([]string, error) { return []string{shardlease.ShardOf(o.(*v1alpha1.TenantCluster))}, nil },
+		}),
 		scalers: watch("ClusterScaler", toolscache.Indexers{byName: indexBy(explain.TargetName)}),
 		records: watch("ScalingRecord", toolscache.Indexers{
 			byScaler: indexBy(func(r *v1alpha1.ScalingRecord) string { return r.Spec.Scaler }),
@@ -86,6 +91,7 @@ func newRegion(ctx context.Context, o Region) (*region, error) {
 	for _, kind := range []string{"EtcdInspection", "EtcdBackup", "EtcdRestore", "EtcdMigration", "EtcdMirror"} {
 		r.etcdRelated[kind] = watch(kind, toolscache.Indexers{})
 	}
+	r.downtimes.Store(&map[string]time.Duration{})
 	r.tenants.start()
 	r.scalers.start()
 	go func() { // The first page does not need records, so it does not compete with them.
@@ -112,8 +118,13 @@ func scalerOfRule(r *v1alpha1.ScalingRecord) string {
 func (r *region) checkScalerLease(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, leaseInterval)
 	defer cancel()
-	downtime, _ := explain.ScalerDowntime(ctx, r.client, r.SystemNamespace)
-	r.downtime.Store(int64(downtime))
+	downtimes := map[string]time.Duration{}
+	for _, shard := range append([]string{shardlease.Default}, r.tenants.informer.GetIndexer().ListIndexFuncValues(byShard)...) {
+		if _, known := downtimes[shard]; !known {
+			downtimes[shard], _ = explain.ScalerDowntime(ctx, r.client, r.SystemNamespace, shard)
+		}
+	}
+	r.downtimes.Store(&downtimes)
 }
 
 var scheme = sync.OnceValue(func() *runtime.Scheme {

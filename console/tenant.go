@@ -11,6 +11,7 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdops"
 	"github.com/metapilot/metapilot/internal/gatewaytop"
 	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/shardlease"
 	"github.com/metapilot/metapilot/scaler/explain"
 )
 
@@ -71,7 +72,7 @@ func (r *request) explainTenant() (*explain.Explanation, error) {
 	if e == nil {
 		return nil, notFound("There is no tenant or ClusterScaler %s in region %s.", r.key, in.Name)
 	}
-	e.Downtime = time.Duration(in.downtime.Load())
+	e.Downtime = (*in.downtimes.Load())[shardlease.ShardOf(e.Tenant)]
 	return e, nil
 }
 

@@ -40,6 +40,9 @@ const (
 // backup. Its value is the name of the EtcdCluster.
 const EtcdClusterLabel = "metapilot.io/etcd-cluster"
 
+// ShardLabel assigns a TenantCluster to one of the shards that the chart lists. Without it, the default shard has it.
+const ShardLabel = "metapilot.io/shard"
+
 // RestartedAnnotation holds spec.sizing.<component>.restartedAt in RFC 3339 format. It is set on the pod template, so a
 // change triggers a rollout.
 const RestartedAnnotation = "metapilot.io/restarted-at"

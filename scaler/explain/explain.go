@@ -7,10 +7,10 @@ import (
 	"context"
 	"time"
 
-	coordinationv1 "k8s.io/api/coordination/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/shardlease"
 	"github.com/metapilot/metapilot/scaler/actuator"
 	"github.com/metapilot/metapilot/scaler/internal/target"
 )
@@ -20,7 +20,7 @@ type Explanation struct {
 	Scaler   *v1alpha1.ClusterScaler  // Only Headline and Write accept nil, for a tenant without autoscaling.
 	Tenant   *v1alpha1.TenantCluster  // Nil for plain workloads, or if it cannot be read.
 	Records  []v1alpha1.ScalingRecord // Newest first.
-	Downtime time.Duration            // Of the cluster-scaler; zero if it is running.
+	Downtime time.Duration            // Of the tenant's shard of the cluster-scaler; zero if it is running.
 	Warnings []string                 // About optional inputs that could not be read.
 	Now      time.Time
 }
@@ -37,18 +37,8 @@ func TakesPrecedence(cs, other *v1alpha1.ClusterScaler) bool {
 	return target.Older(cs, other)
 }
 
-// ScalerDowntime returns the time since the cluster-scaler renewed its Lease, or zero if it did so recently.
-func ScalerDowntime(ctx context.Context, c client.Reader, namespace string) (time.Duration, error) {
-	var lease coordinationv1.Lease
-	if err := c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: actuator.Owner}, &lease); err != nil {
-		return 0, err
-	}
-	if lease.Spec.RenewTime == nil || lease.Spec.LeaseDurationSeconds == nil {
-		return 0, nil
-	}
-	age := time.Since(lease.Spec.RenewTime.Time)
-	if age < 2*time.Duration(*lease.Spec.LeaseDurationSeconds)*time.Second {
-		return 0, nil
-	}
-	return age, nil
+// ScalerDowntime returns the time since a shard of the cluster-scaler renewed its Lease, or zero if it did so recently.
+// shard is the value of a tenant's label metapilot.io/shard, or empty.
+func ScalerDowntime(ctx context.Context, c client.Reader, namespace, shard string) (time.Duration, error) {
+	return shardlease.Downtime(ctx, c, client.ObjectKey{Namespace: namespace, Name: actuator.Owner}, shard)
 }

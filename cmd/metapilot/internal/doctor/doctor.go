@@ -63,6 +63,7 @@ func (c *cluster) checks() []check {
 		{"etcd-agent", c.checkAgentImage, Warn},
 		{"secret-access", c.checkSecretAccess, Warn},
 		{"leases", c.checkLeases, Fail},
+		{"shards", c.checkShards, Warn},
 		{"workload-permissions", c.checkWorkloadPermissions, Warn},
 		{"resource-quotas", c.checkQuotas, Warn},
 		{"limit-ranges", c.checkLimitRanges, Warn},

@@ -19,6 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/envtest"
 	"sigs.k8s.io/yaml"
 
+	"github.com/metapilot/metapilot/internal/shardlease"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
 )
 
@@ -85,7 +86,7 @@ func TestChecksFollowAClusterThroughInstallation(t *testing.T) {
 		{"empty cluster", emptyCluster}, {"prerequisites", prerequisites}, {"credentials", credentials},
 		{"storage drivers", storageDrivers}, {"kubeadm", kubeadm}, {"CPU quota", cpuQuota},
 		{"controllers", controllers}, {"CRDs", crds}, {"namespaces", namespaces}, {"Secret access", secretAccess},
-		{"OpenShift", openShift}, {"read-only", readOnly},
+		{"OpenShift", openShift}, {"shards", shards}, {"read-only", readOnly},
 	} {
 		if !t.Run(stage.name, func(t *testing.T) { stage.run(fixture{t, env.Config, c.client}) }) {
 			return // Each stage builds on the one before.
@@ -96,7 +97,7 @@ func TestChecksFollowAClusterThroughInstallation(t *testing.T) {
 func emptyCluster(f fixture) {
 	for _, name := range []string{
 		"api-server", "kubernetes-version", "pod-resize", "admission-policy", "openshift", "install-permissions",
-		"etcd-agent", "leases", "workload-permissions", "resource-quotas", "limit-ranges",
+		"etcd-agent", "leases", "shards", "workload-permissions", "resource-quotas", "limit-ranges",
 	} {
 		f.expect(name, Pass, "")
 	}
@@ -241,6 +242,24 @@ func controllers(f fixture) {
 		f.lease(name, "pod", time.Now())
 	}
 	f.expect("leases", Pass, "cluster-scaler")
+}
+
+func shards(f fixture) {
+	f.deploy(clusterScaler, "", 2, `"--watch-label-selector=!metapilot.io/shard"`)
+	f.apply(`{apiVersion: apps/v1, kind: Deployment,
+  metadata: {name: cluster-scaler-shard-a, namespace: metapilot-system, labels: {app.kubernetes.io/part-of: metapilot}},
+  spec: {selector: {matchLabels: {app: a}}, template: {metadata: {labels: {app: a, app.kubernetes.io/component: cluster-scaler}},
+    spec: {containers: [{name: main, image: main, args: [--watch-label-selector=metapilot.io/shard=a]}]}}}}`)
+	f.expect("leases", Fail, "cluster-scaler-shard-a has no leader: its Lease does not exist")
+	f.lease(shardlease.ForShard(clusterScaler, "a"), "pod", time.Now())
+	f.expect("leases", Pass, "cluster-scaler, cluster-scaler-shard-a")
+
+	const tenant = `{apiVersion: metapilot.io/v1alpha1, kind: TenantCluster,
+  metadata: {name: moved, namespace: default, labels: {metapilot.io/shard: %s}}, spec: {version: v1.36.3}}`
+	f.apply(tenant, "b")
+	f.expect("shards", Fail, "no shard of the cluster-scaler selects 1 tenant(s), such as default/moved")
+	f.apply(tenant, "a")
+	f.expect("shards", Pass, "has a shard")
 }
 
 func crds(f fixture) {

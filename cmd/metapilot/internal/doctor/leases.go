@@ -11,6 +11,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/internal/shardlease"
 )
 
 // clockSkew is how far this machine's clock may be ahead of the leader's.
@@ -19,21 +21,23 @@ const clockSkew = time.Minute
 func (c *cluster) checkLeases(ctx context.Context) (Result, error) {
 	var held, problems []string
 	for _, name := range []string{masterOperator, workloadRecommender, clusterScaler, kvass} {
-		d, err := c.deployment(name)
+		shards, err := c.shardsOf(name)
 		if err != nil {
 			return Result{}, err
 		}
-		if d == nil || flagValue(d, "leader-elect") == "false" {
-			continue
-		}
-		key := client.ObjectKey{Namespace: cmp.Or(flagValue(d, "leader-namespace"), c.namespace), Name: name}
-		switch problem, err := c.leaseProblem(ctx, key); {
-		case err != nil:
-			return Result{}, err
-		case problem != "":
-			problems = append(problems, name+" has no leader: "+problem)
-		default:
-			held = append(held, name)
+		for _, s := range shards {
+			if flagValue(s.Deployment, "leader-elect") == "false" {
+				continue
+			}
+			namespace := cmp.Or(flagValue(s.Deployment, "leader-namespace"), c.namespace)
+			switch problem, err := c.leaseProblem(ctx, client.ObjectKey{Namespace: namespace, Name: shardlease.ForSelector(name, s.selector)}); {
+			case err != nil:
+				return Result{}, err
+			case problem != "":
+				problems = append(problems, s.Name+" has no leader: "+problem)
+			default:
+				held = append(held, s.Name)
+			}
 		}
 	}
 	if len(problems) > 0 {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
+	"github.com/metapilot/metapilot/internal/shardlease"
 	"github.com/metapilot/metapilot/scaler"
 	"github.com/metapilot/metapilot/scaler/explain"
 )
@@ -83,14 +84,14 @@ func readExplanation(ctx context.Context, c client.Client, namespace, name, syst
 	if e.Records, err = listRecords(ctx, c, namespace, cs.Name); err != nil {
 		return nil, err
 	}
-	if e.Downtime, err = explain.ScalerDowntime(ctx, c, systemNamespace); err != nil {
-		e.Warnings = append(e.Warnings, "cannot check whether the cluster-scaler is running: "+err.Error())
-	}
 	if tenant := scaler.TenantOf(cs); tenant != "" {
 		e.Tenant = &v1alpha1.TenantCluster{}
 		if err := c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: tenant}, e.Tenant); err != nil {
 			e.Tenant, e.Warnings = nil, append(e.Warnings, "cannot read the TenantCluster: "+err.Error())
 		}
+	}
+	if e.Downtime, err = explain.ScalerDowntime(ctx, c, systemNamespace, shardlease.ShardOf(e.Tenant)); err != nil {
+		e.Warnings = append(e.Warnings, "cannot check whether the cluster-scaler is running: "+err.Error())
 	}
 	return e, nil
 }

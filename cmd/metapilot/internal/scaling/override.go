@@ -19,6 +19,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
 	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/shardlease"
 	"github.com/metapilot/metapilot/scaler"
 	"github.com/metapilot/metapilot/scaler/actuator"
 	"github.com/metapilot/metapilot/scaler/explain"
@@ -156,11 +157,21 @@ func (f overrideFlags) set(
 	if f.direct {
 		return writeDirectly(ctx, out, c, cs, &o)
 	}
-	if downtime, err := explain.ScalerDowntime(ctx, c, system); err == nil && downtime > 0 {
+	if scalerIsDown(ctx, c, cs, system) {
 		fmt.Fprintln(out, "Warning: the cluster-scaler is down, so the override is not applied; for a tenant, add --direct")
 	}
 	fmt.Fprintf(out, "Check progress with: metapilot -n %s explain %s\n", cs.Namespace, explain.TargetName(cs))
 	return nil
+}
+
+// scalerIsDown reports whether the shard that acts on a ClusterScaler is known to have no leader.
+func scalerIsDown(ctx context.Context, c client.Client, cs *v1alpha1.ClusterScaler, system string) bool {
+	var tenant v1alpha1.TenantCluster
+	if name := scaler.TenantOf(cs); name != "" {
+		_ = c.Get(ctx, client.ObjectKey{Namespace: cs.Namespace, Name: name}, &tenant) // If that fails, assume the default shard.
+	}
+	downtime, err := explain.ScalerDowntime(ctx, c, system, shardlease.ShardOf(&tenant))
+	return err == nil && downtime > 0
 }
 
 func clearOverride(ctx context.Context, out io.Writer, c client.Client, cs *v1alpha1.ClusterScaler, component string) error {

@@ -17,6 +17,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/cmd/metapilot/internal/cli"
 	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/internal/shardlease"
 	"github.com/metapilot/metapilot/scaler"
 	"github.com/metapilot/metapilot/scaler/explain"
 )
@@ -130,14 +131,20 @@ func writeTenant(out *render.Text, tc *v1alpha1.TenantCluster, verdict *explain.
 type verdicts struct {
 	scalers  map[client.ObjectKey]*v1alpha1.ClusterScaler  // by tenant
 	rules    map[client.ObjectKey][]v1alpha1.ScalingRecord // by ClusterScaler
-	downtime time.Duration
+	downtime map[string]time.Duration                      // of the cluster-scaler, by shard
 	// unreadable is why a verdict may be incomplete.
 	unreadable error
 }
 
 func readVerdicts(ctx context.Context, o *cli.Options, c client.Client, namespace string, tenants []v1alpha1.TenantCluster) *verdicts {
 	v := &verdicts{scalers: map[client.ObjectKey]*v1alpha1.ClusterScaler{}, rules: map[client.ObjectKey][]v1alpha1.ScalingRecord{}}
-	v.downtime, _ = explain.ScalerDowntime(ctx, c, o.SystemNamespace) // Many users may not read that namespace.
+	v.downtime = map[string]time.Duration{}
+	for i := range tenants {
+		shard := shardlease.ShardOf(&tenants[i])
+		if _, known := v.downtime[shard]; !known {
+			v.downtime[shard], _ = explain.ScalerDowntime(ctx, c, o.SystemNamespace, shard) // Many users may not read that namespace.
+		}
+	}
 	var scalers v1alpha1.ClusterScalerList
 	v.unreadable = cli.EachPage(ctx, c, "ClusterScalers", namespace, &scalers, func() {
 		for i := range scalers.Items {
@@ -168,7 +175,8 @@ func (v *verdicts) readRules(ctx context.Context, c client.Client, namespace str
 }
 
 func (v *verdicts) of(tc *v1alpha1.TenantCluster) *explain.Headline {
-	e := &explain.Explanation{Tenant: tc, Scaler: v.scalers[client.ObjectKeyFromObject(tc)], Downtime: v.downtime, Now: time.Now()}
+	e := &explain.Explanation{Tenant: tc, Scaler: v.scalers[client.ObjectKeyFromObject(tc)], Now: time.Now()}
+	e.Downtime = v.downtime[shardlease.ShardOf(tc)]
 	if e.Scaler != nil {
 		e.Records = v.rules[client.ObjectKeyFromObject(e.Scaler)]
 		slices.SortFunc(e.Records, func(a, b v1alpha1.ScalingRecord) int { return b.Spec.DecidedAt.Compare(a.Spec.DecidedAt.Time) })
