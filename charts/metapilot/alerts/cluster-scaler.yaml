@@ -44,7 +44,7 @@ groups:
       summary: Scale-down is suspended fleet-wide because tenant API probes are failing or have no result.
       description: >-
         Probes failed for at least 10% of tenants (two or more), or over half have no probe result. Scale-up
-        continues.
+        continues. With shards, this concerns only the one that the label job names.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotfleetstopped
   - alert: MetapilotFleetDownsStopped
     expr: metapilot_scaler_fleet_downs_stopped == 1

@@ -14,8 +14,8 @@ groups:
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotoperatordown
   - alert: MetapilotOperatorFailing
     expr: >-
-      sum by (controller) (rate(controller_runtime_reconcile_errors_total{controller=~"tenantcluster(-size)?"}[10m]))
-      > 0.2 * sum by (controller) (rate(controller_runtime_reconcile_total{controller=~"tenantcluster(-size)?"}[10m]))
+      sum by (job, controller) (rate(controller_runtime_reconcile_errors_total{controller=~"tenantcluster(-size)?"}[10m]))
+      > 0.2 * sum by (job, controller) (rate(controller_runtime_reconcile_total{controller=~"tenantcluster(-size)?"}[10m]))
     for: 15m
     labels:
       severity: warning
@@ -24,6 +24,17 @@ groups:
       description: >-
         The master-operator has had this error rate for 15 minutes. Changes to the affected tenants are delayed.
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotoperatorfailing
+  - alert: MetapilotOperatorProbesDelayed
+    expr: >-
+      sum by (job) (rate(workqueue_queue_duration_seconds_sum{name="prober"}[10m]))
+      / sum by (job) (rate(workqueue_queue_duration_seconds_count{name="prober"}[10m])) > 3
+    for: 30m
+    labels:
+      severity: warning
+    annotations:
+      summary: Probes of {{ $labels.job }} wait {{ $value | humanizeDuration }} for their turn.
+      description: It has more tenants than its probe rate or CPU allows, so it notices failures later.
+      runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotoperatorprobesdelayed
   - alert: MetapilotTenantNotReady
     expr: metapilot_tenant_ready == 0
     for: 10m

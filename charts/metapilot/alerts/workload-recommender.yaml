@@ -3,7 +3,7 @@ groups:
   rules:
   - alert: MetapilotRecommenderSilent
     expr: >-
-      sum(increase(metapilot_recommender_pass_seconds_count[10m])) == 0
+      sum by (job) (increase(metapilot_recommender_pass_seconds_count[10m])) == 0
       or absent(metapilot_recommender_pass_seconds_count)
     for: 5m
     labels:
@@ -16,9 +16,10 @@ groups:
       runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotrecommendersilent
   - alert: MetapilotRecommenderBlind
     expr: >-
-      sum(increase(metapilot_recommender_pass_seconds_count[10m])) > 0
-      unless sum(increase(metapilot_recommender_samples_total{fault="None"}[10m])) > 0
-      unless (count(metapilot_tenant_hibernated) unless count(metapilot_tenant_ready))
+      sum by (job) (increase(metapilot_recommender_pass_seconds_count[10m])) > 0
+      unless sum by (job) (increase(metapilot_recommender_samples_total{fault="None"}[10m])) > 0
+      unless max by (job) (metapilot_shard_tenants) == 0
+      unless on () (count(metapilot_tenant_hibernated) unless count(metapilot_tenant_ready))
     for: 10m
     labels:
       severity: warning

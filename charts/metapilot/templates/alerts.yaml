@@ -2,7 +2,8 @@
 {{- $groups := list }}
 {{- range $program, $values := dict "master-operator" .Values.masterOperator "workload-recommender" .Values.workloadRecommender
   "cluster-scaler" .Values.clusterScaler "kvass" .Values.kvass "etcd" .Values.masterOperator
-  "gateways" .Values.masterOperator }}
+  "gateways" .Values.masterOperator
+  "controllers" (dict "enabled" (or .Values.masterOperator.enabled .Values.workloadRecommender.enabled .Values.clusterScaler.enabled)) }}
 {{- if $values.enabled }}
 {{- $groups = concat $groups (printf "alerts/%s.yaml" $program | $.Files.Get | fromYaml).groups }}
 {{- end }}

@@ -7,8 +7,9 @@ import (
 	"strings"
 )
 
-// components lists each component with the top-level directory that defines its metrics.
+// components lists each component with the directory that defines its metrics.
 var components = []struct{ name, dir string }{
+	{"All controllers", "internal/shard"},
 	{"cluster-scaler", "scaler"},
 	{"master-operator", "operators"},
 	{"workload-recommender", "recommender"},

@@ -25,7 +25,12 @@ import (
 type query struct{ of, expr, words string }
 
 // extraFiles names the alerts and dashboards that a component has besides those with its own name.
-var extraFiles = map[string][]string{"master-operator": {"etcd"}}
+var extraFiles = map[string][]string{
+	"master-operator": {"etcd", common}, "workload-recommender": {common}, "cluster-scaler": {common},
+}
+
+// common names the alerts and the dashboard for the metrics that all three controllers export.
+const common = "controllers"
 
 // fleetMetrics are those of the master-operator that other programs' alerts may use.
 var fleetMetrics = []string{"metapilot_tenant_ready", "metapilot_tenant_hibernated"}
@@ -54,7 +59,11 @@ var referenceRow = regexp.MustCompile("(?m)^\\| `(\\w+)` \\|[^|]*\\|([^|]*)\\|")
 func checkReference(t *testing.T, program string, known map[string][]string) {
 	t.Helper()
 	var documented, registered []string
-	for _, row := range referenceRow.FindAllStringSubmatch(doctest.Section(t, "reference/metrics.md", "## "+program), -1) {
+	text := doctest.Section(t, "reference/metrics.md", "## "+program)
+	if slices.Contains(extraFiles[program], common) {
+		text += "\n" + doctest.Section(t, "reference/metrics.md", "## All controllers")
+	}
+	for _, row := range referenceRow.FindAllStringSubmatch(text, -1) {
 		documented = append(documented, row[1]+"{"+strings.NewReplacer("`", "", " ", "").Replace(row[2])+"}")
 	}
 	for name, labels := range known {

@@ -49,7 +49,7 @@ tests:
         summary: Scale-down is suspended fleet-wide because tenant API probes are failing or have no result.
         description: >-
           Probes failed for at least 10% of tenants (two or more), or over half have no probe result. Scale-up
-          continues.
+          continues. With shards, this concerns only the one that the label job names.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotfleetstopped
   - alertname: MetapilotFleetDownsStopped
     eval_time: 80m

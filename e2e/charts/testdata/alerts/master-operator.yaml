@@ -171,3 +171,38 @@ tests:
         summary: Many nodes are not Ready, and NodeGroup general repairs none.
         description: So many failures probably have a common cause, such as a zone or network outage.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotnodegroupbreakeropen
+- name: probes of one shard wait, and so do those of unreachable tenants
+  interval: 1m
+  input_series:
+  - {series: 'workqueue_queue_duration_seconds_sum{job="master-operator", name="prober"}', values: '0+100x60'}
+  - {series: 'workqueue_queue_duration_seconds_count{job="master-operator", name="prober"}', values: '0+1000x60'}
+  - {series: 'workqueue_queue_duration_seconds_sum{job="master-operator", name="prober-slow"}', values: '0+60000x60'}
+  - {series: 'workqueue_queue_duration_seconds_count{job="master-operator", name="prober-slow"}', values: '0+1000x60'}
+  - {series: 'workqueue_queue_duration_seconds_sum{job="master-operator-shard-a", name="prober"}', values: '0+5000x60'}
+  - {series: 'workqueue_queue_duration_seconds_count{job="master-operator-shard-a", name="prober"}', values: '0+1000x60'}
+  alert_rule_test:
+  - {alertname: MetapilotOperatorProbesDelayed, eval_time: 25m, exp_alerts: []}
+  - alertname: MetapilotOperatorProbesDelayed
+    eval_time: 50m
+    exp_alerts:
+    - exp_labels: {severity: warning, job: master-operator-shard-a}
+      exp_annotations:
+        summary: Probes of master-operator-shard-a wait 5s for their turn.
+        description: It has more tenants than its probe rate or CPU allows, so it notices failures later.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotoperatorprobesdelayed
+- name: healthy shards do not hide one that fails
+  interval: 1m
+  input_series:
+  - {series: 'controller_runtime_reconcile_total{job="master-operator", controller="tenantcluster"}', values: '0+1000x40'}
+  - {series: 'controller_runtime_reconcile_errors_total{job="master-operator", controller="tenantcluster"}', values: '0x40'}
+  - {series: 'controller_runtime_reconcile_total{job="master-operator-shard-a", controller="tenantcluster"}', values: '0+10x40'}
+  - {series: 'controller_runtime_reconcile_errors_total{job="master-operator-shard-a", controller="tenantcluster"}', values: '0+5x40'}
+  alert_rule_test:
+  - alertname: MetapilotOperatorFailing
+    eval_time: 30m
+    exp_alerts:
+    - exp_labels: {severity: warning, job: master-operator-shard-a, controller: tenantcluster}
+      exp_annotations:
+        summary: More than 20% of the reconciles of controller tenantcluster are failing.
+        description: The master-operator has had this error rate for 15 minutes. Changes to the affected tenants are delayed.
+        runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotoperatorfailing

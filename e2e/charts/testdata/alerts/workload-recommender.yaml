@@ -16,7 +16,7 @@ tests:
     exp_alerts:
     - &blind
       exp_labels: {severity: warning}
-      exp_annotations:
+      exp_annotations: &blindText
         summary: The workload-recommender is running but receives no valid usage samples.
         description: Its sources return errors, no data or invalid data. Stale WorkloadProfiles block scale-down.
         runbook_url: https://github.com/metapilot/metapilot/blob/main/docs/operations/runbooks.md#metapilotrecommenderblind
@@ -26,7 +26,7 @@ tests:
     exp_alerts:
     - &silent
       exp_labels: {severity: warning}
-      exp_annotations:
+      exp_annotations: &silentText
         summary: The workload-recommender has not collected usage for 10 minutes.
         description: >-
           It is down, stuck or not being scraped. Stale WorkloadProfiles block scale-down; scale-up for OOM kills and
@@ -46,3 +46,16 @@ tests:
   input_series: []
   alert_rule_test:
   - {alertname: MetapilotRecommenderSilent, eval_time: 10m, exp_alerts: [*silent]}
+- name: one shard works, one is stuck, one gets no samples, and one has no tenants
+  interval: 1m
+  input_series:
+  - {series: 'metapilot_recommender_pass_seconds_count{job="works"}', values: '0+1x40'}
+  - {series: 'metapilot_recommender_pass_seconds_count{job="stuck"}', values: '5x40'}
+  - {series: 'metapilot_recommender_pass_seconds_count{job="blind"}', values: '0+1x40'}
+  - {series: 'metapilot_recommender_pass_seconds_count{job="empty"}', values: '0+1x40'}
+  - {series: 'metapilot_recommender_samples_total{job="works", fault="None"}', values: '0+9x40'}
+  - {series: 'metapilot_shard_tenants{job="blind"}', values: '3x40'}
+  - {series: 'metapilot_shard_tenants{job="empty"}', values: '0x40'}
+  alert_rule_test:
+  - {alertname: MetapilotRecommenderSilent, eval_time: 30m, exp_alerts: [{exp_labels: {severity: warning, job: stuck}, exp_annotations: *silentText}]}
+  - {alertname: MetapilotRecommenderBlind, eval_time: 30m, exp_alerts: [{exp_labels: {severity: warning, job: blind}, exp_annotations: *blindText}]}
