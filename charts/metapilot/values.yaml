@@ -21,6 +21,18 @@ pods:
   # and group IDs itself.
   fixedUserIDs: true
 
+# Names of shards, such as `[a, b]`. Each gets its own master-operator, workload-recommender and cluster-scaler for the
+# TenantClusters with the label `metapilot.io/shard=<name>`. The default shard keeps those without the label. See
+# docs/guides/shard-controllers.md.
+shards: []
+
+# API Priority and Fairness on the meta cluster's API server.
+apiPriority:
+  # Give resizes and leader election a priority level of their own, so that they do not queue behind other requests.
+  enabled: false
+  # The `nominalConcurrencyShares` of that level. Kubernetes' own levels have 245 in total.
+  shares: 20
+
 # Logging of the master-operator, the workload-recommender and the cluster-scaler.
 log:
   # `trace`, `debug`, `info` or `error`. Empty means `info`.

@@ -84,7 +84,10 @@ func (f installation) apply(manifest string) {
 
 // install applies the chart with the given values of masterOperator. Unlike Helm, it prunes nothing.
 func (f installation) install(operator string) {
-	given := fmt.Sprintf("{images: {repository: a}, masterOperator: %s}", operator)
+	f.installValues(fmt.Sprintf("{images: {repository: a}, masterOperator: %s}", operator))
+}
+
+func (f installation) installValues(given string) {
 	made, err := Render(Metapilot, systemNamespace, component.DefaultVersion, values(f.T, given))
 	f.must(err)
 	for document := range strings.SplitSeq(strings.TrimPrefix(made, "---\n"), "\n---\n") {

@@ -9,6 +9,7 @@ Templates shared by all components. They take a dictionary:
   healthPort  name of the port for probes
   init, volumes, mounts (optional)  init containers, volumes and volume mounts
   from, unmonitored (optional)  peers that replace networkPolicy.from; true if the component has no metrics
+  sharded (optional)  true if the component has a Deployment for each of the values' shards
 */}}
 
 {{- define "metapilot.labels" -}}
@@ -43,6 +44,34 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 ---
+{{- if and .sharded .root.Values.shards }}
+{{- include "metapilot.shards" . }}
+{{- else }}
+{{- include "metapilot.deployment" . }}
+{{- end }}
+{{- end }}
+
+{{/*
+The default shard has the component's name, and the tenants without the label. Every other shard has a name of its own,
+also in app.kubernetes.io/name, because the default shard's selector is immutable and would otherwise match its pods.
+*/}}
+{{- define "metapilot.shards" }}
+{{- if contains "--watch-label-selector" (join " " .values.args) }}
+{{- fail (printf "shards sets --watch-label-selector: remove it from the args of %s" .name) }}
+{{- end }}
+{{- $default := set (omit . "args") "args" (append .args "--watch-label-selector=!metapilot.io/shard") }}
+{{- include "metapilot.deployment" $default }}
+{{- range .root.Values.shards }}
+{{- $shard := set (omit $ "args") "args" (append $.args (printf "--watch-label-selector=metapilot.io/shard=%s" .)) }}
+{{- $_ := set $shard "name" (printf "%s-shard-%s" $.name .) }}
+{{- $_ = set $shard "shardOf" $.name }}
+---
+{{- include "metapilot.deployment" $shard }}
+{{- end }}
+{{- end }}
+
+{{/* A Deployment with the objects that select its pods. shardOf is the component's name, for a shard other than the default. */}}
+{{- define "metapilot.deployment" }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -59,6 +88,9 @@ spec:
       labels: # no chart version, so that a chart upgrade alone replaces no pods
         app.kubernetes.io/name: {{ .name }}
         app.kubernetes.io/part-of: metapilot
+        {{- with .shardOf }}
+        app.kubernetes.io/component: {{ . }}
+        {{- end }}
     spec:
       {{- include "metapilot.pod" . | nindent 6 }}
 ---
@@ -95,7 +127,7 @@ spec:
 {{- $mounts = append $mounts (dict "name" "metrics-cert" "mountPath" "/etc/metapilot/metrics" "readOnly" true) }}
 {{- end }}
 {{- end -}}
-serviceAccountName: {{ .name }}
+serviceAccountName: {{ .shardOf | default .name }}
 securityContext:
   runAsNonRoot: true
   {{- if dig "fixedUserIDs" true .root.Values.pods }}
@@ -108,7 +140,7 @@ initContainers:
   {{- toYaml . | nindent 2 }}
 {{- end }}
 containers:
-- name: {{ .name }}
+- name: {{ .shardOf | default .name }}
   image: {{ include "metapilot.image" . }}
   imagePullPolicy: {{ .root.Values.images.pullPolicy }}
   {{- with concat $args .values.args }}
@@ -189,6 +221,10 @@ metadata:
 rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [{{ .name }}], verbs: [get, update, patch]}
+{{- if and .sharded .root.Values.shards }}
+# The Leases of the shards' leaders, a claim for each tenant, and cluster-scaler-budget. RBAC cannot match name prefixes.
+- {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, list, update, delete]}
+{{- end }}
 - {apiGroups: [""], resources: [events], verbs: [create, patch]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

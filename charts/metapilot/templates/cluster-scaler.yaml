@@ -11,7 +11,7 @@
 {{- $args = concat $args $prometheus.args }}
 {{- $program := dict "root" $ "name" "cluster-scaler" "image" "cluster-scaler" "values" . "args" $args
   "volumes" $prometheus.volumes "mounts" $prometheus.mounts
-  "port" (dict "name" "metrics" "number" 8080) "healthPort" "health" }}
+  "port" (dict "name" "metrics" "number" 8080) "healthPort" "health" "sharded" true }}
 {{- $kubelets := merge (dict "name" "cluster-scaler-kubelets") $program }}
 {{- include "metapilot.program" $program }}
 ---

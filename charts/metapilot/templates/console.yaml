@@ -30,7 +30,12 @@ rules:
     etcdbackups, etcdrestores, etcdmigrations, etcdmirrors]
   verbs: [get, list, watch]
 - {apiGroups: [""], resources: [namespaces], verbs: [get]}
-- {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [cluster-scaler], verbs: [get]}
+{{- /* The Lease of a shard's leader is named after a hash of its selector. */}}
+{{- $leases := list "cluster-scaler" }}
+{{- range $.Values.shards }}
+{{- $leases = append $leases (printf "metapilot.io/shard=%s" . | sha256sum | trunc 8 | printf "cluster-scaler-%s") }}
+{{- end }}
+- {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [{{ join ", " $leases }}], verbs: [get]}
 {{- if .tenantKeys }}
 - {apiGroups: [""], resources: [secrets], resourceNames: [etcd-client-ca, etcd-server], verbs: [get]}
 - apiGroups: [""]

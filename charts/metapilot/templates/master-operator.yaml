@@ -31,7 +31,7 @@
 {{- end }}
 {{- $args = concat $args (include "metapilot.logArgs" $ | fromYamlArray) }}
 {{- $program := dict "root" $ "name" "master-operator" "image" "master-operator" "values" . "args" $args
-  "port" (dict "name" "metrics" "number" 8080) "healthPort" "health" }}
+  "port" (dict "name" "metrics" "number" 8080) "healthPort" "health" "sharded" true }}
 {{- include "metapilot.program" $program }}
 ---
 {{- include "metapilot.leader" $program }}

@@ -6,6 +6,7 @@
 {{- $ruler := "{matchLabels: {app.kubernetes.io/name: thanos-ruler, app.kubernetes.io/part-of: metapilot-region}}" }}
 {{- $recommender := "{matchLabels: {app.kubernetes.io/name: workload-recommender, app.kubernetes.io/part-of: metapilot}}" }}
 {{- $scaler := "{matchLabels: {app.kubernetes.io/name: cluster-scaler, app.kubernetes.io/part-of: metapilot}}" }}
+{{- $sharded := "{matchLabels: {app.kubernetes.io/part-of: metapilot}, matchExpressions: [{key: app.kubernetes.io/component, operator: In, values: [workload-recommender, cluster-scaler]}]}" }}
 {{- $dns := "{ports: [{port: 53, protocol: UDP}, {port: 53}, {port: 5353, protocol: UDP}, {port: 5353}]}" }}
 {{- $thanos := dig "thanos" "enabled" false .Values.kvass }}
 {{- /* The coordinator scrapes targets too, so it has the same egress. The metapilot chart limits its ingress. */}}
@@ -76,6 +77,7 @@ spec:
     - podSelector: {{ $ruler }}
     - podSelector: {{ $recommender }}
     - podSelector: {{ $scaler }}
+    - podSelector: {{ $sharded }} # their other shards
     {{- include "region.items" $policy.from | indent 4 }}
   egress:
   - {{ $dns }}

@@ -1,0 +1,19 @@
+# Up to 10,000 tenants. See docs/operations/capacity.md for the figures behind the sizes.
+#
+# Label the tenants so that no shard, including the default one, has more than 3,000, and set monitoring.queryURL.
+# Every pod caches the whole fleet, so more shards need no less memory each.
+shards: [a, b, c]
+apiPriority:
+  enabled: true
+masterOperator:
+  resources:
+    requests: {cpu: 1, memory: 1536Mi}
+    limits: {memory: 3Gi}
+workloadRecommender:
+  resources:
+    requests: {cpu: 250m, memory: 1Gi}
+    limits: {memory: 2Gi}
+clusterScaler:
+  resources:
+    requests: {cpu: 500m, memory: 2Gi}
+    limits: {memory: 3Gi}
