@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"github.com/metapilot/metapilot/internal/prober"
 	"github.com/metapilot/metapilot/internal/program"
 	"github.com/metapilot/metapilot/internal/secretscope"
 	"github.com/metapilot/metapilot/operators/tenantcluster"
@@ -22,7 +23,7 @@ type options struct {
 	images plan.Images
 	policy bool // the MutatingAdmissionPolicy of the chart gives pods their sizes
 
-	maxStarting                                   int
+	maxStarting, probeRate                        int
 	agentImage, apiGatewayImage, etcdGatewayImage string
 
 	pullSecrets  []types.NamespacedName
@@ -53,6 +54,8 @@ func (o *options) flagSet() *pflag.FlagSet {
 		"Image of etcd-gateway. EtcdClusters with spec.gateway need it.")
 	f.IntVar(&o.maxStarting, "max-starting-tenants", 0,
 		"Number of new or waking tenants that may start at the same time. 0 allows one for every two cores of the meta cluster.")
+	f.IntVar(&o.probeRate, "probe-rate", prober.DefaultRate,
+		"Most probes of tenants, etcd clusters and agents that start in a second. Each needs one every 30 seconds.")
 	f.BoolVar(&o.policy, "sizing-policy", true,
 		"Set pod resources through the MutatingAdmissionPolicy sizing.metapilot.io. "+
 			"If false, resources are part of the pod template, and every resize restarts the pods.")
@@ -68,6 +71,7 @@ func (o *options) flagSet() *pflag.FlagSet {
 	o.registerIsolation(f)
 	o.template.register(f)
 	o.jitter.Register(f)
+	o.RegisterShard(f, false)
 	o.Register(f, "TenantClusters")
 	return f
 }
@@ -76,6 +80,9 @@ func parse(args []string) (options, error) {
 	var o options
 	if err := o.flagSet().Parse(args); err != nil {
 		return o, err
+	}
+	if o.probeRate <= 0 {
+		return o, fmt.Errorf("invalid --probe-rate %d: expected a positive number", o.probeRate)
 	}
 	o.images.Exact = map[string]string{}
 	for _, pair := range o.imageFlags {

@@ -9,6 +9,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 
+	"github.com/metapilot/metapilot/internal/prober"
 	"github.com/metapilot/metapilot/internal/program"
 	"github.com/metapilot/metapilot/internal/secretscope"
 	etcdplan "github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
@@ -25,6 +26,7 @@ func run(ctx context.Context, o options) error {
 	if err := o.jitter.Apply(); err != nil {
 		return err
 	}
+	prober.SetRate(o.probeRate)
 	m, err := o.Manager(tenantcluster.Owner,
 		cache.Options{ByObject: tenantcluster.Cached(), DefaultTransform: cache.TransformStripManagedFields()})
 	if err != nil {
@@ -42,13 +44,24 @@ func run(ctx context.Context, o options) error {
 		},
 		AgentImage: o.agentImage, GatewayImage: o.etcdGatewayImage, Workers: o.Workers,
 		Sizer: &tenantcluster.Sizer{Client: m.GetClient(), Clock: clock.RealClock{}, Workers: o.Workers, StoreOnly: !o.policy},
-	}), nodefleet.SetupWithManager(m, tenantcluster.Owner, nodefleet.Options{
-		Namespace: o.network.SystemNamespace, FollowDrains: o.followDrains,
 	}))
+	if err == nil && o.Shard().IsDefault() {
+		err = setupFleetControllers(m, o)
+	}
 	if err != nil {
 		return err
 	}
 	return program.Run(ctx, m)
+}
+
+// setupFleetControllers registers what decides for the tenants of all shards.
+func setupFleetControllers(m ctrl.Manager, o options) error {
+	policies := &upgradepolicy.Reconciler{
+		Client: m.GetClient(), Direct: m.GetAPIReader(), Recorder: m.GetEventRecorder(tenantcluster.Owner), Clock: clock.RealClock{},
+	}
+	return errors.Join(policies.SetupWithManager(m), nodefleet.SetupWithManager(m, tenantcluster.Owner, nodefleet.Options{
+		Namespace: o.network.SystemNamespace, FollowDrains: o.followDrains,
+	}))
 }
 
 func setupTenantControllers(m ctrl.Manager, o options) (err error) {
@@ -65,7 +78,6 @@ func setupTenantControllers(m ctrl.Manager, o options) (err error) {
 			Workers: o.Workers, StartQueue: &tenantcluster.StartQueue{Limit: o.maxStarting},
 		},
 		&tenantworkers.Reconciler{Client: cached, Direct: direct, Clock: now, Images: o.images, Workers: o.Workers},
-		&upgradepolicy.Reconciler{Client: cached, Direct: direct, Recorder: recorder, Clock: now},
 		&tenantrotation.Reconciler{Client: cached, Direct: direct, Workers: o.Workers},
 	} {
 		err = errors.Join(err, controller.SetupWithManager(m))

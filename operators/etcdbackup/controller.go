@@ -2,30 +2,41 @@
 package etcdbackup
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/apply"
 	"github.com/metapilot/metapilot/internal/conditions"
+	"github.com/metapilot/metapilot/internal/prober"
 	"github.com/metapilot/metapilot/operators/etcdbackup/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
 	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/internal/templatesize"
+	"github.com/metapilot/metapilot/operators/internal/tenantgate"
 )
 
 const clusterIndex = "spec.clusterRef.name"
+
+// checkPeriod is how often a backup at rest is checked. A plan that waits as long is at rest.
+const checkPeriod = 30 * time.Second
 
 // Config holds the operator's settings for agent pods.
 type Config = agentrun.Config
@@ -52,16 +63,32 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	if err != nil {
 		return err
 	}
-	b := agentrun.Controller(m, "etcdbackup", &v1alpha1.EtcdBackup{}, r.Workers).
+	b := agentrun.Controller(m, "etcdbackup", &v1alpha1.EtcdBackup{}).
 		Watches(&v1alpha1.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(
 			func(ctx context.Context, cluster client.Object) []reconcile.Request {
 				return r.backupsOf(ctx, client.ObjectKeyFromObject(cluster))
-			}))
+			}), builder.WithPredicates(clusterChanged))
 	for _, kind := range []client.Object{&corev1.Pod{}, &corev1.Secret{}, &appsv1.Deployment{}} {
 		b = b.WatchesRawSource(r.Cache.Source(kind, agentrun.EnqueueOwner(backupRole, drillRole)))
 	}
-	return templatesize.Watch(b, r.Client, r.backupsOf).Complete(r)
+	return prober.Complete(templatesize.Watch(b, r.Client, r.backupsOf), r, prober.Options{
+		Workers: r.Workers, Forget: exported.Forget,
+		Gate: tenantgate.For(r.Client, func(o *v1alpha1.EtcdBackup) string { return o.Spec.ClusterRef.Name }),
+	})
 }
+
+// clusterChanged passes what must stop or change an agent at once. The periodic check notices the rest.
+var clusterChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
+	inputs := func(o client.Object) []any {
+		ec := o.(*v1alpha1.EtcdCluster)
+		identity := cmp.Or(ec.Status.Identity, &v1alpha1.EtcdIdentity{})
+		return []any{
+			ec.UID, ec.Generation, identity.ID, identity.ClusterID, ec.Status.Endpoints, ec.Status.Serves, ec.RoutedTo(""),
+			plan.Pause(plan.Observed{Backup: &v1alpha1.EtcdBackup{}, Cluster: ec}),
+		}
+	}
+	return !equality.Semantic.DeepEqual(inputs(e.ObjectOld), inputs(e.ObjectNew))
+}}
 
 func (r *Reconciler) backupsOf(ctx context.Context, cluster client.ObjectKey) (requests []reconcile.Request) {
 	var backups v1alpha1.EtcdBackupList
@@ -86,13 +113,39 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		exported.Forget(request.NamespacedName)
 		return reconcile.Result{}, nil
 	}
+	return prober.Observe(ctx, func(ctx context.Context) prober.Step {
+		s, err := r.observe(ctx, backup)
+		if err != nil {
+			return prober.Done(reconcile.Result{}, fmt.Errorf("observing: %w", err))
+		}
+		return func(ctx context.Context) (reconcile.Result, error) { return r.finish(ctx, s) }
+	})
+}
+
+func (r *Reconciler) finish(ctx context.Context, s *state) (reconcile.Result, error) {
+	p := plan.Decide(s.Observed)
+	key, applied := client.ObjectKeyFromObject(s.Backup), agentrun.Digest(p.Agent, s.desired)
+	actErr := r.act(ctx, s, p)
+	reportErr := r.report(ctx, s.Backup, p, actErr)
+	if actErr != nil || reportErr != nil || p.Recheck < checkPeriod {
+		return agentrun.Result(p.Recheck, actErr, reportErr)
+	}
+	return prober.Rest(ctx, checkPeriod, func(ctx context.Context) bool { return r.isAtRest(ctx, key, applied) }), nil
+}
+
+// isAtRest polls the agent and reports its progress, unless there is more to do.
+func (r *Reconciler) isAtRest(ctx context.Context, key client.ObjectKey, applied string) bool {
+	backup, _ := agentrun.Find[v1alpha1.EtcdBackup](ctx, r.Client, key)
+	if backup == nil {
+		return false
+	}
 	s, err := r.observe(ctx, backup)
 	if err != nil {
-		return reconcile.Result{}, fmt.Errorf("observing: %w", err)
+		return false
 	}
 	p := plan.Decide(s.Observed)
-	actErr := r.act(ctx, s, p)
-	return agentrun.Result(p.Recheck, actErr, r.report(ctx, backup, p, actErr))
+	return p.Recheck >= checkPeriod && p.Drill == plan.Keep && agentrun.Digest(p.Agent, s.desired) == applied &&
+		r.report(ctx, backup, p, nil) == nil
 }
 
 func (r *Reconciler) report(ctx context.Context, before *v1alpha1.EtcdBackup, p plan.Plan, actErr error) error {

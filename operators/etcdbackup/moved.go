@@ -20,14 +20,13 @@ func (r *Reconciler) observeMove(ctx context.Context, s *state) error {
 		return nil
 	}
 	var backups v1alpha1.EtcdBackupList
-	if err := r.Client.List(ctx, &backups, client.InNamespace(s.Backup.Namespace), client.UnsafeDisableDeepCopy); err != nil {
+	if err := r.Client.List(ctx, &backups, client.InNamespace(s.Backup.Namespace), client.MatchingFields{clusterIndex: target}); err != nil {
 		return fmt.Errorf("listing EtcdBackups: %w", err)
 	}
 	var found []string
 	for i := range backups.Items {
-		if b := &backups.Items[i]; b.Spec.ClusterRef.Name == target {
-			found = append(found, fmt.Sprintf("EtcdBackup %s/%s (%s)", b.Namespace, b.Name, location(b)))
-		}
+		b := &backups.Items[i]
+		found = append(found, fmt.Sprintf("EtcdBackup %s/%s (%s)", b.Namespace, b.Name, location(b)))
 	}
 	slices.Sort(found)
 	s.moved.Cluster, s.moved.Backup = s.Backup.Namespace+"/"+target, strings.Join(found, " or ")

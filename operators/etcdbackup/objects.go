@@ -16,6 +16,7 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/agentapi"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
+	"github.com/metapilot/metapilot/internal/prober"
 	"github.com/metapilot/metapilot/operators/etcdbackup/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
@@ -56,7 +57,7 @@ func (r *Reconciler) render(ctx context.Context, s *state) (err error) {
 		return nil
 	}
 	b := s.Backup
-	if s.inputs, err = agentrun.ReadInputs(ctx, r.Direct, r.Config, b.Namespace, b.Spec.Storage); err != nil {
+	if s.inputs, err = agentrun.ReadInputs(ctx, prober.Shared(r.Direct), r.Config, b.Namespace, b.Spec.Storage); err != nil {
 		return err
 	}
 	_, invalid := parseSchedule("schedule", b.Spec.Schedule)

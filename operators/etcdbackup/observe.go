@@ -22,6 +22,7 @@ import (
 	"github.com/metapilot/metapilot/operators/etcdbackup/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/etcdcache"
 )
 
 // state is the input of the plan, and the objects that are needed to carry it out.
@@ -88,7 +89,8 @@ func (s *state) active() bool { return !s.Backup.Spec.Suspend && plan.Pause(s.Ob
 
 func (r *Reconciler) observeAgent(ctx context.Context, s *state) error {
 	var pods corev1.PodList
-	err := r.Cache.List(ctx, &pods, client.InNamespace(s.Backup.Namespace), client.MatchingLabels(labels(s.Backup, backupRole)))
+	err := r.Cache.List(ctx, &pods, client.InNamespace(s.Backup.Namespace), client.MatchingLabels(labels(s.Backup, backupRole)),
+		etcdcache.PodsOf(s.Backup.Spec.ClusterRef.Name))
 	if err != nil {
 		return fmt.Errorf("listing agent pods: %w", err)
 	}

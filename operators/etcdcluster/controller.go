@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fluxcd/pkg/runtime/jitter"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/clock"
@@ -19,6 +18,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
+	"github.com/metapilot/metapilot/internal/prober"
 	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
 	"github.com/metapilot/metapilot/operators/internal/member"
@@ -26,7 +26,7 @@ import (
 
 const (
 	defaultInterval = 30 * time.Second
-	// defaultWorkers allows for workers that wait for a defragmentation or an unreachable member.
+	// defaultWorkers allows for workers that wait for a defragmentation.
 	defaultWorkers = 16
 	// conflictRetry is the time that the cache gets to catch up.
 	conflictRetry = 200 * time.Millisecond
@@ -64,22 +64,49 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		return reconcile.Result{}, nil
 	}
 	s := &session{Reconciler: r, cluster: ec, state: r.stateOf(ec)}
-	p, err := s.decide(ctx)
-	if err != nil {
-		return reconcile.Result{}, fmt.Errorf("observing: %w", err)
-	}
+	return prober.Observe(ctx, func(ctx context.Context) prober.Step {
+		p, err := s.decide(ctx)
+		if err != nil {
+			return prober.Done(reconcile.Result{}, fmt.Errorf("observing: %w", err))
+		}
+		return func(ctx context.Context) (reconcile.Result, error) { return s.finish(ctx, p) }
+	})
+}
+
+func (s *session) finish(ctx context.Context, p plan.Plan) (reconcile.Result, error) {
 	if err := s.report(ctx, p); apierrors.IsConflict(err) {
 		return reconcile.Result{RequeueAfter: conflictRetry}, nil
 	} else if err != nil {
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
-	interval := cmp.Or(r.Interval, defaultInterval)
+	interval := cmp.Or(s.Interval, defaultInterval)
 	if p.AtRest {
 		s.state.history.LastError = ""
-		return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(interval)}, nil
+		r, key, known := s.Reconciler, client.ObjectKeyFromObject(s.cluster), s.state
+		return prober.Rest(ctx, interval, func(ctx context.Context) bool { return r.isAtRest(ctx, key, known) }), nil
 	}
 	return reconcile.Result{RequeueAfter: min(interval, max(p.Recheck, s.act(ctx, p)))}, nil
 }
+
+// isAtRest probes the members, and keeps the figures in the status and in the metrics current.
+func (r *Reconciler) isAtRest(ctx context.Context, key client.ObjectKey, known *state) bool {
+	s := &session{Reconciler: r, cluster: &v1alpha1.EtcdCluster{}, state: known}
+	if err := r.Client.Get(ctx, key, s.cluster); err != nil || s.cluster.UID != known.uid {
+		return false
+	}
+	o, err := s.observe(ctx)
+	if err != nil || s.hasWorkload() && !s.hasSameClaims(ctx) {
+		return false
+	}
+	if s.hasWorkload() {
+		o.Workload = known.workload
+	}
+	o.Probes = s.probe(ctx, o)
+	p := plan.Decide(o)
+	return p.AtRest && s.report(ctx, p) == nil
+}
+
+func (s *session) hasWorkload() bool { return !s.target.Imported && s.target.Name != "" }
 
 // session is one reconcile of one cluster.
 type session struct {
@@ -98,7 +125,7 @@ func (s *session) decide(ctx context.Context) (plan.Plan, error) {
 	if err != nil {
 		return plan.Plan{}, err
 	}
-	if s.target.Imported || s.target.Name == "" {
+	if !s.hasWorkload() {
 		o.Probes = s.probe(ctx, o)
 		return plan.Decide(o), nil
 	}
@@ -116,7 +143,7 @@ func (s *session) decide(ctx context.Context) (plan.Plan, error) {
 	o.Probes = s.probe(ctx, o)
 	p := plan.Decide(o)
 	if p.AtRest {
-		s.state.workload, s.state.workloadRead = o.Workload, o.Now
+		s.state.workload, s.state.workloadRead, s.state.claimsRead = o.Workload, o.Now, o.Now
 	}
 	return p, nil
 }

@@ -17,8 +17,8 @@ import (
 // workloadMaxAge is how long the claims, nodes and ConfigMaps of a cluster at rest are not read again.
 const workloadMaxAge = 5 * time.Minute
 
-// state is what the process remembers of a cluster to save requests. Nothing depends on it for safety. Only the worker
-// that reconciles the cluster uses it.
+// state is what the process remembers of a cluster to save requests. Nothing depends on it for safety. Only the cluster's
+// reconciles and checks use it, which never overlap.
 type state struct {
 	uid     types.UID
 	history plan.History
@@ -31,6 +31,8 @@ type state struct {
 	workload plan.Workload
 	// workloadRead is when the workload was read, and zero unless the cluster was at rest then.
 	workloadRead time.Time
+	// claimsRead is when the claims were last found to be those of the workload.
+	claimsRead time.Time
 }
 
 func (r *Reconciler) stateOf(ec *v1alpha1.EtcdCluster) *state {
@@ -78,4 +80,26 @@ func (s *session) rememberedWorkload(ctx context.Context) (plan.Workload, bool) 
 		}
 	}
 	return s.state.workload, true
+}
+
+// hasSameClaims is how a check notices a lost volume, which is the one part of the workload that changes no pod.
+func (s *session) hasSameClaims(ctx context.Context) bool {
+	if s.state.workloadRead.IsZero() {
+		return false
+	}
+	if s.Clock.Since(s.state.claimsRead) <= workloadMaxAge {
+		return true
+	}
+	for i, slot := range s.state.workload.Slots {
+		if slot.Claim == nil {
+			continue
+		}
+		claim := &corev1.PersistentVolumeClaim{}
+		if found, _ := s.read(ctx, s.key(s.target.ClaimName(int32(i))), claim); !found || *claimOf(claim) != *slot.Claim {
+			s.state.workloadRead = time.Time{}
+			return false
+		}
+	}
+	s.state.claimsRead = s.Clock.Now()
+	return true
 }

@@ -12,14 +12,15 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/prober"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
+	"github.com/metapilot/metapilot/operators/internal/tenantgate"
 )
 
 // clusterIndex indexes EtcdBackups and EtcdInspections by their cluster, and tenants by those that they were migrated to.
@@ -31,8 +32,7 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 		For(&v1alpha1.EtcdCluster{}, onChange(clusterInputs)).
 		Watches(&v1alpha1.TenantCluster{}, handler.EnqueueRequestsFromMapFunc(clustersOfTenant), onChange(tenantInputs)).
 		Watches(&corev1.Pod{}, handler.EnqueueRequestsFromMapFunc(clusterOfTenantPod)).
-		WatchesRawSource(r.Cache.Source(&corev1.Pod{}, etcdcache.EnqueueCluster())).
-		WithOptions(controller.Options{MaxConcurrentReconciles: cmp.Or(r.Workers, defaultWorkers)})
+		WatchesRawSource(r.Cache.Source(&corev1.Pod{}, etcdcache.EnqueueCluster()))
 	for _, kind := range []client.Object{&v1alpha1.EtcdBackup{}, &v1alpha1.EtcdInspection{}} {
 		index := func(o client.Object) []string { return []string{featureOf(o).cluster} }
 		if err := m.GetFieldIndexer().IndexField(context.Background(), kind, clusterIndex, index); err != nil {
@@ -44,7 +44,9 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	if err := m.GetFieldIndexer().IndexField(context.Background(), &v1alpha1.TenantCluster{}, clusterIndex, targetsOf); err != nil {
 		return fmt.Errorf("indexing TenantClusters: %w", err)
 	}
-	return b.Complete(r)
+	return prober.Complete(b, r, prober.Options{
+		Workers: cmp.Or(r.Workers, defaultWorkers), Gate: tenantgate.ForClusters(r.Client), Forget: r.forget,
+	})
 }
 
 // onChange passes an update only if it changes the inputs, so that status writes cause no probes.

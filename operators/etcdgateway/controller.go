@@ -9,7 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/fluxcd/pkg/runtime/jitter"
 	"github.com/fluxcd/pkg/runtime/predicates"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -20,7 +19,6 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
@@ -29,16 +27,21 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/apply"
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
+	"github.com/metapilot/metapilot/internal/prober"
 	"github.com/metapilot/metapilot/operators/etcdgateway/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
 	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/internal/templatesize"
+	"github.com/metapilot/metapilot/operators/internal/tenantgate"
 )
 
 // conflictRetry follows a write from a stale cache.
 const conflictRetry = 100 * time.Millisecond
+
+// checkPeriod is the wait of a gateway at rest.
+const checkPeriod = 30 * time.Second
 
 // Config holds the operator's settings for gateway pods. Its Image is that of etcd-gateway.
 type Config = agentrun.Config
@@ -65,17 +68,17 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 		For(&v1alpha1.EtcdCluster{}, builder.WithPredicates(predicate.Or(
 			predicate.GenerationChangedPredicate{}, predicates.ReconcileRequestedPredicate{}, membersChanged))).
 		Watches(&v1alpha1.TenantCluster{}, handler.EnqueueRequestsFromMapFunc(clustersOfTenant),
-			builder.WithPredicates(predicate.GenerationChangedPredicate{})).
-		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers})
+			builder.WithPredicates(predicate.GenerationChangedPredicate{}))
 	for _, kind := range []client.Object{
 		&corev1.Pod{}, &corev1.Secret{}, &corev1.ConfigMap{}, &corev1.Service{}, &appsv1.Deployment{},
 		&policyv1.PodDisruptionBudget{},
 	} {
 		b = b.WatchesRawSource(r.Cache.Source(kind, handler.EnqueueRequestsFromMapFunc(clusterOf)))
 	}
-	return templatesize.Watch(b, r.Client, func(_ context.Context, cluster client.ObjectKey) []reconcile.Request {
+	b = templatesize.Watch(b, r.Client, func(_ context.Context, cluster client.ObjectKey) []reconcile.Request {
 		return []reconcile.Request{{NamespacedName: cluster}}
-	}).Complete(r)
+	})
+	return prober.Complete(b, r, prober.Options{Workers: r.Workers, Gate: tenantgate.ForClusters(r.Client)})
 }
 
 var membersChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
@@ -105,38 +108,49 @@ func clusterOf(_ context.Context, o client.Object) []reconcile.Request {
 
 // Reconcile observes, acts and reports.
 func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
-	ec, err := agentrun.Find[v1alpha1.EtcdCluster](ctx, r.Client, request.NamespacedName)
-	if ec == nil || ec.DeletionTimestamp != nil {
+	if g, err := r.find(ctx, request.NamespacedName); g == nil {
 		return reconcile.Result{}, err
+	}
+	return prober.Poll(ctx, func(ctx context.Context) (time.Duration, bool, error) {
+		wait, err := r.pass(ctx, request.NamespacedName)
+		if apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err) {
+			return conflictRetry, false, nil
+		}
+		return wait, wait >= checkPeriod, err
+	})
+}
+
+// find returns nil if the cluster has no gateway, and no remains of one.
+func (r *Reconciler) find(ctx context.Context, key client.ObjectKey) (*gateway, error) {
+	ec, err := agentrun.Find[v1alpha1.EtcdCluster](ctx, r.Client, key)
+	if ec == nil || ec.DeletionTimestamp != nil {
+		return nil, err
 	}
 	g, err := r.observe(ctx, ec, r.Cache)
 	if err != nil || !g.isRelevant() {
-		return reconcile.Result{}, err
+		return nil, err
 	}
-	if g.lostSpec() {
-		return retry(0, r.restoreSpec(ctx, g))
-	}
-	if plan.ShouldRemove(g.Observed) {
-		if err := r.remove(ctx, g); err != nil {
-			return reconcile.Result{}, fmt.Errorf("removing the gateway: %w", err)
-		}
-		return retry(0, r.report(ctx, ec, nil))
-	}
-	if err := r.act(ctx, g); err != nil {
-		return retry(0, err)
-	}
-	status, recheck := plan.Status(g.Observed)
-	return retry(jitter.JitteredIntervalDuration(recheck), r.report(ctx, ec, status))
+	return g, nil
 }
 
-func retry(recheck time.Duration, err error) (reconcile.Result, error) {
+func (r *Reconciler) pass(ctx context.Context, key client.ObjectKey) (wait time.Duration, _ error) {
+	g, err := r.find(ctx, key)
 	switch {
-	case apierrors.IsConflict(err), apierrors.IsAlreadyExists(err):
-		return reconcile.Result{RequeueAfter: conflictRetry}, nil
-	case err != nil:
-		return reconcile.Result{}, err
+	case g == nil:
+		return 0, err
+	case g.lostSpec():
+		return 0, r.restoreSpec(ctx, g)
+	case plan.ShouldRemove(g.Observed):
+		if err := r.remove(ctx, g); err != nil {
+			return 0, fmt.Errorf("removing the gateway: %w", err)
+		}
+		return 0, r.report(ctx, g.Cluster, nil)
 	}
-	return reconcile.Result{RequeueAfter: recheck}, nil
+	if err := r.act(ctx, g); err != nil {
+		return 0, err
+	}
+	status, recheck := plan.Status(g.Observed)
+	return recheck, r.report(ctx, g.Cluster, status)
 }
 
 // problem is an error that a user has to resolve. It goes to the status, while the replicas keep serving.

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	fluxmeta "github.com/fluxcd/pkg/apis/meta"
-	"github.com/fluxcd/pkg/runtime/jitter"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/clock"
@@ -21,7 +20,9 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/internal/etcd/etcdinspect"
 	"github.com/metapilot/metapilot/internal/etcd/etcdinspect/check"
+	"github.com/metapilot/metapilot/internal/prober"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/tenantgate"
 )
 
 const (
@@ -30,6 +31,9 @@ const (
 	retryInterval = 15 * time.Second
 	// wakeGrace is the time that members and backups get to catch up after a hibernation.
 	wakeGrace = 5 * time.Minute
+	// slotsPerWorker allows for inspections that mostly wait for the end of their window.
+	slotsPerWorker = 4
+	backupIndex    = "etcdinspection.clusterRef"
 )
 
 // Reconciler runs inspections.
@@ -40,7 +44,7 @@ type Reconciler struct {
 	Direct   client.Reader
 	Recorder events.EventRecorder
 	Clock    clock.PassiveClock
-	// Workers is the number of clusters that are inspected at the same time.
+	// Workers is a quarter of the number of clusters that are inspected at the same time.
 	Workers int
 	// Dial replaces the network dialer if it is set.
 	Dial etcdaccess.Dialer
@@ -48,33 +52,58 @@ type Reconciler struct {
 	Window time.Duration
 
 	histories sync.Map // client.ObjectKey -> *etcdinspect.History
+	slots     chan struct{}
 }
 
 // SetupWithManager registers the controller.
 func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
-	return agentrun.Controller(m, "etcdinspection", &v1alpha1.EtcdInspection{}, r.Workers).Complete(r)
+	err := m.GetFieldIndexer().IndexField(context.Background(), &v1alpha1.EtcdBackup{}, backupIndex,
+		func(o client.Object) []string { return []string{o.(*v1alpha1.EtcdBackup).Spec.ClusterRef.Name} })
+	if err != nil {
+		return err
+	}
+	r.slots = make(chan struct{}, slotsPerWorker*max(r.Workers, 1))
+	return prober.Complete(agentrun.Controller(m, "etcdinspection", &v1alpha1.EtcdInspection{}), r, prober.Options{
+		Workers: r.Workers, Forget: r.forget,
+		Gate: tenantgate.For(r.Client, func(o *v1alpha1.EtcdInspection) string { return o.Spec.ClusterRef.Name }),
+	})
 }
 
-// Reconcile runs one inspection.
+func (r *Reconciler) forget(key client.ObjectKey) {
+	r.histories.Delete(key)
+	exported.Forget(key)
+}
+
+// Reconcile runs one inspection, and has the prober repeat it.
 func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
-	before := &v1alpha1.EtcdInspection{}
-	if err := r.Client.Get(ctx, request.NamespacedName, before); err != nil {
-		if apierrors.IsNotFound(err) {
-			r.histories.Delete(request.NamespacedName)
-			exported.Forget(request.NamespacedName)
+	return prober.Poll(ctx, func(ctx context.Context) (time.Duration, bool, error) {
+		if r.slots != nil {
+			r.slots <- struct{}{}
+			defer func() { <-r.slots }()
 		}
-		return reconcile.Result{}, client.IgnoreNotFound(err)
+		return r.pass(ctx, request.NamespacedName)
+	})
+}
+
+func (r *Reconciler) pass(ctx context.Context, key client.ObjectKey) (wait time.Duration, atRest bool, _ error) {
+	before := &v1alpha1.EtcdInspection{}
+	if err := r.Client.Get(ctx, key, before); err != nil {
+		if apierrors.IsNotFound(err) {
+			r.forget(key)
+		}
+		return 0, false, client.IgnoreNotFound(err)
 	}
 	ei := before.DeepCopy()
 	if ei.Spec.Suspend {
 		r.setSuspended(ei)
-		return reconcile.Result{}, r.report(ctx, before, ei)
+		return 0, false, r.report(ctx, before, ei)
 	}
 	if wait := r.hibernation(ctx, ei); wait > 0 {
 		r.setHibernated(ei)
-		return reconcile.Result{RequeueAfter: wait}, r.report(ctx, before, ei)
+		return wait, wait == wakeGrace, r.report(ctx, before, ei)
 	}
-	return r.inspect(ctx, before, ei)
+	err := r.inspect(ctx, before, ei)
+	return nextInspection(ei), isReady(ei), err
 }
 
 // hibernation returns how long to wait for a cluster that hibernates or has just woken, and 0 for any other.
@@ -90,11 +119,11 @@ func (r *Reconciler) hibernation(ctx context.Context, ei *v1alpha1.EtcdInspectio
 	return 0
 }
 
-func (r *Reconciler) inspect(ctx context.Context, before, ei *v1alpha1.EtcdInspection) (reconcile.Result, error) {
+func (r *Reconciler) inspect(ctx context.Context, before, ei *v1alpha1.EtcdInspection) error {
 	history := r.history(ei)
 	data, err := r.collect(ctx, ei, history)
 	if ctx.Err() != nil {
-		return reconcile.Result{}, ctx.Err()
+		return ctx.Err()
 	}
 	checks, _ := check.Select(ei.Spec.Checks) // collect has reported an unknown name.
 	if err != nil {
@@ -102,10 +131,7 @@ func (r *Reconciler) inspect(ctx context.Context, before, ei *v1alpha1.EtcdInspe
 	} else {
 		r.setResult(ei, check.Run(checks, data, ei.Status.Findings), data, history.ScanTime())
 	}
-	if err := r.report(ctx, before, ei); err != nil {
-		return reconcile.Result{}, err
-	}
-	return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(nextInspection(ei))}, nil
+	return r.report(ctx, before, ei)
 }
 
 // history returns what earlier inspections have left. A changed spec or a request discards their scan.
@@ -135,18 +161,28 @@ func (r *Reconciler) collect(
 		return nil, fmt.Errorf("EtcdCluster %s is %w: %s %s has stopped it",
 			key, etcdaccess.ErrPending, ec.Status.Lock.Kind, ec.Status.Lock.Name)
 	}
-	inspector := etcdinspect.Inspector{Reader: reader{r.Direct, r.Client}, Dial: r.Dial, Window: r.Window}
+	inspector := etcdinspect.Inspector{Reader: reader{r, ec}, Dial: r.Dial, Window: r.Window}
 	return inspector.Collect(ctx, ec, &ei.Spec, history)
 }
 
-// reader lists from the cache, because a namespace may have the EtcdBackups of a whole fleet.
+// reader reads a tenant's objects from the cache, and lists the EtcdBackups of only one cluster.
 type reader struct {
-	client.Reader
-	cache client.Reader
+	*Reconciler
+	cluster *v1alpha1.EtcdCluster
+}
+
+func (r reader) Get(ctx context.Context, key client.ObjectKey, into client.Object, options ...client.GetOption) error {
+	if r.cluster.Spec.Tenant != nil && r.Client.Get(ctx, key, into, options...) == nil {
+		return nil
+	}
+	return r.Direct.Get(ctx, key, into, options...)
 }
 
 func (r reader) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
-	return r.cache.List(ctx, list, options...)
+	if r.slots != nil { // The controller has registered the index.
+		options = append(options, client.MatchingFields{backupIndex: r.cluster.Name})
+	}
+	return r.Client.List(ctx, list, options...)
 }
 
 func interval(ei *v1alpha1.EtcdInspection) time.Duration {

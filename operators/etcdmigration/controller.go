@@ -17,11 +17,13 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/conditions"
+	"github.com/metapilot/metapilot/internal/prober"
 	"github.com/metapilot/metapilot/operators/etcdgateway"
 	"github.com/metapilot/metapilot/operators/etcdmigration/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
+	"github.com/metapilot/metapilot/operators/internal/tenantgate"
 )
 
 const (
@@ -47,7 +49,10 @@ type Reconciler struct {
 
 // SetupWithManager registers the controller.
 func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
-	return agentrun.Controller(m, "etcdmigration", &v1alpha1.EtcdMigration{}, r.Workers).Complete(r)
+	return prober.Complete(agentrun.Controller(m, "etcdmigration", &v1alpha1.EtcdMigration{}), r, prober.Options{
+		Workers: r.Workers, Forget: exported.Forget,
+		Gate: tenantgate.For(r.Client, func(o *v1alpha1.EtcdMigration) string { return o.Spec.Source.Name }),
+	})
 }
 
 // Reconcile takes one step of a migration, or all steps for which clients are paused.

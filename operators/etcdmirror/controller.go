@@ -17,10 +17,12 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/apply"
 	"github.com/metapilot/metapilot/internal/conditions"
+	"github.com/metapilot/metapilot/internal/prober"
 	"github.com/metapilot/metapilot/operators/etcdmirror/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
 	"github.com/metapilot/metapilot/operators/internal/status"
+	"github.com/metapilot/metapilot/operators/internal/tenantgate"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -44,11 +46,14 @@ type Reconciler struct {
 
 // SetupWithManager registers the controller. Clusters and restores are not watched, because a mirror is polled anyway.
 func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
-	b := agentrun.Controller(m, "etcdmirror", &v1alpha1.EtcdMirror{}, r.Workers)
+	b := agentrun.Controller(m, "etcdmirror", &v1alpha1.EtcdMirror{})
 	for _, kind := range []client.Object{&corev1.Pod{}, &appsv1.Deployment{}, &appsv1.StatefulSet{}} {
 		b = b.WatchesRawSource(r.Cache.Source(kind, agentrun.EnqueueOwner(role)))
 	}
-	return b.Complete(r)
+	return prober.Complete(b, r, prober.Options{
+		Workers: r.Workers, Forget: exported.Forget,
+		Gate: tenantgate.For(r.Client, func(o *v1alpha1.EtcdMirror) string { return o.Spec.Source.Name }),
+	})
 }
 
 // Reconcile observes, decides, acts and reports.

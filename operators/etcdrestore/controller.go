@@ -18,9 +18,11 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/conditions"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
+	"github.com/metapilot/metapilot/internal/prober"
 	"github.com/metapilot/metapilot/operators/etcdrestore/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/status"
+	"github.com/metapilot/metapilot/operators/internal/tenantgate"
 )
 
 // Config holds the operator's settings for agent pods.
@@ -41,7 +43,10 @@ type Reconciler struct {
 
 // SetupWithManager registers the controller.
 func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
-	return agentrun.Controller(m, "etcdrestore", &v1alpha1.EtcdRestore{}, r.Workers).Complete(r)
+	return prober.Complete(agentrun.Controller(m, "etcdrestore", &v1alpha1.EtcdRestore{}), r, prober.Options{
+		Workers: r.Workers, Forget: exported.Forget,
+		Gate: tenantgate.For(r.Client, func(o *v1alpha1.EtcdRestore) string { return o.Spec.ClusterRef.Name }),
+	})
 }
 
 // Reconcile takes one step of a restore.

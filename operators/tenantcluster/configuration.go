@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/prober"
 	"github.com/metapilot/metapilot/operators/internal/etcdset"
 	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
@@ -53,16 +54,23 @@ func (r *Reconciler) scale(ctx context.Context, namespace string, deployments ma
 	return len(deployments) > 0, problem
 }
 
-func (r *Reconciler) observeConfiguration(ctx context.Context, obs *plan.Observed, _ *vault) error {
-	state := &obs.Configuration
-	state.Sources = map[string]plan.FileData{}
+func (r *Reconciler) observeFileSources(ctx context.Context, obs *plan.Observed) error {
+	obs.Configuration.Sources = map[string]plan.FileData{}
 	for _, object := range plan.FileObjects(obs.Tenant) {
 		data, err := r.fileSource(ctx, obs.Tenant, object)
 		if err != nil {
 			return fmt.Errorf("reading %s: %w", object, err)
 		}
-		state.Sources[object.String()] = data
+		obs.Configuration.Sources[object.String()] = data
 	}
+	return nil
+}
+
+func (r *Reconciler) observeConfiguration(ctx context.Context, obs *plan.Observed, _ *vault) error {
+	if err := r.observeFileSources(ctx, obs); err != nil {
+		return err
+	}
+	state := &obs.Configuration
 	var pods corev1.PodList
 	var deployments appsv1.DeploymentList
 	var sets appsv1.StatefulSetList
@@ -164,7 +172,7 @@ func (r *Reconciler) fileSource(ctx context.Context, tc *v1alpha1.TenantCluster,
 
 func (r *Reconciler) secretData(ctx context.Context, key client.ObjectKey) (plan.FileData, error) {
 	var secret corev1.Secret
-	if err := r.Direct.Get(ctx, key, &secret); err != nil {
+	if err := prober.Shared(r.Direct).Get(ctx, key, &secret); err != nil {
 		return plan.FileData{}, err
 	}
 	if tenantaccess.IsManagedSecret(&secret) {
@@ -176,7 +184,7 @@ func (r *Reconciler) secretData(ctx context.Context, key client.ObjectKey) (plan
 
 func (r *Reconciler) configMapData(ctx context.Context, key client.ObjectKey) (plan.FileData, error) {
 	var configMap corev1.ConfigMap
-	err := r.Direct.Get(ctx, key, &configMap)
+	err := prober.Shared(r.Direct).Get(ctx, key, &configMap)
 	data := map[string][]byte{}
 	maps.Copy(data, configMap.BinaryData)
 	for name, text := range configMap.Data {

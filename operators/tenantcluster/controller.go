@@ -7,27 +7,17 @@ import (
 	"sync"
 
 	"github.com/fluxcd/pkg/runtime/jitter"
-	appsv1 "k8s.io/api/apps/v1"
-	corev1 "k8s.io/api/core/v1"
-	networkingv1 "k8s.io/api/networking/v1"
-	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/labels"
 	utilcache "k8s.io/apimachinery/pkg/util/cache"
-	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
-	"sigs.k8s.io/controller-runtime/pkg/builder"
-	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
-	"sigs.k8s.io/controller-runtime/pkg/handler"
-	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/apply"
+	"github.com/metapilot/metapilot/internal/prober"
 	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
@@ -55,59 +45,11 @@ type Reconciler struct {
 	writes      apply.History
 	agentIndex  agentIndex
 
+	routeWatches      routeWatches
 	namespacesIndexed bool
 
 	pullSecretsOnce sync.Once
 	pullSecretCache *utilcache.Expiring
-}
-
-// SetupWithManager registers the controller.
-func (r *Reconciler) SetupWithManager(m ctrl.Manager) (err error) {
-	if r.agentIndex, err = newAgentIndex(m, "tenantcluster"); err != nil {
-		return err
-	}
-	if err := errors.Join(r.indexNamespaces(m), r.setupIdle(m)); err != nil {
-		return err
-	}
-	b := ctrl.NewControllerManagedBy(m).Named("tenantcluster").
-		For(&v1alpha1.TenantCluster{}, builder.WithPredicates(
-			predicate.Or(predicate.GenerationChangedPredicate{}, predicate.AnnotationChangedPredicate{}))).
-		Watches(&v1alpha1.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(tenantOfEtcdCluster),
-			builder.WithPredicates(etcdClusterChanged)).
-		Watches(&v1alpha1.UpgradePolicy{}, handler.EnqueueRequestsFromMapFunc(admittedTenants)).
-		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers})
-	for _, object := range Watched() {
-		b = b.Watches(object, handler.EnqueueRequestsFromMapFunc(tenantOf))
-	}
-	return watchSplits(b).Complete(r)
-}
-
-// Watched are the kinds that the operator makes, and the pods that come of them.
-func Watched() []client.Object {
-	return []client.Object{
-		&corev1.Namespace{}, &corev1.Service{}, &corev1.ConfigMap{}, &corev1.Secret{}, &corev1.Pod{},
-		&appsv1.Deployment{}, &appsv1.StatefulSet{}, &policyv1.PodDisruptionBudget{}, &networkingv1.NetworkPolicy{},
-	}
-}
-
-// Cached narrows the cache to what belongs to tenants: the meta cluster may hold far more.
-func Cached() map[client.Object]cache.ByObject {
-	ours, err := labels.Parse(v1alpha1.TenantLabel) // it exists
-	utilruntime.Must(err)
-	narrowed := map[client.Object]cache.ByObject{}
-	for _, object := range Watched() {
-		narrowed[object] = cache.ByObject{Label: ours}
-	}
-	return narrowed
-}
-
-// tenantOf finds the TenantCluster of an object by its labels.
-func tenantOf(_ context.Context, o client.Object) []reconcile.Request {
-	key := client.ObjectKey{Namespace: o.GetLabels()[v1alpha1.FleetLabel], Name: o.GetLabels()[v1alpha1.TenantLabel]}
-	if key.Namespace == "" || key.Name == "" {
-		return nil
-	}
-	return []reconcile.Request{{NamespacedName: key}}
 }
 
 // Reconcile keeps one tenant running: observe, decide, act, report.
@@ -138,13 +80,18 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		p := plan.Unplaced(obs, location)
 		return r.finish(ctx, obs, p, false, r.createEtcdCluster(ctx, p.EtcdCluster))
 	}
-	vault, err := r.observe(ctx, &obs)
-	if err != nil {
-		return reconcile.Result{}, fmt.Errorf("observing: %w", err)
-	}
-	p, checkErr := r.decide(ctx, obs)
-	changed, actErr := r.act(ctx, tc, vault, p)
-	return r.finish(ctx, obs, p, changed, errors.Join(checkErr, actErr))
+	return prober.Observe(ctx, func(ctx context.Context) prober.Step {
+		obs.Now = r.Clock.Now()
+		vault, err := r.observe(ctx, &obs)
+		if err != nil {
+			return prober.Done(reconcile.Result{}, fmt.Errorf("observing: %w", err))
+		}
+		return func(ctx context.Context) (reconcile.Result, error) {
+			p, checkErr := r.decide(ctx, obs)
+			changed, actErr := r.act(ctx, tc, vault, p)
+			return r.finish(ctx, obs, p, changed, errors.Join(checkErr, actErr))
+		}
+	})
 }
 
 // forgetDeleted also covers a TenantCluster that never had the finalizer.
@@ -178,6 +125,9 @@ func (r *Reconciler) finish(
 	}
 	if changed || reportErr != nil { // what was made is seen by its watch; what needed it comes next
 		return reconcile.Result{RequeueAfter: settle}, nil
+	}
+	if p.Recheck > checkPeriod {
+		return r.rest(ctx, &obs, p.Recheck), nil
 	}
 	return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(p.Recheck)}, nil
 }

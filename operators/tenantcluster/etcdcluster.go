@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math/bits"
 	"slices"
 	"strings"
 	"time"
@@ -26,21 +27,28 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-// etcdClusterChanged ignores revisions and sizes. Each reconcile writes a canary, which changes them again.
+// etcdClusterChanged ignores sizes and small steps of the revision. Each probe writes a canary, which changes them again.
 var etcdClusterChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
-	return !equality.Semantic.DeepEqual(relevantStatus(e.ObjectOld), relevantStatus(e.ObjectNew)) ||
-		drainapi.Requests(e.ObjectOld.(*v1alpha1.EtcdCluster)) != drainapi.Requests(e.ObjectNew.(*v1alpha1.EtcdCluster))
+	before, after := e.ObjectOld.(*v1alpha1.EtcdCluster), e.ObjectNew.(*v1alpha1.EtcdCluster)
+	return before.Generation != after.Generation || !maps.Equal(before.Annotations, after.Annotations) ||
+		drainapi.Requests(before) != drainapi.Requests(after) || !equality.Semantic.DeepEqual(relevantStatus(before), relevantStatus(after))
 }}
 
-func relevantStatus(o client.Object) v1alpha1.EtcdClusterStatus {
-	s := o.(*v1alpha1.EtcdCluster).Status
-	relevant := v1alpha1.EtcdClusterStatus{Replicas: s.Replicas, Lock: s.Lock, Hibernated: s.Hibernated, Disruption: s.Disruption}
-	relevant.Operations = s.Operations
-	if s.Identity != nil {
-		relevant.Identity = &v1alpha1.EtcdIdentity{ClusterID: s.Identity.ClusterID}
+// revisionStep is how far an etcd advances before the tenant's copy of its revision follows.
+const revisionStep = 10000
+
+func relevantStatus(ec *v1alpha1.EtcdCluster) v1alpha1.EtcdClusterStatus {
+	s := ec.Status
+	relevant := v1alpha1.EtcdClusterStatus{
+		Replicas: s.Replicas, Lock: s.Lock, Hibernated: s.Hibernated, Disruption: s.Disruption, Operations: s.Operations,
+		Features: s.Features, DataLoss: s.DataLoss, Serves: s.Serves,
+	}
+	if s.Identity != nil { // The copy of a young etcd's revision follows each doubling.
+		steps := s.Identity.Revision/revisionStep + int64(bits.Len64(uint64(min(s.Identity.Revision, revisionStep))))
+		relevant.Identity = &v1alpha1.EtcdIdentity{ClusterID: s.Identity.ClusterID, Revision: steps}
 	}
 	if g := s.Gateway; g != nil {
-		relevant.Gateway = &v1alpha1.EtcdGatewayStatus{Phase: g.Phase, MembersInUse: g.MembersInUse, CADigest: g.CADigest}
+		relevant.Gateway = &v1alpha1.EtcdGatewayStatus{Phase: g.Phase, Message: g.Message, MembersInUse: g.MembersInUse, CADigest: g.CADigest}
 	}
 	for _, m := range s.Members {
 		relevant.Members = append(relevant.Members, v1alpha1.EtcdMember{ID: m.ID, Role: m.Role, Healthy: m.Healthy})

@@ -11,11 +11,12 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/prober"
+	"github.com/metapilot/metapilot/internal/shard"
 	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/hibernation"
@@ -23,34 +24,50 @@ import (
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
-const (
-	idleWorkers = 4
-	idleTimeout = 20 * time.Second
-)
+const idleTimeout = 20 * time.Second
 
-// setupIdle registers the controller that writes status.idle. It has its own workers, so its scrapes delay no tenant.
+// setupIdle registers the controller that writes status.idle.
 func (r *Reconciler) setupIdle(m ctrl.Manager) error {
-	return ctrl.NewControllerManagedBy(m).Named("tenantidle").
-		For(&v1alpha1.TenantCluster{}, builder.WithPredicates(predicate.GenerationChangedPredicate{})).
-		WithOptions(controller.Options{MaxConcurrentReconciles: idleWorkers}).Complete(reconcile.Func(r.reconcileIdle))
+	b := ctrl.NewControllerManagedBy(m).Named("tenantidle").
+		For(&v1alpha1.TenantCluster{}, builder.WithPredicates(predicate.GenerationChangedPredicate{}))
+	return prober.Complete(b, reconcile.Func(r.reconcileIdle), prober.Options{Gate: &shard.Gate{}})
 }
 
 func (r *Reconciler) reconcileIdle(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
-	tc := &v1alpha1.TenantCluster{}
-	if err := r.Client.Get(ctx, request.NamespacedName, tc); err != nil || !tc.DeletionTimestamp.IsZero() {
-		return reconcile.Result{}, client.IgnoreNotFound(err)
+	if tc, err := r.tenantWithIdleState(ctx, request); tc == nil {
+		return reconcile.Result{}, err
 	}
-	spec := tc.Spec.HibernationSchedule
-	if spec == nil || spec.IdleAfter == nil {
-		return r.stopWatchingIdle(ctx, tc)
-	}
-	next := r.observeIdle(ctx, tc)
-	err := status.Merge(ctx, r.Client, r.Direct, tc, func(latest *v1alpha1.TenantCluster) {
-		if latest.Generation == tc.Generation && latest.Asleep() == tc.Asleep() {
-			latest.Status.Idle = next
+	return prober.Poll(ctx, func(ctx context.Context) (time.Duration, bool, error) {
+		tc, err := r.tenantWithIdleState(ctx, request)
+		if tc == nil {
+			return 0, false, err
 		}
+		if !hasIdleAfter(tc) {
+			wait, err := r.stopWatchingIdle(ctx, tc)
+			return wait, false, err
+		}
+		next := r.observeIdle(ctx, tc)
+		err = status.Merge(ctx, r.Client, r.Direct, tc, func(latest *v1alpha1.TenantCluster) {
+			if latest.Generation == tc.Generation && latest.Asleep() == tc.Asleep() {
+				latest.Status.Idle = next
+			}
+		})
+		return idle.Period(tc.Spec.HibernationSchedule.IdleAfter.Duration), true, err
 	})
-	return reconcile.Result{RequeueAfter: idle.Period(spec.IdleAfter.Duration)}, err
+}
+
+// tenantWithIdleState returns nil for a tenant that needs nothing.
+func (r *Reconciler) tenantWithIdleState(ctx context.Context, request reconcile.Request) (*v1alpha1.TenantCluster, error) {
+	tc := &v1alpha1.TenantCluster{}
+	err := r.Client.Get(ctx, request.NamespacedName, tc)
+	if err != nil || !tc.DeletionTimestamp.IsZero() || !hasIdleAfter(tc) && tc.Status.Idle == nil {
+		return nil, client.IgnoreNotFound(err)
+	}
+	return tc, nil
+}
+
+func hasIdleAfter(tc *v1alpha1.TenantCluster) bool {
+	return tc.Spec.HibernationSchedule != nil && tc.Spec.HibernationSchedule.IdleAfter != nil
 }
 
 // observeIdle keeps the finding that a tenant is idle only while it sleeps. For as long as it serves, it may be used again.
@@ -77,16 +94,13 @@ func isAvailable(tc *v1alpha1.TenantCluster) bool {
 }
 
 // stopWatchingIdle keeps status.idle until the FlowSchema is deleted, which needs a tenant that serves.
-func (r *Reconciler) stopWatchingIdle(ctx context.Context, tc *v1alpha1.TenantCluster) (result reconcile.Result, err error) {
-	if tc.Status.Idle == nil {
-		return result, nil
-	}
+func (r *Reconciler) stopWatchingIdle(ctx context.Context, tc *v1alpha1.TenantCluster) (wait time.Duration, err error) {
 	forget := func(ctx context.Context, servers []kubernetes.Interface) error { return idle.Forget(ctx, servers[0]) }
 	var next *v1alpha1.IdleStatus
 	if !isAvailable(tc) || r.withAPIServers(ctx, tc, forget) != nil {
-		next, result.RequeueAfter = &v1alpha1.IdleStatus{Message: "idleAfter is unset, and its FlowSchema has yet to be deleted"}, time.Minute
+		next, wait = &v1alpha1.IdleStatus{Message: "idleAfter is unset, and its FlowSchema has yet to be deleted"}, time.Minute
 	}
-	return result, status.Merge(ctx, r.Client, r.Direct, tc, func(latest *v1alpha1.TenantCluster) { latest.Status.Idle = next })
+	return wait, status.Merge(ctx, r.Client, r.Direct, tc, func(latest *v1alpha1.TenantCluster) { latest.Status.Idle = next })
 }
 
 // withAPIServers fails unless it can reach every API server, because each counts only its own requests.

@@ -54,6 +54,10 @@ func (i *inspection) latest() (_ finding.Inspection, pending bool) {
 }
 
 func (r *Reconciler) observeFindings(ctx context.Context, obs *plan.Observed, v *vault) error {
+	return r.inspectWithin(ctx, obs, v, inspectionWait)
+}
+
+func (r *Reconciler) inspectWithin(ctx context.Context, obs *plan.Observed, v *vault, wait time.Duration) error {
 	f, key := &obs.Function, client.ObjectKeyFromObject(obs.Tenant)
 	if !f.Asked || f.Fault != "" && !obs.Tenant.Status.Initialization.ControlPlaneInitialized {
 		r.inspections.Delete(key)
@@ -68,6 +72,10 @@ func (r *Reconciler) observeFindings(ctx context.Context, obs *plan.Observed, v 
 		current = &inspection{inputs: inputs, started: obs.Now, done: make(chan struct{}), previous: f.Findings.Inspection}
 		if r.startInspection(ctx, obs, v, current) {
 			r.inspections.Store(key, current)
+			select {
+			case <-current.done:
+			case <-time.After(wait):
+			}
 			f.Findings.Inspection, f.Findings.Pending = current.latest()
 		}
 	}
@@ -122,10 +130,6 @@ func (r *Reconciler) startInspection(ctx context.Context, obs *plan.Observed, v 
 		i.result = inspect.Run(ctx, target)
 		i.result.Started = i.started
 	}()
-	select {
-	case <-i.done:
-	case <-time.After(inspectionWait):
-	}
 	return true
 }
 

@@ -2,6 +2,7 @@ package tenantcluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -82,13 +83,17 @@ func (r *Reconciler) gatherEvidence(ctx context.Context, reader client.Reader, o
 	return e, err
 }
 
-// tenantIndex is the cache index of namespaces by their tenant's name. A label selector alone scans the whole fleet.
-const tenantIndex = "tenantcluster/tenant"
+// Cache indexes of namespaces by their tenant's name, and of tenants by their namespace. A label selector alone scans
+// the whole fleet.
+const tenantIndex, namespaceIndex = "tenantcluster/tenant", "tenantcluster/namespace"
 
 func (r *Reconciler) indexNamespaces(m ctrl.Manager) error {
 	r.namespacesIndexed = true
-	return m.GetFieldIndexer().IndexField(context.Background(), &corev1.Namespace{}, tenantIndex,
-		func(o client.Object) []string { return []string{o.GetLabels()[v1alpha1.TenantLabel]} })
+	return errors.Join(
+		m.GetFieldIndexer().IndexField(context.Background(), &corev1.Namespace{}, tenantIndex,
+			func(o client.Object) []string { return []string{o.GetLabels()[v1alpha1.TenantLabel]} }),
+		m.GetFieldIndexer().IndexField(context.Background(), &v1alpha1.TenantCluster{}, namespaceIndex,
+			func(o client.Object) []string { return []string{o.(*v1alpha1.TenantCluster).Status.Namespace} }))
 }
 
 // labeledNamespaces lists the tenant's namespaces that are not being deleted.
@@ -144,7 +149,11 @@ func (r *Reconciler) namespaceState(
 		return plan.NamespaceForeign, err
 	}
 	var tenants v1alpha1.TenantClusterList
-	if err := r.Client.List(ctx, &tenants, client.UnsafeDisableDeepCopy); err != nil {
+	options := []client.ListOption{client.UnsafeDisableDeepCopy}
+	if r.namespacesIndexed {
+		options = append(options, client.MatchingFields{namespaceIndex: name})
+	}
+	if err := r.Client.List(ctx, &tenants, options...); err != nil {
 		return plan.NamespaceForeign, err
 	}
 	for i := range tenants.Items {

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/prober"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/inspect"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
@@ -57,12 +58,15 @@ func (r *Reconciler) use(whole context.Context, tc *v1alpha1.TenantCluster, v *v
 	ctx, cancel := context.WithTimeout(whole, probeLimit)
 	defer cancel()
 	f := plan.Function{Asked: true}
-	api, err := r.dial(tc, v, probeIdentity)
+	api, done, err := prober.Connect(whole, "api", func() (*tenant, func(), error) {
+		api, err := r.dial(tc, v, probeIdentity)
+		return api, func() { api.Close() }, err
+	})
 	if err != nil {
 		f.Fault = err.Error()
 		return f
 	}
-	defer api.Close()
+	defer done()
 	start := r.Clock.Now()
 	err = r.runCanary(ctx, tc, v, api)
 	f.Took = r.Clock.Since(start)

@@ -8,6 +8,7 @@ import (
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/workqueue"
 	"k8s.io/utils/clock"
@@ -15,6 +16,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/controller/priorityqueue"
+	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
@@ -22,6 +25,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/internal/shard"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
 	"github.com/metapilot/metapilot/operators/internal/status"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
@@ -53,8 +57,10 @@ func (s *Sizer) SetupWithManager(m ctrl.Manager) (err error) {
 		return err
 	}
 	specChanged := builder.WithPredicates(predicate.GenerationChangedPredicate{})
+	gate := &shard.Gate{}
 	b := ctrl.NewControllerManagedBy(m).Named("tenantcluster-size").
-		For(&v1alpha1.TenantCluster{}, specChanged).
+		For(&v1alpha1.TenantCluster{}, specChanged).WatchesRawSource(gate).
+		Watches(&v1alpha1.TenantCluster{}, handler.Funcs{UpdateFunc: enqueueNewSize}).
 		Watches(&v1alpha1.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(tenantOfEtcdCluster), builder.WithPredicates(etcdClusterChanged)).
 		WithOptions(controller.Options{
 			MaxConcurrentReconciles: s.Workers,
@@ -69,7 +75,16 @@ func (s *Sizer) SetupWithManager(m ctrl.Manager) (err error) {
 	if s.Agents != nil {
 		b = b.WatchesRawSource(s.Agents.Source(&corev1.Pod{}, handler.EnqueueRequestsFromMapFunc(tenantOfAgent)))
 	}
-	return b.Complete(s)
+	return b.Complete(gate.Wrap(s))
+}
+
+// enqueueNewSize puts a tenant with a new size ahead of those that are being created, upgraded or repaired.
+func enqueueNewSize(_ context.Context, e event.UpdateEvent, queue requestQueue) {
+	before, after := e.ObjectOld.(*v1alpha1.TenantCluster), e.ObjectNew.(*v1alpha1.TenantCluster)
+	ordered, hasPriorities := queue.(priorityqueue.PriorityQueue[reconcile.Request])
+	if hasPriorities && before.Generation != after.Generation && !equality.Semantic.DeepEqual(before.Spec.Sizing, after.Spec.Sizing) {
+		ordered.AddWithOpts(priorityqueue.AddOpts{Priority: new(1)}, reconcile.Request{NamespacedName: client.ObjectKeyFromObject(after)})
+	}
 }
 
 func tenantOfAgent(_ context.Context, pod client.Object) (requests []reconcile.Request) {

@@ -63,6 +63,9 @@ func (r *Reconciler) observeRoutes(ctx context.Context, obs *plan.Observed) erro
 		list.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))
 		err = r.Direct.List(ctx, list, client.InNamespace(plan.Namespace(obs.Tenant)))
 	}
+	if err == nil {
+		err = r.routeWatches.ensure(ctx, kind)
+	}
 	switch api := routeAPIs[obs.Tenant.Spec.Expose.Type]; {
 	case apimeta.IsNoMatchError(err), apierrors.IsNotFound(err):
 		obs.Workers.RoutesUnavailable = fmt.Sprintf("the meta cluster does not serve %s; %s", api.kind, api.remedy)

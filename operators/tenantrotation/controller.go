@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/shard"
 	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 	"github.com/metapilot/metapilot/operators/tenantcluster/plan/keyring"
@@ -54,9 +55,10 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 		return !equality.Semantic.DeepEqual(activeRotations(e.ObjectOld), activeRotations(e.ObjectNew))
 	}}
 	isActive := predicate.NewPredicateFuncs(func(o client.Object) bool { return len(activeRotations(o)) > 0 })
-	return ctrl.NewControllerManagedBy(m).Named("tenantrotation").
+	gate := &shard.Gate{}
+	return ctrl.NewControllerManagedBy(m).Named("tenantrotation").WatchesRawSource(gate).
 		For(&v1alpha1.TenantCluster{}, builder.WithPredicates(isActive, phaseChanged)).
-		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers}).Complete(r)
+		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers}).Complete(gate.Wrap(r))
 }
 
 // activeRotations returns the rotations that need work inside the tenant now, without their messages.

@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/fluxcd/pkg/runtime/jitter"
 	corev1 "k8s.io/api/core/v1"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -17,13 +16,14 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/prober"
+	"github.com/metapilot/metapilot/internal/shard"
 	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 	"github.com/metapilot/metapilot/operators/tenantworkers/plan"
@@ -53,14 +53,15 @@ type Reconciler struct {
 
 // SetupWithManager registers the controller.
 func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
-	return ctrl.NewControllerManagedBy(m).Named("tenantworkers").
+	b := ctrl.NewControllerManagedBy(m).Named("tenantworkers").
 		For(&v1alpha1.TenantCluster{}, builder.WithPredicates(predicate.Or(
 			predicate.GenerationChangedPredicate{}, predicate.AnnotationChangedPredicate{},
 			predicate.Funcs{UpdateFunc: controlPlaneChanged}))).
 		Watches(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(tenantOf)).
-		Watches(&corev1.Service{}, handler.EnqueueRequestsFromMapFunc(tenantOf)).
-		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers}).
-		Complete(r)
+		Watches(&corev1.Service{}, handler.EnqueueRequestsFromMapFunc(tenantOf))
+	return prober.Complete(b, r, prober.Options{
+		Workers: r.Workers, Gate: &shard.Gate{}, Forget: func(key client.ObjectKey) { r.schedules.Delete(key) },
+	})
 }
 
 func controlPlaneChanged(e event.UpdateEvent) bool {
@@ -94,24 +95,44 @@ func isServing(tc *v1alpha1.TenantCluster) bool {
 
 // Reconcile brings the objects in one tenant up to date.
 func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
+	if tc, err := r.find(ctx, request.NamespacedName); tc == nil {
+		return reconcile.Result{}, err
+	}
+	return prober.Poll(ctx, func(ctx context.Context) (time.Duration, bool, error) {
+		wait, err := r.pass(ctx, request.NamespacedName)
+		_, converged := r.schedules.Load(request.NamespacedName)
+		return wait, converged && wait == pollPeriod, err
+	})
+}
+
+// find returns nil for a tenant that needs nothing now.
+func (r *Reconciler) find(ctx context.Context, key client.ObjectKey) (*v1alpha1.TenantCluster, error) {
 	tc := &v1alpha1.TenantCluster{}
-	err := r.Client.Get(ctx, request.NamespacedName, tc)
+	err := r.Client.Get(ctx, key, tc)
 	if err != nil || !isServing(tc) || !plan.Wanted(tc) && tc.Status.Workers == nil {
-		r.schedules.Delete(request.NamespacedName)
-		return reconcile.Result{}, client.IgnoreNotFound(err)
+		r.schedules.Delete(key)
+		return nil, client.IgnoreNotFound(err)
+	}
+	return tc, nil
+}
+
+func (r *Reconciler) pass(ctx context.Context, key client.ObjectKey) (wait time.Duration, _ error) {
+	tc, err := r.find(ctx, key)
+	if tc == nil {
+		return 0, err
 	}
 	outcome, err := r.converge(ctx, tc)
 	if err != nil {
-		r.schedules.Delete(request.NamespacedName)
-		return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(pollPeriod)}, r.reportError(ctx, tc, err)
+		r.schedules.Delete(key)
+		return pollPeriod, r.reportError(ctx, tc, err)
 	}
 	if outcome.status != nil {
 		if err := r.report(ctx, tc, outcome); err != nil {
-			return reconcile.Result{}, fmt.Errorf("writing status.workers: %w", err)
+			return 0, fmt.Errorf("writing status.workers: %w", err)
 		}
 	}
-	r.schedules.Store(request.NamespacedName, outcome.schedule)
-	return reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(outcome.schedule.wait(r.Clock.Now()))}, nil
+	r.schedules.Store(key, outcome.schedule)
+	return outcome.schedule.wait(r.Clock.Now()), nil
 }
 
 // outcome is the result of a reconcile. Its status is nil if nothing was due.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/manifest"
+	"github.com/metapilot/metapilot/internal/prober"
 	"github.com/metapilot/metapilot/operators/internal/tenantaccess"
 	"github.com/metapilot/metapilot/operators/tenantworkers/plan"
 )
@@ -40,14 +41,14 @@ func (r *Reconciler) readSource(ctx context.Context, namespace string, ref v1alp
 func (r *Reconciler) readFiles(ctx context.Context, namespace string, ref v1alpha1.Addon) (map[string][]byte, error) {
 	if ref.Secret != "" {
 		var secret corev1.Secret
-		err := r.Direct.Get(ctx, client.ObjectKey{Namespace: namespace, Name: ref.Secret}, &secret)
+		err := prober.Shared(r.Direct).Get(ctx, client.ObjectKey{Namespace: namespace, Name: ref.Secret}, &secret)
 		if err == nil && tenantaccess.IsManagedSecret(&secret) {
 			return nil, errors.New("it holds credentials that Metapilot or Kubernetes manages; use a Secret of your own")
 		}
 		return secret.Data, err
 	}
 	var configMap corev1.ConfigMap
-	err := r.Direct.Get(ctx, client.ObjectKey{Namespace: namespace, Name: ref.ConfigMap}, &configMap)
+	err := prober.Shared(r.Direct).Get(ctx, client.ObjectKey{Namespace: namespace, Name: ref.ConfigMap}, &configMap)
 	files := map[string][]byte{}
 	maps.Copy(files, configMap.BinaryData)
 	for key, text := range configMap.Data {

@@ -20,7 +20,6 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
@@ -30,9 +29,11 @@ import (
 	"github.com/metapilot/metapilot/internal/contract/drainapi"
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
 	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/internal/prober"
 	"github.com/metapilot/metapilot/operators/etcdcluster/workload/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
 	"github.com/metapilot/metapilot/operators/internal/etcdcache"
+	"github.com/metapilot/metapilot/operators/internal/tenantgate"
 )
 
 const fieldManager = "master-operator"
@@ -60,15 +61,14 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 		return o.(*v1alpha1.EtcdCluster).Spec.Managed != nil
 	})
 	b := ctrl.NewControllerManagedBy(m).Named("etcdworkload").
-		For(&v1alpha1.EtcdCluster{}, builder.WithPredicates(standalone, predicate.Funcs{UpdateFunc: affectsWorkload})).
-		WithOptions(controller.Options{MaxConcurrentReconciles: r.Workers})
+		For(&v1alpha1.EtcdCluster{}, builder.WithPredicates(standalone, predicate.Funcs{UpdateFunc: affectsWorkload}))
 	for _, kind := range []client.Object{
 		&corev1.Pod{}, &corev1.Secret{}, &corev1.ConfigMap{}, &corev1.Service{},
 		&appsv1.StatefulSet{}, &policyv1.PodDisruptionBudget{},
 	} {
 		b = b.WatchesRawSource(r.Cache.Source(kind, etcdcache.EnqueueCluster()))
 	}
-	return b.Complete(r)
+	return prober.Complete(b, r, prober.Options{Workers: r.Workers, Gate: tenantgate.ForClusters(r.Client)})
 }
 
 // affectsWorkload ignores the frequent status updates about members.

@@ -8,15 +8,14 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
 // Controller starts to build a controller that runs when an object's spec changes, or on a request by annotation.
-func Controller(m ctrl.Manager, name string, kind client.Object, workers int) *builder.Builder {
-	return ctrl.NewControllerManagedBy(m).Named(name).WithOptions(controller.Options{MaxConcurrentReconciles: workers}).
+func Controller(m ctrl.Manager, name string, kind client.Object) *builder.Builder {
+	return ctrl.NewControllerManagedBy(m).Named(name).
 		For(kind, builder.WithPredicates(predicate.Or(predicate.GenerationChangedPredicate{}, predicates.ReconcileRequestedPredicate{})))
 }
 

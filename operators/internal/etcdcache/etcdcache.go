@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
@@ -40,8 +41,18 @@ func New(m ctrl.Manager) (*Cache, error) {
 	if err != nil {
 		return nil, fmt.Errorf("creating the cache of etcd objects: %w", err)
 	}
+	err = c.GetFieldIndexer().IndexField(context.Background(), &corev1.Pod{}, v1alpha1.EtcdClusterLabel,
+		func(o client.Object) []string { return []string{o.GetLabels()[v1alpha1.EtcdClusterLabel]} })
+	if err != nil {
+		return nil, fmt.Errorf("indexing the pods of etcd clusters: %w", err)
+	}
 	cached, informers := secretscope.EtcdView(m, c)
 	return &Cache{Client: cached, informers: informers}, m.Add(c)
+}
+
+// PodsOf lists pods by an index. A label selector alone scans a namespace, which may have the agents of a whole fleet.
+func PodsOf(cluster string) client.ListOption {
+	return client.MatchingFields{v1alpha1.EtcdClusterLabel: cluster}
 }
 
 // Source returns the events of one kind, for a controller builder's WatchesRawSource.

@@ -24,6 +24,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/internal/etcd/etcdaccess"
+	"github.com/metapilot/metapilot/internal/prober"
 	"github.com/metapilot/metapilot/operators/etcdcluster/plan"
 )
 
@@ -87,11 +88,14 @@ func (a Access) Probe(ctx context.Context, endpoints []string) []State {
 
 // probe uses the gRPC stubs, which share one connection and fail at once with the cause if it is refused.
 func (a Access) probe(ctx context.Context, endpoint string) (State, error) {
-	c, err := a.Connect(ctx, endpoint)
+	c, done, err := prober.Connect(ctx, endpoint, func() (*clientv3.Client, func(), error) {
+		c, err := a.Connect(ctx, endpoint)
+		return c, func() { c.Close() }, err
+	})
 	if err != nil {
 		return State{}, err
 	}
-	defer c.Close()
+	defer done()
 	readCtx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	read, readErr := etcdserverpb.NewKVClient(c.ActiveConnection()).

@@ -15,7 +15,7 @@ import (
 
 // How often a tenant is reconciled when nothing happens, in each state.
 const (
-	probePeriod    = 30 * time.Second // it serves
+	probePeriod    = 30 * time.Second // it serves, but is not at rest
 	startPeriod    = time.Second      // it is starting, and its own API sends no event
 	repairPeriod   = 5 * time.Second  // it has served, and does not now
 	diagnosePeriod = 10 * time.Second // it has no running component to probe
@@ -100,13 +100,14 @@ func blockedLeasesFirst(start, found tenant.Fault) tenant.Fault {
 }
 
 // recheck polls for what no watch reports: the tenant's own API, events, pull secrets and the end of a grace period.
+// For a tenant at rest it is the next renewal, and the prober does the polling.
 func recheck(o Observed, p Plan) time.Duration {
 	waits := []time.Duration{
 		credential.NextRenewal(credentialsOf(o)), rotation.Recheck(credentialsOf(o)), apiGatewayRecheck(o), upgradeRecheck(o, p),
 		wakeRecheck(o, p), findingsRecheck(o, p),
 	}
-	if o.Function.Asked || len(o.Function.Members) > 0 {
-		waits = append(waits, nextProbe(p.Status))
+	if next := nextProbe(p.Status); (o.Function.Asked || len(o.Function.Members) > 0) && (next < probePeriod || !atRest(o, p)) {
+		waits = append(waits, next)
 	}
 	if !Serving(p.Status.Conditions) || AwaitsFinalBackup(o.Tenant) {
 		waits = append(waits, diagnosePeriod)

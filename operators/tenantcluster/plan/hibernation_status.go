@@ -17,7 +17,7 @@ import (
 const (
 	// wakeTimeout is how long a tenant whose pods were all started counts as waking. Then it is simply not ready.
 	wakeTimeout = 15 * time.Minute
-	// hibernatedPeriod is how often a hibernated tenant is reconciled, to notice lost volumes.
+	// hibernatedPeriod is how often a hibernated tenant that is not at rest is reconciled, to notice lost volumes.
 	hibernatedPeriod = 5 * time.Minute
 )
 
@@ -149,6 +149,9 @@ func hasHeldChanges(o Observed) bool {
 func hibernatedRecheck(o Observed, p Plan) time.Duration {
 	if h := p.Status.Hibernation; h == nil || h.Phase != v1alpha1.PhaseHibernated || o.StartQueue.Position > 0 {
 		return 0
+	}
+	if len(o.Pods) == 0 && etcdClusterStatus(o).Hibernated && !tenant.IsTrue(p.Status.Conditions, v1alpha1.StalledCondition) {
+		return credential.NextRenewal(credentialsOf(o)) // The EtcdCluster's controller notices lost volumes.
 	}
 	return min(credential.NextRenewal(credentialsOf(o)), hibernatedPeriod)
 }

@@ -22,23 +22,28 @@ const (
 	DefaultRate = 500
 	// A probe holds one of fastSlots until it ends or has taken slotTimeout. After that it waits for the network, and
 	// no longer competes for the CPU.
-	fastSlots, slotTimeout = 16, 200 * time.Millisecond
+	fastSlots, slotTimeout = 32, 200 * time.Millisecond
 	// slowSlots is for objects whose last probe took longer than slowProbe, which is below every timeout.
-	slowSlots, slowProbe = 64, 1500 * time.Millisecond
+	slowSlots, slowProbe = 256, 1500 * time.Millisecond
 )
 
 type lane = priorityqueue.PriorityQueue[*object]
 
 var (
 	budget = rate.NewLimiter(DefaultRate, fastSlots)
-	// lanes starts the prober when it is first needed. It lives as long as the process, and a probe as long as its controller.
-	lanes = sync.OnceValues(func() (fast, slow lane) {
-		fast, slow = priorityqueue.New[*object]("prober"), priorityqueue.New[*object]("prober-slow")
-		go dispatch(fast, fastSlots, slotTimeout)
-		go dispatch(slow, slowSlots, time.Hour)
-		return fast, slow
-	})
+	// The prober starts when it is first needed. It lives as long as the process, and a probe as long as its controller.
+	started            sync.Once
+	fastLane, slowLane lane
 )
+
+func lanes() (fast, slow lane) {
+	started.Do(func() {
+		fastLane, slowLane = priorityqueue.New[*object]("prober"), priorityqueue.New[*object]("prober-slow")
+		go dispatch(fastLane, fastSlots, slotTimeout)
+		go dispatch(slowLane, slowSlots, time.Hour)
+	})
+	return fastLane, slowLane
+}
 
 // SetRate sets how many probes start in a second at most.
 func SetRate(perSecond int) { budget.SetLimit(rate.Limit(perSecond)) }

@@ -10,9 +10,9 @@ import (
 
 const (
 	// maxKept bounds the memory of kept connections. In a larger fleet, the other checks connect each time.
-	maxKept = 2048
-	// A connection is replaced after at most maxConnectionAge, well before the certificate that opened it expires.
-	maxConnectionAge = 8 * time.Minute
+	maxKept = 512
+	// A connection is replaced after at most maxConnectionAge, so that a fault that only new ones meet is found.
+	maxConnectionAge = 4 * time.Minute
 )
 
 var keptCount atomic.Int64

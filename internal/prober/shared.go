@@ -1,0 +1,43 @@
+package prober
+
+import (
+	"context"
+	"reflect"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// sharedFor is how long checks reuse an object that one of them has read.
+const sharedFor = 5 * time.Second
+
+var sharedObjects = cache.NewExpiring()
+
+// Shared wraps an uncached reader of users' objects, which a whole fleet may refer to. Checks share what it gets, and
+// reconciles do not.
+func Shared(direct client.Reader) client.Reader { return sharedReader{direct} }
+
+type sharedReader struct{ client.Reader }
+
+type sharedKey struct {
+	kind reflect.Type
+	name client.ObjectKey
+}
+
+func (r sharedReader) Get(ctx context.Context, name client.ObjectKey, into client.Object, options ...client.GetOption) error {
+	key := sharedKey{reflect.TypeOf(into), name}
+	if ctx.Value(connectionsKey{}) == nil {
+		sharedObjects.Delete(key) // The next check must not see an older object than this reconcile.
+		return r.Reader.Get(ctx, name, into, options...)
+	}
+	if stored, found := sharedObjects.Get(key); found {
+		reflect.ValueOf(into).Elem().Set(reflect.ValueOf(stored.(client.Object).DeepCopyObject()).Elem())
+		return nil
+	}
+	err := r.Reader.Get(ctx, name, into, options...)
+	if err == nil {
+		sharedObjects.Set(key, into.DeepCopyObject(), sharedFor)
+	}
+	return err
+}

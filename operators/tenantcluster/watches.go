@@ -1,0 +1,122 @@
+package tenantcluster
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
+	"k8s.io/client-go/util/workqueue"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/builder"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/event"
+	"sigs.k8s.io/controller-runtime/pkg/handler"
+	"sigs.k8s.io/controller-runtime/pkg/predicate"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+	"sigs.k8s.io/controller-runtime/pkg/source"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/prober"
+	"github.com/metapilot/metapilot/internal/shard"
+)
+
+// SetupWithManager registers the controller.
+func (r *Reconciler) SetupWithManager(m ctrl.Manager) (err error) {
+	if r.agentIndex, err = newAgentIndex(m, "tenantcluster"); err != nil {
+		return err
+	}
+	if err := errors.Join(r.indexNamespaces(m), r.setupIdle(m)); err != nil {
+		return err
+	}
+	r.routeWatches.cache = m.GetCache()
+	b := ctrl.NewControllerManagedBy(m).Named("tenantcluster").
+		For(&v1alpha1.TenantCluster{}, builder.WithPredicates(tenantChanged)).
+		Watches(&v1alpha1.EtcdCluster{}, handler.EnqueueRequestsFromMapFunc(tenantOfEtcdCluster),
+			builder.WithPredicates(etcdClusterChanged)).
+		Watches(&v1alpha1.UpgradePolicy{}, handler.EnqueueRequestsFromMapFunc(admittedTenants)).
+		Watches(&corev1.ResourceQuota{}, handler.EnqueueRequestsFromMapFunc(tenantOf)).
+		WatchesRawSource(source.Func(r.routeWatches.start))
+	for _, object := range Watched() {
+		b = b.Watches(object, handler.EnqueueRequestsFromMapFunc(tenantOf))
+	}
+	return prober.Complete(watchSplits(b), r, prober.Options{Workers: r.Workers, Gate: &shard.Gate{}, Forget: r.forgetDeleted})
+}
+
+// tenantChanged ignores the status, except for the finding that the tenant is idle.
+var tenantChanged = predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
+	inputs := func(o client.Object) []any {
+		tc := o.(*v1alpha1.TenantCluster)
+		return []any{
+			tc.UID, tc.Generation, tc.Annotations, tc.Labels, tc.OwnerReferences, tc.Finalizers,
+			tc.Status.Idle.Hibernates(tc.Spec.HibernationSchedule),
+		}
+	}
+	return !equality.Semantic.DeepEqual(inputs(e.ObjectOld), inputs(e.ObjectNew))
+}}
+
+// Watched are the kinds that the operator makes, and the pods that come of them.
+func Watched() []client.Object {
+	return []client.Object{
+		&corev1.Namespace{}, &corev1.Service{}, &corev1.ConfigMap{}, &corev1.Secret{}, &corev1.Pod{},
+		&appsv1.Deployment{}, &appsv1.StatefulSet{}, &policyv1.PodDisruptionBudget{}, &networkingv1.NetworkPolicy{},
+	}
+}
+
+// Cached narrows the cache to what belongs to tenants: the meta cluster may hold far more.
+func Cached() map[client.Object]cache.ByObject {
+	ours, err := labels.Parse(v1alpha1.TenantLabel) // it exists
+	utilruntime.Must(err)
+	narrowed := map[client.Object]cache.ByObject{}
+	for _, object := range Watched() {
+		narrowed[object] = cache.ByObject{Label: ours}
+	}
+	return narrowed
+}
+
+// tenantOf finds the TenantCluster of an object by its labels.
+func tenantOf(_ context.Context, o client.Object) []reconcile.Request {
+	key := client.ObjectKey{Namespace: o.GetLabels()[v1alpha1.FleetLabel], Name: o.GetLabels()[v1alpha1.TenantLabel]}
+	if key.Namespace == "" || key.Name == "" {
+		return nil
+	}
+	return []reconcile.Request{{NamespacedName: key}}
+}
+
+type requestQueue = workqueue.TypedRateLimitingInterface[reconcile.Request]
+
+// routeWatches watches the metadata of a kind of route once a tenant has used it, because the CRDs are optional.
+type routeWatches struct {
+	cache   cache.Cache
+	queue   requestQueue
+	started sync.Map // schema.GroupVersionKind -> true
+}
+
+func (w *routeWatches) start(_ context.Context, queue requestQueue) error {
+	w.queue = queue
+	return nil
+}
+
+// ensure needs the context of a reconcile, which lasts as long as the controller.
+func (w *routeWatches) ensure(ctx context.Context, kind schema.GroupVersionKind) error {
+	if _, started := w.started.LoadOrStore(kind, true); started || w.queue == nil {
+		return nil
+	}
+	route := &metav1.PartialObjectMetadata{}
+	route.SetGroupVersionKind(kind)
+	informer, err := w.cache.GetInformer(ctx, route, cache.BlockUntilSynced(false))
+	if err != nil {
+		w.started.Delete(kind)
+		return err
+	}
+	return (&source.Informer{Informer: informer, Handler: handler.EnqueueRequestsFromMapFunc(tenantOf)}).Start(ctx, w.queue)
+}
