@@ -128,9 +128,12 @@ func (f *feed) forget(key client.ObjectKey) {
 	}
 }
 
-func (f *feed) newQueue(
-	name string, limiter workqueue.TypedRateLimiter[reconcile.Request],
-) workqueue.TypedRateLimitingInterface[reconcile.Request] {
+type (
+	rateLimiter  = workqueue.TypedRateLimiter[reconcile.Request]
+	requestQueue = workqueue.TypedRateLimitingInterface[reconcile.Request]
+)
+
+func (f *feed) newQueue(name string, limiter rateLimiter) requestQueue {
 	f.queue = priorityqueue.New(name, func(o *priorityqueue.Opts[reconcile.Request]) { o.RateLimiter = limiter })
 	return eventQueue{f.queue, f}
 }

@@ -4,6 +4,8 @@
 //   - Observe runs the part of a reconcile that may wait for the network, and then hands the rest back to a worker.
 //   - Rest replaces periodic reconciles by a check, which starts one only if something has changed.
 //
+// Poll combines the two.
+//
 // The prober starts a limited number of probes a second: first for objects with an event, then periodic ones. Objects
 // whose last probe was slow share a few slots of their own, so that an outage neither delays nor floods anything.
 package prober
