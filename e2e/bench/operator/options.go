@@ -1,0 +1,56 @@
+package main
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+const (
+	minTenants = 3 // one for each kind of incident
+	maxTenants = 50_000
+	// workDirVariable is set for the process that runs inside the namespaces.
+	workDirVariable = "BENCH_OPERATOR_WORK_DIR"
+)
+
+type options struct {
+	sizes                         []int // ascending
+	settle, rest, stall           time.Duration
+	binaries, profiles, logs, out string
+	workDir                       string
+}
+
+func parseOptions() (o options, err error) {
+	sizes := flag.String("sizes", "200,2000", "Numbers of tenants. Each is a run with a new meta cluster.")
+	flag.DurationVar(&o.settle, "settle", 30*time.Second, "Pause between the set-up and the measurement at rest.")
+	flag.DurationVar(&o.rest, "rest", 5*time.Minute, "Length of the measurement at rest. The default is one inspection interval.")
+	flag.DurationVar(&o.stall, "stall-timeout", 3*time.Minute, "The run fails if the set-up makes no progress for this long.")
+	flag.StringVar(&o.binaries, "binaries", "",
+		"Folder with master-operator, cluster-scaler and workload-recommender. If empty, they are built from the checkout.")
+	flag.StringVar(&o.profiles, "profiles", "", "Folder for heap, goroutine and CPU profiles of the programs at rest.")
+	flag.StringVar(&o.logs, "logs", "", "Folder for the logs of the programs. If empty, they are discarded.")
+	flag.StringVar(&o.out, "out", "../bench", "Folder for operator.json.")
+	flag.Parse()
+	o.workDir = os.Getenv(workDirVariable)
+	if o.rest < time.Second {
+		return o, fmt.Errorf("invalid -rest %s: must be at least 1s", o.rest)
+	}
+	o.sizes, err = parseSizes(*sizes)
+	return o, err
+}
+
+func parseSizes(text string) (sizes []int, _ error) {
+	for field := range strings.SplitSeq(text, ",") {
+		n, err := strconv.Atoi(strings.TrimSpace(field))
+		if err != nil || n < minTenants || n > maxTenants {
+			return nil, fmt.Errorf("invalid -sizes %q: use numbers from %d to %d, such as 200,2000", text, minTenants, maxTenants)
+		}
+		sizes = append(sizes, n)
+	}
+	slices.Sort(sizes)
+	return slices.Compact(sizes), nil
+}

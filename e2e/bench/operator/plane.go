@@ -1,0 +1,148 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
+	"k8s.io/client-go/rest"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/envtest"
+	"sigs.k8s.io/yaml"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/e2e/charts"
+	"github.com/metapilot/metapilot/e2e/metacluster/component"
+)
+
+const (
+	systemNamespace = "metapilot-system"
+	startTimeout    = 2 * time.Minute
+)
+
+// plane is the meta cluster's etcd and kube-apiserver. Its client has no cache.
+type plane struct {
+	client.Client
+	env *envtest.Environment
+}
+
+func startPlane() (*plane, error) {
+	checkout, err := component.Checkout()
+	if err != nil {
+		return nil, err
+	}
+	env := &envtest.Environment{
+		BinaryAssetsDirectory: filepath.Join(checkout, "bin", "assets"), ErrorIfCRDPathMissing: true, UseExistingCluster: new(false),
+		CRDDirectoryPaths:        []string{filepath.Join(checkout, "charts", "metapilot-crds", "templates")},
+		ControlPlaneStartTimeout: startTimeout, ControlPlaneStopTimeout: startTimeout,
+	}
+	env.CRDInstallOptions.MaxTime = startTimeout
+	env.ControlPlane.Etcd = &envtest.Etcd{}
+	env.ControlPlane.Etcd.Configure().Set("quota-backend-bytes", "8589934592").Set("unsafe-no-fsync", "true")
+	// No node lifecycle controller runs that would remove the taint of a new node.
+	env.ControlPlane.GetAPIServer().Configure().Append("disable-admission-plugins", "TaintNodesByCondition").
+		Set("service-cluster-ip-range", "10.96.0.0/12").
+		Set("advertise-address", "127.0.0.1").Set("endpoint-reconciler-type", "none") // There is no other address.
+	// Both inherit these, and trade memory for CPU. The measured programs get an environment of their own.
+	if err := errors.Join(os.Setenv("GOGC", "400"), os.Setenv("GOMEMLIMIT", "10GiB")); err != nil {
+		return nil, err
+	}
+	config, err := env.Start()
+	if err != nil {
+		return nil, fmt.Errorf("starting etcd and kube-apiserver; run make assets: %w", errors.Join(err, env.Stop()))
+	}
+	config.QPS, config.DisableCompression = -1, true
+	p, scheme := &plane{env: env}, runtime.NewScheme()
+	if err = errors.Join(clientgoscheme.AddToScheme(scheme), v1alpha1.AddToScheme(scheme)); err == nil {
+		p.Client, err = client.New(config, client.Options{Scheme: scheme})
+	}
+	if err != nil {
+		return nil, errors.Join(err, env.Stop())
+	}
+	return p, nil
+}
+
+// install creates the chart's RBAC, priority classes and admission policies.
+func (p *plane) install(ctx context.Context) error {
+	for _, name := range []string{systemNamespace, fleetNamespace} {
+		if err := p.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}); err != nil {
+			return err
+		}
+	}
+	image := map[string]any{"image": "none"}
+	manifests, err := charts.Render(charts.Metapilot, systemNamespace, component.DefaultVersion,
+		map[string]any{"masterOperator": image, "clusterScaler": image, "workloadRecommender": image})
+	if err != nil {
+		return err
+	}
+	return p.createAll(ctx, manifests, "Deployment", "Service", "NetworkPolicy", "PodDisruptionBudget")
+}
+
+func (p *plane) createAll(ctx context.Context, manifests string, skippedKinds ...string) error {
+	for document := range strings.SplitSeq(manifests, "\n---\n") {
+		o := &unstructured.Unstructured{}
+		if err := yaml.Unmarshal([]byte(document), &o.Object); err != nil {
+			return err
+		}
+		if o.GetKind() == "" || slices.Contains(skippedKinds, o.GetKind()) {
+			continue
+		}
+		if err := p.Create(ctx, o); err != nil {
+			return fmt.Errorf("creating %s %s: %w", o.GetKind(), o.GetName(), err)
+		}
+	}
+	return nil
+}
+
+// kubeconfig returns the credentials of a program's ServiceAccount.
+func (p *plane) kubeconfig(program string) ([]byte, error) {
+	user, err := p.env.AddUser(envtest.User{
+		Name:   "system:serviceaccount:" + systemNamespace + ":" + program,
+		Groups: []string{"system:serviceaccounts", "system:serviceaccounts:" + systemNamespace},
+	}, nil)
+	if err != nil {
+		return nil, err
+	}
+	return user.KubeConfig()
+}
+
+// scrape returns the metrics of kube-apiserver and etcd.
+func (p *plane) scrape(ctx context.Context) (apiServer, etcd []byte, _ error) {
+	c, err := rest.HTTPClientFor(p.env.Config)
+	if err != nil {
+		return nil, nil, err
+	}
+	if apiServer, err = get(ctx, c, strings.TrimSuffix(p.env.Config.Host, "/")+"/metrics"); err != nil {
+		return nil, nil, err
+	}
+	etcd, err = get(ctx, http.DefaultClient, p.env.ControlPlane.Etcd.URL.String()+"/metrics")
+	return apiServer, etcd, err
+}
+
+func get(ctx context.Context, c *http.Client, url string) ([]byte, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	if err != nil {
+		return nil, err
+	}
+	response, err := c.Do(request)
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("GET %s: %s", url, response.Status)
+	}
+	return io.ReadAll(response.Body)
+}

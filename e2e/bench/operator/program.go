@@ -1,0 +1,148 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"github.com/prometheus/common/expfmt"
+	"github.com/prometheus/common/model"
+)
+
+const (
+	operatorName    = "master-operator"
+	scalerName      = "cluster-scaler"
+	recommenderName = "workload-recommender"
+
+	metricsPort, pprofPort = 8080, 6060
+)
+
+var programNames = []string{operatorName, scalerName, recommenderName}
+
+// program is a child process.
+type program struct {
+	name string
+	// host is the loopback address of its metrics and pprof endpoints.
+	host   string
+	cmd    *exec.Cmd
+	exited chan struct{}
+}
+
+// start runs the program from workDir. If it exits, fail is called with the end of its log.
+func (p *program) start(workDir, logFile string, kubeconfig []byte, fail func(error), args ...string) error {
+	kubeconfigFile := filepath.Join(workDir, p.name+".kubeconfig")
+	if err := os.WriteFile(kubeconfigFile, kubeconfig, 0o600); err != nil {
+		return err
+	}
+	log, err := os.Create(logFile)
+	if err != nil {
+		return err
+	}
+	defer log.Close()
+	p.cmd, p.exited = exec.Command(filepath.Join(workDir, p.name), args...), make(chan struct{})
+	p.cmd.Env = []string{"KUBECONFIG=" + kubeconfigFile, "HOME=" + workDir}
+	p.cmd.Stdout, p.cmd.Stderr = log, log
+	p.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	if err := p.cmd.Start(); err != nil {
+		return err
+	}
+	go func() {
+		defer close(p.exited)
+		err := p.cmd.Wait()
+		text, _ := os.ReadFile(logFile) // The exit is reported without it too.
+		fail(errors.Join(fmt.Errorf("%s has exited; its log ends with:\n%s", p.name, text[max(0, len(text)-2000):]), err))
+	}()
+	return nil
+}
+
+func (p *program) stop() {
+	p.cmd.Process.Kill()
+	<-p.exited
+}
+
+// sample is the state of a program, from its own metrics.
+type sample struct {
+	at                        time.Time
+	cpuSeconds, rss, liveHeap float64
+	goroutines, openFiles     float64
+	reconciles                map[string]float64 // by controller
+}
+
+func (p *program) sample(ctx context.Context) (sample, error) {
+	text, err := get(ctx, http.DefaultClient, fmt.Sprintf("http://%s:%d/metrics", p.host, metricsPort))
+	if err != nil {
+		return sample{}, fmt.Errorf("scraping %s: %w", p.name, err)
+	}
+	return parseSample(text, time.Now())
+}
+
+func parseSample(text []byte, at time.Time) (sample, error) {
+	parser := expfmt.NewTextParser(model.UTF8Validation)
+	families, err := parser.TextToMetricFamilies(bytes.NewReader(text))
+	if err != nil {
+		return sample{}, err
+	}
+	s := sample{at: at, reconciles: map[string]float64{}}
+	for name, into := range map[string]*float64{
+		"process_cpu_seconds_total": &s.cpuSeconds, "process_resident_memory_bytes": &s.rss,
+		"go_gc_heap_live_bytes": &s.liveHeap, "go_goroutines": &s.goroutines, "process_open_fds": &s.openFiles,
+	} {
+		series := families[name].GetMetric()
+		if len(series) != 1 {
+			return s, fmt.Errorf("metric %s is missing", name)
+		}
+		*into = series[0].GetGauge().GetValue() + series[0].GetCounter().GetValue()
+	}
+	for _, series := range families["controller_runtime_reconcile_total"].GetMetric() {
+		for _, label := range series.GetLabel() {
+			if label.GetName() == "controller" {
+				s.reconciles[label.GetValue()] += series.GetCounter().GetValue()
+			}
+		}
+	}
+	return s, nil
+}
+
+// peakRSS returns the highest RSS since the start, in bytes.
+func (p *program) peakRSS() (float64, error) {
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.cmd.Process.Pid))
+	if err != nil {
+		return 0, err
+	}
+	var kib float64
+	_, value, _ := bytes.Cut(status, []byte("VmHWM:"))
+	_, err = fmt.Sscan(string(value), &kib)
+	return kib * 1024, err
+}
+
+func (p *program) writeProfiles(ctx context.Context, folder string, tenants int) error {
+	for kind, path := range map[string]string{"cpu": "profile?seconds=30", "heap": "heap", "goroutine": "goroutine"} {
+		profile, err := get(ctx, http.DefaultClient, fmt.Sprintf("http://%s:%d/debug/pprof/%s", p.host, pprofPort, path))
+		if err != nil {
+			return err
+		}
+		if err := os.WriteFile(filepath.Join(folder, fmt.Sprintf("%s-%d-%s.pprof", p.name, tenants, kind)), profile, 0o644); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// machineCPUSeconds returns how long the machine's cores have been busy, in total.
+func machineCPUSeconds() (float64, error) {
+	stat, err := os.ReadFile("/proc/stat")
+	if err != nil {
+		return 0, err
+	}
+	const ticksPerSecond = 100
+	var user, nice, system, idle, ioWait, irq, softIRQ float64
+	_, err = fmt.Sscan(string(bytes.TrimPrefix(stat, []byte("cpu"))), &user, &nice, &system, &idle, &ioWait, &irq, &softIRQ)
+	return (user + nice + system + irq + softIRQ) / ticksPerSecond, err
+}

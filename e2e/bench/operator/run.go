@@ -1,0 +1,164 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/config"
+	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
+
+	"github.com/metapilot/metapilot/e2e/bench"
+)
+
+// result is what one size has shown.
+type result struct {
+	tenants               int
+	setup                 time.Duration
+	rest                  restResult
+	pressure, outage, oom latencies
+}
+
+// run measures each size, and rewrites the results after each one. It runs inside the namespaces.
+func run(ctx context.Context, o options) error {
+	if err := configureNamespaces(o.workDir); err != nil {
+		return err
+	}
+	for _, folder := range []string{o.profiles, o.logs} {
+		if err := os.MkdirAll(cmp.Or(folder, o.workDir), 0o755); err != nil {
+			return err
+		}
+	}
+	var results []result
+	for _, tenants := range o.sizes {
+		r, err := (&rig{options: o, tenants: tenants}).measure(ctx)
+		if err != nil {
+			return fmt.Errorf("with %d tenants: %w", tenants, err)
+		}
+		results = append(results, r)
+		fmt.Println("\nThe nodes and the tenants are simulated. The three programs, kube-apiserver and etcd are real.")
+		if err := bench.Write(os.Stdout, o.out, "operator", rows(results)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// rig is the meta cluster of one size.
+type rig struct {
+	options
+	tenants int
+
+	plane    *plane
+	cache    cache.Cache
+	sim      *simulator
+	programs []*program // the measured ones
+	// fail ends the run with an error.
+	fail     context.CancelCauseFunc
+	cleanups []func()
+}
+
+func (r *rig) measure(ctx context.Context) (_ result, err error) {
+	began, measured := time.Now(), result{tenants: r.tenants}
+	if r.plane, err = startPlane(); err != nil {
+		return measured, err
+	}
+	ctx, r.fail = context.WithCancelCause(ctx)
+	defer func() {
+		err = cmp.Or(context.Cause(ctx), err)
+		r.fail(nil)
+		for _, cleanup := range slices.Backward(r.cleanups) {
+			cleanup()
+		}
+		if stopErr := r.plane.env.Stop(); stopErr != nil {
+			progress("warning: stopping the meta cluster: %v", stopErr)
+		}
+	}()
+	for _, step := range []func(context.Context) error{r.plane.install, r.startSimulation, r.startKwok, r.populate} {
+		if err := step(ctx); err != nil {
+			return measured, err
+		}
+	}
+	measured.setup = time.Since(began)
+	if measured.rest, err = r.measureRest(ctx); err != nil {
+		return measured, err
+	}
+	if measured.pressure, err = r.measurePressure(ctx); err != nil {
+		return measured, err
+	}
+	measured.outage, measured.oom, err = r.measureDegraded(ctx)
+	return measured, err
+}
+
+func (r *rig) startSimulation(ctx context.Context) error {
+	m, err := ctrl.NewManager(r.plane.env.Config, ctrl.Options{
+		Scheme: r.plane.Scheme(), Metrics: metricsserver.Options{BindAddress: "0"},
+		Cache:      cache.Options{DefaultTransform: cache.TransformStripManagedFields()},
+		Controller: config.Controller{MaxConcurrentReconciles: 8, SkipNameValidation: new(true)},
+	})
+	if err != nil {
+		return err
+	}
+	r.cache = m.GetCache()
+	r.sim = &simulator{direct: r.plane, cache: r.cache, tenants: make([]tenant, r.tenants), started: time.Now()}
+	if r.sim.apiServerMetrics, r.sim.etcdMetrics, err = r.plane.scrape(ctx); err != nil {
+		return err
+	}
+	r.cleanups = append(r.cleanups, r.sim.stop)
+	if err := errors.Join(setupWorkloads(ctx, m), r.sim.start()); err != nil {
+		return err
+	}
+	go func() { r.fail(m.Start(ctx)) }()
+	r.cache.WaitForCacheSync(ctx)
+	return errors.Join(r.plane.createAll(ctx, metricsAPIManifests), r.plane.createShared(ctx, r.tenants))
+}
+
+func (r *rig) startKwok(context.Context) error {
+	stages := filepath.Join(r.workDir, "stages.yaml")
+	if err := os.WriteFile(stages, []byte(kwokStages), 0o644); err != nil {
+		return err
+	}
+	return r.start(&program{name: "kwok"}, r.plane.env.KubeConfig,
+		"--manage-all-nodes", "--node-lease-duration-seconds=0", "--config="+stages)
+}
+
+// startProgram adds only the flags that replace what a pod would provide.
+func (r *rig) startProgram(name string, args ...string) error {
+	kubeconfig, err := r.plane.kubeconfig(name)
+	if err != nil {
+		return err
+	}
+	p := &program{name: name, host: fmt.Sprint("127.0.1.", 1+len(r.programs))}
+	r.programs = append(r.programs, p)
+	return r.start(p, kubeconfig, append(args, "--leader-election-namespace="+systemNamespace, "--health-probe-bind-address=0",
+		fmt.Sprintf("--metrics-bind-address=%s:%d", p.host, metricsPort), fmt.Sprintf("--pprof-bind-address=%s:%d", p.host, pprofPort))...)
+}
+
+func (r *rig) start(p *program, kubeconfig []byte, args ...string) error {
+	logFile := filepath.Join(cmp.Or(r.logs, r.workDir), fmt.Sprintf("%s-%d.log", p.name, r.tenants))
+	if err := p.start(r.workDir, logFile, kubeconfig, r.fail, args...); err != nil {
+		return err
+	}
+	r.cleanups = append(r.cleanups, p.stop)
+	return nil
+}
+
+func progress(format string, args ...any) {
+	fmt.Fprintln(os.Stderr, time.Now().Format(time.TimeOnly), fmt.Sprintf(format, args...))
+}
+
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(d):
+		return nil
+	}
+}
