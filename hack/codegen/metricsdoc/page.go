@@ -4,18 +4,22 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
-// components lists each component with the directory that defines its metrics.
-var components = []struct{ name, dir string }{
-	{"All controllers", "internal/shard"},
-	{"cluster-scaler", "scaler"},
-	{"master-operator", "operators"},
-	{"workload-recommender", "recommender"},
-	{"kvass", "kvass"},
-	{"api-gateway", "gateway/apiserver"},
-	{"etcd-gateway", "gateway/etcd"},
+// components lists each component with the directories that define its metrics.
+var components = []struct {
+	name string
+	dirs []string
+}{
+	{"All controllers", []string{"internal/shard"}},
+	{"cluster-scaler", []string{"scaler"}},
+	{"master-operator", []string{"operators", "internal/prober"}},
+	{"workload-recommender", []string{"recommender"}},
+	{"kvass", []string{"kvass"}},
+	{"api-gateway", []string{"gateway/apiserver"}},
+	{"etcd-gateway", []string{"gateway/etcd"}},
 }
 
 const preamble = `<!-- Generated from the source by make generate. Do not edit. -->
@@ -35,10 +39,15 @@ func writePage(root string) error {
 	var page strings.Builder
 	page.WriteString(strings.ReplaceAll(preamble, `"`, "`"))
 	for _, c := range components {
-		metrics, err := scan(os.DirFS(root), c.dir)
-		if err != nil {
-			return err
+		var metrics []metric
+		for _, dir := range c.dirs {
+			found, err := scan(os.DirFS(root), dir)
+			if err != nil {
+				return err
+			}
+			metrics = append(metrics, found...)
 		}
+		slices.SortFunc(metrics, func(a, b metric) int { return strings.Compare(a.name, b.name) })
 		fmt.Fprintf(&page, "\n## %s\n\n| Name | Type | Labels | Description |\n|---|---|---|---|\n", c.name)
 		for _, m := range metrics {
 			page.WriteString(m.row())

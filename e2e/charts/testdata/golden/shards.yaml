@@ -589,8 +589,8 @@ rules:
 - {apiGroups: [apps], resources: [deployments, statefulsets], verbs: [get, list, watch, create, update, patch, delete]}
 - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [get, list, watch, create, update, patch, delete]}
 # To expose tenants through TLS passthrough.
-- {apiGroups: [gateway.networking.k8s.io], resources: [tlsroutes], verbs: [get, list, create, update, patch, delete]}
-- {apiGroups: [route.openshift.io], resources: [routes], verbs: [get, list, create, update, patch, delete]}
+- {apiGroups: [gateway.networking.k8s.io], resources: [tlsroutes], verbs: [get, list, watch, create, update, patch, delete]}
+- {apiGroups: [route.openshift.io], resources: [routes], verbs: [get, list, watch, create, update, patch, delete]}
 - {apiGroups: [route.openshift.io], resources: [routes/custom-host], verbs: [create, update]}
 - {apiGroups: [metapilot.io], resources: [upgradepolicies], verbs: [get, list, watch]}
 - {apiGroups: [metapilot.io], resources: [upgradepolicies/status], verbs: [update, patch]}
