@@ -39,6 +39,7 @@ jobs:
         - recommender
         - release
         - scaler
+        - shards
         - tenant
         - upgrade
         - workers
