@@ -238,7 +238,8 @@ func startPrometheus(t *testing.T, config []byte) *promclient.Client {
 	f.must(listener.Close())
 
 	var log strings.Builder
-	cmd := exec.CommandContext(t.Context(), built.Path(component.Prometheus), "--web.listen-address="+address)
+	cmd := exec.CommandContext(t.Context(), built.Path(component.Prometheus),
+		"--config.file=prometheus.yml", "--storage.tsdb.path=data", "--web.listen-address="+address)
 	cmd.Dir, cmd.Stderr = folder, &log
 	f.must(cmd.Start())
 	t.Cleanup(func() {
