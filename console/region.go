@@ -121,7 +121,7 @@ func (r *region) checkScalerLease(ctx context.Context) {
 	downtimes := map[string]time.Duration{}
 	for _, shard := range append([]string{shardlease.Default}, r.tenants.informer.GetIndexer().ListIndexFuncValues(byShard)...) {
 		if _, known := downtimes[shard]; !known {
-			downtimes[shard], _ = explain.ScalerDowntime(ctx, r.client, r.SystemNamespace, shard)
+			downtimes[shard], _ = shardlease.ScalerDowntime(ctx, r.client, r.SystemNamespace, shard)
 		}
 	}
 	r.downtimes.Store(&downtimes)

@@ -38,13 +38,16 @@ func ForShard(controller, name string) string {
 	return ForSelector(controller, labels.SelectorFromValidatedSet(labels.Set{v1alpha1.ShardLabel: name}))
 }
 
-// Downtime returns the time since a shard renewed its Lease, or zero if it did so recently. controller is the key of
-// the default shard's Lease, which stands in for one that does not exist: without shards, the label has no effect.
-func Downtime(ctx context.Context, c client.Reader, controller client.ObjectKey, name string) (time.Duration, error) {
+// scaler is the name of the cluster-scaler, and of its default shard's Lease.
+const scaler = "cluster-scaler"
+
+// ScalerDowntime returns the time since a shard of the cluster-scaler renewed its Lease, or zero if it did so recently.
+// The default shard's Lease stands in for one that does not exist: without shards, the label has no effect.
+func ScalerDowntime(ctx context.Context, c client.Reader, namespace, name string) (time.Duration, error) {
 	var lease coordinationv1.Lease
-	err := c.Get(ctx, client.ObjectKey{Namespace: controller.Namespace, Name: ForShard(controller.Name, name)}, &lease)
+	err := c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: ForShard(scaler, name)}, &lease)
 	if apierrors.IsNotFound(err) && name != Default {
-		err = c.Get(ctx, controller, &lease)
+		err = c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: scaler}, &lease)
 	}
 	if err != nil || lease.Spec.RenewTime == nil || lease.Spec.LeaseDurationSeconds == nil {
 		return 0, err

@@ -6,16 +6,14 @@ import (
 
 	coordinationv1 "k8s.io/api/coordination/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 )
 
 func TestDowntimeIsThatOfTheShard(t *testing.T) {
-	controller := client.ObjectKey{Namespace: "system", Name: "cluster-scaler"}
 	builder := fake.NewClientBuilder()
 	for name, age := range map[string]time.Duration{Default: time.Hour, "up": 0, "down": 2 * time.Hour} {
 		builder.WithObjects(&coordinationv1.Lease{
-			ObjectMeta: metav1.ObjectMeta{Namespace: controller.Namespace, Name: ForShard(controller.Name, name)},
+			ObjectMeta: metav1.ObjectMeta{Namespace: "system", Name: ForShard(scaler, name)},
 			Spec: coordinationv1.LeaseSpec{
 				RenewTime: &metav1.MicroTime{Time: time.Now().Add(-age)}, LeaseDurationSeconds: new(int32(600)),
 			},
@@ -23,7 +21,7 @@ func TestDowntimeIsThatOfTheShard(t *testing.T) {
 	}
 	c := builder.Build()
 	for name, want := range map[string]time.Duration{Default: time.Hour, "up": 0, "down": 2 * time.Hour, "unknown": time.Hour} {
-		if got, err := Downtime(t.Context(), c, controller, name); err != nil || got.Round(time.Hour) != want {
+		if got, err := ScalerDowntime(t.Context(), c, "system", name); err != nil || got.Round(time.Hour) != want {
 			t.Errorf("shard %q: got %s, %v; want %s", name, got, err, want)
 		}
 	}

@@ -11,7 +11,6 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/shardlease"
-	"github.com/metapilot/metapilot/scaler/actuator"
 	"github.com/metapilot/metapilot/scaler/internal/target"
 )
 
@@ -37,8 +36,8 @@ func TakesPrecedence(cs, other *v1alpha1.ClusterScaler) bool {
 	return target.Older(cs, other)
 }
 
-// ScalerDowntime returns the time since a shard of the cluster-scaler renewed its Lease, or zero if it did so recently.
-// shard is the value of a tenant's label metapilot.io/shard, or empty.
-func ScalerDowntime(ctx context.Context, c client.Reader, namespace, shard string) (time.Duration, error) {
-	return shardlease.Downtime(ctx, c, client.ObjectKey{Namespace: namespace, Name: actuator.Owner}, shard)
+// ScalerDowntime returns the time since the cluster-scaler, or its default shard, renewed its Lease, or zero if it did
+// so recently.
+func ScalerDowntime(ctx context.Context, c client.Reader, namespace string) (time.Duration, error) {
+	return shardlease.ScalerDowntime(ctx, c, namespace, shardlease.Default)
 }

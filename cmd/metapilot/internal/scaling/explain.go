@@ -90,7 +90,7 @@ func readExplanation(ctx context.Context, c client.Client, namespace, name, syst
 			e.Tenant, e.Warnings = nil, append(e.Warnings, "cannot read the TenantCluster: "+err.Error())
 		}
 	}
-	if e.Downtime, err = explain.ScalerDowntime(ctx, c, systemNamespace, shardlease.ShardOf(e.Tenant)); err != nil {
+	if e.Downtime, err = shardlease.ScalerDowntime(ctx, c, systemNamespace, shardlease.ShardOf(e.Tenant)); err != nil {
 		e.Warnings = append(e.Warnings, "cannot check whether the cluster-scaler is running: "+err.Error())
 	}
 	return e, nil

@@ -170,7 +170,7 @@ func scalerIsDown(ctx context.Context, c client.Client, cs *v1alpha1.ClusterScal
 	if name := scaler.TenantOf(cs); name != "" {
 		_ = c.Get(ctx, client.ObjectKey{Namespace: cs.Namespace, Name: name}, &tenant) // If that fails, assume the default shard.
 	}
-	downtime, err := explain.ScalerDowntime(ctx, c, system, shardlease.ShardOf(&tenant))
+	downtime, err := shardlease.ScalerDowntime(ctx, c, system, shardlease.ShardOf(&tenant))
 	return err == nil && downtime > 0
 }
 

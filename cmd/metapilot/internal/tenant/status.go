@@ -142,7 +142,7 @@ func readVerdicts(ctx context.Context, o *cli.Options, c client.Client, namespac
 	for i := range tenants {
 		shard := shardlease.ShardOf(&tenants[i])
 		if _, known := v.downtime[shard]; !known {
-			v.downtime[shard], _ = explain.ScalerDowntime(ctx, c, o.SystemNamespace, shard) // Many users may not read that namespace.
+			v.downtime[shard], _ = shardlease.ScalerDowntime(ctx, c, o.SystemNamespace, shard) // Many users may not read that namespace.
 		}
 	}
 	var scalers v1alpha1.ClusterScalerList
