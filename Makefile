@@ -217,6 +217,10 @@ bench-migration: assets ## Pause, informer lag and memory of etcd migrations, sp
 bench-fleet: assets ## cluster-scaler footprint and latency with 100, 1,000 and 10,000 tenants (an hour); SIZES=100,1000 picks some
 	cd e2e && go run ./bench/fleet -out ../bench $(if $(SIZES),-sizes $(SIZES)) $(ARGS)
 
+.PHONY: bench-operator
+bench-operator: assets ## Footprint and latency of the controllers with 200 and 2,000 simulated tenants; SIZES=20,200 picks others; needs root
+	cd e2e && go run ./bench/operator -out ../bench $(if $(SIZES),-sizes $(SIZES)) $(ARGS)
+
 .PHONY: bench-savings
 bench-savings: ## Requests that reach the pods, compared with the recommendation and VPA; TRACES=<folder> holds the usage traces
 	cd e2e && go run ./bench/savings -traces "$(abspath $(TRACES))" -out ../bench $(ARGS)

@@ -46,7 +46,7 @@ func (s *simulator) apiServerHandler() http.Handler {
 		"GET " + systemPath + "/configmaps":                                     s.watchCanary,
 		"PUT " + systemPath + "/configmaps/" + canaryName:                       s.updateCanary,
 		"GET /apis/coordination.k8s.io/v1/namespaces/kube-system/leases/{name}": serveLease,
-		"GET /api/v1/namespaces/" + v1alpha1.ProbesNamespace + "/configmaps":    serveEmptyConfigMaps,
+		"GET /api/v1/namespaces/" + v1alpha1.ProbesNamespace + "/configmaps":    s.serveEmptyConfigMaps,
 		"POST /": echo, "PATCH /": echo, "/": s.serveUnhandled,
 	} {
 		mux.Handle(pattern, handler)
@@ -133,7 +133,8 @@ func (s *simulator) watchCanary(w http.ResponseWriter, r *http.Request) {
 }
 
 // serveEmptyConfigMaps answers the list and the watch of the cluster-scaler's probe.
-func serveEmptyConfigMaps(w http.ResponseWriter, r *http.Request) {
+func (s *simulator) serveEmptyConfigMaps(w http.ResponseWriter, r *http.Request) {
+	s.tenantOf(r.Context()).probedByScaler.Store(true)
 	if !r.URL.Query().Has("watch") {
 		writeObject(w, r, &corev1.ConfigMapList{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "ConfigMapList"}})
 		return

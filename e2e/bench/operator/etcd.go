@@ -48,11 +48,11 @@ func (s *simulator) etcdHandler() http.Handler {
 	return mux
 }
 
-// etcdHeader has a revision that grows by one each second, as leader elections make it do.
+// etcdHeader has a revision that grows by one each second, also from one run to the next.
 func (s *simulator) etcdHeader(ctx context.Context) *etcdserverpb.ResponseHeader {
 	i := uint64(localIndex(ctx))
 	return &etcdserverpb.ResponseHeader{
-		ClusterId: 0xc<<60 | i, MemberId: 0xe<<60 | i, RaftTerm: 2, Revision: keyCount + int64(time.Since(s.started).Seconds()),
+		ClusterId: 0xc<<60 | i, MemberId: 0xe<<60 | i, RaftTerm: 2, Revision: time.Now().Unix(),
 	}
 }
 
@@ -87,8 +87,9 @@ func (e *etcdServer) MemberList(ctx context.Context, _ *etcdserverpb.MemberListR
 	}}, nil
 }
 
-// Watch confirms each watch, and sends no events.
+// Watch confirms each watch, and sends no events. Only inspections watch.
 func (e *etcdServer) Watch(stream etcdserverpb.Watch_WatchServer) error {
+	e.sim.tenantOf(stream.Context()).inspected.Store(true)
 	for id := int64(0); ; id++ {
 		request, err := stream.Recv()
 		if err == nil && request.GetCreateRequest() != nil {

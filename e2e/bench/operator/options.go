@@ -21,6 +21,7 @@ type options struct {
 	sizes                         []int // ascending
 	settle, rest, stall           time.Duration
 	binaries, profiles, logs, out string
+	snapshots                     string
 	workDir                       string
 }
 
@@ -28,10 +29,12 @@ func parseOptions() (o options, err error) {
 	sizes := flag.String("sizes", "200,2000", "Numbers of tenants. Each is a run with a new meta cluster.")
 	flag.DurationVar(&o.settle, "settle", 30*time.Second, "Pause between the set-up and the measurement at rest.")
 	flag.DurationVar(&o.rest, "rest", 5*time.Minute, "Length of the measurement at rest. The default is one inspection interval.")
-	flag.DurationVar(&o.stall, "stall-timeout", 3*time.Minute, "The run fails if the set-up makes no progress for this long.")
+	flag.DurationVar(&o.stall, "stall-timeout", 6*time.Minute, "The run fails if the set-up makes no progress for this long.")
 	flag.StringVar(&o.binaries, "binaries", "",
 		"Folder with master-operator, cluster-scaler and workload-recommender. If empty, they are built from the checkout.")
 	flag.StringVar(&o.profiles, "profiles", "", "Folder for heap, goroutine and CPU profiles of the programs at rest.")
+	flag.StringVar(&o.snapshots, "snapshots", "",
+		"Folder for etcd snapshots. Each size is saved there after its set-up, and later runs restore it instead of creating tenants.")
 	flag.StringVar(&o.logs, "logs", "", "Folder for the logs of the programs. If empty, they are discarded.")
 	flag.StringVar(&o.out, "out", "../bench", "Folder for operator.json.")
 	flag.Parse()

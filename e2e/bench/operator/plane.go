@@ -12,8 +12,7 @@ import (
 	"strings"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
@@ -38,7 +37,7 @@ type plane struct {
 	env *envtest.Environment
 }
 
-func startPlane() (*plane, error) {
+func startPlane(dataDir string) (*plane, error) {
 	checkout, err := component.Checkout()
 	if err != nil {
 		return nil, err
@@ -49,7 +48,10 @@ func startPlane() (*plane, error) {
 		ControlPlaneStartTimeout: startTimeout, ControlPlaneStopTimeout: startTimeout,
 	}
 	env.CRDInstallOptions.MaxTime = startTimeout
-	env.ControlPlane.Etcd = &envtest.Etcd{}
+	if err := os.MkdirAll(dataDir, 0o700); err != nil {
+		return nil, err
+	}
+	env.ControlPlane.Etcd = &envtest.Etcd{DataDir: dataDir}
 	env.ControlPlane.Etcd.Configure().Set("quota-backend-bytes", "8589934592").Set("unsafe-no-fsync", "true")
 	// No node lifecycle controller runs that would remove the taint of a new node.
 	env.ControlPlane.GetAPIServer().Configure().Append("disable-admission-plugins", "TaintNodesByCondition").
@@ -77,7 +79,7 @@ func startPlane() (*plane, error) {
 // install creates the chart's RBAC, priority classes and admission policies.
 func (p *plane) install(ctx context.Context) error {
 	for _, name := range []string{systemNamespace, fleetNamespace} {
-		if err := p.Create(ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}); err != nil {
+		if err := p.createAll(ctx, "{apiVersion: v1, kind: Namespace, metadata: {name: "+name+"}}"); err != nil {
 			return err
 		}
 	}
@@ -99,7 +101,11 @@ func (p *plane) createAll(ctx context.Context, manifests string, skippedKinds ..
 		if o.GetKind() == "" || slices.Contains(skippedKinds, o.GetKind()) {
 			continue
 		}
-		if err := p.Create(ctx, o); err != nil {
+		err := p.Create(ctx, o)
+		if apierrors.IsAlreadyExists(err) { // It comes from a snapshot, and the chart may have changed since.
+			err = p.Apply(ctx, client.ApplyConfigurationFromUnstructured(o), client.FieldOwner("bench"), client.ForceOwnership)
+		}
+		if err != nil {
 			return fmt.Errorf("creating %s %s: %w", o.GetKind(), o.GetName(), err)
 		}
 	}

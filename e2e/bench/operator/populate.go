@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -18,26 +19,19 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-// startingTenants is how many tenants are set up at a time. The operator polls those that are not Ready, so more of
+// startingTenants is how many tenants are created at a time. The operator polls those that are not Ready, so more of
 // them would only take CPU from the others.
 const startingTenants = 24
 
 // populate returns once every object is Ready. The other two programs start last, so that the set-up has the CPU.
 func (r *rig) populate(ctx context.Context) error {
-	if err := errors.Join(r.awaitNodes(ctx), r.startProgram(operatorName, "--etcd-agent-image=example.org/etcd-agent")); err != nil {
+	if err := r.startProgram(operatorName, "--etcd-agent-image=example.org/etcd-agent"); err != nil {
 		return err
 	}
-	progress("creating %d simulated tenants", r.tenants)
-	group, groupCtx := errgroup.WithContext(ctx)
-	group.SetLimit(startingTenants)
-	for i := 0; i < r.tenants && groupCtx.Err() == nil; i++ {
-		if i > 0 && i%100 == 0 {
-			progress("created %d", i)
+	if !r.restored {
+		if err := r.createFleet(ctx); err != nil {
+			return err
 		}
-		group.Go(func() error { return r.createTenant(groupCtx, i) })
-	}
-	if err := group.Wait(); err != nil {
-		return err
 	}
 	caFile := filepath.Join(r.workDir, "kubelet-ca.crt")
 	err := errors.Join(os.WriteFile(caFile, r.sim.nodeCA.Cert, 0o644),
@@ -45,22 +39,28 @@ func (r *rig) populate(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	progress("waiting for backups, inspections, ClusterScalers and WorkloadProfiles")
-	for i := range r.tenants {
-		if err := r.awaitCompanions(ctx, i); err != nil {
-			return err
-		}
-	}
-	return nil
+	return r.awaitFleet(ctx)
 }
 
-func (r *rig) awaitNodes(ctx context.Context) error {
+func (r *rig) createFleet(ctx context.Context) error {
+	if err := r.plane.createShared(ctx, r.tenants); err != nil {
+		return err
+	}
 	for i := range nodeCount(r.tenants) {
 		if err := r.awaitReady(ctx, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: nodeName(i)}}); err != nil {
 			return err
 		}
 	}
-	return nil
+	progress("creating %d simulated tenants", r.tenants)
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(startingTenants)
+	for i := 0; i < r.tenants && ctx.Err() == nil; i++ {
+		if i > 0 && i%100 == 0 {
+			progress("created %d", i)
+		}
+		group.Go(func() error { return r.createTenant(ctx, i) })
+	}
+	return group.Wait()
 }
 
 func (r *rig) createTenant(ctx context.Context, i int) error {
@@ -78,35 +78,77 @@ func (r *rig) createTenant(ctx context.Context, i int) error {
 	return nil
 }
 
-func (r *rig) awaitCompanions(ctx context.Context, i int) error {
-	var tc v1alpha1.TenantCluster
-	if err := r.cache.Get(ctx, tenantKey(i), &tc); err != nil {
-		return err
+// awaitFleet waits for as long as tenants keep completing their set-up.
+func (r *rig) awaitFleet(ctx context.Context) error {
+	pending := make([]int, r.tenants)
+	for i := range pending {
+		pending[i] = i
 	}
-	objects := append(newCompanions(i), &tc, &v1alpha1.EtcdCluster{ObjectMeta: tenantMeta(i)})
-	for _, name := range components {
-		objects = append(objects, &v1alpha1.WorkloadProfile{ObjectMeta: metav1.ObjectMeta{Namespace: tc.Status.Namespace, Name: name}})
+	var advanced, reported time.Time
+	return wait.PollUntilContextCancel(ctx, 2*time.Second, true, func(ctx context.Context) (bool, error) {
+		before := len(pending)
+		if pending = slices.DeleteFunc(pending, func(i int) bool { return r.checkTenant(ctx, i) == nil }); len(pending) == 0 {
+			return true, nil
+		}
+		if len(pending) < before || advanced.IsZero() {
+			advanced = time.Now()
+		}
+		state := fmt.Sprintf("waiting for %d tenants, such as %s: %v", len(pending), tenantName(pending[0]), r.checkTenant(ctx, pending[0]))
+		if time.Since(advanced) > r.stall {
+			return false, errors.New("timed out " + state)
+		}
+		if time.Since(reported) > time.Minute {
+			reported = time.Now()
+			progress("%s", state)
+		}
+		return false, nil
+	})
+}
+
+// checkTenant returns why a tenant's set-up is incomplete. Conditions alone may be those of a restored snapshot.
+func (r *rig) checkTenant(ctx context.Context, i int) error {
+	switch t := &r.sim.tenants[i]; {
+	case t.canaryWatch.Load() == nil || t.agent.Load() == nil:
+		return errors.New("the operator has not probed its API server and its backup agent")
+	case !t.inspected.Load():
+		return errors.New("its etcd has not been inspected")
+	case !t.probedByScaler.Load():
+		return errors.New("the cluster-scaler has not probed it")
 	}
-	for _, object := range objects {
-		if err := r.awaitReady(ctx, object); err != nil {
+	tc := &v1alpha1.TenantCluster{ObjectMeta: tenantMeta(i)}
+	for _, object := range append(newCompanions(i), tc, &v1alpha1.EtcdCluster{ObjectMeta: tenantMeta(i)}) {
+		if err := r.checkReady(ctx, object); err != nil {
 			return err
 		}
+	}
+	var profiles v1alpha1.WorkloadProfileList
+	if err := r.cache.List(ctx, &profiles, client.InNamespace(tc.Status.Namespace), client.UnsafeDisableDeepCopy); err != nil {
+		return err
+	}
+	// Profiles need hours of samples to become Ready.
+	reported := slices.DeleteFunc(profiles.Items, func(p v1alpha1.WorkloadProfile) bool { return len(p.Status.Conditions) == 0 })
+	if len(reported) < len(components) {
+		return fmt.Errorf("only %d WorkloadProfiles have a status", len(reported))
 	}
 	return nil
 }
 
 func (r *rig) awaitReady(ctx context.Context, object client.Object) error {
-	key, problem := client.ObjectKeyFromObject(object), ""
+	var problem error
 	err := wait.PollUntilContextTimeout(ctx, 100*time.Millisecond, r.stall, true, func(ctx context.Context) (bool, error) {
-		if err := r.cache.Get(ctx, key, object); err != nil {
-			problem = err.Error()
-			return false, client.IgnoreNotFound(err)
-		}
-		problem = notReady(object)
-		return problem == "", nil
+		problem = r.checkReady(ctx, object)
+		return problem == nil, nil
 	})
-	if err != nil {
-		return fmt.Errorf("waiting for %T %s: %s: %w", object, key, problem, err)
+	return errors.Join(err, problem)
+}
+
+// checkReady reads an object from the cache, and returns an error unless it is Ready.
+func (r *rig) checkReady(ctx context.Context, object client.Object) error {
+	if err := r.cache.Get(ctx, client.ObjectKeyFromObject(object), object); err != nil {
+		return err
+	}
+	if problem := notReady(object); problem != "" {
+		return fmt.Errorf("%T %s is not Ready: %s", object, object.GetName(), problem)
 	}
 	return nil
 }
@@ -118,10 +160,6 @@ func notReady(object client.Object) string {
 	case *corev1.Node:
 		for _, c := range o.Status.Conditions {
 			conditions = append(conditions, metav1.Condition{Type: string(c.Type), Status: metav1.ConditionStatus(c.Status)})
-		}
-	case *v1alpha1.WorkloadProfile: // It takes hours of samples to become Ready.
-		if len(o.Status.Conditions) > 0 {
-			return ""
 		}
 	case interface{ GetConditions() []metav1.Condition }:
 		conditions = o.GetConditions()

@@ -69,8 +69,12 @@ func (l latencies) row(metric string, aim float64, how string) bench.Row {
 }
 
 func detailRows(r result) []bench.Row {
+	setup := "creating the tenants, until all objects are Ready"
+	if r.restored {
+		setup = "restoring a snapshot, until all objects are Ready and checked again"
+	}
 	all := []bench.Row{
-		bench.Plain("setup_seconds", "s", r.setup.Seconds(), "until all objects are Ready"),
+		bench.Plain("setup_seconds", "s", r.setup.Seconds(), setup),
 		bench.Plain("machine_millicores", "m", r.rest.machineMillicores, "all processes at rest; near the machine's capacity, other rows suffer"),
 	}
 	for _, row := range aimRows(r) {

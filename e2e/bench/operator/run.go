@@ -22,6 +22,7 @@ import (
 type result struct {
 	tenants               int
 	setup                 time.Duration
+	restored              bool
 	rest                  restResult
 	pressure, outage, oom latencies
 }
@@ -31,7 +32,7 @@ func run(ctx context.Context, o options) error {
 	if err := configureNamespaces(o.workDir); err != nil {
 		return err
 	}
-	for _, folder := range []string{o.profiles, o.logs} {
+	for _, folder := range []string{o.profiles, o.logs, o.snapshots} {
 		if err := os.MkdirAll(cmp.Or(folder, o.workDir), 0o755); err != nil {
 			return err
 		}
@@ -55,6 +56,8 @@ func run(ctx context.Context, o options) error {
 type rig struct {
 	options
 	tenants int
+	// restored is true if the fleet comes from a snapshot.
+	restored bool
 
 	plane    *plane
 	cache    cache.Cache
@@ -67,7 +70,12 @@ type rig struct {
 
 func (r *rig) measure(ctx context.Context) (_ result, err error) {
 	began, measured := time.Now(), result{tenants: r.tenants}
-	if r.plane, err = startPlane(); err != nil {
+	dataDir := filepath.Join(r.workDir, "etcd")
+	defer os.RemoveAll(dataDir)
+	if r.restored, err = r.restoreSnapshot(dataDir); err != nil {
+		return measured, err
+	}
+	if r.plane, err = startPlane(dataDir); err != nil {
 		return measured, err
 	}
 	ctx, r.fail = context.WithCancelCause(ctx)
@@ -81,12 +89,12 @@ func (r *rig) measure(ctx context.Context) (_ result, err error) {
 			progress("warning: stopping the meta cluster: %v", stopErr)
 		}
 	}()
-	for _, step := range []func(context.Context) error{r.plane.install, r.startSimulation, r.startKwok, r.populate} {
+	for _, step := range []func(context.Context) error{r.plane.install, r.startSimulation, r.startKwok, r.populate, r.saveSnapshot} {
 		if err := step(ctx); err != nil {
 			return measured, err
 		}
 	}
-	measured.setup = time.Since(began)
+	measured.setup, measured.restored = time.Since(began), r.restored
 	if measured.rest, err = r.measureRest(ctx); err != nil {
 		return measured, err
 	}
@@ -117,7 +125,7 @@ func (r *rig) startSimulation(ctx context.Context) error {
 	}
 	go func() { r.fail(m.Start(ctx)) }()
 	r.cache.WaitForCacheSync(ctx)
-	return errors.Join(r.plane.createAll(ctx, metricsAPIManifests), r.plane.createShared(ctx, r.tenants))
+	return r.plane.createAll(ctx, metricsAPIManifests)
 }
 
 func (r *rig) startKwok(context.Context) error {

@@ -42,8 +42,9 @@ type simulator struct {
 
 // tenant is the state of one simulated tenant.
 type tenant struct {
-	unreachable atomic.Bool
-	pressure    atomic.Pointer[pressure]
+	unreachable               atomic.Bool
+	inspected, probedByScaler atomic.Bool
+	pressure                  atomic.Pointer[pressure]
 	// canaryWatch gets the updates of the operator's canary ConfigMap.
 	canaryWatch atomic.Pointer[chan *corev1.ConfigMap]
 

@@ -12,11 +12,10 @@ import (
 
 func main() {
 	runs := flag.Int("runs", 5, "how often a tenant alone is made")
-	fleet := flag.Bool("fleet", true, "also measure the operator with 500 tenants")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
-	if err := measure(ctx, *runs, *fleet); err != nil {
+	if err := measure(ctx, *runs); err != nil {
 		fmt.Fprintln(os.Stderr, "bench-tenant:", err)
 		os.Exit(1)
 	}

@@ -4,10 +4,8 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -19,7 +17,6 @@ import (
 const (
 	aimCreateSeconds = 15
 	aimIdleMiB       = 450
-	aimOperatorMiB   = 150
 	atOnce           = 10
 	idle             = time.Minute // until the work of starting is over, and the time that is looked at then
 	limit            = 10 * time.Minute
@@ -27,11 +24,10 @@ const (
 
 // bencher makes tenants in a namespace of its own.
 type bencher struct {
-	c        *cluster.Cluster
-	checkout string
+	c *cluster.Cluster
 }
 
-func measure(ctx context.Context, runs int, fleet bool) error {
+func measure(ctx context.Context, runs int) error {
 	checkout, err := component.Checkout()
 	if err != nil {
 		return err
@@ -40,16 +36,13 @@ func measure(ctx context.Context, runs int, fleet bool) error {
 	if err != nil {
 		return err
 	}
-	b := bencher{c, checkout}
+	b := bencher{c}
 	if err := b.apply(ctx, space); err != nil {
 		return err
 	}
 	var rows []bench.Row
 	parts := []func(context.Context) ([]bench.Row, error){
 		func(ctx context.Context) ([]bench.Row, error) { return b.alone(ctx, runs) }, b.together,
-	}
-	if fleet {
-		parts = append(parts, b.many)
 	}
 	for _, part := range parts {
 		some, err := part(ctx)
@@ -157,34 +150,6 @@ func (b bencher) together(ctx context.Context) ([]bench.Row, error) {
 			"ten at once on two cores, until the last is Ready"),
 		bench.Plain("delete_ten_seconds", "s", time.Since(begun).Seconds(), "until nothing of them is left"),
 	}, weights...), nil
-}
-
-// many runs the operator against an API server without nodes. Go's own benchmark measures it, because the environment is one for tests.
-func (b bencher) many(ctx context.Context) ([]bench.Row, error) {
-	fmt.Println("500 TenantClusters on an API server without nodes: about 4 min")
-	cmd := exec.CommandContext(ctx, "go", "test", "./operators/tenantcluster", "-run", "^$", "-bench", "ManyTenants", "-benchtime", "1x", "-timeout", "20m")
-	cmd.Dir = b.checkout
-	out, err := cmd.CombinedOutput()
-	if err != nil {
-		return nil, fmt.Errorf("measuring many tenants: %w: %s", err, out)
-	}
-	found := map[string]float64{}
-	for line := range strings.Lines(string(out)) {
-		fields := strings.Fields(line)
-		for i := 1; strings.HasPrefix(line, "Benchmark") && i < len(fields); i++ {
-			if value, err := strconv.ParseFloat(fields[i-1], 64); err == nil {
-				found[fields[i]] = value
-			}
-		}
-	}
-	if found["rss-MiB"] == 0 {
-		return nil, fmt.Errorf("measuring many tenants printed no result: %s", out)
-	}
-	return []bench.Row{
-		bench.AtMost("operator_rss_mib_500", "MiB", found["rss-MiB"], aimOperatorMiB, "resident, with 500 TenantClusters on an API server without nodes, after a minute at rest"),
-		bench.AtMost("operator_rest_reconciles_per_minute", "1/min", found["reconciles/min"], 0, "of all 500 together, in a minute at rest; nothing can be probed there"),
-		bench.Plain("make_500_seconds", "s", found["made-seconds"], "until the objects of 500 tenants are written"),
-	}, nil
 }
 
 func (b bencher) apply(ctx context.Context, manifests string) error {
