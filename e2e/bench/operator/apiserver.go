@@ -47,7 +47,7 @@ func (s *simulator) apiServerHandler() http.Handler {
 		"PUT " + systemPath + "/configmaps/" + canaryName:                       s.updateCanary,
 		"GET /apis/coordination.k8s.io/v1/namespaces/kube-system/leases/{name}": serveLease,
 		"GET /api/v1/namespaces/" + v1alpha1.ProbesNamespace + "/configmaps":    s.serveEmptyConfigMaps,
-		"POST /": echo, "PATCH /": echo, "/": s.serveUnhandled,
+		"POST /": echo, "PUT /": echo, "PATCH /": echo, "/": s.serveUnhandled,
 	} {
 		mux.Handle(pattern, handler)
 	}
@@ -72,7 +72,7 @@ func writeObject(w http.ResponseWriter, r *http.Request, object runtime.Object) 
 	_ = protobufCodec.Encode(object, w) // The client may be gone.
 }
 
-// echo answers a create or a server-side apply with the object that was sent.
+// echo answers a write with the object that was sent.
 func echo(w http.ResponseWriter, r *http.Request) {
 	body, _ := io.ReadAll(r.Body) // The client may be gone.
 	w.Header().Set("Content-Type", runtime.ContentTypeJSON)
@@ -108,19 +108,20 @@ func (s *simulator) updateCanary(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	canary.TypeMeta = configMapType
-	if updates := s.tenantOf(r.Context()).canaryWatch.Load(); updates != nil {
+	for updates := range s.tenantOf(r.Context()).canaryWatches.Range {
 		select {
-		case *updates <- canary:
+		case updates.(chan *corev1.ConfigMap) <- canary:
 		default:
 		}
 	}
 	writeObject(w, r, canary)
 }
 
-// watchCanary serves the newest watch of a tenant. The operator has only one at a time.
 func (s *simulator) watchCanary(w http.ResponseWriter, r *http.Request) {
-	updates := make(chan *corev1.ConfigMap, 1)
-	s.tenantOf(r.Context()).canaryWatch.Store(&updates)
+	t, updates := s.tenantOf(r.Context()), make(chan *corev1.ConfigMap, 8)
+	t.probedByOperator.Store(true)
+	t.canaryWatches.Store(updates, nil)
+	defer t.canaryWatches.Delete(updates)
 	w.Header().Set("Content-Type", runtime.ContentTypeJSON)
 	for http.NewResponseController(w).Flush() == nil {
 		select {

@@ -108,7 +108,7 @@ func (r *rig) awaitFleet(ctx context.Context) error {
 // checkTenant returns why a tenant's set-up is incomplete. Conditions alone may be those of a restored snapshot.
 func (r *rig) checkTenant(ctx context.Context, i int) error {
 	switch t := &r.sim.tenants[i]; {
-	case t.canaryWatch.Load() == nil || t.agent.Load() == nil:
+	case !t.probedByOperator.Load() || t.agent.Load() == nil:
 		return errors.New("the operator has not probed its API server and its backup agent")
 	case !t.inspected.Load():
 		return errors.New("its etcd has not been inspected")

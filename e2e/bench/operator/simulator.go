@@ -42,11 +42,11 @@ type simulator struct {
 
 // tenant is the state of one simulated tenant.
 type tenant struct {
-	unreachable               atomic.Bool
-	inspected, probedByScaler atomic.Bool
-	pressure                  atomic.Pointer[pressure]
-	// canaryWatch gets the updates of the operator's canary ConfigMap.
-	canaryWatch atomic.Pointer[chan *corev1.ConfigMap]
+	unreachable                                 atomic.Bool
+	inspected, probedByOperator, probedByScaler atomic.Bool
+	pressure                                    atomic.Pointer[pressure]
+	// canaryWatches has, as its keys, the channels that get the updates of the operator's canary ConfigMap.
+	canaryWatches sync.Map
 
 	apiServer, etcd, agent atomic.Pointer[identity]
 }
