@@ -83,7 +83,7 @@ func (s *simulator) serveCAdvisor(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	out, at := bufio.NewWriterSize(w, 64<<10), time.Now().Truncate(cAdvisorResolution)
-	defer out.Flush()
+	defer func() { _ = out.Flush() }() // The client may be gone.
 	for _, pod := range pods {
 		u, status := s.usage(pod, at), &pod.Status.ContainerStatuses[0]
 		series := fmt.Sprintf(`container=%q,id="/kubepods/burstable/pod%s/%064d",image=%q,name="%064d",namespace=%q,pod=%q`,
