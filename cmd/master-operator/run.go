@@ -9,6 +9,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 
+	"github.com/metapilot/metapilot/internal/dedupe"
 	"github.com/metapilot/metapilot/internal/prober"
 	"github.com/metapilot/metapilot/internal/program"
 	"github.com/metapilot/metapilot/internal/secretscope"
@@ -28,7 +29,7 @@ func run(ctx context.Context, o options) error {
 	}
 	prober.SetRate(o.probeRate)
 	m, err := o.Manager(tenantcluster.Owner,
-		cache.Options{ByObject: tenantcluster.Cached(), DefaultTransform: cache.TransformStripManagedFields()})
+		cache.Options{ByObject: tenantcluster.Cached(), DefaultTransform: dedupe.Transform})
 	if err != nil {
 		return err
 	}

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/dedupe"
 	"github.com/metapilot/metapilot/internal/secretscope"
 )
 
@@ -36,7 +37,7 @@ func New(m ctrl.Manager) (*Cache, error) {
 	}
 	c, err := cluster.New(m.GetConfig(), func(o *cluster.Options) {
 		o.Scheme, o.HTTPClient = m.GetScheme(), m.GetHTTPClient()
-		o.Cache = cache.Options{DefaultLabelSelector: labeled, DefaultTransform: cache.TransformStripManagedFields()}
+		o.Cache = cache.Options{DefaultLabelSelector: labeled, DefaultTransform: dedupe.Transform}
 	})
 	if err != nil {
 		return nil, fmt.Errorf("creating the cache of etcd objects: %w", err)
