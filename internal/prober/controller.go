@@ -2,6 +2,7 @@ package prober
 
 import (
 	"context"
+	"math/rand/v2"
 	"sync"
 	"time"
 
@@ -102,7 +103,7 @@ func (f *feed) end(o *object) {
 	case o.changed:
 		f.queue.Add(o.request)
 	case o.check != nil:
-		o.scheduleCheck()
+		o.scheduleCheck(o.period - rand.N(o.period/2+1)) // Objects that came to rest together drift apart.
 	case !o.slow:
 		delete(f.objects, o.request)
 	}

@@ -97,9 +97,18 @@ func (o *object) schedule() {
 	}
 }
 
-func (o *object) scheduleCheck() {
+func (o *object) scheduleCheck(after time.Duration) {
 	fast, _ := lanes()
-	fast.AddAfter(o, jitter.JitteredIntervalDuration(o.period))
+	fast.AddAfter(o, after)
+}
+
+func (o *object) slotTimeout() time.Duration {
+	o.feed.mu.Lock()
+	defer o.feed.mu.Unlock()
+	if o.observe != nil && !o.urgent && !o.slow {
+		return routineSlotTimeout
+	}
+	return slotTimeout
 }
 
 // probe does nothing for an object that has moved on since it was scheduled.
@@ -153,7 +162,7 @@ func (o *object) finishCheck(unchanged bool) {
 	o.feed.mu.Lock()
 	defer o.feed.mu.Unlock()
 	if o.probing = false; unchanged && !o.changed {
-		o.scheduleCheck()
+		o.scheduleCheck(jitter.JitteredIntervalDuration(o.period))
 		return
 	}
 	o.changed, o.fresh = true, true

@@ -22,11 +22,14 @@ func Poll(ctx context.Context, pass Pass) (reconcile.Result, error) {
 		case !atRest:
 			return Done(reconcile.Result{RequeueAfter: jitter.JitteredIntervalDuration(wait)}, nil)
 		}
-		return func(ctx context.Context) (reconcile.Result, error) {
-			return Rest(ctx, wait, func(ctx context.Context) bool {
-				next, stillAtRest, err := pass(ctx)
-				return err == nil && stillAtRest && next == wait
-			}), nil
-		}
+		return func(ctx context.Context) (reconcile.Result, error) { return Repeat(ctx, wait, pass), nil }
+	})
+}
+
+// Repeat is Poll for an object that is known to be at rest.
+func Repeat(ctx context.Context, period time.Duration, pass Pass) reconcile.Result {
+	return Rest(ctx, period, func(ctx context.Context) bool {
+		wait, atRest, err := pass(ctx)
+		return err == nil && atRest && wait == period
 	})
 }

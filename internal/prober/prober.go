@@ -12,6 +12,8 @@ package prober
 
 import (
 	"context"
+	"runtime"
+	"runtime/metrics"
 	"sync"
 	"time"
 
@@ -22,11 +24,11 @@ import (
 const (
 	// DefaultRate is enough for 3,750 tenants with workers and a backup.
 	DefaultRate = 500
-	// A probe holds one of fastSlots until it ends or has taken slotTimeout. After that it waits for the network, and
-	// no longer competes for the CPU.
-	fastSlots, slotTimeout = 32, 200 * time.Millisecond
-	// slowSlots is for objects whose last probe took longer than slowProbe, which is below every timeout.
-	slowSlots, slowProbe = 256, 1500 * time.Millisecond
+	// A probe holds a slot of its lane until it ends, or has waited for the network for slotTimeout. One that no event has
+	// asked for, as after a start, also waits for the meta cluster's API server, and holds it for routineSlotTimeout.
+	slotTimeout, routineSlotTimeout = 200 * time.Millisecond, time.Second
+	// The slow lane is for objects whose last probe took longer than slowProbe, which is below every timeout.
+	fastSlots, slowSlots, slowProbe = 32, 8, 1500 * time.Millisecond
 )
 
 type lane = priorityqueue.PriorityQueue[*object]
@@ -41,8 +43,8 @@ var (
 func lanes() (fast, slow lane) {
 	started.Do(func() {
 		fastLane, slowLane = priorityqueue.New[*object]("prober"), priorityqueue.New[*object]("prober-slow")
-		go dispatch(fastLane, fastSlots, slotTimeout)
-		go dispatch(slowLane, slowSlots, time.Hour)
+		go dispatch(fastLane, fastSlots)
+		go dispatch(slowLane, slowSlots)
 	})
 	return fastLane, slowLane
 }
@@ -50,18 +52,38 @@ func lanes() (fast, slow lane) {
 // SetRate sets how many probes start in a second at most.
 func SetRate(perSecond int) { budget.SetLimit(rate.Limit(perSecond)) }
 
-func dispatch(queue lane, slots int, timeout time.Duration) {
+func dispatch(queue lane, slots int) {
 	taken := make(chan struct{}, slots)
 	for {
 		taken <- struct{}{}
 		o, _ := queue.Get()
 		_ = budget.Wait(context.Background()) // It fails only for a context that ends.
+		timeout, done := o.slotTimeout(), make(chan struct{})
 		go func() {
+			defer close(done)
 			defer queue.Done(o)
-			release := sync.OnceFunc(func() { <-taken })
-			defer release()
-			defer time.AfterFunc(timeout, release).Stop()
 			o.probe()
 		}()
+		go func() {
+			holdSlot(done, timeout)
+			<-taken
+		}()
+	}
+}
+
+// holdSlot keeps the slot while the process is short of CPU. More probes would then make all of them time out, and
+// healthy tenants would be reported as down.
+func holdSlot(done <-chan struct{}, timeout time.Duration) {
+	for {
+		select {
+		case <-done:
+			return
+		case <-time.After(timeout):
+		}
+		waiting := []metrics.Sample{{Name: "/sched/goroutines/runnable:goroutines"}}
+		if metrics.Read(waiting); waiting[0].Value.Uint64() <= uint64(runtime.GOMAXPROCS(0)) {
+			return
+		}
+		timeout = slotTimeout / 4
 	}
 }

@@ -76,13 +76,27 @@ func (r *Reconciler) forget(key client.ObjectKey) {
 
 // Reconcile runs one inspection, and has the prober repeat it.
 func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
-	return prober.Poll(ctx, func(ctx context.Context) (time.Duration, bool, error) {
+	pass := func(ctx context.Context) (time.Duration, bool, error) {
 		if r.slots != nil {
 			r.slots <- struct{}{}
 			defer func() { <-r.slots }()
 		}
 		return r.pass(ctx, request.NamespacedName)
-	})
+	}
+	// A new leader does not inspect the whole fleet at once.
+	if ei := new(v1alpha1.EtcdInspection); r.Client.Get(ctx, request.NamespacedName, ei) == nil && isReady(ei) && !isRequested(ei) {
+		if _, known := r.histories.LoadOrStore(request.NamespacedName, &etcdinspect.History{}); !known {
+			measure(ei)
+			return prober.Repeat(ctx, interval(ei), pass), nil
+		}
+	}
+	return prober.Poll(ctx, pass)
+}
+
+// isRequested reports whether a changed spec or an annotation asks for an inspection.
+func isRequested(ei *v1alpha1.EtcdInspection) bool {
+	request, requested := fluxmeta.ReconcileAnnotationValue(ei.Annotations)
+	return ei.Generation != ei.Status.ObservedGeneration || requested && request != ei.Status.LastHandledReconcileAt
 }
 
 func (r *Reconciler) pass(ctx context.Context, key client.ObjectKey) (wait time.Duration, atRest bool, _ error) {
@@ -141,8 +155,7 @@ func (r *Reconciler) history(ei *v1alpha1.EtcdInspection) *etcdinspect.History {
 	}
 	stored, _ := r.histories.LoadOrStore(client.ObjectKeyFromObject(ei), &etcdinspect.History{})
 	history := stored.(*etcdinspect.History)
-	request, requested := fluxmeta.ReconcileAnnotationValue(ei.Annotations)
-	if ei.Generation != ei.Status.ObservedGeneration || requested && request != ei.Status.LastHandledReconcileAt {
+	if isRequested(ei) {
 		history.Rescan()
 	}
 	return history
