@@ -58,7 +58,7 @@ func startPlane(dataDir string) (*plane, error) {
 		Set("service-cluster-ip-range", "10.96.0.0/12").
 		Set("advertise-address", "127.0.0.1").Set("endpoint-reconciler-type", "none") // There is no other address.
 	// Both inherit these, and trade memory for CPU. The measured programs get an environment of their own.
-	if err := errors.Join(os.Setenv("GOGC", "400"), os.Setenv("GOMEMLIMIT", "10GiB")); err != nil {
+	if err := errors.Join(os.Setenv("GOGC", "200"), os.Setenv("GOMEMLIMIT", "12GiB")); err != nil {
 		return nil, err
 	}
 	config, err := env.Start()
