@@ -55,6 +55,8 @@ func startPlane(dataDir string) (*plane, error) {
 	env.ControlPlane.Etcd.Configure().Set("quota-backend-bytes", "8589934592").Set("unsafe-no-fsync", "true")
 	// No node lifecycle controller runs that would remove the taint of a new node.
 	env.ControlPlane.GetAPIServer().Configure().Append("disable-admission-plugins", "TaintNodesByCondition").
+		// The defaults suit a larger machine, and would let requests compete for the CPU instead of waiting by priority.
+		Set("max-requests-inflight", "80").Set("max-mutating-requests-inflight", "40").
 		Set("service-cluster-ip-range", "10.96.0.0/12").
 		Set("advertise-address", "127.0.0.1").Set("endpoint-reconciler-type", "none") // There is no other address.
 	// Both inherit these, and trade memory for CPU. The measured programs get an environment of their own.
@@ -85,7 +87,10 @@ func (p *plane) install(ctx context.Context) error {
 	}
 	image := map[string]any{"image": "none"}
 	manifests, err := charts.Render(charts.Metapilot, systemNamespace, component.DefaultVersion,
-		map[string]any{"masterOperator": image, "clusterScaler": image, "workloadRecommender": image})
+		map[string]any{
+			"masterOperator": image, "clusterScaler": image, "workloadRecommender": image,
+			"apiPriority": map[string]any{"enabled": true}, // as in the chart's sizes for large fleets
+		})
 	if err != nil {
 		return err
 	}
@@ -122,6 +127,19 @@ func (p *plane) kubeconfig(program string) ([]byte, error) {
 		return nil, err
 	}
 	return user.KubeConfig()
+}
+
+// tenantMetrics are what every simulated API server and etcd member serves.
+type tenantMetrics struct{ apiServer, etcd []byte }
+
+// sampleMetrics takes them from an empty cluster. Those of a large one would make the scaler resize every tenant.
+func sampleMetrics(ctx context.Context, dataDir string) (m tenantMetrics, _ error) {
+	p, err := startPlane(dataDir)
+	if err != nil {
+		return m, err
+	}
+	m.apiServer, m.etcd, err = p.scrape(ctx)
+	return m, errors.Join(err, p.env.Stop())
 }
 
 // scrape returns the metrics of kube-apiserver and etcd.

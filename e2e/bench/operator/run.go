@@ -37,9 +37,13 @@ func run(ctx context.Context, o options) error {
 			return err
 		}
 	}
+	metrics, err := sampleMetrics(ctx, filepath.Join(o.workDir, "empty"))
+	if err != nil {
+		return err
+	}
 	var results []result
 	for _, tenants := range o.sizes {
-		r, err := (&rig{options: o, tenants: tenants}).measure(ctx)
+		r, err := (&rig{options: o, tenants: tenants, metrics: metrics}).measure(ctx)
 		if err != nil {
 			return fmt.Errorf("with %d tenants: %w", tenants, err)
 		}
@@ -56,6 +60,7 @@ func run(ctx context.Context, o options) error {
 type rig struct {
 	options
 	tenants int
+	metrics tenantMetrics
 	// restored is true if the fleet comes from a snapshot.
 	restored bool
 
@@ -116,9 +121,7 @@ func (r *rig) startSimulation(ctx context.Context) error {
 	}
 	r.cache = m.GetCache()
 	r.sim = &simulator{direct: r.plane, cache: r.cache, tenants: make([]tenant, r.tenants), started: time.Now()}
-	if r.sim.apiServerMetrics, r.sim.etcdMetrics, err = r.plane.scrape(ctx); err != nil {
-		return err
-	}
+	r.sim.apiServerMetrics, r.sim.etcdMetrics = r.metrics.apiServer, r.metrics.etcd
 	r.cleanups = append(r.cleanups, r.sim.stop)
 	if err := errors.Join(setupWorkloads(ctx, m), r.sim.start()); err != nil {
 		return err

@@ -31,7 +31,7 @@ type simulator struct {
 	direct, cache client.Reader
 	tenants       []tenant
 	started       time.Time
-	// Every tenant serves the same metrics, which come from the meta cluster.
+	// Every tenant serves the same metrics, which come from an empty cluster.
 	apiServerMetrics, etcdMetrics []byte
 	// nodeCA signs the certificate of the kubelets.
 	nodeCA  *pki.Authority
