@@ -110,7 +110,7 @@ func (r *rig) checkTenant(ctx context.Context, i int) error {
 	switch t := &r.sim.tenants[i]; {
 	case !t.probedByOperator.Load() || t.agent.Load() == nil:
 		return errors.New("the operator has not probed its API server and its backup agent")
-	case !t.inspected.Load():
+	case !t.inspected.Load() && !r.restored: // A new leader waits for the next interval.
 		return errors.New("its etcd has not been inspected")
 	case !t.probedByScaler.Load():
 		return errors.New("the cluster-scaler has not probed it")

@@ -21,7 +21,7 @@ func atRest(o Observed, p Plan) bool {
 func podsSettled(o Observed) bool {
 	return len(o.Preflights)+len(o.Upgrade.CheckPods) == 0 &&
 		!slices.ContainsFunc(o.Pods, func(pod Pod) bool { return !pod.Finished && (!pod.Ready || pod.Terminating) }) &&
-		!slices.ContainsFunc(Components, func(component string) bool { return !o.Deployments[component].rolled() })
+		!slices.ContainsFunc(Components, func(component string) bool { return component != Etcd && !o.Deployments[component].rolled() })
 }
 
 func hasOperation(o Observed, p Plan) bool {

@@ -9,6 +9,7 @@ import (
 
 func TestATenantAtRestWaitsForItsNextDeadline(t *testing.T) {
 	w := inspectedWorld()
+	delete(w.o.Deployments, Etcd)
 	if p, renewal := w.step(), credential.NextRenewal(credentialsOf(w.o)); p.Recheck != renewal || renewal < 24*time.Hour {
 		t.Errorf("recheck after %s, want the renewal in %s:\n%s", p.Recheck, renewal, describe(p))
 	}
