@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -124,6 +125,9 @@ func (p *plane) kubeconfig(program string) ([]byte, error) {
 	return user.KubeConfig()
 }
 
+// sizeSeries describe the meta cluster's contents. After a restore, they would make every tenant look that large.
+var sizeSeries = regexp.MustCompile(`(?m)^(apiserver_(storage|resource)_(objects|size)|etcd_mvcc_db_total_size).*\n`)
+
 // scrape returns the metrics of kube-apiserver and etcd.
 func (p *plane) scrape(ctx context.Context) (apiServer, etcd []byte, _ error) {
 	c, err := rest.HTTPClientFor(p.env.Config)
@@ -134,7 +138,7 @@ func (p *plane) scrape(ctx context.Context) (apiServer, etcd []byte, _ error) {
 		return nil, nil, err
 	}
 	etcd, err = get(ctx, http.DefaultClient, p.env.ControlPlane.Etcd.URL.String()+"/metrics")
-	return apiServer, etcd, err
+	return sizeSeries.ReplaceAll(apiServer, nil), sizeSeries.ReplaceAll(etcd, nil), err
 }
 
 func get(ctx context.Context, c *http.Client, url string) ([]byte, error) {

@@ -137,7 +137,8 @@ func (r *rig) startKwok(context.Context) error {
 		"--manage-all-nodes", "--node-lease-duration-seconds=0", "--config="+stages)
 }
 
-// startProgram adds only the flags that replace what a pod would provide.
+// startProgram adds the flags that replace what a pod would provide. Its Lease is long, because the API server shares
+// the cores with everything else and can stall for longer than the default allows.
 func (r *rig) startProgram(name string, args ...string) error {
 	kubeconfig, err := r.plane.kubeconfig(name)
 	if err != nil {
@@ -146,6 +147,7 @@ func (r *rig) startProgram(name string, args ...string) error {
 	p := &program{name: name, host: fmt.Sprint("127.0.1.", 1+len(r.programs))}
 	r.programs = append(r.programs, p)
 	return r.start(p, kubeconfig, append(args, "--leader-election-namespace="+systemNamespace, "--health-probe-bind-address=0",
+		"--leader-election-lease-duration=70s", "--leader-election-renew-deadline=60s",
 		fmt.Sprintf("--metrics-bind-address=%s:%d", p.host, metricsPort), fmt.Sprintf("--pprof-bind-address=%s:%d", p.host, pprofPort))...)
 }
 
