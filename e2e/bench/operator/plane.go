@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -129,18 +130,8 @@ func (p *plane) kubeconfig(program string) ([]byte, error) {
 	return user.KubeConfig()
 }
 
-// tenantMetrics are what every simulated API server and etcd member serves.
-type tenantMetrics struct{ apiServer, etcd []byte }
-
-// sampleMetrics takes them from an empty cluster. Those of a large one would make the scaler resize every tenant.
-func sampleMetrics(ctx context.Context, dataDir string) (m tenantMetrics, _ error) {
-	p, err := startPlane(dataDir)
-	if err != nil {
-		return m, err
-	}
-	m.apiServer, m.etcd, err = p.scrape(ctx)
-	return m, errors.Join(err, p.env.Stop())
-}
+// sizeSeries describe the meta cluster's contents. After a restore, they would make every tenant look that large.
+var sizeSeries = regexp.MustCompile(`(?m)^(apiserver_(storage|resource)_(objects|size)|etcd_mvcc_db_total_size).*\n`)
 
 // scrape returns the metrics of kube-apiserver and etcd.
 func (p *plane) scrape(ctx context.Context) (apiServer, etcd []byte, _ error) {
@@ -152,7 +143,7 @@ func (p *plane) scrape(ctx context.Context) (apiServer, etcd []byte, _ error) {
 		return nil, nil, err
 	}
 	etcd, err = get(ctx, http.DefaultClient, p.env.ControlPlane.Etcd.URL.String()+"/metrics")
-	return apiServer, etcd, err
+	return sizeSeries.ReplaceAll(apiServer, nil), sizeSeries.ReplaceAll(etcd, nil), err
 }
 
 func get(ctx context.Context, c *http.Client, url string) ([]byte, error) {

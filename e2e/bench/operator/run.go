@@ -37,13 +37,9 @@ func run(ctx context.Context, o options) error {
 			return err
 		}
 	}
-	metrics, err := sampleMetrics(ctx, filepath.Join(o.workDir, "empty"))
-	if err != nil {
-		return err
-	}
 	var results []result
 	for _, tenants := range o.sizes {
-		r, err := (&rig{options: o, tenants: tenants, metrics: metrics}).measure(ctx)
+		r, err := (&rig{options: o, tenants: tenants}).measure(ctx)
 		if err != nil {
 			return fmt.Errorf("with %d tenants: %w", tenants, err)
 		}
@@ -60,7 +56,6 @@ func run(ctx context.Context, o options) error {
 type rig struct {
 	options
 	tenants int
-	metrics tenantMetrics
 	// restored is true if the fleet comes from a snapshot.
 	restored bool
 
@@ -121,7 +116,9 @@ func (r *rig) startSimulation(ctx context.Context) error {
 	}
 	r.cache = m.GetCache()
 	r.sim = &simulator{direct: r.plane, cache: r.cache, tenants: make([]tenant, r.tenants), started: time.Now()}
-	r.sim.apiServerMetrics, r.sim.etcdMetrics = r.metrics.apiServer, r.metrics.etcd
+	if r.sim.apiServerMetrics, r.sim.etcdMetrics, err = r.plane.scrape(ctx); err != nil {
+		return err
+	}
 	r.cleanups = append(r.cleanups, r.sim.stop)
 	if err := errors.Join(setupWorkloads(ctx, m), r.sim.start()); err != nil {
 		return err
@@ -140,7 +137,8 @@ func (r *rig) startKwok(context.Context) error {
 		"--manage-all-nodes", "--node-lease-duration-seconds=0", "--config="+stages)
 }
 
-// startProgram adds only the flags that replace what a pod would provide.
+// startProgram adds the flags that replace what a pod would provide. Its Lease is long, because the API server shares
+// the cores with everything else and can stall for longer than the default allows.
 func (r *rig) startProgram(name string, args ...string) error {
 	kubeconfig, err := r.plane.kubeconfig(name)
 	if err != nil {
@@ -149,6 +147,7 @@ func (r *rig) startProgram(name string, args ...string) error {
 	p := &program{name: name, host: fmt.Sprint("127.0.1.", 1+len(r.programs))}
 	r.programs = append(r.programs, p)
 	return r.start(p, kubeconfig, append(args, "--leader-election-namespace="+systemNamespace, "--health-probe-bind-address=0",
+		"--leader-election-lease-duration=70s", "--leader-election-renew-deadline=60s",
 		fmt.Sprintf("--metrics-bind-address=%s:%d", p.host, metricsPort), fmt.Sprintf("--pprof-bind-address=%s:%d", p.host, pprofPort))...)
 }
 
