@@ -107,6 +107,10 @@ e2e: seed bin/metacluster bin/metapilot bin/gotestsum ## Scenarios on the real m
 e2e-smoke: seed bin/metacluster bin/metapilot bin/gotestsum ## The scenarios that CI runs, listed in .ci/smoke
 	hack/e2e .ci/smoke
 
+.PHONY: soak
+soak: seed bin/metacluster bin/metapilot bin/gotestsum ## Overlapping operations and faults under a checker; [SEED=<n>] [DURATION=20m] [TENANTS=1] [SHRINK=4] [SEQUENCE=<operations>]
+	DURATION='$(DURATION)' TENANTS='$(TENANTS)' SHRINK='$(SHRINK)' SEQUENCE='$(SEQUENCE)' SUITE=soak RUN=. hack/e2e
+
 .PHONY: conformance
 conformance: seed bin/metacluster bin/metapilot bin/gotestsum ## Upstream's api-machinery and auth conformance tests on a tenant, without and with gateways; FOCUS=<regexp> picks some
 	SUITE=conformance RUN='$(value RUN)' hack/e2e

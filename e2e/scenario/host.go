@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"context"
+	"fmt"
 	"net"
 	"strings"
 )
@@ -10,19 +11,33 @@ import (
 // machine has no route to pods, so their requests leave with the address of their node.
 func (s *Scenario) LetPodsReach(address string) {
 	s.Helper()
-	host, port, _ := net.SplitHostPort(address)
-	masquerade := func(node, action string) {
-		cmd, err := s.Cluster.InNode(context.WithoutCancel(s.Context()), node, "/bin/sh", "-ec",
-			`iptables -w -t nat $1 POSTROUTING -d $2 -p tcp --dport $3 -j MASQUERADE`, "sh", action, host, port)
-		if err != nil {
+	for node := range strings.FieldsSeq(s.Kubectl("get", "nodes", "-o", "jsonpath={.items[*].metadata.name}")) {
+		if err := s.LetPodsReachFrom(node, address); err != nil {
 			s.Fatal(err)
 		}
-		if out, err := cmd.CombinedOutput(); err != nil {
-			s.Fatalf("iptables %s in %s: %v\n%s", action, node, err, out)
-		}
+		s.Cleanup(func() {
+			if err := s.masquerade(node, address, `! rule -C || rule -D`); err != nil {
+				s.Error(err)
+			}
+		})
 	}
-	for node := range strings.FieldsSeq(s.Kubectl("get", "nodes", "-o", "jsonpath={.items[*].metadata.name}")) {
-		masquerade(node, "-A")
-		s.Cleanup(func() { masquerade(node, "-D") })
+}
+
+// LetPodsReachFrom repeats LetPodsReach for a node that has rebooted.
+func (s *Scenario) LetPodsReachFrom(node, address string) error {
+	return s.masquerade(node, address, `rule -C || rule -A`)
+}
+
+// masquerade runs a script in a node, in which "rule" is iptables for the rule of the address.
+func (s *Scenario) masquerade(node, address, script string) error {
+	host, port, _ := net.SplitHostPort(address)
+	const rule = `host=$1 port=$2; rule() { iptables -w -t nat $1 POSTROUTING -d $host -p tcp --dport $port -j MASQUERADE; }; `
+	cmd, err := s.Cluster.InNode(context.WithoutCancel(s.Context()), node, "/bin/sh", "-ec", rule+script, "sh", host, port)
+	if err != nil {
+		return err
 	}
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("iptables in %s: %w\n%s", node, err, out)
+	}
+	return nil
 }

@@ -15,6 +15,9 @@ import (
 	"github.com/metapilot/metapilot/internal/pki"
 )
 
+// webhookValidity outlasts a long soak.
+const webhookValidity = 7 * 24 * time.Hour
+
 const workloads = `
 apiVersion: v1
 kind: Secret
@@ -59,11 +62,11 @@ webhooks:
 // Deploy runs a web server, a client and an admission webhook on the worker.
 func (c *Cluster) Deploy() {
 	c.Helper()
-	ca, err := pki.NewAuthority("webhook", time.Now(), 24*time.Hour)
+	ca, err := pki.NewAuthority("webhook", time.Now(), 2*webhookValidity)
 	if err != nil {
 		c.Fatal(err)
 	}
-	pair, err := ca.Issue(pki.Request{CommonName: "web", Hosts: []string{"web.default.svc"}, Validity: time.Hour}, time.Now())
+	pair, err := ca.Issue(pki.Request{CommonName: "web", Hosts: []string{"web.default.svc"}, Validity: webhookValidity}, time.Now())
 	if err != nil {
 		c.Fatal(err)
 	}
