@@ -44,6 +44,7 @@ jobs:
         - workers
         include:
         - {target: conformance, suite: conformance}
+        - {target: soak, suite: soak}
     env:
       TARGET: ${{ matrix.target }}
       SUITE: ${{ matrix.suite }}
@@ -57,7 +58,7 @@ jobs:
         go-version-file: go.mod
         cache: false # The build runs as root, with root's caches.
     - uses: mamba-org/setup-micromamba@v2 # It installs the S3 server.
-      if: matrix.suite == 'etcd'
+      if: matrix.suite == 'etcd' || matrix.suite == 'install' || matrix.suite == 'soak'
       with:
         init-shell: none
     - name: Unpack Debian 12's etcd and HAProxy

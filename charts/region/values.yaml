@@ -8,6 +8,10 @@ stage: tenants
 
 # Defaults for every tenant. `extraArgs` are merged by flag name; other lists are replaced.
 defaults:
+  # Turn on the production set: two API servers, three etcd members, encryption at rest, NetworkPolicies, the API
+  # gateway, the control plane's PriorityClass, inspections, weekly restore drills, and a backup before each upgrade and
+  # deletion. It requires an encrypted `backup`. All other values override it; see docs/guides/production.md.
+  production: false
   # A key of `presets`. The preset overrides `defaults.spec`, and a tenant's own `spec` overrides both.
   preset: small
   # Labels on the objects of each tenant and etcd cluster.
@@ -92,8 +96,8 @@ presets:
       - {name: kube-api-qps, value: "300"}
       - {name: kube-api-burst, value: "300"}
 
-# Tenants by name, each with `preset`, `labels`, `spec`, `scaler`, `backup`, `inspection` and `etcdClusters` as in
-# `defaults`. Removing an entry does not delete the tenant.
+# Tenants by name, each with `production`, `preset`, `labels`, `spec`, `scaler`, `backup`, `inspection` and
+# `etcdClusters` as in `defaults`. Removing an entry does not delete the tenant.
 tenants: {}
 
 # Standalone and imported etcd clusters by name, each with an EtcdCluster `spec` (`managed` or `imported`), and with

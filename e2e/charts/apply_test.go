@@ -66,6 +66,7 @@ func TestAPIServerTakesTheCharts(t *testing.T) {
 		{Metapilot, values(t, string(prometheus))},
 		{Region, values(t, tenants)},
 		{Region, values(t, etcdFleet)},
+		{Region, values(t, productionFleet)},
 		{Region, values(t, "stage: autopilot")},
 		{Region, values(t, "{stage: kvass, kvass: {image: example.org/kvass}}")},
 		{Region, values(t, "{stage: kvass, kvass: {image: a, networkPolicy: {enabled: true}}}")},

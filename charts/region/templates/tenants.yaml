@@ -38,7 +38,8 @@ metadata:
 spec:
   {{- set $spec "tenant" (ternary (dict) (dict "resource" $which) $main) | toYaml | nindent 2 }}
 {{- end }}
-{{- include "region.etcd" (dict "root" $ "path" "tenants" "name" $name "entry" $tenant "labels" $labels) }}
+{{- $production := include "region.production" (dict "root" $ "tenant" $tenant) | fromYaml }}
+{{- include "region.etcd" (dict "root" $ "path" "tenants" "name" $name "entry" $tenant "labels" $labels "production" $production) }}
 {{- /* Each dedicated etcd gets the tenant's backup and inspection, under a prefix of its own. */}}
 {{- $spec := include "region.tenant" (dict "root" $ "name" $name "tenant" $tenant) | fromYaml }}
 {{- $byPreset := dict "M" (list "events") "L" (list "events" "leases") "XL" (list "events" "leases" "pods") }}
@@ -47,7 +48,7 @@ spec:
 {{- with dig "backup" "storage" "prefix" "" $entry }}
 {{- $_ := set $entry.backup.storage "prefix" (printf "%s-%s" (trimSuffix "/" .) $resource) }}
 {{- end }}
-{{- include "region.etcd" (dict "root" $ "path" "tenants" "name" (printf "%s-%s" $name $resource) "entry" $entry "labels" $labels) }}
+{{- include "region.etcd" (dict "root" $ "path" "tenants" "name" (printf "%s-%s" $name $resource) "entry" $entry "labels" $labels "production" $production) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -1,25 +1,33 @@
-// Package installpage runs the commands of docs/getting-started/install.md, so that suites test what readers type.
+// Package installpage runs the commands of the install guide and other pages of the manual, so that suites test what readers type.
 package installpage
 
 import (
+	"context"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
+	"github.com/metapilot/metapilot/e2e/metacluster/timeout"
 )
 
-// Page is docs/getting-started/install.md with the environment that its commands run in.
+// blockTimeout ends a block of commands that hangs.
+const blockTimeout = 20 * time.Minute
+
+// Page is a page of the manual with the environment that its commands run in.
 type Page struct {
 	Dir  string
 	Env  []string
+	path string
 	text string
 }
 
 // Run runs the first block of commands below a heading, or those of its lines that begin with one of the given words.
-func (p Page) Run(t *testing.T, heading string, only ...string) {
+// It returns what they print.
+func (p Page) Run(t *testing.T, heading string, only ...string) string {
 	t.Helper()
 	var lines []string
 	for line := range strings.Lines(p.block(t, heading)) {
@@ -28,16 +36,19 @@ func (p Page) Run(t *testing.T, heading string, only ...string) {
 		}
 	}
 	if len(lines) == 0 {
-		t.Fatalf("docs/getting-started/install.md, %s: no command begins with one of %q", heading, only)
+		t.Fatalf("%s, %s: no command begins with one of %q", p.path, heading, only)
 	}
 	commands := strings.Join(lines, "")
-	cmd := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail", "-c", commands)
-	cmd.Dir, cmd.Env = p.Dir, p.Env
+	ctx, cancel := context.WithTimeout(t.Context(), timeout.Scale(blockTimeout))
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", commands)
+	cmd.Dir, cmd.Env, cmd.WaitDelay = p.Dir, p.Env, time.Minute
 	out, err := cmd.CombinedOutput()
 	t.Logf("%s%s", commands, out)
 	if err != nil {
-		t.Fatalf("docs/getting-started/install.md, %s: %v", heading, err)
+		t.Fatalf("%s, %s: %v", p.path, heading, err)
 	}
+	return string(out)
 }
 
 func begins(line string, words []string) bool {
@@ -55,24 +66,30 @@ func (p Page) block(t *testing.T, heading string) string {
 	section, _, _ = strings.Cut(section, "\n## ")
 	_, block, commands := strings.Cut(section, "```sh\n")
 	if !found || !commands {
-		t.Fatalf("docs/getting-started/install.md has no commands below %q", heading)
+		t.Fatalf("%s has no commands below %q", p.path, heading)
 	}
 	block, _, _ = strings.Cut(block, "```")
 	return block
 }
 
-// Read returns the page with an empty working directory, which is also HOME, and with programs on PATH by the given names.
+// Read is ReadPage for the install guide.
 func Read(t *testing.T, kubeconfig string, programs map[string]string) Page {
+	t.Helper()
+	return ReadPage(t, "docs/getting-started/install.md", kubeconfig, programs)
+}
+
+// ReadPage returns a page with an empty working directory, which is also HOME, and with programs on PATH by the given names.
+func ReadPage(t *testing.T, path, kubeconfig string, programs map[string]string) Page {
 	t.Helper()
 	checkout, err := component.Checkout()
 	if err != nil {
 		t.Fatal(err)
 	}
-	text, err := os.ReadFile(filepath.Join(checkout, "docs", "getting-started", "install.md"))
+	text, err := os.ReadFile(filepath.Join(checkout, filepath.FromSlash(path)))
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := Page{text: string(text), Dir: t.TempDir()}
+	p := Page{path: path, text: string(text), Dir: t.TempDir()}
 	bin := t.TempDir()
 	for name, file := range programs {
 		if err := os.Symlink(file, filepath.Join(bin, name)); err != nil {

@@ -14,7 +14,7 @@ import (
 
 var formats = map[string]func(Report, io.Writer) error{
 	"text": Report.WriteText,
-	"wide": Report.WriteText,
+	"wide": Report.WriteWide,
 	"json": Report.WriteJSON,
 	"yaml": func(r Report, out io.Writer) error { return render.YAML(out, r) },
 }

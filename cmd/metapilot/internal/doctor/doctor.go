@@ -62,6 +62,7 @@ func (c *cluster) checks() []check {
 		{"controllers", c.checkControllers, Fail},
 		{"etcd-agent", c.checkAgentImage, Warn},
 		{"secret-access", c.checkSecretAccess, Warn},
+		{"production", c.checkProduction, Warn},
 		{"leases", c.checkLeases, Fail},
 		{"workload-permissions", c.checkWorkloadPermissions, Warn},
 		{"resource-quotas", c.checkQuotas, Warn},

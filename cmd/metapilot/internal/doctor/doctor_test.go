@@ -85,7 +85,7 @@ func TestChecksFollowAClusterThroughInstallation(t *testing.T) {
 		{"empty cluster", emptyCluster}, {"prerequisites", prerequisites}, {"credentials", credentials},
 		{"storage drivers", storageDrivers}, {"kubeadm", kubeadm}, {"CPU quota", cpuQuota},
 		{"controllers", controllers}, {"CRDs", crds}, {"namespaces", namespaces}, {"Secret access", secretAccess},
-		{"OpenShift", openShift}, {"read-only", readOnly},
+		{"production", production}, {"OpenShift", openShift}, {"read-only", readOnly},
 	} {
 		if !t.Run(stage.name, func(t *testing.T) { stage.run(fixture{t, env.Config, c.client}) }) {
 			return // Each stage builds on the one before.
@@ -96,7 +96,7 @@ func TestChecksFollowAClusterThroughInstallation(t *testing.T) {
 func emptyCluster(f fixture) {
 	for _, name := range []string{
 		"api-server", "kubernetes-version", "pod-resize", "admission-policy", "openshift", "install-permissions",
-		"etcd-agent", "leases", "workload-permissions", "resource-quotas", "limit-ranges",
+		"etcd-agent", "production", "leases", "workload-permissions", "resource-quotas", "limit-ranges",
 	} {
 		f.expect(name, Pass, "")
 	}

@@ -25,6 +25,8 @@ type Result struct {
 	Status  Status `json:"status"`
 	Message string `json:"message"`
 	Remedy  string `json:"remedy,omitempty"`
+	// Details has a line for each object that the message only counts or abridges.
+	Details []string `json:"details,omitempty"`
 }
 
 func pass(format string, args ...any) Result {
@@ -68,12 +70,20 @@ func (r Report) Count(status Status) int {
 }
 
 // WriteText writes one line for each check, one for each remedy, and a summary.
-func (r Report) WriteText(w io.Writer) error {
+func (r Report) WriteText(w io.Writer) error { return r.write(w, false) }
+
+// WriteWide is WriteText with the details.
+func (r Report) WriteWide(w io.Writer) error { return r.write(w, true) }
+
+func (r Report) write(w io.Writer, details bool) error {
 	out := render.NewText(w, false)
 	for _, c := range r.Checks {
 		out.Item(fmt.Sprintf("%s  %-20s  ", strings.ToUpper(string(c.Status)), c.Name), c.Message)
 		if c.Remedy != "" {
 			out.Item(fmt.Sprintf("%28sremedy: ", ""), c.Remedy)
+		}
+		for i := 0; details && i < len(c.Details); i++ {
+			out.Item(fmt.Sprintf("%28s- ", ""), c.Details[i])
 		}
 	}
 	out.Blank()

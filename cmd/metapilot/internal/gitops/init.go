@@ -105,6 +105,7 @@ func (o *initOptions) nextSteps() []string {
 			sampleSnapshotFile + " is sample data. Replace it with the output of metapilot snapshot.",
 		}
 	}
+	steps = append(steps, "Production regions are not backed up until you set the bucket and enable backup in their region.yaml.")
 	if o.registry == exampleRegistry {
 		steps = append(steps, "Set your image registry in base/metapilot.yaml before Flux applies it.")
 	}

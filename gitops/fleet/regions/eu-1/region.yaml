@@ -5,13 +5,11 @@ data:
   values.yaml: |
     labels: {region: eu-1}
     defaults:
-      inspection: {enabled: true}
       backup:
-        enabled: false # create the bucket and both Secrets in each cell's namespace, then remove this line
+        enabled: false # create the bucket and both Secrets in each cell's namespace, then set it to true
         storage:
           s3: {bucket: etcd-backups-eu-1, endpoint: https://s3.example.org, secretRef: {name: backup-s3}}
           encryptionSecretRef: {name: backup-key}
-        drillSchedule: "30 3 * * 0"
 ---
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease

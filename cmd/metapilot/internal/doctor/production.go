@@ -1,0 +1,125 @@
+package doctor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/render"
+)
+
+// etcdFeatures tells what an EtcdCluster has. A suspended backup does not count.
+type etcdFeatures struct{ backup, encryptedBackup, drill, inspection bool }
+
+// checkProduction lists the tenants that lack a part of what the region chart's production value turns on. It reads
+// only specs: whether a part works is in the tenant's conditions.
+func (c *cluster) checkProduction(ctx context.Context) (Result, error) {
+	tenants, err := list[v1alpha1.TenantCluster](ctx, c, &v1alpha1.TenantClusterList{})
+	if len(tenants) == 0 {
+		return pass("there are no tenants"), ignoreMissingKind(err)
+	}
+	features, featuresErr := c.etcdFeatures(ctx)
+	if err := errors.Join(err, featuresErr); err != nil {
+		return Result{}, err
+	}
+	var names, details []string
+	for i := range tenants {
+		t := &tenants[i]
+		if gaps := slices.Concat(specGaps(&t.Spec), etcdGaps(t, features)); len(gaps) > 0 {
+			name := client.ObjectKeyFromObject(t).String()
+			names, details = append(names, name), append(details, name+" lacks "+strings.Join(gaps, ", "))
+		}
+	}
+	if len(names) == 0 {
+		return pass("every tenant has the production set (%s)", render.Count(len(tenants), "tenant")), nil
+	}
+	result := warn(fmt.Sprintf("the production set is incomplete for %d of %s: %s", len(names), render.Count(len(tenants), "tenant"),
+		summarize(names, ", ")), "metapilot doctor -o wide lists what each lacks; for those in production, set "+
+		"defaults.production in the region chart, or see docs/guides/production.md")
+	result.Details = details
+	return result, nil
+}
+
+func ignoreMissingKind(err error) error {
+	if apimeta.IsNoMatchError(err) {
+		return nil
+	}
+	return client.IgnoreNotFound(err)
+}
+
+func (c *cluster) etcdFeatures(ctx context.Context) (map[client.ObjectKey]etcdFeatures, error) {
+	backups, backupsErr := list[v1alpha1.EtcdBackup](ctx, c, &v1alpha1.EtcdBackupList{})
+	inspections, inspectionsErr := list[v1alpha1.EtcdInspection](ctx, c, &v1alpha1.EtcdInspectionList{})
+	all := map[client.ObjectKey]etcdFeatures{}
+	for i := range backups {
+		spec := &backups[i].Spec
+		key := client.ObjectKey{Namespace: backups[i].Namespace, Name: spec.ClusterRef.Name}
+		if f := all[key]; !spec.Suspend {
+			f.backup, f.drill = true, f.drill || spec.DrillSchedule != ""
+			f.encryptedBackup = f.encryptedBackup || spec.Storage.EncryptionSecretRef != nil
+			all[key] = f
+		}
+	}
+	for i := range inspections {
+		key := client.ObjectKey{Namespace: inspections[i].Namespace, Name: inspections[i].Spec.ClusterRef.Name}
+		f := all[key]
+		f.inspection = true
+		all[key] = f
+	}
+	return all, errors.Join(ignoreMissingKind(backupsErr), ignoreMissingKind(inspectionsErr))
+}
+
+// part is a part of the production set, and whether a tenant has it.
+type part struct {
+	name    string
+	present bool
+}
+
+func missing(parts ...part) (names []string) {
+	for _, p := range parts {
+		if !p.present {
+			names = append(names, p.name)
+		}
+	}
+	return names
+}
+
+func specGaps(spec *v1alpha1.TenantClusterSpec) []string {
+	return missing(
+		part{"a second API server (replicas)", spec.Replicas != nil && *spec.Replicas >= 2},
+		part{"three etcd members (etcd.members)", spec.Etcd.Members >= 3},
+		part{"encryption", spec.Encryption != nil},
+		part{"networkPolicy", spec.NetworkPolicy != nil},
+		part{"apiGateway", spec.APIGateway != nil},
+		part{"placement.priorityClassName", spec.Placement != nil && spec.Placement.PriorityClassName != ""},
+		part{"a deletionPolicy that keeps the data",
+			spec.DeletionPolicy == v1alpha1.DeletionPolicyBackupAndDelete || spec.DeletionPolicy == v1alpha1.DeletionPolicyRetain},
+		part{"upgrade.requireBackup", spec.Upgrade != nil && spec.Upgrade.RequireBackup},
+	)
+}
+
+// etcdGaps checks each EtcdCluster that has data of the tenant. After a migration that is the target.
+func etcdGaps(t *v1alpha1.TenantCluster, features map[client.ObjectKey]etcdFeatures) (gaps []string) {
+	names := []string{t.ServingEtcdCluster("")}
+	for _, dedicated := range t.Status.DedicatedEtcds {
+		if dedicated.Routed || dedicated.Moved {
+			names = append(names, t.ServingEtcdCluster(dedicated.Resource))
+		}
+	}
+	for _, name := range names {
+		f := features[client.ObjectKey{Namespace: t.Namespace, Name: name}]
+		gaps = append(gaps, missing(
+			part{"an EtcdBackup of " + name, f.backup},
+			part{"encryption of the backup of " + name, f.encryptedBackup || !f.backup},
+			part{"a drillSchedule for the backup of " + name, f.drill || !f.backup},
+			part{"an EtcdInspection of " + name, f.inspection},
+		)...)
+	}
+	return gaps
+}
