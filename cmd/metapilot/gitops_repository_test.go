@@ -89,7 +89,7 @@ func TestReportOnEditsOfTheFleetLayout(t *testing.T) {
 		{name: "unknown kind", files: "-- regions/eu-1/a.yaml --\napiVersion: metapilot.io/v1alpha1\nkind: Tenant\nmetadata: {name: a, namespace: b}",
 			code: 2, want: []string{"regions/eu-1/a.yaml:2:", "has no kind Tenant"}},
 		{name: "schedule and time zone", edit: []string{"base/environments/production.yaml", `"0 2 * * *"`, `"0 25 * * *", timeZone: Mars/Base`},
-			code: 2, want: []string{"base/environments/production.yaml:7:", "0 25 * * *", "Mars/Base"}},
+			code: 2, want: []string{"base/environments/production.yaml:10:", "0 25 * * *", "Mars/Base"}},
 		{name: "downgrade", edit: []string{"base/versions/1.36.yaml", "v1.36.3", "v1.35.1"},
 			code: 2, want: []string{"base/versions/1.36.yaml:1: the API server would reject TenantCluster eu-1-general/first"}},
 		{name: "region in UTF-16", utf16: region, code: 2, want: []string{region + ":1: the file is UTF-16"}},
