@@ -107,6 +107,15 @@ e2e: seed bin/metacluster bin/metapilot bin/gotestsum ## Scenarios on the real m
 e2e-smoke: seed bin/metacluster bin/metapilot bin/gotestsum ## The scenarios that CI runs, listed in .ci/smoke
 	hack/e2e .ci/smoke
 
+.PHONY: e2e-rotation
+e2e-rotation: seed bin/metacluster bin/metapilot bin/gotestsum ## Scenarios of .ci/rotation that SEED picks, as many as fit; [BUDGET=10m]
+	cd e2e && go run ./rotation pick ../.ci/rotation $(SEED) $(or $(BUDGET),10m) | tee ../bin/rotation.list
+	hack/e2e bin/rotation.list
+
+.PHONY: e2e-durations
+e2e-durations: ## Record in .ci/rotation how long its scenarios took in the last run of their suites
+	cd e2e && go run ./rotation update ../.ci/rotation ../bin/e2e-*.json
+
 .PHONY: soak
 soak: seed bin/metacluster bin/metapilot bin/gotestsum ## Overlapping operations and faults under a checker; [SEED=<n>] [DURATION=20m] [TENANTS=1] [SHRINK=4] [SEQUENCE=<operations>]
 	DURATION='$(DURATION)' TENANTS='$(TENANTS)' SHRINK='$(SHRINK)' SEQUENCE='$(SEQUENCE)' SUITE=soak RUN=. hack/e2e
