@@ -139,7 +139,7 @@ func (tc *tenant) mistake(ctx context.Context, o soak.Operation) error {
 	}
 	holding, cancel := context.WithTimeout(ctx, timeout.Scale(statusGrace+30*time.Second))
 	defer cancel()
-	if _, err := tc.await(holding, "a condition that names the mistake", func(t *v1alpha1.TenantCluster) bool {
+	if err := tc.await(holding, "a condition that names the mistake", func(t *v1alpha1.TenantCluster) bool {
 		return slices.ContainsFunc(t.Status.Conditions, func(c metav1.Condition) bool { return strings.Contains(c.Message, "careless") })
 	}); err != nil {
 		tc.fleet.logf("%s: %v", o, err)

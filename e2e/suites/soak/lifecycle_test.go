@@ -27,10 +27,9 @@ func (tc *tenant) upgrade(ctx context.Context, _ soak.Operation) error {
 	if err := tc.patch(ctx, "tenantcluster/"+tc.Name, spec); err != nil {
 		return err
 	}
-	_, err := tc.await(ctx, "the upgrade", func(t *v1alpha1.TenantCluster) bool {
+	return tc.await(ctx, "the upgrade", func(t *v1alpha1.TenantCluster) bool {
 		return t.Status.Version == component.DefaultVersion && t.Status.Upgrade != nil && t.Status.Upgrade.Phase == v1alpha1.UpgradeCompleted
 	})
-	return err
 }
 
 // rollout changes a flag, and waits until every pod has it.
@@ -115,13 +114,15 @@ func (tc *tenant) rotate(ctx context.Context, o soak.Operation) error {
 	if err := tc.metapilot(ctx, "rotate", "start", tc.Name, name); err != nil {
 		return err
 	}
-	confirm, before, after := []string{"rotate", "confirm", tc.Name, name}, func() error { return nil }, func() error { return nil }
+	var before, after func() error
+	confirm := []string{"rotate", "confirm", tc.Name, name}
 	switch name {
 	case "ca":
 		before = func() error { return tc.runNodeScript(ctx) }
 		after = before
 	case "service-account": // As for a leaked key, because the overlap is longer than a run.
 		confirm = append(confirm, "--force")
+		before = func() error { return nil }
 		after = func() error {
 			return tc.asAdmin(ctx, "", "delete", "pods", "--namespace=kube-system", "--all", "--wait=false")
 		}

@@ -46,7 +46,7 @@ func (tc *tenant) splitUntil(ctx context.Context, resource, soakTime, phase stri
 		if err != nil || refusal == "" {
 			return err == nil, err
 		}
-		if _, err := tc.await(ctx, "the remedy for the refused split", func(t *v1alpha1.TenantCluster) bool {
+		if err := tc.await(ctx, "the remedy for the refused split", func(t *v1alpha1.TenantCluster) bool {
 			return stalled(t.Status.Conditions).Reason == v1alpha1.SplitFailedReason
 		}); err != nil {
 			return false, err

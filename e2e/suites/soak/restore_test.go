@@ -146,7 +146,7 @@ func (tc *tenant) loseData(ctx context.Context, _ soak.Operation) error {
 
 // followRestoreRemedy waits until the tenant is stalled for a reason with a remedy, and restores it.
 func (tc *tenant) followRestoreRemedy(ctx context.Context, reason, remedy string, args ...string) error {
-	if _, err := tc.await(ctx, fmt.Sprintf("Stalled with %s and %q", reason, remedy), func(t *v1alpha1.TenantCluster) bool {
+	if err := tc.await(ctx, fmt.Sprintf("Stalled with %s and %q", reason, remedy), func(t *v1alpha1.TenantCluster) bool {
 		c := stalled(t.Status.Conditions)
 		return c.Reason == reason && strings.Contains(c.Message, remedy)
 	}); err != nil {

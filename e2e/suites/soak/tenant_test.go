@@ -61,17 +61,15 @@ func (tc *tenant) object(ctx context.Context) (*v1alpha1.TenantCluster, error) {
 	return get[v1alpha1.TenantCluster](ctx, tc, "tenantclusters/"+tc.Name)
 }
 
-// await waits until the TenantCluster is as wanted, and returns it.
-func (tc *tenant) await(
-	ctx context.Context, what string, wanted func(*v1alpha1.TenantCluster) bool,
-) (t *v1alpha1.TenantCluster, err error) {
-	err = retry(ctx, what, func() (err error) {
-		if t, err = tc.object(ctx); err != nil {
+// await waits until the TenantCluster is as wanted.
+func (tc *tenant) await(ctx context.Context, what string, wanted func(*v1alpha1.TenantCluster) bool) error {
+	return retry(ctx, what, func() error {
+		t, err := tc.object(ctx)
+		if err != nil {
 			return err
 		}
 		return expect(wanted(t), "%s", describe(t.Status.Conditions))
 	})
-	return t, err
 }
 
 // describe returns the conditions Ready, Reconciling and Stalled in one line.
@@ -138,7 +136,7 @@ func (tc *tenant) adminKubeconfig(ctx context.Context) ([]byte, *rest.Config, er
 
 // asAdmin runs kubectl in the tenant with the current kubeconfig, until it succeeds.
 func (tc *tenant) asAdmin(ctx context.Context, input string, args ...string) error {
-	dir, err := os.MkdirTemp("", "soak") //nolint:usetesting // The test's TempDir may fail the test.
+	dir, err := os.MkdirTemp("", "soak")
 	if err != nil {
 		return err
 	}
