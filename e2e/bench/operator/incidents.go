@@ -1,6 +1,7 @@
 package main
 
 import (
+	"slices"
 	"context"
 	"errors"
 	"fmt"
@@ -153,6 +154,8 @@ func (r *rig) measurePressure(ctx context.Context) (latencies, error) {
 // measureDegraded makes a third of the tenants unreachable at once, and from then on OOM-kills containers of others.
 func (r *rig) measureDegraded(ctx context.Context) (outage, oom latencies, _ error) {
 	unreachable, killed := pick(r.tenants, outageGroup, r.tenants), pick(r.tenants, oomGroup, maxIncidents)
+	// The nodes take turns. The scaler would take several kills on one node within seconds for the node's fault.
+	slices.SortStableFunc(killed, func(a, b int) int { return a%tenantsPerNode - b%tenantsPerNode })
 	progress("making %d tenants unreachable, and OOM-killing containers of %d others", len(unreachable), len(killed))
 	outageWatch, outageErr := r.newStopwatch(ctx, &v1alpha1.TenantCluster{})
 	oomWatch, oomErr := r.newStopwatch(ctx, &corev1.Pod{})
