@@ -5,8 +5,12 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
+	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -30,6 +34,7 @@ func TestTenantsHaveOneWriterThroughAFailoverAndAMove(t *testing.T) {
 		s := scenario.NewOwn(t)
 		moving, staying := newScaled(s, "moving"), newScaled(s, "staying")
 		writes := recordWrites(s, moving, staying)
+		staying.Remember("probe")
 		prober := hosted.Probe(staying)
 
 		assign(moving, "a")
@@ -39,7 +44,7 @@ func TestTenantsHaveOneWriterThroughAFailoverAndAMove(t *testing.T) {
 		resize(moving, staying)
 
 		killed, unaffected := leaders(s, "a"), leaders(s, "b")
-		s.Kubectl(append([]string{"--namespace", install.Namespace, "delete", "pods", "--grace-period=0", "--force"}, podsOf(killed)...)...)
+		kill(s, killed)
 		resize(moving, staying)
 		s.Eventually("shard a has new leaders", hosted.Usable, func(context.Context) (bool, string) {
 			now := leaders(s, "a")
@@ -84,6 +89,11 @@ func installShards(s *scenario.Scenario) {
 	}
 	s.Cleanup(func() {
 		if err := upgrade(1); err != nil {
+			s.Error(err)
+		}
+		// A shard's pod loses its right to the Leases while it stops.
+		if _, err := s.TryKubectl(ctx, "--namespace", install.Namespace, "wait", "--for=delete", "pods", "--timeout=1m",
+			"-l", "app.kubernetes.io/name notin ("+strings.Join(hosted.Programs, ",")+")"); err != nil {
 			s.Error(err)
 		}
 		if _, err := s.TryKubectl(ctx, "--namespace", install.Namespace, "delete", "leases", "-l", "metapilot.io/shard-claim"); err != nil {
@@ -138,12 +148,25 @@ func leaders(s *scenario.Scenario, shard string) (identities []string) {
 	return identities
 }
 
-func podsOf(identities []string) (pods []string) {
+// kill ends leaders by SIGKILL, so that they do not give up their Leases, and then deletes their pods.
+func kill(s *scenario.Scenario, identities []string) {
+	s.Helper()
 	for _, identity := range identities {
 		pod, _, _ := strings.Cut(identity, "_")
-		pods = append(pods, pod)
+		files, _ := filepath.Glob("/proc/[0-9]*/environ")
+		i := slices.IndexFunc(files, func(file string) bool {
+			environment, _ := os.ReadFile(file)
+			return slices.Contains(strings.Split(string(environment), "\x00"), "HOSTNAME="+pod)
+		})
+		if i < 0 {
+			s.Fatalf("pod %s has no process", pod)
+		}
+		pid, _ := strconv.Atoi(strings.Split(files[i], "/")[2])
+		if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
+			s.Fatal(err)
+		}
+		s.Kubectl("--namespace", install.Namespace, "delete", "pod", pod, "--grace-period=0", "--force")
 	}
-	return pods
 }
 
 // resize raises the memory of each tenant's etcd by an override, which takes both the cluster-scaler and the
