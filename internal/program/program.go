@@ -63,7 +63,7 @@ func (o *Options) Manager(name string, narrowed cache.Options, add ...func(*runt
 			return nil, err
 		}
 	}
-	lease, err := o.setShard(name)
+	lease, err := o.setShard(name, config)
 	if err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/pflag"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -34,7 +35,7 @@ func (o *Options) RegisterShard(f *pflag.FlagSet, metadataOnly bool) {
 	}
 }
 
-// Shard returns the shard of the manager, which Manager must have made. It is nil without a selector.
+// Shard returns the shard of the manager, which Manager must have made. It is nil without shards.
 func (o *Options) Shard() *shard.Shard { return o.sharding.shard }
 
 // shardSelector returns nil if there are no shards.
@@ -52,9 +53,16 @@ func (o *Options) shardSelector() (labels.Selector, error) {
 	return selector, nil
 }
 
-// setShard returns the name of the leader election Lease.
-func (o *Options) setShard(name string) (leaseName string, _ error) {
+// setShard returns the name of the leader election Lease. A program without a selector that finds claims acts as a shard
+// that selects every tenant, so that it waits for shards that are still running.
+func (o *Options) setShard(name string, config *rest.Config) (leaseName string, _ error) {
 	selector, err := o.shardSelector()
+	if err == nil && selector == nil && o.sharding.tenant != nil && o.election.Enable {
+		var claimed bool
+		if claimed, err = shard.HasClaims(config, o.Lease(name).Namespace, name); claimed {
+			selector = labels.Everything()
+		}
+	}
 	if selector == nil {
 		return name, err
 	}

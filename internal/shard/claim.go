@@ -9,6 +9,8 @@ import (
 	coordinationv1 "k8s.io/api/coordination/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	coordinationclient "k8s.io/client-go/kubernetes/typed/coordination/v1"
+	"k8s.io/client-go/rest"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -33,6 +35,21 @@ func (s *Shard) readClaim(ctx context.Context, tenant client.ObjectKey) (claim, 
 		return claim{lease, s.config.Program}, nil
 	}
 	return claim{lease, ptr.Deref(lease.Spec.HolderIdentity, "")}, err
+}
+
+// HasClaims reports whether a program has, or has had, shards with tenants. Without the right to list Leases it has none.
+func HasClaims(config *rest.Config, namespace, program string) (bool, error) {
+	c, err := coordinationclient.NewForConfig(config)
+	if err != nil {
+		return false, err
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	list, err := c.Leases(namespace).List(ctx, metav1.ListOptions{LabelSelector: claimLabel + "=" + program, Limit: 1})
+	if err != nil && !apierrors.IsForbidden(err) {
+		return false, fmt.Errorf("looking for the claims of shards: %w", err)
+	}
+	return err == nil && len(list.Items) > 0, nil
 }
 
 // listClaims returns the holders of all stored claims.

@@ -86,9 +86,16 @@ func (f *fleet) label(value string) {
 
 func (f *fleet) awaitWriter(selector string) {
 	f.Helper()
-	f.writer.Store("")
+	f.writer.Store("nobody")
 	f.must(wait.PollUntilContextTimeout(f.Context(), 10*time.Millisecond, time.Minute, true,
 		func(context.Context) (bool, error) { return f.writer.Load() == selector, nil }))
+}
+
+func (f *fleet) mustHaveClaims(want bool) {
+	f.Helper()
+	if got, err := shard.HasClaims(f.config, "default", "test"); got != want || err != nil {
+		f.Fatalf("got claims %t and error %v, want %t", got, err, want)
+	}
 }
 
 func TestATenantNeverHasTwoWriters(t *testing.T) {
@@ -98,7 +105,7 @@ func TestATenantNeverHasTwoWriters(t *testing.T) {
 	f.must(err)
 	f.tenant.Namespace, f.tenant.Name = "default", "tenant"
 	f.must(f.client.Create(t.Context(), f.tenant))
-	f.start("!shard")
+	killDefault := f.start("!shard")
 	killA := f.start("shard=a")
 	f.awaitWriter("!shard")
 
@@ -112,7 +119,7 @@ func TestATenantNeverHasTwoWriters(t *testing.T) {
 	f.awaitWriter("shard=a")
 
 	const overlapping = "shard in (a,b)"
-	f.start(overlapping)
+	killOverlapping := f.start(overlapping)
 	time.Sleep(leaseDuration + time.Second)
 	f.awaitWriter("shard=a") // It keeps the tenant for as long as it has a leader.
 	killA()
@@ -122,6 +129,16 @@ func TestATenantNeverHasTwoWriters(t *testing.T) {
 	time.Sleep(2 * time.Second)
 	f.label("null")
 	f.awaitWriter("!shard")
+
+	f.label(`"b"`) // The shards are turned off while a tenant still has its label.
+	f.awaitWriter(overlapping)
+	killDefault()
+	f.mustHaveClaims(true)
+	f.start("")
+	time.Sleep(3 * leaseDuration)
+	killOverlapping()
+	f.awaitWriter("")
+	f.mustHaveClaims(false)
 	if n := f.overlaps.Load(); n > 0 {
 		t.Errorf("two shards worked for the tenant at the same time, %d times", n)
 	}

@@ -221,8 +221,9 @@ metadata:
 rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [{{ .name }}], verbs: [get, update, patch]}
-{{- if and .sharded .root.Values.shards }}
+{{- if .sharded }}
 # The Leases of the shards' leaders, a claim for each tenant, and cluster-scaler-budget. RBAC cannot match name prefixes.
+# Without shards, they are needed to take over from those that were removed.
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, list, update, delete]}
 {{- end }}
 - {apiGroups: [""], resources: [events], verbs: [create, patch]}

@@ -25,10 +25,8 @@ rules:
 - {apiGroups: [metapilot.io], resources: [workloadprofiles], verbs: [get, list, watch, create, patch, delete]}
 - {apiGroups: [metapilot.io], resources: [workloadprofiles/status], verbs: [patch]}
 - {apiGroups: [metapilot.io], resources: [workloadprofilecheckpoints], verbs: [get, list, create, update]}
-{{- if $.Values.shards }}
 # For the labels that assign tenants to shards.
 - {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [list, watch]}
-{{- end }}
 - {apiGroups: [""], resources: [pods], verbs: [get, list, watch]}
 - {apiGroups: [""], resources: [events], verbs: [list]}
 - {apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [get, list, watch]}

@@ -91,12 +91,9 @@ func installShards(s *scenario.Scenario) {
 		if err := upgrade(1); err != nil {
 			s.Error(err)
 		}
-		// A shard's pod loses its right to the Leases while it stops.
-		if _, err := s.TryKubectl(ctx, "--namespace", install.Namespace, "wait", "--for=delete", "pods", "--timeout=1m",
-			"-l", "app.kubernetes.io/name notin ("+strings.Join(hosted.Programs, ",")+")"); err != nil {
-			s.Error(err)
-		}
-		if _, err := s.TryKubectl(ctx, "--namespace", install.Namespace, "delete", "leases", "-l", "metapilot.io/shard-claim"); err != nil {
+		// The controllers take over the remaining claims, and delete them.
+		if _, err := s.TryKubectl(ctx, "--namespace", install.Namespace, "wait", "--for=delete", "leases", "--timeout=2m",
+			"-l", "metapilot.io/shard-claim"); err != nil {
 			s.Error(err)
 		}
 	})

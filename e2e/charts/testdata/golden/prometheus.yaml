@@ -65,6 +65,8 @@ rules:
 - {apiGroups: [metapilot.io], resources: [workloadprofiles], verbs: [get, list, watch, create, patch, delete]}
 - {apiGroups: [metapilot.io], resources: [workloadprofiles/status], verbs: [patch]}
 - {apiGroups: [metapilot.io], resources: [workloadprofilecheckpoints], verbs: [get, list, create, update]}
+# For the labels that assign tenants to shards.
+- {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [list, watch]}
 - {apiGroups: [""], resources: [pods], verbs: [get, list, watch]}
 - {apiGroups: [""], resources: [events], verbs: [list]}
 - {apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [get, list, watch]}
@@ -109,6 +111,9 @@ metadata:
 rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [workload-recommender], verbs: [get, update, patch]}
+# The Leases of the shards' leaders, a claim for each tenant, and cluster-scaler-budget. RBAC cannot match name prefixes.
+# Without shards, they are needed to take over from those that were removed.
+- {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, list, update, delete]}
 - {apiGroups: [""], resources: [events], verbs: [create, patch]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

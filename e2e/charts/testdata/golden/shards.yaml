@@ -826,6 +826,7 @@ rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [cluster-scaler], verbs: [get, update, patch]}
 # The Leases of the shards' leaders, a claim for each tenant, and cluster-scaler-budget. RBAC cannot match name prefixes.
+# Without shards, they are needed to take over from those that were removed.
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, list, update, delete]}
 - {apiGroups: [""], resources: [events], verbs: [create, patch]}
 ---
@@ -861,6 +862,7 @@ rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [master-operator], verbs: [get, update, patch]}
 # The Leases of the shards' leaders, a claim for each tenant, and cluster-scaler-budget. RBAC cannot match name prefixes.
+# Without shards, they are needed to take over from those that were removed.
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, list, update, delete]}
 - {apiGroups: [""], resources: [events], verbs: [create, patch]}
 ---
@@ -879,6 +881,7 @@ rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [workload-recommender], verbs: [get, update, patch]}
 # The Leases of the shards' leaders, a claim for each tenant, and cluster-scaler-budget. RBAC cannot match name prefixes.
+# Without shards, they are needed to take over from those that were removed.
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, list, update, delete]}
 - {apiGroups: [""], resources: [events], verbs: [create, patch]}
 ---
