@@ -232,6 +232,7 @@ func waitsForTheProbe(t *testing.T, s *slowWorld) {
 	}
 	s.meter.shows("probed", model.Probe{At: s.clock.Now(), Since: s.clock.Now()})
 	s.awaitProbe(t, v1alpha1.ProbeStatus{State: v1alpha1.ProbeAnswers, Since: &metav1.Time{Time: s.clock.Now().Truncate(time.Second)}})
+	s.pass(t, 2*time.Minute, tc.apiServer, p) // The step may wait for the clock.
 	s.awaitSize(t, tc, "kube-apiserver", "80m 240Mi/1Gi")
 }
 
