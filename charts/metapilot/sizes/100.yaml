@@ -1,7 +1,7 @@
 # Up to 100 tenants. See docs/operations/capacity.md for the figures behind the sizes.
 masterOperator:
   resources:
-    requests: {cpu: 100m, memory: 128Mi}
+    requests: {cpu: 100m, memory: 160Mi}
     limits: {memory: 320Mi}
 workloadRecommender:
   resources:

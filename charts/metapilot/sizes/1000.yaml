@@ -3,12 +3,12 @@ apiPriority:
   enabled: true
 masterOperator:
   resources:
-    requests: {cpu: 500m, memory: 256Mi}
-    limits: {memory: 512Mi}
+    requests: {cpu: 700m, memory: 768Mi}
+    limits: {memory: 1Gi}
 workloadRecommender:
   resources:
-    requests: {cpu: 100m, memory: 256Mi}
-    limits: {memory: 512Mi}
+    requests: {cpu: 100m, memory: 320Mi}
+    limits: {memory: 768Mi}
 clusterScaler:
   resources:
     requests: {cpu: 250m, memory: 384Mi}

@@ -7,12 +7,12 @@ apiPriority:
   enabled: true
 masterOperator:
   resources:
-    requests: {cpu: 1, memory: 1536Mi}
-    limits: {memory: 3Gi}
+    requests: {cpu: 2, memory: 4Gi}
+    limits: {memory: 6Gi}
 workloadRecommender:
   resources:
-    requests: {cpu: 250m, memory: 1Gi}
-    limits: {memory: 2Gi}
+    requests: {cpu: 250m, memory: 1536Mi}
+    limits: {memory: 3Gi}
 clusterScaler:
   resources:
     requests: {cpu: 500m, memory: 2Gi}
