@@ -23,7 +23,7 @@ import (
 // is started anew knows all that.
 func TestStepsDownOfAFleetOnAPIServer(t *testing.T) {
 	env := testenv.Start(t, testenv.Options{CRDs: []string{"../charts/metapilot-crds/templates"}})
-	c := clocktesting.NewFakePassiveClock(time.Now().Add(time.Hour))
+	c := clocktesting.NewFakePassiveClock(fakeStart())
 	s := &slowWorld{newWorld(t, env.Config, c), c}
 	s.fleetPolicy(t, "{groupBy: example.com/stage, downs: {count: 0, within: 1h}, perGroup: {regrets: {count: 0, within: 6h}}}")
 	f := s.fleetOf(t, 12)

@@ -22,7 +22,7 @@ import (
 func TestNumberOfAPIServersOnAPIServer(t *testing.T) {
 	t.Parallel()
 	env := testenv.Start(t, testenv.Options{CRDs: []string{"../charts/metapilot-crds/templates"}})
-	c := clocktesting.NewFakePassiveClock(time.Now().Add(time.Hour))
+	c := clocktesting.NewFakePassiveClock(fakeStart())
 	s := &slowWorld{newWorld(t, env.Config, c), c}
 	tc := s.tenantOf(t, "crowded")
 	first := tc.apiServer

@@ -33,7 +33,7 @@ type shardedWorld struct {
 func TestTwoShards(t *testing.T) {
 	t.Parallel()
 	env := testenv.Start(t, testenv.Options{CRDs: []string{"../charts/metapilot-crds/templates"}})
-	c := clocktesting.NewFakePassiveClock(time.Now().Add(time.Hour))
+	c := clocktesting.NewFakePassiveClock(fakeStart())
 	first := newWorldWithoutScaler(t, env.Config, c)
 	first.sizeInTemplate = true
 	second := *first

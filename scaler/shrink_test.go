@@ -22,7 +22,7 @@ import (
 func TestShrinkingOnAPIServer(t *testing.T) {
 	t.Parallel()
 	env := testenv.Start(t, testenv.Options{CRDs: []string{"../charts/metapilot-crds/templates"}})
-	c := clocktesting.NewFakePassiveClock(time.Now().Add(time.Hour))
+	c := clocktesting.NewFakePassiveClock(fakeStart())
 	s := &slowWorld{newWorld(t, env.Config, c), c}
 	for _, test := range []struct {
 		says string
@@ -40,6 +40,10 @@ func TestShrinkingOnAPIServer(t *testing.T) {
 		t.Run(test.says, func(t *testing.T) { test.run(t, s) })
 	}
 }
+
+// fakeStart is later than any real timestamp of a test. It is a full hour, because the scaler rounds times to
+// intervals, and the result must not depend on when the test runs.
+func fakeStart() time.Time { return time.Now().Add(2 * time.Hour).Truncate(time.Hour) }
 
 // slowWorld is a world in which hours pass at once.
 type slowWorld struct {
@@ -232,7 +236,8 @@ func waitsForTheProbe(t *testing.T, s *slowWorld) {
 	}
 	s.meter.shows("probed", model.Probe{At: s.clock.Now(), Since: s.clock.Now()})
 	s.awaitProbe(t, v1alpha1.ProbeStatus{State: v1alpha1.ProbeAnswers, Since: &metav1.Time{Time: s.clock.Now().Truncate(time.Second)}})
-	s.pass(t, 2*time.Minute, tc.apiServer, p) // The step may wait for the clock.
+	// The window excludes the time since the tenant was last recorded as idle: the failure, and up to five minutes before it.
+	s.pass(t, 4*time.Minute, tc.apiServer, p)
 	s.awaitSize(t, tc, "kube-apiserver", "80m 240Mi/1Gi")
 }
 

@@ -14,7 +14,7 @@ import (
 func TestRequestsAndBoostsOnAPIServer(t *testing.T) {
 	t.Parallel()
 	env := testenv.Start(t, testenv.Options{CRDs: []string{"../charts/metapilot-crds/templates"}})
-	c := clocktesting.NewFakePassiveClock(time.Now().Add(time.Hour))
+	c := clocktesting.NewFakePassiveClock(fakeStart())
 	s := &slowWorld{newWorld(t, env.Config, c), c}
 	for name, run := range map[string]func(*testing.T, *slowWorld){
 		"a boost ends, also after a restart of the scaler": endsABoost,
@@ -157,7 +157,7 @@ func publishesTargetExceedance(t *testing.T, s *slowWorld) {
 func TestSizesInTemplatesOnAPIServer(t *testing.T) {
 	t.Parallel()
 	env := testenv.Start(t, testenv.Options{CRDs: []string{"../charts/metapilot-crds/templates"}})
-	c := clocktesting.NewFakePassiveClock(time.Now().Add(time.Hour))
+	c := clocktesting.NewFakePassiveClock(fakeStart())
 	s := &slowWorld{newWorld(t, env.Config, c), c}
 	s.stop()
 	s.sizeInTemplate = true
