@@ -7,7 +7,7 @@ masterOperator:
     limits: {memory: 1Gi}
 workloadRecommender:
   resources:
-    requests: {cpu: 100m, memory: 320Mi}
+    requests: {cpu: 100m, memory: 384Mi}
     limits: {memory: 768Mi}
 clusterScaler:
   resources:

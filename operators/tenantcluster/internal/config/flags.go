@@ -29,7 +29,7 @@ func (f Flags) Add(more Flags) Flags {
 	return f
 }
 
-// APIServerDefaults are the flags of preset S, up to 100 nodes (docs/adr/0009): 400/200 in flight as Kubernetes' own default, 15 s for the
+// APIServerDefaults are the flags of preset S (docs/reference/presets.md): 400/200 in flight as Kubernetes' own default, 15 s for the
 // Service to stop sending clients to a pod that ends, the rest bounds what one client can hold.
 func APIServerDefaults() Flags {
 	return Flags{
