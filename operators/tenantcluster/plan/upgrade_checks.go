@@ -68,8 +68,12 @@ func checkOperations(r disruption.Running) (failed []upgrade.FailedCheck) {
 	return failed
 }
 
+func controlPlaneHealth(o Observed) []metav1.Condition {
+	return []metav1.Condition{available(o), componentsHealthy(o)}
+}
+
 func checkControlPlane(o Observed) []upgrade.FailedCheck {
-	for _, c := range []metav1.Condition{available(o), componentsHealthy(o)} {
+	for _, c := range controlPlaneHealth(o) {
 		if c.Status != metav1.ConditionTrue {
 			return []upgrade.FailedCheck{{Name: v1alpha1.CheckControlPlaneHealth, Message: c.Type + " is false: " + c.Message}}
 		}
@@ -169,13 +173,25 @@ func inspectionFindings(o Observed) (failed []upgrade.FailedCheck) {
 		findings = slices.Concat(u.BlockedBy, u.Skipped)
 	}
 	for _, b := range findings {
-		if slices.Contains(inspectedChecks, b.Name) {
-			f := upgrade.StallingCheck(b.Name, b.Message)
-			f.Grace = inspectionGrace
-			failed = append(failed, f)
+		if !slices.Contains(inspectedChecks, b.Name) {
+			continue
 		}
+		f := upgrade.FailedCheck{Name: b.Name, Message: b.Message, Grace: inspectionGrace}
+		if healthyFor(o, inspectionGrace) { // In and just after an outage, a sound webhook does not answer either.
+			f.Reason = v1alpha1.UpgradeBlockedReason
+		}
+		failed = append(failed, f)
 	}
 	return failed
+}
+
+// healthyFor reports whether the control plane has passed its check for at least the duration.
+func healthyFor(o Observed, d time.Duration) bool {
+	return !slices.ContainsFunc(controlPlaneHealth(o), func(now metav1.Condition) bool {
+		stored := tenant.FindCondition(o.Tenant.Status.Conditions, now.Type)
+		return now.Status != metav1.ConditionTrue || stored == nil || stored.Status != now.Status ||
+			o.Now.Sub(stored.LastTransitionTime.Time) < d
+	})
 }
 
 // dryRunRequest is the value of the check annotation; empty if there is none, or it has been handled.

@@ -121,6 +121,26 @@ func TestUpgradeChecksBlockUntilSkipped(t *testing.T) {
 	}
 }
 
+func TestOutageIsNotBlamedOnAPendingUpgrade(t *testing.T) {
+	w := newUpgradeWorld(t, "v1.35.4")
+	wantStalled := func(want bool) {
+		t.Helper()
+		if tenant.IsTrue(w.status().Conditions, v1alpha1.StalledCondition) != want || len(w.rollouts) > 0 {
+			t.Fatalf("want Stalled=%t and no rollout: %+v, %v", want, w.status().Conditions, w.rollouts)
+		}
+	}
+	w.spec().Version, w.o.Function.Scheduler = "v1.36.3", "no leader"
+	w.findings = []v1alpha1.UpgradeBlocker{{Name: v1alpha1.CheckWebhooks, Message: "it does not answer"}}
+	w.settle()
+	wantStalled(false)
+
+	w.o.Function.Scheduler = ""
+	w.runUntilQuiet()
+	wantStalled(false)
+	w.settle()
+	wantStalled(true)
+}
+
 func TestUpgradeWaitsForOtherOperations(t *testing.T) {
 	o := Observed{Tenant: testTenant(), EtcdCluster: &v1alpha1.EtcdCluster{
 		Spec:   v1alpha1.EtcdClusterSpec{Tenant: &v1alpha1.TenantEtcd{}},
