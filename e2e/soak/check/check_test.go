@@ -28,6 +28,8 @@ type fakeTenant struct {
 	// cache serves lists if it is set, and lagging hides an object from its first get.
 	cache   map[key]string
 	lagging map[key]bool
+	// brieflyStale hides an object only from the list that follows its write.
+	brieflyStale bool
 }
 
 func (f *fakeTenant) change(do func()) {
@@ -87,6 +89,17 @@ func (f *fakeTenant) Get(_ context.Context, resource Resource, name string) (val
 			return ErrNotFound
 		}
 		value = f.objects[k]
+		return nil
+	})
+	return value, err
+}
+
+func (f *fakeTenant) ListOne(_ context.Context, resource Resource, name string) (value string, err error) {
+	err = f.request(func() error {
+		if value = f.objects[key{resource, name}]; value == "" || f.brieflyStale {
+			value = ""
+			return ErrNotFound
+		}
 		return nil
 	})
 	return value, err
@@ -197,6 +210,7 @@ func TestEachAssertionCanFail(t *testing.T) {
 		scenario func(fixture)
 	}{
 		{"an object is lost", WritesSurvive, set(func(f *fakeTenant) { delete(f.objects, first) })},
+		{"a cache is briefly stale", ReadsAreFresh, set(func(f *fakeTenant) { f.brieflyStale = true })},
 		{"an object is damaged", WritesSurvive, set(func(f *fakeTenant) { f.objects[first] = "other" })},
 		{"a deletion is lost", WritesSurvive, func(f fixture) {
 			before := f.snapshot()

@@ -40,9 +40,11 @@ var (
 // API is the tenant's API. Every method returns within a timeout of its own, and every read is a consistent one.
 type API interface {
 	Create(ctx context.Context, resource Resource, name, value string) error
-	// Delete and Get return ErrNotFound for a missing object.
+	// Delete, Get and ListOne return ErrNotFound for a missing object.
 	Delete(ctx context.Context, resource Resource, name string) error
 	Get(ctx context.Context, resource Resource, name string) (value string, err error)
+	// ListOne is a list that selects one object. Unlike a get, it is served by the watch cache.
+	ListOne(ctx context.Context, resource Resource, name string) (value string, err error)
 	List(ctx context.Context, resource Resource) (values map[string]string, resourceVersion uint64, err error)
 	// Probe returns nil if the tenant stores a write and admits a pod.
 	Probe(ctx context.Context) error
@@ -141,6 +143,20 @@ func (c *Client) Get(ctx context.Context, resource Resource, name string) (strin
 		return "", notFound(err)
 	}
 	return object.GetAnnotations()[valueAnnotation], nil
+}
+
+// ListOne implements API. It uses the writer's connection, because a stale cache may catch up during a handshake.
+func (c *Client) ListOne(ctx context.Context, resource Resource, name string) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.timeout)
+	defer cancel()
+	list, err := resource.in(c.current.Load().writer).List(ctx, metav1.ListOptions{FieldSelector: "metadata.name=" + name})
+	switch {
+	case err != nil:
+		return "", err
+	case len(list.Items) == 0:
+		return "", ErrNotFound
+	}
+	return list.Items[0].GetAnnotations()[valueAnnotation], nil
 }
 
 // List implements API.

@@ -34,6 +34,9 @@ func (c *Checker) write(ctx context.Context, step int) error {
 	if c.history.record(epoch, k, r, err); err != nil {
 		return err
 	}
+	if err := c.compareRead(ctx, k, "a list right after the write", c.api.ListOne); err != nil {
+		return err
+	}
 	return c.compareObject(ctx, k)
 }
 
@@ -55,13 +58,19 @@ func oldest(records map[key]record) (victim key, found bool) {
 }
 
 func (c *Checker) compareObject(ctx context.Context, k key) error {
+	return c.compareRead(ctx, k, "a get", c.api.Get)
+}
+
+func (c *Checker) compareRead(
+	ctx context.Context, k key, what string, read func(context.Context, Resource, string) (string, error),
+) error {
 	epoch := c.history.currentEpoch()
-	value, err := c.api.Get(ctx, k.resource, k.name)
+	value, err := read(ctx, k.resource, k.name)
 	if err != nil && !errors.Is(err, ErrNotFound) {
 		return err
 	}
 	if r, certain := c.history.certain(epoch, k.resource)[k]; certain && !matches(k, r, value, err == nil) {
-		return c.classify(ctx, k, r, "a get", value)
+		return c.classify(ctx, k, r, what, value)
 	}
 	return nil
 }
