@@ -287,7 +287,7 @@ func conditionsAre(want metav1.ConditionStatus, object string, conditions []meta
 	return err
 }
 
-// watchForPanics returns a Violation, with the stack trace, for an API server or its gateway that has panicked.
+// watchForPanics returns a Violation, with the end of the log, for an API server or its gateway that has panicked.
 func (tc *tenant) watchForPanics(ctx context.Context) error {
 	pods, seen := tc.Client.CoreV1().Pods(tc.Home), map[string]bool{}
 	for pause(ctx, 3*time.Second) == nil {
