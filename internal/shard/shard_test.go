@@ -86,7 +86,7 @@ func (f *fleet) label(value string) {
 
 func (f *fleet) awaitWriter(selector string) {
 	f.Helper()
-	f.writer.Store("nobody")
+	f.writer.Store("<unset>") // The empty string is a selector.
 	f.must(wait.PollUntilContextTimeout(f.Context(), 10*time.Millisecond, time.Minute, true,
 		func(context.Context) (bool, error) { return f.writer.Load() == selector, nil }))
 }
@@ -135,7 +135,7 @@ func TestATenantNeverHasTwoWriters(t *testing.T) {
 	killDefault()
 	f.mustHaveClaims(true)
 	f.start("")
-	time.Sleep(3 * leaseDuration)
+	time.Sleep(3 * leaseDuration) // Time for a wrong takeover, which f.overlaps would count.
 	killOverlapping()
 	f.awaitWriter("")
 	f.mustHaveClaims(false)
