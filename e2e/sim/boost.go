@@ -16,7 +16,8 @@ type boostHistory struct {
 
 	raised      time.Time // when the request last rose above most
 	released    time.Time
-	neededAgain bool      // it was boosted within scaleDown.watch after the last release
+	unneeded    time.Time // when a release was last recorded
+	neededAgain bool      // a boost was recorded within scaleDown.watch after that
 	excused     time.Time // when the present request last had a reason to stay
 	scheduled   time.Time // when the boost last kept no pod off the nodes
 }
@@ -37,6 +38,16 @@ func (c *component) lasts(o *model.Observed, p *model.Plan) bool {
 	return p.Decision == model.Revert || c.followsUsage() && (!precaution || c.pressed(o, model.CPU))
 }
 
+// trackNeed notes a recorded change of the CPU request. It counts even if the scaler crashes before applying it.
+func (f *fleet) trackNeed(c *component, p *model.Plan) {
+	switch b := &c.truth.boost; {
+	case isRelease(p):
+		b.unneeded, b.neededAgain = f.now, false
+	case p.To.Requests.CPU > p.From.Requests.CPU && f.now.Sub(b.unneeded) < c.policy.Watch+f.overdue():
+		b.neededAgain = true
+	}
+}
+
 // trackCPU notes a change of the CPU request that is about to be applied.
 func (f *fleet) trackCPU(c *component, o *model.Observed, p *model.Plan) {
 	b, from, to := &c.truth.boost, p.From.Requests.CPU, p.To.Requests.CPU
@@ -46,7 +57,7 @@ func (f *fleet) trackCPU(c *component, o *model.Observed, p *model.Plan) {
 		return
 	case isRelease(p):
 		f.report.Releases++
-		b.released, b.neededAgain = f.now, false
+		b.released = f.now
 	case to < from:
 		b.least, b.most = min(b.least, to), min(b.most, to)
 	case c.lasts(o, p):
@@ -60,7 +71,6 @@ func (f *fleet) trackCPU(c *component, o *model.Observed, p *model.Plan) {
 	if target := o.Profile.CPU.Target; target > from { // it rises by at least the tolerance
 		b.most = max(b.most, min(to, c.tolerated(target)))
 	}
-	b.neededAgain = b.neededAgain || f.now.Sub(b.released) < c.policy.Watch+f.overdue()
 	if to > b.most {
 		f.report.Boosts++
 		b.raised = f.now

@@ -41,9 +41,10 @@ func setting(t *testing.T, name string, otherwise int) int {
 	return n
 }
 
-func check(t *testing.T, worlds Worlds) {
+func check(t *testing.T, worlds Worlds, regressions ...uint64) {
 	t.Parallel()
 	config, seeds := settings(t)
+	seeds = append(seeds, regressions...)
 	config.Worlds = worlds
 	if worlds.Seasons { // a week and some days, in as many steps
 		config.Days, config.Step = 9, time.Minute
@@ -76,7 +77,8 @@ func TestHeldFleetDoesNotTellTheSameOverAndOver(t *testing.T) {
 }
 
 func TestRestartsComeOnceForASize(t *testing.T) {
-	check(t, Worlds{Restarts: true})
+	const crashBeforeABoostIsApplied = 245157875
+	check(t, Worlds{Restarts: true}, crashBeforeABoostIsApplied)
 }
 
 func TestWhatNodesRefuseIsTakenBackAndLeftForAnHour(t *testing.T) {
