@@ -79,7 +79,7 @@ func (r *repository) publishAll() {
 	r.publish(home, "HEAD:", "main@sha1:"+strings.TrimSpace(r.git("rev-parse", "HEAD")))
 	for _, chart := range r.charts {
 		tree := "HEAD:charts/" + chart
-		r.publish(chart, tree, "0.1.0@sha1:"+strings.TrimSpace(r.git("rev-parse", tree)), "--prefix="+chart+"/")
+		r.publish(chart, tree, "0.2.0@sha1:"+strings.TrimSpace(r.git("rev-parse", tree)), "--prefix="+chart+"/")
 	}
 }
 

@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 value: -9
 preemptionPolicy: Never
 description: Placeholder pods of Metapilot's NodeGroups.
@@ -25,7 +25,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 value: 1000000
 description: Control planes of Metapilot's tenants.
 ---
@@ -40,7 +40,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   podSelector:
     matchLabels:
@@ -66,7 +66,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   podSelector:
     matchLabels:
@@ -92,7 +92,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   podSelector:
     matchLabels:
@@ -118,7 +118,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   podSelector:
     matchLabels:
@@ -144,7 +144,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   maxUnavailable: 1
   selector:
@@ -162,7 +162,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   maxUnavailable: 1
   selector:
@@ -180,7 +180,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   maxUnavailable: 1
   selector:
@@ -198,7 +198,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   maxUnavailable: 1
   selector:
@@ -215,7 +215,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 ---
 # Kubelets are scraped with tokens of this account, so a compromised kubelet gains only read access to node metrics.
 apiVersion: v1
@@ -228,7 +228,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 automountServiceAccountToken: false
 ---
 apiVersion: v1
@@ -241,7 +241,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -253,7 +253,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 ---
 # ServiceMonitors and metapilot doctor scrape with tokens of this account, which can do nothing else.
 apiVersion: v1
@@ -266,7 +266,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 automountServiceAccountToken: false
 ---
 apiVersion: v1
@@ -279,7 +279,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 ---
 # The coordinator saves the last good configuration here, for a restart while the ConfigMap is invalid. The chart sets
 # no data, so that upgrades keep it.
@@ -293,7 +293,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 type: Opaque
 ---
 apiVersion: v1
@@ -307,7 +307,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 type: kubernetes.io/service-account-token
 ---
 apiVersion: v1
@@ -320,7 +320,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
     grafana_dashboard: "1"
 data:
   cluster-scaler.json: |-
@@ -336,7 +336,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
     grafana_dashboard: "1"
 data:
   controllers.json: |-
@@ -352,7 +352,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
     grafana_dashboard: "1"
 data:
   etcd.json: |-
@@ -368,7 +368,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
     grafana_dashboard: "1"
 data:
   gateways.json: |-
@@ -384,7 +384,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
     grafana_dashboard: "1"
 data:
   kvass.json: |-
@@ -400,7 +400,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
     grafana_dashboard: "1"
 data:
   master-operator.json: |-
@@ -416,7 +416,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
     grafana_dashboard: "1"
 data:
   workload-recommender.json: |-
@@ -431,7 +431,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [metapilot.io], resources: [clusterscalers], verbs: [get, list, watch]}
 - {apiGroups: [metapilot.io], resources: [clusterscalers/status, scalingrecords/status, scalingpolicies/status], verbs: [get, update, patch]}
@@ -465,7 +465,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 # Pods are created only as dry runs, to find out whether admission accepts a size.
 - {apiGroups: [""], resources: [pods], verbs: [create, patch, delete]}
@@ -481,7 +481,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [""], resources: [nodes/metrics], verbs: [get]}
 ---
@@ -495,7 +495,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [""], resources: [secrets], resourceNames: [cluster-scaler], verbs: [list, watch]}
 ---
@@ -509,7 +509,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [""], resources: [namespaces, nodes, pods, services, endpoints], verbs: [get, list, watch]}
 - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [get, list, watch]}
@@ -524,7 +524,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [get, list, watch, update, patch]}
 - {apiGroups: [metapilot.io], resources: [tenantclusters/status, tenantclusters/finalizers], verbs: [get, update, patch]}
@@ -601,7 +601,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
     cluster.x-k8s.io/aggregate-to-manager: "true"
 rules:
 - {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [get, list, watch, update, patch, delete]}
@@ -615,7 +615,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [authentication.k8s.io], resources: [tokenreviews], verbs: [create]}
 - {apiGroups: [authorization.k8s.io], resources: [subjectaccessreviews], verbs: [create]}
@@ -629,7 +629,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {nonResourceURLs: [/metrics], verbs: [get]}
 ---
@@ -643,7 +643,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [""], resources: [secrets], verbs: [get, list, watch, create, update, patch, delete]}
 ---
@@ -656,7 +656,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [metapilot.io], resources: [workloadprofiles], verbs: [get, list, watch, create, patch, delete]}
 - {apiGroups: [metapilot.io], resources: [workloadprofiles/status], verbs: [patch]}
@@ -683,7 +683,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -702,7 +702,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -721,7 +721,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -740,7 +740,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -759,7 +759,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -778,7 +778,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -797,7 +797,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: metapilot:metrics-auth}
 subjects:
 - {kind: ServiceAccount, name: master-operator, namespace: metapilot-system}
@@ -813,7 +813,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -835,7 +835,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -855,7 +855,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [cluster-scaler], verbs: [get, update, patch]}
@@ -875,7 +875,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [""], resources: [serviceaccounts/token], resourceNames: [cluster-scaler-kubelets], verbs: [create]}
 - {apiGroups: [metapilot.io], resources: [fleetreports], verbs: [get, list, create, delete]}
@@ -891,7 +891,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [kvass], verbs: [get, update]}
@@ -909,7 +909,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [master-operator], verbs: [get, update, patch]}
@@ -928,7 +928,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [""], resources: [secrets], resourceNames: ["mirror"], verbs: [get]}
 ---
@@ -942,7 +942,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [workload-recommender], verbs: [get, update, patch]}
@@ -961,7 +961,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -981,7 +981,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -1001,7 +1001,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -1021,7 +1021,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -1041,7 +1041,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: master-operator-pull-secrets}
 subjects:
 - {kind: ServiceAccount, name: master-operator, namespace: metapilot-system}
@@ -1056,7 +1056,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -1076,7 +1076,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   selector:
     app.kubernetes.io/name: cluster-scaler
@@ -1095,7 +1095,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   selector:
     app.kubernetes.io/name: kvass
@@ -1114,7 +1114,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   selector:
     app.kubernetes.io/name: master-operator
@@ -1133,7 +1133,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   selector:
     app.kubernetes.io/name: workload-recommender
@@ -1152,7 +1152,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   replicas: 2
   selector:
@@ -1239,7 +1239,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   replicas: 2
   selector:
@@ -1382,7 +1382,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   replicas: 2
   selector:
@@ -1482,7 +1482,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   replicas: 2
   selector:
@@ -1581,7 +1581,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   failurePolicy: Fail
   reinvocationPolicy: Never
@@ -1657,7 +1657,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   policyName: sizing.metapilot.io
   matchResources:
@@ -1673,7 +1673,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   maxNodes: 10
   provider:
@@ -1695,7 +1695,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
     release: prometheus
 spec:
   groups:
@@ -2285,7 +2285,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
     release: prometheus
 spec:
   selector:
@@ -2313,7 +2313,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
     release: prometheus
 spec:
   selector:
@@ -2337,7 +2337,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
     release: prometheus
 spec:
   selector:
@@ -2365,7 +2365,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
     release: prometheus
 spec:
   selector:
@@ -2393,7 +2393,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -2464,7 +2464,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -2547,7 +2547,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -2572,7 +2572,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -2611,7 +2611,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   failurePolicy: Ignore
   paramKind: {apiVersion: metapilot.io/v1alpha1, kind: TenantCluster}
@@ -2640,7 +2640,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   policyName: operator-scope.metapilot.io
   validationActions: [Deny]
@@ -2654,7 +2654,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   policyName: tenants.metapilot.io
   validationActions: [Deny]
@@ -2668,7 +2668,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   policyName: overrides.metapilot.io
   validationActions: [Deny]
@@ -2682,7 +2682,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   policyName: etcdclusters.metapilot.io
   validationActions: [Deny]
@@ -2696,7 +2696,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   policyName: hostnames.metapilot.io
   paramRef: {selector: {}, parameterNotFoundAction: Allow}
@@ -2711,7 +2711,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   policyName: hostnames.metapilot.io
   paramRef: {namespace: "eu-1", selector: {}, parameterNotFoundAction: Allow}
@@ -2726,7 +2726,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   policyName: hostnames.metapilot.io
   paramRef: {namespace: "eu-2", selector: {}, parameterNotFoundAction: Allow}
@@ -2741,7 +2741,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   policyName: hostnames.metapilot.io
   paramRef: {namespace: "eu-3", selector: {}, parameterNotFoundAction: Allow}

@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 value: -9
 preemptionPolicy: Never
 description: Placeholder pods of Metapilot's NodeGroups.
@@ -25,7 +25,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 value: 1000000
 description: Control planes of Metapilot's tenants.
 ---
@@ -40,7 +40,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   podSelector:
     matchLabels:
@@ -62,7 +62,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   podSelector:
     matchLabels:
@@ -84,7 +84,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   podSelector:
     matchLabels:
@@ -106,7 +106,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   maxUnavailable: 1
   selector:
@@ -124,7 +124,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   maxUnavailable: 1
   selector:
@@ -142,7 +142,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   maxUnavailable: 1
   selector:
@@ -159,7 +159,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 ---
 # Kubelets are scraped with tokens of this account, so a compromised kubelet gains only read access to node metrics.
 apiVersion: v1
@@ -172,7 +172,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 automountServiceAccountToken: false
 ---
 apiVersion: v1
@@ -185,7 +185,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -197,7 +197,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -208,7 +208,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [metapilot.io], resources: [clusterscalers], verbs: [get, list, watch]}
 - {apiGroups: [metapilot.io], resources: [clusterscalers/status, scalingrecords/status, scalingpolicies/status], verbs: [get, update, patch]}
@@ -242,7 +242,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 # Pods are created only as dry runs, to find out whether admission accepts a size.
 - {apiGroups: [""], resources: [pods], verbs: [create, patch, delete]}
@@ -258,7 +258,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [""], resources: [nodes/metrics], verbs: [get]}
 ---
@@ -271,7 +271,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [get, list, watch, update, patch]}
 - {apiGroups: [metapilot.io], resources: [tenantclusters/status, tenantclusters/finalizers], verbs: [get, update, patch]}
@@ -346,7 +346,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
     cluster.x-k8s.io/aggregate-to-manager: "true"
 rules:
 - {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [get, list, watch, update, patch, delete]}
@@ -360,7 +360,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [metapilot.io], resources: [workloadprofiles], verbs: [get, list, watch, create, patch, delete]}
 - {apiGroups: [metapilot.io], resources: [workloadprofiles/status], verbs: [patch]}
@@ -387,7 +387,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -406,7 +406,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -425,7 +425,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -444,7 +444,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -464,7 +464,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [cluster-scaler], verbs: [get, update, patch]}
@@ -484,7 +484,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [""], resources: [serviceaccounts/token], resourceNames: [cluster-scaler-kubelets], verbs: [create]}
 - {apiGroups: [metapilot.io], resources: [fleetreports], verbs: [get, list, create, delete]}
@@ -500,7 +500,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [master-operator], verbs: [get, update, patch]}
@@ -519,7 +519,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [workload-recommender], verbs: [get, update, patch]}
@@ -538,7 +538,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -558,7 +558,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -578,7 +578,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -598,7 +598,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -618,7 +618,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   selector:
     app.kubernetes.io/name: cluster-scaler
@@ -637,7 +637,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   selector:
     app.kubernetes.io/name: master-operator
@@ -656,7 +656,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   selector:
     app.kubernetes.io/name: workload-recommender
@@ -675,7 +675,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   replicas: 2
   selector:
@@ -695,7 +695,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: cluster-scaler
-        image: registry.example.org/metapilot/cluster-scaler:0.1.0
+        image: registry.example.org/metapilot/cluster-scaler:0.2.0
         imagePullPolicy: IfNotPresent
         args:
           - --kubelet-metrics-account=metapilot-system/cluster-scaler-kubelets
@@ -744,7 +744,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   replicas: 2
   selector:
@@ -764,14 +764,14 @@ spec:
           type: RuntimeDefault
       containers:
       - name: master-operator
-        image: registry.example.org/metapilot/master-operator:0.1.0
+        image: registry.example.org/metapilot/master-operator:0.2.0
         imagePullPolicy: IfNotPresent
         args:
           - --image-repository=registry.k8s.io
           - --sizing-policy=true
-          - --api-gateway-image=registry.example.org/metapilot/api-gateway:0.1.0
-          - --etcd-agent-image=registry.example.org/metapilot/etcd-agent:0.1.0
-          - --etcd-gateway-image=registry.example.org/metapilot/etcd-gateway:0.1.0
+          - --api-gateway-image=registry.example.org/metapilot/api-gateway:0.2.0
+          - --etcd-agent-image=registry.example.org/metapilot/etcd-agent:0.2.0
+          - --etcd-gateway-image=registry.example.org/metapilot/etcd-gateway:0.2.0
         ports:
         - name: metrics
           containerPort: 8080
@@ -817,7 +817,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   replicas: 2
   selector:
@@ -837,7 +837,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: workload-recommender
-        image: registry.example.org/metapilot/workload-recommender:0.1.0
+        image: registry.example.org/metapilot/workload-recommender:0.2.0
         imagePullPolicy: IfNotPresent
         ports:
         - name: metrics
@@ -888,7 +888,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   failurePolicy: Fail
   reinvocationPolicy: Never
@@ -964,7 +964,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   policyName: sizing.metapilot.io
   matchResources:

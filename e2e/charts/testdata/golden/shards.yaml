@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 value: -9
 preemptionPolicy: Never
 description: Placeholder pods of Metapilot's NodeGroups.
@@ -25,7 +25,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 value: 1000000
 description: Control planes of Metapilot's tenants.
 ---
@@ -40,7 +40,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   podSelector:
     matchLabels:
@@ -62,7 +62,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   podSelector:
     matchLabels:
@@ -84,7 +84,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   podSelector:
     matchLabels:
@@ -106,7 +106,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   podSelector:
     matchLabels:
@@ -128,7 +128,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   podSelector:
     matchLabels:
@@ -150,7 +150,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   podSelector:
     matchLabels:
@@ -172,7 +172,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   podSelector:
     matchLabels:
@@ -194,7 +194,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   maxUnavailable: 1
   selector:
@@ -212,7 +212,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   maxUnavailable: 1
   selector:
@@ -230,7 +230,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   maxUnavailable: 1
   selector:
@@ -248,7 +248,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   maxUnavailable: 1
   selector:
@@ -266,7 +266,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   maxUnavailable: 1
   selector:
@@ -284,7 +284,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   maxUnavailable: 1
   selector:
@@ -302,7 +302,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   maxUnavailable: 1
   selector:
@@ -319,7 +319,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 ---
 # Kubelets are scraped with tokens of this account, so a compromised kubelet gains only read access to node metrics.
 apiVersion: v1
@@ -332,7 +332,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 automountServiceAccountToken: false
 ---
 apiVersion: v1
@@ -345,7 +345,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -357,7 +357,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 ---
 # ServiceMonitors and metapilot doctor scrape with tokens of this account, which can do nothing else.
 apiVersion: v1
@@ -370,7 +370,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 automountServiceAccountToken: false
 ---
 apiVersion: v1
@@ -383,7 +383,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 ---
 apiVersion: v1
 kind: Secret
@@ -396,7 +396,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 type: kubernetes.io/service-account-token
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -408,7 +408,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [metapilot.io], resources: [clusterscalers], verbs: [get, list, watch]}
 - {apiGroups: [metapilot.io], resources: [clusterscalers/status, scalingrecords/status, scalingpolicies/status], verbs: [get, update, patch]}
@@ -442,7 +442,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 # Pods are created only as dry runs, to find out whether admission accepts a size.
 - {apiGroups: [""], resources: [pods], verbs: [create, patch, delete]}
@@ -458,7 +458,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [""], resources: [nodes/metrics], verbs: [get]}
 ---
@@ -472,7 +472,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - apiGroups: [metapilot.io]
   resources: [tenantclusters, clusterscalers, scalingrecords, nodegroups, nodeoperations, etcdclusters, etcdinspections,
@@ -491,7 +491,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [""], resources: [secrets], verbs: [get]}
 - {apiGroups: [""], resources: [pods/portforward], verbs: [get, create]}
@@ -506,7 +506,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - apiGroups: [metapilot.io]
   resources:
@@ -534,7 +534,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [metapilot.io], resources: [etcdclusters/keys], verbs: [get]}
 ---
@@ -547,7 +547,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [get, list, watch, update, patch]}
 - {apiGroups: [metapilot.io], resources: [tenantclusters/status, tenantclusters/finalizers], verbs: [get, update, patch]}
@@ -622,7 +622,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
     cluster.x-k8s.io/aggregate-to-manager: "true"
 rules:
 - {apiGroups: [metapilot.io], resources: [tenantclusters], verbs: [get, list, watch, update, patch, delete]}
@@ -636,7 +636,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [authentication.k8s.io], resources: [tokenreviews], verbs: [create]}
 - {apiGroups: [authorization.k8s.io], resources: [subjectaccessreviews], verbs: [create]}
@@ -650,7 +650,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {nonResourceURLs: [/metrics], verbs: [get]}
 ---
@@ -663,7 +663,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [metapilot.io], resources: [workloadprofiles], verbs: [get, list, watch, create, patch, delete]}
 - {apiGroups: [metapilot.io], resources: [workloadprofiles/status], verbs: [patch]}
@@ -690,7 +690,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -709,7 +709,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -728,7 +728,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -747,7 +747,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -766,7 +766,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: metapilot:metrics-auth}
 subjects:
 - {kind: ServiceAccount, name: master-operator, namespace: metapilot-system}
@@ -782,7 +782,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -801,7 +801,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -821,7 +821,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [cluster-scaler], verbs: [get, update, patch]}
@@ -841,7 +841,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [""], resources: [serviceaccounts/token], resourceNames: [cluster-scaler-kubelets], verbs: [create]}
 - {apiGroups: [metapilot.io], resources: [fleetreports], verbs: [get, list, create, delete]}
@@ -857,7 +857,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [master-operator], verbs: [get, update, patch]}
@@ -876,7 +876,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 rules:
 - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create]}
 - {apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [workload-recommender], verbs: [get, update, patch]}
@@ -895,7 +895,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -915,7 +915,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -935,7 +935,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -955,7 +955,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -975,7 +975,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   selector:
     app.kubernetes.io/name: cluster-scaler
@@ -994,7 +994,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   selector:
     app.kubernetes.io/name: cluster-scaler-shard-a
@@ -1013,7 +1013,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   selector:
     app.kubernetes.io/name: console
@@ -1032,7 +1032,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   selector:
     app.kubernetes.io/name: master-operator
@@ -1051,7 +1051,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   selector:
     app.kubernetes.io/name: master-operator-shard-a
@@ -1070,7 +1070,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   selector:
     app.kubernetes.io/name: workload-recommender
@@ -1089,7 +1089,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   selector:
     app.kubernetes.io/name: workload-recommender-shard-a
@@ -1108,7 +1108,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   replicas: 2
   selector:
@@ -1128,7 +1128,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: cluster-scaler
-        image: registry.example.org/metapilot/cluster-scaler:0.1.0
+        image: registry.example.org/metapilot/cluster-scaler:0.2.0
         imagePullPolicy: IfNotPresent
         args:
           - --kubelet-metrics-account=metapilot-system/cluster-scaler-kubelets
@@ -1188,7 +1188,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   replicas: 2
   selector:
@@ -1209,7 +1209,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: cluster-scaler
-        image: registry.example.org/metapilot/cluster-scaler:0.1.0
+        image: registry.example.org/metapilot/cluster-scaler:0.2.0
         imagePullPolicy: IfNotPresent
         args:
           - --kubelet-metrics-account=metapilot-system/cluster-scaler-kubelets
@@ -1269,7 +1269,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   replicas: 1
   selector:
@@ -1289,7 +1289,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: console
-        image: registry.example.org/metapilot/console:0.1.0
+        image: registry.example.org/metapilot/console:0.2.0
         imagePullPolicy: IfNotPresent
         args:
           - --system-namespace=metapilot-system
@@ -1338,7 +1338,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   replicas: 2
   selector:
@@ -1358,14 +1358,14 @@ spec:
           type: RuntimeDefault
       containers:
       - name: master-operator
-        image: registry.example.org/metapilot/master-operator:0.1.0
+        image: registry.example.org/metapilot/master-operator:0.2.0
         imagePullPolicy: IfNotPresent
         args:
           - --image-repository=registry.k8s.io
           - --sizing-policy=true
-          - --api-gateway-image=registry.example.org/metapilot/api-gateway:0.1.0
-          - --etcd-agent-image=registry.example.org/metapilot/etcd-agent:0.1.0
-          - --etcd-gateway-image=registry.example.org/metapilot/etcd-gateway:0.1.0
+          - --api-gateway-image=registry.example.org/metapilot/api-gateway:0.2.0
+          - --etcd-agent-image=registry.example.org/metapilot/etcd-agent:0.2.0
+          - --etcd-gateway-image=registry.example.org/metapilot/etcd-gateway:0.2.0
           - --watch-label-selector=!metapilot.io/shard
           - --metrics-secure=true
           - --metrics-cert-dir=/etc/metapilot/metrics
@@ -1422,7 +1422,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   replicas: 2
   selector:
@@ -1443,14 +1443,14 @@ spec:
           type: RuntimeDefault
       containers:
       - name: master-operator
-        image: registry.example.org/metapilot/master-operator:0.1.0
+        image: registry.example.org/metapilot/master-operator:0.2.0
         imagePullPolicy: IfNotPresent
         args:
           - --image-repository=registry.k8s.io
           - --sizing-policy=true
-          - --api-gateway-image=registry.example.org/metapilot/api-gateway:0.1.0
-          - --etcd-agent-image=registry.example.org/metapilot/etcd-agent:0.1.0
-          - --etcd-gateway-image=registry.example.org/metapilot/etcd-gateway:0.1.0
+          - --api-gateway-image=registry.example.org/metapilot/api-gateway:0.2.0
+          - --etcd-agent-image=registry.example.org/metapilot/etcd-agent:0.2.0
+          - --etcd-gateway-image=registry.example.org/metapilot/etcd-gateway:0.2.0
           - --watch-label-selector=metapilot.io/shard=a
           - --metrics-secure=true
           - --metrics-cert-dir=/etc/metapilot/metrics
@@ -1507,7 +1507,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   replicas: 2
   selector:
@@ -1527,7 +1527,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: workload-recommender
-        image: registry.example.org/metapilot/workload-recommender:0.1.0
+        image: registry.example.org/metapilot/workload-recommender:0.2.0
         imagePullPolicy: IfNotPresent
         args:
           - --watch-label-selector=!metapilot.io/shard
@@ -1586,7 +1586,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   replicas: 2
   selector:
@@ -1607,7 +1607,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: workload-recommender
-        image: registry.example.org/metapilot/workload-recommender:0.1.0
+        image: registry.example.org/metapilot/workload-recommender:0.2.0
         imagePullPolicy: IfNotPresent
         args:
           - --watch-label-selector=metapilot.io/shard=a
@@ -1665,7 +1665,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   priorityLevelConfiguration: {name: metapilot-urgent}
   matchingPrecedence: 1000 # before service-accounts, which has 9000
@@ -1695,7 +1695,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   priorityLevelConfiguration: {name: metapilot-urgent}
   matchingPrecedence: 1000
@@ -1722,7 +1722,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   failurePolicy: Fail
   reinvocationPolicy: Never
@@ -1798,7 +1798,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   policyName: sizing.metapilot.io
   matchResources:
@@ -1815,7 +1815,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   type: Limited
   limited:
@@ -1835,7 +1835,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   selector:
     matchLabels:
@@ -1862,7 +1862,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   selector:
     matchLabels:
@@ -1889,7 +1889,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   selector:
     matchLabels:
@@ -1916,7 +1916,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   selector:
     matchLabels:
@@ -1943,7 +1943,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   selector:
     matchLabels:
@@ -1970,7 +1970,7 @@ metadata:
     app.kubernetes.io/instance: metapilot
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: metapilot
-    helm.sh/chart: metapilot-0.1.0
+    helm.sh/chart: metapilot-0.2.0
 spec:
   selector:
     matchLabels:
