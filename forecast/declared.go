@@ -104,8 +104,10 @@ var (
 		disrupts("nodes are drained, which moves the pods of tenants"))
 	templates = either(func(c change) bool { return c.next == "Latest" },
 		disrupts("pods whose template has changed with Metapilot are replaced"), harmless("pods keep their template"))
-	replacesNodes = disrupts("nodes may be drained, which moves the pods of tenants")
-	addon         = either(isTurnedOff, disrupts("the add-on is removed from the workers"), harmless("the add-on is updated on the workers"))
+	destroysOnDeletion = disrupts("a later deletion destroys the data, without a last snapshot")
+	keepsOnDeletion    = harmless("a later deletion keeps the data or a snapshot of it")
+	replacesNodes      = disrupts("nodes may be drained, which moves the pods of tenants")
+	addon              = either(isTurnedOff, disrupts("the add-on is removed from the workers"), harmless("the add-on is updated on the workers"))
 )
 
 var declared = map[string]kindEffects{
@@ -116,7 +118,8 @@ var declared = map[string]kindEffects{
 		harmless("it is created or imported"), deletesEtcd,
 		each(disrupts("its members restart one at a time"),
 			"managed.extraArgs managed.image managed.imagePullSecrets managed.placement managed.resources managed.version",
-			each(harmless("its members keep running"), "maintenance monitoring managed.deletionPolicy managed.initialData managed.storage imported"),
+			each(harmless("its members keep running"), "maintenance monitoring managed.initialData managed.storage imported"),
+			each(either(specHas("Delete", "managed", "deletionPolicy"), destroysOnDeletion, keepsOnDeletion), "managed.deletionPolicy"),
 			each(either(losesRedundancy, disrupts(noRedundancy), harmless("its members keep running")), "managed.members"),
 			each(harmless("the gateway applies it without a restart"), "gateway.classes gateway.observeOnly gateway.presets gateway.quota gateway.replicas gateway.rules"),
 			each(harmless("the gateway's pods are replaced one at a time, and its clients reconnect"), "gateway.memoryLimit"),
@@ -125,10 +128,11 @@ var declared = map[string]kindEffects{
 	},
 	"EtcdBackup": {
 		harmless("backups start"), disrupts("backups stop; those that are stored stay"),
-		each(harmless("backups continue"), "deltaInterval drillSchedule memoryLimit retention schedule", map[string]rule{
-			"clusterRef": immutable,
-			"storage":    disrupts("backups go to another storage, which may lack the earlier ones"),
-			"suspend":    either(specHas(true, "suspend"), disrupts("backups stop"), harmless("backups resume")),
+		each(harmless("backups continue"), "deltaInterval memoryLimit retention schedule", map[string]rule{
+			"drillSchedule": either(isRemoved, harmless("backups continue, but no drill restores them"), harmless("drills follow the schedule")),
+			"clusterRef":    immutable,
+			"storage":       disrupts("backups go to another storage, which may lack the earlier ones"),
+			"suspend":       either(specHas(true, "suspend"), disrupts("backups stop"), harmless("backups resume")),
 		}),
 	},
 	"EtcdRestore": {restore, harmless("a finished restore is not undone"),
@@ -177,12 +181,13 @@ var tenantFields = map[string]rule{
 	"allowUnsupportedVersion": harmless("it decides whether a minor newer than Metapilot knows may run"),
 	"certificates":            harmless("it applies to certificates at their renewal"),
 	"controlPlaneEndpoint":    immutable,
-	"deletionPolicy":          harmless("it decides what a later deletion does to the data"),
-	"encryption":              disrupts("the API servers are replaced, and stored objects are rewritten"),
-	"etcd.dedicated":          disrupts("resources move between etcd clusters, and the API servers are replaced"),
-	"etcd.splitSoak":          harmless("it applies to later splits"),
-	"etcd.storage":            harmless("volumes are expanded"),
-	"expose":                  harmless("its Services, routes and certificates are updated"),
+	"deletionPolicy":          tenantDeletionPolicy,
+	"encryption": either(isRemoved, disrupts("the API servers are replaced, and Secrets are stored unencrypted"),
+		disrupts("the API servers are replaced, and stored objects are rewritten")),
+	"etcd.dedicated": disrupts("resources move between etcd clusters, and the API servers are replaced"),
+	"etcd.splitSoak": harmless("it applies to later splits"),
+	"etcd.storage":   harmless("volumes are expanded"),
+	"expose":         harmless("its Services, routes and certificates are updated"),
 	"hibernationSchedule": either(isRemoved, harmless("the tenant no longer hibernates on a schedule"),
 		disrupts("the tenant's API is unavailable while it hibernates")),
 	"identity":          always(effect.Unassessed, "the master-operator writes it, and stops the tenant if it does not match the data"),
@@ -197,15 +202,16 @@ var tenantFields = map[string]rule{
 	"sizing":                            disrupts("pods are resized or replaced, and a component that is sized in Git is not autoscaled"),
 	"upgrade.paused":                    harmless("it holds or continues an upgrade"),
 	"upgrade.podTemplates":              templates,
-	"upgrade.requireBackup":             harmless("it applies to the checks before an upgrade"),
-	"upgrade.skipChecks":                harmless("it applies to the checks before an upgrade"),
-	"workers":                           either(isRemoved, disrupts("the tunnel to the workers and the add-ons are no longer run"), harmless("add-ons are installed")),
-	"workers.addons":                    either(losesItems, disrupts("an add-on is removed from the tenant"), harmless("an add-on is applied in the tenant")),
-	"workers.coreDNS":                   addon,
-	"workers.konnectivity":              addon,
-	"workers.kubeProxy":                 addon,
-	"workers.kubeletConfiguration":      harmless("it applies to nodes that join later"),
-	"workers.takeOverJoinConfig":        harmless("it applies to nodes that join later"),
+	"upgrade.requireBackup": either(func(c change) bool { return c.old == true }, disrupts("upgrades no longer need a backup"),
+		harmless("it applies to the checks before an upgrade")),
+	"upgrade.skipChecks":           harmless("it applies to the checks before an upgrade"),
+	"workers":                      either(isRemoved, disrupts("the tunnel to the workers and the add-ons are no longer run"), harmless("add-ons are installed")),
+	"workers.addons":               either(losesItems, disrupts("an add-on is removed from the tenant"), harmless("an add-on is applied in the tenant")),
+	"workers.coreDNS":              addon,
+	"workers.konnectivity":         addon,
+	"workers.kubeProxy":            addon,
+	"workers.kubeletConfiguration": harmless("it applies to nodes that join later"),
+	"workers.takeOverJoinConfig":   harmless("it applies to nodes that join later"),
 }
 
 // redundantMembers is the size of the smallest etcd cluster that survives the failure of a member.
@@ -223,6 +229,17 @@ func losesRedundancy(c change) bool {
 func drainsNodes(c change) bool {
 	return c.spec["paused"] != true && (c.spec["provider"] != nil || specHas("Auto", "scaleIn", "mode")(c) ||
 		specHas("Auto", "packing", "mode")(c))
+}
+
+func tenantDeletionPolicy(c change) outcome {
+	keeps := func(policy any) bool { return policy == "Retain" || policy == "BackupAndDelete" }
+	switch {
+	case keeps(c.next):
+		return keepsOnDeletion(c)
+	case keeps(c.old):
+		return destroysOnDeletion(c)
+	}
+	return outcome{effect.Changed, "a later deletion still destroys the data"}
 }
 
 func deletesEtcd(c change) outcome {

@@ -67,3 +67,28 @@ func TestUndeclaredFieldIsNotAssessed(t *testing.T) {
 		t.Errorf("the fields that are not assessed are %q", got)
 	}
 }
+
+func TestLosingAProtectionIsARisk(t *testing.T) {
+	for _, c := range []struct {
+		kind, old, next string
+		risk            bool
+	}{
+		{tenantKind, "{deletionPolicy: BackupAndDelete}", "{deletionPolicy: Delete}", true},
+		{tenantKind, "{deletionPolicy: Retain}", "{}", true},
+		{tenantKind, "{deletionPolicy: Retain}", "{deletionPolicy: BackupAndDelete}", false},
+		{tenantKind, "{}", "{deletionPolicy: Delete}", false},
+		{tenantKind, "{upgrade: {requireBackup: true}}", "{}", true},
+		{tenantKind, "{}", "{upgrade: {requireBackup: true}}", false},
+		{"EtcdCluster", "{managed: {}}", "{managed: {deletionPolicy: Delete}}", true},
+		{"EtcdCluster", "{managed: {deletionPolicy: Delete}}", "{managed: {}}", false},
+	} {
+		var old, next map[string]any
+		must(t, yaml.Unmarshal([]byte(c.old), &old))
+		must(t, yaml.Unmarshal([]byte(c.next), &next))
+		var got []outcome
+		compareFields(declared[c.kind].fields, "", change{spec: next, old: old, next: next}, func(_ string, o outcome) { got = append(got, o) })
+		if len(got) != 1 || (got[0].kind == effect.Disrupted) != c.risk {
+			t.Errorf("%s from %s to %s gives %v; want one effect, with risk %t", c.kind, c.old, c.next, got, c.risk)
+		}
+	}
+}
