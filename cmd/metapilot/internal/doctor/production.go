@@ -14,7 +14,7 @@ import (
 	"github.com/metapilot/metapilot/internal/render"
 )
 
-// etcdFeatures tells what an EtcdCluster has. A suspended backup does not count.
+// etcdFeatures tells what an EtcdCluster has. What is suspended does not count.
 type etcdFeatures struct{ backup, encryptedBackup, drill, inspection bool }
 
 // checkProduction lists the tenants that lack a part of what the region chart's production value turns on. It reads
@@ -69,7 +69,7 @@ func (c *cluster) etcdFeatures(ctx context.Context) (map[client.ObjectKey]etcdFe
 	for i := range inspections {
 		key := client.ObjectKey{Namespace: inspections[i].Namespace, Name: inspections[i].Spec.ClusterRef.Name}
 		f := all[key]
-		f.inspection = true
+		f.inspection = f.inspection || !inspections[i].Spec.Suspend
 		all[key] = f
 	}
 	return all, errors.Join(ignoreMissingKind(backupsErr), ignoreMissingKind(inspectionsErr))
@@ -115,10 +115,10 @@ func etcdGaps(t *v1alpha1.TenantCluster, features map[client.ObjectKey]etcdFeatu
 	for _, name := range names {
 		f := features[client.ObjectKey{Namespace: t.Namespace, Name: name}]
 		gaps = append(gaps, missing(
-			part{"an EtcdBackup of " + name, f.backup},
+			part{"an active EtcdBackup of " + name, f.backup},
 			part{"encryption of the backup of " + name, f.encryptedBackup || !f.backup},
 			part{"a drillSchedule for the backup of " + name, f.drill || !f.backup},
-			part{"an EtcdInspection of " + name, f.inspection},
+			part{"an active EtcdInspection of " + name, f.inspection},
 		)...)
 	}
 	return gaps

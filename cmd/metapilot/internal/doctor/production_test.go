@@ -49,17 +49,20 @@ func production(f fixture) {
 		}
 	}
 	expectDetails("a second API server (replicas), three etcd members (etcd.members), encryption, networkPolicy, apiGateway, " +
-		"placement.priorityClassName, a deletionPolicy that keeps the data, upgrade.requireBackup, an EtcdBackup of a, an EtcdInspection of a")
+		"placement.priorityClassName, a deletionPolicy that keeps the data, upgrade.requireBackup, " +
+		"an active EtcdBackup of a, an active EtcdInspection of a")
 	installProductionTenant(f)
 	f.expect("production", Pass, "1 tenant")
 
 	const backup = `{apiVersion: metapilot.io/v1alpha1, kind: EtcdBackup, metadata: {name: %s, namespace: fleet},
   spec: {clusterRef: {name: %s}, storage: {s3: {bucket: backups}}, suspend: %t}}`
 	f.apply(backup, "paused", "next", true)
+	f.apply(`{apiVersion: metapilot.io/v1alpha1, kind: EtcdInspection, metadata: {name: paused, namespace: fleet},
+  spec: {clusterRef: {name: next}, suspend: true}}`)
 	f.apply(backup, "plain", "a-pods", false)
 	f.must(f.client.Status().Patch(f.Context(), &v1alpha1.TenantCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "fleet", Name: "a"}},
 		client.RawPatch(types.MergePatchType, []byte(`{"status": {"etcd": {"servedBy": "next"}, "dedicatedEtcds": [
 		{"name": "etcd-pods", "resource": "pods", "routed": true}, {"name": "etcd-leases", "resource": "leases"}]}}`))))
-	expectDetails("an EtcdBackup of next, an EtcdInspection of next, encryption of the backup of a-pods, " +
-		"a drillSchedule for the backup of a-pods, an EtcdInspection of a-pods")
+	expectDetails("an active EtcdBackup of next, an active EtcdInspection of next, encryption of the backup of a-pods, " +
+		"a drillSchedule for the backup of a-pods, an active EtcdInspection of a-pods")
 }
