@@ -12,6 +12,9 @@ defaults:
   # gateway, the control plane's PriorityClass, inspections, weekly restore drills, and a backup before each upgrade and
   # deletion. It requires an encrypted `backup`. All other values override it; see docs/guides/production.md.
   production: false
+  # Fields of the spec that the production set leaves out, because no value turns them off: `apiGateway`, `encryption`,
+  # `networkPolicy` or `placement`, which has the PriorityClass.
+  productionExcept: []
   # A key of `presets`. The preset overrides `defaults.spec`, and a tenant's own `spec` overrides both.
   preset: small
   # Labels on the objects of each tenant and etcd cluster.
@@ -96,8 +99,8 @@ presets:
       - {name: kube-api-qps, value: "300"}
       - {name: kube-api-burst, value: "300"}
 
-# Tenants by name, each with `production`, `preset`, `labels`, `spec`, `scaler`, `backup`, `inspection` and
-# `etcdClusters` as in `defaults`. Removing an entry does not delete the tenant.
+# Tenants by name, each with `production`, `productionExcept`, `preset`, `labels`, `spec`, `scaler`, `backup`,
+# `inspection` and `etcdClusters` as in `defaults`. Removing an entry does not delete the tenant.
 tenants: {}
 
 # Standalone and imported etcd clusters by name, each with an EtcdCluster `spec` (`managed` or `imported`), and with

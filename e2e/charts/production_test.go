@@ -19,6 +19,7 @@ tenants:
   large: {preset: L, spec: {upgrade: {requireBackup: false}, apiGateway: {listBudget: 64Mi}}, backup: {drillSchedule: "0 1 * * *"}}
   unsaved: {backup: {enabled: false}, inspection: {enabled: false}}
   trial: {production: false}
+  direct: {productionExcept: [apiGateway, placement, networkPolicy]}
 etcdClusters:
   queue: {spec: {managed: {version: v3.6.8}}}`
 
@@ -43,6 +44,9 @@ func TestProductionSetIsTheLowestLayer(t *testing.T) {
 
 		"TenantCluster/trial": "version: v1.36.3", "EtcdBackup/trial": storage + "clusterRef: {name: trial}", "EtcdInspection/trial": "",
 
+		"TenantCluster/direct": "version: v1.36.3, replicas: 2, etcd: {members: 3}, encryption: {}, deletionPolicy: BackupAndDelete, " +
+			"upgrade: {requireBackup: true}",
+
 		"EtcdBackup/queue": storage + "clusterRef: {name: queue}", "EtcdInspection/queue": "",
 	} {
 		got := []byte("{}\n")
@@ -59,7 +63,8 @@ func TestProductionNeedsAnEncryptedBackup(t *testing.T) {
 	for tenant, want := range map[string]string{
 		"{production: true}": "tenants.shop.backup has no storage",
 		"{production: true, backup: {storage: {s3: {bucket: backups}}}}": "tenants.shop.backup is not encrypted",
-		`{production: "yes"}`: "production",
+		`{production: "yes"}`:          "production",
+		"{productionExcept: [backup]}": "productionExcept",
 	} {
 		given := "{defaults: {spec: {version: v1.36.3}}, tenants: {shop: " + tenant + "}}"
 		if _, err := Render(Region, "eu-1", component.DefaultVersion, values(t, given)); err == nil || !strings.Contains(err.Error(), want) {

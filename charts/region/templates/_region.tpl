@@ -9,13 +9,15 @@ the same list. Without a backup, an upgrade could not require one and a deletion
 {{- define "region.production" -}}
 {{- if dig "production" .root.Values.defaults.production .tenant -}}
 {{- $backedUp := dig "backup" "enabled" (dig "backup" "enabled" true .root.Values.defaults) .tenant -}}
+{{- $except := dig "productionExcept" (.root.Values.defaults.productionExcept | default list) .tenant -}}
 spec:
   replicas: 2
   etcd: {members: 3}
-  encryption: {}
-  networkPolicy: {}
-  apiGateway: {}
-  placement: {priorityClassName: metapilot-control-plane}
+  {{- range $field, $value := dict "encryption" dict "networkPolicy" dict "apiGateway" dict "placement" (dict "priorityClassName" "metapilot-control-plane") }}
+  {{- if not (has $field $except) }}
+  {{ $field }}: {{ toJson $value }}
+  {{- end }}
+  {{- end }}
   {{- if $backedUp }}
   deletionPolicy: BackupAndDelete
   upgrade: {requireBackup: true}
