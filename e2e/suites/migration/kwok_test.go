@@ -9,7 +9,9 @@ import (
 	"path/filepath"
 	"slices"
 	"syscall"
+	"time"
 
+	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -64,6 +66,23 @@ func awaitReadyNodes(tc *hosted.Tenant, count int) {
 			})
 		})
 		return len(ready) == count, fmt.Sprintf("%d of %d", len(ready), count)
+	})
+}
+
+// awaitRenewedLeases waits until every node has renewed its Lease once more.
+func awaitRenewedLeases(tc *hosted.Tenant, count int) {
+	tc.Helper()
+	since := time.Now()
+	tc.Eventually("all nodes renew their Leases", patience, func(ctx context.Context) (bool, string) {
+		time.Sleep(2 * time.Second) // The list is large.
+		leases, err := tc.API.CoordinationV1().Leases(corev1.NamespaceNodeLease).List(ctx, metav1.ListOptions{})
+		if err != nil {
+			return false, err.Error()
+		}
+		renewed := slices.DeleteFunc(leases.Items, func(l coordinationv1.Lease) bool {
+			return l.Spec.RenewTime == nil || l.Spec.RenewTime.Time.Before(since)
+		})
+		return len(renewed) == count, fmt.Sprintf("%d of %d", len(renewed), count)
 	})
 }
 

@@ -27,9 +27,17 @@ type busyTenant struct {
 	slowest               time.Duration
 }
 
+// busySpec has a pod range for 2,048 nodes. kwok renews four Leases at a time, which can take over a minute for all
+// nodes on a saturated machine. With the default grace period they would flap, and that load would keep them flapping.
+const busySpec = `
+  etcd: {splitSoak: 0s}
+  networkPolicy: {}
+  network: {podCIDRs: [10.128.0.0/13]}
+  controllerManager: {extraArgs: [{name: node-monitor-grace-period, value: 5m}]}`
+
 func newBusyTenant(s *scenario.Scenario, nodes int) *busyTenant {
 	s.Helper()
-	b := &busyTenant{Tenant: hosted.New(s, "busy", "  etcd: {splitSoak: 0s}\n  networkPolicy: {}"), nodes: nodes}
+	b := &busyTenant{Tenant: hosted.New(s, "busy", busySpec), nodes: nodes}
 	startNodes(b.Tenant, nodes)
 	b.ApplyInside(fmt.Sprintf(`
 apiVersion: apps/v1
@@ -117,6 +125,7 @@ func (b *busyTenant) mustBeIntact() {
 	time.Sleep(3 * time.Second) // Some churn follows the last cutover.
 	b.stopChurn()
 	b.awaitRunningPods()
+	awaitRenewedLeases(b.Tenant, b.nodes)
 	awaitReadyNodes(b.Tenant, b.nodes)
 	for _, f := range b.followers {
 		f.awaitEqual()
