@@ -3,8 +3,10 @@ package member
 import (
 	"context"
 	"fmt"
+	"net"
 	"slices"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -34,6 +36,19 @@ func TestMetrics(t *testing.T) {
 		}
 		return nil
 	})
+}
+
+// A slow connection, as on a saturated machine, uses up the time of the first read.
+func TestSlowConnectionIsNoLossOfQuorum(t *testing.T) {
+	t.Parallel()
+	etcd := etcdtest.Start(t, etcdtest.Options{})
+	a := Access{Dialer: func(ctx context.Context, address string) (net.Conn, error) {
+		time.Sleep(readTimeout)
+		return new(net.Dialer).DialContext(ctx, "tcp", address)
+	}}
+	if state := a.Probe(t.Context(), []string{etcd.Members[0].ClientURL})[0]; !state.Linearized {
+		t.Errorf("a healthy member is reported as %+v", state)
+	}
 }
 
 func TestLeaderHandsOverBeforeItsRestart(t *testing.T) {

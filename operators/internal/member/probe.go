@@ -96,18 +96,29 @@ func (a Access) probe(ctx context.Context, endpoint string) (State, error) {
 		return State{}, err
 	}
 	defer done()
+	s, timedOut, err := readState(ctx, c.ActiveConnection())
+	// The timeout includes connecting, and any time that this process waited for CPU. A member without quorum soon has no
+	// leader, so one that has a leader is read again before it is reported.
+	if timedOut && err == nil && s.LeaderID != 0 {
+		s, _, err = readState(ctx, c.ActiveConnection())
+	}
+	return s, err
+}
+
+// readState makes a linearizable read, and then reads the status. It also reports whether the first of the two timed out.
+func readState(ctx context.Context, connection *grpc.ClientConn) (s State, timedOut bool, err error) {
 	readCtx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	read, readErr := etcdserverpb.NewKVClient(c.ActiveConnection()).
+	read, readErr := etcdserverpb.NewKVClient(connection).
 		Range(readCtx, &etcdserverpb.RangeRequest{Key: []byte("health"), CountOnly: true})
 	if errors.Is(rpctypes.Error(readErr), rpctypes.ErrUserEmpty) {
-		return State{}, errors.New("authentication is enabled; add username and password to the Secret")
+		return State{}, false, errors.New("authentication is enabled; add username and password to the Secret")
 	}
-	s, err := readStatus(ctx, c.ActiveConnection())
+	s, err = readStatus(ctx, connection)
 	// etcd checks permissions after it has linearized. A load balancer may send the two requests to different members.
 	s.Linearized = len(s.Members) > 0 && (errors.Is(rpctypes.Error(readErr), rpctypes.ErrPermissionDenied) ||
 		readErr == nil && read.Header.MemberId == s.MemberID)
-	return s, err
+	return s, status.Code(readErr) == codes.DeadlineExceeded, err
 }
 
 // Status reads a member's local state, which needs no quorum.
