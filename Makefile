@@ -104,12 +104,13 @@ e2e: seed bin/metacluster bin/metapilot bin/gotestsum ## Scenarios on the real m
 	SUITE='$(SUITE)' RUN='$(value RUN)' hack/e2e
 
 .PHONY: e2e-smoke
-e2e-smoke: seed bin/metacluster bin/metapilot bin/gotestsum ## The scenarios that CI runs, listed in .ci/smoke
+e2e-smoke: seed bin/metacluster bin/metapilot bin/gotestsum ## The scenarios that CI always runs, listed in .ci/smoke
 	hack/e2e .ci/smoke
 
 .PHONY: e2e-rotation
-e2e-rotation: seed bin/metacluster bin/metapilot bin/gotestsum ## Scenarios of .ci/rotation that SEED picks, as many as fit; [BUDGET=10m]
-	cd e2e && go run ./rotation pick ../.ci/rotation $(SEED) $(or $(BUDGET),10m) | tee ../bin/rotation.list
+e2e-rotation: seed bin/metacluster bin/metapilot bin/gotestsum ## What CI runs: e2e-smoke, and scenarios of .ci/rotation that SEED picks; [BUDGET=4m]
+	cd e2e && go run ./rotation pick ../.ci/rotation $(SEED) $(or $(BUDGET),4m) | tee ../bin/rotation.list
+	cat .ci/smoke >>bin/rotation.list
 	hack/e2e bin/rotation.list
 
 .PHONY: e2e-durations
