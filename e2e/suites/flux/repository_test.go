@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"sigs.k8s.io/yaml"
+
 	"github.com/metapilot/metapilot/e2e/metacluster/network"
 	"github.com/metapilot/metapilot/e2e/scenario"
 )
@@ -79,7 +81,11 @@ func (r *repository) publishAll() {
 	r.publish(home, "HEAD:", "main@sha1:"+strings.TrimSpace(r.git("rev-parse", "HEAD")))
 	for _, chart := range r.charts {
 		tree := "HEAD:charts/" + chart
-		r.publish(chart, tree, "0.2.0@sha1:"+strings.TrimSpace(r.git("rev-parse", tree)), "--prefix="+chart+"/")
+		var metadata struct{ Version string } // The helm-controller refuses a revision of another version.
+		if err := yaml.Unmarshal([]byte(r.git("show", tree+"/Chart.yaml")), &metadata); err != nil {
+			r.Fatal(err)
+		}
+		r.publish(chart, tree, metadata.Version+"@sha1:"+strings.TrimSpace(r.git("rev-parse", tree)), "--prefix="+chart+"/")
 	}
 }
 
