@@ -86,15 +86,18 @@ func TestPickNamesBadInput(t *testing.T) {
 }
 
 func TestUpdateRecordsOnlyTestsThatPassed(t *testing.T) {
-	list := write(t, "# comment\na TestA ?\na TestB 60s\nb TestA ?\n")
-	report := write(t, `{"Action":"pass","Package":"e2e/suites/a","Test":"TestA","Elapsed":41.2}
-{"Action":"pass","Package":"e2e/suites/a","Test":"TestA/part","Elapsed":1}
+	list := write(t, "# comment\na TestA ?\na TestB 60s\nb TestA ?\nb TestParallel ?\n")
+	report := write(t, `{"Action":"pass","Package":"e2e/suites/a","Test":"TestA/part","Elapsed":1}
+{"Action":"pass","Package":"e2e/suites/a","Test":"TestA","Elapsed":41.2}
+{"Action":"pass","Package":"e2e/suites/b","Test":"TestParallel/part","Elapsed":66.2}
+{"Action":"pass","Package":"e2e/suites/b","Test":"TestParallel","Elapsed":0}
+{"Action":"pass","Package":"e2e/suites/a","Test":"TestB/part","Elapsed":2}
 {"Action":"fail","Package":"e2e/suites/a","Test":"TestB","Elapsed":3}
 {"Action":"pa`)
 	if err := runUpdate(list, []string{report}); err != nil {
 		t.Fatal(err)
 	}
-	if got, want := read(t, list), "# comment\na TestA 42s\na TestB 60s\nb TestA ?\n"; got != want {
+	if got, want := read(t, list), "# comment\na TestA 42s\na TestB 60s\nb TestA ?\nb TestParallel 67s\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -16,7 +16,7 @@ func runUpdate(list string, reports []string) error {
 	if err != nil {
 		return err
 	}
-	seconds := map[[2]string]float64{}
+	seconds, passed := map[[2]string]float64{}, map[[2]string]bool{}
 	for _, report := range reports {
 		text, err := os.ReadFile(report)
 		if err != nil {
@@ -28,13 +28,16 @@ func runUpdate(list string, reports []string) error {
 				Elapsed               float64
 			}
 			if json.Unmarshal(line, &event) == nil && event.Action == "pass" { // An interrupted run leaves half a line.
-				seconds[[2]string{path.Base(event.Package), event.Test}] = event.Elapsed
+				// The time of a test does not include its parallel subtests.
+				test, _, isSubtest := strings.Cut(event.Test, "/")
+				key := [2]string{path.Base(event.Package), test}
+				seconds[key], passed[key] = max(seconds[key], event.Elapsed), !isSubtest
 			}
 		}
 	}
 	for _, e := range entries {
-		if elapsed, passed := seconds[[2]string{e.suite, e.test}]; passed {
-			lines[e.line] = fmt.Sprintf("%s %s %.0fs", e.suite, e.test, max(1, math.Ceil(elapsed)))
+		if key := [2]string{e.suite, e.test}; passed[key] {
+			lines[e.line] = fmt.Sprintf("%s %s %.0fs", e.suite, e.test, max(1, math.Ceil(seconds[key])))
 		}
 	}
 	return os.WriteFile(list, []byte(strings.Join(lines, "\n")), 0o644)
