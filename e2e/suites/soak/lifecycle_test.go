@@ -2,10 +2,8 @@ package soak
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	authenticationv1 "k8s.io/api/authentication/v1"
@@ -15,7 +13,6 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
-	"github.com/metapilot/metapilot/e2e/metacluster/install"
 	"github.com/metapilot/metapilot/e2e/scenario/hosted"
 	"github.com/metapilot/metapilot/e2e/soak"
 	"github.com/metapilot/metapilot/e2e/soak/check"
@@ -211,42 +208,4 @@ func (tc *tenant) token(ctx context.Context, account string) (token string, err 
 		return err
 	})
 	return token, err
-}
-
-// drain empties a node, and uncordons it again. It spares the node with the meta cluster's only DNS pod.
-func (tc *tenant) drain(ctx context.Context, _ soak.Operation) (err error) {
-	dns, err := tc.TryKubectl(ctx, "get", "pods", "--namespace=kube-system", "-l", "k8s-app=kube-dns", "-o=jsonpath={.items[*].spec.nodeName}")
-	if err != nil {
-		return err
-	}
-	node := ""
-	for _, n := range tc.Scenario.Cluster.Nodes {
-		if !slices.Contains(strings.Fields(dns), n.Name) {
-			node = n.Name
-		}
-	}
-	if node == "" {
-		return errors.New("a drain needs a second node; start the meta cluster with NODES=2")
-	}
-	defer func() { // Also after a failure, for the next attempt.
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), hosted.Usable)
-		defer cancel()
-		err = errors.Join(err, tc.kubectl(ctx, "delete", "nodeoperation/soak", "--namespace", install.Namespace, "--ignore-not-found"),
-			tc.kubectl(ctx, "uncordon", node))
-	}()
-	if err := tc.create(ctx, install.Namespace, fmt.Sprintf(`{apiVersion: metapilot.io/v1alpha1, kind: NodeOperation,
-metadata: {name: soak}, spec: {nodes: {names: [%s]}, deleteEmptyDirData: true}}`, node)); err != nil {
-		return err
-	}
-	return retry(ctx, "the drain of "+node, func() error {
-		op, err := getIn[v1alpha1.NodeOperation](ctx, tc, install.Namespace, "nodeoperations/soak")
-		if err != nil {
-			return err
-		}
-		if cause := stalled(op.Status.Conditions); cause.Reason == "NoCapacity" {
-			tc.fleet.logf("the drain is withdrawn, because the other nodes are too small: %s", cause.Message)
-			return nil
-		}
-		return expect(op.Status.Phase == v1alpha1.NodeOperationSucceeded, "%s: %s", op.Status.Phase, describe(op.Status.Conditions))
-	})
 }
