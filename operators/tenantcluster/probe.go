@@ -151,6 +151,7 @@ func canary(ctx context.Context, api *tenant, now time.Time) error {
 		return wrapped("watching", err)
 	}
 	defer watcher.Stop()
+	have.ResourceVersion = "" // A concurrent write, such as the late one of an earlier probe, is no failure.
 	have.Data = map[string]string{canaryKey: strconv.FormatInt(now.UnixNano(), 36)}
 	stored, err := maps.Update(ctx, have, metav1.UpdateOptions{FieldManager: Owner})
 	if err == nil && stored.Data[canaryKey] != have.Data[canaryKey] {

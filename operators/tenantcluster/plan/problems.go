@@ -19,6 +19,11 @@ type CreateFailure struct {
 	Since   time.Time
 }
 
+// isRefusal is false while the StatefulSet controller waits for a member's old claim to go, as in any replacement.
+func (f CreateFailure) isRefusal() bool {
+	return f.Message != "" && !strings.HasSuffix(f.Message, " is being deleted")
+}
+
 // startFault is the first problem that needs a user. Components are in starting order, so it is the root cause.
 // A refused size explains a refused pod or a lack of memory, but must not hide any other problem.
 func startFault(o Observed) tenant.Fault {
@@ -42,7 +47,7 @@ func startFault(o Observed) tenant.Fault {
 
 // problems lists what keeps pods of a component from starting. A crash is left out if a missing dependency explains it.
 func problems(o Observed, component string) (all []podstate.Problem) {
-	if f := createFailure(o, component); f.Message != "" {
+	if f := createFailure(o, component); f.isRefusal() {
 		all = append(all, podstate.Problem{
 			Reason: v1alpha1.FailedCreateReason, Cause: component + " cannot create a pod: " + f.Message,
 			Remedy: podstate.AdmissionRemedy(f.Message), Since: f.Since,
