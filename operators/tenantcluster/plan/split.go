@@ -191,6 +191,10 @@ func followSplit(t *v1alpha1.TenantCluster, m *v1alpha1.EtcdMigration, p *Plan) 
 		return tenant.Fault{}
 	}
 	ready := cmp.Or(tenant.FindCondition(m.Status.Conditions, v1alpha1.ReadyCondition), &metav1.Condition{})
+	if ready.Reason == "ClusterMoved" { // No retry can succeed.
+		return tenant.Stall(v1alpha1.SplitFailedReason, m.Spec.Resource+" stay in the main etcd, because it has been migrated to "+
+			"another EtcdCluster, which cannot be split. Remove them from spec.etcd.dedicated")
+	}
 	return tenant.Stall(v1alpha1.SplitFailedReason, fmt.Sprintf("%s stay in the main etcd, because EtcdMigration %s has ended "+
 		"with %s: %s. Remove them from spec.etcd.dedicated, and add them again to retry", m.Spec.Resource, m.Name, ready.Reason, ready.Message))
 }

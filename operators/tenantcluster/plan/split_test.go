@@ -111,6 +111,17 @@ func TestSplit(t *testing.T) {
 	}
 }
 
+func TestFailedSplitSuggestsARetryOnlyIfOneCanSucceed(t *testing.T) {
+	for reason, retry := range map[string]bool{"OperationInProgress": true, "ClusterMoved": false} {
+		w := splitting("Failed", false)
+		w.o.Split.Migrations["pods"].Status.Conditions = []metav1.Condition{{Type: v1alpha1.ReadyCondition, Reason: reason}}
+		got := tenant.FindCondition(Decide(w.o, w.c).Status.Conditions, v1alpha1.StalledCondition).Message
+		if !strings.Contains(got, "Remove them from spec.etcd.dedicated") || strings.Contains(got, "retry") != retry {
+			t.Errorf("%s: %s", reason, got)
+		}
+	}
+}
+
 func TestGatewayMayReachItsBackends(t *testing.T) {
 	w := splitting("", false)
 	tc := w.o.Tenant
