@@ -130,6 +130,9 @@ func (c Cluster) ClusterToken() string {
 	return c.Namespace + "." + c.Name
 }
 
+// PreflightPod returns the name of the pod that tries a standalone cluster's new template.
+func (c Cluster) PreflightPod() string { return c.Name + "-preflight" }
+
 // BootstrapConfigMap returns the name of the ConfigMap that lets empty members form a new cluster.
 func (c Cluster) BootstrapConfigMap() string { return c.Name + "-bootstrap" }
 

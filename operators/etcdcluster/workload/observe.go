@@ -52,7 +52,7 @@ func (r *Reconciler) readObjects(ctx context.Context, ec *v1alpha1.EtcdCluster) 
 	}
 	s.Bootstrap = read(names.BootstrapConfigMap(), &corev1.ConfigMap{})
 	s.Budget = read(ec.Name, &policyv1.PodDisruptionBudget{})
-	if pod := new(corev1.Pod); read(ec.Name+"-preflight", pod) {
+	if pod := new(corev1.Pod); read(names.PreflightPod(), pod) {
 		s.Preflight = pod
 	}
 	read(names.JoinConfigMap(), &corev1.ConfigMap{})

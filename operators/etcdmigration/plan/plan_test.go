@@ -11,8 +11,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/internal/testing/testseed"
 	"github.com/metapilot/metapilot/operators/etcdmigration/plan"
+	restoreplan "github.com/metapilot/metapilot/operators/etcdrestore/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentpod"
 )
 
@@ -38,6 +40,17 @@ func (w *world) expect(prefix, part string) {
 func (w *world) stall() {
 	w.t.Helper()
 	w.runUntil(func() bool { return strings.Contains(w.state(), "Stalled") })
+}
+
+// A cluster stops being managed while another pod has one of its names, or takes that pod for its own and deletes it.
+func TestAMigrationMayBeNamedAfterItsCluster(t *testing.T) {
+	m, cluster := &v1alpha1.EtcdMigration{ObjectMeta: metav1.ObjectMeta{Name: "locks"}}, etcdnames.Cluster{Name: "locks"}
+	for _, role := range plan.Roles() {
+		name := plan.PodName(m, role)
+		if _, isMember := cluster.Ordinal(name); isMember || name == cluster.PreflightPod() || name == restoreplan.SeedName(cluster) {
+			t.Errorf("the %s pod has the name %s, which the cluster needs", role, name)
+		}
+	}
 }
 
 func TestEachKindPassesAllPhases(t *testing.T) {

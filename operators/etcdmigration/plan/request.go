@@ -52,7 +52,12 @@ func Prefix(m *v1alpha1.EtcdMigration) string {
 func FencePrefix(m *v1alpha1.EtcdMigration) string { return string(m.UID) + "-" }
 
 // PodName returns the name of an agent pod.
-func PodName(m *v1alpha1.EtcdMigration, role Role) string { return m.Name + "-" + string(role) }
+func PodName(m *v1alpha1.EtcdMigration, role Role) string {
+	if role == PreflightRole { // An EtcdCluster with the migration's name needs <name>-preflight.
+		return m.Name + "-check"
+	}
+	return m.Name + "-" + string(role)
+}
 
 // Seeds reports whether the target's volume is built from a snapshot. Otherwise keys are written through its API.
 func Seeds(m *v1alpha1.EtcdMigration, target *v1alpha1.EtcdCluster) bool {

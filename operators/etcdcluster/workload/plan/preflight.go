@@ -19,7 +19,7 @@ func (p *Plan) preflight(o Observed, desired corev1.PodTemplateSpec) problem {
 	case pod != nil && (!required || wasEvicted(o, pod) || pod.Annotations[startDigestAnnotation] != digest):
 		p.Remove = append(p.Remove, pod)
 	case pod == nil && required:
-		meta := OwnedMeta(o.Cluster, o.Cluster.Name+"-preflight")
+		meta := OwnedMeta(o.Cluster, Names(o.Cluster).PreflightPod())
 		meta.Labels["app.kubernetes.io/name"], meta.Annotations = "etcd-preflight", map[string]string{startDigestAnnotation: digest}
 		p.Apply = append(p.Apply, etcdset.PreflightPod(meta, desired.Spec, selector(o.Cluster)))
 	case pod != nil:
