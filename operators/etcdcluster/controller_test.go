@@ -33,7 +33,7 @@ func TestController(t *testing.T) {
 	shared := startController(t)
 	for name, test := range map[string]func(*fixture){
 		"members": testMembers, "tenant": testTenant, "imported": testImported, "volumes": testVolumes,
-		"inconsistency": testInconsistency,
+		"inconsistency": testInconsistency, "late": testLateMember, "absent": testAbsentMember,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -47,6 +47,12 @@ func TestController(t *testing.T) {
 
 // startManaged creates a standalone cluster, and reports its workload as up to date.
 func (f *fixture) startManaged(members int32) *workload {
+	w := f.createManaged(members)
+	f.awaitRest("the first members", hasMembers(fmt.Sprintf("%d/%d", members, members)))
+	return w
+}
+
+func (f *fixture) createManaged(members int32) *workload {
 	names := etcdnames.Cluster{Namespace: f.key.Namespace, Name: f.key.Name}
 	w := f.newWorkload(names, map[string]string{v1alpha1.EtcdClusterLabel: names.Name}, members)
 	spec := fmt.Sprintf(`{"managed":{"version":"v3.6.14","members":%d}}`, members)
@@ -58,7 +64,6 @@ func (f *fixture) startManaged(members int32) *workload {
 			_ = f.client.Status().Update(f.t.Context(), updated) // The next sync retries after a conflict.
 		}
 	}
-	f.awaitRest("the first members", hasMembers(fmt.Sprintf("%d/%d", members, members)))
 	return w
 }
 

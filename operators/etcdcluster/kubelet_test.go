@@ -37,6 +37,8 @@ type workload struct {
 	// flags are added when a process starts.
 	flags []string
 	runs  [3]run
+	// held names a pod whose container does not start, as if its volume were still being attached.
+	held string
 }
 
 // run is the process of one pod.
@@ -146,7 +148,7 @@ func (w *workload) syncContainer(i int32, pod *corev1.Pod) {
 		status = pod.Status.ContainerStatuses[0]
 	}
 	switch {
-	case m.Running() || time.Now().Before(r.next):
+	case m.Running() || time.Now().Before(r.next) || pod.Name == w.held:
 		return
 	case status.State.Running != nil:
 		exit := &corev1.ContainerStateTerminated{ExitCode: 1, Reason: "Error", Message: terminationMessage(m.Log()[r.logOffset:])}

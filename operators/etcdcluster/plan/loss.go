@@ -7,11 +7,16 @@ import (
 	"time"
 
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 )
 
-const defaultReplaceAfter = 10 * time.Minute
+const (
+	defaultReplaceAfter = 10 * time.Minute
+	// formationGrace is how long a new cluster that has a quorum waits for its other members. They then join as learners.
+	formationGrace = time.Minute
+)
 
 // checkIdentity records the identity, or reports that the cluster serves other data than it had.
 func (c *cluster) checkIdentity(status *v1alpha1.EtcdClusterStatus) step {
@@ -51,15 +56,25 @@ func (c *cluster) compareWithSource(status *v1alpha1.EtcdClusterStatus) {
 	c.identity, status.Identity = &found, &found
 }
 
-// newIdentityID is empty while a new cluster has members that have never started.
+// newIdentityID is empty while a new cluster waits for members, because an identity ends its bootstrap.
 func (c *cluster) newIdentityID() string {
 	if c.imported() {
 		return fmt.Sprintf("%s/%s/%s", c.Cluster.Namespace, c.Cluster.Name, hex(c.source.ClusterID))
 	}
-	if _, unstarted := c.find(func(m member) bool { return m.Name == "" }); unstarted && c.Workload.Bootstrapping {
+	if c.Workload.Bootstrapping && c.awaitsFounder() {
 		return ""
 	}
 	return c.NewIdentityID
+}
+
+// awaitsFounder reports whether a member of --initial-cluster has never started, and still has time to. etcd lists
+// such a member with its name, but without client URLs.
+func (c *cluster) awaitsFounder() bool {
+	_, unstarted := c.find(func(m member) bool { return len(m.ClientURLs) == 0 })
+	available := apimeta.FindStatusCondition(c.Cluster.Status.Conditions, v1alpha1.AvailableCondition)
+	overdue := available != nil && available.Status == metav1.ConditionTrue &&
+		c.Now.Sub(available.LastTransitionTime.Time) >= formationGrace
+	return unstarted && !overdue
 }
 
 // revision is the highest that a linearizable read has confirmed. A lagging member's revision proves nothing.

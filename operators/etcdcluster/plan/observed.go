@@ -143,7 +143,7 @@ type Probe struct {
 // Member is an entry of etcd's member list.
 type Member struct {
 	ID uint64
-	// Name is empty until the member has started once.
+	// Name is empty until an added member has started once. The first members of a cluster always have one.
 	Name                 string
 	PeerURLs, ClientURLs []string
 	Learner              bool
