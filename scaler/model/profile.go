@@ -23,6 +23,8 @@ type Recommendation struct {
 	Uncapped int64     // the target without the profile's own bounds
 	Peak     int64     // what was used in a week: the most of memory; of CPU, what is more than programs take when they start
 	Mean     int64     // of a replica's CPU usage over about a week; zero if it is not known
+	StdDev   int64     // of the usage that Mean is the mean of
+	Usual    int64     // the memory usage that recurs or lasts, without a margin; zero if it is not known
 	Since    time.Time // the first sample
 	Gaps     int64     // percent of the time that nothing was seen of
 	Says     string    // why so much, or why nothing

@@ -49,6 +49,7 @@ func Always(p model.Policy) func(time.Time) *model.Policy {
 // Need is what the hungriest replica needs during a step.
 type Need struct {
 	Unknown bool  // nobody has seen it: nothing is used, killed or missed
+	Asleep  bool  // the tenant hibernates: it has no pods, and the time does not count
 	CPU     int64 // thousandths of a core that it uses if there is enough
 	Memory  int64 // bytes, the highest working set
 }
