@@ -62,7 +62,7 @@ func tellsOfAFlood(t *testing.T, w *world) {
 		t.Errorf("held is %+v", held)
 	}
 	said := w.status(t, "flooded", "kube-apiserver").Causes
-	if len(said) != 2 || said[0].Type != "SeatsFull" || said[0].ConfidencePercent != 90 || said[0].Evidence != nil || said[1].Type != "CPUBound" {
+	if len(said) != 2 || said[0].Type != "SeatsFull" || said[0].ConfidencePercent != 90 || len(said[0].Evidence) == 0 || said[1].Type != "CPUBound" {
 		t.Errorf("the status tells of the causes %+v", said)
 	}
 	recordsAFlood(t, w, said)

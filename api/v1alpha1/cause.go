@@ -23,9 +23,14 @@ type Cause struct {
 	//
 	// +optional
 	Since *metav1.Time `json:"since,omitempty"`
-	// Evidence lists the supporting measurements. Set only in ScalingRecords.
+	// Evidence lists the supporting measurements.
 	//
 	// +optional
 	// +listType=atomic
 	Evidence []string `json:"evidence,omitempty"`
+	// MeasuredAt is when the evidence was measured. Set only in the status of a ClusterScaler, where the evidence is
+	// renewed when the diagnosis changes, and otherwise every 30 minutes.
+	//
+	// +optional
+	MeasuredAt *metav1.Time `json:"measuredAt,omitempty"`
 }

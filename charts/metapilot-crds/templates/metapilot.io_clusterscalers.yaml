@@ -1549,13 +1549,18 @@ spec:
                             type: integer
                           evidence:
                             description: Evidence lists the supporting measurements.
-                              Set only in ScalingRecords.
                             items:
                               type: string
                             type: array
                             x-kubernetes-list-type: atomic
                           helps:
                             description: Helps describes the recommended remedy.
+                            type: string
+                          measuredAt:
+                            description: |-
+                              MeasuredAt is when the evidence was measured. Set only in the status of a ClusterScaler, where the evidence is
+                              renewed when the diagnosis changes, and otherwise every 30 minutes.
+                            format: date-time
                             type: string
                           mends:
                             description: Mends is true if the cluster-scaler applies

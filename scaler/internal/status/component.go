@@ -24,6 +24,8 @@ const (
 	maxCauses = 4
 	// confidenceNoise is the smallest change in a cause's confidence, in percentage points, that is reported.
 	confidenceNoise = 20
+	// evidenceRefresh is how long a cause's evidence is kept. It differs in every reconcile, and each change is a write.
+	evidenceRefresh = 30 * time.Minute
 )
 
 func (c *Component) build() v1alpha1.ScaledComponent {
@@ -144,7 +146,7 @@ func buildCauses(old []v1alpha1.Cause, found []model.Cause, now time.Time) []v1a
 	changed := len(causes) != len(old)
 	for i := range causes {
 		c := &causes[i]
-		c.Evidence = nil // it differs in every reconcile
+		c.MeasuredAt = convert.TimeToAPI(now)
 		c.Since = convert.TimeToAPI(now)
 		j := slices.IndexFunc(old, func(o v1alpha1.Cause) bool { return o.Type == c.Type })
 		if j >= 0 && old[j].Since != nil {
@@ -159,6 +161,9 @@ func buildCauses(old []v1alpha1.Cause, found []model.Cause, now time.Time) []v1a
 }
 
 func similarCauses(a, b *v1alpha1.Cause) bool {
+	if a.MeasuredAt == nil || b.MeasuredAt.Sub(a.MeasuredAt.Time) >= evidenceRefresh {
+		return false
+	}
 	gap := max(a.ConfidencePercent-b.ConfidencePercent, b.ConfidencePercent-a.ConfidencePercent)
 	return a.Since.Equal(b.Since) && a.Says == b.Says && a.Helps == b.Helps && a.Mends == b.Mends && gap < confidenceNoise
 }

@@ -138,12 +138,27 @@ func TestCauseWithoutStartTimeGetsOne(t *testing.T) {
 	}
 }
 
+func TestEvidenceIsRenewedRarely(t *testing.T) {
+	slowDisk := func(p99 string) []model.Cause { return []model.Cause{{Type: "SlowDisk", Evidence: []string{p99}}} }
+	old := buildCauses(nil, slowDisk("20ms"), noon)
+	if got := buildCauses(old, slowDisk("90ms"), noon.Add(evidenceRefresh/2)); !reflect.DeepEqual(got, old) {
+		t.Errorf("new figures alone changed the status: %+v", got)
+	}
+	got := buildCauses(old, slowDisk("90ms"), noon.Add(evidenceRefresh))[0]
+	if got.Evidence[0] != "90ms" || got.MeasuredAt.Sub(got.Since.Time) != evidenceRefresh {
+		t.Errorf("old evidence was not renewed: %+v", got)
+	}
+}
+
 func TestCausesIgnoreNoise(t *testing.T) {
 	found := func(causeType string, confidence int64, message string) model.Cause {
 		return model.Cause{Type: causeType, Confidence: confidence, Says: message, Evidence: []string{"1"}}
 	}
 	reported := func(causeType string, confidence int32, message string) v1alpha1.Cause {
-		return v1alpha1.Cause{Type: causeType, ConfidencePercent: confidence, Says: message, Since: convert.TimeToAPI(noon)}
+		return v1alpha1.Cause{
+			Type: causeType, ConfidencePercent: confidence, Says: message, Evidence: []string{"1"},
+			Since: convert.TimeToAPI(noon), MeasuredAt: convert.TimeToAPI(noon),
+		}
 	}
 	a, old := found("A", 90, "a"), []v1alpha1.Cause{reported("A", 90, "a"), reported("B", 70, "b")}
 	for name, tc := range map[string]struct {
@@ -163,9 +178,6 @@ func TestCausesIgnoreNoise(t *testing.T) {
 	} {
 		if got := buildCauses(old, tc.found, noon); !reflect.DeepEqual(got, tc.want) {
 			t.Errorf("%s: got\n%v, want\n%v", name, got, tc.want)
-		}
-		if len(tc.found) > 0 && tc.found[0].Evidence == nil {
-			t.Errorf("%s: the plan has lost its evidence", name)
 		}
 	}
 }
