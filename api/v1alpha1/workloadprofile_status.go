@@ -146,7 +146,12 @@ type ResourceProfile struct {
 	//
 	// +optional
 	Since *metav1.Time `json:"since,omitempty"`
-	// GapsPercent is the percentage of the last 24 hours, or of the history if that is shorter, without samples.
+	// AsleepSeconds is how long the workload has had no pods since the start of the history. That time counts neither
+	// as history nor as a gap.
+	//
+	// +optional
+	AsleepSeconds int64 `json:"asleepSeconds,omitempty"`
+	// GapsPercent is the percentage of the last 24 hours awake, or of the history if that is shorter, without samples.
 	//
 	// +optional
 	GapsPercent int32 `json:"gapsPercent"`
@@ -160,6 +165,15 @@ type ResourceProfile struct {
 	//
 	// +optional
 	Mean *resource.Quantity `json:"mean,omitempty"`
+	// StdDev is the standard deviation of a replica's CPU usage over about a week. Unset for memory.
+	//
+	// +optional
+	StdDev *resource.Quantity `json:"stdDev,omitempty"`
+	// Usual is the memory usage that recurs or lasts: the third-highest 3-hour peak of the week, or the lowest 5-minute
+	// peak of the last hour if that is higher. Unset for CPU, and during the first hour.
+	//
+	// +optional
+	Usual *resource.Quantity `json:"usual,omitempty"`
 	// GrowthPerHour is the trend of peak usage over the last six hours.
 	//
 	// +optional

@@ -5231,6 +5231,16 @@ func (in *ResourceProfile) DeepCopyInto(out *ResourceProfile) {
 		x := (*in).DeepCopy()
 		*out = &x
 	}
+	if in.StdDev != nil {
+		in, out := &in.StdDev, &out.StdDev
+		x := (*in).DeepCopy()
+		*out = &x
+	}
+	if in.Usual != nil {
+		in, out := &in.Usual, &out.Usual
+		x := (*in).DeepCopy()
+		*out = &x
+	}
 	if in.GrowthPerHour != nil {
 		in, out := &in.GrowthPerHour, &out.GrowthPerHour
 		x := (*in).DeepCopy()

@@ -17,18 +17,19 @@ type Profile struct {
 
 // Recommendation is what is recommended of one resource: for the request of CPU, and for what memory has to be there.
 type Recommendation struct {
-	Target   int64     // zero if nothing is
-	Lower    int64     // less is too little
-	Upper    int64     // more is waste
-	Uncapped int64     // the target without the profile's own bounds
-	Peak     int64     // what was used in a week: the most of memory; of CPU, what is more than programs take when they start
-	Mean     int64     // of a replica's CPU usage over about a week; zero if it is not known
-	StdDev   int64     // of the usage that Mean is the mean of
-	Usual    int64     // the memory usage that recurs or lasts, without a margin; zero if it is not known
-	Since    time.Time // the first sample
-	Gaps     int64     // percent of the time that nothing was seen of
-	Says     string    // why so much, or why nothing
-	Recent   []int64   // peaks of half hours of the last day, the oldest first; negative where nothing was seen
+	Target   int64         // zero if nothing is
+	Lower    int64         // less is too little
+	Upper    int64         // more is waste
+	Uncapped int64         // the target without the profile's own bounds
+	Peak     int64         // what was used in a week: the most of memory; of CPU, what is more than programs take when they start
+	Mean     int64         // of a replica's CPU usage over about a week; zero if it is not known
+	StdDev   int64         // of the usage that Mean is the mean of
+	Usual    int64         // the memory usage that recurs or lasts, without a margin; zero if it is not known
+	Since    time.Time     // the first sample
+	Asleep   time.Duration // for how long the workload has had no pods since then
+	Gaps     int64         // percent of the time awake that nothing was seen of
+	Says     string        // why so much, or why nothing
+	Recent   []int64       // peaks of half hours of the last day, the oldest first; negative where nothing was seen
 }
 
 // Of is what is recommended of a resource. How many pods are needed rests on what they use of CPU.
@@ -37,6 +38,14 @@ func (p *Profile) Of(r Resource) *Recommendation {
 		return &p.Memory
 	}
 	return &p.CPU
+}
+
+// History returns how long the workload has been awake since the first sample, or 0 if there is none.
+func (r *Recommendation) History(now time.Time) time.Duration {
+	if r.Since.IsZero() {
+		return 0
+	}
+	return now.Sub(r.Since) - r.Asleep
 }
 
 // Needs is the most that may be needed: a target that is low for now may look at the next hours alone, and a capped one looks like enough.
@@ -72,7 +81,7 @@ func (p *Profile) Doubt(now time.Time) string {
 // Thin is why the history of a resource is not good enough to lower it; empty if it is.
 func (p *Profile) Thin(r Resource, now time.Time, least time.Duration) string {
 	switch known := p.Of(r); {
-	case known.Since.IsZero() || now.Sub(known.Since) < least:
+	case known.Since.IsZero() || known.History(now) < least:
 		return fmt.Sprintf("WorkloadProfile %s has less than %s of %s history (scaleDown.history)",
 			p.Name, ShortDuration(least), r)
 	case known.Gaps > mostGaps:

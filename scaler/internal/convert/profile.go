@@ -3,6 +3,7 @@ package convert
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -58,6 +59,9 @@ func recommendation(r model.Resource, p *v1alpha1.ResourceProfile, recentUnit in
 		Upper:    QuantityFromAPI(r, p.Upper),
 		Uncapped: QuantityFromAPI(r, p.Uncapped),
 		Mean:     QuantityFromAPI(r, p.Mean),
+		StdDev:   QuantityFromAPI(r, p.StdDev),
+		Usual:    QuantityFromAPI(r, p.Usual),
+		Asleep:   time.Duration(p.AsleepSeconds) * time.Second,
 		Since:    TimeFromAPI(p.Since),
 		Gaps:     int64(p.GapsPercent),
 		Says:     p.Reason,
