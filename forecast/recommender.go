@@ -37,20 +37,18 @@ func (Recommender) Remembered(h *snapshot.Header, state []byte) (cpu, memory []i
 
 // resample returns the peak usage in each step of the snapshot, or -1 where it is unknown.
 func resample(h *snapshot.Header, c *model.Container, r model.Resource) []int32 {
-	const shortSlot, longSlot = int64(model.Slot / time.Second), int64(model.Long / time.Second)
+	const shortSlot = int64(model.Slot / time.Second)
 	usage := c.Usage(r)
-	day, week := usage.Recent(model.Day, nil), usage.Weekly(model.Week, nil)
-	newestShort, newestLong := int64(usage.Newest()), usage.End()/longSlot
 	steps := make([]int32, h.Steps())
 	for i := range steps {
 		start := h.From.Add(time.Duration(i) * h.Step()).Unix()
 		peak := -1.0
 		for slot := start / shortSlot; slot*shortSlot < start+int64(h.StepSeconds); slot++ {
-			peak = max(peak, peakAt(day, newestShort-slot))
+			peak = max(peak, c.PeakAt(r, model.Slot, slot*shortSlot))
 		}
 		// A 3-hour peak says nothing about the part of its slot before the first sample.
 		if peak < 0 && start >= usage.First() {
-			peak = peakAt(week, newestLong-start/longSlot)
+			peak = c.PeakAt(r, model.Long, start)
 		}
 		steps[i] = -1
 		if peak >= 0 {
@@ -58,14 +56,6 @@ func resample(h *snapshot.Header, c *model.Container, r model.Resource) []int32 
 		}
 	}
 	return steps
-}
-
-// peakAt returns the peak that is age slots older than the newest. It is negative if unknown.
-func peakAt(peaks []float64, age int64) float64 {
-	if age < 0 || age >= int64(len(peaks)) {
-		return -1
-	}
-	return peaks[int64(len(peaks))-1-age]
 }
 
 func toSnapshotUnit(r model.Resource, amount float64) int32 {
@@ -98,7 +88,7 @@ func (Recommender) Advise(
 		advice := estimator.Advise(history, algorithm, spec, container, now, published)
 		for r := range model.Resources {
 			published[r].Target = advice[r].Target
-			appendAdvice(&series[r], r, &advice[r], history.Usage(r), now)
+			appendAdvice(&series[r], r, &advice[r], history.Summary(r, now))
 		}
 	}
 	return snapshot.Advice{Algorithm: algorithmName, CPU: compact(series[model.CPU]), Memory: compact(series[model.Memory])}
@@ -110,28 +100,18 @@ func addSample(c *model.Container, now time.Time, r model.Resource, used int32) 
 	}
 }
 
-func appendAdvice(series *snapshot.Advised, r model.Resource, advice *estimator.Limited, usage *model.Usage, now time.Time) {
+func appendAdvice(series *snapshot.Advised, r model.Resource, advice *estimator.Limited, summary model.Summary) {
 	series.Target = append(series.Target, toSnapshotUnit(r, advice.Target))
 	series.Upper = append(series.Upper, toSnapshotUnit(r, advice.Upper))
 	series.Uncapped = append(series.Uncapped, toSnapshotUnit(r, advice.Uncapped))
-	series.Peak = append(series.Peak, toSnapshotUnit(r, weeklyPeak(r, usage)))
-	series.Gaps = append(series.Gaps, int32(math.Ceil(100*usage.Gaps(now))))
-}
-
-// weeklyPeak is what the cluster-scaler reads from a WorkloadProfile: the maximum of memory, and the 95th percentile
-// of CPU.
-func weeklyPeak(r model.Resource, usage *model.Usage) float64 {
-	var buffer [model.Week]float64
-	peaks := slices.DeleteFunc(usage.Weekly(model.Week, buffer[:0]), func(p float64) bool { return p < 0 })
-	if len(peaks) == 0 {
-		return 0
+	series.Peak = append(series.Peak, toSnapshotUnit(r, summary.Peak))
+	series.Gaps = append(series.Gaps, summary.GapsPercent)
+	if r == model.Memory {
+		series.Usual = append(series.Usual, toSnapshotUnit(r, summary.Usual))
+		return
 	}
-	slices.Sort(peaks)
-	quantile := 1.0
-	if r == model.CPU {
-		quantile = 0.95
-	}
-	return peaks[int(math.Ceil(quantile*float64(len(peaks))))-1]
+	series.Mean = append(series.Mean, toSnapshotUnit(r, summary.Mean))
+	series.StdDev = append(series.StdDev, toSnapshotUnit(r, summary.StdDev))
 }
 
 // compact drops the optional series that add no information.

@@ -2,10 +2,10 @@ package sim
 
 import (
 	"cmp"
-	"math"
 	"slices"
 	"time"
 
+	"github.com/metapilot/metapilot/e2e/internal/recommendation"
 	"github.com/metapilot/metapilot/recommender/estimator"
 	learned "github.com/metapilot/metapilot/recommender/model"
 	"github.com/metapilot/metapilot/scaler/model"
@@ -67,25 +67,9 @@ func (u *use) profile(f *fleet) model.Profile {
 	for r, known := range map[learned.Resource]*model.Recommendation{learned.CPU: &p.CPU, learned.Memory: &p.Memory} {
 		got := estimator.Limit(u.Container, r, f.now, estimator.Published{Target: u.target[r]}, estimator.Bounds{}, estimator.Auto(u.Container, r))
 		u.target[r] = got.Target
-		*known = model.Recommendation{
-			Target: int64(got.Target), Lower: int64(got.Lower), Upper: int64(got.Upper), Uncapped: int64(got.Uncapped),
-			Since: time.Unix(u.Usage(r).First(), 0).UTC(), Gaps: int64(math.Ceil(100 * u.Usage(r).Gaps(f.now))), Peak: int64(u.peak(r)),
-		}
+		*known = recommendation.Of(u.Container, r, &got, f.now)
 	}
 	return p
-}
-
-// peak of a week, as scaler/profile.go takes it from a WorkloadProfile.
-func (u *use) peak(r learned.Resource) float64 {
-	peaks := slices.DeleteFunc(u.Usage(r).Weekly(learned.Week, nil), func(p float64) bool { return p < 0 })
-	if len(peaks) == 0 {
-		return 0
-	}
-	slices.Sort(peaks)
-	if r == learned.Memory {
-		return peaks[len(peaks)-1]
-	}
-	return peaks[int(math.Ceil(0.95*float64(len(peaks))))-1]
 }
 
 // forgotten is how old a profile may be that sizes shrink by.

@@ -65,6 +65,11 @@ func (s *Settings) calibrate(c *model.Container, elapsed int) {
 		settings: s, container: c, usage: u, state: state, day: day, week: week, weekPeak: highest(week),
 		debt: debt, margin: s.Margin(c), tail: s.TailFactor * s.TargetExceedance * math.Exp(-tailGain*debt),
 	}
+	if c.DailyLow && c.WokeWithin(young) { // The low may have ended during the sleep.
+		target, _ := k.estimate()
+		k.hold(max(held, target), false)
+		return
+	}
 	// The oldest slots of the day are the next ones, as they were yesterday.
 	if max(peak, highest(day[:lead])) > held && k.raise() {
 		return

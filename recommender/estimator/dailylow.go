@@ -17,7 +17,7 @@ const (
 // dailyLow returns the recommendation for the low that begins now, according to the previous days. It returns 0 unless
 // that saves enough, compared with full, to be worth two changes.
 func (k *calibration) dailyLow(full float64) (target float64) {
-	if k.usage.Span() < enough*young {
+	if !k.knowsTimeOfDay() {
 		return 0
 	}
 	factor := k.margin * peakHeadroom
@@ -46,6 +46,11 @@ func (k *calibration) dailyLow(full float64) (target float64) {
 		return 0
 	}
 	return target
+}
+
+// knowsTimeOfDay reports whether the last days are known, with no sleep that has moved their peaks to other hours.
+func (k *calibration) knowsTimeOfDay() bool {
+	return k.usage.Span() >= enough*young && !k.container.WokeWithin(lowDays*young)
 }
 
 // earlierDays returns the peak, on the days before yesterday, of the 3-hour period that is ahead periods from now.

@@ -31,6 +31,8 @@ const (
 	young = 24 * time.Hour
 	// silent is after how long without a sample nothing is said of the time of the day.
 	silent = 10 * time.Minute
+	// waking is how long nothing is decreased after a sleep, while caches fill and clients return.
+	waking = time.Hour
 	// mostGaps is the share of gaps from which nothing is decreased.
 	mostGaps = 0.2
 	// cpuUnit and memoryUnit are what amounts are rounded up to: a thousandth of a core, a MiB.
@@ -46,6 +48,9 @@ func Limit(c *model.Container, r model.Resource, now time.Time, before Published
 func (p MemoryPolicy) limit(
 	c *model.Container, r model.Resource, now time.Time, before Published, b Bounds, got Recommendation,
 ) Limited {
+	if r == model.CPU {
+		got, before = withStartup(c, b, got, before)
+	}
 	l := Limited{Recommendation: got, Usual: b.cap(r, got.Target)}
 	if got.Target == 0 {
 		l.Usual = 0
@@ -56,7 +61,7 @@ func (p MemoryPolicy) limit(
 	if floor := p.floor(c.Floor()); r == model.Memory && l.Target < floor {
 		l.raise(floor, fmt.Sprintf("raised to the floor learned from %d OOM kill(s)", c.Floor().Kills))
 	}
-	l.keepIfUnsure(c.Usage(r), now, before)
+	l.keepIfUnsure(c, r, now, before)
 	if l.Target == 0 {
 		return l
 	}
@@ -69,12 +74,25 @@ func (p MemoryPolicy) limit(
 	return l
 }
 
+// withStartup recommends the CPU of its starts to a container that has never got past one. That is provisional: the
+// first real samples replace it, although a young history otherwise decreases nothing.
+func withStartup(c *model.Container, b Bounds, got Recommendation, before Published) (Recommendation, Published) {
+	switch u, startup := c.Usage(model.CPU), c.StartupCPU(); {
+	case startup == 0:
+	case u.Samples() == 0:
+		got = around(startup, "peak usage during startup; the container keeps restarting")
+	case got.Target > 0 && u.Span() < young && before.Target == b.cap(model.CPU, startup):
+		before.Target = 0
+	}
+	return got, before
+}
+
 // keepIfUnsure keeps the published target if the history does not justify a decrease.
-func (l *Limited) keepIfUnsure(u *model.Usage, now time.Time, before Published) {
+func (l *Limited) keepIfUnsure(c *model.Container, r model.Resource, now time.Time, before Published) {
 	if l.Target >= before.Target {
 		return
 	}
-	if why := cmp.Or(before.Doubt, unsure(u, now)); why != "" {
+	if why := cmp.Or(before.Doubt, unsure(c, r, now)); why != "" {
 		l.raise(before.Target, "not decreased: "+why)
 		l.Usual = 0
 	}
@@ -111,7 +129,8 @@ func (l *Limited) lift(r model.Resource, target float64, b Bounds, why string) {
 }
 
 // unsure is why the history is not good enough for a decrease; empty if it is.
-func unsure(u *model.Usage, now time.Time) string {
+func unsure(c *model.Container, r model.Resource, now time.Time) string {
+	u := c.Usage(r)
 	switch gaps := u.Gaps(now); {
 	case u.Samples() == 0:
 		return nothingSeen
@@ -119,6 +138,8 @@ func unsure(u *model.Usage, now time.Time) string {
 		return "less than 24h of history"
 	case gaps > mostGaps:
 		return fmt.Sprintf("no samples for %.0f%% of the last 24h", gaps*100)
+	case now.Sub(c.Woke()) < waking:
+		return "the workload was scaled up from zero less than 1h ago"
 	}
 	return ""
 }

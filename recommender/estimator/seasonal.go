@@ -36,7 +36,7 @@ func Seasonal(c *model.Container, r model.Resource) Recommendation {
 	var room [model.Week]float64
 	peak := highest(u.Weekly(remembered*aday+1, room[:0]))
 	all := atLeastNow(c, r, peak*seasonSpare[r], "based on the 3d peak")
-	if r == model.Memory {
+	if r == model.Memory || c.WokeWithin(young) {
 		return all
 	}
 	most := low(u, peak)

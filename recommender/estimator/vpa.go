@@ -50,5 +50,5 @@ const vpaMost = 1e14
 
 // vpaConfidence is in days of one sample a minute.
 func vpaConfidence(cpu *model.Usage) float64 {
-	return min(float64(cpu.Span())/float64(vpaDay), float64(cpu.Samples())/vpaDay.Minutes())
+	return min(float64(cpu.End()-cpu.First())/vpaDay.Seconds(), float64(cpu.Samples())/vpaDay.Minutes())
 }

@@ -13,6 +13,15 @@ const (
 	calibrationRecord = "/calibration"
 	// meanRecord has the bits of the mean of CPU in peak, and those of its weight in oomPeak.
 	meanRecord = "/mean"
+	// varianceRecord has the bits of the variance of CPU in peak. oomPeak repeats the weight of the mean, which differs
+	// if an older release has added samples since.
+	varianceRecord = "/variance"
+	// startupRecord has the bits of Container.startupCPU in peak.
+	startupRecord = "/startup"
+	// sleptRecord, followed by a resource, has its sleepTime in peak, oomPeak and windowEnd.
+	sleptRecord = "/slept/"
+	// sleepRecord occurs once for each remembered sleep, with its start in peak and its end in oomPeak.
+	sleepRecord = "/sleep"
 )
 
 func (c *Container) replicasWithRecords() []replica {
@@ -23,13 +32,21 @@ func (c *Container) replicasWithRecords() []replica {
 	mean := replica{
 		name: meanRecord, peak: int64(math.Float32bits(c.meanCPU.value)), oomPeak: int64(math.Float32bits(c.meanCPU.weight)),
 	}
-	all := slices.Clip(c.replicas)
-	for _, record := range []replica{calibration, mean} {
-		if record.peak != 0 || record.oomPeak != 0 {
-			all = append(all, record)
-		}
+	records := []replica{
+		calibration, mean,
+		{name: varianceRecord, peak: int64(math.Float32bits(c.meanCPU.variance)), oomPeak: mean.oomPeak},
+		{name: startupRecord, peak: int64(math.Float32bits(c.startupCPU))},
 	}
-	return all
+	for r := range Resources {
+		slept := c.use[r].slept
+		records = append(records, replica{
+			name: sleptRecord + r.String(), peak: int64(slept.beforeEnd), oomPeak: int64(slept.afterEnd), windowEnd: slept.since,
+		})
+	}
+	for _, s := range c.sleeps {
+		records = append(records, replica{name: sleepRecord, peak: int64(s.from), oomPeak: int64(s.to)})
+	}
+	return slices.Concat(c.replicas, slices.DeleteFunc(records, func(p replica) bool { return p == replica{name: p.name} }))
 }
 
 // records moves the records out of the container's replicas.
@@ -37,13 +54,45 @@ func (r *reader) records(c *Container) {
 	if record, found := c.takeRecord(calibrationRecord); found {
 		c.use[CPU].Excess, c.DailyLow = r.finite(record.peak), record.oomPeak == 1
 	}
-	record, found := c.takeRecord(meanRecord)
-	c.meanCPU = decayingMean{value: r.finite(record.peak), weight: r.finite(record.oomPeak)}
-	switch {
-	case c.meanCPU.value < 0 || c.meanCPU.weight < 0:
+	startup, _ := c.takeRecord(startupRecord)
+	c.startupCPU = max(0, r.finite(startup.peak))
+	r.meanRecords(c)
+	r.sleepRecords(c)
+}
+
+func (r *reader) meanRecords(c *Container) {
+	mean, hasMean := c.takeRecord(meanRecord)
+	variance, hasVariance := c.takeRecord(varianceRecord)
+	c.meanCPU = decayingMean{value: r.finite(mean.peak), variance: r.finite(variance.peak), weight: r.finite(mean.oomPeak)}
+	if min(c.meanCPU.value, c.meanCPU.variance, c.meanCPU.weight) < 0 {
 		r.fail("invalid mean %v", c.meanCPU)
-	case !found && r.err == nil:
+	}
+	if r.err != nil {
+		return
+	}
+	if !hasMean {
 		c.meanCPU = meanFromHistogram(&c.use[CPU])
+	}
+	if !hasVariance || variance.oomPeak != mean.oomPeak {
+		c.meanCPU.variance = varianceFromHistogram(&c.use[CPU], c.MeanCPU())
+	}
+}
+
+func (r *reader) sleepRecords(c *Container) {
+	for resource := range Resources {
+		record, _ := c.takeRecord(sleptRecord + resource.String())
+		c.use[resource].slept = sleepTime{beforeEnd: uint32(record.peak), afterEnd: uint32(record.oomPeak), since: record.windowEnd}
+	}
+	for range maxSleeps {
+		record, found := c.takeRecord(sleepRecord)
+		if !found {
+			return
+		}
+		s := sleep{from: uint32(record.peak), to: uint32(record.oomPeak)}
+		if s.to <= s.from {
+			r.fail("invalid sleep from %d to %d", s.from, s.to)
+		}
+		c.sleeps = append(c.sleeps, s)
 	}
 }
 

@@ -9,11 +9,15 @@ import (
 
 // Container is what is known about one container of a workload, over all its replicas. Its peaks are those of the hungriest replica.
 type Container struct {
-	use      [Resources]Usage
-	replicas []replica // that were seen within a day; the order says nothing
-	floor    Floor
-	meanCPU  decayingMean
-	faults   [faults]uint8
+	use        [Resources]Usage
+	replicas   []replica // that were seen within a day; the order says nothing
+	floor      Floor
+	meanCPU    decayingMean
+	startupCPU float32
+	sleeps     []sleep // the latest, oldest first
+	faults     [faults]uint8
+	// MatchVPA makes the histograms age during a sleep, as VPA's do. It is a setting, and is not saved.
+	MatchVPA bool
 	// DailyLow is true while the CPU recommendation is lowered for the quiet hours of the day.
 	DailyLow bool
 	Learned  [Resources]Learned
@@ -48,7 +52,7 @@ func (c *Container) Faults(f Fault) int { return int(c.faults[f]) }
 // Replicas is how many were seen within a day.
 func (c *Container) Replicas() (n int) {
 	for i := range c.replicas {
-		if last := c.replicas[i].last; max(last[CPU], last[Memory])+uint32(24*time.Hour/time.Second) >= max(c.use[CPU].end, c.use[Memory].end) {
+		if last := c.replicas[i].last; max(last[CPU], last[Memory])+uint32(24*time.Hour/time.Second) >= c.end() {
 			n++
 		}
 	}
@@ -103,11 +107,14 @@ func (c *Container) add(now time.Time, r Resource, s Sample) Fault {
 	case at < last:
 		return OutOfOrder
 	}
+	if at > c.use[r].slept.since {
+		c.Wake(s.At)
+	}
 	interval := at - p.last[r]
 	p.last[r] = at
 	if r == CPU {
 		c.countExcess(p, s.Amount, interval)
-		c.meanCPU.add(s.Amount, interval, int64(at), c.use[CPU].End())
+		c.meanCPU.add(s.Amount, interval, int64(at), c.use[CPU].End()+int64(c.use[CPU].slept.afterEnd))
 	}
 	c.learn(p, r, s)
 	if jumped {
@@ -135,9 +142,10 @@ func (c *Container) learn(p *replica, r Resource, s Sample) {
 // comeBack takes history back to now if the clock was ahead when it was made, or nothing would be counted until that time comes again.
 func (c *Container) comeBack(now time.Time) bool {
 	latest := uint32(now.Add(skew).Unix())
-	if max(c.use[CPU].end, c.use[Memory].end) <= latest {
+	if max(c.end(), c.lastSleep().to) <= latest {
 		return false
 	}
+	c.sleeps = slices.DeleteFunc(c.sleeps, func(s sleep) bool { return s.to > latest })
 	for r := range c.use {
 		c.use[r].rewind(now.Unix())
 	}

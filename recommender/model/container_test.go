@@ -244,7 +244,7 @@ func reachableBytes(v reflect.Value, seen map[uintptr]bool) (sum uintptr) {
 
 // The size is computed, not measured: heap statistics include what the runtime allocates meanwhile.
 func TestHeapOfAContainer(t *testing.T) {
-	const budget = 4096
+	const budget = 4096 + 128
 	shared, first, second := map[uintptr]bool{}, sampledContainer(), sampledContainer()
 	reachableBytes(reflect.ValueOf(first), shared)
 	if size := reachableBytes(reflect.ValueOf(second), shared); size > budget || size < reflect.TypeFor[Container]().Size() {

@@ -8,13 +8,13 @@ import (
 // meanAge is the time constant of the mean. Its samples are then as old, on average, as those of a whole week.
 const meanAge = 84 * time.Hour
 
-// decayingMean is a mean in which each sample weighs the seconds that it stands for, and fades with age.
-type decayingMean struct{ value, weight float32 }
+// decayingMean is a mean and variance in which each sample weighs the seconds that it stands for, and fades with age.
+type decayingMean struct{ value, variance, weight float32 }
 
 // add takes a sample that lasted for an interval. Both times are Unix seconds: its own, and the newest so far.
 func (m *decayingMean) add(amount float64, interval uint32, at, newest int64) {
 	kept, added := float64(m.weight), min(float64(interval), Slot.Seconds())
-	if int64(interval) == at { // The first sample of a replica shows its start.
+	if int64(interval) == at { // The first sample of a replica has no interval.
 		added = 1
 	}
 	if fade := math.Exp(-math.Abs(float64(at-newest)) / meanAge.Seconds()); at > newest {
@@ -23,6 +23,8 @@ func (m *decayingMean) add(amount float64, interval uint32, at, newest int64) {
 		added *= fade
 	}
 	if total := kept + added; total > 0 {
+		deviation := amount - float64(m.value)
+		m.variance = float32(kept / total * (float64(m.variance) + added/total*deviation*deviation))
 		m.value, m.weight = float32((float64(m.value)*kept+amount*added)/total), float32(total)
 	}
 }
@@ -41,4 +43,17 @@ func meanFromHistogram(u *Usage) decayingMean {
 		cores += u.Percentile((float64(i)+0.5)/quantiles) / quantiles
 	}
 	return decayingMean{value: float32(1000 * cores), weight: float32(max(time.Second, min(u.Span(), halfLife)).Seconds())}
+}
+
+// varianceFromHistogram stands in for the variance that an older checkpoint lacks. It errs on the high side: each sample
+// counts at the far edge of its bucket, and the result is doubled, because the last day may have been a quiet one.
+func varianceFromHistogram(u *Usage, mean float64) float32 {
+	options, weights := histogramOptions[CPU], u.Histogram().BucketWeights
+	var squares, total float64
+	for i := range options.NumBuckets() - 1 {
+		deviation := max(mean-1000*options.GetBucketStart(i), 1000*options.GetBucketStart(i+1)-mean)
+		squares += float64(weights[i]) * deviation * deviation
+		total += float64(weights[i])
+	}
+	return float32(min(2*squares/max(1, total), mostCPU*mostCPU))
 }

@@ -1,6 +1,9 @@
 package model
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // A ring keeps the peaks of the newest slots, one byte each: a logarithm, counted from the highest. A byte reaches from the highest peak down to a
 // 156th of it, in steps of 2 %, rounded up; what is lower counts as that. Zero is a slot in which nothing was seen.
@@ -80,6 +83,13 @@ func (r *ring) advance(codes []uint8, slot uint32) {
 	if 0 < highest && highest < 128 {
 		r.rebase(codes, r.top-int16(255-highest))
 	}
+}
+
+// postpone moves all peaks so many slots later.
+func (r *ring) postpone(codes []uint8, slots uint32) {
+	split := len(codes) - int(slots%uint32(len(codes)))
+	copy(codes, slices.Concat(codes[split:], codes[:split]))
+	r.newest += slots
 }
 
 // rewind forgets what is later than the slot.

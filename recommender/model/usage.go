@@ -51,6 +51,7 @@ type Usage struct {
 	day, days  ring
 	first, end uint32 // unix seconds of the first and of the last sample
 	samples    uint32
+	slept      sleepTime
 	// Excess is the time in seconds that CPU usage was above Learned.Held. Package estimator subtracts the time that the
 	// target exceedance allows, so it can be negative. It is always 0 for memory.
 	Excess float32
@@ -65,7 +66,10 @@ func (u *Usage) see(at int64, amount float64) {
 	if u.first == 0 || uint32(at) < u.first {
 		u.first = uint32(at)
 	}
-	u.end = max(u.end, uint32(at))
+	if uint32(at) > u.end+u.slept.afterEnd {
+		u.end = uint32(at)
+		u.slept.beforeEnd, u.slept.afterEnd = u.slept.beforeEnd+u.slept.afterEnd, 0
+	}
 	u.samples++
 	if slot := slotOf(at, Slot); slot+Day > u.day.newest {
 		u.day.add(u.recent[:], slot, amount)
@@ -98,8 +102,10 @@ func (u *Usage) First() int64 { return int64(u.first) }
 // End is the time of the last sample in unix seconds; 0 if there is none.
 func (u *Usage) End() int64 { return int64(u.end) }
 
-// Span is the time from the first sample to the last.
-func (u *Usage) Span() time.Duration { return time.Duration(u.end-u.first) * time.Second }
+// Span is the time awake from the first sample to the last.
+func (u *Usage) Span() time.Duration {
+	return time.Duration(max(0, u.End()-u.First()-int64(u.slept.beforeEnd))) * time.Second
+}
 
 // Recent appends the peaks of the newest n slots, the oldest first; -1 is a gap.
 func (u *Usage) Recent(n int, into []float64) []float64 { return u.day.last(u.recent[:], n, into) }
@@ -129,17 +135,18 @@ func before(at uint32) uint32 {
 	return at - 1
 }
 
-// Gaps is the share of the last 24 hours, or of the time since the first sample, in which nothing was seen until now; 1 if nothing ever was. The slot
+// Gaps is the share of the last 24 hours awake, or of those since the first sample, in which nothing was seen until now; 1 if nothing ever was. The slot
 // that is not over yet counts once something was seen in it.
 func (u *Usage) Gaps(now time.Time) float64 {
 	if u.samples == 0 {
 		return 1
 	}
-	slot := slotOf(now.Unix(), Slot)
+	slot := slotOf(u.lastAwake(now), Slot)
 	if slot > u.day.newest {
 		slot--
 	}
-	known := min(Day, int(slot-min(slot, slotOf(int64(u.first), Slot)))+1)
+	first := slotOf(u.First()+int64(u.slept.beforeEnd)+int64(u.slept.afterEnd), Slot)
+	known := min(Day, int(slot-min(slot, first))+1)
 	seen, at := 0, slot%Day
 	for back := range uint32(known) {
 		if slot-back <= u.day.newest && u.day.newest < slot-back+Day && u.recent[at] > 0 {
@@ -174,4 +181,5 @@ func (u *Usage) rewind(now int64) {
 	u.day.rewind(u.recent[:], slotOf(now, Slot))
 	u.days.rewind(u.week[:], slotOf(now, Long))
 	u.end, u.first = min(u.end, uint32(now)), min(u.first, uint32(now))
+	u.slept = sleepTime{beforeEnd: min(u.slept.beforeEnd, u.end-u.first)}
 }

@@ -2,6 +2,7 @@ package profile
 
 import (
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -61,6 +62,32 @@ func (h *history) differs(advice []advised) bool {
 			if l.Target != h.published[a.container][r] {
 				return true
 			}
+		}
+	}
+	return false
+}
+
+// Changes of a statistic up to these sizes wait for the periodic status write.
+const (
+	cpuDrift, minCPUDrift       = 0.1, 10       // share, and millicores
+	memoryDrift, minMemoryDrift = 0.05, 1 << 20 // share, and bytes
+)
+
+// statisticsChanged reports whether a statistic that sets requests has moved away from its value in the status.
+func (h *history) statisticsChanged(s *v1alpha1.WorkloadProfileStatus, now time.Time, advice []advised) bool {
+	for i := range s.Containers {
+		stored := &s.Containers[i]
+		if !slices.ContainsFunc(advice, func(a advised) bool { return a.container == stored.Name }) {
+			continue
+		}
+		c := h.containers[stored.Name]
+		cpu, memory := c.Summary(model.CPU, now), c.Summary(model.Memory, now)
+		storedCPU := number(model.CPU, stored.CPU.Mean) + number(model.CPU, stored.CPU.StdDev)
+		storedMemory := number(model.Memory, stored.Memory.Usual)
+		// A field that is unset waits too, so that an upgrade does not write all profiles in every pass until the CRD has it.
+		if stored.CPU.StdDev != nil && math.Abs(cpu.Mean+cpu.StdDev-storedCPU) > max(cpuDrift*storedCPU, minCPUDrift) ||
+			stored.Memory.Usual != nil && math.Abs(memory.Usual-storedMemory) > max(memoryDrift*storedMemory, minMemoryDrift) {
+			return true
 		}
 	}
 	return false

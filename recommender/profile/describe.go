@@ -43,18 +43,21 @@ func (h *history) describe(s *v1alpha1.WorkloadProfileStatus, now time.Time, t t
 
 // figures of one resource.
 func figures(c *model.Container, r model.Resource, now time.Time, a advised) v1alpha1.ResourceProfile {
-	u, l := c.Usage(r), a.limited[r]
-	p := v1alpha1.ResourceProfile{Reason: reasonFor(l), Samples: int64(u.Samples()), GapsPercent: int32(math.Ceil(u.Gaps(now)*100 - 1e-9))}
+	u, l, summary := c.Usage(r), a.limited[r], c.Summary(r, now)
+	p := v1alpha1.ResourceProfile{Reason: reasonFor(l), Samples: int64(u.Samples()), GapsPercent: summary.GapsPercent}
 	if l.Target > 0 {
 		p.Target, p.Lower, p.Upper, p.Uncapped = amount(r, l.Target), amount(r, l.Lower), amount(r, l.Upper), amount(r, l.Uncapped)
 	}
 	if u.Samples() == 0 {
 		return p
 	}
-	p.Since = timeOf(time.Unix(u.First(), 0))
-	p.Usage, p.Recent = windows(u, r), recent(u, r)
+	p.Since, p.AsleepSeconds = timeOf(time.Unix(u.First(), 0)), int64(summary.Asleep/time.Second)
+	p.Usage, p.Recent = windows(u, r), recent(c, r)
 	if r == model.CPU {
-		p.Mean = amount(r, max(c.MeanCPU(), 1))
+		p.Mean, p.StdDev = amount(r, summary.Mean), amount(r, summary.StdDev)
+	}
+	if summary.Usual > 0 {
+		p.Usual = amount(r, summary.Usual)
 	}
 	if growth := u.Trend(sixHours) * perHour; growth != 0 {
 		p.GrowthPerHour = signed(r, growth)
@@ -101,13 +104,9 @@ func windows(u *model.Usage, r model.Resource) (all []v1alpha1.UsageWindow) {
 }
 
 // recent are the peaks of half an hour each, for a picture. Slots before the first sample are left out.
-func recent(u *model.Usage, r model.Resource) (all []int64) {
-	const half = perHour / 2
-	peaks := u.Recent(model.Day, nil)
-	for part := range slices.Chunk(peaks, half) {
-		highest := slices.Max(part)
+func recent(c *model.Container, r model.Resource) (all []int64) {
+	for _, highest := range c.HalfHourPeaks(r) {
 		switch {
-		case highest < 0 && all == nil:
 		case highest < 0:
 			all = append(all, -1)
 		case r == model.Memory:

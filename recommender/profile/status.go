@@ -17,8 +17,9 @@ import (
 	"github.com/metapilot/metapilot/recommender/model"
 )
 
-// report writes the status if a recommendation or a condition has changed, a reconcile was requested, or the figures are
-// due. While the target is missing, only the conditions change. It runs for every profile in every pass, so it sends one
+// report writes the status if a recommendation, a statistic that sets requests or a condition has changed, a reconcile
+// was requested, or the figures are due.
+// While the target is missing, only the conditions change. It runs for every profile in every pass, so it sends one
 // patch instead of using conditions.Patch.
 func (r *Recommender) report(ctx context.Context, p *v1alpha1.WorkloadProfile, t target, h *history) error {
 	now := r.Clock.Now()
@@ -31,7 +32,8 @@ func (r *Recommender) report(ctx context.Context, p *v1alpha1.WorkloadProfile, t
 	setConditions(after, now, r.conditions(h, t, choice, advice)...)
 	changed := !equality.Semantic.DeepEqual(after.Status.Conditions, p.Status.Conditions) ||
 		after.Status.ObservedGeneration != p.Status.ObservedGeneration ||
-		after.Status.LastHandledReconcileAt != p.Status.LastHandledReconcileAt || h.differs(advice)
+		after.Status.LastHandledReconcileAt != p.Status.LastHandledReconcileAt || h.differs(advice) ||
+		h.statisticsChanged(&p.Status, now, advice)
 	if !changed && now.Sub(h.told) < apart(p.UID, r.pace(r.Options.Tell)) {
 		return nil
 	}

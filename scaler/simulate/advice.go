@@ -58,7 +58,10 @@ func (a *advice) recommend(into *model.Recommendation, from *snapshot.Advised, u
 		}
 		return 0
 	}
-	*into = model.Recommendation{Target: in(from.Target), Upper: in(from.Upper), Uncapped: in(from.Uncapped), Peak: in(from.Peak), Since: a.header.From.Add(a.skipped)}
+	*into = model.Recommendation{
+		Target: in(from.Target), Upper: in(from.Upper), Uncapped: in(from.Uncapped), Peak: in(from.Peak),
+		Mean: in(from.Mean), StdDev: in(from.StdDev), Usual: in(from.Usual), Since: a.header.From.Add(a.skipped),
+	}
 	if from.Uncapped == nil {
 		into.Uncapped = into.Target
 	}

@@ -109,6 +109,10 @@ type Advised struct {
 	Uncapped []int32 `json:"uncapped,omitempty"` // left out if it is the target
 	Peak     []int32 `json:"peak"`               // of a week
 	Gaps     []int32 `json:"gaps,omitempty"`     // percent of the last day; left out if there are none
+	// Older snapshots lack these three.
+	Mean   []int32 `json:"mean,omitempty"`   // of CPU
+	StdDev []int32 `json:"stdDev,omitempty"` // of CPU
+	Usual  []int32 `json:"usual,omitempty"`  // of memory
 }
 
 // line of the file after the first one has one of these.

@@ -2,10 +2,10 @@ package main
 
 import (
 	"math"
-	"slices"
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/e2e/internal/recommendation"
 	"github.com/metapilot/metapilot/recommender/estimator"
 	history "github.com/metapilot/metapilot/recommender/model"
 	"github.com/metapilot/metapilot/scaler/model"
@@ -25,6 +25,8 @@ type profile struct {
 	container *history.Container
 	published [history.Resources]estimator.Published
 	refreshed time.Time
+	started   time.Time // of the container
+	wakes     time.Time // the end of the last sleep
 	status    model.Profile
 }
 
@@ -37,10 +39,35 @@ func newProfile() *profile {
 	return p
 }
 
+// sleep records that there are no pods for a period. Call it before the first sample after that period.
+func (p *profile) sleep(from, to time.Time) {
+	if from.After(p.wakes) {
+		p.container.Wake(p.wakes)
+	}
+	p.container.Sleep(from)
+	p.wakes = to
+}
+
+// start records that the container started. Call it before the sample that includes the start.
+func (p *profile) start(at time.Time) { p.started = at }
+
+// addCPU takes a sample, which is the mean since the previous one.
+func (p *profile) addCPU(s history.Sample) {
+	window := min(history.Slot, s.At.Sub(time.Unix(p.container.Usage(history.Memory).End(), 0)))
+	if history.DuringStartup(p.started, s.At, window) {
+		p.container.AddStartup(s)
+		return
+	}
+	p.container.Add(s.At, history.CPU, s)
+}
+
 // Profile implements replay.Recommender.
 func (p *profile) Profile(now time.Time, used *model.Sample, kills []model.Kill) *model.Profile {
+	if now.After(p.wakes) {
+		p.container.Wake(p.wakes)
+	}
 	if used != nil {
-		p.container.Add(now, history.CPU, history.Sample{Replica: replica, At: now, Amount: float64(used.CPU)})
+		p.addCPU(history.Sample{Replica: replica, At: now, Amount: float64(used.CPU)})
 		p.container.Add(now, history.Memory, history.Sample{Replica: replica, At: now, Amount: float64(used.Memory)})
 	}
 	for _, k := range kills {
@@ -54,56 +81,12 @@ func (p *profile) Profile(now time.Time, used *model.Sample, kills []model.Kill)
 	}
 	if p.published != previous || now.Sub(p.refreshed) >= statusInterval {
 		p.refreshed = now
-		p.status.CPU = toRecommendation(history.CPU, &advice[history.CPU], p.container.Usage(history.CPU), now)
-		p.status.CPU.Mean = roundUp(max(p.container.MeanCPU(), 1), 1)
-		p.status.Memory = toRecommendation(history.Memory, &advice[history.Memory], p.container.Usage(history.Memory), now)
+		for r, known := range [...]*model.Recommendation{history.CPU: &p.status.CPU, history.Memory: &p.status.Memory} {
+			*known = recommendation.Of(p.container, history.Resource(r), &advice[r], now)
+			known.Recent = recommendation.Recent(p.container, history.Resource(r))
+		}
 	}
 	return &p.status
 }
 
-// toRecommendation returns what the cluster-scaler reads from a WorkloadProfile for one resource. It must match
-// figures in recommender/profile followed by recommendation in scaler/internal/convert, neither of which can be imported.
-func toRecommendation(r history.Resource, advice *estimator.Limited, usage *history.Usage, now time.Time) model.Recommendation {
-	unit, peakQuantile := 1.0, 0.95
-	if r == history.Memory {
-		unit, peakQuantile = mi, 1
-	}
-	return model.Recommendation{
-		Target:   roundUp(advice.Target, unit),
-		Lower:    roundUp(advice.Lower, unit),
-		Upper:    roundUp(advice.Upper, unit),
-		Uncapped: roundUp(advice.Uncapped, unit),
-		Peak:     roundUp(weeklyQuantile(usage, peakQuantile), unit),
-		Since:    time.Unix(usage.First(), 0).UTC(),
-		Gaps:     int64(math.Ceil(100*usage.Gaps(now) - 1e-9)),
-		Says:     advice.Reason,
-		Recent:   halfHourPeaks(usage, unit),
-	}
-}
-
 func roundUp(amount, unit float64) int64 { return int64(math.Ceil(amount/unit) * unit) }
-
-// weeklyQuantile returns a quantile of the week's three-hour peaks.
-func weeklyQuantile(usage *history.Usage, quantile float64) float64 {
-	var buffer [history.Week]float64
-	peaks := slices.DeleteFunc(usage.Weekly(history.Week, buffer[:0]), func(peak float64) bool { return peak < 0 })
-	if len(peaks) == 0 {
-		return 0
-	}
-	slices.Sort(peaks)
-	return peaks[int(math.Ceil(quantile*float64(len(peaks))))-1]
-}
-
-// halfHourPeaks returns the peaks of the last day since the first sample, oldest first, with -1 for a gap.
-func halfHourPeaks(usage *history.Usage, unit float64) (peaks []int64) {
-	var buffer [history.Day]float64
-	for slots := range slices.Chunk(usage.Recent(history.Day, buffer[:0]), int(30*time.Minute/history.Slot)) {
-		switch peak := slices.Max(slots); {
-		case peak >= 0:
-			peaks = append(peaks, roundUp(peak, unit))
-		case peaks != nil:
-			peaks = append(peaks, -1)
-		}
-	}
-	return peaks
-}

@@ -1,0 +1,98 @@
+package model
+
+import (
+	"math"
+	"slices"
+	"time"
+)
+
+// Summary has the statistics of one resource that the cluster-scaler decides by. Amounts are millicores or bytes, and
+// 0 if they are unknown. The controller, forecasts and simulations all use it, so that they cannot disagree.
+type Summary struct {
+	Since        time.Time     // the first sample; zero if there is none
+	Asleep       time.Duration // since then
+	GapsPercent  int32
+	Peak         float64 // of the week's 3-hour peaks: the highest of memory, the 95th percentile of CPU
+	Mean, StdDev float64 // of a replica's CPU usage over about a week
+	Usual        float64 // the memory usage that recurs or lasts
+}
+
+const (
+	slotsPerHour = int(time.Hour / Slot)
+	// recurring is in how many 3-hour periods usage must be reached. A single storm can straddle two.
+	recurring = 3
+)
+
+// Summary returns the statistics of a resource.
+func (c *Container) Summary(r Resource, now time.Time) Summary {
+	u := &c.use[r]
+	s := Summary{GapsPercent: int32(math.Ceil(100*u.Gaps(now) - 1e-9))}
+	var buffer [Week]float64
+	peaks := withoutGaps(u.Weekly(Week, buffer[:0]))
+	if len(peaks) == 0 {
+		return s
+	}
+	slices.Sort(peaks)
+	s.Since, s.Asleep = time.Unix(u.First(), 0).UTC(), u.timeAsleep(now)
+	if r == CPU {
+		s.Peak = peaks[int(math.Ceil(0.95*float64(len(peaks))))-1]
+		s.Mean, s.StdDev = max(c.MeanCPU(), 1), math.Sqrt(float64(c.meanCPU.variance))
+		return s
+	}
+	s.Peak, s.Usual = peaks[len(peaks)-1], c.lastingMemory()
+	if len(peaks) >= recurring {
+		s.Usual = max(s.Usual, peaks[len(peaks)-recurring])
+	}
+	return s
+}
+
+// lastingMemory returns the lowest peak of the last hour that has samples. A new process uses little at first, so the
+// hour before a sleep also counts until an hour after it.
+func (c *Container) lastingMemory() float64 {
+	u := &c.use[Memory]
+	var buffer [Day]float64
+	day := u.Recent(Day, buffer[:0])
+	lasting := lowestOfLastHour(day)
+	if c.WokeWithin(time.Hour) {
+		sinceWake := u.Newest() + 1 - int(slotOf(c.Woke().Unix(), Slot))
+		lasting = max(lasting, lowestOfLastHour(day[:Day-min(Day, max(0, sinceWake))]))
+	}
+	return lasting
+}
+
+// lowestOfLastHour skips gaps, and returns 0 if the peaks cover less than an hour.
+func lowestOfLastHour(peaks []float64) float64 {
+	lowest, seen := math.Inf(1), 0
+	for _, peak := range slices.Backward(peaks) {
+		if peak >= 0 {
+			lowest, seen = min(lowest, peak), seen+1
+		}
+		if seen == slotsPerHour {
+			return lowest
+		}
+	}
+	return 0
+}
+
+func withoutGaps(peaks []float64) []float64 {
+	return slices.DeleteFunc(peaks, func(peak float64) bool { return peak < 0 })
+}
+
+// HalfHourPeaks returns the peaks of the 24 hours before the last sample, oldest first, from the first one that is
+// known. A half hour without samples, asleep or not, is -1.
+func (c *Container) HalfHourPeaks(r Resource) (peaks []float64) {
+	u := &c.use[r]
+	var buffer [Day]float64
+	day := u.Recent(Day, buffer[:0])
+	if c.WokeWithin(Day * Slot) {
+		for i := range day {
+			day[i] = c.PeakAt(r, Slot, u.End()-int64(Day-1-i)*int64(Slot/time.Second))
+		}
+	}
+	for slots := range slices.Chunk(day, slotsPerHour/2) {
+		if peak := slices.Max(slots); peak >= 0 || peaks != nil {
+			peaks = append(peaks, peak)
+		}
+	}
+	return peaks
+}
