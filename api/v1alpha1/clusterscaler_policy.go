@@ -262,8 +262,7 @@ type Cooldown struct {
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="must be a duration between 0s and 8760h, such as 90s, 15m or 6h"
 	Down *metav1.Duration `json:"down,omitempty"`
-	// Boost is the time until a CPU boost that is no longer needed is halved, and between further such steps. Defaults
-	// to 15m.
+	// Boost is how long a CPU boost outlasts its need. Defaults to 1m.
 	//
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('0s') && duration(self) <= duration('8760h')",message="must be a duration between 0s and 8760h, such as 90s, 15m or 6h"

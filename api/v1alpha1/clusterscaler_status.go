@@ -122,8 +122,25 @@ type ScaledComponent struct {
 	//
 	// +optional
 	Size Size `json:"size,omitempty"`
-	// BoostedFrom is the CPU request that the component returns to when its current boost ends, unless more is
-	// recommended by then. Unset if there is no boost.
+	// Boosts lists the running pods that request more CPU than size for the moment.
+	//
+	// +optional
+	// +listType=atomic
+	Boosts []Boost `json:"boosts,omitempty"`
+	// DeclaredCPU is the CPU request that a plain workload had before the cluster-scaler changed it.
+	//
+	// +optional
+	DeclaredCPU *resource.Quantity `json:"declaredCPU,omitempty"`
+	// LeastRequests is what each container would request with mode.down Auto on packed nodes, to within 10%. Unset
+	// until the WorkloadProfile has enough history.
+	//
+	// +optional
+	LeastRequests Quantities `json:"leastRequests,omitzero"`
+	// Hibernated is true while the tenant has no pods on purpose. That time does not count for any window.
+	//
+	// +optional
+	Hibernated bool `json:"hibernated,omitempty"`
+	// BoostedFrom is the CPU request that the pods in boosts return to. Unset if there is no boost.
 	//
 	// +optional
 	BoostedFrom *resource.Quantity `json:"boostedFrom,omitempty"`
@@ -132,7 +149,7 @@ type ScaledComponent struct {
 	// +optional
 	MeanCPU *resource.Quantity `json:"meanCPU,omitempty"`
 	// Packed is true while all pods run on nodes that a NodeGroup packs. A CPU request without a limit that can be
-	// changed in place then follows meanCPU.
+	// changed in place then follows the mean and the standard deviation of its usage.
 	//
 	// +optional
 	Packed bool `json:"packed,omitempty"`

@@ -155,7 +155,8 @@ type ScalingMode struct {
 	// +optional
 	Up ModeType `json:"up,omitempty"`
 	// Down is the mode for scale-downs: Auto (apply), DryRun (record only) or "Off" (show as blocked). The stricter of
-	// up and down applies, because a scale-down must be able to roll back.
+	// up and down applies, because a scale-down must be able to roll back. With DryRun, CPU that the cluster-scaler
+	// added is still given back, down to the declared request.
 	//
 	// +optional
 	Down ModeType `json:"down,omitempty"`
@@ -219,7 +220,8 @@ type ComponentMode struct {
 	// +optional
 	Up ModeType `json:"up,omitempty"`
 	// Down is the mode for scale-downs: Auto (apply), DryRun (record only) or "Off" (show as blocked). The stricter of
-	// up and down applies, because a scale-down must be able to roll back.
+	// up and down applies, because a scale-down must be able to roll back. With DryRun, CPU that the cluster-scaler
+	// added is still given back, down to the declared request.
 	//
 	// +optional
 	Down ModeType `json:"down,omitempty"`

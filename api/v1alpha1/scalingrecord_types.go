@@ -51,7 +51,7 @@ const (
 	DecisionUp Decision = "Up"
 	// DecisionDown is a scale-down.
 	DecisionDown Decision = "Down"
-	// DecisionFollow lowers requests in place when a CPU boost ends, or with the daily load pattern.
+	// DecisionFollow lowers requests in place with the daily load pattern.
 	DecisionFollow Decision = "Follow"
 	// DecisionRevert undoes a size that the pods cannot get, or removes an added API server that did not help.
 	DecisionRevert Decision = "Revert"
@@ -74,7 +74,7 @@ type ScalingRecordSpec struct {
 	TargetUID types.UID `json:"targetUID,omitempty"`
 	// Component is the name of the component.
 	Component string `json:"component"`
-	// Decision is Up (scale-up), Down (scale-down), Follow (requests lowered after a boost, or with the daily
+	// Decision is Up (scale-up), Down (scale-down), Follow (requests lowered with the daily
 	// load), Revert (an ineffective change undone), Restart (rolling restart), Hold (blocked by a guard) or Protect (an
 	// API gateway rule).
 	Decision Decision `json:"decision"`
@@ -89,7 +89,7 @@ type ScalingRecordSpec struct {
 	// Reason explains the decision.
 	Reason string `json:"reason"`
 	// Source is the signal that triggered the decision, such as oom, pressure, cpu, memory, throttling, seats, size,
-	// profile, probe, override, startup, saturation, boost for the end of one, peer for a rescue of the tenant's etcd or
+	// profile, probe, override, packing, boost for the end of one that release 0.2 stored, peer for a rescue of the tenant's etcd or
 	// API server, or ready for an unready pod. Empty for restarts and some reverts.
 	//
 	// +optional
@@ -106,7 +106,7 @@ type ScalingRecordSpec struct {
 	From Size `json:"from"`
 	// To is the new size, or for a Hold the size that was blocked.
 	To Size `json:"to"`
-	// BoostedFrom is the CPU request to return to when a boost has ended. Unset if neither size includes a boost.
+	// BoostedFrom is the CPU request without the boost that a size includes. Only release 0.2 set it.
 	//
 	// +optional
 	BoostedFrom *resource.Quantity `json:"boostedFrom,omitempty"`

@@ -76,8 +76,8 @@ spec:
                 anyOf:
                 - type: integer
                 - type: string
-                description: BoostedFrom is the CPU request to return to when a boost
-                  has ended. Unset if neither size includes a boost.
+                description: BoostedFrom is the CPU request without the boost that
+                  a size includes. Only release 0.2 set it.
                 pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                 x-kubernetes-int-or-string: true
               causes:
@@ -139,7 +139,7 @@ spec:
                 type: string
               decision:
                 description: |-
-                  Decision is Up (scale-up), Down (scale-down), Follow (requests lowered after a boost, or with the daily
+                  Decision is Up (scale-up), Down (scale-down), Follow (requests lowered with the daily
                   load), Revert (an ineffective change undone), Restart (rolling restart), Hold (blocked by a guard) or Protect (an
                   API gateway rule).
                 type: string
@@ -542,7 +542,7 @@ spec:
               source:
                 description: |-
                   Source is the signal that triggered the decision, such as oom, pressure, cpu, memory, throttling, seats, size,
-                  profile, probe, override, startup, saturation, boost for the end of one, peer for a rescue of the tenant's etcd or
+                  profile, probe, override, packing, boost for the end of one that release 0.2 stored, peer for a rescue of the tenant's etcd or
                   API server, or ready for an unready pod. Empty for restarts and some reverts.
                 type: string
               targetUID:

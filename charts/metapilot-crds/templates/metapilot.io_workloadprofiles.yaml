@@ -435,9 +435,16 @@ spec:
                           x-kubernetes-list-map-keys:
                           - name
                           x-kubernetes-list-type: map
+                        asleepSeconds:
+                          description: |-
+                            AsleepSeconds is how long the workload has had no pods since the start of the history. That time counts neither
+                            as history nor as a gap.
+                          format: int64
+                          type: integer
                         gapsPercent:
                           description: GapsPercent is the percentage of the last 24
-                            hours, or of the history if that is shorter, without samples.
+                            hours awake, or of the history if that is shorter, without
+                            samples.
                           format: int32
                           type: integer
                         growthPerHour:
@@ -491,6 +498,14 @@ spec:
                           description: Since is the start of the usage history.
                           format: date-time
                           type: string
+                        stdDev:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          description: StdDev is the standard deviation of a replica's
+                            CPU usage over about a week. Unset for memory.
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
                         target:
                           anyOf:
                           - type: integer
@@ -573,6 +588,15 @@ spec:
                           x-kubernetes-list-map-keys:
                           - window
                           x-kubernetes-list-type: map
+                        usual:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          description: |-
+                            Usual is the memory usage that recurs or lasts: the third-highest 3-hour peak of the week, or the lowest 5-minute
+                            peak of the last hour if that is higher. Unset for CPU, and during the first hour.
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
                       type: object
                     memory:
                       description: Memory is the memory usage and recommendation,
@@ -655,9 +679,16 @@ spec:
                           x-kubernetes-list-map-keys:
                           - name
                           x-kubernetes-list-type: map
+                        asleepSeconds:
+                          description: |-
+                            AsleepSeconds is how long the workload has had no pods since the start of the history. That time counts neither
+                            as history nor as a gap.
+                          format: int64
+                          type: integer
                         gapsPercent:
                           description: GapsPercent is the percentage of the last 24
-                            hours, or of the history if that is shorter, without samples.
+                            hours awake, or of the history if that is shorter, without
+                            samples.
                           format: int32
                           type: integer
                         growthPerHour:
@@ -711,6 +742,14 @@ spec:
                           description: Since is the start of the usage history.
                           format: date-time
                           type: string
+                        stdDev:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          description: StdDev is the standard deviation of a replica's
+                            CPU usage over about a week. Unset for memory.
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
                         target:
                           anyOf:
                           - type: integer
@@ -793,6 +832,15 @@ spec:
                           x-kubernetes-list-map-keys:
                           - window
                           x-kubernetes-list-type: map
+                        usual:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          description: |-
+                            Usual is the memory usage that recurs or lasts: the third-highest 3-hour peak of the week, or the lowest 5-minute
+                            peak of the last hour if that is higher. Unset for CPU, and during the first hour.
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
                       type: object
                     name:
                       description: Name is the name of the container.

@@ -160,9 +160,8 @@ spec:
                         and the next resize.
                       properties:
                         boost:
-                          description: |-
-                            Boost is the time until a CPU boost that is no longer needed is halved, and between further such steps. Defaults
-                            to 15m.
+                          description: Boost is how long a CPU boost outlasts its
+                            need. Defaults to 1m.
                           type: string
                           x-kubernetes-validations:
                           - message: must be a duration between 0s and 8760h, such
@@ -370,7 +369,8 @@ spec:
                         down:
                           description: |-
                             Down is the mode for scale-downs: Auto (apply), DryRun (record only) or "Off" (show as blocked). The stricter of
-                            up and down applies, because a scale-down must be able to roll back.
+                            up and down applies, because a scale-down must be able to roll back. With DryRun, CPU that the cluster-scaler
+                            added is still given back, down to the declared request.
                           maxLength: 16
                           type: string
                           x-kubernetes-validations:
@@ -783,9 +783,8 @@ spec:
                       and the next resize.
                     properties:
                       boost:
-                        description: |-
-                          Boost is the time until a CPU boost that is no longer needed is halved, and between further such steps. Defaults
-                          to 15m.
+                        description: Boost is how long a CPU boost outlasts its need.
+                          Defaults to 1m.
                         type: string
                         x-kubernetes-validations:
                         - message: must be a duration between 0s and 8760h, such as
@@ -1319,7 +1318,8 @@ spec:
                   down:
                     description: |-
                       Down is the mode for scale-downs: Auto (apply), DryRun (record only) or "Off" (show as blocked). The stricter of
-                      up and down applies, because a scale-down must be able to roll back.
+                      up and down applies, because a scale-down must be able to roll back. With DryRun, CPU that the cluster-scaler
+                      added is still given back, down to the declared request.
                     maxLength: 16
                     type: string
                     x-kubernetes-validations:
@@ -1530,11 +1530,56 @@ spec:
                       anyOf:
                       - type: integer
                       - type: string
-                      description: |-
-                        BoostedFrom is the CPU request that the component returns to when its current boost ends, unless more is
-                        recommended by then. Unset if there is no boost.
+                      description: BoostedFrom is the CPU request that the pods in
+                        boosts return to. Unset if there is no boost.
                       pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                       x-kubernetes-int-or-string: true
+                    boosts:
+                      description: Boosts lists the running pods that request more
+                        CPU than size for the moment.
+                      items:
+                        description: Boost is a temporary CPU request for one running
+                          pod. The pod's replacement does not get it.
+                        properties:
+                          cpu:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            description: CPU is the container's request during the
+                              boost.
+                            pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
+                          dryRun:
+                            description: DryRun is true if the pod is left alone,
+                              because mode.up is DryRun.
+                            type: boolean
+                          pod:
+                            description: Pod is the name of the pod.
+                            type: string
+                          reason:
+                            description: Reason is the evidence for the boost.
+                            type: string
+                          source:
+                            description: Source is startup, saturation or cpu.
+                            type: string
+                          uid:
+                            description: UID is the UID of the pod.
+                            type: string
+                          until:
+                            description: Until is when the boost ends. It is extended
+                              while the boost is needed.
+                            format: date-time
+                            type: string
+                        required:
+                        - cpu
+                        - pod
+                        - reason
+                        - source
+                        - uid
+                        - until
+                        type: object
+                      type: array
+                      x-kubernetes-list-type: atomic
                     causes:
                       description: Causes lists the diagnosed root causes of degradation,
                         highest confidence first.
@@ -1595,6 +1640,14 @@ spec:
                         were in use. Set only if replicas are autoscaled.
                       format: date-time
                       type: string
+                    declaredCPU:
+                      anyOf:
+                      - type: integer
+                      - type: string
+                      description: DeclaredCPU is the CPU request that a plain workload
+                        had before the cluster-scaler changed it.
+                      pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                      x-kubernetes-int-or-string: true
                     grown:
                       description: Grown is the time of the last scale-up.
                       format: date-time
@@ -1668,6 +1721,10 @@ spec:
                       - reason
                       - since
                       type: object
+                    hibernated:
+                      description: Hibernated is true while the tenant has no pods
+                        on purpose. That time does not count for any window.
+                      type: boolean
                     idle:
                       description: Idle tracks how long each resource has been oversized.
                       properties:
@@ -1842,6 +1899,26 @@ spec:
                       description: LastRecord is the name of the ScalingRecord of
                         the latest decision.
                       type: string
+                    leastRequests:
+                      description: |-
+                        LeastRequests is what each container would request with mode.down Auto on packed nodes, to within 10%. Unset
+                        until the WorkloadProfile has enough history.
+                      properties:
+                        cpu:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          description: CPU is in cores, such as 500m.
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                        memory:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          description: Memory is in bytes, such as 512Mi.
+                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                      type: object
                     meanCPU:
                       anyOf:
                       - type: integer
@@ -1862,7 +1939,7 @@ spec:
                     packed:
                       description: |-
                         Packed is true while all pods run on nodes that a NodeGroup packs. A CPU request without a limit that can be
-                        changed in place then follows meanCPU.
+                        changed in place then follows the mean and the standard deviation of its usage.
                       type: boolean
                     replicas:
                       description: Replicas is the desired number of pods. Unset if
@@ -2209,7 +2286,8 @@ spec:
                   down:
                     description: |-
                       Down is the mode for scale-downs: Auto (apply), DryRun (record only) or "Off" (show as blocked). The stricter of
-                      up and down applies, because a scale-down must be able to roll back.
+                      up and down applies, because a scale-down must be able to roll back. With DryRun, CPU that the cluster-scaler
+                      added is still given back, down to the declared request.
                     maxLength: 16
                     type: string
                     x-kubernetes-validations:

@@ -165,9 +165,8 @@ spec:
                         and the next resize.
                       properties:
                         boost:
-                          description: |-
-                            Boost is the time until a CPU boost that is no longer needed is halved, and between further such steps. Defaults
-                            to 15m.
+                          description: Boost is how long a CPU boost outlasts its
+                            need. Defaults to 1m.
                           type: string
                           x-kubernetes-validations:
                           - message: must be a duration between 0s and 8760h, such
@@ -375,7 +374,8 @@ spec:
                         down:
                           description: |-
                             Down is the mode for scale-downs: Auto (apply), DryRun (record only) or "Off" (show as blocked). The stricter of
-                            up and down applies, because a scale-down must be able to roll back.
+                            up and down applies, because a scale-down must be able to roll back. With DryRun, CPU that the cluster-scaler
+                            added is still given back, down to the declared request.
                           maxLength: 16
                           type: string
                           x-kubernetes-validations:
@@ -787,9 +787,8 @@ spec:
                       and the next resize.
                     properties:
                       boost:
-                        description: |-
-                          Boost is the time until a CPU boost that is no longer needed is halved, and between further such steps. Defaults
-                          to 15m.
+                        description: Boost is how long a CPU boost outlasts its need.
+                          Defaults to 1m.
                         type: string
                         x-kubernetes-validations:
                         - message: must be a duration between 0s and 8760h, such as
@@ -1803,7 +1802,8 @@ spec:
                   down:
                     description: |-
                       Down is the mode for scale-downs: Auto (apply), DryRun (record only) or "Off" (show as blocked). The stricter of
-                      up and down applies, because a scale-down must be able to roll back.
+                      up and down applies, because a scale-down must be able to roll back. With DryRun, CPU that the cluster-scaler
+                      added is still given back, down to the declared request.
                     maxLength: 16
                     type: string
                     x-kubernetes-validations:
