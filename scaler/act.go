@@ -14,8 +14,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/podresize"
 	"github.com/metapilot/metapilot/scaler/actuator"
-	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/internal/budget"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/internal/history"
@@ -56,6 +56,7 @@ func (r *Reconciler) act(ctx context.Context, cs *v1alpha1.ClusterScaler, e *eva
 		if err == nil && d.plan.Record() {
 			*res, err = r.execute(ctx, cs, e.target, d)
 		}
+		res.state.Boosts = d.boosts
 		if c := d.observation.Component; c.Workload != nil {
 			var resizeErr error
 			res.recheck, resizeErr = r.resizePods(ctx, c, &res.state)
@@ -122,10 +123,7 @@ func (r *Reconciler) execute(
 func (r *Reconciler) apply(ctx context.Context, t *target.Target, d *decision, liveTenant actuator.Reading) error {
 	c := d.observation.Component
 	if c.Workload != nil {
-		if !d.changesTemplate() {
-			return nil // resizePods applies the boost
-		}
-		generation, err := r.workloadActuator().Apply(ctx, c.Workload, c.Container, d.templateResources())
+		generation, err := r.workloadActuator().Apply(ctx, c.Workload, c.Container, convert.ResourcesToAPI(d.plan.To))
 		if err == nil {
 			r.writes.Record(c.Workload.GetUID(), generation)
 		}
@@ -166,17 +164,20 @@ func stateAfter(d *decision) model.Observed {
 	return state
 }
 
-// resizePods brings the pods of a plain workload to the size that the scaler gave its template. It also gives up the
-// field ownership that earlier releases took.
+// resizePods brings the pods of a plain workload to the size that the scaler gave its template, and boosts them. It
+// also gives up the field ownership that earlier releases took.
 func (r *Reconciler) resizePods(
 	ctx context.Context, c *target.Component, state *model.Observed,
 ) (recheck time.Duration, err error) {
-	workloads := r.workloadActuator()
+	workloads, size := r.workloadActuator(), convert.ResourcesToAPI(state.Size)
 	if observe.SizedByScaler(state) {
 		workloads.Rescue = model.IsRescue(state.Carried.Source)
-		workloads.BoostedFrom = convert.BoostedFromToAPI(boost.Base(state))
-		size := convert.ResourcesToAPI(state.Size)
 		recheck, err = workloads.Resize(ctx, c.Workload, c.Container, c.Pods, size, state.Carried.At)
+	}
+	boosts := convert.BoostsToAPI(state.Boosts)
+	for _, pod := range c.Pods {
+		_, boostErr := podresize.Boost(ctx, r.Client, pod, c.Container, convert.Requirements(size), boosts, state.Now)
+		err = errors.Join(err, boostErr)
 	}
 	// A conflict is followed by another event, and a namespace may have revoked the permission.
 	releaseErr := workloads.ReleaseContainers(ctx, r.Live, c.Workload)

@@ -46,6 +46,7 @@ type Reconciler struct {
 	targets  *target.Resolver
 	writes   *target.Writes
 	observer *observe.Observer
+	lender   *observe.Lender
 	budgets  *budget.Tracker
 	ledger   *budget.Ledger
 	history  *history.Store

@@ -9,7 +9,6 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/internal/budget"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/internal/observe"
@@ -31,6 +30,7 @@ type decision struct {
 	policy model.Policy
 
 	plan    model.Plan
+	boosts  []model.Boost
 	preview *v1alpha1.Rehearsal
 }
 
@@ -43,15 +43,6 @@ func (d *decision) replanWith(state budget.State) budget.Usage {
 	state.ApplyTo(&d.input, &d.policy)
 	d.replan()
 	return d.usage()
-}
-
-func (d *decision) changesTemplate() bool {
-	return boost.ChangesTemplate(&d.input, d.plan.To, d.plan.BoostedFrom)
-}
-
-// templateResources returns the planned size for a plain workload's pod template.
-func (d *decision) templateResources() v1alpha1.Resources {
-	return convert.ResourcesToAPI(boost.Lasting(d.plan.To, d.plan.BoostedFrom))
 }
 
 // decide plans all components. It first decides from the observation alone, and loads quotas, nodes and the fleet's
@@ -88,7 +79,33 @@ func (r *Reconciler) decide(
 			sizes[i] = d.plan.To
 		}
 	}
+	for i := range decisions {
+		if err := r.decideBoosts(ctx, &decisions[i], observations, sizes, i); err != nil {
+			return nil, err
+		}
+	}
 	return decisions, nil
+}
+
+// decideBoosts gives component i's pods their boosts, from what the planned sizes leave of the nodes and the quotas.
+func (r *Reconciler) decideBoosts(
+	ctx context.Context, d *decision, observations []observe.Observation, sizes []model.Size, i int,
+) (err error) {
+	if !plan.NeedsBoosts(&d.input, &d.policy) {
+		return nil
+	}
+	o := d.input
+	o.Size, o.Pods = sizes[i], slices.Clone(o.Pods)
+	if o.Admission, err = r.observer.Admission(ctx, observations, sizes, i); err != nil {
+		return err
+	}
+	d.boosts, err = r.lender.Lend(ctx, &o, d.observation.Component.Container, func() []model.Boost {
+		return plan.Boosts(&o, &d.policy, d.plan.Causes)
+	})
+	for _, b := range d.boosts {
+		sizes[i].Requests.CPU = max(sizes[i].Requests.CPU, b.CPU)
+	}
+	return err
 }
 
 // replanWithQuotas adds ResourceQuotas and LimitRanges, unless nothing is to change and no pod is missing.
@@ -150,7 +167,7 @@ func preview(d *decision) *v1alpha1.Rehearsal {
 	p := &d.plan
 	if d.policy.Up == model.Off || d.policy.Down == model.Off {
 		input, policy := d.input, d.policy
-		input.Turn.Open = true // a component in mode Off is not in the scale-down queue
+		input.Turn = model.Turn{Open: true} // a component in mode Off is not in the scale-down queue
 		policy.Up, policy.Down = offToDryRun(policy.Up), offToDryRun(policy.Down)
 		p = new(plan.Decide(&input, &policy))
 	}
@@ -176,10 +193,10 @@ func (r *Reconciler) preflight(ctx context.Context, d *decision) error {
 	c := d.observation.Component
 	for range maxPreflights {
 		isRollback := d.plan.Decision == model.Revert && d.plan.Source != model.SourceRestore
-		if c.Workload == nil || !d.plan.Acts() || isRollback || !d.changesTemplate() {
+		if c.Workload == nil || !d.plan.Acts() || isRollback {
 			return nil
 		}
-		rejected, err := r.workloadActuator().Preflight(ctx, c.Workload, c.Container, c.Pods, d.templateResources())
+		rejected, err := r.workloadActuator().Preflight(ctx, c.Workload, c.Container, c.Pods, convert.ResourcesToAPI(d.plan.To))
 		if err != nil { // quotas and LimitRanges are accounted for, and each pod deletion has its own check
 			ctrl.LoggerFrom(ctx).Error(err, "Admission dry run failed; applying the size without it", "component", c.Name)
 		}

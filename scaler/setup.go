@@ -64,6 +64,9 @@ func (r *Reconciler) SetupWithManager(m ctrl.Manager) error {
 	r.history = history.NewStore(r.Client, r.Clock, r.Records, resync.ScalerCount)
 	r.status = status.NewWriter(r.Client, r.Clock)
 	r.reporter = telemetry.NewReporter(r.Recorder)
+	if r.lender, err = observe.NewLender(ctx, m.GetCache()); err != nil {
+		return err
+	}
 	scheduler, err := budget.NewScheduler(ctx, r.budgets, m.GetCache(), installed.ScalingPolicy, r.Clock, r.Recorder)
 	if err != nil {
 		return err

@@ -8,10 +8,15 @@ import (
 )
 
 // Complete returns size plus the CPU and memory amounts that it leaves unset and the container has, such as the
-// defaults of a LimitRange. The argument is not modified.
+// defaults of a LimitRange. A boosted container keeps its CPU request. The argument is not modified.
 func Complete(size corev1.ResourceRequirements, pod *corev1.Pod, container string) corev1.ResourceRequirements {
-	if c := Container(pod, container); c != nil {
-		return overlay(c.Resources, size)
+	c := Container(pod, container)
+	if c == nil {
+		return size
+	}
+	size = overlay(c.Resources, size)
+	if has := c.Resources.Requests.Cpu(); has.Cmp(*size.Requests.Cpu()) > 0 && BoostedFrom(pod, container) > 0 {
+		size.Requests[corev1.ResourceCPU] = *has
 	}
 	return size
 }

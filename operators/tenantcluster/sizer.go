@@ -42,9 +42,10 @@ type Sizer struct {
 	// Agents holds the pods of backup agents, which have no tenant label. If it is nil, Client is used.
 	Agents *etcdcache.Cache
 
-	agentIndex agentIndex
-	direct     client.Reader // for claims, which are not cached; Client is used if it is nil
-	resized    sync.Map      // UID of a pod -> its generation since it was resized last
+	watchesBoosts bool
+	agentIndex    agentIndex
+	direct        client.Reader // for claims, which are not cached; Client is used if it is nil
+	resized       sync.Map      // UID of a pod -> its generation since it was resized last
 }
 
 // maxSizerBackoff keeps an error with one component from delaying the rescue of another.
@@ -74,6 +75,9 @@ func (s *Sizer) SetupWithManager(m ctrl.Manager) (err error) {
 	}
 	if s.Agents != nil {
 		b = b.WatchesRawSource(s.Agents.Source(&corev1.Pod{}, handler.EnqueueRequestsFromMapFunc(tenantOfAgent)))
+	}
+	if err := s.watchBoosts(m, b); err != nil {
+		return err
 	}
 	return b.Complete(gate.Wrap(s))
 }
@@ -159,8 +163,9 @@ func (s *Sizer) resize(ctx context.Context, c *sizedComponent) (problem error) {
 				"pod", client.ObjectKeyFromObject(pod), "container", c.container,
 				"requests", want.Requests, "limits", want.Limits, "refusal", p.Refusal)
 		}
-		c.progress[pod.Name], problem = p, errors.Join(problem, err)
-		c.requeue(p.RequeueAfter)
+		expiresIn, boostErr := podresize.Boost(ctx, s.Client, pod, c.container, want, c.boosts, s.Clock.Now())
+		c.progress[pod.Name], problem = p, errors.Join(problem, err, boostErr)
+		c.requeue(podresize.Sooner(p.RequeueAfter, expiresIn))
 	}
 	return problem
 }

@@ -183,7 +183,7 @@ func (c *sizedComponent) exceedsNode() string {
 
 func hasSize(pod *corev1.Pod, component string, size plan.Size) bool {
 	container := podresize.Container(pod, component)
-	return container == nil || podresize.Matches(container.Resources, size.Requirements())
+	return container == nil || podresize.Matches(container.Resources, podresize.Complete(size.Requirements(), pod, component))
 }
 
 // candidateOwner returns a copy of the workload for trying a size: the admission policy leaves its dry runs alone.

@@ -25,6 +25,7 @@ type sizedComponent struct {
 	preset    plan.Size // the last resort if admission refuses all other sizes
 	decided   plan.Size
 	stored    plan.StoredSize
+	boosts    []v1alpha1.Boost
 	owner     client.Object // nil before the workload exists
 	pods      []corev1.Pod  // shared with the cache; without finished pods
 	// etcdCluster is set for etcd, if the tenant has one.
@@ -100,7 +101,7 @@ func (s *Sizer) load(ctx context.Context, tc *v1alpha1.TenantCluster, ns *corev1
 		c.progress = map[string]podresize.Progress{}
 	}
 	addSiblingSizes(all)
-	return all, nil
+	return all, s.loadBoosts(ctx, tc, all)
 }
 
 func (s *Sizer) loadAuxiliary(ctx context.Context, tc *v1alpha1.TenantCluster) (all []*sizedComponent, err error) {

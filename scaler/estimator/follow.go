@@ -12,7 +12,7 @@ import (
 // not where nobody looks at what is used, nor where another size replaces pods, nor where a limit follows the request and would throttle what CPU there is
 // for free.
 func Follows(o *model.Observed, p *model.Policy) bool {
-	return p.Follow && p.Profile && p.Estimate && p.CPU.Enabled && !o.Replaced && o.Size.Limits.CPU == 0 && !boost.ReservesMean(o, p)
+	return p.Follow && p.Profile && p.Estimate && p.CPU.Enabled && !o.Replaced && o.Size.Limits.CPU == 0 && !packed(o, p, model.CPU)
 }
 
 // followTarget is what share of a CPU request that follows is used after it was too little, in percent.

@@ -32,29 +32,34 @@ func byProfile(o *model.Observed, p *model.Policy, r model.Resource) model.Propo
 		return abstain(r, nothing(o, r))
 	case target > have && premature(o, r) != "":
 		return abstain(r, premature(o, r))
-	case target > have && mayRaise(o, r):
-		value := target
-		if requestOnly(o, r) && peak(o.Pods, r) > have { // otherwise the tolerance could keep it below usage for good
-			value = max(value, up(have*(100+p.Tolerance), 100))
-		}
-		return model.Proposal{
-			Resource: r, Value: value, Proven: peak(o.Pods, r), Source: "profile", Signal: o.Profile.LastSample,
-			Says: fmt.Sprintf("WorkloadProfile %s %s %s; the current size is %s",
-				o.Profile.Name, calls(o, p, r), model.Short(r, target), model.Short(r, have)),
-		}
+	case target > have && o.Profile.Doubt(o.Now) == "":
+		return more(o, p, r, target)
 	}
 	return less(o, p, r)
 }
 
-// mayRaise reports whether the profile is recent enough to follow upwards. Any is better than a mean that nobody measures.
-func mayRaise(o *model.Observed, r model.Resource) bool {
-	return o.Profile.Doubt(o.Now) == "" || r == model.CPU && o.OnPackingGroup
+// more proposes a target that is above the current size.
+func more(o *model.Observed, p *model.Policy, r model.Resource, target int64) model.Proposal {
+	have, value, source, finding := o.Size.Steered(r), target, "profile", "recommends"
+	if r == model.CPU && Follows(o, p) {
+		finding = "expects the next hours to need"
+	}
+	if packed(o, p, r) {
+		source, finding = model.SourcePacking, "recommends, for a packed node,"
+	} else if requestOnly(o, r) && peak(o.Pods, r) > have { // otherwise the tolerance could keep it below usage for good
+		value = max(value, up(have*(100+p.Tolerance), 100))
+	}
+	return model.Proposal{
+		Resource: r, Value: value, Proven: peak(o.Pods, r), Source: source, Signal: o.Profile.LastSample,
+		Says: fmt.Sprintf("WorkloadProfile %s %s %s; the current size is %s",
+			o.Profile.Name, finding, model.Short(r, target), model.Short(r, have)),
+	}
 }
 
 // premature says why a recommendation above the present size is not followed; empty if it is.
 func premature(o *model.Observed, r model.Resource) string {
 	switch known := o.Profile.Of(r); {
-	case o.Now.Sub(known.Since) < starting:
+	case known.History(o.Now) < starting:
 		return fmt.Sprintf("WorkloadProfile %s has less than %s of history, and startup usage is not representative",
 			o.Profile.Name, model.ShortDuration(starting))
 	case r == model.Memory && killedByNode(o) && known.Peak*model.Spare/100 <= o.Size.Steered(r):
@@ -62,17 +67,6 @@ func premature(o *model.Observed, r model.Resource) string {
 			o.Profile.Name)
 	}
 	return ""
-}
-
-// calls is what a profile does when it calls for more.
-func calls(o *model.Observed, p *model.Policy, r model.Resource) string {
-	if r == model.CPU && Follows(o, p) {
-		return "expects the next hours to need"
-	}
-	if byMean(o, p, r) {
-		return "has, for the packed nodes, a weekly mean of"
-	}
-	return "recommends"
 }
 
 // starting is until when a profile is not asked for more: kills and utilisation are answered all the same.
@@ -98,8 +92,8 @@ func less(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal {
 		return abstain(r, "the current size is needed")
 	}
 	finding := "at most " + model.Short(r, spell.Highest) + " has been needed"
-	if byMean(o, p, r) {
-		finding = "the weekly mean, which is requested on packed nodes, has been at most " + model.Short(r, spell.Highest)
+	if packed(o, p, r) {
+		finding += " on a packed node"
 	}
 	return model.Proposal{
 		Resource: r, Value: value, Proven: spell.Highest, Less: true, Source: "profile",
@@ -122,7 +116,7 @@ func Enough(o *model.Observed, p *model.Policy, r model.Resource, spell *model.I
 	case r == model.Memory:
 		aboveRequest := o.Size.Steered(model.MemoryRequest) * model.Spare / 100 // the request has a rule of its own
 		return max(spell.Highest, aboveRequest, roomy(o, p, r, p.Memory, p.MemoryTarget))
-	case r == model.MemoryRequest, byMean(o, p, r):
+	case r == model.MemoryRequest, packed(o, p, r):
 		return spell.Highest
 	case Follows(o, p), p.CPU.Above == 0 && o.Size.Limits.CPU == 0:
 		return max(spell.Highest, peak(o.Pods, r))

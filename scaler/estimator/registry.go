@@ -8,8 +8,8 @@ type Estimator struct {
 	Propose func(*model.Observed, *model.Policy) model.Proposal
 }
 
-// All lists the estimators in the order in which they are shown to users. Only the profile, memory-request and
-// cpu-boost estimators propose less than the current size; the others raise it or set a floor.
+// All lists the estimators in the order in which they are shown to users. Only the profile and memory-request
+// estimators propose less than the current size; the others raise it or set a floor.
 // Replicas and Regret are not listed, because they need more input; package plan calls them directly.
 //
 // To add an estimator:
@@ -36,7 +36,4 @@ var All = []Estimator{
 	{"memory-request", MemoryRequest},
 	{"memory-initial", initialLimit},
 	{"memory-peer", peer},
-	{"cpu-startup", startup},
-	{"cpu-saturation", saturation},
-	{"cpu-boost", release},
 }

@@ -90,8 +90,7 @@ func cramped(o *model.Observed, others []model.Proposal) (calls *model.Proposal)
 	most := o.Size.Requests.CPU
 	for i := range others {
 		one := &others[i]
-		if one.Resource == model.CPU && one.Value > most && !one.Floor && !one.Back && one.Source != "size" &&
-			!boost.IsPrecaution(one.Source) {
+		if one.Resource == model.CPU && one.Value > most && !one.Floor && !one.Back && one.Source != "size" {
 			calls, most = one, one.Value
 		}
 	}
@@ -135,6 +134,12 @@ const worth = 500
 // ceiling says why a server cannot have the next step to the CPU that is called for, and whether that is its node; empty if it can.
 func ceiling(o *model.Observed, p *model.Policy, called int64) (why string, byNode bool) {
 	have := o.Size.Requests.CPU
+	for i := range o.Boosts {
+		have = max(have, o.Boosts[i].CPU)
+	}
+	if called <= have {
+		return "", false
+	}
 	next := up(min(called, have*p.MaxStep/100), coarsest) * coarsest
 	if most := p.Max.CPU; most > 0 {
 		if have >= most {

@@ -1,22 +1,24 @@
 package estimator
 
 import (
+	"cmp"
 	"fmt"
-	"time"
 
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
 const (
-	// requestMargin is the memory request in percent of the week's peak.
+	// requestMargin is the memory request in percent of the usage that recurs or lasts.
 	requestMargin = 105
-	week          = 7 * 24 * time.Hour
+	// On a packed node, the CPU request is these percentages of the week's mean and of its standard deviation. Pods rarely
+	// peak together, so the sum of such requests covers the node's peak.
+	packedMeanPercent, packedStdDevPercent = 110, 100
 )
 
-// MemoryRequest keeps the memory request at the week's peak plus a margin. The scheduler packs nodes by it, and the
-// kubelet evicts pods that exceed it first.
+// MemoryRequest keeps the memory request at the usage that recurs or lasts, plus a margin. The scheduler packs nodes by
+// it, and the kubelet evicts pods that exceed it first. A storm is left to the limit and the node's headroom.
 func MemoryRequest(o *model.Observed, p *model.Policy) model.Proposal {
-	have, need := o.Size.Steered(model.MemoryRequest), requestForPeak(o)
+	have, need := o.Size.Steered(model.MemoryRequest), neededMemory(o)
 	switch {
 	case !p.Profile:
 		return abstain(model.MemoryRequest, disabled("estimators.profile"))
@@ -28,46 +30,52 @@ func MemoryRequest(o *model.Observed, p *model.Policy) model.Proposal {
 		return abstain(model.MemoryRequest, nothing(o, model.Memory))
 	case need <= have || o.Profile.Doubt(o.Now) != "":
 		return less(o, p, model.MemoryRequest)
-	case o.Now.Sub(o.Profile.Memory.Since) < starting:
+	case o.Profile.Memory.History(o.Now) < starting:
 		return abstain(model.MemoryRequest, premature(o, model.Memory))
 	}
 	// A request that grew by less than the tolerance would change at every new peak.
 	value := o.Size.With(model.MemoryRequest, max(need, have*(100+p.Tolerance)/100), 0).Requests.Memory
 	return model.Proposal{
 		Resource: model.MemoryRequest, Value: value, Source: "profile", Signal: o.Profile.LastSample,
-		Says: fmt.Sprintf("the week's peak is %s (WorkloadProfile %s), and the request covers it with a margin of %d%%",
-			model.Short(model.Memory, memoryPeak(o)), o.Profile.Name, requestMargin-100),
+		Says: fmt.Sprintf("usage of %s recurs or lasts (WorkloadProfile %s), and the request covers it with a margin of %d%%",
+			model.Short(model.Memory, usualMemory(o)), o.Profile.Name, requestMargin-100),
 	}
 }
 
-// memoryPeak includes the samples that the profile has not published yet.
-func memoryPeak(o *model.Observed) int64 {
+// usualMemory falls back to the peak for a profile that an older workload-recommender wrote.
+func usualMemory(o *model.Observed) int64 {
 	known := &o.Profile.Memory
-	published := known.Peak
-	if published == 0 {
-		published = known.Target * 100 / model.Spare
-	}
-	return max(published, peak(o.Pods, model.Memory))
+	return cmp.Or(known.Usual, known.Peak, known.Target*100/model.Spare)
 }
 
-// requestForPeak is the memory request that usage calls for, as far as it fits below the limit.
-func requestForPeak(o *model.Observed) int64 {
+// neededMemory is the memory request that usage calls for, as far as it fits below the limit.
+func neededMemory(o *model.Observed) int64 {
 	const mib = 1 << 20
-	need := up(memoryPeak(o)*requestMargin/100, mib) * mib
+	need := up(usualMemory(o)*requestMargin/100, mib) * mib
 	return o.Size.With(model.MemoryRequest, need, 0).Requests.Memory
 }
 
-// usedAtKills is the most memory that a container held when it was killed or evicted within the last week. Samples
-// miss such peaks.
-func usedAtKills(o *model.Observed) (most int64) {
-	for i := range o.Kills {
-		switch k := &o.Kills[i]; {
-		case o.Now.Sub(k.At) > week:
-		case k.AtLimit():
-			most = max(most, k.Limit)
-		default:
-			most = max(most, k.Used)
-		}
+// packedCPU is the CPU request on a packed node.
+func packedCPU(known *model.Recommendation) int64 {
+	return wholeCPU((known.Mean*packedMeanPercent + known.StdDev*packedStdDevPercent) / 100)
+}
+
+// wholeCPU rounds up as package plan does.
+func wholeCPU(millicores int64) int64 { return up(millicores, coarsest) * coarsest }
+
+// LeastRequests returns the requests that a component would get with mode.down Auto on packed nodes; zero if its profile
+// has too little history.
+func LeastRequests(o *model.Observed, p *model.Policy) model.Amounts {
+	if !p.Profile || o.Profile.Thin(model.CPU, o.Now, p.History) != "" || o.Profile.Thin(model.Memory, o.Now, p.History) != "" {
+		return model.Amounts{}
 	}
-	return most
+	onPackedNodes := *o
+	onPackedNodes.Packed = true
+	least := func(r model.Resource) int64 {
+		if s := Shrinks(&onPackedNodes, p, r); s.Needs*100 < o.Size.Steered(r)*s.Below {
+			return s.Worth
+		}
+		return o.Size.Requests.Of(r)
+	}
+	return model.Amounts{CPU: max(least(model.CPU), p.Min.CPU, o.Override.Of(model.CPU)), Memory: least(model.MemoryRequest)}
 }

@@ -27,14 +27,14 @@ func Shrinks(o *model.Observed, p *model.Policy, r model.Resource) Shrinking {
 	switch {
 	case followed(o, p, r):
 		s.Below, s.Window, s.Step, s.Needs = p.FollowBelow, p.FollowWindow, 100, s.Worth
-	case p.Below == 0 && requestOnly(o, r), byMean(o, p, r):
+	case p.Below == 0 && requestOnly(o, r):
 		s.Below, s.Needs = 100-p.Tolerance, s.Worth
 		if r == model.CPU && p.CPUWindow > 0 { // the recommendation has a stabilization of its own
 			s.Window = min(s.Window, p.CPUWindow)
 		}
 	case p.Below == 0:
 		s.Below = costlyBelowPercent
-	case r == model.MemoryRequest:
+	case r == model.MemoryRequest, packed(o, p, r):
 		s.Needs = s.Worth
 	}
 	s.Needs = max(s.Needs, s.Worth)
@@ -45,14 +45,14 @@ func Shrinks(o *model.Observed, p *model.Policy, r model.Resource) Shrinking {
 func recommendedSize(o *model.Observed, p *model.Policy, r model.Resource) int64 {
 	known := o.Profile.Of(r)
 	switch {
-	case byMean(o, p, r):
-		return wholeCPU(known.Mean)
+	case packed(o, p, r):
+		return packedCPU(known)
 	case r == model.CPU && Follows(o, p):
 		return comingCPU(known)
 	case r == model.CPU && o.Size.Limits.CPU == 0:
 		return wholeCPU(max(known.Target, known.Uncapped))
 	case r == model.MemoryRequest:
-		return max(requestForPeak(o), usedAtKills(o))
+		return neededMemory(o)
 	}
 	return known.Worth()
 }
@@ -62,9 +62,9 @@ func requestOnly(o *model.Observed, r model.Resource) bool {
 	return !o.Replaced && (r == model.MemoryRequest || r == model.CPU && o.Size.Limits.CPU == 0)
 }
 
-// byMean reports whether the resource is a CPU request that follows the week's mean.
-func byMean(o *model.Observed, p *model.Policy, r model.Resource) bool {
-	return r == model.CPU && boost.ReservesMean(o, p)
+// packed reports whether the resource is a CPU request that leaves its peaks to a packed node.
+func packed(o *model.Observed, p *model.Policy, r model.Resource) bool {
+	return r == model.CPU && o.Packed && boost.Packable(o, p)
 }
 
 // followed reports whether the follow section of the policy lowers the resource, in place of scaleDown.
@@ -74,16 +74,13 @@ func followed(o *model.Observed, p *model.Policy, r model.Resource) bool {
 
 // spikesAllowed reports whether usage above the request is left to the recommendation's target exceedance.
 func spikesAllowed(o *model.Observed, p *model.Policy, r model.Resource) bool {
-	return r == model.CPU && p.Below == 0 && requestOnly(o, r) && !Follows(o, p) || byMean(o, p, r)
+	return r == model.CPU && p.Below == 0 && requestOnly(o, r) && !Follows(o, p) || packed(o, p, r)
 }
 
 // wanted is what a profile raises a resource to.
 func wanted(o *model.Observed, p *model.Policy, r model.Resource) int64 {
-	switch have, mean := o.Size.Requests.CPU, o.Profile.CPU.Mean; {
-	case byMean(o, p, r) && mean*100 < have*(100+p.Tolerance):
-		return min(have, mean)
-	case byMean(o, p, r), r == model.CPU && Follows(o, p):
-		return Shrinks(o, p, r).Worth
+	if packed(o, p, r) || r == model.CPU && Follows(o, p) {
+		return recommendedSize(o, p, r)
 	}
 	return o.Profile.Of(r).Target
 }
@@ -92,7 +89,7 @@ func wanted(o *model.Observed, p *model.Policy, r model.Resource) int64 {
 func Asks(o *model.Observed, p *model.Policy, r model.Resource) bool {
 	have := o.Size.Steered(r)
 	if r == model.MemoryRequest {
-		return p.Profile && have > 0 && requestForPeak(o) > have
+		return p.Profile && have > 0 && neededMemory(o) > have
 	}
 	return p.Profile && wanted(o, p, r) > have || r == model.Memory && p.Follow && ListRoom(o, p).Value > have
 }

@@ -2,6 +2,7 @@ package estimator
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/metapilot/metapilot/scaler/model"
 )
@@ -18,7 +19,7 @@ func MemoryBySize(o *model.Observed, p *model.Policy) model.Proposal {
 const trusted = 50
 
 // bySize raises a component without a profile to what others of its scale need, so that a large cluster is not found out
-// kill by kill. With a young profile it only sets a floor, and after a week of history it abstains.
+// kill by kill. With a young profile it only sets a floor, and later it abstains.
 func bySize(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal {
 	have, floor := o.Size.Steered(r), o.BySize.Floor.Of(r)
 	switch {
@@ -30,10 +31,8 @@ func bySize(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal
 		return abstain(r, o.BySize.Unknown)
 	case floor == 0:
 		return abstain(r, "the size table has no entry for this component and resource")
-	case byMean(o, p, r):
-		return abstain(r, "the pods run on packed nodes, where they request their mean usage")
-	case hasWeekOfHistory(o, p, r):
-		return abstain(r, "WorkloadProfile "+o.Profile.Name+" has a week of history, which replaces the size table")
+	case replacedByProfile(o, p, r):
+		return abstain(r, "WorkloadProfile "+o.Profile.Name+" has enough history to replace the size table")
 	}
 	says := fmt.Sprintf("a cluster with %s needs at least %s (size table, %s)",
 		o.Scale.Says(), model.Short(r, floor), o.BySize.Row)
@@ -52,8 +51,10 @@ func bySize(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal
 	return model.Proposal{Resource: r, Value: value, Says: says, Source: "size", Signal: o.Scale.At}
 }
 
-func hasWeekOfHistory(o *model.Observed, p *model.Policy, r model.Resource) bool {
-	return p.Profile && o.Profile.Doubt(o.Now) == "" && o.Profile.Thin(r, o.Now, max(week, p.History)) == ""
+// replacedByProfile waits a week for the memory limit, because a weekly peak above it would be an OOM kill.
+func replacedByProfile(o *model.Observed, p *model.Policy, r model.Resource) bool {
+	return p.Profile && o.Profile.Doubt(o.Now) == "" && o.Profile.Thin(r, o.Now, p.History) == "" &&
+		(r == model.CPU || o.Now.Sub(o.Profile.Memory.Since) >= 7*24*time.Hour)
 }
 
 // unmeasured: no profile knows it for long enough, and nobody knew better when it was made smaller once.

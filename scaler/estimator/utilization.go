@@ -9,10 +9,14 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// CPU proposes a boost that brings the busiest pod back to its target, if it suffers or soon will (see boost.Trigger).
+// CPU proposes the request that brings the busiest pod back to its target, if it suffers or soon will (see boost.Trigger).
+// That is a boost, unless follow lowers the request again, or a limit or the user's threshold demands CPU that no boost can give.
 func CPU(o *model.Observed, p *model.Policy) model.Proposal {
 	source, target := CPUSource(o, p)
-	return byUtilization(o, p, model.CPU, source, target)
+	proposal := byUtilization(o, p, model.CPU, source, target)
+	demanded := o.Size.Limits.CPU > 0 || p.CPU.Above > 0
+	proposal.Temporary = !Follows(o, p) && (boost.Possible(o) || !demanded)
+	return proposal
 }
 
 // triggerOf returns when a pod's usage of a resource calls for more, and what else speaks for that.

@@ -19,7 +19,7 @@ type Observed struct {
 	Asked      int    // how many the user asks for at least, where their number is decided
 	Extra      bool   // it has more than anybody asks for, of which one may go
 	Size       Size   // that was decided for its containers
-	Initial    Size   // without any decision of the scaler; zero if unknown, as for a plain workload
+	Initial    Size   // without any decision of the scaler; of a plain workload, only the CPU request is known
 	Pods       []Pod
 	Profile    Profile
 	Idle       Spells // as they were at the last look
@@ -61,16 +61,19 @@ type Observed struct {
 	Causes     map[string]time.Time // types of those that were told at the last look, and since when
 
 	StormRecorded time.Time // of the tenant's newest list storm, by its API gateway; zero if there was none
-	Boosted       time.Time // when a CPU boost last began or grew
-	Released      time.Time // when one was last reduced
+	Boosts        []Boost   // as of the last reconcile
 	Rescued       time.Time // when the memory limit was last raised after an OOM kill or for memory pressure
 	Peer          Peer
 	RequestsWait  string // why the fleet's budget allows no larger memory request now; empty if it does
 
-	OnPackingGroup bool // a pod runs on a node of a NodeGroup with packing
-	Packed         bool // all do, and the groups have fresh usage of those nodes
+	Packed bool // all pods run on nodes that a NodeGroup relieves when they get hot
 
 	PressureRescues []time.Time // of the last MaxPressureRescues scale-ups for memory pressure, oldest first
+
+	// Deprecated: these are neither set nor read.
+	Boosted, Released time.Time
+	// Deprecated: use Packed.
+	OnPackingGroup bool
 }
 
 // Peer is the component at the other end of a component's lists: the most enlarged etcd for an API server, and the API
@@ -108,7 +111,7 @@ type Decided struct {
 	Unserved int64     // of another API server for requests without a seat: how many there were in a second, in thousandths
 	Regret   time.Time // when it was taken back; zero if that is not known
 
-	BoostedFrom int64 // the CPU request that To returns to when its boost ends; zero without a boost
+	BoostedFrom int64 // To's CPU request without its boost; only in records of release 0.2
 }
 
 func (o *Observed) rememberUp(d Decided) {
@@ -117,9 +120,6 @@ func (o *Observed) rememberUp(d Decided) {
 	}
 	if IsRescue(d.Source) && d.To.Limits.Memory > d.From.Limits.Memory {
 		o.Rescued = d.At
-	}
-	if d.BoostedFrom > 0 && d.To.Requests.CPU > d.From.Requests.CPU {
-		o.Boosted = d.At
 	}
 	if o.Carried = d; d.AddsPod() {
 		o.Added = d
@@ -147,9 +147,6 @@ func (o *Observed) Remember(d Decided) {
 	case Up:
 		o.rememberUp(d)
 	case Follow:
-		if d.Source == "boost" {
-			o.Released = d.At
-		}
 		o.Carried = d
 	case Restart, Stay, Hold:
 	}
@@ -177,7 +174,7 @@ func (d *Decided) Undoes(down *Decided) bool {
 		return false
 	}
 	// A request that rises with its recommendation, or as a precaution, shows no harm.
-	routine := d.Source == "profile" || d.Source == "startup" || d.Source == "saturation"
+	routine := d.Source == "profile" || d.Source == SourcePacking || d.Source == "startup" || d.Source == "saturation"
 	for _, r := range [...]Resource{CPU, Memory, MemoryRequest, Replicas} {
 		if routine && (r == CPU || r == MemoryRequest) {
 			continue
@@ -211,6 +208,7 @@ func (o *Observed) DateChanges() {
 // Pod is one pod of the component.
 type Pod struct {
 	Name, Node  string
+	UID         string
 	Size        Size // that its container should have
 	Actual      Size // that the kubelet says it has
 	Running     bool
@@ -233,6 +231,8 @@ type Pod struct {
 	Started time.Time // of the running container; zero if it is not known
 	CPUWait int64     // percent of the time in which a task waited for a CPU (PSI); zero if that is not known
 	NodeCPU NodeCPU
+	// BoostRoom is the CPU that its node can lend it. It is loaded only for pods that have or need a boost.
+	BoostRoom int64
 }
 
 // NodeCPU is the CPU of a pod's node in millicores. Each amount is zero if it is not known.
@@ -266,6 +266,6 @@ type Kill struct {
 type Node struct {
 	Name        string
 	Allocatable Amounts
-	Free        Amounts // what no pod on it has requested
+	Free        Amounts // what no pod on it has requested, apart from boosts
 	Closed      bool    // cordoned or not ready
 }

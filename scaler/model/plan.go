@@ -24,7 +24,10 @@ type Plan struct {
 	News      bool      // nobody was told of it within the hour
 	Recheck   time.Duration
 
-	BoostedFrom int64 // the CPU request that To returns to when its boost ends; zero without a boost
+	ReturnsCPU bool // Lower only gives back CPU that the scaler added, which is no dry run
+
+	// Deprecated: always zero, because a size includes no boost.
+	BoostedFrom int64
 }
 
 // Acts tells whether something is to be done.
@@ -35,7 +38,7 @@ func (p *Plan) Record() bool { return p.News || p.Acts() }
 
 // Decided is the plan as a record remembers it.
 func (p *Plan) Decided(at time.Time) Decided {
-	d := Decided{Decision: p.Decision, DryRun: p.DryRun, From: p.From, To: p.To, At: at, Source: p.Source, BoostedFrom: p.BoostedFrom}
+	d := Decided{Decision: p.Decision, DryRun: p.DryRun, From: p.From, To: p.To, At: at, Source: p.Source}
 	if p.Decision == Revert {
 		d.Reason = p.Reason
 	}
@@ -53,7 +56,7 @@ const (
 	Stay    Decision = "" // nothing calls for another size
 	Up      Decision = "Up"
 	Down    Decision = "Down"
-	Follow  Decision = "Follow"  // of requests that the next hours do not need, or of a CPU boost; in place
+	Follow  Decision = "Follow"  // of requests that the next hours do not need; in place
 	Revert  Decision = "Revert"  // to a size that its pods can have, for they cannot get the decided one, or from a pod that has not helped
 	Restart Decision = "Restart" // of its pods, one after the other, so that they profit from their size
 	Hold    Decision = "Hold"    // something is called for, and a guard holds it
@@ -69,6 +72,7 @@ type Proposal struct {
 	Back      bool  // it had as much a while ago, so it is no step
 	Less      bool  // it may be made smaller to this
 	Floor     bool  // it is not made smaller than this
+	Temporary bool  // it calls for a boost, and leaves the size alone
 	Says      string
 	Source    string    // that has seen what it rests on
 	Signal    time.Time // when that happened; zero if it abstains

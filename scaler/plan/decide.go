@@ -6,7 +6,6 @@ import (
 
 	"github.com/metapilot/metapilot/scaler/cause"
 	"github.com/metapilot/metapilot/scaler/estimator"
-	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -18,20 +17,21 @@ func Decide(o *model.Observed, p *model.Policy) model.Plan {
 	causes := cause.Find(o, p)
 	spells := idle(o, p, causes)
 	all := propose(o, p, &spells)
-	c := conclusion{plan: model.Plan{From: o.Size, To: o.Size, Wants: o.Size, Debt: Debt(o, p), Idle: spells, Proposals: all, Causes: causes, BoostedFrom: boost.Base(o)}, o: o, p: p}
+	c := conclusion{plan: model.Plan{From: o.Size, To: o.Size, Wants: o.Size, Debt: Debt(o, p), Idle: spells, Proposals: all, Causes: causes}, o: o, p: p}
 	for _, drafts := range [...][]*draft{
 		{wayBack(o, p, causes, all)},
 		{restore(o)},
 		{override(o, model.Memory), override(o, model.CPU)},
 		{grow(o, p, model.Memory, all), grow(o, p, model.CPU, all), grow(o, p, model.MemoryRequest, all), grow(o, p, model.Replicas, all)},
 		{restart(c.plan.Debt)},
-		{release(o, all)},
+		{endStoredBoost(o)},
+		{giveBack(o, p, all)},
 		{shrink(o, p, model.Memory, all), shrink(o, p, model.MemoryRequest, all), shrink(o, p, model.CPU, all)},
 	} {
 		for _, d := range drafts {
 			c.take(d)
 		}
-		if c.plan.Decision != model.Stay {
+		if c.plan.Decision != model.Stay || c.plan.ReturnsCPU { // a dry run must not take its place in the queue
 			break
 		}
 	}
@@ -76,7 +76,7 @@ type conclusion struct {
 
 // take asks the guards about a draft, if there is one.
 func (c *conclusion) take(d *draft) {
-	if d == nil || c.superfluous(d) {
+	if d == nil || c.superfluous(d) || c.less[d.resource] != "" {
 		return
 	}
 	d.o, d.p, d.causes, d.on = c.o, c.p, c.plan.Causes, c.plan.To
@@ -103,9 +103,6 @@ func (c *conclusion) take(d *draft) {
 	c.plan.To, c.plan.Wants = d.size(c.plan.To), d.size(c.plan.Wants)
 	c.plan.Decision, c.plan.Reason = d.decision, joined(c.plan.Reason, d.reason)
 	c.plan.DryRun = d.mode() == model.DryRun
-	if d.resource == model.CPU {
-		c.plan.BoostedFrom = d.boostedFrom
-	}
 }
 
 // superfluous reports whether a larger memory request needs no decision of its own: a larger limit has brought it, or it
@@ -121,10 +118,6 @@ func (c *conclusion) superfluous(d *draft) bool {
 func (c *conclusion) end() {
 	p := &c.plan
 	p.Smaller = c.smaller()
-	// The step that ends a boost still records it, in case the scaler crashes before that step is applied.
-	if p.BoostedFrom >= max(p.From.Requests.CPU, p.To.Requests.CPU) {
-		p.BoostedFrom = 0
-	}
 	if p.Held != nil {
 		p.Recheck, p.Source, p.Signal = until(c.o.Now, p.Held.Until), c.held.source, c.held.signal
 	}
@@ -144,7 +137,7 @@ func (c *conclusion) end() {
 
 // queued: what is held waits for its turn among many, and nobody waits for it: less, a memory request, or an API server that nothing calls for.
 func (c *conclusion) queued() bool {
-	return c.held.lowers() || (c.held.alone() || c.held.raisesRequest()) && c.plan.Held.Guard == fleetBudget
+	return c.held.lowers() || (c.held.alone() || c.held.raisesRequest() || c.held.source == model.SourcePacking) && c.plan.Held.Guard == fleetBudget
 }
 
 func propose(o *model.Observed, p *model.Policy, now *model.Spells) []model.Proposal {
@@ -216,8 +209,21 @@ func Explain(p *model.Plan) string {
 	for _, r := range resources {
 		withLimit := r == model.MemoryRequest && p.Decision != model.Down && p.From.Limits.Memory != next.Limits.Memory
 		if from, to := p.From.Steered(r), next.Steered(r); from != to && !withLimit {
-			b.WriteString(string(r) + " " + model.Short(r, from) + " -> " + model.Short(r, to) + ": ")
+			b.WriteString(amountName(r, p.From) + " " + model.Short(r, from) + " -> " + model.Short(r, to) + ": ")
 		}
 	}
 	return b.String() + p.Reason
+}
+
+// amountName tells a request from a limit.
+func amountName(r model.Resource, size model.Size) string {
+	switch {
+	case r == model.Replicas:
+		return "replicas"
+	case r == model.CPU:
+		return "cpu request"
+	case r == model.Memory && size.Limits.Memory > 0:
+		return "memory limit"
+	}
+	return "memory request"
 }

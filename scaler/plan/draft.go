@@ -3,7 +3,6 @@ package plan
 import (
 	"time"
 
-	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -27,29 +26,27 @@ type draft struct {
 	source   string // that calls for it
 	signal   time.Time
 
-	boostedFrom int64 // the CPU request to return to; zero if the change is to last
+	request   int64 // of memory, that a larger limit brings with it
+	givesBack bool  // it returns CPU that the scaler added
+	boost     bool  // it begins or ends a CPU boost, and passes only the boostGuards
 }
 
 // prompt reports whether the draft must not wait for cooldowns, healthy pods or earlier changes. Unlike an urgent one,
 // a precaution leaves quota for rollouts, and does not stall the ClusterScaler when it is blocked.
 func (d *draft) prompt() bool { return d.urgent || d.decision == model.Up && isPrecaution(d.source) }
 
-func isPrecaution(source string) bool { return boost.IsPrecaution(source) || source == "peer" }
+func isPrecaution(source string) bool {
+	return source == "peer" || source == "startup" || source == "saturation"
+}
 
-// raisesRequest reports whether the draft only brings the memory request up to the week's peak.
+// raisesRequest reports whether the draft only brings the memory request up to the usual usage.
 func (d *draft) raisesRequest() bool {
 	return d.decision == model.Up && d.resource == model.MemoryRequest && !d.urgent
 }
 
-// releases reports whether the draft reduces a CPU boost.
-func (d *draft) releases() bool { return d.source == boost.SourceRelease }
-
 // replacesPods reports whether applying the draft causes a rollout.
 func (d *draft) replacesPods() bool {
-	if d.resource == model.CPU {
-		return boost.ChangesTemplate(d.o, d.o.Size.With(model.CPU, d.value, 0), d.boostedFrom)
-	}
-	return d.decision == model.Restart || d.o.Replaced
+	return d.decision == model.Restart || d.o.Replaced && !d.boost
 }
 
 // size is what the draft makes of a size.
@@ -61,11 +58,7 @@ func (d *draft) size(on model.Size) model.Size {
 		return on
 	case model.Up, model.Down, model.Follow, model.Stay, model.Hold:
 	}
-	proven := d.proven
-	if d.lowers() { // the memory request has a rule of its own
-		proven = on.Requests.Memory
-	}
-	next := on.With(d.resource, d.value, proven)
+	next := on.With(d.resource, d.value, max(d.request, on.Requests.Memory))
 	if d.most > 0 && d.resource == model.Memory {
 		next.Requests.Memory = min(next.Requests.Memory, max(d.most, on.Requests.Memory))
 	}
@@ -76,13 +69,13 @@ func (d *draft) size(on model.Size) model.Size {
 // lowers tells whether there is less of something then.
 func (d *draft) lowers() bool { return d.decision == model.Down || d.decision == model.Follow }
 
-// mode is what is done with the drafted decision. Restarts, regrets, reverts and the end of a boost belong to growing; and what may not grow again does not shrink, so of
+// mode is what is done with the drafted decision. Restarts, regrets, reverts and the return of added CPU belong to growing; and what may not grow again does not shrink, so of
 // the two modes the stricter one counts.
 func (d *draft) mode() model.Mode {
 	switch {
 	case d.manual:
 		return model.Auto
-	case !d.lowers() || d.releases() || d.p.Up == model.Off || d.p.Down == model.Auto:
+	case !d.lowers() || d.givesBack || d.p.Up == model.Off || d.p.Down == model.Auto:
 		return d.p.Up
 	case d.p.Down == model.Off || d.p.Up == model.Auto:
 		return d.p.Down

@@ -10,7 +10,7 @@ import (
 
 // guardCooldown: a change shows only after a while, so the next one waits for it. A kill does not wait.
 func guardCooldown(d *draft) model.Verdict {
-	if d.prompt() || d.releases() { // the release of a boost has waited for cooldown.boost
+	if d.prompt() {
 		return passed
 	}
 	if v := d.added(); v.Held {

@@ -10,7 +10,7 @@ const fleetDowns = "fleet-downs"
 func guardFleetDowns(d *draft) model.Verdict {
 	turn := &d.o.Turn
 	switch {
-	case d.decision != model.Down || turn.Open:
+	case d.decision != model.Down || turn.Open && (!turn.DryRun || d.mode() == model.DryRun):
 		return passed
 	case turn.Says == "":
 		return hold("waiting for a position in the scale-down queue")
@@ -26,5 +26,5 @@ func (c *conclusion) queues(d *draft, last *model.Verdict) {
 	if c.plan.Lower == (model.Size{}) {
 		c.plan.Lower = c.o.Size
 	}
-	c.plan.Lower = d.size(c.plan.Lower)
+	c.plan.Lower, c.plan.ReturnsCPU = d.size(c.plan.Lower), d.givesBack
 }

@@ -12,7 +12,7 @@ func guardMissingData(d *draft) model.Verdict {
 	switch {
 	case d.decision == model.Restart && d.o.Metrics != "":
 		why = "usage metrics are unavailable: " + d.o.Metrics
-	case d.lowers() && !d.releases(): // the end of a boost needs no profile
+	case d.lowers():
 		rests := d.resource
 		if why = estimator.Blind(d.o); why == "" && rests == model.Replicas {
 			why, rests = estimator.Unseated(d.o), model.CPU

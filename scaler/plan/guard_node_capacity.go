@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -63,12 +62,11 @@ func (d *draft) settles(most int64) bool {
 	return true
 }
 
-// takesWhatIsFree trims a boost or a memory request to the room on the node, if that is still worth a change.
+// takesWhatIsFree trims a memory request to the room on the node, if that is still worth a change.
 func (d *draft) takesWhatIsFree(room int64) bool {
 	from := d.o.Size.Steered(d.resource)
 	room = room / grain(d.resource) * grain(d.resource)
-	boosts := d.resource == model.CPU && boost.IsTemporary(d.source)
-	if !boosts && d.resource != model.MemoryRequest || room <= from || (room-from)*100 < from*d.p.Tolerance {
+	if d.resource != model.MemoryRequest || room <= from || (room-from)*100 < from*d.p.Tolerance {
 		return false
 	}
 	d.value = min(d.value, room)
@@ -108,9 +106,6 @@ func (d *draft) fit(pod *model.Pod, node *model.Node, v *model.Verdict) {
 	}
 	have, want := pod.Size.Requests.Of(d.resource), d.size(d.o.Size).Requests.Of(d.resource)
 	room := have + max(node.Free.Of(d.resource), 0)/d.lodgers(node.Name)
-	if d.resource == model.CPU && d.source == boost.SourceStartup { // other pods may be starting there as well
-		room = have + (room-have)/2
-	}
 	switch {
 	case want <= room || want <= have:
 	case d.resource == model.Memory && !d.tight():

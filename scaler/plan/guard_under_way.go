@@ -13,7 +13,7 @@ const underWay = "under-way"
 // guardUnderWay: the effect of the last change has to be seen before the next one. A kill at the decided limit has seen it.
 func guardUnderWay(d *draft) (v model.Verdict) {
 	switch {
-	case d.prompt(), d.releases(): // a boost that a kubelet has deferred must not block its own release
+	case d.prompt():
 		return passed
 	case d.o.Restarting:
 		return hold("waiting for the rolling restart to finish")

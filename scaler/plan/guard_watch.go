@@ -7,11 +7,11 @@ import (
 
 // guardWatch: the next step down waits until the one before it was watched for long enough.
 func guardWatch(d *draft) model.Verdict {
-	if !d.lowers() || d.releases() {
+	if !d.lowers() {
 		return passed
 	}
 	until, watched := estimator.Watched(d.o, d.p)
-	last := latest(d.o.Shrunk, d.o.Released) // its record is gone or was not seen yet, or it was the end of a boost
+	last := d.o.Shrunk // its record is gone or was not seen yet
 	if end := last.Add(d.p.Watch); !watched && !last.IsZero() && d.o.Now.Before(end) {
 		until, watched = end, true
 	}

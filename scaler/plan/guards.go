@@ -53,6 +53,9 @@ func (d *draft) pass(said []model.Verdict) []model.Verdict {
 		said = make([]model.Verdict, 0, len(guards))
 	}
 	for _, g := range guards {
+		if d.boost && !boostGuards[g.name] {
+			continue
+		}
 		v := d.judged(g)
 		v.Guard, v.Resource = g.name, d.resource
 		said = append(said, v)

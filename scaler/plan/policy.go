@@ -20,7 +20,7 @@ func Defaults() model.Policy {
 		History: 24 * time.Hour, DownStep: 25, Watch: time.Hour,
 		Factors: []int64{150, 300, 400}, RepeatWithin: 30 * time.Minute,
 		CPUTarget: 60, MemoryTarget: 70, MaxStep: 200, Tolerance: 10,
-		UpCooldown: time.Minute, DownCooldown: 6 * time.Hour, BoostCooldown: 15 * time.Minute,
+		UpCooldown: time.Minute, DownCooldown: 6 * time.Hour, BoostCooldown: time.Minute,
 		EarlyCheck: 15 * time.Minute, LateCheck: 24 * time.Hour, QuietBeforeDebts: 15 * time.Minute,
 		ListStorms: model.DryRun, RuleDuration: 30 * time.Minute,
 		Causes: true, FleetMoves: 5, FleetWithin: 10 * time.Minute,

@@ -1,11 +1,9 @@
 package plan
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/metapilot/metapilot/scaler/estimator"
-	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -28,15 +26,22 @@ func grow(o *model.Observed, p *model.Policy, r model.Resource, proposals []mode
 			d.source, d.signal = one.Source, one.Signal
 		}
 		d.proven, d.step = max(d.proven, one.Proven), max(d.step, stepOf(o, p, one))
+		d.request = max(d.request, round(r, requestWith(o, p, one)))
 	}
 	if largest == nil {
 		return nil
 	}
 	d.value, d.proven, d.urgent, d.reason = round(r, largest.Value), round(r, d.proven), urgent != nil, growthReason(largest, urgent)
-	if r == model.CPU {
-		d.boostedFrom = lastingCPU(o, p, proposals)
-	}
 	return d
+}
+
+// requestWith is the memory request that a larger limit brings with it. Where a profile maintains the request, a storm
+// is no reason to raise it; only a rollback or an eviction is.
+func requestWith(o *model.Observed, p *model.Policy, one *model.Proposal) int64 {
+	if p.Profile && o.Profile.Name != "" && !one.Back && one.Estimator != "eviction" {
+		return 0
+	}
+	return one.Proven
 }
 
 // growthReason is that of the largest proposal, preceded by that of a rollback, or of an emergency that a precaution exceeds.
@@ -47,43 +52,26 @@ func growthReason(largest, urgent *model.Proposal) string {
 	return largest.Says
 }
 
-// lastingCPU is the CPU request without boosts, once the proposals are applied. It is zero where ending a boost
-// would replace the pods. With follow, a request that rose for usage is no boost, because follow lowers it again.
-func lastingCPU(o *model.Observed, p *model.Policy, proposals []model.Proposal) int64 {
-	if !boost.InPlace(o) {
-		return 0
-	}
-	lasting := cmp.Or(boost.Base(o), o.Size.Requests.CPU)
-	for i := range proposals {
-		one := &proposals[i]
-		temporary := boost.IsTemporary(one.Source) && !one.Back && (one.Source != boost.SourceUsage || !estimator.Follows(o, p))
-		if grows(o, one, model.CPU) && !temporary {
-			lasting = max(lasting, round(model.CPU, one.Value))
-		}
-	}
-	return lasting
-}
-
-// release drafts the next step back from a CPU boost.
-func release(o *model.Observed, proposals []model.Proposal) *draft {
-	i := slices.IndexFunc(proposals, func(one model.Proposal) bool { return one.Source == boost.SourceRelease })
-	if i < 0 {
+// giveBack drafts the return of CPU that the scaler added, where other scale-downs are dry runs. Otherwise every peak
+// would raise the request for good.
+func giveBack(o *model.Observed, p *model.Policy, proposals []model.Proposal) *draft {
+	declared := o.Initial.Requests.CPU
+	if p.Down != model.DryRun || p.Up != model.Auto || declared == 0 || declared >= o.Size.Requests.CPU {
 		return nil
 	}
-	one := &proposals[i]
-	base := one.Proven
-	if o.Replaced { // the template keeps its request
-		base = boost.Base(o)
+	d := &draft{decision: model.Down, resource: model.CPU, givesBack: true}
+	if follows(o, p, model.CPU) {
+		d.decision = model.Follow
 	}
-	return &draft{
-		decision: model.Follow, resource: model.CPU, value: one.Value, step: 100, reason: one.Says, source: one.Source,
-		boostedFrom: base,
-	}
+	return reduce(d, o, p, append(slices.Clip(proposals), model.Proposal{
+		Resource: model.CPU, Value: declared, Floor: true,
+		Says: "mode.down is DryRun, so the request stays at or above the declared " + model.Short(model.CPU, declared),
+	}))
 }
 
 // grows: it is about the resource, and proposes more of it than there is.
 func grows(o *model.Observed, one *model.Proposal, r model.Resource) bool {
-	return one.Resource == r && !one.Floor && one.Value > o.Size.Steered(r)
+	return one.Resource == r && !one.Floor && !one.Temporary && one.Value > o.Size.Steered(r)
 }
 
 // stepOf is the largest step that the estimator's policy allows, in percent.
@@ -127,22 +115,20 @@ func reduce(d *draft, o *model.Observed, p *model.Policy, proposals []model.Prop
 	d.step = estimator.Shrinks(o, p, r).Step
 	for i := range proposals {
 		switch one := &proposals[i]; {
-		case one.Resource != r, one.Source == boost.SourceRelease:
+		case one.Resource != r:
 		case one.Value > o.Size.Steered(r):
 			return nil
 		case one.Less && one.Value > d.value:
-			d.value, d.proven, d.reason, d.source = one.Value, one.Proven, one.Says, one.Source
+			d.value, d.reason, d.source = one.Value, one.Says, one.Source
 		}
 	}
 	if d.value == 0 {
 		return nil
 	}
 	d.raise(o.Size.Steered(r), proposals)
-	if d.value, d.proven = round(r, d.value), round(r, d.proven); d.value >= o.Size.Steered(r) {
+	d.value = round(r, d.value)
+	if d.value >= o.Size.Steered(r) {
 		return nil
-	}
-	if r == model.CPU {
-		d.boostedFrom = boost.Base(o)
 	}
 	return d
 }

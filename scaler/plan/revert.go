@@ -1,13 +1,11 @@
 package plan
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/metapilot/metapilot/scaler/estimator"
-	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -52,23 +50,10 @@ func revert(o *model.Observed) *draft {
 		case added:
 			return withdraw(o, pod)
 		case grown:
-			return cmp.Or(lighten(o, pod), unboost(o, pod))
+			return lighten(o, pod)
 		}
-		return unboost(o, pod)
 	}
 	return nil
-}
-
-// unboost drafts the end of a CPU boost with which a pod fits on no node. The release would wait for that pod for ever.
-func unboost(o *model.Observed, pod *model.Pod) *draft {
-	base := boost.Base(o)
-	if base == 0 {
-		return nil
-	}
-	return &draft{
-		decision: model.Revert, back: o.Size.With(model.CPU, base, 0), urgent: true,
-		reason: pod.Name + " is unschedulable with its boosted CPU request: " + pod.Says,
-	}
 }
 
 // unfinished: it was decided to take the size back, and the component still has it, as after a scaler that ended in between.
@@ -112,7 +97,7 @@ func crowdedOut(o *model.Observed) *draft {
 				pod.Name+": "+pod.Says
 		}
 	}
-	if back == o.Size || boost.ChangesTemplate(o, back, boost.Base(o)) {
+	if back == o.Size || o.Replaced {
 		return nil
 	}
 	return &draft{decision: model.Revert, back: back, urgent: true, reason: why}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -33,12 +32,12 @@ func (c *conclusion) smaller() string {
 	if c.p.Down == model.Off {
 		return "mode.down is Off"
 	}
-	memory, cpu, others := c.whyNot(model.Memory), c.whyNot(model.CPU), ""
+	of, memory, cpu, others := model.Memory, c.whyNot(model.Memory), c.whyNot(model.CPU), ""
 	if c.o.Size.Steered(model.MemoryRequest) > 0 {
 		if initial := c.o.Initial.Limits.Memory; initial > 0 && c.o.Size.Limits.Memory > initial {
 			others = "; memory limit: " + memory
 		}
-		memory = c.whyNot(model.MemoryRequest)
+		of, memory = model.MemoryRequest, c.whyNot(model.MemoryRequest)
 	}
 	if c.o.Size.Replicas > 0 {
 		others += "; replicas: " + c.whyNot(model.Replicas)
@@ -46,7 +45,7 @@ func (c *conclusion) smaller() string {
 	if memory == cpu && others == "" {
 		return memory
 	}
-	return "memory: " + memory + "; cpu: " + cpu + others
+	return amountName(of, c.o.Size) + ": " + memory + "; cpu request: " + cpu + others
 }
 
 // whyNot is what keeps one resource from shrinking, or what became of its step down.
@@ -60,12 +59,13 @@ func (c *conclusion) whyNot(r model.Resource) string {
 		case one.Resource != r:
 		case one.Floor && one.Value >= c.o.Size.Steered(r):
 			return one.Says
+		case one.Temporary && one.Value > 0:
+			return "a pod is short of CPU at the moment"
 		case one.Value > c.o.Size.Steered(r):
 			return c.tooSmall(r)
 		case one.Less:
 			says = "another change takes priority"
-		case strings.HasSuffix(one.Estimator, "-profile"), one.Estimator == "memory-request", r == model.Replicas,
-			one.Estimator == "cpu-boost" && boost.Base(c.o) > 0:
+		case strings.HasSuffix(one.Estimator, "-profile"), one.Estimator == "memory-request", r == model.Replicas:
 			says = one.Says
 		}
 	}
@@ -75,7 +75,7 @@ func (c *conclusion) whyNot(r model.Resource) string {
 // tooSmall explains why a resource for which more is proposed is not scaled down.
 func (c *conclusion) tooSmall(r model.Resource) string {
 	if r == model.MemoryRequest && c.o.Replaced {
-		return "the request is below the week's peak, and is raised with the next scale-up that replaces the pods"
+		return "the request is below the usual usage, and is raised with the next scale-up that replaces the pods"
 	}
 	return "a scale-up is proposed"
 }

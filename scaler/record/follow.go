@@ -88,7 +88,7 @@ func (f *follower) stored() bool {
 // stands: what was decided is there still. A number of pods stands whatever each of them gets, and the other way round.
 func (f *follower) stands() bool {
 	from, to := f.sizeOf(f.spec.From), f.sizeOf(f.spec.To)
-	if from.Requests.CPU == to.Requests.CPU && f.aboutMemory() { // A restart on a busy node gets a CPU boost besides.
+	if from.Requests.CPU == to.Requests.CPU && f.aboutMemory() { // A later change of CPU does not undo it.
 		from.Requests.CPU, to.Requests.CPU = f.o.Size.Requests.CPU, f.o.Size.Requests.CPU
 	}
 	counts := from.Replicas != to.Replicas

@@ -13,7 +13,6 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/scaler/estimator"
-	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
@@ -39,10 +38,9 @@ func New(cs *v1alpha1.ClusterScaler, o *model.Observed, p *model.Plan) *v1alpha1
 			Disruptive: Disruptive(o, p),
 			SeenAt:     metav1.NewMicroTime(o.Now), DecidedAt: metav1.NewMicroTime(o.Now),
 			From: convert.SizeToAPI(p.From), To: convert.SizeToAPI(outcomeSize(p)),
-			BoostedFrom: convert.BoostedFromToAPI(p.BoostedFrom),
-			Pods:        int32(o.Live()),
-			Saving:      saving(o, p),
-			Kills:       Kills(o), Evidence: evidence(o, p), Causes: Causes(p.Causes),
+			Pods:   int32(o.Live()),
+			Saving: saving(o, p),
+			Kills:  Kills(o), Evidence: evidence(o, p), Causes: Causes(p.Causes),
 			Proposals: convert.ProposalsToAPI(p.Proposals), Guards: convert.VerdictsToAPI(p.Verdicts),
 		},
 	}
@@ -83,7 +81,7 @@ func Saving(o *model.Observed, from, to model.Size) *v1alpha1.Saving {
 
 // Disruptive tells whether pods are replaced to carry a plan out.
 func Disruptive(o *model.Observed, p *model.Plan) bool {
-	return !p.DryRun && (p.Decision == model.Restart || p.Decision != model.Hold && boost.ChangesTemplate(o, p.To, p.BoostedFrom))
+	return !p.DryRun && (p.Decision == model.Restart || p.Decision != model.Hold && o.Replaced)
 }
 
 // label is the component's name as far as a label takes it.

@@ -16,5 +16,5 @@
 // How near it is to a real cluster-scaler: it looks at the end of each step, at each kill, and where usage is above a threshold as soon as that has
 // lasted, and again as soon as a decision asks for it; so a step may be minutes or an hour long. A new size is there at once. All replicas have what the
 // hungriest one needs, and that one is killed. What no history tells is taken for unknown, as the cluster-scaler does: probes, nodes, the programs' own
-// metrics. A node always has idle CPU, so only a threshold in the policy causes a CPU boost. No growth is held for want of room on a node, nor CPU because it would not help, and the number of replicas stays as it is.
+// metrics. CPU boosts are left out, because they change no size. No growth is held for want of room on a node, nor CPU because it would not help, and the number of replicas stays as it is.
 package replay

@@ -5,7 +5,6 @@ import (
 
 	"github.com/metapilot/metapilot/internal/timeutil"
 	"github.com/metapilot/metapilot/scaler/estimator"
-	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
 )
@@ -224,7 +223,7 @@ func (r *Run) hold(held *model.Verdict) {
 func (r *Run) act(p *model.Plan) {
 	o := &r.o
 	r.wait = minute
-	replacesPods := p.Decision == model.Restart || boost.ChangesTemplate(o, p.To, p.BoostedFrom)
+	replacesPods := p.Decision == model.Restart || o.Replaced
 	switch p.Decision {
 	case model.Up:
 		o.Grown = o.Now

@@ -7,7 +7,6 @@ import (
 
 	"github.com/metapilot/metapilot/internal/timeutil"
 	"github.com/metapilot/metapilot/scaler/estimator"
-	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
 )
@@ -16,14 +15,14 @@ import (
 var plain = slices.DeleteFunc(slices.Clone(estimator.All), func(e estimator.Estimator) bool {
 	return slices.Contains([]string{
 		"cpu-profile", "memory-profile", "cpu-size", "memory-size", "list-room", "memory-request",
-		"memory-initial", "memory-peer", "cpu-startup", "cpu-saturation", "cpu-boost",
+		"memory-initial", "memory-peer",
 	}, e.Name)
 })
 
 // calm: nothing calls for more, for a restart or for a step back, so that a decision can only be to stay or to go down.
 func (r *Run) calm() bool {
 	o, p := &r.o, &r.policy
-	if o.Metrics != "" || !r.down.until.IsZero() || boost.Base(o) > 0 || r.asks() {
+	if o.Metrics != "" || !r.down.until.IsZero() || r.asks() {
 		return false
 	}
 	if _, watched := estimator.Watched(o, p); watched || plan.Debt(o, p) != "" {

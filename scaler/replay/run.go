@@ -57,10 +57,11 @@ func New(c Component, config Config) *Run {
 	r := &Run{config: config, component: c}
 	r.o = model.Observed{
 		Now: config.From, Component: c.Name, Quorum: c.Quorum, Replaced: c.Replaced, Resizable: true, Replicas: c.Replicas, Size: c.Size, Scale: c.Scale, BySize: c.BySize,
-		Pods: make([]model.Pod, c.Replicas), Packed: c.Packed, OnPackingGroup: c.Packed,
+		Pods: make([]model.Pod, c.Replicas), Packed: c.Packed,
 	}
-	if !c.Replaced { // the cluster-scaler does not know it of a plain workload
-		r.o.Initial = cmp.Or(c.Initial, c.Size)
+	r.o.Initial = cmp.Or(c.Initial, c.Size)
+	if c.Replaced { // the cluster-scaler knows no more of a plain workload
+		r.o.Initial = model.Size{Requests: model.Amounts{CPU: r.o.Initial.Requests.CPU}}
 	}
 	if r.o.BySize == (model.BySize{}) {
 		r.o.BySize.Unknown = "the cluster size is unknown"
@@ -95,6 +96,9 @@ func (r *Run) Decide() model.Plan {
 func (r *Run) Go(length time.Duration, need Need) Step {
 	end := r.o.Now.Add(length)
 	r.need, r.step = need, Step{}
+	if need.Asleep {
+		r.sleep(end)
+	}
 	for next := r.first(end); r.o.Now.Before(end); next = r.next(end) {
 		if r.overflows() {
 			r.kill()
@@ -109,6 +113,15 @@ func (r *Run) Go(length time.Duration, need Need) Step {
 	}
 	r.step.At, r.step.Size, r.step.Held, r.step.Would, r.step.Lower = end, r.o.Size, r.holding, r.would, r.lower
 	return r.step
+}
+
+// sleep skips to the end of a hibernation, when the component gets new pods.
+func (r *Run) sleep(end time.Time) {
+	r.totals.Time += end.Sub(r.o.Now)
+	r.o.Now, r.usage, r.others, r.throttled = end, nil, nil, nil
+	r.o.Idle.Resume(end)
+	r.start()
+	r.restart()
 }
 
 // minute is how often a cluster-scaler looks at least where something goes on.

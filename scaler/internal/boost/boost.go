@@ -11,22 +11,24 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// Sources of decisions, as they appear in ScalingRecords.
-const (
-	SourceUsage      = string(model.CPU)
-	SourceThrottling = "throttling"
-	SourceStartup    = "startup"
-	SourceSaturation = "saturation"
-	SourceRelease    = "boost"
-)
+// SourceRelease marks the end of a boost that release 0.2 stored as a size.
+const SourceRelease = "boost"
 
-// IsTemporary reports whether CPU that was added for this source is given back when the need is over.
-func IsTemporary(source string) bool {
-	return source == SourceUsage || source == SourceThrottling || IsPrecaution(source)
+// SourceStartup marks the boost of a starting container.
+const SourceStartup = "startup"
+
+// Possible reports whether a component's pods can be boosted in place. Under a CPU limit, a larger request alone would
+// not help.
+func Possible(o *model.Observed) bool {
+	return o.Size.Requests.CPU > 0 && o.Size.Limits.CPU == 0 && (!o.Replaced || o.Resizable)
 }
 
-// IsPrecaution reports whether a boost for this source rests on the state of a pod or its node, and not on its usage.
-func IsPrecaution(source string) bool { return source == SourceStartup || source == SourceSaturation }
+// Packable reports whether a component's CPU request may leave its peaks to a packed node. Usage above the request is
+// then normal. A CPU limit or a threshold of the user's would turn it into harm or a boost.
+func Packable(o *model.Observed, p *model.Policy) bool {
+	return p.Profile && !o.Replaced && o.Size.Limits.CPU == 0 && p.CPU.Above == 0 &&
+		o.Profile.CPU.Mean > 0 && o.Profile.Thin(model.CPU, o.Now, p.History) == ""
+}
 
 const (
 	// busyNodePercent of a node's allocatable CPU leaves too little for a burst of one of its pods.
@@ -48,8 +50,8 @@ func Trigger(o *model.Observed, p *model.Policy, pod *model.Pod) (trigger model.
 		trigger.Above = sufferingPercent
 		return trigger, evidence
 	}
-	if ReservesMean(o, p) { // the node is meant to be busy at its peak
-		evidence = Saturated(pod)
+	if o.Packed && Packable(o, p) { // the node is meant to be busy at its peak
+		evidence = saturated(pod)
 		trigger.Enabled = trigger.Enabled && evidence != ""
 		return trigger, evidence
 	}
@@ -105,18 +107,18 @@ func busyNode(pod *model.Pod) string {
 const (
 	// warmUp is how long a container counts as starting although it is ready: a controller manager reports that before
 	// it has filled its caches.
-	warmUp = time.Minute
+	warmUp = 15 * time.Second
 	// slowStart is how long a start may take on a node whose usage is unknown.
 	slowStart = 30 * time.Second
 	// hopeless is the age from which an unready container is broken rather than slow.
 	hopeless = 10 * time.Minute
 )
 
-// SlowStart describes why a starting pod needs a boost; empty if it does not.
-func SlowStart(pod *model.Pod, now time.Time) string {
+// slowStartOf describes why a starting pod needs a boost; empty if it does not.
+func slowStartOf(pod *model.Pod, now time.Time) string {
 	age := now.Sub(pod.Started)
 	switch {
-	case !pod.Running || pod.Terminating || age >= hopeless || pod.Ready && age >= warmUp:
+	case age >= hopeless || pod.Ready && age >= warmUp:
 		return ""
 	case pod.CPUWait >= waitPercent:
 		return waiting(pod)
@@ -126,45 +128,56 @@ func SlowStart(pod *model.Pod, now time.Time) string {
 	return busyNode(pod)
 }
 
-// StartupRequest is the CPU request for a component that starts on a busy node.
-func StartupRequest(o *model.Observed) int64 {
-	least := int64(100)
-	switch {
-	case o.Component == "kube-apiserver": // its start takes several CPU-seconds, and everything else waits for it
-		least = 1000
-	case o.Quorum || o.Component == "kube-controller-manager":
-		least = 200
-	}
-	return max(least, o.Initial.Requests.CPU)
-}
-
 const (
 	// saturatedPercent of a node's allocatable CPU makes every pod wait for its turn.
 	saturatedPercent = 95
-	// responsiveRequest is a weight, in millicores, with which a pod gets its turn in time.
+	// responsiveRequest is a weight, in millicores, with which a pod gets its turn in time. With a request that only
+	// covers its mean, an idle component waits for seconds after each short burst, which is enough to lose a Lease.
 	responsiveRequest = 200
 )
 
-// Saturated describes the pod's node if it has no idle CPU; empty otherwise.
-func Saturated(pod *model.Pod) string {
-	if !pod.Running || pod.Terminating || pod.NodeCPU.Used*100 < pod.NodeCPU.Allocatable*saturatedPercent {
+// saturated describes the pod's node if it has no idle CPU; empty otherwise.
+func saturated(pod *model.Pod) string {
+	if pod.NodeCPU.Used*100 < pod.NodeCPU.Allocatable*saturatedPercent {
 		return ""
 	}
 	return busyNode(pod)
 }
 
-// SaturationRequest is the least CPU request on a saturated node. A request that covers an idle component's mean usage
-// leaves it waiting for seconds after each short burst, which is enough to lose a Lease.
-func SaturationRequest(o *model.Observed) int64 {
-	return min(o.Initial.Requests.CPU, responsiveRequest)
+// Precaution proposes a boost for a running pod that starts on a busy node, or has a small request on a saturated one.
+// It does not wait for usage samples: they come too late, and a starved container uses little.
+func Precaution(o *model.Observed, pod *model.Pod) model.Proposal {
+	if why := slowStartOf(pod, o.Now); why != "" {
+		request := int64(100)
+		switch {
+		case o.Component == "kube-apiserver": // its start takes several CPU-seconds, and everything else waits for it
+			request = 1000
+		case o.Quorum || o.Component == "kube-controller-manager":
+			request = 200
+		}
+		return model.Proposal{Value: max(request, o.Initial.Requests.CPU), Source: SourceStartup, Says: pod.Name + " is starting and " + why}
+	}
+	if why := saturated(pod); why != "" {
+		return model.Proposal{
+			Value: min(o.Initial.Requests.CPU, responsiveRequest), Source: "saturation",
+			Says: why + ", so " + pod.Name + " would wait too long for its turn",
+		}
+	}
+	return model.Proposal{}
 }
 
-// Base returns the CPU request from before the current boost; zero if there is no boost. A request that another
-// writer has changed since is no boost any more.
-func Base(o *model.Observed) int64 {
-	last, request := &o.Carried, o.Size.Requests.CPU
-	if last.BoostedFrom >= request || request != last.To.Requests.CPU && request != last.From.Requests.CPU {
-		return 0
+// newTenant is about what the pods of a small production tenant request together, in millicores.
+const newTenant = 500
+
+// Lendable returns how much of a node's unrequested CPU its boosts may hold together. The scheduler preempts, or gives up
+// a preferred spread, before a boost could be taken back. So the node keeps half of that CPU, enough for a new tenant,
+// and enough for each of the given requests that would fit without boosts.
+func Lendable(free int64, requests []int64) int64 {
+	kept := max(free/2, newTenant)
+	for _, request := range requests {
+		if request <= free {
+			kept = max(kept, request)
+		}
 	}
-	return last.BoostedFrom
+	return max(free-kept, 0)
 }

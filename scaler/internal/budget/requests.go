@@ -11,24 +11,23 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
-// raisesRequest reports whether a decision brings a memory request up to the week's peak. A larger limit brings a
-// request with it, which does not count.
+// raisesRequest reports whether a decision raises a memory request without its limit, or a CPU request on a packed node.
 func raisesRequest(d *model.Decided) bool {
-	return d.Decision == model.Up && !d.DryRun && d.From.Limits.Memory == d.To.Limits.Memory &&
-		d.From.Requests.Memory < d.To.Requests.Memory
+	memory := d.From.Limits.Memory == d.To.Limits.Memory && d.From.Requests.Memory < d.To.Requests.Memory
+	return d.Decision == model.Up && !d.DryRun && (memory || d.Source == model.SourcePacking)
 }
 
-// requestsBlocked returns why a larger memory request has to wait, or "". The caller holds the lock.
+// requestsBlocked returns why a larger request has to wait, or "". The caller holds the lock.
 func (t *Tracker) requestsBlocked(group string, now time.Time) string {
 	if !t.scheduled {
-		return "the fleet's budget for larger memory requests is still being loaded"
+		return "the fleet's budget for larger requests is still being loaded"
 	}
 	scope, b := t.exhausted(t.raisedRequests, group, now,
 		func(e entry) bool { return e.raisesRequest }, func(b fleet.Budgets) fleet.Budget { return b.Requests })
 	if scope == "" {
 		return ""
 	}
-	return fmt.Sprintf("%s has used its budget of %d larger memory requests per %s (requests in spec.fleet)",
+	return fmt.Sprintf("%s has used its budget of %d larger requests per %s (requests in spec.fleet)",
 		scope, b.Count, model.ShortDuration(b.Within))
 }
 

@@ -142,6 +142,7 @@ func turnsOf(s *fleet.Schedule) (turns map[fleet.Key]model.Turn, open []*fleet.P
 	turns = make(map[fleet.Key]model.Turn, len(s.Places))
 	for i := range s.Places {
 		place := &s.Places[i]
+		place.Turn.DryRun = place.DryRun
 		turns[place.Key] = place.Turn
 		if place.Turn.Open {
 			open = append(open, place)

@@ -94,7 +94,7 @@ func Setup(ctx context.Context, m ctrl.Manager, installed Installed) (toolscache
 	if err := m.AddReadyzCheck("cache", syncCheck(m.GetCache())); err != nil {
 		return nil, err
 	}
-	return scalerStore(ctx, m.GetCache())
+	return Indexer(ctx, m.GetCache(), &v1alpha1.ClusterScaler{})
 }
 
 func addIndexes(ctx context.Context, indexer client.FieldIndexer) error {
@@ -129,14 +129,15 @@ func syncCheck(informers ctrlcache.Informers) func(*http.Request) error {
 	}
 }
 
-func scalerStore(ctx context.Context, informers ctrlcache.Informers) (toolscache.Indexer, error) {
-	informer, err := informers.GetInformer(ctx, &v1alpha1.ClusterScaler{})
+// Indexer returns the store of a kind.
+func Indexer(ctx context.Context, informers ctrlcache.Informers, kind client.Object) (toolscache.Indexer, error) {
+	informer, err := informers.GetInformer(ctx, kind)
 	if err != nil {
-		return nil, fmt.Errorf("watching ClusterScalers: %w", err)
+		return nil, fmt.Errorf("watching %T: %w", kind, err)
 	}
 	shared, ok := informer.(toolscache.SharedIndexInformer)
 	if !ok {
-		return nil, fmt.Errorf("the ClusterScaler informer is a %T, which has no indexer", informer)
+		return nil, fmt.Errorf("the informer of %T is a %T, which has no indexer", kind, informer)
 	}
 	return shared.GetIndexer(), nil
 }

@@ -40,7 +40,7 @@ func trimPod(pod *corev1.Pod) *corev1.Pod {
 
 func trimPodSpec(spec *corev1.PodSpec) corev1.PodSpec {
 	trimmed := corev1.PodSpec{
-		NodeName: spec.NodeName, Overhead: spec.Overhead, Resources: spec.Resources,
+		NodeName: spec.NodeName, Priority: spec.Priority, Overhead: spec.Overhead, Resources: spec.Resources,
 		Containers: make([]corev1.Container, len(spec.Containers)),
 		// Quota scopes select by these two, and by cross-namespace affinity.
 		PriorityClassName: spec.PriorityClassName, ActiveDeadlineSeconds: spec.ActiveDeadlineSeconds,

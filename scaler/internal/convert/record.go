@@ -3,7 +3,6 @@ package convert
 import (
 	"slices"
 
-	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -60,14 +59,6 @@ func DecisionFromRecord(r *v1alpha1.ScalingRecord) model.Decided {
 	}
 	addOutcome(&d, &r.Status)
 	return d
-}
-
-// BoostedFromToAPI converts the CPU request from before a boost. It returns nil if there is no boost.
-func BoostedFromToAPI(millicores int64) *resource.Quantity {
-	if millicores == 0 {
-		return nil
-	}
-	return QuantityToAPI(model.CPU, millicores)
 }
 
 func addOutcome(d *model.Decided, status *v1alpha1.ScalingRecordStatus) {

@@ -5,6 +5,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/scaler/model"
@@ -143,4 +144,25 @@ func ProbeToAPI(p *model.Probe) *v1alpha1.ProbeStatus {
 	default:
 		return &v1alpha1.ProbeStatus{State: v1alpha1.ProbeAnswers, Since: TimeToAPI(p.Since)}
 	}
+}
+
+// BoostsToAPI converts CPU boosts.
+func BoostsToAPI(boosts []model.Boost) (all []v1alpha1.Boost) {
+	for _, b := range boosts {
+		all = append(all, v1alpha1.Boost{
+			Pod: b.Pod, UID: types.UID(b.UID), CPU: *resource.NewMilliQuantity(b.CPU, resource.DecimalSI),
+			Source: b.Source, Reason: b.Reason, Until: *TimeToAPI(b.Until), DryRun: b.DryRun,
+		})
+	}
+	return all
+}
+
+// BoostsFromAPI is the inverse of BoostsToAPI.
+func BoostsFromAPI(boosts []v1alpha1.Boost) (all []model.Boost) {
+	for _, b := range boosts {
+		all = append(all, model.Boost{
+			Pod: b.Pod, UID: string(b.UID), CPU: b.CPU.MilliValue(), Source: b.Source, Reason: b.Reason, Until: b.Until.Time, DryRun: b.DryRun,
+		})
+	}
+	return all
 }

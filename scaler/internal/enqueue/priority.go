@@ -41,11 +41,11 @@ func (r *Requeue) Within(d time.Duration) {
 	}
 }
 
-// IfActive requests an early reconcile if a component is new, was resized or killed recently, or fails its probe.
+// IfActive requests an early reconcile if a component is new or boosted, was resized or killed recently, or fails its probe.
 func (r *Requeue) IfActive(o *model.Observed) {
 	recent := func(t time.Time) bool { return o.Now.Sub(t) < recentWindow }
 	killed := len(o.Kills) > 0 && recent(o.Kills[len(o.Kills)-1].At)
-	if o.Probe.Failing || killed || recent(o.Born) || recent(o.Grown) || recent(o.Shrunk) {
+	if o.Probe.Failing || len(o.Boosts) > 0 || killed || recent(o.Born) || recent(o.Grown) || recent(o.Shrunk) {
 		r.Within(activePeriod)
 	}
 }

@@ -1,11 +1,11 @@
 package observe
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/internal/drift"
 	"github.com/metapilot/metapilot/scaler/internal/target"
@@ -47,9 +47,10 @@ func (obs *Observation) addHistory(records []*v1alpha1.ScalingRecord) {
 		}
 		o.Kills = mergeKills(o.Kills, r.Spec.Kills)
 	}
-	lasting := boost.Lasting(o.Carried.To, o.Carried.BoostedFrom)
-	if obs.Component.Workload != nil && lasting == o.Size { // the template lacks the boost
-		o.Size = o.Carried.To
+	if obs.Component.Workload != nil {
+		// Release 0.2 recorded a boost as the size, although the template lacked it.
+		o.Carried.To.Requests.CPU = min(o.Carried.To.Requests.CPU, cmp.Or(o.Carried.BoostedFrom, o.Carried.To.Requests.CPU))
+		o.Initial.Requests.CPU = obs.declaredCPU()
 	}
 	o.DateChanges()
 	if o.Carried.To == o.Size {
@@ -59,9 +60,26 @@ func (obs *Observation) addHistory(records []*v1alpha1.ScalingRecord) {
 		o.Grown = o.Now
 	}
 	if obs.Component.Workload != nil && o.Carried.Stored {
-		o.Drift = drift.Of(obs.Component.TemplateSize, lasting, records, o.Now)
+		o.Drift = drift.Of(obs.Component.TemplateSize, o.Carried.To, records, o.Now)
 		obs.yieldToOtherManager()
 	}
+}
+
+// declaredCPU returns the CPU request that a plain workload last got from another writer than the scaler.
+func (obs *Observation) declaredCPU() int64 {
+	request := obs.Observed.Size.Requests.CPU
+	if declared := obs.Previous.DeclaredCPU; declared != nil {
+		if request == convert.SizeFromAPI(obs.Previous.Size).Requests.CPU || request == obs.Observed.Carried.To.Requests.CPU {
+			return declared.MilliValue()
+		}
+		return request
+	}
+	for _, r := range obs.Records {
+		if r.Status.AppliedAt != nil && convert.SizeFromAPI(r.Spec.To).Requests.CPU == request {
+			request = convert.SizeFromAPI(r.Spec.From).Requests.CPU
+		}
+	}
+	return request
 }
 
 // yieldToOtherManager marks the size as foreign for yieldPeriod from when it was first seen.

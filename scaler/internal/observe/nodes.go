@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/internal/node/nodefit"
+	"github.com/metapilot/metapilot/internal/podresize"
 	"github.com/metapilot/metapilot/scaler/internal/cache"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/internal/target"
@@ -38,26 +39,33 @@ func (r *Observer) Nodes(ctx context.Context, t *target.Target) ([]model.Node, e
 		if !hostsTarget[node.Name] {
 			continue
 		}
-		if err := r.subtractRequests(ctx, &nodes[i]); err != nil {
+		_, requested, err := podsOn(ctx, r.cache, node.Name)
+		if err != nil {
 			return nil, err
 		}
+		nodes[i].Free = model.Amounts{CPU: allocatable.CPU - requested.CPU, Memory: allocatable.Memory - requested.Memory}
 	}
 	return nodes, nil
 }
 
-func (r *Observer) subtractRequests(ctx context.Context, node *model.Node) error {
-	var pods corev1.PodList
-	if err := r.cache.List(ctx, &pods, cache.PodsOn(node.Name), client.UnsafeDisableDeepCopy); err != nil {
-		return err
+// podsOn returns the unfinished pods of a node, and the sum of their requests without boosts.
+func podsOn(ctx context.Context, c client.Reader, node string) (pods []corev1.Pod, sum model.Amounts, err error) {
+	var list corev1.PodList
+	err = c.List(ctx, &list, cache.PodsOn(node), client.UnsafeDisableDeepCopy)
+	pods = slices.DeleteFunc(list.Items, func(pod corev1.Pod) bool { return target.Terminated(&pod) })
+	for i := range pods {
+		requests := unboostedRequests(&pods[i])
+		sum.CPU, sum.Memory = sum.CPU+requests.CPU, sum.Memory+requests.Memory
 	}
-	for i := range pods.Items {
-		if pod := &pods.Items[i]; !target.Terminated(pod) {
-			requests := convert.AmountsFromResourceList(resourcehelper.PodRequests(pod, resourcehelper.PodResourcesOptions{}))
-			node.Free.CPU -= requests.CPU
-			node.Free.Memory -= requests.Memory
-		}
+	return pods, sum, err
+}
+
+func unboostedRequests(pod *corev1.Pod) model.Amounts {
+	requests := convert.AmountsFromResourceList(resourcehelper.PodRequests(pod, resourcehelper.PodResourcesOptions{}))
+	for _, cpu := range podresize.Boosts(pod) {
+		requests.CPU -= cpu
 	}
-	return nil
+	return requests
 }
 
 // addAllocatableCPU completes the CPU usage of the pods' nodes. It stays unknown for a node that is not in the cache.

@@ -93,7 +93,7 @@ func (r *Observer) Observe(
 		}
 		obs.Observed.Profile = r.profiles.Select(candidates, c.Kind, c.WorkloadName, c.Container)
 		if found := targeting(candidates, c.Kind, c.WorkloadName); len(found) == 1 {
-			obs.Profile = found[0]
+			obs.Profile, obs.Observed.Profile.Name = found[0], found[0].Name
 		}
 		obs.Observed.Admission.Refusals = r.refusals.Of(c.UID)
 		obs.addReplicas(t.Tenant)
@@ -122,6 +122,10 @@ func newObservation(cs *v1alpha1.ClusterScaler, t *target.Target, c *target.Comp
 			previous = *s
 		}
 	}
+	idle := convert.IdleFromAPI(previous.Idle)
+	if previous.Hibernated {
+		idle.Resume(now)
+	}
 	return Observation{
 		Component: c,
 		Policy:    t.Layers.Of(c.Name).Policy,
@@ -135,7 +139,8 @@ func newObservation(cs *v1alpha1.ClusterScaler, t *target.Target, c *target.Comp
 			Kills:    mergeKills(nil, previous.Kills),
 			Grown:    convert.TimeFromAPI(previous.Grown),
 			Shrunk:   convert.TimeFromAPI(previous.Shrunk),
-			Idle:     convert.IdleFromAPI(previous.Idle),
+			Idle:     idle,
+			Boosts:   convert.BoostsFromAPI(previous.Boosts),
 			Causes:   convert.CauseStartTimes(previous.Causes),
 		},
 	}

@@ -62,7 +62,7 @@ func maskUnset(size, template model.Size) model.Size {
 // Pod returns the state of one container of a pod that should have the desired size.
 func Pod(p *corev1.Pod, container string, desired model.Size, now time.Time) model.Pod {
 	pod := model.Pod{
-		Name: p.Name, Node: p.Spec.NodeName, Placed: p.Spec.NodeName != "", Terminating: !p.DeletionTimestamp.IsZero(),
+		Name: p.Name, UID: string(p.UID), Node: p.Spec.NodeName, Placed: p.Spec.NodeName != "", Terminating: !p.DeletionTimestamp.IsZero(),
 		Throttled: -1,
 		Turned:    p.CreationTimestamp.Time, // without a Ready condition, it has been unready since its creation
 	}
@@ -79,7 +79,12 @@ func Pod(p *corev1.Pod, container string, desired model.Size, now time.Time) mod
 		}
 	}
 	addConditions(&pod, p, now)
-	if pod.Pending != "" && podresize.ResizesOthers(p, container) {
+	boosted := podresize.BoostedFrom(p, container) > 0
+	if boosted { // a boost is not part of the size
+		pod.Size.Requests.CPU = min(pod.Size.Requests.CPU, desired.Requests.CPU)
+		pod.Actual.Requests.CPU = min(pod.Actual.Requests.CPU, desired.Requests.CPU)
+	}
+	if pod.Pending != "" && (podresize.ResizesOthers(p, container) || boosted && pod.Actual == pod.Size) {
 		pod.Pending, pod.Says = "", ""
 	}
 	if why := podresize.Refused(p, container, convert.Requirements(convert.ResourcesToAPI(desired))); why != "" {

@@ -84,20 +84,21 @@ func buildComponents(in *Input) []v1alpha1.ScaledComponent {
 	// A mistake in the spec must not erase cooldowns and OOM kills of the components that it hides.
 	for _, old := range in.Scaler.Status.Components {
 		if !slices.ContainsFunc(components, func(c v1alpha1.ScaledComponent) bool { return c.Name == old.Name }) {
-			old.Turn = nil // it would not use its place in the scale-down queue
+			old.Turn, old.Boosts, old.BoostedFrom = nil, nil, nil // nothing would follow them up
 			components = append(components, old)
 		}
 	}
 	return components
 }
 
-// hibernatedComponents keep their sizes, cooldowns and OOM kills. What was pending or diagnosed ends with the pods.
+// hibernatedComponents keep their sizes, cooldowns, idle periods and OOM kills. What was pending, boosted or
+// diagnosed ends with the pods.
 func hibernatedComponents(old []v1alpha1.ScaledComponent) []v1alpha1.ScaledComponent {
 	components := slices.Clone(old)
 	for i := range components {
 		c := &components[i]
-		c.Says, c.WhyNotSmaller = "the tenant hibernates", ""
-		c.Held, c.Would, c.Turn, c.Idle, c.Causes = nil, nil, nil, nil, nil
+		c.Hibernated, c.Says, c.WhyNotSmaller = true, "the tenant hibernates", ""
+		c.Held, c.Would, c.Turn, c.Boosts, c.BoostedFrom, c.Causes = nil, nil, nil, nil, nil, nil
 	}
 	return components
 }

@@ -10,8 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/estimator"
 	"github.com/metapilot/metapilot/scaler/fleet"
-	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/internal/hpa"
 	"github.com/metapilot/metapilot/scaler/model"
@@ -30,12 +30,14 @@ const (
 
 func (c *Component) build() v1alpha1.ScaledComponent {
 	obs, state, p := c.Observation, c.State, c.Plan
-	return v1alpha1.ScaledComponent{
+	least, oldLeast := convert.SizeToAPI(model.Size{Requests: estimator.LeastRequests(state, &obs.Policy)}).Requests, obs.Previous.LeastRequests
+	s := v1alpha1.ScaledComponent{
 		Name:          obs.Component.Name,
 		TargetUID:     obs.Component.UID,
 		Size:          convert.SizeToAPI(state.Size),
-		BoostedFrom:   convert.BoostedFromToAPI(boost.Base(state)),
-		MeanCPU:       meanCPU(obs.Previous.MeanCPU, state.Profile.CPU.Mean),
+		Boosts:        convert.BoostsToAPI(state.Boosts),
+		MeanCPU:       stable(obs.Previous.MeanCPU, resource.NewMilliQuantity(state.Profile.CPU.Mean, resource.DecimalSI)),
+		LeastRequests: v1alpha1.Quantities{CPU: stable(oldLeast.CPU, least.CPU), Memory: stable(oldLeast.Memory, least.Memory)},
 		Packed:        state.Packed,
 		Replicas:      int32(state.Replicas),
 		Says:          c.message(),
@@ -57,17 +59,24 @@ func (c *Component) build() v1alpha1.ScaledComponent {
 		UsageUnknown:  state.Metrics,
 		Autoscaler:    hpa.Describe(state.HPA),
 	}
+	if len(s.Boosts) > 0 && !s.Boosts[0].DryRun {
+		s.BoostedFrom = s.Size.Requests.CPU
+	}
+	if obs.Component.Workload != nil {
+		s.DeclaredCPU = convert.SizeToAPI(state.Initial).Requests.CPU
+	}
+	return s
 }
 
-// meanCPU keeps the reported mean while it is within 10% or 2m, because each change is a write.
-func meanCPU(old *resource.Quantity, mean int64) *resource.Quantity {
-	if mean == 0 {
+// stable keeps a reported amount while it is within 10% or 2m of the next one, because each change is a write.
+func stable(old, next *resource.Quantity) *resource.Quantity {
+	if next == nil || next.IsZero() {
 		return nil
 	}
-	if old != nil && max(old.MilliValue()-mean, mean-old.MilliValue()) <= max(2, mean/10) {
+	if amount := next.MilliValue(); old != nil && max(old.MilliValue()-amount, amount-old.MilliValue()) <= max(2, amount/10) {
 		return old
 	}
-	return resource.NewMilliQuantity(mean, resource.DecimalSI)
+	return next
 }
 
 func (c *Component) message() string {
@@ -132,7 +141,7 @@ func QueueEntry(state *model.Observed, policy *model.Policy, p *model.Plan, old 
 		Risk:   int32(risk.Points),
 		Risks:  risk.Reasons,
 		Since:  *convert.TimeToAPI(state.Now),
-		DryRun: policy.Up != model.Auto || policy.Down != model.Auto,
+		DryRun: policy.Up != model.Auto || policy.Down != model.Auto && !p.ReturnsCPU,
 	}
 	if old != nil {
 		entry.Since = old.Since

@@ -94,6 +94,7 @@ func withoutInformational(s v1alpha1.ClusterScalerStatus) v1alpha1.ClusterScaler
 		} else {
 			c.Held = nil
 		}
+		c.LeastRequests = v1alpha1.Quantities{}
 		c.Says, c.Would, c.WhyNotSmaller, c.Turn, c.UsageUnknown = "", nil, "", nil, ""
 	}
 	return s

@@ -1,0 +1,116 @@
+package podresize
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+)
+
+// boostPrefix, with a container's name, is the annotation of a CPU boost. It is written before the request rises and
+// removed after it has fallen, so that a boosted request is never mistaken for the container's size.
+const boostPrefix = "metapilot.io/resize-boost."
+
+// boostNote holds the CPU request without and with the boost, in millicores.
+type boostNote struct {
+	From int64 `json:"from"`
+	To   int64 `json:"to"`
+}
+
+func boostOf(pod *corev1.Pod, container string) (n boostNote, found bool) {
+	raw, found := pod.Annotations[containerKey(boostPrefix, container)]
+	return n, found && json.Unmarshal([]byte(raw), &n) == nil
+}
+
+// BoostedFrom returns a container's CPU request without its boost, in millicores; zero if it has no boost.
+func BoostedFrom(pod *corev1.Pod, container string) int64 {
+	n, _ := boostOf(pod, container)
+	return n.From
+}
+
+// Boosts returns the millicores that boosts add to a pod's requests, by container.
+func Boosts(pod *corev1.Pod) map[string]int64 {
+	added := map[string]int64{}
+	for _, name := range resizableContainers(pod) {
+		if from := BoostedFrom(pod, name); from > 0 {
+			added[name] = max(0, cpuRequest(pod, name)-from)
+		}
+	}
+	return added
+}
+
+func cpuRequest(pod *corev1.Pod, container string) int64 {
+	return Container(pod, container).Resources.Requests.Cpu().MilliValue()
+}
+
+// Boost raises a container's CPU request to the boost that applies to its pod, or returns it to that of the size if
+// none does. It returns the time until the boost expires, or zero.
+//
+// A boost is best effort. It is tried once, and withdrawn if the kubelet defers it, because a pending resize would also
+// delay a larger memory limit. No pod is replaced for it.
+func Boost(
+	ctx context.Context, c client.Client, pod *corev1.Pod, container string, size corev1.ResourceRequirements,
+	boosts []v1alpha1.Boost, now time.Time,
+) (expiresIn time.Duration, err error) {
+	want := boostNote{From: size.Requests.Cpu().MilliValue()}
+	if want.From == 0 || Container(pod, container) == nil || !pod.DeletionTimestamp.IsZero() {
+		return 0, nil
+	}
+	if i := slices.IndexFunc(boosts, func(b v1alpha1.Boost) bool { return b.AppliesTo(pod.UID, now) }); i >= 0 {
+		want.To, expiresIn = boosts[i].CPU.MilliValue(), boosts[i].Until.Sub(now)
+	}
+	last, boosted := boostOf(pod, container)
+	deferred, _ := pending(pod)
+	switch wanted := want.To > want.From; {
+	case boosted && (!wanted || deferred == Held) && cpuRequest(pod, container) > want.From:
+		err = setCPURequest(ctx, c, pod, container, want.From)
+	case boosted && !wanted:
+		err = noteBoost(ctx, c, pod, container, nil)
+	case wanted && last != want && got(Status(pod, container), Complete(size, pod, container)):
+		err = startBoost(ctx, c, pod, container, want)
+	}
+	return expiresIn, client.IgnoreNotFound(err)
+}
+
+func startBoost(ctx context.Context, c client.Client, pod *corev1.Pod, container string, n boostNote) error {
+	raw, err := json.Marshal(n)
+	if err != nil {
+		return err
+	}
+	if err := noteBoost(ctx, c, pod, container, string(raw)); err != nil {
+		return err
+	}
+	err = setCPURequest(ctx, c, pod, container, n.To)
+	if message := refusalMessage(err); message != "" {
+		log.FromContext(ctx).Info("Admission rejected a CPU boost", "pod", client.ObjectKeyFromObject(pod), "reason", message)
+		return nil
+	}
+	return err
+}
+
+func noteBoost(ctx context.Context, c client.Client, pod *corev1.Pod, container string, value any) error {
+	target := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name}}
+	return annotate(ctx, c, pod, target, containerKey(boostPrefix, container), value)
+}
+
+func setCPURequest(ctx context.Context, c client.Client, pod *corev1.Pod, container string, millicores int64) error {
+	target := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name}}
+	request := corev1.ResourceList{corev1.ResourceCPU: *resource.NewMilliQuantity(millicores, resource.DecimalSI)}
+	err := patch(resizePatch(pod, container, corev1.ResourceRequirements{Requests: request}), func(raw []byte) error {
+		return c.SubResource("resize").Patch(ctx, target, client.RawPatch(types.StrategicMergePatchType, raw))
+	})
+	if err != nil {
+		return fmt.Errorf("setting the CPU request of pod %s: %w", client.ObjectKeyFromObject(pod), err)
+	}
+	return nil
+}

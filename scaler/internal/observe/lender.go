@@ -1,0 +1,139 @@
+package observe
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	toolscache "k8s.io/client-go/tools/cache"
+	ctrlcache "sigs.k8s.io/controller-runtime/pkg/cache"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/scaler/internal/boost"
+	"github.com/metapilot/metapilot/scaler/internal/cache"
+	"github.com/metapilot/metapilot/scaler/internal/convert"
+	"github.com/metapilot/metapilot/scaler/model"
+)
+
+const (
+	// requestIndex lists the distinct CPU requests that may need a node at any moment.
+	requestIndex = "cpu-request"
+	// loanTimeout is how long a boost counts although its pod does not show it yet.
+	loanTimeout = 30 * time.Second
+)
+
+// Lender shares the nodes' spare CPU among boosts. It is safe for concurrent use.
+type Lender struct {
+	cache    client.Reader
+	indexers []toolscache.Indexer
+
+	mu    sync.Mutex
+	loans map[containerID]loan
+}
+
+type containerID struct{ pod, container string }
+
+type loan struct {
+	node string
+	cpu  int64
+	at   time.Time
+}
+
+// NewLender returns a Lender. The cache must not have started.
+func NewLender(ctx context.Context, c ctrlcache.Cache) (*Lender, error) {
+	l := &Lender{cache: c, loans: map[containerID]loan{}}
+	for _, kind := range []client.Object{&corev1.Pod{}, &v1alpha1.TenantCluster{}} {
+		indexer, err := cache.Indexer(ctx, c, kind)
+		if err == nil {
+			err = indexer.AddIndexers(toolscache.Indexers{requestIndex: protectedRequests})
+		}
+		if err != nil {
+			return nil, fmt.Errorf("indexing CPU requests: %w", err)
+		}
+		l.indexers = append(l.indexers, indexer)
+	}
+	return l, nil
+}
+
+// protectedRequests returns the CPU requests that no boost may keep off a node: those of a tenant's components, also
+// while it starts or hibernates, and those of pods that wait for a node, or whose replacements could preempt.
+func protectedRequests(object any) (values []string, _ error) {
+	switch o := object.(type) {
+	case *corev1.Pod:
+		if o.Spec.NodeName == "" || o.Spec.Priority != nil && *o.Spec.Priority > 0 {
+			values = append(values, strconv.FormatInt(unboostedRequests(o).CPU, 10))
+		}
+	case *v1alpha1.TenantCluster:
+		for i := range o.Status.Sizes {
+			values = append(values, strconv.FormatInt(convert.SizeFromAPI(o.Status.Sizes[i].Size).Requests.CPU, 10))
+		}
+	}
+	return values, nil
+}
+
+// Lend sets the BoostRoom of a component's pods, and reserves the boosts that decide then returns, as one atomic step.
+func (l *Lender) Lend(ctx context.Context, o *model.Observed, container string, decide func() []model.Boost) ([]model.Boost, error) {
+	var protected []int64
+	for _, indexer := range l.indexers {
+		for _, value := range indexer.ListIndexFuncValues(requestIndex) {
+			request, _ := strconv.ParseInt(value, 10, 64) // protectedRequests wrote it
+			protected = append(protected, request)
+		}
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	maps.DeleteFunc(l.loans, func(_ containerID, old loan) bool { return o.Now.Sub(old.at) > loanTimeout })
+	for i := range o.Pods {
+		room, err := l.room(ctx, o, container, o.Pods[i].Node, protected)
+		if err != nil {
+			return nil, err
+		}
+		o.Pods[i].BoostRoom = room
+	}
+	boosts := decide()
+	for _, b := range boosts {
+		if i := slices.IndexFunc(o.Pods, func(pod model.Pod) bool { return pod.UID == b.UID }); !b.DryRun {
+			l.loans[containerID{b.UID, container}] = loan{o.Pods[i].Node, b.CPU - o.Size.Requests.CPU, o.Now}
+		}
+	}
+	return boosts, nil
+}
+
+// room returns what each of the component's pods on a node may borrow.
+func (l *Lender) room(ctx context.Context, o *model.Observed, container, name string, protected []int64) (int64, error) {
+	var node corev1.Node
+	if err := l.cache.Get(ctx, client.ObjectKey{Name: name}, &node, client.UnsafeDisableDeepCopy); err != nil {
+		return 0, client.IgnoreNotFound(err)
+	}
+	pods, requested, err := podsOn(ctx, l.cache, name)
+	lent := map[containerID]int64{}
+	for i := range pods {
+		for boosted, cpu := range podresize.Boosts(&pods[i]) {
+			lent[containerID{string(pods[i].UID), boosted}] = cpu
+		}
+	}
+	for id, recent := range l.loans {
+		if recent.node == name {
+			lent[id] = max(lent[id], recent.cpu)
+		}
+	}
+	var own int64
+	for i := range o.Pods {
+		if pod := &o.Pods[i]; pod.Node == name && !pod.Terminating {
+			delete(lent, containerID{pod.UID, container})
+			own++
+		}
+	}
+	room := boost.Lendable(node.Status.Allocatable.Cpu().MilliValue()-requested.CPU, protected)
+	for _, cpu := range lent {
+		room -= cpu
+	}
+	return max(room, 0) / max(own, 1), err
+}

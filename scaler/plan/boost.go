@@ -1,0 +1,97 @@
+package plan
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/metapilot/metapilot/internal/timeutil"
+	"github.com/metapilot/metapilot/scaler/estimator"
+	"github.com/metapilot/metapilot/scaler/internal/boost"
+	"github.com/metapilot/metapilot/scaler/model"
+)
+
+// boostGuards are the guards that apply to a boost. It is short and replaces no pod, so it waits for nothing else.
+var boostGuards = map[string]bool{
+	"mode": true, "pause": true, "freeze": true, "owner": true, "hpa": true, "cause": true, Bounds: true, admission: true,
+}
+
+// boostLease is by how much a needed boost is extended. It expires by itself if the scaler stops.
+const boostLease = 4 * time.Minute
+
+// NeedsBoosts reports whether a pod has or needs a boost. Only then does Boosts need Pod.BoostRoom and the quotas.
+func NeedsBoosts(o *model.Observed, p *model.Policy) bool {
+	return len(o.Boosts) > 0 || slices.ContainsFunc(o.Pods, func(pod model.Pod) bool { return draftBoost(o, p, &pod) != nil })
+}
+
+// Boosts returns the CPU boosts that a component's pods are to have. Each ends in one step, cooldown.boost after its need.
+func Boosts(o *model.Observed, p *model.Policy, causes []model.Cause) (all []model.Boost) {
+	for i := range o.Pods {
+		pod := &o.Pods[i]
+		b := model.Boost{Pod: pod.Name, UID: pod.UID}
+		if j := slices.IndexFunc(o.Boosts, func(old model.Boost) bool { return old.Pod == b.Pod && old.UID == b.UID }); j >= 0 {
+			b = o.Boosts[j]
+		}
+		most := (o.Size.Requests.CPU + pod.BoostRoom) / cpuGrain * cpuGrain
+		b = nextBoost(o, p, causes, draftBoost(o, p, pod), b, most)
+		if b.CPU > o.Size.Requests.CPU && o.Now.Before(b.Until) && pod.Running && !pod.Terminating {
+			all = append(all, b)
+		}
+	}
+	return all
+}
+
+// nextBoost extends a boost that the draft still calls for, and otherwise lets it run out.
+func nextBoost(o *model.Observed, p *model.Policy, causes []model.Cause, d *draft, b model.Boost, most int64) model.Boost {
+	end := o.Now.Add(p.BoostCooldown)
+	b.CPU, b.DryRun = min(b.CPU, most), p.Up == model.DryRun
+	if d != nil {
+		d.causes = causes
+	}
+	if d == nil || slices.ContainsFunc(d.pass(nil), func(v model.Verdict) bool { return v.Held }) {
+		b.Until = timeutil.Earlier(b.Until, end)
+		return b
+	}
+	// Usage differs with every sample, so only a clear change of the need resizes the pod.
+	if cpu := min(d.value, most); cpu*100 >= max(b.CPU, o.Size.Requests.CPU)*(100+p.Tolerance) || 2*cpu <= b.CPU {
+		b.CPU, b.Source, b.Reason = cpu, d.source, d.reason
+	}
+	if b.Until.Before(end.Add(boostLease / 2)) {
+		b.Until = end.Add(boostLease)
+	}
+	return b
+}
+
+// draftBoost drafts the request that one pod needs now; nil if its size will do.
+func draftBoost(o *model.Observed, p *model.Policy, pod *model.Pod) *draft {
+	if !p.CPU.Enabled || !boost.Possible(o) || !pod.Running || pod.Terminating {
+		return nil
+	}
+	alone := *o
+	alone.Pods = []model.Pod{*pod}
+	need := boost.Precaution(o, pod)
+	if usage := estimator.CPU(&alone, p); usage.Temporary && usage.Value > need.Value {
+		need = usage
+	}
+	if need.Value <= o.Size.Requests.CPU {
+		return nil
+	}
+	evidence, _, _ := strings.Cut(need.Says, targetClause)
+	return &draft{
+		o: o, p: p, on: o.Size, decision: model.Up, resource: model.CPU, value: round(model.CPU, need.Value),
+		reason: evidence, source: need.Source, boost: true,
+	}
+}
+
+// endStoredBoost drafts the end of a boost that release 0.2 stored as a tenant's size.
+func endStoredBoost(o *model.Observed) *draft {
+	last, request := &o.Carried, o.Size.Requests.CPU
+	from := max(last.BoostedFrom, o.Override.Of(model.CPU))
+	if last.BoostedFrom == 0 || from >= request || last.To.Requests.CPU != request {
+		return nil
+	}
+	return &draft{
+		decision: model.Follow, resource: model.CPU, value: from, source: boost.SourceRelease, givesBack: true, boost: true,
+		reason: "the size included a CPU boost, which belongs to running pods only",
+	}
+}
