@@ -53,7 +53,7 @@ linters:
             - "${config-path}/scaler/{model,plan,estimator,cause,fleet,policy,replay}/**.go"
             - "${config-path}/scaler/internal/{boost,convert}/**.go"
             - "${config-path}/kvass/assign/**.go"
-            - "${config-path}/internal/{contract/auxiliary,contract/drainapi,etcd/etcdnames,node/nodefit,node/nodeplan,node/nodepack,node/nodeusage,disruption,timeutil,units}/**.go"
+            - "${config-path}/internal/{contract/auxiliary,contract/drainapi,etcd/etcdnames,node/nodefit,node/nodeplan,node/nodepack,node/nodeusage,savings,disruption,timeutil,units}/**.go"
             - "${config-path}/e2e/metacluster/supervisor/plan/**.go"
             - "!$test"
           allow:
@@ -87,6 +87,7 @@ linters:
             - github.com/metapilot/metapilot/api/v1alpha1
             - github.com/metapilot/metapilot/internal/etcd/etcdnames
             - github.com/metapilot/metapilot/internal/render
+            - github.com/metapilot/metapilot/internal/savings
             - github.com/metapilot/metapilot/internal/disruption
             - github.com/metapilot/metapilot/internal/timeutil
             - github.com/metapilot/metapilot/internal/units

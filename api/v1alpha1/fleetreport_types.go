@@ -95,6 +95,10 @@ type FleetReportStatus struct {
 	//
 	// +optional
 	Hibernation *ReportHibernation `json:"hibernation,omitempty"`
+	// UnusedSavings is what scale-down and packing would free. Unset if they are on for all tenants.
+	//
+	// +optional
+	UnusedSavings *ReportUnusedSavings `json:"unusedSavings,omitempty"`
 	// Riskiest lists the tenants with the highest risk score, highest first.
 	//
 	// +optional
@@ -108,6 +112,26 @@ type FleetReportStatus struct {
 	// +optional
 	// +listType=atomic
 	Unknown []string `json:"unknown,omitempty"`
+}
+
+// ReportUnusedSavings sums the running components of tenants that lack mode.down Auto or packed nodes.
+type ReportUnusedSavings struct {
+	// Components is their number.
+	Components int32 `json:"components"`
+	// Measured is how many of them have enough usage history. Only those are in the sums.
+	Measured int32 `json:"measured"`
+	// Requests is by how much their requests would fall. Unset if none is measured.
+	//
+	// +optional
+	Requests Quantities `json:"requests,omitzero"`
+	// Nodes is about how many nodes that would free. Unset if unknown.
+	//
+	// +optional
+	Nodes *int32 `json:"nodes,omitempty"`
+	// Message describes the cost.
+	Message string `json:"message"`
+	// Remedy names the settings that avoid it.
+	Remedy string `json:"remedy"`
 }
 
 // ReportHibernation sums the tenants that are awake, older than a day and without nodes, and have no idleAfter.

@@ -4,16 +4,19 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // What a NodeGroup with spec.packing sets on its nodes.
 const (
-	// FullTaint is a PreferNoSchedule taint on a node that needs its remaining capacity for peaks and rescues.
+	// FullTaint is a PreferNoSchedule taint on a node that is hot, that needs its remaining memory for storms and
+	// rescues, or that has too little capacity for a pod that is being moved.
 	FullTaint = "metapilot.io/full"
-	// PackedUntilAnnotation is the time until which the node's pods may request their mean CPU usage. The group renews it
-	// for as long as it has fresh usage of the node.
+	// PackedAnnotation is "true" on a node that is relieved when it gets hot. Its pods may request less than their peak CPU.
+	PackedAnnotation = "metapilot.io/packed"
+	// PackedUntilAnnotation is a time until which a node counts as packed. Only earlier releases set it. It is removed
+	// once it has expired.
 	PackedUntilAnnotation = "metapilot.io/packed-until"
-	// CPUHistoryAnnotation holds the node's daily CPU peaks of the last week.
+	// CPUHistoryAnnotation holds a node's daily CPU peaks. Only earlier releases set it. It is removed from nodes.
 	CPUHistoryAnnotation = "metapilot.io/cpu-history"
 )
 
-// NodeGroupPacking sizes CPU for each node instead of each pod.
+// NodeGroupPacking lets the pods of a node share their CPU headroom, and moves pods off a node where it runs out.
 //
 // +kubebuilder:validation:XValidation:rule="self.targetPercent <= self.hotPercent",message="targetPercent (90 by default) must not exceed hotPercent (95 by default)"
 type NodeGroupPacking struct {
@@ -22,8 +25,9 @@ type NodeGroupPacking struct {
 	// +kubebuilder:default=DryRun
 	// +optional
 	Mode ModeType `json:"mode,omitempty"`
-	// TargetPercent is how full a node gets. It takes pods while both its expected CPU peak and its memory requests are
-	// below this share of its allocatable capacity. Defaults to 90.
+	// TargetPercent is the share of a node's allocatable memory from which its requests make it full, so that new pods
+	// prefer other nodes. Relief and scale-in also keep a node's CPU usage below this share. CPU requests may fill a
+	// node. Defaults to 90.
 	//
 	// +kubebuilder:default=90
 	// +kubebuilder:validation:Minimum=20
@@ -38,7 +42,7 @@ type NodeGroupPacking struct {
 	// +kubebuilder:validation:Maximum=100
 	// +optional
 	HotPercent int32 `json:"hotPercent,omitempty"`
-	// Window is the period over which a node's usage is averaged. Shorter spikes are not peaks. Defaults to 5m.
+	// Window is the period over which a node's usage is averaged. Shorter spikes are ignored. Defaults to 5m.
 	//
 	// +kubebuilder:default="5m"
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('20s') && duration(self) <= duration('15m')",message="must be a duration from 20s to 15m"
@@ -48,14 +52,18 @@ type NodeGroupPacking struct {
 
 // NodeGroupPackingStatus is what a group has measured for packing.
 type NodeGroupPackingStatus struct {
+	// Mode is the mode in effect, which may be that of the catch-all group.
+	//
+	// +optional
+	Mode ModeType `json:"mode,omitempty"`
 	// MeasuredNodes is the number of nodes with fresh CPU usage.
 	MeasuredNodes int32 `json:"measuredNodes"`
-	// FullNodes is the number of nodes that have reached targetPercent. In a dry run they are not tainted.
+	// FullNodes is the number of nodes that new pods should avoid. In a dry run they are not tainted.
 	FullNodes int32 `json:"fullNodes"`
 	// HotNodes is the number of nodes above hotPercent.
 	HotNodes int32 `json:"hotNodes"`
-	// EstimatedNodes is about how many nodes the pods need once they are packed. Unset until every Ready node has a day
-	// of history.
+	// EstimatedNodes is about how many nodes the pods need once they are packed. Unset until most of the
+	// autoscaled containers have enough usage history.
 	//
 	// +optional
 	EstimatedNodes int32 `json:"estimatedNodes,omitempty"`

@@ -146,7 +146,7 @@ type ReportNodeGroup struct {
 	//
 	// +optional
 	NodeSize Quantities `json:"nodeSize,omitzero"`
-	// Packed is true if packing.mode is Auto.
+	// Packed is true if packing is in mode Auto.
 	//
 	// +optional
 	Packed bool `json:"packed,omitempty"`

@@ -58,24 +58,36 @@ func (g *NodeGroup) SetConditions(conditions []metav1.Condition) { g.Status.Cond
 
 // NodeGroupSpec is the desired state of a NodeGroup.
 //
-// +kubebuilder:validation:XValidation:rule="self.?minNodes.orValue(0) <= self.maxNodes",message="minNodes must not exceed maxNodes"
-// +kubebuilder:validation:XValidation:rule="self.?packing.mode.orValue('Off') != 'Auto' || !self.?provider.placeholders.hasValue()",message="packing.mode Auto cannot be used with provider.placeholders: a node autoscaler sees only requests, and would remove the capacity that is kept for peaks"
+// +kubebuilder:validation:XValidation:rule="self.?minNodes.orValue(0) <= self.?maxNodes.orValue(0)",message="minNodes must not exceed maxNodes"
+// +kubebuilder:validation:XValidation:rule="self.?catchAll.orValue(false) || has(self.selector) && has(self.template) && has(self.maxNodes)",message="selector, template and maxNodes are required unless catchAll is set"
+// +kubebuilder:validation:XValidation:rule="!self.?catchAll.orValue(false) || !(has(self.template) || has(self.maxNodes) || has(self.headroom) || self.?provider.machineDeployment.hasValue())",message="catchAll cannot be combined with template, maxNodes, headroom or provider.machineDeployment"
 type NodeGroupSpec struct {
-	// Selector selects the nodes, by labels that they have when they join. It must not be empty, and no node may be in
-	// two groups.
+	// CatchAll selects the nodes that run control planes and are in no other group, whatever their size. Such a group
+	// moves single pods, but labels and drains no node. Its packing is the default for groups that have none, and its
+	// placeholders also serve packed groups without a provider.
+	//
+	// +optional
+	CatchAll bool `json:"catchAll,omitempty"`
+	// Selector selects the nodes, by labels that they have when they join. No node may be in two groups. It must not be
+	// empty unless catchAll is set.
+	//
+	// +optional
 	Selector metav1.LabelSelector `json:"selector"`
-	// Template describes a node of the group.
-	Template NodeGroupTemplate `json:"template"`
+	// Template describes a node of the group. Required unless catchAll is set.
+	//
+	// +optional
+	Template NodeGroupTemplate `json:"template,omitzero"`
 	// MinNodes is the smallest number of nodes. Defaults to 0.
 	//
 	// +kubebuilder:validation:Minimum=0
 	// +optional
 	MinNodes int32 `json:"minNodes,omitempty"`
-	// MaxNodes is the number of nodes beyond which none is requested.
+	// MaxNodes is the number of nodes beyond which none is requested. Required unless catchAll is set.
 	//
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=5000
-	MaxNodes int32 `json:"maxNodes"`
+	// +optional
+	MaxNodes int32 `json:"maxNodes,omitempty"`
 	// MonthlyNodePrice is what one node costs in a month, in whole units of a currency that all groups share.
 	// +kubebuilder:validation:Minimum=0
 	// +optional
@@ -84,8 +96,8 @@ type NodeGroupSpec struct {
 	//
 	// +optional
 	Headroom *NodeGroupHeadroom `json:"headroom,omitempty"`
-	// Packing lowers the CPU requests on the group's nodes to each pod's mean usage, keeps room on each node for its
-	// measured peak, and moves pods off hot nodes.
+	// Packing lowers the CPU requests on the group's nodes to each pod's mean usage plus headroom for its variation,
+	// and moves pods off hot nodes. Defaults to that of the catch-all group, if there is one.
 	//
 	// +optional
 	Packing *NodeGroupPacking `json:"packing,omitempty"`
@@ -118,7 +130,7 @@ type NodeGroupSpec struct {
 	// +kubebuilder:default={}
 	// +optional
 	Repair NodeGroupRepair `json:"repair,omitzero"`
-	// Paused stops all changes, and cancels the group's NodeOperations.
+	// Paused stops all changes, and cancels the group's NodeOperations. Its nodes are no longer packed.
 	//
 	// +optional
 	Paused bool `json:"paused,omitempty"`

@@ -21,7 +21,7 @@ var pureRooms = []string{
 	"kvass/assign", "gitops/report", "internal/render", "internal/effect", "internal/private", "internal/timeutil",
 	"internal/contract/auxiliary", "internal/disruption", "internal/units", "internal/etcd/etcdnames", "internal/etcd/etcdinspect/check",
 	"internal/contract/drainapi", "internal/node/nodefit", "internal/node/nodeplan", "internal/node/nodeusage",
-	"internal/node/nodepack",
+	"internal/node/nodepack", "internal/savings",
 	"internal/cronspec", "operators/tenantcluster/internal/hibernation",
 	"e2e/metacluster/supervisor/plan",
 }

@@ -9,6 +9,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/metapilot/metapilot/internal/node/nodepack"
 	"github.com/metapilot/metapilot/operators/nodegroup/plan"
 )
 
@@ -44,6 +45,21 @@ func (r *Reconciler) act(ctx context.Context, g plan.Group, p *plan.GroupPlan) e
 		}
 	}
 	return errors.Join(problem, r.actOnMachines(ctx, g, p))
+}
+
+// unpackAll runs when the last group has been deleted. It leaves the cache of nodes unstarted.
+func (r *Reconciler) unpackAll(ctx context.Context) (problem error) {
+	var list corev1.NodeList
+	if err := r.Direct.List(ctx, &list); err != nil {
+		return fmt.Errorf("listing nodes: %w", err)
+	}
+	for i := range list.Items {
+		if after, changed := (nodepack.Marks{}).On(&list.Items[i], r.Clock.Now()); changed {
+			patch := client.MergeFromWithOptions(&list.Items[i], client.MergeFromWithOptimisticLock{})
+			problem = errors.Join(problem, client.IgnoreNotFound(r.Client.Patch(ctx, after, patch)))
+		}
+	}
+	return problem
 }
 
 // isStale reports whether a write failed only because its object has changed since the scan.

@@ -76,7 +76,6 @@ func (r *Reconciler) Reconcile(ctx context.Context, _ reconcile.Request) (reconc
 	if err != nil {
 		return reconcile.Result{}, err
 	}
-	err = r.unpackStrays(ctx, groups.Items, obs.Cluster.Nodes)
 	for i, p := range plan.Decide(obs) {
 		actErr := r.act(ctx, obs.Groups[i], &p)
 		err = errors.Join(err, actErr, r.report(ctx, obs.Groups[i].NodeGroup, p.Status, actErr))

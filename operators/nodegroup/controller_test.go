@@ -163,8 +163,22 @@ func TestNodeGroups(t *testing.T) {
 	f.must(err)
 	for name, test := range map[string]func(fixture){
 		"validation": testValidation, "rollout": testRollout, "placeholders": testPlaceholders, "Cluster API": testClusterAPI,
+		"catch-all": testCatchAll,
 	} {
 		t.Run(name, func(t *testing.T) { test(fixture{t, f.Client, env, clocktesting.NewFakeClock(time.Now())}) })
+	}
+}
+
+func testCatchAll(f fixture) {
+	g := f.create(`{apiVersion: metapilot.io/v1alpha1, kind: NodeGroup, metadata: {namespace: default, name: all},
+  spec: {catchAll: true, packing: {mode: Auto}, provider: {placeholders: {}}}}`)
+	f.Cleanup(func() { f.must(f.Delete(context.WithoutCancel(f.Context()), g)) })
+	node := f.node("none", "stray")
+	f.patch(node, `metadata: {annotations: {metapilot.io/cpu-history: "{}", metapilot.io/packed: "true"}}`)
+	f.reconcile(0, g, plan.ReasonReady, "0 nodes")
+	f.must(f.Get(f.Context(), client.ObjectKeyFromObject(node), node))
+	if got := node.GetAnnotations(); len(got) != 1 || got["foreign"] != "kept" {
+		f.Errorf("a node without tenants has the annotations %v", got)
 	}
 }
 
@@ -175,6 +189,8 @@ func testValidation(f fixture) {
 	}
 	for spec, want := range map[string]string{
 		`minNodes: 6`:                "must not exceed maxNodes",
+		`maxNodes: null`:             "required unless catchAll",
+		`catchAll: true`:             "cannot be combined",
 		`provider: {}`:               "exactly one",
 		`headroom: {pods: 2}`:        "set cpu, memory or gpus",
 		`template: {memory: 0}`:      "must be positive",

@@ -1,6 +1,7 @@
 package nodegroup
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -55,7 +56,7 @@ func (u *usageReader) read(ctx context.Context, now time.Time, groups []v1alpha1
 	case now.Sub(u.readAt).Abs() >= slices.Min(windows)/samplesPerWindow:
 		ctx, cancel := context.WithTimeout(ctx, metricsTimeout)
 		defer cancel()
-		u.readAt = now
+		u.readAt, u.usage.Since = now, cmp.Or(u.usage.Since, now)
 		if list, err := u.api.List(ctx, metav1.ListOptions{}); err != nil {
 			u.usage.Error = err.Error()
 		} else {

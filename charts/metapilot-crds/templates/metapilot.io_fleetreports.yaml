@@ -349,7 +349,7 @@ spec:
                       format: int32
                       type: integer
                     packed:
-                      description: Packed is true if packing.mode is Auto.
+                      description: Packed is true if packing is in mode Auto.
                       type: boolean
                     packingFrees:
                       description: PackingFrees is about how many of its nodes packing
@@ -1641,6 +1641,55 @@ spec:
                   type: string
                 type: array
                 x-kubernetes-list-type: atomic
+              unusedSavings:
+                description: UnusedSavings is what scale-down and packing would free.
+                  Unset if they are on for all tenants.
+                properties:
+                  components:
+                    description: Components is their number.
+                    format: int32
+                    type: integer
+                  measured:
+                    description: Measured is how many of them have enough usage history.
+                      Only those are in the sums.
+                    format: int32
+                    type: integer
+                  message:
+                    description: Message describes the cost.
+                    type: string
+                  nodes:
+                    description: Nodes is about how many nodes that would free. Unset
+                      if unknown.
+                    format: int32
+                    type: integer
+                  remedy:
+                    description: Remedy names the settings that avoid it.
+                    type: string
+                  requests:
+                    description: Requests is by how much their requests would fall.
+                      Unset if none is measured.
+                    properties:
+                      cpu:
+                        anyOf:
+                        - type: integer
+                        - type: string
+                        description: CPU is in cores, such as 500m.
+                        pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                        x-kubernetes-int-or-string: true
+                      memory:
+                        anyOf:
+                        - type: integer
+                        - type: string
+                        description: Memory is in bytes, such as 512Mi.
+                        pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                        x-kubernetes-int-or-string: true
+                    type: object
+                required:
+                - components
+                - measured
+                - message
+                - remedy
+                type: object
             type: object
         required:
         - spec

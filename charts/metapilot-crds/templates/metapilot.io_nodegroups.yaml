@@ -71,6 +71,12 @@ spec:
           spec:
             description: Spec is the desired state.
             properties:
+              catchAll:
+                description: |-
+                  CatchAll selects the nodes that run control planes and are in no other group, whatever their size. Such a group
+                  moves single pods, but labels and drains no node. Its packing is the default for groups that have none, and its
+                  placeholders also serve packed groups without a provider.
+                type: boolean
               headroom:
                 description: Headroom is capacity that is kept free.
                 properties:
@@ -107,7 +113,7 @@ spec:
                   rule: has(self.cpu) || has(self.memory) || has(self.gpus)
               maxNodes:
                 description: MaxNodes is the number of nodes beyond which none is
-                  requested.
+                  requested. Required unless catchAll is set.
                 format: int32
                 maximum: 5000
                 minimum: 1
@@ -126,8 +132,8 @@ spec:
                 type: integer
               packing:
                 description: |-
-                  Packing lowers the CPU requests on the group's nodes to each pod's mean usage, keeps room on each node for its
-                  measured peak, and moves pods off hot nodes.
+                  Packing lowers the CPU requests on the group's nodes to each pod's mean usage plus headroom for its variation,
+                  and moves pods off hot nodes. Defaults to that of the catch-all group, if there is one.
                 properties:
                   hotPercent:
                     default: 95
@@ -151,8 +157,9 @@ spec:
                   targetPercent:
                     default: 90
                     description: |-
-                      TargetPercent is how full a node gets. It takes pods while both its expected CPU peak and its memory requests are
-                      below this share of its allocatable capacity. Defaults to 90.
+                      TargetPercent is the share of a node's allocatable memory from which its requests make it full, so that new pods
+                      prefer other nodes. Relief and scale-in also keep a node's CPU usage below this share. CPU requests may fill a
+                      node. Defaults to 90.
                     format: int32
                     maximum: 100
                     minimum: 20
@@ -160,7 +167,7 @@ spec:
                   window:
                     default: 5m
                     description: Window is the period over which a node's usage is
-                      averaged. Shorter spikes are not peaks. Defaults to 5m.
+                      averaged. Shorter spikes are ignored. Defaults to 5m.
                     type: string
                     x-kubernetes-validations:
                     - message: must be a duration from 20s to 15m
@@ -173,6 +180,7 @@ spec:
                   rule: self.targetPercent <= self.hotPercent
               paused:
                 description: Paused stops all changes, and cancels the group's NodeOperations.
+                  Its nodes are no longer packed.
                 type: boolean
               provider:
                 description: Provider adds and removes machines. If unset, the group
@@ -328,8 +336,8 @@ spec:
                 type: object
               selector:
                 description: |-
-                  Selector selects the nodes, by labels that they have when they join. It must not be empty, and no node may be in
-                  two groups.
+                  Selector selects the nodes, by labels that they have when they join. No node may be in two groups. It must not be
+                  empty unless catchAll is set.
                 properties:
                   matchExpressions:
                     description: matchExpressions is a list of label selector requirements.
@@ -375,7 +383,8 @@ spec:
                 type: object
                 x-kubernetes-map-type: atomic
               template:
-                description: Template describes a node of the group.
+                description: Template describes a node of the group. Required unless
+                  catchAll is set.
                 properties:
                   architecture:
                     default: amd64
@@ -479,18 +488,18 @@ spec:
                         or Off (show them as blocked)
                       rule: self in ['Off', 'DryRun', 'Auto']
                 type: object
-            required:
-            - maxNodes
-            - selector
-            - template
             type: object
             x-kubernetes-validations:
             - message: minNodes must not exceed maxNodes
-              rule: self.?minNodes.orValue(0) <= self.maxNodes
-            - message: 'packing.mode Auto cannot be used with provider.placeholders:
-                a node autoscaler sees only requests, and would remove the capacity
-                that is kept for peaks'
-              rule: self.?packing.mode.orValue('Off') != 'Auto' || !self.?provider.placeholders.hasValue()
+              rule: self.?minNodes.orValue(0) <= self.?maxNodes.orValue(0)
+            - message: selector, template and maxNodes are required unless catchAll
+                is set
+              rule: self.?catchAll.orValue(false) || has(self.selector) && has(self.template)
+                && has(self.maxNodes)
+            - message: catchAll cannot be combined with template, maxNodes, headroom
+                or provider.machineDeployment
+              rule: '!self.?catchAll.orValue(false) || !(has(self.template) || has(self.maxNodes)
+                || has(self.headroom) || self.?provider.machineDeployment.hasValue())'
           status:
             description: Status is the observed state.
             properties:
@@ -665,13 +674,13 @@ spec:
                 properties:
                   estimatedNodes:
                     description: |-
-                      EstimatedNodes is about how many nodes the pods need once they are packed. Unset until every Ready node has a day
-                      of history.
+                      EstimatedNodes is about how many nodes the pods need once they are packed. Unset until most of the
+                      autoscaled containers have enough usage history.
                     format: int32
                     type: integer
                   fullNodes:
-                    description: FullNodes is the number of nodes that have reached
-                      targetPercent. In a dry run they are not tainted.
+                    description: FullNodes is the number of nodes that new pods should
+                      avoid. In a dry run they are not tainted.
                     format: int32
                     type: integer
                   hotNodes:
@@ -683,6 +692,15 @@ spec:
                       usage.
                     format: int32
                     type: integer
+                  mode:
+                    description: Mode is the mode in effect, which may be that of
+                      the catch-all group.
+                    maxLength: 16
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be Auto (apply changes), DryRun (only record them)
+                        or Off (show them as blocked)
+                      rule: self in ['Off', 'DryRun', 'Auto']
                 required:
                 - fullNodes
                 - hotNodes

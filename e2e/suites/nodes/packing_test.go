@@ -69,12 +69,23 @@ kind: ClusterScaler
 metadata: {name: %[1]s}
 spec: {workloads: [{kind: Deployment, name: %[1]s}], mode: {up: "Off", down: "Off"}}`
 
+// ballast requests more than a fifth of a node's memory.
+const ballast = `
+apiVersion: v1
+kind: Pod
+metadata: {name: ballast}
+spec:
+  nodeName: %s
+  terminationGracePeriodSeconds: 1
+  containers:
+  - {name: main, image: {{image "workload"}}, imagePullPolicy: Never, args: [spin], resources: {requests: {memory: 1300Mi}, limits: {cpu: 10m}}}`
+
 func TestPacking(t *testing.T) {
 	s := scenario.NewOwn(t)
 	images := s.Cluster.Images
 	startGroup(s, packedGroup, 6<<30, images[component.Workload], images[component.Etcd], images[component.Kubernetes],
 		images["kube-apiserver@"+component.SelectedVersion()])
-	awaitNodeGroup(s, "2 nodes; dry run: packing needs a day of usage for an estimate")
+	awaitNodeGroup(s, "2 nodes; dry run: packing needs more usage history for an estimate")
 	nodes := groupNodes(s)
 	var tenants []*hosted.Tenant
 	for i, name := range []string{"left", "right"} {
@@ -87,17 +98,20 @@ func TestPacking(t *testing.T) {
 
 	patchGroup(s, `{"packing": {"mode": "Auto"}}`)
 	for _, tc := range tenants {
-		awaitMeanRequest(tc)
+		awaitPackedRequest(tc)
 	}
 	consolidate(s, tenants)
 	full := relieve(s)
+	s.Apply(fmt.Sprintf(ballast, full))
 	rescue(tenants[0], full)
+	s.Kubectl("delete", "pod", "ballast")
 
 	s.Kubectl("-n", install.Namespace, "patch", "nodegroup/e2e", "--type=json", "-p", `[{"op": "remove", "path": "/spec/packing"}]`)
-	s.Eventually("nothing is packed", hosted.Usable, func(ctx context.Context) (bool, string) {
+	// The rescued member counts as packed for five minutes after its start.
+	s.Eventually("nothing is packed", 7*time.Minute, func(ctx context.Context) (bool, string) {
 		packed, err := s.TryKubectl(ctx, "get", "clusterscalers", "-o", "jsonpath={.items[*].status.components[*].packed}")
 		marks, _ := s.TryKubectl(ctx, "get", "nodes", "-o", "jsonpath={.items[*].metadata.annotations} {.items[*].spec.taints}")
-		return err == nil && packed == "" && !strings.Contains(marks, "packed-until") && !strings.Contains(marks, v1alpha1.FullTaint), packed + marks
+		return err == nil && packed == "" && !strings.Contains(marks, v1alpha1.PackedAnnotation) && !strings.Contains(marks, v1alpha1.FullTaint), packed + marks
 	})
 	s.Kubectl("delete", "tenantclusters", "--all", "--timeout=3m") // While their nodes exist.
 }
@@ -114,9 +128,9 @@ func groupNodes(s *scenario.Scenario) []corev1.Node {
 	return list.Items
 }
 
-// awaitMeanRequest waits until the API server's pod requests its mean, which is below the preset's 100m.
-func awaitMeanRequest(tc *hosted.Tenant) {
-	tc.Eventually(tc.Name+"'s API server requests its mean", 8*time.Minute, func(ctx context.Context) (bool, string) {
+// awaitPackedRequest waits until the API server's pod is near its least request, and below the preset's 100m.
+func awaitPackedRequest(tc *hosted.Tenant) {
+	tc.Eventually(tc.Name+"'s API server has its packed request", 8*time.Minute, func(ctx context.Context) (bool, string) {
 		var cs v1alpha1.ClusterScaler
 		out, _ := tc.TryKubectl(ctx, "get", "clusterscaler", tc.Name, "-o", "json")
 		pods := tc.Pods(ctx, "kube-apiserver")
@@ -124,12 +138,12 @@ func awaitMeanRequest(tc *hosted.Tenant) {
 			return false, out
 		}
 		for _, c := range cs.Status.Components {
-			if request := pods[0].Spec.Containers[0].Resources.Requests.Cpu().MilliValue(); c.Name == "kube-apiserver" && c.MeanCPU != nil {
-				return c.Packed && request < 100 && request <= c.MeanCPU.MilliValue()*125/100+10,
-					fmt.Sprintf("packed: %t, request %dm, mean %s: %s", c.Packed, request, c.MeanCPU, c.WhyNotSmaller)
+			if request := pods[0].Spec.Containers[0].Resources.Requests.Cpu().MilliValue(); c.Name == "kube-apiserver" && c.LeastRequests.CPU != nil {
+				return c.Packed && request < 100 && request <= c.LeastRequests.CPU.MilliValue()*125/100+10,
+					fmt.Sprintf("packed: %t, request %dm, least %s: %s", c.Packed, request, c.LeastRequests.CPU, c.WhyNotSmaller)
 			}
 		}
-		return false, "no mean yet"
+		return false, "no leastRequests yet"
 	})
 }
 
@@ -165,15 +179,16 @@ func relieve(s *scenario.Scenario) (hot string) {
 		s.Errorf("the NodeGroup did not move a spinner:\n%s", out)
 	}
 	s.Kubectl("delete", "deployments,clusterscalers", "spin-a", "spin-b")
-	patchGroup(s, `{"scaleIn": {"mode": "Off"}, "packing": {"hotPercent": 100}}`)
+	patchGroup(s, `{"scaleIn": {"mode": "Off"}, "packing": {"targetPercent": 20, "hotPercent": 100}}`)
 	return hot
 }
 
 // rescue has a list storm kill an etcd member on a node that is full.
 func rescue(tc *hosted.Tenant, full string) {
-	if taints := tc.Kubectl("get", "node", full, "-o", "jsonpath={.spec.taints[*].key}"); !strings.Contains(taints, v1alpha1.FullTaint) {
-		tc.Fatalf("node %s was hot, but has only the taints %s", full, taints)
-	}
+	tc.Eventually("the node is tainted for its memory requests", time.Minute, func(ctx context.Context) (bool, string) {
+		taints, _ := tc.TryKubectl(ctx, "get", "node", full, "-o", "jsonpath={.spec.taints[*].key}")
+		return strings.Contains(taints, v1alpha1.FullTaint), taints
+	})
 	if err := load.Fill(tc.Context(), tc.Config, load.Etcd, 1000, 50_000); err != nil {
 		tc.Fatal(err)
 	}

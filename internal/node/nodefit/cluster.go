@@ -2,13 +2,14 @@
 //
 // Requests, node affinity, taints and the topology of volumes are evaluated by k8s.io/component-helpers, as in the
 // scheduler. Host ports, required pod affinity and required topology spread follow the scheduler's filter plugins.
-// Volume attachment limits, dynamic resource allocation and soft constraints are not considered.
+// Dynamic resource allocation and soft constraints are not considered.
 package nodefit
 
 import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	storagev1 "k8s.io/api/storage/v1"
 	resourcehelper "k8s.io/component-helpers/resource"
 	schedulinghelper "k8s.io/component-helpers/scheduling/corev1"
 )
@@ -16,6 +17,9 @@ import (
 // Cluster is a set of nodes with their pods, to which changes can be applied and rolled back. It never modifies the
 // objects that it is given. Pods are identified by namespace and name.
 type Cluster struct {
+	// UseWithheld lets pods take the capacity that LimitFree withholds.
+	UseWithheld bool
+
 	nodes  []*node
 	byName map[string]*node
 	// pods are indexed by namespace and name.
@@ -23,6 +27,8 @@ type Cluster struct {
 	// repelling are the pods whose required anti-affinity reaches into other namespaces.
 	repelling map[*placement]bool
 	undo      []func()
+	// driversOf returns the CSI driver of each of a pod's volumes. It is nil without LimitVolumes.
+	driversOf func(*corev1.Pod) []string
 }
 
 type node struct {
@@ -103,6 +109,26 @@ func (c *Cluster) LimitFree(name string, milliCPU, memory int64) {
 	}
 }
 
+// LimitVolumes applies the attachment limits of CSI drivers to a new cluster. A shared volume counts for each of its pods.
+func (c *Cluster) LimitVolumes(csiNodes []*storagev1.CSINode, driversOf func(*corev1.Pod) []string) {
+	c.driversOf = driversOf
+	for _, csiNode := range csiNodes {
+		for _, driver := range csiNode.Spec.Drivers {
+			if n := c.byName[csiNode.Name]; n != nil && driver.Allocatable != nil && driver.Allocatable.Count != nil {
+				n.allocatable.addOther(attachmentsOf(driver.Name), int64(*driver.Allocatable.Count))
+			}
+		}
+	}
+	for _, pods := range c.pods {
+		for _, p := range pods {
+			for _, driver := range driversOf(p.pod) {
+				p.requests.addOther(attachmentsOf(driver), 1)
+				p.node.requested.addOther(attachmentsOf(driver), 1)
+			}
+		}
+	}
+}
+
 // Add puts a pod on a node, whether or not it fits, and takes it off its former node. An unknown node is ignored.
 func (c *Cluster) Add(pod *corev1.Pod, nodeName string) {
 	n := c.byName[nodeName]
@@ -110,7 +136,7 @@ func (c *Cluster) Add(pod *corev1.Pod, nodeName string) {
 		return
 	}
 	c.Remove(pod)
-	p := &placement{pod: pod, node: n, requests: requestsOf(pod)}
+	p := &placement{pod: pod, node: n, requests: c.requestsOf(pod)}
 	c.attach(p)
 	c.undo = append(c.undo, func() { c.detach(p) })
 }

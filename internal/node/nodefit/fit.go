@@ -16,18 +16,19 @@ import (
 
 // candidate is a pod with all that can be computed once for every node.
 type candidate struct {
-	pod      *corev1.Pod
-	requests resources
-	affinity nodeaffinity.RequiredNodeAffinity
-	volumes  []*corev1.PersistentVolume
-	ports    []corev1.ContainerPort
-	topology topology
+	pod         *corev1.Pod
+	requests    resources
+	affinity    nodeaffinity.RequiredNodeAffinity
+	volumes     []*corev1.PersistentVolume
+	ports       []corev1.ContainerPort
+	topology    topology
+	useWithheld bool
 }
 
 func (c *Cluster) candidate(pod *corev1.Pod, volumes []*corev1.PersistentVolume) *candidate {
 	p := &candidate{
-		pod: pod, requests: requestsOf(pod), affinity: nodeaffinity.GetRequiredNodeAffinity(pod), volumes: volumes,
-		ports: hostPorts(pod),
+		pod: pod, requests: c.requestsOf(pod), affinity: nodeaffinity.GetRequiredNodeAffinity(pod), volumes: volumes,
+		ports: hostPorts(pod), useWithheld: c.UseWithheld,
 	}
 	p.topology = c.topologyOf(p)
 	return p
@@ -100,7 +101,7 @@ func (p *candidate) rejectedBy(n *node) string {
 	case portsConflict(p.ports, n.ports):
 		return "with the host port in use"
 	}
-	if lacking := n.lacks(p.requests); lacking != "" {
+	if lacking := n.lacks(p.requests, p.useWithheld); lacking != "" {
 		return "with insufficient " + string(lacking)
 	}
 	return p.topology.rejects(n)

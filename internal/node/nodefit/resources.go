@@ -1,6 +1,10 @@
 package nodefit
 
-import corev1 "k8s.io/api/core/v1"
+import (
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+)
 
 // resources is a ResourceList that is cheap to compare.
 type resources struct {
@@ -24,9 +28,18 @@ func resourcesOf(list corev1.ResourceList) (r resources) {
 	return r
 }
 
-func requestsOf(pod *corev1.Pod) resources {
+func attachmentsOf(driver string) corev1.ResourceName {
+	return corev1.ResourceName(corev1.ResourceAttachableVolumesPrefix + driver)
+}
+
+func (c *Cluster) requestsOf(pod *corev1.Pod) resources {
 	r := resourcesOf(Requests(pod))
 	r.pods = 1
+	if c.driversOf != nil {
+		for _, driver := range c.driversOf(pod) {
+			r.addOther(attachmentsOf(driver), 1)
+		}
+	}
 	return r
 }
 
@@ -47,18 +60,27 @@ func (r *resources) add(more resources, sign int64) {
 }
 
 // lacks returns the resource of which the node has too little, or "".
-func (n *node) lacks(r resources) corev1.ResourceName {
+func (n *node) lacks(r resources, useWithheld bool) corev1.ResourceName {
+	withheld := n.withheld
+	if useWithheld {
+		withheld = resources{}
+	}
 	switch {
 	case n.requested.pods+r.pods > n.allocatable.pods:
 		return corev1.ResourcePods
-	case r.milliCPU > 0 && n.requested.milliCPU+r.milliCPU > n.allocatable.milliCPU-n.withheld.milliCPU:
+	case r.milliCPU > 0 && n.requested.milliCPU+r.milliCPU > n.allocatable.milliCPU-withheld.milliCPU:
 		return corev1.ResourceCPU
-	case r.memory > 0 && n.requested.memory+r.memory > n.allocatable.memory-n.withheld.memory:
+	case r.memory > 0 && n.requested.memory+r.memory > n.allocatable.memory-withheld.memory:
 		return corev1.ResourceMemory
 	}
-	var first corev1.ResourceName
+	return n.lacksOther(r)
+}
+
+func (n *node) lacksOther(r resources) (first corev1.ResourceName) {
 	for name, amount := range r.other {
-		if amount > 0 && n.requested.other[name]+amount > n.allocatable.other[name] && (first == "" || name < first) {
+		limit, limited := n.allocatable.other[name]
+		limited = limited || !strings.HasPrefix(string(name), corev1.ResourceAttachableVolumesPrefix)
+		if limited && amount > 0 && n.requested.other[name]+amount > limit && (first == "" || name < first) {
 			first = name
 		}
 	}

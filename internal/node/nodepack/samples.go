@@ -1,3 +1,4 @@
+// Package nodepack tracks the CPU usage of packed nodes, in millicores, and marks them. It does no I/O.
 package nodepack
 
 import (
@@ -12,6 +13,8 @@ const (
 	maxWindow = 15 * time.Minute
 	// maxGap is how old the last sample may be, and how far apart two may be.
 	maxGap = 3 * time.Minute
+	// maxOutage is how long a node stays packed without a sample.
+	maxOutage = 30 * time.Minute
 )
 
 // Sample is one reading of the metrics API.
@@ -65,6 +68,16 @@ type Usage struct {
 	Pods map[string]Sample
 	// Error is why the last request failed.
 	Error string
+	// Since is the time of the first request.
+	Since time.Time
+}
+
+// Watches reports whether a node's usage is being reported. The previous answer holds through a restart or a short outage.
+func (u Usage) Watches(node string, now time.Time, previous bool) bool {
+	if all := u.Nodes[node]; len(all) > 0 {
+		return now.Sub(all[len(all)-1].At) < maxOutage
+	}
+	return previous && now.Sub(u.Since) < maxOutage
 }
 
 // With returns the usage after a further reading. A node gets no sample if most of its running pods lack a fresh one.
@@ -82,7 +95,7 @@ func (u Usage) With(now time.Time, reported map[string]Sample, nodes []*corev1.N
 		s.running++
 		sums[pod.Spec.NodeName] = s
 	}
-	next := Usage{Nodes: make(map[string]Samples, len(nodes)), Pods: reported}
+	next := Usage{Nodes: make(map[string]Samples, len(nodes)), Pods: reported, Since: u.Since}
 	for _, node := range nodes {
 		next.Nodes[node.Name] = u.Nodes[node.Name]
 		if s := sums[node.Name]; 2*s.fresh >= s.running {

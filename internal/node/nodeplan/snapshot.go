@@ -29,7 +29,7 @@ type Snapshot struct {
 	Volumes      []*corev1.PersistentVolume
 	Tenants      []*v1alpha1.TenantCluster
 	EtcdClusters []*v1alpha1.EtcdCluster
-	// CSINodes are needed only to measure usage.
+	// CSINodes are needed only by NodeGroups, and to measure usage.
 	CSINodes []*storagev1.CSINode
 }
 

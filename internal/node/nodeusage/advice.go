@@ -36,6 +36,13 @@ func (u Usage) Wasteful() bool {
 	return saved >= 2 && saved*5 >= u.Nodes
 }
 
+// NeededWithout estimates the well-packed nodes that the pods need once their requests have fallen by these amounts.
+func (u Usage) NeededWithout(milliCPU, memory int64) int {
+	u.cpu.used -= milliCPU
+	u.memory.used -= memory
+	return u.needed(u.cpu, u.memory, u.pods, u.volumes)
+}
+
 func (u Usage) limit() (v1alpha1.NodeLimit, amount) {
 	limit, fullest := v1alpha1.NodeLimitCPU, u.cpu
 	others := []amount{u.memory, u.pods, u.volumes}

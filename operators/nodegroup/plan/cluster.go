@@ -22,7 +22,19 @@ func (d *decision) newClusterWith(edited []*corev1.Node, edit func(*corev1.Node)
 	for _, node := range edited {
 		nodes[node.Name] = edit(node)
 	}
-	return nodefit.New(slices.SortedFunc(maps.Values(nodes), byName), d.Cluster.Pods)
+	cluster := nodefit.New(slices.SortedFunc(maps.Values(nodes), byName), d.Cluster.Pods)
+	cluster.LimitVolumes(d.Cluster.CSINodes, d.driversOf)
+	return cluster
+}
+
+// driversOf returns the CSI driver of each of a pod's bound volumes.
+func (d *decision) driversOf(pod *corev1.Pod) (drivers []string) {
+	for _, volume := range d.volumesOf(pod) {
+		if csi := volume.Spec.CSI; csi != nil {
+			drivers = append(drivers, csi.Driver)
+		}
+	}
+	return drivers
 }
 
 func byName(a, b *corev1.Node) int { return cmp.Compare(a.Name, b.Name) }

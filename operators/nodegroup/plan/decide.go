@@ -72,6 +72,7 @@ type decision struct {
 	targetIndex map[string][]*target // by indexKey; nil until it is needed
 	localClaims map[string][]string  // by node; nil until it is needed
 
+	catchAll  *group // the first valid one, or nil
 	demand    []*demand
 	homeless  []string // demand that fits no template
 	shrinking bool     // this decision has started a scale-in
@@ -97,14 +98,16 @@ func Decide(o Observed) []GroupPlan {
 		if !g.inactive {
 			d.scaleOut(g)
 			d.startOperations(g)
-			d.markNodes(g)
 		}
+		d.markNodes(g)
 		d.syncPlaceholders(g)
 	}
+	d.unmarkStrays()
 	plans, meter := make([]GroupPlan, len(d.groups)), nodeusage.NewMeter(d.Cluster)
 	for i, g := range d.groups {
-		g.out.Status.NodeUsage = meter.Measure(g.nodes).Status()
-		d.reportPacking(g)
+		usage := meter.Measure(g.nodes)
+		g.out.Status.NodeUsage = usage.Status()
+		d.reportPacking(g, usage)
 		g.conclude()
 		plans[i] = g.out
 	}

@@ -19,7 +19,7 @@ const (
 	pendingPod demandKind = iota
 	blockedGrowth
 	displacedPod // on a node that is to be replaced
-	hotPod       // from here on, demand leaves packed nodes the room for their peaks
+	hotPod       // placed by usage, whereas all other demand is placed by requests
 	headroom
 )
 
@@ -54,7 +54,6 @@ func (d *decision) collectDemand(groups []*group) {
 	for _, g := range groups {
 		d.collectDisplaced(g)
 		d.collectRelief(g)
-		d.collectOpenNode(g)
 		for i, pod := range g.headroomPods() {
 			d.demand = append(d.demand,
 				&demand{kind: headroom, description: fmt.Sprintf("headroom %d of %s", i+1, g.Name), pod: pod, owner: g})

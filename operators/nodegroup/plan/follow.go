@@ -92,13 +92,13 @@ func (g *group) allows(p purpose) bool {
 	if p == relief {
 		return g.mayRelieve()
 	}
-	return g.mayDrain() && g.mode(p) == v1alpha1.ModeAuto
+	return (g.mayDrain() || p == move && g.mayRelieve()) && g.mode(p) == v1alpha1.ModeAuto
 }
 
 // obsolete reports whether the reason for a drain has gone.
 func (d *decision) obsolete(g *group, p purpose, node *corev1.Node) bool {
 	machine := g.machines[node.Name]
-	return p != move && d.groupOf[node.Name] != g || p == repair && nodefit.IsReady(node) ||
+	return p != move && p != relief && d.groupOf[node.Name] != g || p == repair && nodefit.IsReady(node) ||
 		p == upgrade && (machine == nil || !machine.Outdated)
 }
 

@@ -71,7 +71,8 @@ type group struct {
 	outdated    []*corev1.Node
 	replace     *corev1.Node // the next node to repair or upgrade
 	replaceFor  purpose
-	loads       map[string]*load // by node; nil without packing
+	loads       map[string]load            // by node; nil without packing
+	packing     *v1alpha1.NodeGroupPacking // its own, or that of the catch-all group
 
 	stalled, busy *metav1.Condition // the first of each
 	notes         []string
@@ -134,8 +135,10 @@ func (g *group) conclude() {
 	}
 }
 
-// mayDrain reports whether the group may evict pods at all.
-func (g *group) mayDrain() bool { return !g.inactive && g.usable && !g.exhausted && !g.breakerOpen }
+// mayDrain reports whether the group may empty nodes.
+func (g *group) mayDrain() bool {
+	return !g.inactive && !g.Spec.CatchAll && g.usable && !g.exhausted && !g.breakerOpen
+}
 
 func (g *group) hasPlaceholders() bool {
 	return g.Spec.Provider != nil && g.Spec.Provider.Placeholders != nil

@@ -18,25 +18,38 @@ import (
 
 // assignNodes finds the nodes of each group, and deactivates groups that are invalid or overlap.
 func (d *decision) assignNodes() {
-	for _, g := range d.groups {
-		if reason, message := d.parseSelector(g); reason != "" {
-			g.refuse(reason, message)
-			continue
-		}
-		for _, node := range d.Cluster.Nodes {
-			if g.selector.Matches(labels.Set(node.Labels)) {
-				g.nodes = append(g.nodes, node)
-				d.groupOf[node.Name] = g
+	for _, catchAll := range []bool{false, true} {
+		for _, g := range d.groups {
+			if g.Spec.CatchAll == catchAll {
+				d.selectNodes(g)
 			}
 		}
-		g.out.Status.Nodes = int32(len(g.nodes))
 	}
 	for _, g := range d.groups {
 		if !g.inactive {
 			d.checkMembership(g)
 		}
 		g.inactive = g.inactive || g.Spec.Paused || g.DeletionTimestamp != nil
+		g.packing = cmp.Or(g.Spec.Packing, cmp.Or(d.catchAll, g).Spec.Packing)
 	}
+}
+
+func (d *decision) selectNodes(g *group) {
+	if reason, message := d.parseSelector(g); reason != "" {
+		g.refuse(reason, message)
+		return
+	}
+	if g.Spec.CatchAll {
+		d.catchAll = cmp.Or(d.catchAll, g)
+	}
+	for _, node := range d.Cluster.Nodes {
+		eligible := !g.Spec.CatchAll || d.groupOf[node.Name] == nil && slices.ContainsFunc(d.podsOn[node.Name], isControlPlane)
+		if eligible && g.selector.Matches(labels.Set(node.Labels)) {
+			g.nodes = append(g.nodes, node)
+			d.groupOf[node.Name] = g
+		}
+	}
+	g.out.Status.Nodes = int32(len(g.nodes))
 }
 
 func (g *group) refuse(reason, message string) {
@@ -53,7 +66,7 @@ func (d *decision) parseSelector(g *group) (reason, message string) {
 	switch {
 	case err != nil:
 		return ReasonInvalidSpec, "spec.selector: " + err.Error()
-	case selector.Empty():
+	case selector.Empty() && !g.Spec.CatchAll:
 		return ReasonSelectsEverything, "spec.selector is empty, which selects every node; select the nodes by a label"
 	}
 	g.selector = selector
@@ -73,7 +86,7 @@ func (d *decision) checkMembership(g *group) {
 		g.refuse(ReasonInvalidSpec, problem)
 		return
 	}
-	if len(g.nodes) > 0 {
+	if len(g.nodes) > 0 || g.Spec.CatchAll {
 		g.set(v1alpha1.NodesSelectedCondition, true, ReasonSelected, "the selector matches "+count(len(g.nodes), "node"))
 		return
 	}
@@ -87,7 +100,7 @@ func (d *decision) checkMembership(g *group) {
 
 // overlap describes something that two groups share, or would share with the labels of their templates.
 func overlap(a, b *group) string {
-	if a == b || a.Namespace != b.Namespace {
+	if a == b || a.Namespace != b.Namespace || a.Spec.CatchAll || b.Spec.CatchAll {
 		return ""
 	}
 	if name := DeploymentName(a.NodeGroup); name.Name != "" && name == DeploymentName(b.NodeGroup) {

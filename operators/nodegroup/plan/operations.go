@@ -35,7 +35,6 @@ func (p purpose) reason() string {
 func (g *group) mode(p purpose) v1alpha1.ModeType {
 	return map[purpose]v1alpha1.ModeType{
 		repair: g.Spec.Repair.Mode, move: g.Spec.ScaleOut.Mode, upgrade: g.Spec.Upgrade.Mode, scaleIn: g.Spec.ScaleIn.Mode,
-		relief: g.packingMode(),
 	}[p]
 }
 
@@ -77,19 +76,13 @@ func (d *decision) startOperations(g *group) {
 	if g.mayRelieve() && g.operations[relief] == nil {
 		d.startRelief(g)
 	}
-	if g.mayDrain() {
-		d.startDrains(g)
-	}
-}
-
-func (d *decision) startDrains(g *group) {
-	if g.replace != nil && g.operations[g.replaceFor] == nil {
+	if g.mayDrain() && g.replace != nil && g.operations[g.replaceFor] == nil {
 		d.startReplacement(g)
 	}
-	if g.operations[move] == nil && g.mode(move) == v1alpha1.ModeAuto {
+	if g.allows(move) && g.operations[move] == nil {
 		d.startMove(g)
 	}
-	if g.mode(scaleIn) == v1alpha1.ModeAuto && g.quiet() && (g.Deployment == nil || g.Deployment.settled(nil)) {
+	if g.allows(scaleIn) && g.quiet() && (g.Deployment == nil || g.Deployment.settled(nil)) {
 		d.startScaleIn(g)
 	}
 }
@@ -126,15 +119,14 @@ func (d *decision) startMove(g *group) {
 		if !g.mayMove(w.target, source) || d.inOperation(source) {
 			continue
 		}
-		op := g.start(move, source, v1alpha1.PodReference{Namespace: w.running.Namespace, Name: w.running.Name})
-		op.Annotations = map[string]string{componentAnnotation: w.target.name()}
+		g.startPodMove(move, w, w.target.name())
 		return
 	}
 }
 
 // mover returns the group that is responsible for a move: that of the destination, or else that of the source.
 func (d *decision) mover(w *demand) *group {
-	if g := d.groupOf[w.node]; g != nil && g.usable {
+	if g := d.groupOf[w.node]; g != nil && g.usable && !g.Spec.CatchAll {
 		return g
 	}
 	return d.groupOf[w.running.Spec.NodeName]

@@ -6,10 +6,12 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	storagev1 "k8s.io/api/storage/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/node/nodefit"
 	"github.com/metapilot/metapilot/internal/node/nodepack"
 )
 
@@ -44,7 +46,7 @@ func (w *world) expectFull(want ...string) {
 	w.Helper()
 	var full []string
 	for _, node := range w.Cluster.Nodes {
-		if nodepack.MarksOf(node).Full {
+		if nodepack.MarksOf(node, w.Now).Full {
 			full = append(full, node.Name)
 		}
 	}
@@ -53,69 +55,156 @@ func (w *world) expectFull(want ...string) {
 	}
 }
 
-func (w *world) packed(node string) bool {
-	until, err := time.Parse(time.RFC3339, nodepack.MarksOf(w.node(node)).PackedUntil)
-	return err == nil && w.Now.Before(until)
+func (w *world) packed(node string) bool { return nodepack.MarksOf(w.node(node), w.Now).Packed }
+
+// catchAll adds the group that savings.enabled creates, and nodes that no group selects.
+func (w *world) catchAll(nodes int) (g *Group, addNode func()) {
+	g = w.group("all", nodes, "{catchAll: true, "+packing+", "+placeholders+"}")
+	machines := &Group{NodeGroup: g.DeepCopy()}
+	g.Spec.Selector, g.Spec.Template, g.Spec.MaxNodes = metav1.LabelSelector{}, v1alpha1.NodeGroupTemplate{}, 0
+	return g, func() { w.join(machines) }
 }
 
 func TestPackingStartsAsADryRunAndCanBeSwitchedOff(t *testing.T) {
 	w := newWorld(t)
 	g := w.group("a", 4, packing)
-	w.edit(g, "{packing: {mode: DryRun}, scaleIn: {mode: \"Off\"}}")
-	w.busyPod("x", "a-1", "3", "1")
+	w.edit(g, "packing: {mode: DryRun}")
+	for _, node := range w.Cluster.Nodes {
+		w.busyPod(node.Name, node.Name, "4", "1")
+	}
+	w.use(map[string]int64{"a-1": 1000, "a-2": 1000, "a-3": 1000, "a-4": 1000})
 	w.step(0)
-	w.expect(g, ready, ReasonReady, "waiting for 5m0s of node usage")
-	all := []string{"update a-1", "update a-2", "update a-3", "update a-4"}
-	w.use(map[string]int64{"x": 3700})
-	w.step(0, all...)
-	w.step(10 * time.Second)
-	w.Now = w.Now.Add(24 * time.Hour)
-	w.use(map[string]int64{"x": 500})
-	w.step(0, all...)
+	w.expect(g, ready, ReasonReady, "needs more usage history")
+	for i := range w.Scalers {
+		w.Scalers[i].Status.Components[0].LeastRequests.CPU = new(resource.MustParse("2"))
+	}
+	w.step(0)
 	w.expect(g, ready, ReasonReady, "dry run: packing would need about 3 nodes")
-	if w.expectFull(); w.packed("a-1") || g.Status.Packing.FullNodes != 1 {
-		t.Fatalf("the dry run has packed the node, or forgot its peak: %+v", g.Status.Packing)
-	}
-
-	w.edit(g, "packing: {mode: Auto}")
-	w.step(0, all...)
-	if w.expectFull("a-1"); !w.packed("a-1") {
-		t.Fatal("the node is not packed")
-	}
-	g.Spec.Packing = nil
-	w.step(0, all...)
-	if marks := nodepack.MarksOf(w.node("a-1")); marks != (nodepack.Marks{}) || g.Status.Packing != nil {
-		t.Fatalf("the node keeps %+v", marks)
+	for _, off := range []string{"packing: {mode: DryRun}", "paused: true", "selector: {matchLabels: {pool: b}}"} {
+		for _, spec := range []string{"{paused: false, packing: {mode: Auto}}", off} {
+			w.edit(g, spec)
+			w.step(0, "update a-1", "update a-2", "update a-3", "update a-4")
+			w.expectFull() // CPU requests may fill a node.
+			if w.packed("a-1") != (spec != off) {
+				t.Fatalf("packed is %t after %s", w.packed("a-1"), spec)
+			}
+		}
 	}
 }
 
-func TestPackingLapsesWithoutUsage(t *testing.T) {
+func TestPackingSurvivesAnUpgradeAndLapsesWithoutUsage(t *testing.T) {
 	w := newWorld(t)
 	g := w.group("a", 1, packing)
-	w.busyPod("x", "a-1", "1", "1")
-	w.use(map[string]int64{"x": 1000})
-	w.step(0, "update a-1")
-	w.Usage.Error = "the server is currently unable to handle the request"
-	w.step(30 * time.Minute)
-	w.expect(g, stalled, reasonUsageUnavailable, "unable to handle")
-	if before := w.packed("a-1"); !before {
-		t.Fatal("a short outage has unpacked the node")
+	w.node("a-1").Annotations = map[string]string{
+		v1alpha1.PackedUntilAnnotation: w.Now.Add(10 * time.Minute).Format(time.RFC3339), v1alpha1.CPUHistoryAnnotation: "{}",
 	}
-	if w.step(31 * time.Minute); w.packed("a-1") {
+	w.Usage = nodepack.Usage{Since: w.Now, Error: "the server is currently unable to handle the request"}
+	w.step(0, "update a-1")
+	w.step(20*time.Minute, "update a-1")
+	w.expect(g, stalled, reasonUsageUnavailable, "unable to handle")
+	if annotations := w.node("a-1").Annotations; !w.packed("a-1") || len(annotations) != 1 {
+		t.Fatalf("the node has %v", annotations)
+	}
+	w.step(11*time.Minute, "update a-1")
+	if w.packed("a-1") {
 		t.Fatal("the node stays packed without usage")
 	}
 }
 
 func TestNodeKeepsMemoryForARescue(t *testing.T) {
 	w := newWorld(t)
-	w.machines("a", 1, packing)
+	w.machines("a", 1, "{headroom: {pods: 1, memory: 500Mi}, "+packing+"}")
 	w.pod("x", "a-1", "7500Mi")
-	w.use(nil)
-	w.step(0, "update a-1", "scale a to 2")
+	w.step(0, "update a-1")
 	w.expectFull("a-1")
 }
 
-func TestScaleInLeavesRoomForPeaks(t *testing.T) {
+func TestScaleInRespectsVolumeLimits(t *testing.T) {
+	for limit, removable := range map[int32]int32{1: 0, 2: 1} {
+		w := newWorld(t)
+		g := w.machines("a", 2, packing)
+		for _, name := range []string{"a-1", "a-2"} {
+			claim := &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "data"}
+			w.pod(name, name, "1Gi").Spec.Volumes = []corev1.Volume{{VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: claim}}}
+			volume, csi := &corev1.PersistentVolume{}, &storagev1.CSINode{ObjectMeta: metav1.ObjectMeta{Name: name}}
+			volume.Spec.ClaimRef, volume.Status.Phase = &corev1.ObjectReference{Namespace: name, Name: "data"}, corev1.VolumeBound
+			volume.Spec.CSI = &corev1.CSIPersistentVolumeSource{Driver: "disk"}
+			csi.Spec.Drivers = []storagev1.CSINodeDriver{{Name: "disk", Allocatable: &storagev1.VolumeNodeResources{Count: &limit}}}
+			w.Cluster.Volumes, w.Cluster.CSINodes = append(w.Cluster.Volumes, volume), append(w.Cluster.CSINodes, csi)
+		}
+		if w.step(0); g.Status.Removable != removable {
+			t.Errorf("with a limit of %d, %d nodes are removable", limit, g.Status.Removable)
+		}
+	}
+}
+
+func TestReliefGetsANodeFromAnAutoscaler(t *testing.T) {
+	for name, setUp := range map[string]func(*world) (addNode func()){
+		"placeholders": func(w *world) func() {
+			g := w.group("all", 2, "{"+packing+", "+placeholders+"}")
+			return func() { w.join(g) }
+		},
+		"catch-all": func(w *world) func() {
+			_, addNode := w.catchAll(2)
+			return addNode
+		},
+		"no provider, beside the catch-all": func(w *world) func() {
+			g := w.group("all", 2, "{}")
+			catchAll, _ := w.catchAll(0)
+			catchAll.Name, catchAll.UID = "savings", "savings"
+			return func() { w.join(g) }
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			addNode := setUp(w)
+			w.busyPod("steady", "all-1", "2", "2")
+			w.busyPod("burst", "all-1", "200m", "200m")
+			w.busyPod("other", "all-2", "1", "1") // Its node has the capacity by requests, but not by usage.
+			w.use(map[string]int64{"steady": 2100, "burst": 1800, "other": 2500})
+			w.step(0, "update all-1", "update all-2", "publish demand 100Mi")
+			w.use(map[string]int64{"steady": 1900, "burst": 2050, "other": 2500})
+			w.step(0)
+			for _, want := range []string{"", "all-3"} {
+				if node, why := nodefit.New(w.Cluster.Nodes, w.Cluster.Pods).Find(w.Cluster.Pods[3]); node != want {
+					t.Fatalf("the placeholder goes to %q, want %q: %s", node, want, why)
+				}
+				addNode()
+			}
+			if len(w.Groups) == 1 {
+				w.step(0, "update all-2", "withdraw demand", "all.relief all-1")
+			} else {
+				w.step(0, "update all-2", "all.relief all-1", "withdraw demand")
+			}
+		})
+	}
+}
+
+func TestCatchAllLeavesOtherNodesAlone(t *testing.T) {
+	w := newWorld(t)
+	all, _ := w.catchAll(2)
+	own := w.group("own", 1, `packing: {mode: "Off"}`)
+	w.use(nil)
+	w.step(0)
+	w.expect(all, ready, ReasonReady, "0 nodes")
+	w.pod("x", "all-1", "1Gi")
+	w.pod("y", "own-1", "1Gi")
+	w.step(0, "update all-1")
+	w.expect(own, ready, ReasonReady, "1 node")
+}
+
+func TestBlockedScaleUpLeavesAPackedNodeWithoutAProvider(t *testing.T) {
+	w := newWorld(t)
+	w.group("a", 3, packing)
+	w.pod("x", "a-1", "2Gi")
+	w.pod("y", "a-1", "5Gi")
+	w.pod("z", "a-2", "5Gi")
+	w.block()
+	w.step(0, "update a-1", "update a-2", "a.move a-1")
+	w.expectFull("a-1", "a-2") // The pod would fit on a-2, but could not grow there.
+}
+
+func TestScaleInMakesNoNodeHot(t *testing.T) {
 	for peak, removable := range map[int64]int32{1000: 1, 2000: 0} {
 		w := newWorld(t)
 		g := w.machines("a", 2, packing)
@@ -123,7 +212,7 @@ func TestScaleInLeavesRoomForPeaks(t *testing.T) {
 		w.busyPod("y", "a-2", "500m", "500m")
 		w.use(map[string]int64{"x": peak, "y": peak})
 		if w.step(0, "update a-1", "update a-2"); g.Status.Removable != removable {
-			t.Errorf("with peaks of %dm, %d nodes are removable, want %d", peak, g.Status.Removable, removable)
+			t.Errorf("with a usage of %dm, %d nodes are removable, want %d", peak, g.Status.Removable, removable)
 		}
 	}
 }
@@ -139,6 +228,7 @@ func TestHotNodeIsRelieved(t *testing.T) {
 	w.expect(g, capacity, ReasonScalingOut, "pod burst/kcm of the hot node a-1")
 
 	w.join(g)
+	w.use(map[string]int64{"steady": 2100, "burst": 1800, "other": 2000})
 	w.step(10*time.Second, "update a-2", "update a-3", "a.relief a-1")
 	if pods := w.Operations[0].Spec.Pods; len(pods) != 1 || pods[0].Namespace != "burst" || !w.packed("a-3") {
 		t.Fatalf("the operation moves %v, or the new node is not packed", pods)
@@ -147,7 +237,7 @@ func TestHotNodeIsRelieved(t *testing.T) {
 	w.drain("a-3")
 	w.Usage = nodepack.Usage{}
 	w.use(map[string]int64{"steady": 2100, "burst": 1800, "other": 2000})
-	w.step(0, "update a-2", "update a-3")
+	w.step(0, "update a-1", "update a-2")
 	w.step(10*time.Second, "drop a.relief")
 	if w.step(10 * time.Second); g.Status.Packing.HotNodes != 0 {
 		t.Fatal("a node is still hot")

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -83,8 +84,12 @@ func (g *group) taintKeys() (keys []string) {
 }
 
 // placeholder returns a pod of the size of a demand. Its name changes with its spec.
-func (g *group) placeholder(w *demand) *corev1.Pod {
+func (d *decision) placeholder(g *group, w *demand) *corev1.Pod {
 	spec := g.podSpec(nodefit.Requests(w.pod))
+	if own := &w.pod.Spec; g.Spec.CatchAll {
+		spec.NodeSelector, spec.Tolerations = maps.Clone(own.NodeSelector), slices.Clone(own.Tolerations)
+		spec.Affinity = &corev1.Affinity{NodeAffinity: cmp.Or(own.Affinity, &corev1.Affinity{}).NodeAffinity.DeepCopy()}
+	}
 	spec.PriorityClassName, spec.TerminationGracePeriodSeconds = PlaceholderPriorityClass, new(int64(0))
 	spec.AutomountServiceAccountToken, spec.EnableServiceLinks = new(false), new(false)
 	spec.SecurityContext = &corev1.PodSecurityContext{
@@ -94,18 +99,37 @@ func (g *group) placeholder(w *demand) *corev1.Pod {
 	spec.Containers[0].SecurityContext = &corev1.SecurityContext{
 		AllowPrivilegeEscalation: new(false), Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
 	}
-	role := "demand"
+	role, id := "demand", digest(podName(w.pod), spec)
+	if w.kind == hotPod { // One at a time for all pods with the same placement, however their usage changes.
+		id = digest(spec.NodeSelector, spec.Affinity, spec.Tolerations)
+		requireNewNode(&spec, d.nodes[w.running.Spec.NodeName])
+	}
 	if w.kind == headroom {
 		role = "headroom"
 	}
 	return &corev1.Pod{Spec: spec, ObjectMeta: metav1.ObjectMeta{
-		Namespace: g.Namespace, Name: g.Name + "-" + role + "-" + digest(podName(w.pod), spec),
+		Namespace: g.Namespace, Name: g.Name + "-" + role + "-" + id,
 		Labels: map[string]string{v1alpha1.NodeGroupLabel: g.Name, v1alpha1.PlaceholderLabel: role},
 		Annotations: map[string]string{
 			"kubernetes.io/description": w.description, "cluster-autoscaler.kubernetes.io/safe-to-evict": "true",
 		},
 		OwnerReferences: []metav1.OwnerReference{g.ownerReference()},
 	}}
+}
+
+// requireNewNode keeps a placeholder off the busy nodes on which its requests would fit. Node affinity cannot do that:
+// Karpenter ignores pods that select by node name, and cluster-autoscaler expects a node's labels on the next one too.
+// It also asks for at least half of the hot node's CPU, because Karpenter launches the cheapest machine that fits.
+func requireNewNode(spec *corev1.PodSpec, hot *corev1.Node) {
+	requests := spec.Containers[0].Resources.Requests
+	cpu := max(requests.Cpu().MilliValue(), hot.Status.Allocatable.Cpu().MilliValue()/2)
+	requests[corev1.ResourceCPU] = *resource.NewMilliQuantity(cpu, resource.DecimalSI)
+	tenants := []metav1.LabelSelectorRequirement{{Key: v1alpha1.TenantLabel, Operator: metav1.LabelSelectorOpExists}}
+	spec.Affinity = cmp.Or(spec.Affinity, &corev1.Affinity{})
+	spec.Affinity.PodAntiAffinity = &corev1.PodAntiAffinity{RequiredDuringSchedulingIgnoredDuringExecution: []corev1.PodAffinityTerm{{
+		TopologyKey: corev1.LabelHostname, NamespaceSelector: &metav1.LabelSelector{},
+		LabelSelector: &metav1.LabelSelector{MatchExpressions: tenants},
+	}}}
 }
 
 // syncPlaceholders publishes the demand that an autoscaler cannot see by itself. A paused group keeps its placeholders.
@@ -138,7 +162,7 @@ func (d *decision) wantedPlaceholders(g *group) map[string]*corev1.Pod {
 	}
 	for _, w := range d.demand {
 		if w.kind != pendingPod && w.group == g && !w.denied || w.kind == headroom && w.owner == g && w.node != "" {
-			pod := g.placeholder(w)
+			pod := d.placeholder(g, w)
 			wanted[pod.Name] = pod
 		}
 	}

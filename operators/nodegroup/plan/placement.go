@@ -26,22 +26,34 @@ func (d *decision) placeDemand(groups []*group) {
 		if g.replace != nil {
 			p.cluster.Exclude(g.replace.Name)
 		}
-		if g.Spec.ScaleOut.Mode != v1alpha1.ModeOff {
+		if g.Spec.ScaleOut.Mode != v1alpha1.ModeOff && !g.Spec.CatchAll {
 			p.groups, p.blueprints[g] = append(p.groups, g), d.newBlueprint(g)
 		}
 	}
 	slices.SortStableFunc(p.groups, cheaperFirst)
-	urgent, _ := slices.BinarySearchFunc(d.demand, hotPod, func(w *demand, kind demandKind) int { return cmp.Compare(w.kind, kind) })
-	unplaced := slices.DeleteFunc(slices.Clone(d.demand[:urgent]), p.placeOnExisting)
-	reserve(p.cluster, groups, false)
-	unplaced = append(unplaced, slices.DeleteFunc(slices.Clone(d.demand[urgent:]), p.placeOnExisting)...)
+	reserve(p.cluster, groups)
+	unplaced := slices.DeleteFunc(slices.Clone(d.demand), p.placeOnExisting)
 	p.addExpectedNodes()
-	unplaced = slices.DeleteFunc(unplaced, func(w *demand) bool { return p.placeOnFuture(w, false) })
+	unplaced = slices.DeleteFunc(unplaced, func(w *demand) bool { return p.placeOnFuture(w, false) || d.leaveToAutoscaler(w) })
 	for _, w := range unplaced {
 		if !p.placeOnFuture(w, true) && len(p.groups) > 0 {
 			d.homeless = append(d.homeless, w.description)
 		}
 	}
+}
+
+// leaveToAutoscaler has the catch-all group publish a pod that must leave a packed node, if no other provider is
+// responsible. The autoscaler chooses the machines, so the group knows only that it needs at least one.
+func (d *decision) leaveToAutoscaler(w *demand) bool {
+	g := d.catchAll
+	if g == nil || !g.usable || g.Spec.ScaleOut.Mode != v1alpha1.ModeAuto || w.running == nil {
+		return false
+	}
+	if home := d.groupOf[w.running.Spec.NodeName]; home == nil || !home.packs() || home != g && home.Spec.Provider != nil {
+		return false
+	}
+	w.group, g.granted = g, 1
+	return true
 }
 
 // cheaperFirst prefers nodes without GPUs, and then small ones.
@@ -57,6 +69,7 @@ func cheaperFirst(a, b *group) int {
 }
 
 func (p *placement) placeOnExisting(w *demand) bool {
+	p.cluster.UseWithheld = w.kind != hotPod
 	if w.kind == blockedGrowth {
 		home, mark := w.running.Spec.NodeName, p.cluster.Mark()
 		if p.cluster.Remove(w.running); p.cluster.Fits(w.pod, home) == "" {
@@ -101,7 +114,7 @@ func (p *placement) addNode(g *group) string {
 }
 
 func (p *placement) placeOnFuture(w *demand, denied bool) bool {
-	w.denied = denied
+	w.denied, p.cluster.UseWithheld = denied, w.kind != hotPod
 	if len(p.future) > 0 {
 		if node, _ := p.cluster.Place(w.pod, w.volumes...); node != "" {
 			if w.group = p.future[node]; w.group == nil {

@@ -102,7 +102,7 @@ func (d *Deployment) settled(except *Machine) bool {
 // providerHint tells where to look when no node arrives.
 func (g *group) providerHint() string {
 	if g.Deployment == nil {
-		return "check the limits and the log of cluster-autoscaler or Karpenter"
+		return "add a node, or check the limits and the log of cluster-autoscaler or Karpenter"
 	}
 	joined := map[string]bool{}
 	for _, machine := range g.machines {

@@ -8,16 +8,17 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/node/nodefit"
-	"github.com/metapilot/metapilot/internal/node/nodepack"
 )
 
 const (
-	// movedCPUAnnotation is on an operation that relieves a node. Its value is the moved pod's usage in millicores.
-	movedCPUAnnotation = "metapilot.io/moved-cpu"
+	// These are on an operation that moves a pod. They are the millicores and bytes that it needs at its destination.
+	movedCPUAnnotation    = "metapilot.io/moved-cpu"
+	movedMemoryAnnotation = "metapilot.io/moved-memory"
 	// reliefSettles is how long the metrics API takes to show the effect of a move.
 	reliefSettles = time.Minute
 )
@@ -35,12 +36,12 @@ func (d *decision) collectRelief(g *group) {
 		pod := d.podToRelieve(g, node.Name)
 		if pod == nil {
 			g.stall(reasonNodeHot, fmt.Sprintf("node %s uses more than %d%% of its CPU, and no pod can be moved to relieve it: %s",
-				node.Name, g.limits().Hot, cmp.Or(d.Usage.Error, "find the cause with kubectl top pods, or use larger nodes")))
+				node.Name, g.packing.HotPercent, cmp.Or(d.Usage.Error, "find the cause with kubectl top pods, or use larger nodes")))
 			continue
 		}
 		d.demand = append(d.demand, &demand{
 			kind: hotPod, description: "pod " + podName(pod) + " of the hot node " + node.Name, owner: g,
-			pod: withCPU(pod, d.Usage.Pods[podName(pod)].CPU), running: pod, volumes: d.volumesAfterMove(pod),
+			pod: d.withUsage(g, pod), running: pod, volumes: d.volumesAfterMove(pod),
 		})
 	}
 }
@@ -51,15 +52,23 @@ func (d *decision) justRelieved(g *group, node string) bool {
 	})
 }
 
+// podToRelieve prefers the pod that is furthest above its mean. etcd members come last, because a move may copy their data.
 func (d *decision) podToRelieve(g *group, node string) *corev1.Pod {
-	loads := map[*corev1.Pod]nodepack.Pod{}
+	onePercent := d.nodes[node].Status.Allocatable.Cpu().MilliValue() / 100
+	aboveMean, member := map[*corev1.Pod]int64{}, map[*corev1.Pod]int{}
 	pods := slices.DeleteFunc(d.movablePods(node), func(pod *corev1.Pod) bool {
-		owner := metav1.GetControllerOfNoCopy(pod)
-		loads[pod] = nodepack.Pod{Used: d.Usage.Pods[podName(pod)].CPU, Mean: d.meanCPU(pod), Member: owner != nil && owner.Kind == "StatefulSet"}
+		used := d.Usage.Pods[podName(pod)].CPU
+		aboveMean[pod] = used - d.meanCPU(pod)
+		if owner := metav1.GetControllerOfNoCopy(pod); owner != nil && owner.Kind == "StatefulSet" {
+			member[pod] = 1
+		}
+		helps := used >= onePercent && used < onePercent*int64(g.packing.TargetPercent) // A larger pod overloads any node.
 		moved := func(b v1alpha1.NodeGroupBackoff) bool { return b.Component == workloadOf(pod) }
-		return !d.isManaged(pod) || !g.limits().HelpsToMove(&g.loads[node].Node, loads[pod]) || slices.ContainsFunc(g.out.Status.Backoffs, moved)
+		return !d.isManaged(pod) || !helps || slices.ContainsFunc(g.out.Status.Backoffs, moved)
 	})
-	slices.SortStableFunc(pods, func(a, b *corev1.Pod) int { return nodepack.MoveOrder(loads[a], loads[b]) })
+	slices.SortStableFunc(pods, func(a, b *corev1.Pod) int {
+		return cmp.Or(cmp.Compare(member[a], member[b]), cmp.Compare(aboveMean[b], aboveMean[a]))
+	})
 	for _, pod := range pods {
 		result := d.drainPlanner().Plan(v1alpha1.NodeOperationSpec{
 			Nodes: v1alpha1.NodeSelection{Names: []string{node}}, Pods: []v1alpha1.PodReference{{Namespace: pod.Namespace, Name: pod.Name}},
@@ -69,6 +78,26 @@ func (d *decision) podToRelieve(g *group, node string) *corev1.Pod {
 		}
 	}
 	return nil
+}
+
+// meanCPU is the mean usage of those of a pod's containers that a ClusterScaler has measured.
+func (d *decision) meanCPU(pod *corev1.Pod) (sum int64) {
+	for _, t := range d.targetsOf(pod) {
+		if mean := t.component.MeanCPU; mean != nil {
+			sum += mean.MilliValue()
+		}
+	}
+	return sum
+}
+
+// withUsage returns a pod of a packed node as it has to fit elsewhere: with the CPU that it uses, if it requests less.
+func (d *decision) withUsage(g *group, pod *corev1.Pod) *corev1.Pod {
+	requests := nodefit.Requests(pod)
+	missing := d.Usage.Pods[podName(pod)].CPU - requests.Cpu().MilliValue()
+	if missing <= 0 || !g.packs() {
+		return pod
+	}
+	return withExtra(pod, corev1.ResourceList{corev1.ResourceCPU: *resource.NewMilliQuantity(missing, resource.DecimalSI)})
 }
 
 // workloadOf names what a pod and its replacement have in common.
@@ -87,26 +116,34 @@ func (d *decision) startRelief(g *group) {
 		}
 		if w.node == "" {
 			if w.group == nil || w.denied {
-				g.stall(reasonNodeHot, fmt.Sprintf("%s cannot move: its usage and the expected peak of each other node exceed %d%%, "+
-					"and no node can be requested; add a node, or set spec.provider", w.description, g.limits().Target))
+				g.stall(reasonNodeHot, fmt.Sprintf("%s cannot move: no other node can take it and stay below %d%%, "+
+					"and no node can be requested; add a node, or set spec.provider", w.description, g.packing.TargetPercent))
 			}
 			continue
 		}
-		requests := nodefit.Requests(w.pod)
-		op := g.start(relief, w.running.Spec.NodeName, v1alpha1.PodReference{Namespace: w.running.Namespace, Name: w.running.Name})
-		op.Annotations = map[string]string{
-			componentAnnotation: workloadOf(w.running), movedCPUAnnotation: strconv.FormatInt(requests.Cpu().MilliValue(), 10),
-		}
+		g.startPodMove(relief, w, workloadOf(w.running))
 		return
 	}
 }
 
-// relievedCPU is the usage of the pod that is being moved off a hot node, or 0.
-func (g *group) relievedCPU() int64 {
-	op := g.operations[relief]
-	if op == nil || op.Finished() {
-		return 0
+func (g *group) startPodMove(p purpose, w *demand, component string) {
+	needs := nodefit.Requests(w.pod)
+	op := g.start(p, w.running.Spec.NodeName, v1alpha1.PodReference{Namespace: w.running.Namespace, Name: w.running.Name})
+	op.Annotations = map[string]string{
+		componentAnnotation:   component,
+		movedCPUAnnotation:    strconv.FormatInt(needs.Cpu().MilliValue(), 10),
+		movedMemoryAnnotation: strconv.FormatInt(needs.Memory().Value(), 10),
 	}
-	used, _ := strconv.ParseInt(op.Annotations[movedCPUAnnotation], 10, 64)
-	return used
+}
+
+// arriving is what a pod that is being moved needs. The scheduler knows only its present requests.
+func (g *group) arriving() (cpu, memory int64) {
+	for _, p := range []purpose{relief, move} {
+		if op := g.operations[p]; op != nil && !op.Finished() {
+			opCPU, _ := strconv.ParseInt(op.Annotations[movedCPUAnnotation], 10, 64)
+			opMemory, _ := strconv.ParseInt(op.Annotations[movedMemoryAnnotation], 10, 64)
+			cpu, memory = max(cpu, opCPU), max(memory, opMemory)
+		}
+	}
+	return cpu, memory
 }

@@ -16,6 +16,9 @@ import (
 
 // rollOut brings the template's labels and taints to the nodes: a new revision in batches, a stable one at once.
 func (d *decision) rollOut(g *group) {
+	if g.Spec.CatchAll {
+		return
+	}
 	state := &g.out.Status.Rollout
 	want := v1alpha1.NodeGroupRevision{Selector: g.Spec.Selector, NodeGroupMetadata: g.Spec.Template.NodeGroupMetadata}
 	if revision := digest(want); revision != state.Revision || g.Retry {

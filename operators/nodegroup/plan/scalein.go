@@ -30,7 +30,7 @@ type consolidation struct {
 // findRemovable lists the nodes that can all be removed together. Groups that act on it choose first.
 func (d *decision) findRemovable(groups []*group) {
 	c := consolidation{d, d.newCluster(), map[string]bool{}}
-	reserve(c.cluster, groups, true)
+	reserve(c.cluster, groups)
 	for _, mode := range []v1alpha1.ModeType{v1alpha1.ModeAuto, v1alpha1.ModeDryRun} {
 		for _, g := range groups {
 			if g.Spec.ScaleIn.Mode == mode && g.upcoming+g.granted+g.denied == 0 && g.replace == nil {
@@ -97,7 +97,7 @@ func (c *consolidation) remove(g *group, node *corev1.Node) bool {
 	c.cluster.Exclude(node.Name)
 	var destinations []string
 	for _, pod := range c.movablePods(node.Name) {
-		destination, _ := c.cluster.Place(c.withPeak(g, pod), c.volumesAfterMove(pod)...)
+		destination, _ := c.cluster.Place(c.withUsage(g, pod), c.volumesAfterMove(pod)...)
 		destinations = append(destinations, destination)
 	}
 	if slices.Contains(destinations, "") || !c.demandFits() || c.planDrain(node.Name).Problem.Reason != "" {

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"cmp"
+	"slices"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -130,8 +131,12 @@ func (t *target) grown(pod *corev1.Pod, node *corev1.Node) *corev1.Pod {
 	if len(extra) == 0 {
 		return nil
 	}
-	larger := pod.DeepCopy()
-	larger.Spec.Containers = append(larger.Spec.Containers,
-		corev1.Container{Name: "growth", Resources: corev1.ResourceRequirements{Requests: extra}})
-	return larger
+	return withExtra(pod, extra)
+}
+
+func withExtra(pod *corev1.Pod, requests corev1.ResourceList) *corev1.Pod {
+	larger := *pod
+	larger.Spec.Containers = append(slices.Clip(pod.Spec.Containers),
+		corev1.Container{Name: "growth", Resources: corev1.ResourceRequirements{Requests: requests}})
+	return &larger
 }
