@@ -186,3 +186,15 @@ func TestCheckpointHasNoUsageBeforeItsFirstSample(t *testing.T) {
 		}
 	}
 }
+
+func TestAdviceHasTheStatisticsForRequests(t *testing.T) {
+	h := weekHeader()
+	cpu, memory := slices.Repeat([]int32{100, 300}, h.Steps()/2), slices.Repeat([]int32{400}, h.Steps())
+	memory[1000] = 2000
+	advice := Recommender{}.Advise(h, "etcd", &v1alpha1.WorkloadProfileSpec{}, "auto", cpu, memory)
+	last := len(advice.CPU.Target) - 1
+	mean, deviation, usual := advice.CPU.Mean[last], advice.CPU.StdDev[last], advice.Memory.Usual[last]
+	if !near(mean, 200) || !near(deviation, 100) || !near(usual, 400) {
+		t.Errorf("got %dm, %dm and %dMi, want 200m, 100m and 400Mi", mean, deviation, usual)
+	}
+}

@@ -31,8 +31,6 @@ const (
 	young = 24 * time.Hour
 	// silent is after how long without a sample nothing is said of the time of the day.
 	silent = 10 * time.Minute
-	// waking is how long nothing is decreased after a sleep, while caches fill and clients return.
-	waking = time.Hour
 	// mostGaps is the share of gaps from which nothing is decreased.
 	mostGaps = 0.2
 	// cpuUnit and memoryUnit are what amounts are rounded up to: a thousandth of a core, a MiB.
@@ -138,7 +136,7 @@ func unsure(c *model.Container, r model.Resource, now time.Time) string {
 		return "less than 24h of history"
 	case gaps > mostGaps:
 		return fmt.Sprintf("no samples for %.0f%% of the last 24h", gaps*100)
-	case now.Sub(c.Woke()) < waking:
+	case c.WarmingUp(now):
 		return "the workload was scaled up from zero less than 1h ago"
 	}
 	return ""

@@ -99,6 +99,13 @@ func (c *Container) lastSleep() sleep {
 // Woke returns when the last sleep ended, or the Unix epoch if there was none.
 func (c *Container) Woke() time.Time { return time.Unix(int64(c.lastSleep().to), 0) }
 
+// WarmingUp reports whether caches may still be filling and clients returning: for as long after a sleep as it lasted,
+// and at most an hour.
+func (c *Container) WarmingUp(now time.Time) bool {
+	s := c.lastSleep()
+	return now.Sub(c.Woke()) < min(time.Hour, time.Duration(s.to-s.from)*time.Second)
+}
+
 // WokeWithin reports whether the newest sample was taken less than d after the last sleep, or before it. Peaks from
 // before a sleep are no longer at their time of day in Usage.Recent and Usage.Weekly.
 func (c *Container) WokeWithin(d time.Duration) bool {

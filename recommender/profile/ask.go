@@ -57,14 +57,20 @@ const (
 	fresh = 2
 )
 
+// pastQuery is what the profiles that share one backfill have in common.
+type pastQuery struct {
+	namespace   string
+	withStartup bool
+}
+
 // archive is what was asked of the past in one pass.
 type archive struct {
-	until     time.Time // when the time for such questions is over
-	fault     string    // of the last question, if nothing came of it: it would be the same for the next one
-	namespace string    // that the answer is about
-	from      time.Time
-	readings  []source.Reading
-	partial   bool // some of the answer is missing
+	until    time.Time // when the time for such questions is over
+	fault    string    // of the last question, if nothing came of it: it would be the same for the next one
+	query    pastQuery // that was answered
+	from     time.Time
+	readings []source.Reading
+	partial  bool // some of the answer is missing
 }
 
 // fill reads the past where it is missing, from a source that knows it. It is false while that is to be tried again: samples of now would make
@@ -72,14 +78,14 @@ type archive struct {
 func (r *Recommender) fill(ctx context.Context, p *v1alpha1.WorkloadProfile, t target, h *history) bool {
 	historian, now := r.historian(), r.Clock.Now()
 	switch {
-	case historian == nil, h.fillings >= tries, now.Sub(h.last) < missed*r.Options.Period:
+	case historian == nil, h.fillings >= tries, now.Sub(h.missingSince(now)) < missed*r.Options.Period:
 		return true
 	case r.past.fault == "" && now.After(r.past.until):
 		return false
 	}
 	h.fillings++
-	from := timeutil.Later(h.last, now.Add(-remembered))
-	r.consult(ctx, historian, p.Namespace, from, now)
+	from := timeutil.Later(h.missingSince(now), now.Add(-remembered))
+	r.consult(ctx, historian, pastQuery{p.Namespace, r.countsStartup(p, t)}, from, now)
 	switch {
 	case r.past.fault != "":
 		return h.fillings >= tries
@@ -98,14 +104,18 @@ func (r *Recommender) fill(ctx context.Context, p *v1alpha1.WorkloadProfile, t t
 }
 
 // consult asks for the past of a namespace, unless that was done already, or cannot be done now.
-func (r *Recommender) consult(ctx context.Context, historian source.Historian, namespace string, from, now time.Time) {
-	if r.past.fault != "" || r.past.namespace == namespace && !r.past.from.After(from) {
+func (r *Recommender) consult(ctx context.Context, historian source.Historian, query pastQuery, from, now time.Time) {
+	if r.past.fault != "" || r.past.query == query && !r.past.from.After(from) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, longest)
 	defer cancel()
-	answer := historian.History(ctx, namespace, from, now)
-	r.past.namespace, r.past.from, r.past.readings, r.past.partial = namespace, from, answer.Readings, answer.Partial
+	read := historian.History
+	if filter, ok := historian.(source.StartupFilter); ok && !query.withStartup {
+		read = filter.HistoryWithoutStartup
+	}
+	answer := read(ctx, query.namespace, from, now)
+	r.past.query, r.past.from, r.past.readings, r.past.partial = query, from, answer.Readings, answer.Partial
 	if len(answer.Readings) == 0 {
 		r.past.fault = answer.Fault
 	}

@@ -5,11 +5,13 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -83,31 +85,57 @@ func workloadOf(_ context.Context, o client.Object) []reconcile.Request {
 	return []reconcile.Request{{NamespacedName: types.NamespacedName{Namespace: p.Namespace, Name: p.Spec.TargetRef.Name}}}
 }
 
-// Reconcile makes the workload's profile, or removes it from one that has not been admitted for a day: a label may be gone for a moment, and a selector may
-// be a mistake. The profile of a workload that is gone is left to the garbage collector, which knows better than any cache that it is.
+// Reconcile creates the workload's profile, and deletes it once the workload has been missing or unselected for a day.
+// Until then the workload may be recreated, or a mistake in a label or the selector corrected.
 func (k *Keeper) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 	w, err := k.look(ctx, request.NamespacedName)
-	if w == nil || err != nil {
+	if err != nil {
 		return reconcile.Result{}, err
 	}
 	p := &v1alpha1.WorkloadProfile{}
-	err = k.Client.Get(ctx, client.ObjectKey{Namespace: w.GetNamespace(), Name: NameFor(k.Kind.Name, w.GetName())}, p)
-	missing, admitted := apierrors.IsNotFound(err), k.Selector.Matches(labels.Set(w.GetLabels()))
+	err = k.Client.Get(ctx, client.ObjectKey{Namespace: request.Namespace, Name: NameFor(k.Kind.Name, request.Name)}, p)
+	missing, admitted := apierrors.IsNotFound(err), w != nil && k.Selector.Matches(labels.Set(w.GetLabels()))
 	var again time.Duration
 	switch {
 	case missing && admitted:
 		err = client.IgnoreAlreadyExists(k.Client.Create(ctx, k.profileFor(w), client.FieldOwner(Owner)))
-	case missing:
-		err = nil
-	case err == nil && admitted:
+	case err != nil || !k.manages(p):
+		err = client.IgnoreNotFound(err)
+	case admitted:
 		err = k.mark(ctx, p, "")
-	case err == nil && metav1.IsControlledBy(p, w) && p.Labels[managedBy] == Owner:
+	default:
 		again, err = k.part(ctx, p)
 	}
 	if err != nil {
 		return reconcile.Result{}, fmt.Errorf("reconciling the WorkloadProfile of %s %s: %w", k.Kind.Name, request.NamespacedName, err)
 	}
 	return reconcile.Result{RequeueAfter: again}, nil
+}
+
+// isGenerated reports whether a Keeper created the profile, rather than a user or a VerticalPodAutoscaler.
+func isGenerated(p *v1alpha1.WorkloadProfile) bool {
+	ref := p.Spec.TargetRef
+	return p.Labels[managedBy] == Owner && p.Labels[profileLabel] != "" && p.Name == NameFor(ref.Kind, ref.Name)
+}
+
+// manages also compares the API group, because two groups can have kinds of the same name.
+func (k *Keeper) manages(p *v1alpha1.WorkloadProfile) bool {
+	target := schema.FromAPIVersionAndKind(p.Spec.TargetRef.APIVersion, p.Spec.TargetRef.Kind)
+	return isGenerated(p) && target.GroupKind() == schema.FromAPIVersionAndKind(k.Kind.APIVersion, k.Kind.Name).GroupKind()
+}
+
+// deleteIfAbandoned deletes a generated profile whose workload has been missing for a day, if it is of an extra kind.
+// Such a kind has no Keeper once it is removed from the configuration.
+func (r *Recommender) deleteIfAbandoned(ctx context.Context, p *v1alpha1.WorkloadProfile, t target) error {
+	missing := t.fault.reason == reasonTargetNotFound || t.fault.reason == reasonUnknownKind
+	if !missing || !isGenerated(p) || builtin(p.Spec.TargetRef) != nil {
+		return nil
+	}
+	found := apimeta.FindStatusCondition(p.Status.Conditions, v1alpha1.TargetFoundCondition)
+	if found == nil || found.Reason != t.fault.reason || r.Clock.Since(found.LastTransitionTime.Time) < grace {
+		return nil
+	}
+	return client.IgnoreNotFound(r.Client.Delete(ctx, p, client.Preconditions{UID: &p.UID}))
 }
 
 // part notes since when a workload is not admitted, and removes its profile when that was so for long.
@@ -118,24 +146,27 @@ func (k *Keeper) part(ctx context.Context, p *v1alpha1.WorkloadProfile) (again t
 		return grace, k.mark(ctx, p, now.UTC().Format(time.RFC3339))
 	}
 	if left := since.Add(grace).Sub(now); left > 0 {
-		return left, nil
+		return left, k.mark(ctx, p, p.Annotations[unadmitted])
 	}
 	return 0, client.IgnoreNotFound(k.Client.Delete(ctx, p, client.Preconditions{UID: &p.UID}))
 }
 
 const (
-	// unadmitted on a profile says since when no selector admits its workload.
+	// unadmitted on a profile says since when its workload is missing, or no selector admits it.
 	unadmitted = "metapilot.io/not-admitted-since"
 	// grace is until when that may be a mistake.
 	grace = 24 * time.Hour
 )
 
-// mark writes or removes the annotation.
+// mark writes or removes the annotation. It also removes the owner reference that earlier releases set, with which the
+// garbage collector would delete the profile together with its workload.
 func (k *Keeper) mark(ctx context.Context, p *v1alpha1.WorkloadProfile, since string) error {
-	if p.Annotations[unadmitted] == since {
+	isWorkload := func(o metav1.OwnerReference) bool { return o.Kind == k.Kind.Name && o.Name == p.Spec.TargetRef.Name }
+	if p.Annotations[unadmitted] == since && !slices.ContainsFunc(p.OwnerReferences, isWorkload) {
 		return nil
 	}
 	after := p.DeepCopy()
+	after.OwnerReferences = slices.DeleteFunc(after.OwnerReferences, isWorkload)
 	if delete(after.Annotations, unadmitted); since != "" {
 		metav1.SetMetaDataAnnotation(&after.ObjectMeta, unadmitted, since)
 	}
@@ -160,14 +191,9 @@ func (k *Keeper) profileFor(w client.Object) *v1alpha1.WorkloadProfile {
 		ObjectMeta: metav1.ObjectMeta{
 			Name: NameFor(k.Kind.Name, w.GetName()), Namespace: w.GetNamespace(),
 			Labels: map[string]string{managedBy: Owner, profileLabel: strings.ToLower(k.Kind.Name)},
-			OwnerReferences: []metav1.OwnerReference{{
-				APIVersion: k.Kind.APIVersion, Kind: k.Kind.Name, Name: w.GetName(), UID: w.GetUID(),
-			}},
 		},
 		Spec: v1alpha1.WorkloadProfileSpec{TargetRef: v1alpha1.ProfileTarget{APIVersion: k.Kind.APIVersion, Kind: k.Kind.Name, Name: w.GetName()}},
 	}
-	yes := true
-	p.OwnerReferences[0].Controller = &yes // without blockOwnerDeletion, which takes more rights
 	for _, l := range []string{v1alpha1.TenantLabel, v1alpha1.FleetLabel, v1alpha1.ComponentLabel} {
 		if value, ok := w.GetLabels()[l]; ok {
 			p.Labels[l] = value

@@ -178,26 +178,48 @@ func (r *Recommender) attend(ctx context.Context, p *v1alpha1.WorkloadProfile, u
 	if err != nil {
 		t.fault = fault{"Unreadable", fmt.Sprintf("%v; recommendations are frozen until the workload can be read", err)}
 	}
-	if t.fault.reason != "" {
-		return t, err
-	}
 	h := r.history(p)
-	r.absorb(ctx, p, h, t.pods)
-	if r.fill(ctx, p, t, h) {
-		r.feed(h, t, used)
+	if t.fault.reason == reasonTargetNotFound {
+		h.sleep(r.Clock.Now())
 	}
-	h.learn(settingsFor(r.targetExceedance(p)))
-	h.clean(t)
+	if t.fault.reason != "" {
+		return t, errors.Join(err, r.deleteIfAbandoned(bounded, p, t))
+	}
+	r.observe(ctx, p, t, h, used)
 	return t, nil
 }
 
+// observe adds to the history what has happened to an existing workload since the last pass.
+func (r *Recommender) observe(ctx context.Context, p *v1alpha1.WorkloadProfile, t target, h *history, used usage) {
+	for _, c := range h.containers {
+		c.MatchVPA = r.matchesVPA(p, t)
+	}
+	since, awake := t.awakeSince(r.Clock.Now())
+	if awake {
+		h.wake(since)
+	}
+	r.absorb(ctx, p, h, t.pods)
+	if r.fill(ctx, p, t, h) {
+		r.feed(h, t, used, r.countsStartup(p, t))
+		if !awake {
+			h.sleep(r.Clock.Now())
+		}
+	}
+	h.learn(settingsFor(r.targetExceedance(p)))
+	h.clean(t)
+}
+
 // feed counts what the pods of a target have used.
-func (r *Recommender) feed(h *history, t target, used usage) {
+func (r *Recommender) feed(h *history, t target, used usage, countsStartup bool) {
 	now := r.Clock.Now()
 	for _, pod := range t.pods {
 		for _, one := range used[client.ObjectKeyFromObject(pod)] {
 			if !t.has(one.Container) {
 				continue // whoever says so is mistaken
+			}
+			if !countsStartup && duringStartup(pod, one.Reading) {
+				h.container(one.Container).AddStartup(model.Sample{Replica: one.Pod, At: one.At, Amount: one.Amount})
+				continue
 			}
 			fault := h.add(now, one.Source, one.Reading)
 			count(one.Source, fault)

@@ -30,8 +30,8 @@ func testKept(t *testing.T, w *world) {
 	d := w.deploy("api", true, 0)
 	w.deploy("other", false, 0)
 	p := w.profile("api", asItIs)
-	if len(p.OwnerReferences) != 1 || p.OwnerReferences[0].UID != d.UID || p.Labels[v1alpha1.TenantLabel] != "demo" {
-		t.Errorf("the profile is not its workload's: %+v", p.ObjectMeta)
+	if len(p.OwnerReferences) != 0 || p.Labels[v1alpha1.TenantLabel] != "demo" {
+		t.Errorf("want the workload's labels and no owner: %+v", p.ObjectMeta)
 	}
 	if err := w.Delete(t.Context(), p); err != nil {
 		t.Fatal(err)

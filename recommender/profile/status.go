@@ -161,7 +161,8 @@ func readiness(t target, advice []advised) metav1.Condition {
 	case len(advice) == 0:
 		return conditions.IsNot(v1alpha1.ReadyCondition, "NothingSeen", "no usage samples for its pods yet")
 	case len(missing) > 0:
-		return conditions.IsNot(v1alpha1.ReadyCondition, "NothingSeen", "no usage samples yet for "+strings.Join(missing, ", "))
+		return conditions.IsNot(v1alpha1.ReadyCondition, "NothingSeen", "no usage samples yet for "+strings.Join(missing, ", ")+
+			"; CPU usage in the first minutes after a start may not count")
 	}
 	return conditions.Is(v1alpha1.ReadyCondition, "Recommends", "every container has a recommendation")
 }

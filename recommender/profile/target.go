@@ -47,6 +47,8 @@ func (t target) current(advice []advised) []advised {
 // fault is a reason, as conditions have it, and what a person has to know.
 type fault struct{ reason, message string }
 
+const reasonTargetNotFound = "TargetNotFound"
+
 // named is how people call the target of a profile.
 func named(ref v1alpha1.ProfileTarget) string { return ref.Kind + " " + ref.Name }
 
@@ -55,7 +57,7 @@ func (r *Recommender) find(ctx context.Context, p *v1alpha1.WorkloadProfile) (ta
 	t, err := r.workload(ctx, p.Namespace, p.Spec.TargetRef)
 	switch {
 	case apierrors.IsNotFound(err):
-		t.fault = fault{"TargetNotFound", named(p.Spec.TargetRef) + " not found; recommendations are frozen until it exists again"}
+		t.fault = fault{reasonTargetNotFound, named(p.Spec.TargetRef) + " not found; recommendations are frozen until it exists again"}
 		return t, nil
 	case apimeta.IsNoMatchError(err):
 		t.fault = fault{reasonUnknownKind, fmt.Sprintf("the cluster has no kind %s in %s with a scale subresource; "+

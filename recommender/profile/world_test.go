@@ -298,6 +298,7 @@ func TestProfiles(t *testing.T) {
 		"ASourceThatStopsIsTold":             testSilence,
 		"ATargetThatIsGoneFreezes":           testFrozen,
 		"AKillIsSavedAtOnce":                 testKill,
+		"AProfileOutlivesItsWorkloadByADay":  testRecreation,
 		"AMoveBetweenShardsKeepsTheHistory":  testMoveBetweenShards,
 		"ARestartChangesNothing":             testRestart,
 		"ADamagedCheckpointIsPutAside":       testDamaged,

@@ -16,7 +16,7 @@ var noon = time.Date(2026, 11, 23, 12, 0, 0, 0, time.UTC)
 
 // memory that etcd-0 used some time ago.
 func memory(ago time.Duration, amount float64) Reading {
-	return Reading{"tc-one", "etcd-0", "etcd", model.Memory, noon.Add(-ago), amount}
+	return Reading{"tc-one", "etcd-0", "etcd", model.Memory, noon.Add(-ago), amount, 0}
 }
 
 func told(name string, readings ...Reading) Told { return Told{name, Answer{Readings: readings}} }

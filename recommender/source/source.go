@@ -45,6 +45,12 @@ type Historian interface {
 	History(ctx context.Context, namespace string, from, to time.Time) Answer
 }
 
+// StartupFilter is a Historian that can tell when containers started. Pods show only their latest start.
+type StartupFilter interface {
+	// HistoryWithoutStartup is History without the CPU usage in the model.Startup after each start and restart.
+	HistoryWithoutStartup(ctx context.Context, namespace string, from, to time.Time) Answer
+}
+
 // Answer is what a source was told.
 type Answer struct {
 	Readings []Reading
@@ -60,7 +66,8 @@ type Reading struct {
 	Namespace, Pod, Container string
 	Resource                  model.Resource
 	At                        time.Time
-	Amount                    float64 // thousandths of a core or bytes, just as it was told
+	Amount                    float64       // thousandths of a core or bytes, just as it was told
+	Window                    time.Duration // before At, over which Read measured the amount; 0 if it is not known
 }
 
 // Told is the answer of the source of that name.

@@ -15,11 +15,13 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/e2e/scenario"
 	"github.com/metapilot/metapilot/e2e/scenario/hosted"
+	"github.com/metapilot/metapilot/recommender/model"
 )
 
 func TestMain(m *testing.M) { scenario.Main(m) }
 
-const known = 2 * time.Minute // in which real usage has to be in the profiles
+// known is the time in which real usage has to be in the profiles. CPU counts after the startup and the source's window.
+const known = model.Startup + 3*time.Minute
 
 // profiles of a namespace, by the name of the workload.
 func profiles(ctx context.Context, s *scenario.Scenario, namespace string) (map[string]*v1alpha1.WorkloadProfile, error) {

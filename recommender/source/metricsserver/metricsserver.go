@@ -100,7 +100,7 @@ func (a *answer) take(pod *metricsv1beta1.PodMetrics) {
 			}
 			a.readings = append(a.readings, source.Reading{
 				Namespace: pod.Namespace, Pod: pod.Name, Container: c.Name, Resource: model.Resource(r),
-				At: pod.Timestamp.Time, Amount: amount.AsApproximateFloat64() * resource.unit,
+				At: pod.Timestamp.Time, Window: pod.Window.Duration, Amount: amount.AsApproximateFloat64() * resource.unit,
 			})
 		}
 	}

@@ -175,3 +175,12 @@ func TestQuestion(t *testing.T) {
 		t.Errorf("it asks %q, want %q", asked, want)
 	}
 }
+
+func TestReadingsHaveTheirWindow(t *testing.T) {
+	server := httptest.NewServer(serve([]source.Reading{sourcetest.Of("tc-one", "etcd-0", 0, model.CPU, 5)}))
+	defer server.Close()
+	got := ask(t, &rest.Config{Host: server.URL}).Read(t.Context(), []string{"tc-one"}).Readings
+	if len(got) != 1 || got[0].Window != 15*time.Second {
+		t.Errorf("got %+v, want one reading with a window of 15s", got)
+	}
+}

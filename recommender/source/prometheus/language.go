@@ -20,9 +20,10 @@ var passing = []string{"cpu", "id", "image", "instance", "name", "node"}
 
 // language writes PromQL.
 type language struct {
-	labels   Labels
-	matchers string
-	window   time.Duration
+	labels      Labels
+	matchers    string
+	window      time.Duration
+	skipStartup bool // in past CPU usage
 }
 
 // now: cAdvisor's samples come with their own times, so that series of containers that are gone are told for five minutes more; a window that
@@ -40,9 +41,20 @@ func (l language) now(r model.Resource, namespaces []string) string {
 func (l language) past(r model.Resource, namespace string) string {
 	inner, only := seconds(step), []string{namespace}
 	if r == model.CPU {
-		return l.merged(fmt.Sprintf("max_over_time(rate(%s[%s])[%s:60s])", l.series(r, only), seconds(l.window), inner))
+		return l.merged(fmt.Sprintf("max_over_time(%s[%s:60s])", l.pastRate(l.series(r, only)), inner))
 	}
 	return l.merged(fmt.Sprintf("max_over_time(%s[%s])", l.series(r, only), inner))
+}
+
+// pastRate is the rate of a CPU counter. Each run of a container has its own series, so one that did not exist a startup
+// and a window ago is still starting. Where relabeling drops the labels id and name, a restart resets the counter
+// instead, possibly after a pause of up to a step in which Prometheus still returns the last value.
+func (l language) pastRate(series string) string {
+	rate, age := fmt.Sprintf("rate(%s[%s])", series, seconds(l.window)), model.Startup+l.window
+	if !l.skipStartup {
+		return rate
+	}
+	return fmt.Sprintf("(%s and %s offset %s unless resets(%[2]s[%[4]s]) > 0)", rate, series, seconds(age), seconds(age+step))
 }
 
 // series of containers, without those of pods and of cgroups above them, which name no container, and of the pause container of a pod. That their

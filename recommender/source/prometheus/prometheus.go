@@ -37,7 +37,10 @@ type Source struct {
 	labels Labels
 }
 
-var _ source.Historian = (*Source)(nil)
+var (
+	_ source.Historian     = (*Source)(nil)
+	_ source.StartupFilter = (*Source)(nil)
+)
 
 // New makes the source. It reads the files that the options name, and asks nobody yet.
 func New(o Options) (*Source, error) {
@@ -49,7 +52,7 @@ func New(o Options) (*Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Source{api, language{o.Labels, o.Matchers, o.Window}, o.Labels}, nil
+	return &Source{api, language{labels: o.Labels, matchers: o.Matchers, window: o.Window}, o.Labels}, nil
 }
 
 // Name is Name.
@@ -81,7 +84,11 @@ func (s *Source) now(ctx context.Context, r model.Resource, namespaces []string)
 	for i := range told.containers {
 		told.containers[i].newest()
 	}
-	return told.readings(r), errors.Join(err, told.fault())
+	readings := told.readings(r)
+	for i := range readings {
+		readings[i].Window = s.words.window
+	}
+	return readings, errors.Join(err, told.fault())
 }
 
 // History asks by range queries, day by day, the oldest first, both resources of a day before the next one. The times are whole steps, so that
@@ -102,6 +109,13 @@ func (s *Source) History(ctx context.Context, namespace string, from, to time.Ti
 		}
 	}
 	return all.answer()
+}
+
+// HistoryWithoutStartup implements source.StartupFilter.
+func (s *Source) HistoryWithoutStartup(ctx context.Context, namespace string, from, to time.Time) source.Answer {
+	filtered := *s
+	filtered.words.skipStartup = true
+	return filtered.History(ctx, namespace, from, to)
 }
 
 // past asks for less at a time when there is too much for one answer.

@@ -3,6 +3,7 @@ package convert
 import (
 	"reflect"
 	"testing"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -91,5 +92,21 @@ func TestWeeklyPeakIsMaxForMemoryAndP95ForCPU(t *testing.T) {
 	p.Status.Containers[1].CPU.Usage, p.Status.Containers[1].Memory.Usage = windows("300m", "2"), windows("100Mi", "512Mi")
 	if got := ProfileFromAPI(p, "etcd"); got.CPU.Peak != 300 || got.Memory.Peak != 512<<20 {
 		t.Errorf("with usage: %+v", got)
+	}
+}
+
+func TestProfileStatisticsAndTimeAwake(t *testing.T) {
+	p, since := etcdProfile(), time.Date(2027, 1, 4, 0, 0, 0, 0, time.UTC)
+	c := &p.Status.Containers[1]
+	c.CPU = v1alpha1.ResourceProfile{StdDev: new(resource.MustParse("30m")), Since: &metav1.Time{Time: since}, AsleepSeconds: 11 * 3600}
+	c.Memory.Usual = new(resource.MustParse("80Mi"))
+	got := ProfileFromAPI(p, "etcd")
+	if got.CPU.StdDev != 30 || got.Memory.Usual != 80<<20 {
+		t.Errorf("got a deviation of %dm and a usual memory of %d", got.CPU.StdDev, got.Memory.Usual)
+	}
+	for age, thin := range map[time.Duration]bool{34 * time.Hour: true, 35 * time.Hour: false} {
+		if why := got.Thin(model.CPU, since.Add(age), 24*time.Hour); (why != "") != thin {
+			t.Errorf("after %v, of which 11h asleep: %q", age, why)
+		}
 	}
 }

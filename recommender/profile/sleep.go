@@ -1,0 +1,49 @@
+package profile
+
+import (
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/metapilot/metapilot/internal/timeutil"
+)
+
+// awakeSince returns when the oldest of the target's unfinished pods started, and false if it has none. The pods decide,
+// not the usage sources, so that an outage of metrics is never taken for sleep.
+func (t target) awakeSince(now time.Time) (since time.Time, awake bool) {
+	since = now
+	for _, pod := range t.pods {
+		if pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed {
+			continue
+		}
+		awake = true
+		if started := pod.Status.StartTime; started != nil && started.Time.Before(since) {
+			since = started.Time
+		}
+	}
+	return since, awake
+}
+
+func (h *history) sleep(at time.Time) {
+	for _, c := range h.containers {
+		c.Sleep(at)
+	}
+}
+
+func (h *history) wake(at time.Time) {
+	for _, c := range h.containers {
+		c.Wake(at)
+	}
+}
+
+// missingSince returns the time from which samples may be missing. None are missing from a sleep.
+func (h *history) missingSince(now time.Time) time.Time {
+	since := h.last
+	for _, c := range h.containers {
+		if c.Asleep() {
+			return now
+		}
+		since = timeutil.Later(since, c.Woke())
+	}
+	return since
+}
