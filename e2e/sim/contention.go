@@ -58,10 +58,10 @@ func (p *pod) schedule(need int64) (used int64) {
 		need = min(need, limit)
 	}
 	p.demand, p.cpuWait = need, 0
-	if !p.node.saturated() || need <= p.actual.Requests.CPU {
+	if !p.node.saturated() || need <= p.actual.Requests.CPU+p.boost {
 		return need
 	}
-	used = max(p.actual.Requests.CPU, need*p.node.allocatable.CPU/p.node.demand)
+	used = max(p.actual.Requests.CPU+p.boost, need*p.node.allocatable.CPU/p.node.demand)
 	if p.node.reportsPressure {
 		p.cpuWait = (need - used) * 100 / need
 	}

@@ -49,10 +49,18 @@ func needsCPU(pod *model.Pod, size model.Size, p *model.Policy) bool {
 }
 
 // startsContended reports whether a container is starting while it competes for CPU.
-func startsContended(o *model.Observed) bool {
-	return slices.ContainsFunc(o.Pods, func(pod model.Pod) bool {
-		return pod.Running && (!pod.Ready || o.Now.Sub(pod.Started) < time.Minute) && contended(&pod)
-	})
+func startsContended(pod *model.Pod, now time.Time) bool {
+	return (!pod.Ready || now.Sub(pod.Started) < time.Minute) && contended(pod)
+}
+
+// runsSaturated reports whether a pod has a small request on a node without idle CPU.
+func runsSaturated(pod *model.Pod, size model.Size) bool {
+	return pod.NodeCPU.Used > 0 && pod.NodeCPU.Used*100 >= pod.NodeCPU.Allocatable*95 && size.Requests.CPU < 200
+}
+
+// followsUsage reports whether follow sets the CPU request. Usage then raises it without a boost.
+func (c *component) followsUsage() bool {
+	return c.policy.Follow && c.policy.Estimate && c.size.Limits.CPU == 0
 }
 
 func used(s model.Sample, r model.Resource) int64 {

@@ -128,7 +128,6 @@ func (f *fleet) tenant(i int) *tenant {
 			c.memory = newLoad(f.random, f.settled, (0.2+0.5*f.random.Float64())*float64(fit.Limits.Memory))
 			c.cpu = newLoad(f.random, f.settled, (0.1+0.6*f.random.Float64())*float64(fit.Requests.CPU))
 		}
-		c.truth.boost.least, c.truth.boost.most = size.Requests.CPU, size.Requests.CPU
 		c.told.Profile.Unknown = "there is no WorkloadProfile of it"
 		n := 1
 		if preset.multiple {
@@ -173,7 +172,7 @@ func (f *fleet) seasonal(c *component, fit model.Size) {
 // spec is what a user may write into a ClusterScaler; most write nothing.
 func (f *fleet) spec() *v1alpha1.ClusterScalerSpec {
 	spec := &v1alpha1.ClusterScalerSpec{}
-	if f.config.Shrinks && !f.chance(6) { // the others keep the default, a dry run
+	if f.config.Shrinks && !f.chance(3) { // the others keep the default, a dry run
 		spec.Mode.Down = v1alpha1.ModeAuto
 	}
 	if f.config.Follows {

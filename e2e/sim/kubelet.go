@@ -15,6 +15,7 @@ type node struct {
 	capacity    model.Amounts // as it is
 	requested   model.Amounts // by what its pods ask for
 	granted     model.Amounts // to its containers
+	lent        int64         // millicores that boosts add to both
 
 	neighbors       neighbors
 	demand          int64 // millicores that its pods and the neighbors want
@@ -43,6 +44,7 @@ type pod struct {
 	surge        bool           // it is to take the place of another one
 	demand       int64          // millicores that it wanted when it was last sampled
 	cpuWait      int64          // percent of the time in which it waited for a CPU then
+	boost        int64          // millicores that it has above its size
 	slowStart    bool           // its node was saturated when it started
 }
 
@@ -62,6 +64,7 @@ func (f *fleet) bestNode(c *component, number int, requests model.Amounts) (best
 	var most int64
 	for _, n := range f.nodes {
 		room := add(n.allocatable, model.Amounts{}, n.requested)
+		room.CPU -= n.lent
 		if home := c.homes[number]; home != nil && home != n {
 			continue
 		}
@@ -97,6 +100,7 @@ func (p *pod) grant(size model.Size) {
 // leave gives back what the pod had.
 func (p *pod) leave() {
 	if p.node != nil {
+		p.borrow(0)
 		p.ask(model.Size{})
 		p.grant(model.Size{})
 	}
@@ -158,6 +162,7 @@ func (p *pod) start(f *fleet) {
 // resize gives the container the pod's size, if the node has it.
 func (p *pod) resize(now time.Time) {
 	granted := add(p.node.granted, p.size.Requests, p.actual.Requests)
+	granted.CPU += p.node.lent
 	switch {
 	case !exceeds(p.size.Requests, p.actual.Requests):
 		p.grant(p.size)

@@ -25,6 +25,8 @@ func operator(f *fleet, t *tenant) {
 				c.pods[i].row = p.row
 			case p.running && p.size != c.size:
 				p.ask(c.size)
+			default:
+				f.applyBoost(c, p)
 			}
 		}
 		if c.quorum {

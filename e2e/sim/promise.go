@@ -12,11 +12,12 @@ import (
 //
 //   - what people forbid is not done, and bounds are not passed;
 //   - nothing grows without evidence, and growing lowers nothing; by default, CPU usage is evidence only with contention;
-//   - a CPU boost ends once usage allows it, also after a crash of the scaler, and never becomes the floor; it ends in
-//     steps, not below the request from before, does not flap, and keeps no pod unschedulable;
-//   - the memory request covers the published peak where the node has room, and rises within the fleet's budget;
+//   - CPU usage raises a size only under a CPU limit or with follow. Otherwise a running pod gets a boost, within what its
+//     node lends, which ends in one step a minute after the need;
+//   - under mode.down DryRun, added CPU returns, not below the declared request, and nothing else is lowered;
+//   - the memory request covers the usual usage where the node has room, and rises within the fleet's budget;
 //   - a memory limit grows with that of a rescued peer no further than in proportion;
-//   - a scale-down leaves the initial memory limit, the headroom for lists and the week's peak, and causes no restart;
+//   - a scale-down leaves the initial memory limit, the headroom for lists and the usual usage, and causes no restart;
 //   - nothing shrinks soon after it grew, on data that is missing, before its stabilization window, or further than a step;
 //     the memory limit of a quorum only in a maintenance window;
 //   - of the whole fleet and of each group no more is made smaller within a time than is allowed, and nothing where too much was taken back;
@@ -45,11 +46,11 @@ type history struct {
 	needing  map[model.Resource]time.Time // since when it is so
 	needed   map[model.Resource]time.Time // when more than the share of the size that may shrink had been needed for some time
 
-	boost       boostHistory
-	covered     time.Time // when the memory request last covered the peak, or had a reason not to
-	limitRaised time.Time
-	replaced    time.Time // when a pod was last replaced by choice
-	rescued     time.Time // when the memory limit was last raised after a kill or under pressure
+	cpuJustified time.Time // when the CPU request last had a reason to stay
+	covered      time.Time // when the memory request last covered the usual usage, or had a reason not to
+	limitRaised  time.Time
+	replaced     time.Time // when a pod was last replaced by choice
+	rescued      time.Time // when the memory limit was last raised after a kill or under pressure
 }
 
 func (h *history) note(news bool) {
@@ -87,20 +88,18 @@ func (f *fleet) judge(c *component, o *model.Observed, p *model.Plan) {
 	case model.Up:
 		f.report.Ups++
 		fault = join(fault, f.judgeGrowth(c, o, p))
-		fault = join(fault, f.judgeTeeth(c, o, p))
+		fault = join(fault, f.judgeTeeth(c, p))
 		f.noteGrowth(c, o, p)
 	case model.Down:
 		f.report.Downs++
 		fault = join(fault, join(f.judgeShrinking(c, p), f.judgeTurn(c)))
 		fault = join(fault, c.judgeFloors(p))
+		fault = join(fault, f.judgeMode(c, p))
 		c.truth.lower(p, f.now)
 	case model.Follow:
-		if isRelease(p) {
-			fault = join(fault, f.judgeRelease(c, o, p))
-			break
-		}
 		f.report.Follows++
 		fault = join(fault, join(f.judgeFollowing(c, p), c.judgeFloors(p)))
+		fault = join(fault, f.judgeMode(c, p))
 	case model.Revert:
 		f.report.Reverts++
 		c.truth.reverted, c.truth.refused, c.truth.kept = f.now, p.From, p.To
@@ -113,7 +112,6 @@ func (f *fleet) judge(c *component, o *model.Observed, p *model.Plan) {
 	if fault != "" {
 		f.report.broken("%s %s: %s %+v -> %+v, %s: %s", f.clock(), c.name, p.Decision, p.From, p.To, fault, p.Reason)
 	}
-	f.trackCPU(c, o, p)
 }
 
 // judgeRestart checks that a larger memory limit calls for a restart. Only one that has timed out is repeated.
@@ -138,10 +136,7 @@ func (f *fleet) noteGrowth(c *component, o *model.Observed, p *model.Plan) {
 			c.truth.rescued = f.now
 		}
 	}
-	switch p.Source {
-	case "startup":
-		f.report.Startups++
-	case "peer":
+	if p.Source == "peer" {
 		f.report.Peers++
 	}
 }
@@ -160,8 +155,7 @@ func (f *fleet) forbidden(c *component, p *model.Plan) string {
 		return "although the mode is " + string(c.policy.Up)
 	case c.policy.Paused != "" && f.now.Before(c.policy.PausedUntil):
 		return "during a pause"
-	case p.Decision == model.Restart || p.Decision == model.Down || p.Decision == model.Follow || f.now.Before(f.quiet) || f.config.Refusals,
-		p.Source == "saturation": // the neighbors do not settle
+	case p.Decision == model.Restart || p.Decision == model.Down || p.Decision == model.Follow || f.now.Before(f.quiet) || f.config.Refusals:
 		return ""
 	}
 	if c.truth.late++; c.truth.late > len([...]model.Resource{model.CPU, model.Memory}) {
@@ -188,7 +182,7 @@ func (f *fleet) judgeGrowth(c *component, o *model.Observed, p *model.Plan) stri
 		case to <= from:
 		case most > 0 && to > most:
 			return "beyond the bounds of " + string(r)
-		case !f.evident(c, o, r) && !f.precaution(c, o, r, to):
+		case !f.evident(c, o, r) && (r != model.Memory || !f.withPeer(c, to)):
 			return "without evidence for " + string(r)
 		}
 	}
@@ -218,11 +212,6 @@ func (c *component) killedAt(size model.Size, now time.Time) bool {
 	})
 }
 
-// precaution reports whether a resource may grow to an amount because of the component's node or peer.
-func (f *fleet) precaution(c *component, o *model.Observed, r model.Resource, to int64) bool {
-	return r == model.CPU && (startsContended(o) || runsSaturated(o)) || r == model.Memory && f.withPeer(c, to)
-}
-
 // evident: there is a kill at the decided limit, or the readings say it.
 func (f *fleet) evident(c *component, o *model.Observed, r model.Resource) bool {
 	if r == model.Memory && (c.killedAt(o.Size, f.now) || starved(o, &c.policy)) {
@@ -243,7 +232,7 @@ func (c *component) pressed(o *model.Observed, r model.Resource) bool {
 		if r == model.Memory {
 			return pressed(pod.Usage, o.Size.Limits.Memory, r, &c.policy)
 		}
-		return needsCPU(&pod, o.Size, &c.policy) || c.policy.Follow && above(pod.Usage, o.Size.Requests.CPU)
+		return o.Size.Limits.CPU > 0 && needsCPU(&pod, o.Size, &c.policy) || c.followsUsage() && above(pod.Usage, o.Size.Requests.CPU)
 	})
 }
 

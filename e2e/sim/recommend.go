@@ -94,7 +94,7 @@ func (c *component) tooLarge(r model.Resource) (idle bool, window time.Duration)
 	case c.leftToRecommendation(r):
 		return known.Target*100 < have*(100-c.policy.Tolerance), c.policy.CPUWindow
 	case r == model.MemoryRequest:
-		return known.Peak*100 < have*cmp.Or(c.policy.Below, 100-c.policy.Tolerance), c.policy.DownWindow
+		return usual(known)*100 < have*cmp.Or(c.policy.Below, 100-c.policy.Tolerance), c.policy.DownWindow
 	}
 	return known.Needs()*100 < have*cmp.Or(c.policy.Below, 40), c.policy.DownWindow
 }
@@ -129,13 +129,13 @@ func (h *history) lower(p *model.Plan, now time.Time) {
 }
 
 // judgeTeeth looks whether what grows was made smaller within a day, although its load only does what it always does.
-func (f *fleet) judgeTeeth(c *component, o *model.Observed, p *model.Plan) string {
+func (f *fleet) judgeTeeth(c *component, p *model.Plan) string {
 	for _, r := range amounts {
 		if !f.config.Seasons || p.To.Steered(r) <= p.From.Steered(r) || f.now.Sub(c.truth.lowered[r]) >= 24*time.Hour {
 			continue
 		}
 		follows := r == model.CPU && c.followsUsage() || c.leftToRecommendation(r)
-		if !follows && !f.precaution(c, o, r, p.To.Steered(r)) && !rolledBackForCPU(p, r) {
+		if !follows && (r != model.Memory || !f.withPeer(c, p.To.Steered(r))) && !rolledBackForCPU(p, r) {
 			return "within a day after a step down of " + string(r)
 		}
 	}
@@ -159,8 +159,6 @@ func (f *fleet) overdue() time.Duration { return 15*time.Minute + 10*f.config.St
 func (f *fleet) judgeShrinking(c *component, p *model.Plan) string {
 	known := &c.told.Profile
 	switch {
-	case c.policy.Down != model.Auto:
-		return "although mode.down is " + string(c.policy.Down)
 	case f.now.Sub(c.truth.grown) < c.policy.DownCooldown-f.overdue():
 		return "not long after it grew"
 	case f.now.Before(f.outage):
@@ -187,7 +185,7 @@ func (f *fleet) judgeShrinking(c *component, p *model.Plan) string {
 // judgeFollowing: requests follow in place, by what is known now, and not soon after growth.
 func (f *fleet) judgeFollowing(c *component, p *model.Plan) string {
 	switch {
-	case c.policy.Down != model.Auto || !c.policy.Follow:
+	case !c.policy.Follow:
 		return "although that is switched off"
 	case p.From.Limits != p.To.Limits || p.To.Requests.CPU > p.From.Requests.CPU:
 		return "which is no request that follows"

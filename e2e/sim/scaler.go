@@ -21,7 +21,6 @@ func scaler(f *fleet, t *tenant) {
 		o := f.observe(c)
 		p := plan.Decide(o, &c.policy)
 		f.report.Decisions++
-		f.judgeBoostedFrom(c, &p)
 		if held := p.Held; held != nil {
 			f.report.Holds[held.Guard]++
 		}
@@ -34,6 +33,7 @@ func scaler(f *fleet, t *tenant) {
 		c.told.Kills, c.told.Idle = o.Kills, p.Idle
 		c.wait(o, &p)
 		c.effect(f)
+		f.decideBoosts(c, o, p.Causes)
 		if !p.Record() { // what carryOut has told is newer
 			c.told.Grown, c.told.Shrunk = o.Grown, o.Shrunk
 		}
@@ -49,7 +49,6 @@ func (f *fleet) carryOut(c *component, o *model.Observed, p *model.Plan) (dead b
 	if p.Decision == model.Hold || p.DryRun {
 		return false
 	}
-	f.trackNeed(c, p)
 	if f.dies() {
 		return true
 	}
@@ -94,7 +93,7 @@ type recordKey struct {
 // write makes the record, unless it is there already.
 func (c *component) write(f *fleet, o *model.Observed, p *model.Plan) {
 	key := recordKey{Decided: p.Decided(time.Time{}), grown: o.Grown, shrunk: o.Shrunk}
-	key.Source, key.Reason, key.BoostedFrom = "", "", 0 // not part of a record's name
+	key.Source, key.Reason = "", "" // not part of a record's name
 	if p.Decision == model.Follow {
 		key.At = f.now.Truncate(5 * time.Minute)
 	}

@@ -116,6 +116,7 @@ func (s *servers) decide() {
 	p := plan.Decide(o, &s.c.policy)
 	s.report.Decisions++
 	s.c.told.Idle, s.c.told.Causes = p.Idle, o.CausesNow(p.Causes)
+	s.c.told.Boosts = plan.Boosts(o, &s.c.policy, p.Causes)
 	if !p.Record() {
 		return
 	}
@@ -138,6 +139,7 @@ func (s *servers) observeServers() *model.Observed {
 	for _, p := range s.c.pods {
 		o.Pods = append(o.Pods, model.Pod{
 			Name: p.name, Size: o.Size.Pod(), Actual: o.Size.Pod(), Running: true, Ready: true, Placed: true, Usage: slices.Clone(p.usage),
+			BoostRoom: s.c.policy.Max.CPU,
 			Reading: model.Reading{At: s.now, Over: s.config.Step, APIServer: &model.APIServer{
 				Levels: []model.PriorityLevel{{Name: "tenants", Seats: seatsOf, Executing: need / n, Queued: s.waiting / n}},
 			}},

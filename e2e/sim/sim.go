@@ -33,7 +33,8 @@ type Report struct {
 	Records          int
 	Ups, Downs       int
 	Follows          int
-	Boosts, Releases int // steps of CPU boosts, up and down
+	Boosts, Releases int // CPU boosts that pods got, and gave back
+	Returns          int // scale-downs of added CPU under mode.down DryRun
 	Startups         int // boosts for a starting container
 	Requests         int // memory requests that grew without their limit
 	Peers            int // memory limits that grew with that of a rescued peer
@@ -106,7 +107,7 @@ func (f *fleet) step() {
 			turn(f, t)
 		}
 		for _, c := range t.components {
-			f.watchBoost(c)
+			f.watchAddedCPU(c)
 			f.watchRequest(c)
 		}
 	}

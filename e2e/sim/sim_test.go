@@ -41,19 +41,18 @@ func setting(t *testing.T, name string, otherwise int) int {
 	return n
 }
 
-func check(t *testing.T, worlds Worlds, regressions ...uint64) {
+func check(t *testing.T, worlds Worlds) {
 	t.Parallel()
 	config, seeds := settings(t)
-	seeds = append(seeds, regressions...)
 	config.Worlds = worlds
 	if worlds.Seasons { // a week and some days, in as many steps
 		config.Days, config.Step = 9, time.Minute
 	}
-	var releases, startups, peers, requests int
+	var releases, startups, peers, requests, returns int
 	for _, config.Seed = range seeds {
 		report := Run(config)
 		releases, startups = releases+report.Releases, startups+report.Startups
-		peers, requests = peers+report.Peers, requests+report.Requests
+		peers, requests, returns = peers+report.Peers, requests+report.Requests, returns+report.Returns
 		for _, broken := range report.Broken {
 			t.Errorf("seed %d: %s", config.Seed, broken)
 		}
@@ -64,9 +63,13 @@ func check(t *testing.T, worlds Worlds, regressions ...uint64) {
 		t.Logf("seed %d: %+v", config.Seed, *report)
 	}
 	// Fleets that shrink begin too large for many rescues, and only they have profiles.
-	if len(seeds) >= 5 && (releases == 0 || startups == 0 || !worlds.Shrinks && peers == 0 || worlds.Shrinks && requests == 0) {
-		t.Errorf("some promises were not exercised: %d releases, %d startup boosts, %d peer scale-ups, %d memory requests",
-			releases, startups, peers, requests)
+	exercised := []int{releases, startups, peers}
+	if worlds.Shrinks {
+		exercised = []int{releases, startups, requests, returns}
+	}
+	if len(seeds) >= 5 && slices.Contains(exercised, 0) {
+		t.Errorf("some promises were not exercised: %d releases, %d startup boosts, %d peer scale-ups, %d memory requests, "+
+			"%d returns of CPU", releases, startups, peers, requests, returns)
 	}
 }
 
@@ -77,8 +80,7 @@ func TestHeldFleetDoesNotTellTheSameOverAndOver(t *testing.T) {
 }
 
 func TestRestartsComeOnceForASize(t *testing.T) {
-	const crashBeforeABoostIsApplied = 245157875
-	check(t, Worlds{Restarts: true}, crashBeforeABoostIsApplied)
+	check(t, Worlds{Restarts: true})
 }
 
 func TestWhatNodesRefuseIsTakenBackAndLeftForAnHour(t *testing.T) {

@@ -1,7 +1,6 @@
 package estimator
 
 import (
-	"cmp"
 	"fmt"
 	"hash/crc32"
 	"time"
@@ -93,10 +92,7 @@ func contradicted(o *model.Observed, was *model.Idle, r model.Resource) bool {
 }
 
 // Blind is why nobody knows what all pods use and need now; empty if that is known.
-func Blind(o *model.Observed) string { return cmp.Or(unmeasuredPods(o), o.Profile.Doubt(o.Now)) }
-
-// unmeasuredPods is why the current usage of some pod is unknown; empty if all of it is known.
-func unmeasuredPods(o *model.Observed) string {
+func Blind(o *model.Observed) string {
 	if o.Metrics != "" {
 		return "usage metrics are unavailable: " + o.Metrics
 	}
@@ -113,7 +109,7 @@ func unmeasuredPods(o *model.Observed) string {
 	if live == 0 {
 		return "the component has no pods"
 	}
-	return ""
+	return o.Profile.Doubt(o.Now)
 }
 
 // inUse reports whether a resource is too busy to scale down. busy gives the reason.
@@ -123,21 +119,13 @@ func inUse(o *model.Observed, p *model.Policy, r model.Resource, s Shrinking) bo
 		!spikesAllowed(o, p, r) && peak(o.Pods, r)*100 >= have*s.Below
 }
 
-// busy is why a resource is not too large; empty if it is.
-func busy(o *model.Observed, p *model.Policy, r model.Resource) string {
-	have, s := o.Size.Steered(r), Shrinks(o, p, r)
-	switch {
-	case have == 0:
-		return "the container has no request or limit for this resource"
-	case o.Profile.Of(r).Target == 0:
-		return nothing(o, r)
-	case s.Needs*100 >= have*s.Below:
+// busy is why a resource with a size and a recommendation is in use.
+func busy(o *model.Observed, r model.Resource, s Shrinking) string {
+	if have := o.Size.Steered(r); s.Needs*100 >= have*s.Below {
 		return fmt.Sprintf("up to %d%% of the current size is needed according to WorkloadProfile %s; "+
 			"scale-down starts below %d%%", s.Needs*100/have, o.Profile.Name, s.Below)
-	case peak(o.Pods, r)*100 >= have*s.Below:
-		return fmt.Sprintf("recent usage reached %d%% of the current size or more", s.Below)
 	}
-	return ""
+	return fmt.Sprintf("recent usage reached %d%% of the current size or more", s.Below)
 }
 
 func nothing(o *model.Observed, r model.Resource) string {

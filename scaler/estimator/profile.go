@@ -20,10 +20,12 @@ func MemoryProfile(o *model.Observed, p *model.Policy) model.Proposal {
 }
 
 func byProfile(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal {
-	have, known, target := o.Size.Steered(r), o.Profile.Of(r), wanted(o, p, r)
+	have, known, target := o.Size.Steered(r), o.Profile.Of(r), raised(o, p, r)
 	switch {
 	case !p.Profile:
 		return abstain(r, disabled("estimators.profile"))
+	case have == 0 && r == model.MemoryRequest:
+		return abstain(r, "the container has no memory request below its limit")
 	case have == 0:
 		return abstain(r, "the container has no request or limit for this resource")
 	case o.Profile.Unknown != "":
@@ -38,21 +40,38 @@ func byProfile(o *model.Observed, p *model.Policy, r model.Resource) model.Propo
 	return less(o, p, r)
 }
 
-// more proposes a target that is above the current size.
-func more(o *model.Observed, p *model.Policy, r model.Resource, target int64) model.Proposal {
-	have, value, source, finding := o.Size.Steered(r), target, "profile", "recommends"
-	if r == model.CPU && Follows(o, p) {
-		finding = "expects the next hours to need"
+// raised returns the size that the profile raises a resource to; zero if it calls for no increase that is worth a change.
+func raised(o *model.Observed, p *model.Policy, r model.Resource) int64 {
+	have, target := o.Size.Steered(r), wanted(o, p, r)
+	worthwhile := up(have*(100+p.Tolerance), 100)
+	switch {
+	case have == 0 || target <= have:
+		return 0
+	case r == model.MemoryRequest: // it has to cover usage, and must not change at every new peak
+		return o.Size.With(r, max(target, worthwhile), 0).Requests.Memory
+	case requestOnly(o, r) && !packed(o, p, r) && peak(o.Pods, r) > have:
+		return max(target, worthwhile)
+	case target >= worthwhile, r == model.CPU && wholeCPU(target) >= worthwhile:
+		return target
 	}
-	if packed(o, p, r) {
+	return 0
+}
+
+// more proposes a value that is above the current size.
+func more(o *model.Observed, p *model.Policy, r model.Resource, value int64) model.Proposal {
+	source, finding := "profile", "recommends"
+	switch {
+	case r == model.MemoryRequest:
+		finding = "recommends, for the usage that recurs or lasts,"
+	case packed(o, p, r):
 		source, finding = model.SourcePacking, "recommends, for a packed node,"
-	} else if requestOnly(o, r) && peak(o.Pods, r) > have { // otherwise the tolerance could keep it below usage for good
-		value = max(value, up(have*(100+p.Tolerance), 100))
+	case Followed(o, p, r):
+		finding = "expects the next hours to need"
 	}
 	return model.Proposal{
 		Resource: r, Value: value, Proven: peak(o.Pods, r), Source: source, Signal: o.Profile.LastSample,
 		Says: fmt.Sprintf("WorkloadProfile %s %s %s; the current size is %s",
-			o.Profile.Name, finding, model.Short(r, target), model.Short(r, have)),
+			o.Profile.Name, finding, model.Short(r, wanted(o, p, r)), model.Short(r, o.Size.Steered(r))),
 	}
 }
 
@@ -82,7 +101,7 @@ func less(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal {
 	case spell.Since.IsZero() && p.Probe && o.Probe.Failing:
 		return abstain(r, o.Probe.Doubt())
 	case spell.Since.IsZero():
-		return abstain(r, busy(o, p, r))
+		return abstain(r, busy(o, r, s))
 	case o.Now.Sub(spell.Since) < s.Window:
 		return abstain(r, fmt.Sprintf("less than %d%% of the current size has been needed since %s; "+
 			"scale-down starts after %s (%s)", s.Below, since, model.ShortDuration(s.Window), windowField(o, p, r)))
@@ -104,7 +123,7 @@ func less(o *model.Observed, p *model.Policy, r model.Resource) model.Proposal {
 
 // windowField names the policy field that sets the stabilization window of a resource.
 func windowField(o *model.Observed, p *model.Policy, r model.Resource) string {
-	if followed(o, p, r) {
+	if Followed(o, p, r) {
 		return "follow.window"
 	}
 	return "scaleDown.window"
@@ -116,9 +135,9 @@ func Enough(o *model.Observed, p *model.Policy, r model.Resource, spell *model.I
 	case r == model.Memory:
 		aboveRequest := o.Size.Steered(model.MemoryRequest) * model.Spare / 100 // the request has a rule of its own
 		return max(spell.Highest, aboveRequest, roomy(o, p, r, p.Memory, p.MemoryTarget))
-	case r == model.MemoryRequest, packed(o, p, r):
+	case packed(o, p, r):
 		return spell.Highest
-	case Follows(o, p), p.CPU.Above == 0 && o.Size.Limits.CPU == 0:
+	case r == model.MemoryRequest, Follows(o, p), p.CPU.Above == 0 && o.Size.Limits.CPU == 0:
 		return max(spell.Highest, peak(o.Pods, r))
 	}
 	return max(spell.Highest, roomy(o, p, r, boost.UsageTrigger(o, p), p.CPUTarget))

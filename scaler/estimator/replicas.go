@@ -99,9 +99,9 @@ func cramped(o *model.Observed, others []model.Proposal) (calls *model.Proposal)
 
 // byCPU: a server that may still grow does so by itself, and one that is busier than the others is not helped by another one.
 func byCPU(o *model.Observed, p *model.Policy, calls *model.Proposal, others []model.Proposal) model.Proposal {
-	most, byNode := ceiling(o, p, drafted(others))
+	most, byNode := ceiling(o, p, calls, drafted(others))
 	switch {
-	case most == "":
+	case most == "", calls.Temporary && len(o.Boosts) > 0 && calls.Proven*100 <= boosted(o)*boost.UsageTrigger(o, p).Above:
 		return abstain(model.Replicas, "the existing API servers can still get the CPU that they need")
 	case byNode && peak(o.Pods, model.CPU) < worth && (o.Size.Limits.CPU == 0 || o.Size.Limits.CPU > worth):
 		return abstain(model.Replicas, fmt.Sprintf("%s and needs more, but its usage is too low to justify another replica",
@@ -132,15 +132,12 @@ func drafted(others []model.Proposal) (most int64) {
 const worth = 500
 
 // ceiling says why a server cannot have the next step to the CPU that is called for, and whether that is its node; empty if it can.
-func ceiling(o *model.Observed, p *model.Policy, called int64) (why string, byNode bool) {
+func ceiling(o *model.Observed, p *model.Policy, calls *model.Proposal, called int64) (why string, byNode bool) {
 	have := o.Size.Requests.CPU
-	for i := range o.Boosts {
-		have = max(have, o.Boosts[i].CPU)
+	next := wholeCPU(min(called, have*p.MaxStep/100))
+	if calls.Temporary { // a boost takes no steps, and ignores the last part up to a bound if that is within the tolerance
+		have, next = boosted(o)*(100+p.Tolerance)/100, wholeCPU(called)
 	}
-	if called <= have {
-		return "", false
-	}
-	next := up(min(called, have*p.MaxStep/100), coarsest) * coarsest
 	if most := p.Max.CPU; most > 0 {
 		if have >= most {
 			return "an API server has reached bounds.max.cpu", false
@@ -150,6 +147,9 @@ func ceiling(o *model.Observed, p *model.Policy, called int64) (why string, byNo
 	for i := range o.Nodes {
 		n := &o.Nodes[i]
 		free := n.Free.CPU // which all of them there share, and others' pods take
+		if calls.Temporary {
+			free = boost.Lendable(free, nil)
+		}
 		for j := range o.Pods {
 			pod := &o.Pods[j]
 			if pod.Node != n.Name || pod.Terminating {
@@ -163,6 +163,15 @@ func ceiling(o *model.Observed, p *model.Policy, called int64) (why string, byNo
 	return "", false
 }
 
+// boosted is the largest CPU request that a pod has now.
+func boosted(o *model.Observed) int64 {
+	request := o.Size.Requests.CPU
+	for i := range o.Boosts {
+		request = max(request, o.Boosts[i].CPU)
+	}
+	return request
+}
+
 // coarsest is what sizes of CPU are rounded to, in thousandths of a core.
 const coarsest = 10
 
@@ -171,7 +180,7 @@ func together(o *model.Observed) int64 {
 	var used, have int64
 	for i := range o.Pods {
 		if pod := &o.Pods[i]; !pod.Terminating {
-			have += o.Size.Requests.CPU
+			have += boosted(o)
 			if n := len(pod.Usage); n > 0 {
 				used += pod.Usage[n-1].CPU
 			}

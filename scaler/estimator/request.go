@@ -2,7 +2,6 @@ package estimator
 
 import (
 	"cmp"
-	"fmt"
 
 	"github.com/metapilot/metapilot/scaler/model"
 )
@@ -18,40 +17,15 @@ const (
 // MemoryRequest keeps the memory request at the usage that recurs or lasts, plus a margin. The scheduler packs nodes by
 // it, and the kubelet evicts pods that exceed it first. A storm is left to the limit and the node's headroom.
 func MemoryRequest(o *model.Observed, p *model.Policy) model.Proposal {
-	have, need := o.Size.Steered(model.MemoryRequest), neededMemory(o)
-	switch {
-	case !p.Profile:
-		return abstain(model.MemoryRequest, disabled("estimators.profile"))
-	case have == 0:
-		return abstain(model.MemoryRequest, "the container has no memory request below its limit")
-	case o.Profile.Unknown != "":
-		return abstain(model.MemoryRequest, o.Profile.Unknown)
-	case o.Profile.Memory.Target == 0:
-		return abstain(model.MemoryRequest, nothing(o, model.Memory))
-	case need <= have || o.Profile.Doubt(o.Now) != "":
-		return less(o, p, model.MemoryRequest)
-	case o.Profile.Memory.History(o.Now) < starting:
-		return abstain(model.MemoryRequest, premature(o, model.Memory))
-	}
-	// A request that grew by less than the tolerance would change at every new peak.
-	value := o.Size.With(model.MemoryRequest, max(need, have*(100+p.Tolerance)/100), 0).Requests.Memory
-	return model.Proposal{
-		Resource: model.MemoryRequest, Value: value, Source: "profile", Signal: o.Profile.LastSample,
-		Says: fmt.Sprintf("usage of %s recurs or lasts (WorkloadProfile %s), and the request covers it with a margin of %d%%",
-			model.Short(model.Memory, usualMemory(o)), o.Profile.Name, requestMargin-100),
-	}
-}
-
-// usualMemory falls back to the peak for a profile that an older workload-recommender wrote.
-func usualMemory(o *model.Observed) int64 {
-	known := &o.Profile.Memory
-	return cmp.Or(known.Usual, known.Peak, known.Target*100/model.Spare)
+	return byProfile(o, p, model.MemoryRequest)
 }
 
 // neededMemory is the memory request that usage calls for, as far as it fits below the limit.
 func neededMemory(o *model.Observed) int64 {
 	const mib = 1 << 20
-	need := up(usualMemory(o)*requestMargin/100, mib) * mib
+	known := &o.Profile.Memory
+	usual := cmp.Or(known.Usual, known.Peak, known.Target*100/model.Spare) // an older workload-recommender writes no Usual
+	need := up(usual*requestMargin/100, mib) * mib
 	return o.Size.With(model.MemoryRequest, need, 0).Requests.Memory
 }
 

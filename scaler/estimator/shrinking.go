@@ -25,7 +25,7 @@ func Shrinks(o *model.Observed, p *model.Policy, r model.Resource) Shrinking {
 	known := o.Profile.Of(r)
 	s := Shrinking{Below: p.Below, Window: p.DownWindow, Step: p.DownStep, Needs: known.Needs(), Worth: recommendedSize(o, p, r)}
 	switch {
-	case followed(o, p, r):
+	case Followed(o, p, r):
 		s.Below, s.Window, s.Step, s.Needs = p.FollowBelow, p.FollowWindow, 100, s.Worth
 	case p.Below == 0 && requestOnly(o, r):
 		s.Below, s.Needs = 100-p.Tolerance, s.Worth
@@ -67,8 +67,8 @@ func packed(o *model.Observed, p *model.Policy, r model.Resource) bool {
 	return r == model.CPU && o.Packed && boost.Packable(o, p)
 }
 
-// followed reports whether the follow section of the policy lowers the resource, in place of scaleDown.
-func followed(o *model.Observed, p *model.Policy, r model.Resource) bool {
+// Followed reports whether the follow section of the policy lowers the resource, in place of scaleDown.
+func Followed(o *model.Observed, p *model.Policy, r model.Resource) bool {
 	return r == model.CPU && Follows(o, p) || r == model.MemoryRequest && p.Follow && !o.Replaced
 }
 
@@ -79,17 +79,13 @@ func spikesAllowed(o *model.Observed, p *model.Policy, r model.Resource) bool {
 
 // wanted is what a profile raises a resource to.
 func wanted(o *model.Observed, p *model.Policy, r model.Resource) int64 {
-	if packed(o, p, r) || r == model.CPU && Follows(o, p) {
+	if r == model.MemoryRequest || packed(o, p, r) || Followed(o, p, r) {
 		return recommendedSize(o, p, r)
 	}
 	return o.Profile.Of(r).Target
 }
 
-// Asks tells whether a profile calls for more of a resource than there is.
+// Asks reports whether a profile calls for an increase of a resource that is worth a change.
 func Asks(o *model.Observed, p *model.Policy, r model.Resource) bool {
-	have := o.Size.Steered(r)
-	if r == model.MemoryRequest {
-		return p.Profile && have > 0 && neededMemory(o) > have
-	}
-	return p.Profile && wanted(o, p, r) > have || r == model.Memory && p.Follow && ListRoom(o, p).Value > have
+	return p.Profile && raised(o, p, r) > 0 || r == model.Memory && p.Follow && ListRoom(o, p).Value > o.Size.Steered(r)
 }

@@ -21,7 +21,7 @@ const boostLease = 4 * time.Minute
 
 // NeedsBoosts reports whether a pod has or needs a boost. Only then does Boosts need Pod.BoostRoom and the quotas.
 func NeedsBoosts(o *model.Observed, p *model.Policy) bool {
-	return len(o.Boosts) > 0 || slices.ContainsFunc(o.Pods, func(pod model.Pod) bool { return draftBoost(o, p, &pod) != nil })
+	return len(o.Boosts) > 0 || slices.ContainsFunc(o.Pods, func(pod model.Pod) bool { return draftBoosts(o, p, &pod) != nil })
 }
 
 // Boosts returns the CPU boosts that a component's pods are to have. Each ends in one step, cooldown.boost after its need.
@@ -33,7 +33,7 @@ func Boosts(o *model.Observed, p *model.Policy, causes []model.Cause) (all []mod
 			b = o.Boosts[j]
 		}
 		most := (o.Size.Requests.CPU + pod.BoostRoom) / cpuGrain * cpuGrain
-		b = nextBoost(o, p, causes, draftBoost(o, p, pod), b, most)
+		b = nextBoost(o, p, largestAllowed(draftBoosts(o, p, pod), causes), b, most)
 		if b.CPU > o.Size.Requests.CPU && o.Now.Before(b.Until) && pod.Running && !pod.Terminating {
 			all = append(all, b)
 		}
@@ -42,13 +42,10 @@ func Boosts(o *model.Observed, p *model.Policy, causes []model.Cause) (all []mod
 }
 
 // nextBoost extends a boost that the draft still calls for, and otherwise lets it run out.
-func nextBoost(o *model.Observed, p *model.Policy, causes []model.Cause, d *draft, b model.Boost, most int64) model.Boost {
+func nextBoost(o *model.Observed, p *model.Policy, d *draft, b model.Boost, most int64) model.Boost {
 	end := o.Now.Add(p.BoostCooldown)
 	b.CPU, b.DryRun = min(b.CPU, most), p.Up == model.DryRun
-	if d != nil {
-		d.causes = causes
-	}
-	if d == nil || slices.ContainsFunc(d.pass(nil), func(v model.Verdict) bool { return v.Held }) {
+	if d == nil {
 		b.Until = timeutil.Earlier(b.Until, end)
 		return b
 	}
@@ -62,25 +59,34 @@ func nextBoost(o *model.Observed, p *model.Policy, causes []model.Cause, d *draf
 	return b
 }
 
-// draftBoost drafts the request that one pod needs now; nil if its size will do.
-func draftBoost(o *model.Observed, p *model.Policy, pod *model.Pod) *draft {
+// draftBoosts drafts each request above the size that one pod needs now.
+func draftBoosts(o *model.Observed, p *model.Policy, pod *model.Pod) (all []*draft) {
 	if !p.CPU.Enabled || !boost.Possible(o) || !pod.Running || pod.Terminating {
 		return nil
 	}
 	alone := *o
 	alone.Pods = []model.Pod{*pod}
-	need := boost.Precaution(o, pod)
-	if usage := estimator.CPU(&alone, p); usage.Temporary && usage.Value > need.Value {
-		need = usage
+	for _, need := range [...]model.Proposal{boost.Precaution(o, pod), estimator.CPU(&alone, p)} {
+		if need.Temporary && need.Value > o.Size.Requests.CPU {
+			evidence, _, _ := strings.Cut(need.Says, targetClause)
+			all = append(all, &draft{
+				o: o, p: p, on: o.Size, decision: model.Up, resource: model.CPU, value: round(model.CPU, need.Value),
+				reason: evidence, source: need.Source, boost: true,
+			})
+		}
 	}
-	if need.Value <= o.Size.Requests.CPU {
-		return nil
+	return all
+}
+
+// largestAllowed returns the largest draft that passes the guards, or nil.
+func largestAllowed(drafts []*draft, causes []model.Cause) (largest *draft) {
+	for _, d := range drafts {
+		d.causes = causes
+		if said := d.pass(nil); !said[len(said)-1].Held && (largest == nil || d.value > largest.value) {
+			largest = d
+		}
 	}
-	evidence, _, _ := strings.Cut(need.Says, targetClause)
-	return &draft{
-		o: o, p: p, on: o.Size, decision: model.Up, resource: model.CPU, value: round(model.CPU, need.Value),
-		reason: evidence, source: need.Source, boost: true,
-	}
+	return largest
 }
 
 // endStoredBoost drafts the end of a boost that release 0.2 stored as a tenant's size.

@@ -18,6 +18,12 @@ func Decide(o *model.Observed, p *model.Policy) model.Plan {
 	spells := idle(o, p, causes)
 	all := propose(o, p, &spells)
 	c := conclusion{plan: model.Plan{From: o.Size, To: o.Size, Wants: o.Size, Debt: Debt(o, p), Idle: spells, Proposals: all, Causes: causes}, o: o, p: p}
+	less := map[model.Decision][]*draft{}
+	for _, r := range containerResources {
+		if d := shrink(o, p, r, all); d != nil {
+			less[d.decision] = append(less[d.decision], d)
+		}
+	}
 	for _, drafts := range [...][]*draft{
 		{wayBack(o, p, causes, all)},
 		{restore(o)},
@@ -26,21 +32,15 @@ func Decide(o *model.Observed, p *model.Policy) model.Plan {
 		{restart(c.plan.Debt)},
 		{endStoredBoost(o)},
 		{giveBack(o, p, all)},
-		{shrink(o, p, model.Memory, all), shrink(o, p, model.MemoryRequest, all), shrink(o, p, model.CPU, all)},
+		less[model.Down],
+		{shrink(o, p, model.Replicas, all)},
+		less[model.Follow],
 	} {
 		for _, d := range drafts {
 			c.take(d)
 		}
 		if c.plan.Decision != model.Stay || c.plan.ReturnsCPU { // a dry run must not take its place in the queue
 			break
-		}
-	}
-	if c.plan.Decision == model.Stay && c.plan.Lower == (model.Size{}) { // what makes each server smaller comes first, and never both at once
-		c.take(shrink(o, p, model.Replicas, all))
-	}
-	if c.plan.Decision == model.Stay {
-		for _, d := range follow(o, p, all) {
-			c.take(d)
 		}
 	}
 	c.end()
@@ -76,7 +76,7 @@ type conclusion struct {
 
 // take asks the guards about a draft, if there is one.
 func (c *conclusion) take(d *draft) {
-	if d == nil || c.superfluous(d) || c.less[d.resource] != "" {
+	if d == nil || c.superfluous(d) {
 		return
 	}
 	d.o, d.p, d.causes, d.on = c.o, c.p, c.plan.Causes, c.plan.To
@@ -89,6 +89,9 @@ func (c *conclusion) take(d *draft) {
 		if step := d.size(c.plan.Wants); step != c.plan.Wants {
 			wants = step // nobody wants more of it at once
 		}
+	}
+	if last.Guard == tolerance { // the size is close enough, so nothing is blocked
+		return
 	}
 	if last.Held {
 		if c.plan.Held == nil {
@@ -105,13 +108,15 @@ func (c *conclusion) take(d *draft) {
 	c.plan.DryRun = d.mode() == model.DryRun
 }
 
-// superfluous reports whether a larger memory request needs no decision of its own: a larger limit has brought it, or it
-// would be the only reason to replace the pods.
+// superfluous reports whether the earlier drafts leave no need for this one.
 func (c *conclusion) superfluous(d *draft) bool {
-	if d.resource != model.MemoryRequest || d.decision != model.Up {
-		return false
+	switch {
+	case d.lowers(): // each resource once; and smaller API servers come before fewer
+		return c.less[d.resource] != "" || d.resource == model.Replicas && c.plan.Lower != (model.Size{})
+	case d.resource == model.MemoryRequest: // a larger limit has brought it, or it would be the only reason to replace pods
+		return d.value <= c.plan.To.Requests.Memory || c.o.Replaced && !d.urgent && c.done == nil
 	}
-	return d.value <= c.plan.To.Requests.Memory || c.o.Replaced && !d.urgent && (c.done == nil || !c.done.replacesPods())
+	return false
 }
 
 // end says what it comes to when nothing is to be done, and whether that is news.
@@ -137,7 +142,7 @@ func (c *conclusion) end() {
 
 // queued: what is held waits for its turn among many, and nobody waits for it: less, a memory request, or an API server that nothing calls for.
 func (c *conclusion) queued() bool {
-	return c.held.lowers() || (c.held.alone() || c.held.raisesRequest() || c.held.source == model.SourcePacking) && c.plan.Held.Guard == fleetBudget
+	return c.held.lowers() || (c.held.alone() || c.held.raisesRequest()) && c.plan.Held.Guard == fleetBudget
 }
 
 func propose(o *model.Observed, p *model.Policy, now *model.Spells) []model.Proposal {

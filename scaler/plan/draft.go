@@ -39,9 +39,9 @@ func isPrecaution(source string) bool {
 	return source == "peer" || source == "startup" || source == "saturation"
 }
 
-// raisesRequest reports whether the draft only brings the memory request up to the usual usage.
+// raisesRequest reports whether the draft only corrects a reservation: the memory request, or CPU on a packed node.
 func (d *draft) raisesRequest() bool {
-	return d.decision == model.Up && d.resource == model.MemoryRequest && !d.urgent
+	return d.decision == model.Up && !d.urgent && (d.resource == model.MemoryRequest || d.source == model.SourcePacking)
 }
 
 // replacesPods reports whether applying the draft causes a rollout.

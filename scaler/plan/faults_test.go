@@ -12,10 +12,10 @@ import (
 
 // Faults that decisions have had. Each test says what is right; one whose fault is known and not mended yet is skipped, and says why.
 
-// member is an etcd of three members with room on its node.
+// member is an etcd of three members with room on its node. It has a CPU limit, so that usage raises its size.
 func member() (*model.Observed, *model.Policy) {
 	w := newWorld()
-	w.build("etcd", 3, true, model.Size{Requests: model.Amounts{CPU: 50, Memory: 96 << 20}, Limits: model.Amounts{Memory: 512 << 20}})
+	w.build("etcd", 3, true, model.Size{Requests: model.Amounts{CPU: 50, Memory: 96 << 20}, Limits: model.Amounts{CPU: 1000, Memory: 512 << 20}})
 	w.o.Nodes = []model.Node{
 		{Name: "n1", Allocatable: model.Amounts{CPU: 4000, Memory: 15 << 30}, Free: model.Amounts{CPU: 4000, Memory: 15 << 30}},
 	}

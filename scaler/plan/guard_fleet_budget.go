@@ -18,7 +18,7 @@ func guardFleetBudget(d *draft) model.Verdict {
 	if !d.urgent && d.decision == model.Up && d.alone() && d.o.Owed != "" {
 		return hold(d.o.Owed)
 	}
-	if (d.raisesRequest() || d.source == model.SourcePacking) && d.o.RequestsWait != "" {
+	if d.raisesRequest() && d.o.RequestsWait != "" {
 		return hold(d.o.RequestsWait)
 	}
 	if d.urgent || !d.replacesPods() {

@@ -62,11 +62,11 @@ func (d *draft) settles(most int64) bool {
 	return true
 }
 
-// takesWhatIsFree trims a memory request to the room on the node, if that is still worth a change.
+// takesWhatIsFree trims a request to the room on the node, if that is still worth a change.
 func (d *draft) takesWhatIsFree(room int64) bool {
 	from := d.o.Size.Steered(d.resource)
 	room = room / grain(d.resource) * grain(d.resource)
-	if d.resource != model.MemoryRequest || room <= from || (room-from)*100 < from*d.p.Tolerance {
+	if d.resource == model.Memory || d.manual || room <= from || (room-from)*100 < from*d.p.Tolerance {
 		return false
 	}
 	d.value = min(d.value, room)

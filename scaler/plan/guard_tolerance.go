@@ -6,6 +6,8 @@ import (
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
+const tolerance = "tolerance"
+
 // guardTolerance: a small change is not worth it, unless something dies without. A pod more or less is no small one.
 func guardTolerance(d *draft) model.Verdict {
 	from := d.o.Size.Steered(d.resource)

@@ -33,7 +33,7 @@ var guards = []guard{
 	{"missing-data", guardMissingData},
 	{"fleet-health", guardFleetHealth},
 	{"cause", guardCause},
-	{"tolerance", guardTolerance},
+	{tolerance, guardTolerance},
 	{"cooldown", guardCooldown},
 	{"step", unlessManual(guardStep)},
 	{Bounds, unlessManual(guardBounds)},

@@ -35,8 +35,12 @@ func checkFirstHoldWins(t *testing.T, o *model.Observed, p *model.Policy, in []c
 	t.Helper()
 	for _, c := range in {
 		plan := Decide(o, p)
-		held := plan.Held
-		if plan.Decision != model.Hold || held == nil || held.Guard != c.guard || plan.Reason != held.Says || held.Says == "" {
+		held := &plan.Verdicts[len(plan.Verdicts)-1]
+		reported := plan.Decision == model.Hold && plan.Held == held && plan.Reason == held.Says
+		if c.guard == tolerance {
+			reported = plan.Decision == model.Stay && plan.Held == nil
+		}
+		if !reported || held.Guard != c.guard || held.Says == "" {
 			t.Fatalf("with all reasons of the guards from %s on: %s by %+v: %s", c.guard, plan.Decision, held, plan.Reason)
 		}
 		for _, v := range plan.Verdicts[:len(plan.Verdicts)-1] {
@@ -53,7 +57,7 @@ func checkFirstHoldWins(t *testing.T, o *model.Observed, p *model.Policy, in []c
 
 func TestFirstHoldOfGrowthWins(t *testing.T) {
 	w := newWorld()
-	w.build("etcd", 3, true, model.Size{Requests: model.Amounts{CPU: 100, Memory: 100 << 20}, Limits: model.Amounts{Memory: 512 << 20}})
+	w.build("etcd", 3, true, model.Size{Requests: model.Amounts{CPU: 100, Memory: 100 << 20}, Limits: model.Amounts{CPU: 200, Memory: 512 << 20}})
 	o, p := &w.o, Defaults()
 	for i := range o.Pods {
 		o.Pods[i].Node = "n1"

@@ -15,7 +15,7 @@ const (
 )
 
 // passes are guards that only ask for patience; a restart that is held is no news either, for it changes no size.
-var passes = map[string]bool{"tolerance": true, "cooldown": true, underWay: true}
+var passes = map[string]bool{"cooldown": true, underWay: true}
 
 // news: what is held or would be done is, when it has changed or was told long enough ago. Of a step down it makes no difference whether it is a dry run,
 // so that a dry run is in all but its name what would be done; and what is done is written down whether it is news or not.

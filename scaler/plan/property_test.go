@@ -52,7 +52,7 @@ func randomCase(seed uint64) (*model.Observed, *model.Policy) {
 	return o, p
 }
 
-// contention adds busy nodes, starting pods, a rescued peer and a boost that is under way.
+// contention adds busy nodes, starting pods, a rescued peer and the declared size.
 func (d dice) contention(o *model.Observed) {
 	o.Initial = o.Size.With(model.Memory, max(o.Size.Steered(model.Memory)/(1+d.Int64N(4)), 2<<20), 0)
 	for i := range o.Pods {
@@ -63,10 +63,7 @@ func (d dice) contention(o *model.Observed) {
 	if d.one(8) {
 		o.Peer = model.Peer{Name: "peer", Rescued: start.Add(-d.span(time.Hour)), LimitPercent: 100 + d.Int64N(500)}
 	}
-	if from := o.Size.With(model.CPU, o.Size.Requests.CPU/3, 0); d.one(8) && o.Carried.At.IsZero() {
-		at := start.Add(-d.span(time.Hour))
-		o.Remember(model.Decided{Decision: model.Up, From: from, To: o.Size, At: at, BoostedFrom: from.Requests.CPU})
-	}
+	o.Initial.Requests.CPU = o.Size.Requests.CPU * d.Int64N(6) / 4
 }
 
 // profile is what a recommender may say, and what was known of it before.
@@ -235,6 +232,8 @@ func FuzzDecide(f *testing.F) {
 		checkSizes(t, &plan)
 		checkLess(t, o, p, &plan)
 		checkDryRun(t, seed)
+		checkNoRatchet(t, seed)
+		checkBoosts(t, seed)
 		checkForbidden(t, o, p, &plan)
 		checkCauses(t, o, p, &plan)
 		checkCount(t, o, p, &plan)
@@ -335,13 +334,18 @@ func checkChanges(t *testing.T, plan *model.Plan) {
 
 // Shrinking raises nothing, goes no further than a step, the bounds and what is recommended and used, and rests on knowing all that.
 func checkLess(t *testing.T, o *model.Observed, p *model.Policy, plan *model.Plan) {
-	switch {
-	case plan.Decision == model.Follow && plan.Source == "boost":
-		checkRelease(t, o, plan)
-	case plan.Decision == model.Follow:
+	switch plan.Decision {
+	case model.Follow:
 		checkFollows(t, o, p, plan)
-	case plan.Decision == model.Down:
+	case model.Down:
 		checkDown(t, o, p, plan)
+	default:
+		return
+	}
+	cpu, declared := plan.To.Requests.CPU, o.Initial.Requests.CPU
+	returnsCPU := declared > 0 && cpu >= declared && plan.To == plan.From.With(model.CPU, cpu, 0)
+	if plan.Acts() && p.Down != model.Auto && !returnsCPU {
+		t.Errorf("mode.down is %s and %dm are declared, but the size falls to %s", p.Down, declared, words(plan.To))
 	}
 }
 
@@ -371,20 +375,6 @@ func checkMemoryIsCovered(t *testing.T, o *model.Observed, plan *model.Plan) {
 	for i := range o.Pods {
 		if used := estimator.Peak(&o.Pods[i], model.Memory); to.Requests.Memory < min(used, from.Requests.Memory) {
 			t.Errorf("%s uses %d bytes, and gets %s", o.Pods[i].Name, used, words(to))
-		}
-	}
-}
-
-// The end of a boost lowers only CPU, by at most half, and never below the request from before it or known usage.
-func checkRelease(t *testing.T, o *model.Observed, plan *model.Plan) {
-	from, to := plan.From, plan.To
-	if from.Requests.Memory != to.Requests.Memory || from.Limits.Memory != to.Limits.Memory || o.Carried.BoostedFrom == 0 ||
-		to.Requests.CPU >= from.Requests.CPU || to.Requests.CPU < max(from.Requests.CPU/2, o.Carried.BoostedFrom) {
-		t.Errorf("a boost from %dm goes from %s to %s", o.Carried.BoostedFrom, words(from), words(to))
-	}
-	for i := range o.Pods {
-		if pod := &o.Pods[i]; !pod.Ready || len(pod.Usage) == 0 {
-			t.Errorf("a boost is reduced, although %s is not ready or has no usage", pod.Name)
 		}
 	}
 }
@@ -435,9 +425,10 @@ func checkReason(t *testing.T, o *model.Observed, p *model.Policy, r model.Resou
 	}
 }
 
-// A dry run is, byte by byte, what would be done, but that it says so itself.
+// A dry run is, byte by byte, what would be done, but that it says so itself. Added CPU is the exception: see checkLess.
 func checkDryRun(t *testing.T, seed uint64) {
 	o, p := randomCase(seed)
+	o.Initial.Requests.CPU = max(o.Initial.Requests.CPU, o.Size.Requests.CPU)
 	p.Down = model.Auto
 	auto := Decide(o, p)
 	p.Down = model.DryRun

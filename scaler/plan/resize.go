@@ -38,7 +38,7 @@ func grow(o *model.Observed, p *model.Policy, r model.Resource, proposals []mode
 // requestWith is the memory request that a larger limit brings with it. Where a profile maintains the request, a storm
 // is no reason to raise it; only a rollback or an eviction is.
 func requestWith(o *model.Observed, p *model.Policy, one *model.Proposal) int64 {
-	if p.Profile && o.Profile.Name != "" && !one.Back && one.Estimator != "eviction" {
+	if p.Profile && o.Profile.Name != "" && !o.Replaced && !one.Back && one.Estimator != "eviction" {
 		return 0
 	}
 	return one.Proven
@@ -59,14 +59,14 @@ func giveBack(o *model.Observed, p *model.Policy, proposals []model.Proposal) *d
 	if p.Down != model.DryRun || p.Up != model.Auto || declared == 0 || declared >= o.Size.Requests.CPU {
 		return nil
 	}
-	d := &draft{decision: model.Down, resource: model.CPU, givesBack: true}
-	if follows(o, p, model.CPU) {
-		d.decision = model.Follow
-	}
-	return reduce(d, o, p, append(slices.Clip(proposals), model.Proposal{
+	d := shrink(o, p, model.CPU, append(slices.Clip(proposals), model.Proposal{
 		Resource: model.CPU, Value: declared, Floor: true,
 		Says: "mode.down is DryRun, so the request stays at or above the declared " + model.Short(model.CPU, declared),
 	}))
+	if d != nil {
+		d.givesBack = true
+	}
+	return d
 }
 
 // grows: it is about the resource, and proposes more of it than there is.
@@ -87,32 +87,12 @@ func stepOf(o *model.Observed, p *model.Policy, one *model.Proposal) int64 {
 	return p.MaxStep
 }
 
-// shrink drafts what is proposed below the present amount, if nobody proposes more.
+// shrink drafts the highest amount that is proposed below the present one; nil if there is none.
 func shrink(o *model.Observed, p *model.Policy, r model.Resource, proposals []model.Proposal) *draft {
-	if follows(o, p, r) {
-		return nil
+	d := &draft{decision: model.Down, resource: r, step: estimator.Shrinks(o, p, r).Step}
+	if estimator.Followed(o, p, r) {
+		d.decision = model.Follow
 	}
-	return reduce(&draft{decision: model.Down, resource: r}, o, p, proposals)
-}
-
-// follow drafts requests that are as the next hours need them.
-func follow(o *model.Observed, p *model.Policy, proposals []model.Proposal) (all []*draft) {
-	for _, r := range [...]model.Resource{model.CPU, model.MemoryRequest} {
-		if follows(o, p, r) {
-			all = append(all, reduce(&draft{decision: model.Follow, resource: r}, o, p, proposals))
-		}
-	}
-	return all
-}
-
-func follows(o *model.Observed, p *model.Policy, r model.Resource) bool {
-	return r == model.CPU && estimator.Follows(o, p) || r == model.MemoryRequest && p.Follow && !o.Replaced
-}
-
-// reduce drafts the highest amount that is proposed below the present one; nil if there is none.
-func reduce(d *draft, o *model.Observed, p *model.Policy, proposals []model.Proposal) *draft {
-	r := d.resource
-	d.step = estimator.Shrinks(o, p, r).Step
 	for i := range proposals {
 		switch one := &proposals[i]; {
 		case one.Resource != r:

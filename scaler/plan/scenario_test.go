@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/scaler/estimator"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -84,7 +85,7 @@ var commands = map[string]func(*testing.T, *world, *datadriven.TestData) string{
 		w.kill(pod, limit)
 		return ""
 	},
-	// pod NAME [not-ready] [unplaced] [evicted] [well] [terminating] [node=N] [gomemlimit=460Mi] [refuses=Deferred|Infeasible] [cpu= memory=]
+	// pod NAME [not-ready] [unplaced] [evicted] [well] [terminating] [recreated] [node=N] [gomemlimit=460Mi] [refuses=Deferred|Infeasible] [cpu= memory=]
 	"pod": changePod,
 	// ended POD cause=ExitAtLimit|Evicted|NodeOOM used=500Mi: a termination that is no OOM kill at the container's limit.
 	"ended": func(t *testing.T, w *world, d *datadriven.TestData) string {
@@ -133,7 +134,8 @@ var commands = map[string]func(*testing.T, *world, *datadriven.TestData) string{
 	"throttled": throttled,
 	// metrics [FAULT]: the metrics API fails, or answers again.
 	"metrics": func(_ *testing.T, w *world, d *datadriven.TestData) string { w.fault = d.Input; return "" },
-	// profile [age=72h] [gaps=3] [silent=11m] [frozen] [cpu=TARGET/UPPER] [memory=TARGET/UPPER] [peak=MEMORY]: of the workload, by the algorithm peak-trend.
+	// profile [age=72h] [gaps=3] [silent=11m] [frozen] [cpu=TARGET/UPPER] [memory=TARGET/UPPER] [peak=MEMORY]
+	// [usual=MEMORY] [mean=CPU] [deviation=CPU]: of the workload, by the algorithm peak-trend.
 	"profile": profile,
 	// reading POD: what its program says from now on, as YAML of a model.Reading; nothing for nothing.
 	"reading": func(t *testing.T, w *world, d *datadriven.TestData) string {
@@ -216,15 +218,42 @@ var commands = map[string]func(*testing.T, *world, *datadriven.TestData) string{
 	},
 	// owed, and why: another API server that replicas.min alone asks for has to wait. Without words it has not.
 	"owed": func(_ *testing.T, w *world, d *datadriven.TestData) string { w.o.Owed = d.Input; return "" },
-	// turn [open] [unknown] [next=2h], and why it has to wait: the component's turn among the steps down of the fleet.
+	// turn [open] [dry-run] [unknown] [next=2h], and why it has to wait: the component's turn among the steps down of the fleet.
 	"turn": func(t *testing.T, w *world, d *datadriven.TestData) string {
-		w.o.Turn = model.Turn{Open: d.HasArg("open"), Says: d.Input}
+		w.o.Turn = model.Turn{Open: d.HasArg("open"), DryRun: d.HasArg("dry-run"), Says: d.Input}
 		if next := value(d, "next"); next != "" {
 			w.o.Turn.Until = w.o.Now.Add(duration(t, d, next))
 		}
 		return ""
 	},
-	"decide": func(_ *testing.T, w *world, _ *datadriven.TestData) string { return describe(w.decide()) },
+	"decide": func(_ *testing.T, w *world, _ *datadriven.TestData) string {
+		plan := w.decide()
+		return describe(plan) + describeBoosts(&w.o)
+	},
+	// packed: all pods run on nodes of a NodeGroup with packing.
+	"packed": func(_ *testing.T, w *world, _ *datadriven.TestData) string { w.o.Packed = true; return "" },
+	// least: the requests with scale-down and packing.
+	"least": func(_ *testing.T, w *world, _ *datadriven.TestData) string {
+		return words(model.Size{Requests: estimator.LeastRequests(w.look(), new(w.policy()))})
+	},
+	// hibernate DURATION: the component has no pods for so long.
+	"hibernate": func(t *testing.T, w *world, d *datadriven.TestData) string {
+		asleep := duration(t, d, d.CmdArgs[0].Key)
+		w.o.Now = w.o.Now.Add(asleep)
+		w.o.Profile.CPU.Asleep += asleep
+		w.o.Profile.Memory.Asleep += asleep
+		w.o.Idle.Resume(w.o.Now)
+		clear(w.usage)
+		return ""
+	},
+	// stored-boost from=200m: release 0.2 has recorded the present size as a boost.
+	"stored-boost": func(t *testing.T, w *world, d *datadriven.TestData) string {
+		from := amount(t, d, model.CPU, value(d, "from"))
+		w.o.Remember(model.Decided{
+			Decision: model.Up, From: w.o.Size.With(model.CPU, from, 0), To: w.o.Size, At: w.o.Now, BoostedFrom: from,
+		})
+		return ""
+	},
 	// explain: the last decision with all that was proposed.
 	"explain": func(_ *testing.T, w *world, _ *datadriven.TestData) string { return explain(&w.plan) },
 	"apply":   func(_ *testing.T, w *world, _ *datadriven.TestData) string { w.apply(); return "" },
@@ -330,6 +359,8 @@ func profile(t *testing.T, w *world, d *datadriven.TestData) string {
 		}
 	}
 	p.CPU.Recent, p.Memory.Peak = recent, amount(t, d, model.Memory, value(d, "peak"))
+	p.Memory.Usual = amount(t, d, model.Memory, value(d, "usual"))
+	p.CPU.Mean, p.CPU.StdDev = amount(t, d, model.CPU, value(d, "mean")), amount(t, d, model.CPU, value(d, "deviation"))
 	w.o.Profile = p
 	return ""
 }
@@ -408,6 +439,9 @@ func changePod(t *testing.T, w *world, d *datadriven.TestData) string {
 		case "well":
 			pod.Ready, pod.Terminating, pod.Pending, pod.Says = true, false, "", ""
 			delete(w.refuses, pod.Name)
+		case "recreated":
+			pod.UID += "+"
+			delete(w.usage, pod.Name)
 		case "node":
 			pod.Node = arg.Vals[0]
 		case "throttled":
@@ -506,9 +540,6 @@ func describe(p *model.Plan) string {
 	fmt.Fprintf(&out, "%s: %s\n", verb(p), Explain(p))
 	if p.To != p.From {
 		fmt.Fprintf(&out, "size %s -> %s\n", words(p.From), words(p.To))
-		if p.BoostedFrom > 0 {
-			fmt.Fprintf(&out, "boosted from %dm\n", p.BoostedFrom)
-		}
 	}
 	if p.Wants != p.To {
 		fmt.Fprintf(&out, "wants %s\n", words(p.Wants))
@@ -529,6 +560,17 @@ func describe(p *model.Plan) string {
 	return out.String()
 }
 
+func describeBoosts(o *model.Observed) string {
+	var out strings.Builder
+	for _, b := range o.Boosts {
+		if b.DryRun {
+			out.WriteString("(dry run) ")
+		}
+		fmt.Fprintf(&out, "boost to %dm for %s: %s\n", b.CPU, model.ShortDuration(b.Until.Sub(o.Now)), b.Reason)
+	}
+	return out.String()
+}
+
 func verb(p *model.Plan) string {
 	switch {
 	case p.Decision == model.Stay:
@@ -540,7 +582,7 @@ func verb(p *model.Plan) string {
 }
 
 // quiet estimators are left out when they abstain.
-var quiet = map[string]bool{"memory-peer": true, "cpu-startup": true, "cpu-saturation": true, "cpu-boost": true}
+var quiet = map[string]bool{"memory-peer": true}
 
 func explain(p *model.Plan) string {
 	var out strings.Builder

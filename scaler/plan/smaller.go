@@ -14,7 +14,7 @@ func (c *conclusion) lessens(d *draft, last *model.Verdict) {
 		c.less = map[model.Resource]string{}
 	}
 	next := d.size(c.o.Size)
-	if next == c.o.Size {
+	if next == c.o.Size || last.Guard == tolerance {
 		c.less[d.resource] = last.Says
 		return
 	}

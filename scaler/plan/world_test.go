@@ -9,6 +9,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/units"
 	"github.com/metapilot/metapilot/scaler/estimator"
+	"github.com/metapilot/metapilot/scaler/internal/boost"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/policy"
 )
@@ -21,6 +22,9 @@ const (
 	keptSamples  = 64
 	staleAfter   = 2 * time.Minute
 )
+
+// ampleRoom is what a node lends to a boost, unless a scenario describes the node.
+const ampleRoom = 64_000
 
 // world is one component with all that decisions about it rest on; commands of a scenario change it.
 type world struct {
@@ -54,6 +58,7 @@ func (w *world) build(name string, pods int, quorum bool, size model.Size) {
 	for i := range pods {
 		w.o.Pods = append(w.o.Pods, model.Pod{
 			Name: fmt.Sprintf("%s-%d", name, i), Size: size, Actual: size, Running: true, Ready: true, Placed: true,
+			BoostRoom: ampleRoom,
 		})
 	}
 }
@@ -76,6 +81,9 @@ func (w *world) look() *model.Observed {
 		if r := w.says[o.Pods[i].Name]; r != nil {
 			o.Pods[i].Reading = *r
 			o.Pods[i].Reading.At = o.Now
+		}
+		if node := nodeOf(o.Nodes, o.Pods[i].Node); node != nil {
+			o.Pods[i].BoostRoom = boost.Lendable(node.Free.CPU, nil) / (&draft{o: &o}).lodgers(node.Name)
 		}
 		usage := w.usage[o.Pods[i].Name]
 		usage = usage[max(0, len(usage)-keptSamples):]
@@ -100,6 +108,11 @@ func (w *world) decide() *model.Plan {
 	policy.GroupMoves, policy.GroupWithin = w.groupMoves, w.groupWithin
 	w.plan = Decide(w.look(), &policy)
 	w.o.Idle, w.o.Causes = w.plan.Idle, w.o.CausesNow(w.plan.Causes)
+	o := w.look()
+	if w.plan.Acts() {
+		o.Size = w.plan.To
+	}
+	w.o.Boosts = Boosts(o, &policy, w.plan.Causes)
 	return &w.plan
 }
 
@@ -182,6 +195,7 @@ func resize(o *model.Observed, size model.Size) {
 		}
 		o.Pods = append(slices.Clone(o.Pods), model.Pod{
 			Name: fmt.Sprintf("%s-%d", o.Component, n), Size: size.Pod(), Actual: size.Pod(), Running: true, Ready: true, Placed: true,
+			BoostRoom: ampleRoom,
 		})
 	}
 	for i := range o.Pods {

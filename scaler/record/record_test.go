@@ -66,7 +66,7 @@ func TestRecordSaysAllThatTheDecisionRestedOn(t *testing.T) {
 		"its owner":  {fmt.Sprint(r.OwnerReferences[0].Kind, " ", r.OwnerReferences[0].UID), "ClusterScaler u-1"},
 		"its times":  {fmt.Sprint(s.DecidedAt.Sub(s.SignalAt.Time), " ", s.SignalAt.Sub(noon)), "500ms 0s"},
 		"its sizes":  {fmt.Sprintf("%s %s %s", s.From.Limits.Memory, s.To.Limits.Memory, s.To.Requests.CPU), "512Mi 768Mi 50m"},
-		"its reason": {s.Reason, "memory 512Mi -> 768Mi: etcd-0 was OOM-killed"},
+		"its reason": {s.Reason, "memory limit 512Mi -> 768Mi: etcd-0 was OOM-killed"},
 		"its evidence": {strings.Join(evidence, "; "), "oom etcd-0 OOM-killed at a memory limit of 512Mi; " +
 			"utilization etcd-0 uses 40m of CPU and 480Mi of memory (2 samples)"},
 		"its proposals": {strings.Join(proposals, "; "), "oom 768Mi 150% of 512Mi; cpu-utilization <nil> no pod uses too much"},

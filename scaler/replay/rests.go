@@ -36,31 +36,18 @@ func (r *Run) calm() bool {
 	return true
 }
 
-// asks reports whether the profile or the size table calls for a scale-up that the tolerance does not hold.
+// asks reports whether the profile or the size table calls for a scale-up.
 func (r *Run) asks() bool {
 	o, p := &r.o, &r.policy
-	for i, of := range [...]model.Resource{model.CPU, model.Memory} {
+	for _, of := range [...]model.Resource{model.CPU, model.Memory} {
 		if p.BySize && max(o.BySize.Floor.Of(of), o.BySize.Fleet.Of(of).Amount) > o.Size.Steered(of) {
 			return true
 		}
-		if r.tolerated[i] = estimator.Asks(o, p, of); r.tolerated[i] && !tolerates(o, p, of) {
+		if estimator.Asks(o, p, of) {
 			return true
 		}
 	}
 	return !o.Replaced && estimator.Asks(o, p, model.MemoryRequest)
-}
-
-// tolerates reports whether the profile proposes an increase within the tolerance. Requests stay close to their
-// recommendations, so that is a common state, and it lasts.
-func tolerates(o *model.Observed, p *model.Policy, of model.Resource) bool {
-	propose, grain := estimator.CPUProfile, int64(10)
-	if of == model.Memory {
-		if propose, grain = estimator.MemoryProfile, 1<<20; p.Follow && estimator.ListRoom(o, p).Value > o.Size.Steered(of) {
-			return false
-		}
-	}
-	have, value := o.Size.Steered(of), propose(o, p).Value
-	return value > have && ((value+grain-1)/grain*grain-have)*100 < have*p.Tolerance
 }
 
 // mood is all that a calm decision rests on beside the time. In the same one it is the same, until something that it has named is over.
@@ -70,9 +57,8 @@ type mood struct {
 	size        model.Size
 	killed      int
 	cpu, memory wish
-	request     wish    // for a lower memory request
-	tolerated   [2]bool // more CPU or memory is recommended, within the tolerance
-	headroom    int64   // for lists, which a wish for a lower limit stops at
+	request     wish  // for a lower memory request
+	headroom    int64 // for lists, which a wish for a lower limit stops at
 	windows     model.Maintenance
 	freeze      model.Freeze
 	turn        model.Turn
@@ -89,8 +75,10 @@ const deep = -1
 // feel the mood of now, and go on with the spells of too much size.
 func (r *Run) feel(given *model.Policy) mood {
 	o, p := &r.o, &r.policy
-	r.spells = model.Spells{CPU: spell(o, p, model.CPU), Memory: spell(o, p, model.Memory), MemoryRequest: spell(o, p, model.MemoryRequest)}
-	m := mood{calm: true, policy: given, size: o.Size, killed: r.killed, tolerated: r.tolerated, cpu: r.wish(model.CPU), memory: r.wish(model.Memory), request: r.wish(model.MemoryRequest)}
+	for _, of := range [...]model.Resource{model.CPU, model.Memory, model.MemoryRequest} {
+		*r.spells.Of(of) = estimator.NextIdle(o, p, of)
+	}
+	m := mood{calm: true, policy: given, size: o.Size, killed: r.killed, cpu: r.wish(model.CPU), memory: r.wish(model.Memory), request: r.wish(model.MemoryRequest)}
 	if m.memory.to != 0 {
 		m.headroom = estimator.ListRoom(o, p).Value
 	}
@@ -103,7 +91,7 @@ func (r *Run) feel(given *model.Policy) mood {
 
 // rests: there is no wish at all, and plan.Decide would say so in many words.
 func (m *mood) rests() bool {
-	return m.calm && m.tolerated == [2]bool{} && m.cpu.to == 0 && m.memory.to == 0 && m.request.to == 0
+	return m.calm && m.cpu.to == 0 && m.memory.to == 0 && m.request.to == 0
 }
 
 // wish for less of a resource, as the estimator by profile proposes it.
@@ -128,16 +116,6 @@ func (r *Run) wish(of model.Resource) wish {
 
 // coarse is more than what sizes are rounded by.
 var coarse = model.Amounts{CPU: 20, Memory: 2 << 20}
-
-// spell is the estimator's, without the words that say why there is none.
-func spell(o *model.Observed, p *model.Policy, r model.Resource) model.Idle {
-	if o.Idle.Of(r).Since.IsZero() {
-		if s := estimator.Shrinks(o, p, r); o.Profile.Of(r).Target == 0 || s.Needs*100 >= o.Size.Steered(r)*s.Below {
-			return model.Idle{}
-		}
-	}
-	return estimator.NextIdle(o, p, r)
-}
 
 // again is the last decision once more, or none.
 func (r *Run) again(m mood) {

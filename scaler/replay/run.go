@@ -33,7 +33,6 @@ type Run struct {
 	would     model.Decision
 	lower     model.Size
 	mood      mood      // in which the last decision was made
-	tolerated [2]bool   // as in mood, at the present look
 	stands    time.Time // until when it stands, in the same mood
 	held      time.Time // until when the guard holds that was told; zero if that is not known
 	spells    model.Spells

@@ -155,11 +155,14 @@ func Precaution(o *model.Observed, pod *model.Pod) model.Proposal {
 		case o.Quorum || o.Component == "kube-controller-manager":
 			request = 200
 		}
-		return model.Proposal{Value: max(request, o.Initial.Requests.CPU), Source: SourceStartup, Says: pod.Name + " is starting and " + why}
+		return model.Proposal{
+			Value: max(request, o.Initial.Requests.CPU), Temporary: true, Source: SourceStartup,
+			Says: pod.Name + " is starting and " + why,
+		}
 	}
 	if why := saturated(pod); why != "" {
 		return model.Proposal{
-			Value: min(o.Initial.Requests.CPU, responsiveRequest), Source: "saturation",
+			Value: min(o.Initial.Requests.CPU, responsiveRequest), Temporary: true, Source: "saturation",
 			Says: why + ", so " + pod.Name + " would wait too long for its turn",
 		}
 	}

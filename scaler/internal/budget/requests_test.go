@@ -58,7 +58,7 @@ func TestEachGroupHasItsOwnRequestBudget(t *testing.T) {
 	if !a.plan.Acts() || d.plan.Acts() || !b.plan.Acts() {
 		t.Errorf("the request of a rises: %t, of d: %t, of b: %t", a.plan.Acts(), d.plan.Acts(), b.plan.Acts())
 	}
-	want := "group prod has used its budget of 1 larger memory requests per 10m (requests in spec.fleet)"
+	want := "group prod has used its budget of 1 larger requests per 10m (requests in spec.fleet)"
 	if d.plan.Reason != want {
 		t.Errorf("the reason of d is %q, want %q", d.plan.Reason, want)
 	}

@@ -158,7 +158,7 @@ func (t *Tracker) admit(now time.Time, open []*fleet.Place) (admitted []fleet.Ke
 		if !place.Told {
 			admittedAt[place.Key] = cmp.Or(t.admittedAt[place.Key], now)
 		}
-		if !t.turns[place.Key].Open {
+		if old := t.turns[place.Key]; !old.Open || old.DryRun != place.DryRun {
 			admitted = append(admitted, place.Key)
 		}
 	}
