@@ -68,6 +68,7 @@ func (c *Console) routes() http.Handler {
 		"etcd/{namespace}/{name}":            etcdCluster,
 		"etcd/{namespace}/{name}/keys":       etcdKeys,
 		"etcd/{namespace}/{name}/value":      etcdValue,
+		"savings/unused":                     unusedSavings,
 		"nodegroups":                         nodeGroups,
 		"nodeoperations":                     nodeOperations,
 		"nodeoperations/{namespace}/{name}":  nodeOperation,

@@ -139,7 +139,7 @@ var mapper = sync.OnceValue(func() apimeta.RESTMapper {
 	m := apimeta.NewDefaultRESTMapper(nil)
 	for kind := range scheme().AllKnownTypes() {
 		switch kind.Kind {
-		case "Namespace", "SelfSubjectReview", "SelfSubjectAccessReview":
+		case "Namespace", "Node", "SelfSubjectReview", "SelfSubjectAccessReview":
 			m.Add(kind, apimeta.RESTScopeRoot)
 		default:
 			m.Add(kind, apimeta.RESTScopeNamespace)

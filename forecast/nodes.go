@@ -71,7 +71,7 @@ func estimateNodes(g *v1alpha1.ReportNodeGroup, share float64, adds report.Amoun
 	if g.NodeUsage == nil || g.Nodes == 0 || milliCPU <= 0 || bytes <= 0 {
 		return estimate, false
 	}
-	if g.Packed { // Its requests are at the mean already, whereas those of a new tenant are not.
+	if g.Packed { // Its requests are near the mean already, whereas those of a new tenant are not.
 		adds.MilliCPU = max(adds.MilliCPU, 0)
 	}
 	estimate = effect.NodeGroup{Name: g.Name, Nodes: int64(g.Nodes)}

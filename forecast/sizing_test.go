@@ -107,7 +107,8 @@ func TestIdleTenantSurvivesLargeLists(t *testing.T) {
 		}
 		return 35, 198
 	})
-	if c.Down == 0 || plan.SizeOf(c.To).Requests.Memory < 800*mi {
+	// The limit covers a single storm, and the request does not.
+	if to := plan.SizeOf(c.To); c.Down == 0 || to.Limits.Memory < 800*mi || to.Requests.Memory >= 800*mi {
 		t.Errorf("after %d scale-downs and a peak of 800Mi: %s", c.Down, c.Says)
 	}
 }

@@ -80,6 +80,11 @@ tenantPolicy:
   # Namespaces whose tenants' hostnames no new tenant may take, besides its own and `masterOperator.fleetNamespaces`.
   namespaces: []
 
+savings:
+  # Run tenants on fewer nodes: `mode.down` and packing default to `Auto`, and so does scale-in for `nodeGroups` with a
+  # provider. Modes that you have set still win. See docs/guides/pack-nodes.md.
+  enabled: false
+
 # NodeGroup specs, by name; see docs/guides/node-groups.md.
 nodeGroups: {}
 

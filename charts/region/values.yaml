@@ -115,8 +115,8 @@ upgradePolicies: {}
 
 # Settings of the `autopilot` stage.
 autopilot:
-  # Scaling mode for the namespace.
-  mode: {up: Auto, down: DryRun}
+  # Scaling mode for the namespace. An unset `down` is `DryRun`, or `Auto` with `savings.enabled` in the `metapilot` chart.
+  mode: {up: Auto}
 
 # Settings of the `kvass` stage.
 kvass:

@@ -87,7 +87,7 @@ func TestQuickStartOfTheREADME(t *testing.T) {
 	page, err := os.ReadFile("../../README.md")
 	must(t, err)
 	commands := regexp.MustCompile("(?s)```sh\n(metapilot gitops init.*?)```").FindSubmatch(page)
-	if out := sh(t, t.TempDir(), "bash", "-euc", string(commands[1])); !strings.Contains(out, "Scaled down") {
+	if out := sh(t, t.TempDir(), "bash", "-euc", string(commands[1])); !strings.Contains(out, "Scaled up") {
 		t.Errorf("the first report shows no effect:\n%s", out)
 	}
 }

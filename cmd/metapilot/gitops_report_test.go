@@ -27,6 +27,7 @@ func provider(t *testing.T) string {
 	}
 	folder := t.TempDir()
 	sh(t, folder, "cp", "-rL", absolute(t, "../../gitops/fleet")+"/.", folder)
+	edit(t, folder, "base/environments/production.yaml", "{up: Auto}", "{up: Auto, down: DryRun}")
 	must(t, os.Mkdir(filepath.Join(folder, "snapshots"), 0o755))
 	out, err := os.Create(filepath.Join(folder, "snapshots/eu-1.snapshot"))
 	must(t, err)
@@ -154,6 +155,15 @@ func TestReportOnAChange(t *testing.T) {
 	expect("no such revision", printed, code, 1, "nowhere")
 	printed, code = report("-o", "pdf")
 	expect("another form", printed, code, 1, "must be one of html, json, markdown, table")
+}
+
+func TestReportForecastsTheSavingsValue(t *testing.T) {
+	folder := provider(t)
+	edit(t, folder, "base/environments/production.yaml", ", down: DryRun", "")
+	edit(t, folder, "base/metapilot.yaml", "savings: {enabled: true}", "savings: {enabled: false}")
+	commit(t, folder)
+	edit(t, folder, "base/metapilot.yaml", "savings: {enabled: false}", "savings: {enabled: true}")
+	expectGitops(t, folder, 0, []string{"report"}, "8 scaled down", "metapilot-savings")
 }
 
 // Bounds keep etcd from what it needs. A branch mends that, once.

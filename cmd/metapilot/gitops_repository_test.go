@@ -129,8 +129,8 @@ func TestInit(t *testing.T) {
 
 func TestFirstReportOnTheExample(t *testing.T) {
 	folder := starter(t, "--example")
-	edit(t, folder, "base/environments/production.yaml", "down: DryRun", "down: Auto")
-	expectGitops(t, folder, 0, []string{"report"}, "this is sample data", "scaled down")
+	edit(t, folder, "base/metapilot.yaml", "savings: {enabled: true}", "savings: {enabled: false}")
+	expectGitops(t, folder, 0, []string{"report"}, "this is sample data", "scaled up")
 	sh(t, folder, "git", "update-ref", "-d", "HEAD")
 	expectGitops(t, folder, 0, []string{"report"}, "no commit yet", "New tenants: 4")
 }

@@ -110,7 +110,7 @@ func TestExampleGivesNoWarnings(t *testing.T) {
 	if _, info, err := runGitops(t, folder, "render"); err != nil || strings.Contains(info, "Warning") {
 		t.Errorf("render prints %s%v", info, err)
 	}
-	edit(t, folder, "base/environments/production.yaml", "down: DryRun", "down: Auto")
+	edit(t, folder, "base/metapilot.yaml", "savings: {enabled: true}", "savings: {enabled: false}")
 	out, _, err := runGitops(t, folder, "report")
 	merge, replay := strings.Index(out, "At the merge / "), strings.Index(out, "Replayed week / ")
 	if err != nil || strings.Contains(out, "WARNING") || merge < 0 || replay < merge || strings.LastIndex(out, "At the merge") > replay {

@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/savings"
 	"github.com/metapilot/metapilot/scaler/internal/target"
 	"github.com/metapilot/metapilot/scaler/report"
 )
@@ -27,15 +29,22 @@ func (r Reader) Gather(ctx context.Context, o report.Options) (*v1alpha1.FleetRe
 	if err != nil {
 		return nil, err
 	}
+	var fleet savings.Fleet
 	for _, each := range []struct {
 		what string
 		list client.ObjectList
 	}{{"TenantClusters", &v1alpha1.TenantClusterList{}}, {"ClusterScalers", &v1alpha1.ClusterScalerList{}}, {"ScalingRecords", &v1alpha1.ScalingRecordList{}}} {
-		if err := r.Each(ctx, each.list, func() { take(b, each.list) }, client.InNamespace(o.Namespace)); err != nil {
+		if err := r.Each(ctx, each.list, func() { take(b, &fleet, each.list) }, client.InNamespace(o.Namespace)); err != nil {
 			return nil, ListError(each.what, err)
 		}
 	}
+	if nodes := (&corev1.NodeList{}); fleet.NeedsNodes() {
+		if err := r.Each(ctx, nodes, func() { fleet.AddNodes(nodes.Items) }); err != nil && !apierrors.IsForbidden(err) {
+			return nil, ListError("nodes", err)
+		}
+	}
 	result := b.Report()
+	result.Status.UnusedSavings = fleet.Report()
 	return result, r.addNodeGroups(ctx, &result.Status, o.Namespace)
 }
 
@@ -66,7 +75,7 @@ func ListError(kind string, err error) error {
 }
 
 // take gives a page to the report.
-func take(b *report.Builder, page client.ObjectList) {
+func take(b *report.Builder, fleet *savings.Fleet, page client.ObjectList) {
 	switch list := page.(type) {
 	case *v1alpha1.TenantClusterList:
 		for i := range list.Items {
@@ -74,6 +83,7 @@ func take(b *report.Builder, page client.ObjectList) {
 		}
 	case *v1alpha1.ClusterScalerList:
 		for i := range list.Items {
+			fleet.AddScaler(&list.Items[i])
 			b.Scaler(&list.Items[i], target.TenantOf(&list.Items[i]))
 		}
 	case *v1alpha1.ScalingRecordList:

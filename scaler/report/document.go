@@ -29,6 +29,9 @@ func fleetDocument(r *v1alpha1.FleetReport) *render.Document {
 		d.Fields, d.Tables = append(d.Fields, nodeCosts(s.NodeGroups)...), append(d.Tables, nodeUsageTables(s.NodeGroups)...)
 		d.Fields = append(d.Fields, packingFields(s.NodeGroups)...)
 	}
+	if u := s.UnusedSavings; u != nil {
+		d.Fields = append(d.Fields, render.Field{Name: "Savings", Value: u.Message + "; " + u.Remedy})
+	}
 	if h := s.Hibernation; h != nil {
 		d.Fields, d.Tables = append(d.Fields, hibernationField(h, s.NodeGroups)), append(d.Tables, hibernationTable(h))
 	}

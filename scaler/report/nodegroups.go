@@ -18,7 +18,7 @@ func NodeGroupLine(g *v1alpha1.NodeGroup) v1alpha1.ReportNodeGroup {
 	price := int64(g.Spec.MonthlyNodePrice)
 	line.NodeUsage, line.MonthlyCost, line.MonthlySaving = s.NodeUsage, price*int64(s.Nodes), price*int64(s.Removable)
 	line.NodeSize = v1alpha1.Quantities{CPU: new(template.CPU), Memory: new(template.Memory)}
-	line.Packed = g.Spec.Packing != nil && g.Spec.Packing.Mode == v1alpha1.ModeAuto
+	line.Packed = g.Spec.Packing != nil && g.Spec.Packing.Mode == v1alpha1.ModeAuto || s.Packing != nil && s.Packing.Mode == v1alpha1.ModeAuto
 	if p := s.Packing; p != nil && p.EstimatedNodes > 0 {
 		line.PackingFrees = max(0, s.Nodes-p.EstimatedNodes)
 		line.PackingMonthlySaving = price * int64(line.PackingFrees)

@@ -10,6 +10,12 @@ value: -9
 preemptionPolicy: Never
 description: Placeholder pods of Metapilot's NodeGroups.
 {{- range $name, $spec := .Values.nodeGroups }}
+{{- if $.Values.savings.enabled }}
+{{- $spec = merge (deepCopy $spec) (dict "packing" (dict "mode" "Auto")) }}
+{{- if $spec.provider }}
+{{- $spec = merge $spec (dict "scaleIn" (dict "mode" "Auto" "belowPercent" 90)) }}
+{{- end }}
+{{- end }}
 ---
 apiVersion: metapilot.io/v1alpha1
 kind: NodeGroup

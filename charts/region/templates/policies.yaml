@@ -11,7 +11,8 @@ metadata:
     {{- include "region.labels" (dict "root" .) | nindent 4 }}
 spec:
   priority: -1000
-  mode: {up: DryRun, down: DryRun}
+  # This makes scale-down a dry run too. Setting down here would hide the fleet's mode even after the autopilot stage.
+  mode: {up: DryRun}
 {{- range $name, $spec := .Values.policies }}
 ---
 apiVersion: metapilot.io/v1alpha1

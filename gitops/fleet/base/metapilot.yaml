@@ -23,6 +23,7 @@ spec:
   storageNamespace: metapilot-system
   install: {remediation: {retries: -1}}
   upgrade: {remediation: {retries: 1}} # roll back, then retry once
+  waitStrategy: {name: legacy} # waits for pods, not NodeGroups: a hot node must not roll back an upgrade
   values:
     images: {repository: registry.example.org/metapilot}
     masterOperator:
@@ -31,3 +32,4 @@ spec:
         quota: {requests.cpu: 128, requests.memory: 512Gi, requests.storage: 1Ti}
     tenantPolicy: {enabled: true} # limits tenants' priority, tolerations, registries, Gateways and sizes
     monitoring: {secureMetrics: true}
+    savings: {enabled: true} # scale-down, and packing of the nodes that run tenants

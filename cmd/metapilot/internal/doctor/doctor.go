@@ -55,6 +55,7 @@ func (c *cluster) checks() []check {
 		{"storage-class", c.checkStorageClass, Fail},
 		{"nodes", c.checkNodes, Fail},
 		{"node-packing", c.checkPacking, Warn},
+		{"savings", c.checkSavings, Warn},
 		{"kubelet-certificates", c.checkKubeletCertificates, Warn},
 		{"openshift", c.checkOpenShift, Warn},
 		{"install-permissions", c.checkInstallPermissions, Warn},

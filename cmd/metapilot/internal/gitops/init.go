@@ -101,7 +101,7 @@ func (o *initOptions) nextSteps() []string {
 	steps := []string{"Commit the files, then add a region with metapilot gitops init-region."}
 	if o.example {
 		steps = []string{
-			"Commit the files, set down: Auto in base/environments/production.yaml, and run metapilot gitops report.",
+			"Commit the files, switch savings off in base/metapilot.yaml, and run metapilot gitops report.",
 			sampleSnapshotFile + " is sample data. Replace it with the output of metapilot snapshot.",
 		}
 	}

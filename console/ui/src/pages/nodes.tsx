@@ -20,10 +20,10 @@ type Usage = {
 type NodeGroup = Resource<
   {
     minNodes?: number;
-    maxNodes: number;
+    maxNodes?: number;
     monthlyNodePrice?: number;
     paused?: boolean;
-    template: { cpu: string; memory: string };
+    template?: { cpu: string; memory: string };
   },
   {
     nodes: number;
@@ -66,10 +66,13 @@ const groupColumns: Column<Listed<NodeGroup>>[] = [
   { title: "Status", cell: (row) => <SeverityBadge of={row.headline} /> },
   { title: "Group", cell: (row) => <Name id={idOf(row)} /> },
   { title: "Summary", wide: true, cell: (row) => <Summary of={row.headline} /> },
-  { title: "Node size", cell: ({ object: { spec } }) => `${spec.template.cpu} CPU, ${spec.template.memory}` },
+  {
+    title: "Node size",
+    cell: ({ object: { spec } }) => (spec.template ? `${spec.template.cpu} CPU, ${spec.template.memory}` : "any"),
+  },
   {
     title: "Range",
-    cell: ({ object: { spec } }) => `${spec.minNodes ?? 0}–${spec.maxNodes}${spec.paused ? ", paused" : ""}`,
+    cell: ({ object: { spec } }) => `${spec.minNodes ?? 0}–${spec.maxNodes ?? "∞"}${spec.paused ? ", paused" : ""}`,
   },
   ...counted.map((name) => ({
     title: name.charAt(0).toUpperCase() + name.slice(1),

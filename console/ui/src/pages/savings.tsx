@@ -68,6 +68,22 @@ function Totals({ sums, state, since }: { sums: Sums; state: string; since: stri
   );
 }
 
+// The server lists all nodes for this, so it is refreshed seldom.
+function Unused() {
+  const path = withQuery("/savings/unused", { region: query().region });
+  const { data } = useApi<{ region: string; message: string; remedy: string }[]>(path, 300);
+  if (!data?.length) return null;
+  return (
+    <Card title="Unused savings">
+      {data.map(({ region, message, remedy }) => (
+        <p key={region}>
+          In {region}, {message}. To save it, {remedy}.
+        </p>
+      ))}
+    </Card>
+  );
+}
+
 function Grouping({ by }: { by: string }) {
   const options: [string, string][] = [
     ["owner", "Owner"],
@@ -159,6 +175,7 @@ export function SavingsPage() {
         {(data) => (
           <>
             <Totals sums={data.sums} state={state} since={since} />
+            <Unused />
             <Groups groups={data.groups} by={by} />
             <Card title={title} aside={group && <a href={changed({ group: "", page: "" })}>Show all groups</a>}>
               {data.items.map((saving) => (

@@ -1676,14 +1676,38 @@ metadata:
     helm.sh/chart: metapilot-0.2.0
 spec:
   maxNodes: 10
+  packing:
+    mode: Auto
   provider:
     placeholders: {}
+  scaleIn:
+    belowPercent: 90
+    mode: Auto
   selector:
     matchLabels:
       pool: general
   template:
     cpu: 16
     memory: 60Gi
+---
+# Packs the tenants' nodes that are in no other group, and is the default for groups without spec.packing.
+apiVersion: metapilot.io/v1alpha1
+kind: NodeGroup
+metadata:
+  name: metapilot-savings
+  namespace: metapilot-system
+  labels:
+    app.kubernetes.io/name: master-operator
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.2.0
+spec:
+  catchAll: true
+  packing: {mode: Auto}
+  provider:
+    placeholders:
+      image: "registry.k8s.io/pause:3.10"
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
@@ -2274,6 +2298,22 @@ spec:
       for: 10m
       labels:
         severity: warning
+---
+# The weakest policy there can be, so that a mode set anywhere else wins. Only this namespace reaches the whole fleet.
+apiVersion: metapilot.io/v1alpha1
+kind: ScalingPolicy
+metadata:
+  name: metapilot-savings
+  namespace: metapilot-system
+  labels:
+    app.kubernetes.io/name: cluster-scaler
+    app.kubernetes.io/instance: metapilot
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/part-of: metapilot
+    helm.sh/chart: metapilot-0.2.0
+spec:
+  priority: -1000
+  mode: {down: Auto}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor

@@ -32,3 +32,4 @@ kvass:
   tenants: true
 nodeGroups:
   general: {selector: {matchLabels: {pool: general}}, template: {cpu: 16, memory: 60Gi}, maxNodes: 10, provider: {placeholders: {}}}
+savings: {enabled: true}

@@ -8,6 +8,6 @@ spec:
   minNodes: 3
   maxNodes: 40
   headroom: {pods: 2, cpu: "1", memory: 2Gi}
-  scaleIn: {mode: DryRun}
+  scaleIn: {mode: Auto, belowPercent: 90} # a dry run until there is a provider
   # provider: {machineDeployment: {name: general, namespace: capi}} # Cluster API
   # provider: {placeholders: {}}                                    # cluster-autoscaler or Karpenter

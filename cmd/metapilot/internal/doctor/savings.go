@@ -1,0 +1,30 @@
+package doctor
+
+import (
+	"context"
+	"errors"
+
+	"github.com/metapilot/metapilot/internal/savings"
+)
+
+// checkSavings reports what it costs that scale-down or packing is off. It warns from one node on.
+func (c *cluster) checkSavings(context.Context) (Result, error) {
+	scalers, scalersErr := c.scalers()
+	nodes, nodesErr := c.nodes()
+	if err := errors.Join(scalersErr, nodesErr); err != nil {
+		return Result{}, err
+	}
+	var fleet savings.Fleet
+	fleet.AddNodes(nodes)
+	for i := range scalers {
+		fleet.AddScaler(&scalers[i])
+	}
+	switch unused := fleet.Report(); {
+	case unused == nil:
+		return pass("no autoscaled tenant runs without scale-down and packing"), nil
+	case unused.Nodes == nil || *unused.Nodes == 0:
+		return pass("%s; %s", unused.Message, unused.Remedy), nil
+	default:
+		return warn(unused.Message, unused.Remedy), nil
+	}
+}

@@ -1,0 +1,46 @@
+package console
+
+import (
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	estimate "github.com/metapilot/metapilot/internal/savings"
+)
+
+type unusedView struct {
+	*v1alpha1.ReportUnusedSavings
+	Region string `json:"region"`
+}
+
+// unusedSavings returns, for each region, what it costs that scale-down or packing is off for the viewer's tenants.
+func unusedSavings(r *request) (any, error) {
+	views := []unusedView{}
+	err := r.eachRegion(func(in *region) error {
+		visible, err := r.visibleTenants(in)
+		if err != nil {
+			return err
+		}
+		var fleet estimate.Fleet
+		for cs := range objects[*v1alpha1.ClusterScaler](in.scalers, visible) {
+			fleet.AddScaler(cs)
+		}
+		var reader client.Reader = in.client
+		if r.viewer != nil {
+			reader = r.viewer.client
+		}
+		if fleet.NeedsNodes() {
+			var nodes corev1.NodeList
+			if err := reader.List(r.ctx, &nodes); err != nil && !apierrors.IsForbidden(err) {
+				return err
+			}
+			fleet.AddNodes(nodes.Items)
+		}
+		if report := fleet.Report(); report != nil {
+			views = append(views, unusedView{report, in.Name})
+		}
+		return nil
+	})
+	return views, err
+}
