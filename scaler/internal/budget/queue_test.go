@@ -265,3 +265,28 @@ func TestRecordsExpireWithoutASchedule(t *testing.T) {
 		t.Errorf("three days later %d scale-downs are tracked, want 1", len(tracker.scaleDowns))
 	}
 }
+
+func TestReturnOfAddedCPUUsesTheBudgetOfRealScaleDowns(t *testing.T) {
+	tracker := trackerWith("", perHour(1))
+	declaring := func(name string, cpu int64) *component {
+		c := oversized(name, noon)
+		c.policy.Down, c.observed.Initial.Requests.CPU = model.DryRun, cpu
+		return c
+	}
+	declaring("a", 200).joinQueue(tracker)
+	tracker.reschedule(noon)
+	if p := declaring("a", 50).decide(tracker).plan; p.Acts() {
+		t.Errorf("in the turn of a dry run: %s", p.Reason)
+	}
+	declaring("a", 50).joinQueue(tracker)
+	declaring("b", 50).joinQueue(tracker)
+	if woken, _ := tracker.reschedule(noon); len(woken) != 1 || woken[0] != key("a") {
+		t.Errorf("%v are reconciled, want a", woken)
+	}
+	if p := declaring("a", 50).decide(tracker).plan; !p.Acts() {
+		t.Errorf("in its own turn: %s", p.Reason)
+	}
+	if admitted := admittedAt(tracker, noon); admitted != "" {
+		t.Errorf("%s is admitted beyond the budget", admitted)
+	}
+}

@@ -100,3 +100,19 @@ func TestRaisedRequestsAreKeptForTheLongestWindow(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyPackedCPUUsesTheRequestBudget(t *testing.T) {
+	for _, packed := range []bool{true, false} {
+		tracker := trackerWith("", perHour(1))
+		tracker.policy.Fleet.Requests = perHour(1)
+		tracker.reschedule(noon)
+		grows := func(name string) bool {
+			c := oversized(name, noon)
+			c.observed.Packed, c.observed.Profile.CPU.Target, c.observed.Profile.CPU.Mean = packed, 400, 300
+			return c.decide(tracker).plan.Decision == model.Up
+		}
+		if first, second := grows("a"), grows("b"); !first || second == packed {
+			t.Errorf("packed %t: the first grows: %t, the second: %t", packed, first, second)
+		}
+	}
+}
