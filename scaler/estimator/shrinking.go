@@ -41,6 +41,9 @@ func Shrinks(o *model.Observed, p *model.Policy, r model.Resource) Shrinking {
 	return s
 }
 
+// recurrence is the age from which a profile can tell a daily memory peak from a storm.
+const recurrence = 3 * 24 * time.Hour
+
 // recommendedSize is the size that a resource would be lowered to by the present recommendation.
 func recommendedSize(o *model.Observed, p *model.Policy, r model.Resource) int64 {
 	known := o.Profile.Of(r)
@@ -51,6 +54,8 @@ func recommendedSize(o *model.Observed, p *model.Policy, r model.Resource) int64
 		return comingCPU(known)
 	case r == model.CPU && o.Size.Limits.CPU == 0:
 		return wholeCPU(max(known.Target, known.Uncapped))
+	case r == model.MemoryRequest && o.Now.Sub(known.Since) < recurrence:
+		return max(neededMemory(o), known.Peak*requestMargin/100)
 	case r == model.MemoryRequest:
 		return neededMemory(o)
 	}
@@ -79,7 +84,10 @@ func spikesAllowed(o *model.Observed, p *model.Policy, r model.Resource) bool {
 
 // wanted is what a profile raises a resource to.
 func wanted(o *model.Observed, p *model.Policy, r model.Resource) int64 {
-	if r == model.MemoryRequest || packed(o, p, r) || Followed(o, p, r) {
+	if r == model.MemoryRequest {
+		return neededMemory(o)
+	}
+	if packed(o, p, r) || Followed(o, p, r) {
 		return recommendedSize(o, p, r)
 	}
 	return o.Profile.Of(r).Target
