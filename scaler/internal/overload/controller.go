@@ -47,6 +47,8 @@ const (
 	// The least times over which the load is measured.
 	beforeSpan = 2 * time.Second
 	afterSpan  = 20 * time.Second
+	// drainTime lets the requests that were queued before a rule finish, so that they do not count as load under it.
+	drainTime = 10 * time.Second
 	// baselineValid is how long the first snapshot of a measurement is kept.
 	baselineValid = 45 * time.Second
 	workers       = 32
@@ -155,6 +157,8 @@ func (r *Reconciler) observe(ctx context.Context, cs *v1alpha1.ClusterScaler, t 
 	})
 	if o.policy.ListStorms != model.Off && t.Tenant.Awake() {
 		o.reports, err = r.tenants.reports(ctx, t)
+		o.merged = o.reports.merged()
+		o.suspects = findStorms(o.merged.Clients, suspectSeconds)
 	}
 	return o, err
 }
@@ -162,15 +166,11 @@ func (r *Reconciler) observe(ctx context.Context, cs *v1alpha1.ClusterScaler, t 
 // act records a new rule before it stores it, so that a restart in between loses nothing. It reports whether the
 // tenant needs another reconcile soon.
 func (r *Reconciler) act(ctx context.Context, o *observed, t *target.Target) (busy bool, err error) {
-	proposal, suspicious := o.propose()
-	if suspicious {
-		before, err := r.measure(ctx, t, t.Tenant.UID, beforeSpan)
-		if err == nil && proposal != nil && before != nil {
-			err = r.createRecord(ctx, o, proposal, before)
-		}
-		if err != nil {
-			return false, err
-		}
+	suspicious := slices.ContainsFunc(o.suspects, o.needsRule)
+	if !suspicious {
+		r.baselines.Remove(t.Tenant.UID)
+	} else if err := r.recordStorm(ctx, o, t); err != nil {
+		return false, err
 	}
 	if err := r.storeRules(ctx, o.tenant, o.desiredRules()); err != nil {
 		return false, err
@@ -182,10 +182,10 @@ func (r *Reconciler) act(ctx context.Context, o *observed, t *target.Target) (bu
 	return busy || suspicious, err
 }
 
-// measure returns the load since an earlier call with the same key, or nil until that is at least span ago.
+// measure returns the interval since an earlier call with the same key, or nil until that is at least span ago.
 func (r *Reconciler) measure(
-	ctx context.Context, t *target.Target, key any, span time.Duration,
-) (*v1alpha1.ControlPlaneLoad, error) {
+	ctx context.Context, o *observed, t *target.Target, key any, span time.Duration,
+) (*interval, error) {
 	cached, found := r.baselines.Get(key)
 	if found && r.clock.Since(cached.(*snapshot).at) < span {
 		return nil, nil
@@ -194,15 +194,23 @@ func (r *Reconciler) measure(
 	if err != nil {
 		return nil, err
 	}
+	current.reports = o.reports
 	if r.baselines.Add(key, current, baselineValid); !found {
 		return nil, nil
 	}
-	return current.loadSince(cached.(*snapshot)), nil
+	return current.since(cached.(*snapshot)), nil
 }
 
-func (r *Reconciler) createRecord(
-	ctx context.Context, o *observed, rec *v1alpha1.ScalingRecord, before *v1alpha1.ControlPlaneLoad,
-) error {
+// recordStorm records a rule if a storm is going on. The interval that shows this also gives the load before the rule.
+func (r *Reconciler) recordStorm(ctx context.Context, o *observed, t *target.Target) error {
+	latest, err := r.measure(ctx, o, t, t.Tenant.UID, beforeSpan)
+	if latest == nil {
+		return err
+	}
+	rec := o.propose(latest)
+	if rec == nil {
+		return nil
+	}
 	if created, err := r.history.Create(ctx, rec); !created {
 		return err
 	}
@@ -211,7 +219,7 @@ func (r *Reconciler) createRecord(
 		reason = "ListStormFound"
 	}
 	r.recorder.Eventf(o.scaler, rec, "Warning", reason, "Protect", "%.1000s", rec.Spec.Reason)
-	rec.Status = v1alpha1.ScalingRecordStatus{Phase: v1alpha1.PhaseDecided, Effect: &v1alpha1.RuleEffect{Before: before}}
+	rec.Status = v1alpha1.ScalingRecordStatus{Phase: v1alpha1.PhaseDecided, Effect: &v1alpha1.RuleEffect{Before: latest.load}}
 	o.records = append(o.records, rec)
 	return r.history.SetStatus(ctx, rec, rec.Status)
 }
@@ -251,15 +259,16 @@ func (r *Reconciler) follow(
 	ctx context.Context, o *observed, t *target.Target, rec *v1alpha1.ScalingRecord,
 ) (open bool, err error) {
 	status := rec.Status.DeepCopy()
-	if o.advance(rec, status); status.Phase == v1alpha1.PhaseEffective {
-		var after *v1alpha1.ControlPlaneLoad
-		if after, err = r.measure(ctx, t, rec.UID, afterSpan); after != nil {
-			conclude(status, after, o.now)
+	o.advance(rec, status)
+	if o.measurable(rec, status) {
+		var after *interval
+		if after, err = r.measure(ctx, o, t, rec.UID, afterSpan); after != nil {
+			conclude(status, after.load, o.now, o.settled(rec))
 		}
 	}
 	if !equality.Semantic.DeepEqual(status, &rec.Status) {
 		err = errors.Join(err, r.history.SetStatus(ctx, rec, *status))
 	}
-	loading := status.Phase == v1alpha1.PhaseApplied && o.now.Sub(rec.Spec.DecidedAt.Time) < settleTime
+	loading := status.Phase == v1alpha1.PhaseApplied && !o.settled(rec)
 	return loading || status.Phase == v1alpha1.PhaseEffective, err
 }

@@ -43,6 +43,9 @@ type world struct {
 	controller *Reconciler
 	metrics    string // URL
 	cpuSeconds float64
+	window     *listcost.Window
+	clients    []listcost.Usage // what each one requests between two reconciles
+	hits       map[string]int64 // by user
 }
 
 // List ignores the field selector of the cache's index, which the API server does not have.
@@ -50,12 +53,13 @@ func (w *world) List(ctx context.Context, list client.ObjectList, _ ...client.Li
 	return w.Client.List(ctx, list)
 }
 
-func (w *world) reports(_ context.Context, t *target.Target) ([]gatewayapi.Report, error) {
-	report := gatewayapi.Report{WindowSeconds: 60, Clients: []listcost.Usage{largeLists("app")}}
+func (w *world) reports(_ context.Context, t *target.Target) (reports, error) {
+	clients, covered := w.window.Ranking(w.clock.Now())
+	report := gatewayapi.Report{WindowSeconds: covered.Seconds(), Clients: clients}
 	for _, rule := range t.Tenant.Spec.APIGateway.AutomaticRules {
-		report.Rules = append(report.Rules, gatewayapi.Rule{APIGatewayRule: rule})
+		report.Rules = append(report.Rules, gatewayapi.Rule{APIGatewayRule: rule, Hits: w.hits[rule.Users[0]]})
 	}
-	return []gatewayapi.Report{report}, nil
+	return reports{"a": report}, nil
 }
 
 func (w *world) snapshot(ctx context.Context, _ *target.Target, now time.Time) (*snapshot, error) {
@@ -77,6 +81,15 @@ func (w *world) tenant() *v1alpha1.TenantCluster {
 	return &tc
 }
 
+// limited names the users that have a rule.
+func (w *world) limited() string {
+	var users []string
+	for _, rule := range w.tenant().Spec.APIGateway.AutomaticRules {
+		users = append(users, rule.Users...)
+	}
+	return strings.Join(users, " ")
+}
+
 // run reconciles every 4 seconds. The storm uses 1 core, and 0.125 under a rule. It returns the records, newest first.
 func (w *world) run(reconciles int) []*v1alpha1.ScalingRecord {
 	w.Helper()
@@ -85,6 +98,13 @@ func (w *world) run(reconciles int) []*v1alpha1.ScalingRecord {
 			w.cpuSeconds -= 3.5
 		}
 		w.clock.SetTime(w.clock.Now().Add(4 * time.Second))
+		for _, u := range w.clients {
+			if strings.Contains(w.limited(), u.User) {
+				w.hits[u.User]++
+				u = listcost.Usage{Key: u.Key, Rejected: u.Requests}
+			}
+			w.window.Add(w.clock.Now(), u)
+		}
 		_, err := w.controller.Reconcile(w.Context(), reconcile.Request{NamespacedName: client.ObjectKeyFromObject(w.tenant())})
 		check(w.T, err)
 	}
@@ -110,6 +130,8 @@ func newWorld(t *testing.T) *world {
 	w.controller = New(w, w, &events.FakeRecorder{}, w.clock, target.NewResolver(c, index, target.NewWrites(w.clock), w.clock, true),
 		history.NewStore(w, w.clock, 1000, func() int { return 1 }))
 	w.controller.tenants = w
+	w.window, w.hits = listcost.NewWindow(w.clock.Now()), map[string]int64{}
+	w.clients = []listcost.Usage{largeLists("app")}
 	return w
 }
 
@@ -169,5 +191,31 @@ func (w *world) checkGatewayRemoval() {
 	w.apply(`kind: ClusterScaler, spec: {defaults: {listStorms: {mode: "Off"}}}`)
 	if w.run(1); w.tenant().Spec.APIGateway != nil {
 		w.Errorf("the gateway stays: %+v", w.tenant().Spec.APIGateway)
+	}
+}
+
+func TestOnlyAClientThatDoesHarmNowIsLimited(t *testing.T) {
+	w := newWorld(t)
+	w.apply(tenantInGit)
+	w.apply("kind: ClusterScaler, spec: {defaults: {listStorms: {mode: Auto}}}")
+	writes := func(user string, seconds float64) listcost.Usage {
+		return listcost.Usage{Key: listcost.NewKey(user, "job/1", "events").WithVerb("create"), Requests: 1000, Seconds: seconds}
+	}
+	step := func(name string, reconciles int, want string, clients ...listcost.Usage) {
+		t.Helper()
+		w.clients = clients
+		if w.run(reconciles); w.limited() != want {
+			t.Errorf("%s: the rules limit %q, want %q", name, w.limited(), want)
+		}
+	}
+	step("a short import", 1, "", writes("setup", 40))
+	step("the import has finished", 2, "")
+	step("a storm slows a writer down", 2, "app", largeLists("app"), writes("bystander", 15))
+	step("the writer is fast again", 20, "app", largeLists("app"), writes("bystander", 0.4))
+	step("a second storm", 4, "app flood", largeLists("app"), writes("flood", 20))
+	step("a storm ends as its rule arrives", 2, "app flood brief", largeLists("brief"))
+	step("that rule is lifted", 25, "app flood")
+	if s := w.run(0)[0].Status; s.Phase != v1alpha1.PhaseSuperseded {
+		t.Errorf("the lifted rule has the status %+v", s)
 	}
 }

@@ -25,12 +25,14 @@ const (
 
 // observed is what the decisions of this file are made from. They do no I/O.
 type observed struct {
-	now     time.Time
-	scaler  *v1alpha1.ClusterScaler
-	tenant  *v1alpha1.TenantCluster
-	policy  *model.Policy
-	records []*v1alpha1.ScalingRecord // the tenant's Protect decisions
-	reports []gatewayapi.Report       // of the gateways that responded
+	now      time.Time
+	scaler   *v1alpha1.ClusterScaler
+	tenant   *v1alpha1.TenantCluster
+	policy   *model.Policy
+	records  []*v1alpha1.ScalingRecord // the tenant's Protect decisions
+	reports  reports                   // of the gateways that responded
+	merged   gatewayapi.Report
+	suspects []storm // of the last minute, worst first; they may have stopped
 }
 
 func (o *observed) paused() bool {
@@ -55,35 +57,56 @@ func hasListStormCause(cs *v1alpha1.ClusterScaler) bool {
 	})
 }
 
-// propose returns the record of a new rule, if one is needed. suspicious is true if one is needed now or may be soon.
-func (o *observed) propose() (proposal *v1alpha1.ScalingRecord, suspicious bool) {
-	report := gatewayapi.Merge(o.reports)
-	for _, s := range findStorms(report.Clients, suspectSeconds) {
-		rule := s.rule(o.now.Add(o.policy.RuleDuration))
-		if o.handled(&rule) {
-			continue
-		}
-		if s.Seconds >= stormSeconds || hasListStormCause(o.scaler) {
-			return o.newRecord(&s, &rule, report.WindowSeconds), true
-		}
-		suspicious = true
+// needsRule reports whether there is room for a rule against a suspect, and it is neither in force nor proposed.
+func (o *observed) needsRule(s storm) bool {
+	rule, rules := s.rule(o.now), o.desiredRules()
+	proposed := func(r *v1alpha1.ScalingRecord) bool {
+		return r.Spec.DryRun && !o.applies(&rule) && r.Spec.Rule.Name == rule.Name && !o.expired(r.Spec.Rule)
 	}
-	return nil, suspicious
+	return len(rules) < maxRules && !hasRule(rules, rule.Name) && !slices.ContainsFunc(o.records, proposed)
 }
 
-// handled reports whether the rule is in force or proposed already, there is no room for it, or another rule against
-// the same client is too new to judge.
-func (o *observed) handled(rule *v1alpha1.APIGatewayRule) bool {
-	if rules := o.desiredRules(); len(rules) >= maxRules || hasRule(rules, rule.Name) {
-		return true
+// propose returns the record of a rule against the worst storm that went on during the latest interval, or nil.
+// A storm makes the requests of others slow too, so they are judged only after its rule has had time to work.
+func (o *observed) propose(latest *interval) *v1alpha1.ScalingRecord {
+	threshold := stormSeconds
+	if hasListStormCause(o.scaler) && len(o.desiredRules()) == 0 { // The cause outlasts a storm that has its rule.
+		threshold = suspectSeconds
 	}
-	return slices.ContainsFunc(o.records, func(r *v1alpha1.ScalingRecord) bool {
-		earlier := r.Spec.Rule
-		if r.Spec.DryRun {
-			return !o.applies(rule) && earlier.Name == rule.Name && !o.expired(earlier)
+	for _, s := range o.suspects {
+		switch rule := s.rule(o.now.Add(o.policy.RuleDuration)); {
+		case min(s.Seconds, s.secondsPerMinute(latest)) < threshold:
+		case o.settling(&rule):
+			return nil
+		case o.needsRule(s):
+			return o.newRecord(&s, &rule, o.merged.WindowSeconds)
+		case !o.applies(&rule) && !limitsSystem(&rule): // Its rule is only proposed, so it still slows the others.
+			return nil
 		}
-		return o.now.Sub(r.Spec.DecidedAt.Time) < settleTime && !o.expired(earlier) && sameClient(earlier, rule)
+	}
+	return nil
+}
+
+// settling reports whether a rule against the same client is too new to judge.
+func (o *observed) settling(rule *v1alpha1.APIGatewayRule) bool {
+	return slices.ContainsFunc(o.records, func(r *v1alpha1.ScalingRecord) bool {
+		return !r.Spec.DryRun && !o.settled(r) && !o.expired(r.Spec.Rule) && sameClient(r.Spec.Rule, rule)
 	})
+}
+
+func (o *observed) settled(r *v1alpha1.ScalingRecord) bool {
+	return o.now.Sub(r.Spec.DecidedAt.Time) >= settleTime
+}
+
+func (o *observed) hasHits(rule *v1alpha1.APIGatewayRule) bool {
+	return slices.ContainsFunc(o.merged.Rules, func(r gatewayapi.Rule) bool { return r.Name == rule.Name && r.Hits > 0 })
+}
+
+// cameTooLate reports whether the client stopped by itself before the record's rule affected any request.
+func (o *observed) cameTooLate(r *v1alpha1.ScalingRecord) bool {
+	goesOn := func(s storm) bool { return sameClient(r.Spec.Rule, new(s.rule(o.now))) }
+	return r.Status.Phase == v1alpha1.PhaseEffective && o.settled(r) && len(o.reports) > 0 &&
+		!o.hasHits(r.Spec.Rule) && !slices.ContainsFunc(o.suspects, goesOn)
 }
 
 func sameClient(a, b *v1alpha1.APIGatewayRule) bool {
@@ -123,7 +146,7 @@ func pending(r *v1alpha1.ScalingRecord) bool {
 	return r.Status.Phase == "" || r.Status.Phase == v1alpha1.PhaseDecided
 }
 
-// desiredRules are the automatic rules that have not expired, and those that are recorded but not stored yet.
+// desiredRules are the automatic rules that are still needed, and those that are recorded but not stored yet.
 func (o *observed) desiredRules() (rules []v1alpha1.APIGatewayRule) {
 	if o.policy.ListStorms != model.Auto {
 		return nil
@@ -132,6 +155,9 @@ func (o *observed) desiredRules() (rules []v1alpha1.APIGatewayRule) {
 	for _, r := range o.records {
 		if pending(r) && !r.Spec.DryRun && o.now.Sub(r.Spec.DecidedAt.Time) < applyTimeout {
 			candidates = append(candidates, *r.Spec.Rule)
+		}
+		if o.cameTooLate(r) {
+			candidates = slices.DeleteFunc(candidates, func(c v1alpha1.APIGatewayRule) bool { return c.Name == r.Spec.Rule.Name })
 		}
 	}
 	for _, rule := range candidates {
@@ -144,10 +170,12 @@ func (o *observed) desiredRules() (rules []v1alpha1.APIGatewayRule) {
 
 // inForce reports whether every gateway that responded has the rule.
 func (o *observed) inForce(name string) bool {
-	lacks := func(report gatewayapi.Report) bool {
-		return !slices.ContainsFunc(report.Rules, func(r gatewayapi.Rule) bool { return r.Name == name })
+	for _, report := range o.reports {
+		if !slices.ContainsFunc(report.Rules, func(r gatewayapi.Rule) bool { return r.Name == name }) {
+			return false
+		}
 	}
-	return len(o.reports) > 0 && !slices.ContainsFunc(o.reports, lacks)
+	return len(o.reports) > 0
 }
 
 // advance moves a record's status on, up to the phase Effective. The desired rules must have been stored.
@@ -159,6 +187,8 @@ func (o *observed) advance(r *v1alpha1.ScalingRecord, s *v1alpha1.ScalingRecordS
 	case s.Phase != v1alpha1.PhaseApplied && s.Phase != v1alpha1.PhaseEffective:
 	case o.policy.ListStorms != model.Auto || o.expired(rule):
 		s.Phase, s.Message = v1alpha1.PhaseSuperseded, "the rule was removed before its effect was measured"
+	case o.cameTooLate(r):
+		s.Phase, s.Message = v1alpha1.PhaseSuperseded, "the rule was removed because the client had stopped by itself"
 	case s.Phase == v1alpha1.PhaseApplied && o.inForce(rule.Name):
 		s.Phase, s.EffectiveAt, s.Message = v1alpha1.PhaseEffective, &now, "the gateways enforce the rule"
 		s.DecisionToEffectMilliseconds = new(o.now.Sub(r.Spec.DecidedAt.Time).Milliseconds())

@@ -1,11 +1,13 @@
 package overload
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -47,7 +49,7 @@ const (
 // all of a user's. Its user may be a pattern.
 type storm struct {
 	listcost.Usage
-	share float64 // of the time spent on all requests with its verb
+	share float64 // of the time spent on all lists, or on all requests if it does not list
 }
 
 func (s *storm) lists() int64    { return max(1, s.Requests-s.Pages) }
@@ -57,14 +59,20 @@ func (s *storm) meanSeconds() float64 { return s.Seconds / float64(s.lists()) }
 
 // findStorms returns the clients that have cost at least minSeconds and can be named in a rule, worst first.
 func findStorms(clients []listcost.Usage, minSeconds float64) (storms []storm) {
-	totals := map[string]float64{}
+	var listSeconds float64
 	for i := range clients {
-		totals[clients[i].Verb] += clients[i].Seconds
+		if clients[i].Verb == "" {
+			listSeconds += clients[i].Seconds
+		}
 	}
+	allSeconds := listcost.TotalSeconds(clients)
 	programs := listcost.Fold(byUserAgent(clients, listcost.Product), alikeUsers)
 	users := byUserAgent(clients, func(string) string { return "" })
 	for _, u := range slices.Concat(programs, slices.DeleteFunc(users, func(u listcost.Usage) bool { return listcost.IsPattern(u.User) })) {
-		s := storm{Usage: u, share: u.Seconds / totals[u.Verb]}
+		s := storm{Usage: u, share: u.Seconds / allSeconds}
+		if u.Verb == "" {
+			s.share = u.Seconds / listSeconds
+		}
 		named := func(other storm) bool {
 			return other.User == s.User && other.Resource == s.Resource && other.Verb == s.Verb
 		}
@@ -72,7 +80,21 @@ func findStorms(clients []listcost.Usage, minSeconds float64) (storms []storm) {
 			storms = append(storms, s)
 		}
 	}
+	// The budgets queue the requests of a storm, so the time spent serving it understates its demand.
+	slices.SortStableFunc(storms, func(a, b storm) int { return cmp.Compare(b.Seconds+b.WaitSeconds, a.Seconds+a.WaitSeconds) })
 	return storms
+}
+
+// secondsPerMinute returns the pace of the storm during an interval. It is zero if the client has stopped.
+func (s *storm) secondsPerMinute(during *interval) (pace float64) {
+	prefix, many := strings.CutSuffix(s.User, "*")
+	for k, seconds := range during.spent {
+		sameUser := k.User == s.User || many && strings.HasPrefix(k.User, prefix)
+		if sameUser && k.Verb == s.Verb && k.Resource == s.Resource && strings.HasPrefix(k.UserAgent, s.UserAgent) {
+			pace += seconds / during.length.Minutes()
+		}
+	}
+	return pace
 }
 
 // byUserAgent sums the clients whose user agents have the same name.
@@ -150,9 +172,13 @@ func (s *storm) String() string {
 }
 
 func (s *storm) evidence(windowSeconds float64) string {
+	whole := "requests"
+	if s.Verb == "" {
+		whole = "lists"
+	}
 	return fmt.Sprintf("%d %s of %d KiB on average took %.1f s in the last %.0f s, which is %.0f%% of the time "+
-		"spent on all %[2]s; %[7]d more were rejected",
-		s.lists(), s.noun(), s.meanSize()>>10, s.Seconds, windowSeconds, s.share*100, s.Rejected)
+		"spent on all %s; %d more were rejected",
+		s.lists(), s.noun(), s.meanSize()>>10, s.Seconds, windowSeconds, s.share*100, whole, s.Rejected)
 }
 
 func (s *storm) remedy() string {

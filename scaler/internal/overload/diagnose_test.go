@@ -58,7 +58,9 @@ func TestSystemAndUnverifiedClientsGetNoRule(t *testing.T) {
 	}
 	culprit := largeLists("system:kube-scheduler")
 	culprit.Seconds = 200
-	if got := findStorms([]listcost.Usage{culprit, largeLists("app")}, stormSeconds); len(got) != 0 {
+	writer := largeLists("writer")
+	writer.Verb, writer.Requests = "update", 1000
+	if got := findStorms([]listcost.Usage{culprit, largeLists("app"), writer}, stormSeconds); len(got) != 0 {
 		t.Errorf("a bystander of a system client's storm was blamed: %v", got)
 	}
 }

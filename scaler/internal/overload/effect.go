@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -16,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/listcost"
 	"github.com/metapilot/metapilot/scaler/internal/target"
 	"github.com/metapilot/metapilot/scaler/source/exposition"
 )
@@ -35,6 +35,14 @@ var families = exposition.Want(
 type snapshot struct {
 	at               time.Time
 	apiServers, etcd counters
+	reports          reports
+}
+
+// interval is what happened between two snapshots.
+type interval struct {
+	length time.Duration
+	load   *v1alpha1.ControlPlaneLoad
+	spent  map[listcost.Key]float64 // seconds, by client
 }
 
 // counters are by pod. The entry of a pod that could not be scraped is nil.
@@ -78,7 +86,7 @@ func (c counters) rate(earlier counters, family string) *resource.Quantity {
 		sum += (now.Total(family) - then.Total(family)) / now.At.Sub(then.At).Seconds()
 	}
 	switch {
-	case len(c) == 0:
+	case len(c) == 0, len(c) != len(earlier):
 		return nil
 	case family == cpuSeconds:
 		return resource.NewMilliQuantity(int64(sum*1000), resource.DecimalSI)
@@ -100,63 +108,83 @@ func (c counters) memory() *resource.Quantity {
 	return resource.NewQuantity(sum>>20<<20, resource.BinarySI)
 }
 
-func (s *snapshot) loadSince(earlier *snapshot) *v1alpha1.ControlPlaneLoad {
-	return &v1alpha1.ControlPlaneLoad{
+func (s *snapshot) since(earlier *snapshot) *interval {
+	load := &v1alpha1.ControlPlaneLoad{
 		APIServer: v1alpha1.Quantities{CPU: s.apiServers.rate(earlier.apiServers, cpuSeconds), Memory: s.apiServers.memory()},
 		Etcd:      v1alpha1.Quantities{CPU: s.etcd.rate(earlier.etcd, cpuSeconds), Memory: s.etcd.memory()},
 
 		EtcdBytesPerSecond: s.etcd.rate(earlier.etcd, sentBytes),
 	}
+	return &interval{length: s.at.Sub(earlier.at), load: load, spent: s.reports.since(earlier.reports)}
 }
+
+// measurable reports whether the load from now on can be attributed to the record's rule.
+func (o *observed) measurable(r *v1alpha1.ScalingRecord, s *v1alpha1.ScalingRecordStatus) bool {
+	return s.Phase == v1alpha1.PhaseEffective && s.EffectiveAt != nil && o.now.Sub(s.EffectiveAt.Time) >= drainTime &&
+		(o.hasHits(r.Spec.Rule) || o.settled(r))
+}
+
+// unit is how a figure is printed. A difference of up to noise units is neither a rise nor a fall.
+type unit struct {
+	symbol       string
+	scale, noise float64
+}
+
+var cores, megabytesPerSecond, gibibytes = unit{"cores", 1, 0.02}, unit{"MB/s", 1e6, 0.1}, unit{"GiB", 1 << 30, 0}
+
+func (u unit) of(q *resource.Quantity) float64 { return q.AsApproximateFloat64() / u.scale }
 
 // change is one figure before and after a rule. Either may be nil.
 type change struct {
-	name, unit    string
-	scale         float64
+	name string
+	unit
 	before, after *resource.Quantity
 }
 
 func (c change) known() bool { return c.before != nil && c.after != nil }
+func (c change) lost() bool  { return c.before != nil && c.after == nil }
+func (c change) rose() bool  { return c.known() && c.of(c.after) > c.of(c.before)+c.noise }
 
 func (c change) fell() bool {
-	return c.known() && c.after.AsApproximateFloat64() < 0.8*c.before.AsApproximateFloat64()
+	return c.known() && c.of(c.before)-c.of(c.after) > max(c.noise, c.of(c.before)/5)
 }
 
 func (c change) String() string {
 	if !c.known() {
 		return c.name + " unknown"
 	}
-	return fmt.Sprintf("%s %.2f -> %.2f %s",
-		c.name, c.before.AsApproximateFloat64()/c.scale, c.after.AsApproximateFloat64()/c.scale, c.unit)
+	return fmt.Sprintf("%s %.2f -> %.2f %s", c.name, c.of(c.before), c.of(c.after), c.symbol)
 }
 
-// conclude records the effect of a rule. It has helped if CPU usage or etcd's traffic fell by a fifth. Memory does not
-// count, because Go returns it to the system only minutes later.
-func conclude(s *v1alpha1.ScalingRecordStatus, after *v1alpha1.ControlPlaneLoad, now time.Time) {
+// conclude records the effect of a rule. It has helped if CPU usage or etcd's traffic fell by a fifth, and none of them
+// rose. Memory does not count, because Go returns it to the system only minutes later. An outage lowers the load too,
+// so a measurement that lost a pod is left to be repeated, unless it is the last.
+func conclude(s *v1alpha1.ScalingRecordStatus, after *v1alpha1.ControlPlaneLoad, now time.Time, last bool) {
 	before := &v1alpha1.ControlPlaneLoad{}
 	if s.Effect != nil && s.Effect.Before != nil {
 		before = s.Effect.Before
 	}
 	rates := []change{
-		{"API server CPU", "cores", 1, before.APIServer.CPU, after.APIServer.CPU},
-		{"etcd CPU", "cores", 1, before.Etcd.CPU, after.Etcd.CPU},
-		{"etcd traffic", "MB/s", 1e6, before.EtcdBytesPerSecond, after.EtcdBytesPerSecond},
+		{"API server CPU", cores, before.APIServer.CPU, after.APIServer.CPU},
+		{"etcd CPU", cores, before.Etcd.CPU, after.Etcd.CPU},
+		{"etcd traffic", megabytesPerSecond, before.EtcdBytesPerSecond, after.EtcdBytesPerSecond},
 	}
-	var parts []string
-	for _, c := range append(rates,
-		change{"API server memory", "GiB", 1 << 30, before.APIServer.Memory, after.APIServer.Memory},
-		change{"etcd memory", "GiB", 1 << 30, before.Etcd.Memory, after.Etcd.Memory}) {
-		parts = append(parts, c.String())
-	}
-	good := slices.ContainsFunc(rates, change.fell)
-	s.Effect = &v1alpha1.RuleEffect{Before: before, After: after}
-	switch s.Message = strings.Join(parts, ", "); {
-	case good:
-		s.Phase = v1alpha1.PhaseVerified
-	case slices.ContainsFunc(rates, change.known):
-		s.Phase, s.Message = v1alpha1.PhaseDegraded, "the load did not fall: "+s.Message
+	figures := fmt.Sprintf("%s, %s, %s, %s, %s", rates[0], rates[1], rates[2],
+		change{"API server memory", gibibytes, before.APIServer.Memory, after.APIServer.Memory},
+		change{"etcd memory", gibibytes, before.Etcd.Memory, after.Etcd.Memory})
+	switch lost, risen := slices.ContainsFunc(rates, change.lost), slices.IndexFunc(rates, change.rose); {
+	case lost && !last:
+		return
+	case lost || !slices.ContainsFunc(rates, change.known):
+		s.Phase, s.Message = v1alpha1.PhaseDegraded, "the effect is unknown, because a pod restarted or could not be scraped"
+	case risen >= 0:
+		s.Phase, s.Message = v1alpha1.PhaseDegraded, rates[risen].name+" rose: "+figures
+	case slices.ContainsFunc(rates, change.fell):
+		s.Phase, s.Message = v1alpha1.PhaseVerified, figures
 	default:
-		s.Phase, s.Message = v1alpha1.PhaseDegraded, "the effect is unknown, because the pods could not be scraped"
+		s.Phase, s.Message = v1alpha1.PhaseDegraded, "the load did not fall: "+figures
 	}
+	s.Effect = &v1alpha1.RuleEffect{Before: before, After: after}
+	good := s.Phase == v1alpha1.PhaseVerified
 	s.Outcomes = []v1alpha1.Outcome{{Check: "early", At: metav1.NewTime(now), Good: good, Says: s.Message}}
 }

@@ -2,19 +2,21 @@ package overload
 
 import (
 	"context"
-	"crypto/tls"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 	utilcache "k8s.io/apimachinery/pkg/util/cache"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/internal/contract/gatewayapi"
+	"github.com/metapilot/metapilot/internal/listcost"
 	"github.com/metapilot/metapilot/scaler/internal/target"
 )
 
@@ -27,10 +29,31 @@ const (
 	requestTimeout    = 5 * time.Second
 )
 
+// reports are those of a tenant's gateways, by pod.
+type reports map[types.UID]gatewayapi.Report
+
+func (r reports) merged() gatewayapi.Report { return gatewayapi.Merge(slices.Collect(maps.Values(r))) }
+
+// since returns the time spent on each client after the earlier reports. It is too low if old requests have left a
+// gateway's window meanwhile, which delays a rule until the next reconcile.
+func (r reports) since(earlier reports) map[listcost.Key]float64 {
+	spent := map[listcost.Key]float64{}
+	for pod, report := range earlier {
+		before := map[listcost.Key]float64{}
+		for _, u := range report.Clients {
+			before[u.Key] = u.Seconds
+		}
+		for _, u := range r[pod].Clients {
+			spent[u.Key] += max(0, u.Seconds-before[u.Key])
+		}
+	}
+	return spent
+}
+
 // tenantReader reads from a tenant's pods.
 type tenantReader interface {
 	// reports returns those of the gateways that respond.
-	reports(ctx context.Context, t *target.Target) ([]gatewayapi.Report, error)
+	reports(ctx context.Context, t *target.Target) (reports, error)
 	snapshot(ctx context.Context, t *target.Target, now time.Time) (*snapshot, error)
 }
 
@@ -55,7 +78,7 @@ func (p *podReader) client(ctx context.Context, namespace string) (*http.Client,
 	return c, err
 }
 
-func (p *podReader) reports(ctx context.Context, t *target.Target) (all []gatewayapi.Report, _ error) {
+func (p *podReader) reports(ctx context.Context, t *target.Target) (reports, error) {
 	at := slices.IndexFunc(t.Components, func(c target.Component) bool { return c.Name == apiServer })
 	if at < 0 || !slices.ContainsFunc(t.Components[at].Pods, gatewayapi.Running) {
 		return nil, nil
@@ -67,6 +90,7 @@ func (p *podReader) reports(ctx context.Context, t *target.Target) (all []gatewa
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
+	all := reports{}
 	var mu sync.Mutex
 	var reads sync.WaitGroup
 	for _, pod := range t.Components[at].Pods {
@@ -82,7 +106,7 @@ func (p *podReader) reports(ctx context.Context, t *target.Target) (all []gatewa
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			all = append(all, report)
+			all[pod.UID] = report
 		})
 	}
 	reads.Wait()
@@ -94,7 +118,5 @@ func (p *podReader) snapshot(ctx context.Context, t *target.Target, now time.Tim
 	if err != nil {
 		return nil, err
 	}
-	return takeSnapshot(ctx, t, tlsConfigOf(c), now), nil
+	return takeSnapshot(ctx, t, c.Transport.(*http.Transport).TLSClientConfig, now), nil
 }
-
-func tlsConfigOf(c *http.Client) *tls.Config { return c.Transport.(*http.Transport).TLSClientConfig }
