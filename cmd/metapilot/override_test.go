@@ -33,7 +33,7 @@ func TestOverride(t *testing.T) {
 		{"override demo etcd --clear", "no override is set", ""},
 		{"override demo etcd --memory 64Mi --cpu 1 --reason first --for 1h", "an override never lowers a size", "until cleared"},
 		{"override demo kube-scheduler --cpu 200m --reason second", "at least CPU request 200m, until cleared: second", ""},
-		{"override demo etcd --memory 2Gi --reason third --direct", "requests 50m 96Mi, memory limit 2048Mi", "CPU request"},
+		{"override demo etcd --memory 2Gi --reason third --direct", "CPU request 50m, memory request 96Mi, memory limit 2048Mi", "and CPU request"},
 		{"explain demo", "at least memory limit 2Gi, until cleared: third", "first"},
 		{"override demo etcd --clear", "override cleared", ""},
 		{"explain demo", "etcd", "third"},

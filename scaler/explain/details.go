@@ -1,13 +1,14 @@
 package explain
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -71,27 +72,27 @@ func (e *Explanation) ComponentFields(c *v1alpha1.ScaledComponent) []render.Fiel
 	if own := e.Mode(c.Name); own != e.Scaler.Status.Mode {
 		mode = formatMode(own)
 	}
-	if c.Held != nil && strings.HasSuffix(status, c.Held.Reason) { // Shown in full as Blocked.
+	if c.Held != nil && strings.HasSuffix(status, c.Held.Reason) { // Shown in full by heldField.
 		status = ""
 	}
 	fields := []render.Field{
 		field("Size", FormatSize(c.Size)),
-		field("Boost", formatBoost(c)),
+		field("Boost", e.formatBoosts(c)),
 		field("Mode", mode),
 		field("Override", FormatOverride(FindOverride(e.Scaler, c.Name), e.Now)),
 		field("HPA", c.Autoscaler),
 		field("Resizing", c.Waits),
 		field("Last change", e.formatLastChange(c)),
 		field("Status", status),
-		field("Blocked", formatBlocked(c)),
+		heldField(c),
 	}
 	for i := range c.Causes {
-		fields = append(fields, field("Root cause", formatCause(&c.Causes[i])))
+		fields = append(fields, e.causeFields(&c.Causes[i])...)
 	}
 	fields = append(fields,
 		field("Usage unknown", c.UsageUnknown),
 		field("Scale-down", c.WhyNotSmaller),
-		field("Oversized", e.formatIdle(c.Idle)),
+		field("Oversized", e.formatIdle(c)),
 		field("Dry run", e.formatDryRun(c)),
 		field("Restart pending", c.RestartDebt),
 	)
@@ -101,12 +102,19 @@ func (e *Explanation) ComponentFields(c *v1alpha1.ScaledComponent) []render.Fiel
 	return fields
 }
 
-func formatBoost(c *v1alpha1.ScaledComponent) string {
-	if c.BoostedFrom == nil {
-		return ""
+func (e *Explanation) formatBoosts(c *v1alpha1.ScaledComponent) string {
+	var parts []string
+	for _, b := range c.Boosts {
+		text := fmt.Sprintf("temporary CPU request %s for pod %s%s: %s",
+			model.Short(model.CPU, b.CPU.MilliValue()), b.Pod, formatUntil(&b.Until), b.Reason)
+		if b.DryRun {
+			text = "dry run: " + text
+		}
+		if e.Now.Before(b.Until.Time) {
+			parts = append(parts, text)
+		}
 	}
-	return fmt.Sprintf("the CPU request is boosted from %s, and returns to that in steps when the need is over",
-		model.Short(model.CPU, c.BoostedFrom.MilliValue()))
+	return strings.Join(parts, "; ")
 }
 
 // Mode returns the effective mode of a component.
@@ -163,19 +171,13 @@ func (e *Explanation) probeDuration() string {
 	return ""
 }
 
-// recordsOf returns the records of a component's current target, newest first.
-func (e *Explanation) recordsOf(c *v1alpha1.ScaledComponent) []v1alpha1.ScalingRecord {
-	return slices.DeleteFunc(slices.Clone(e.Records), func(r v1alpha1.ScalingRecord) bool {
-		return r.Spec.Component != c.Name || r.Spec.TargetUID != c.TargetUID || r.Spec.Rule != nil
-	})
-}
-
 // lastChange returns the newest resize that was applied, or nil.
 func (e *Explanation) lastChange(c *v1alpha1.ScaledComponent) *v1alpha1.ScalingRecord {
 	resizes := []v1alpha1.Decision{v1alpha1.DecisionUp, v1alpha1.DecisionDown, v1alpha1.DecisionFollow, v1alpha1.DecisionRevert}
-	for _, r := range e.recordsOf(c) {
+	for _, r := range e.Records {
+		own := r.Spec.Component == c.Name && r.Spec.TargetUID == c.TargetUID
 		applied := !r.Spec.DryRun && r.Status.Phase != v1alpha1.PhaseFailed && r.Status.Phase != ""
-		if applied && slices.Contains(resizes, r.Spec.Decision) {
+		if own && applied && slices.Contains(resizes, r.Spec.Decision) {
 			return &r
 		}
 	}
@@ -191,74 +193,71 @@ func (e *Explanation) formatLastChange(c *v1alpha1.ScaledComponent) string {
 		r.Spec.Reason, FormatAge(r.Spec.DecidedAt.Time, e.Now), r.Status.Phase, r.Status.Message, r.Name)
 }
 
-// dryRunValidity is how long a dry run counts as current. The cluster-scaler records it again every hour.
-const dryRunValidity = 2 * time.Hour
-
-// formatDryRun describes the newest decision if it is a recent dry run of a scale-down.
+// formatDryRun describes the scale-down that the modes leave out.
 func (e *Explanation) formatDryRun(c *v1alpha1.ScaledComponent) string {
-	records := e.recordsOf(c)
-	if len(records) == 0 {
+	mode := e.Mode(c.Name)
+	dryRun := mode.Down == v1alpha1.ModeDryRun || mode.Up == v1alpha1.ModeDryRun
+	if !dryRun || c.Would == nil || c.Would.Decision != v1alpha1.DecisionDown || formatChange(c, c.Would.To) == "" {
 		return ""
 	}
-	r := &records[0]
-	if !r.Spec.DryRun || r.Spec.Decision != v1alpha1.DecisionDown || e.Now.Sub(r.Spec.DecidedAt.Time) > dryRunValidity {
-		return ""
-	}
-	text := "would scale down to " + FormatSize(r.Spec.To)
-	if r.Spec.Saving != nil {
-		text += "; saves " + FormatSaving(r.Spec.Saving)
-	}
-	return fmt.Sprintf("%s (%s ago; record %s)", text, FormatAge(r.Spec.DecidedAt.Time, e.Now), r.Name)
+	return formatChange(c, c.Would.To) + "; scale-downs are applied if mode.up and mode.down are Auto"
 }
 
-// formatBlocked omits the part of the guard's message that repeats a root cause, which has its own line.
-func formatBlocked(c *v1alpha1.ScaledComponent) string {
+// heldField omits the part of the guard's message that repeats a root cause, which has its own line.
+func heldField(c *v1alpha1.ScaledComponent) render.Field {
+	name := "Waiting"
 	if c.Held == nil {
-		return ""
+		return field(name, "")
 	}
-	reason := c.Held.Reason
+	if Blocked(c) {
+		name = "Blocked"
+	}
+	change, reason := cmp.Or(formatChange(c, c.Held.Wants), "restart"), c.Held.Reason
 	for i := range c.Causes {
 		reason, _, _ = strings.Cut(reason, ": "+c.Causes[i].Says)
 	}
-	return fmt.Sprintf("by guard %s%s: %s (desired: %s)", c.Held.Guard, formatUntil(c.Held.Until), reason, FormatSize(c.Held.Wants))
+	return field(name, fmt.Sprintf("%s (guard %s%s): %s", change, c.Held.Guard, formatUntil(c.Held.Until), reason))
 }
 
-func formatCause(c *v1alpha1.Cause) string {
-	text := fmt.Sprintf("%s (%d%% confidence): %s", c.Type, c.ConfidencePercent, c.Says)
-	if c.Helps != "" {
-		text += ". Remedy: " + c.Helps
+func (e *Explanation) causeFields(c *v1alpha1.Cause) []render.Field {
+	evidence := strings.Join(c.Evidence, "; ")
+	if c.MeasuredAt != nil {
+		evidence += "; measured " + FormatAge(c.MeasuredAt.Time, e.Now) + " ago"
 	}
-	return text
+	return []render.Field{
+		field("Root cause", fmt.Sprintf("%s (%d%% confidence): %s", c.Type, c.ConfidencePercent, c.Says)),
+		field("Evidence", evidence),
+		field("Remedy", c.Helps),
+	}
 }
 
 // formatIdle describes for how long each resource has been larger than needed.
-func (e *Explanation) formatIdle(idle *v1alpha1.Idle) string {
-	if idle == nil {
+func (e *Explanation) formatIdle(c *v1alpha1.ScaledComponent) string {
+	if c.Idle == nil {
 		return ""
 	}
 	var parts []string
-	add := func(resource model.Resource, r *v1alpha1.IdleResource) {
-		if r == nil {
-			return
+	add := func(name string, resource model.Resource, r *v1alpha1.IdleResource) {
+		if r != nil {
+			needed := model.Short(resource, convert.QuantityFromAPI(resource, &r.Highest))
+			parts = append(parts, fmt.Sprintf("%s: at most %s needed in the last %s", name, needed, FormatAge(r.Since.Time, e.Now)))
 		}
-		needed := r.Highest.Value()
-		if resource == model.CPU {
-			needed = r.Highest.MilliValue()
-		}
-		parts = append(parts, fmt.Sprintf("%s for %s, at most %s needed",
-			resource, FormatAge(r.Since.Time, e.Now), model.Short(resource, needed)))
 	}
-	add(model.Memory, idle.Memory)
-	add(model.MemoryRequest, idle.MemoryRequest)
-	add(model.CPU, idle.CPU)
-	add(model.Replicas, idle.Replicas)
+	memory := "memory limit"
+	if c.Size.Limits.Memory == nil {
+		memory = "memory request"
+	}
+	add("CPU request", model.CPU, c.Idle.CPU)
+	add("memory request", model.Memory, c.Idle.MemoryRequest)
+	add(memory, model.Memory, c.Idle.Memory)
+	add("replicas", model.Replicas, c.Idle.Replicas)
 	return strings.Join(parts, "; ")
 }
 
 func (e *Explanation) killField(k *v1alpha1.OOMKill) render.Field {
 	age := FormatAge(k.Time.Time, e.Now)
 	if k.Cause == "" {
-		return field("OOM kill", fmt.Sprintf("%s ago, %s at %s", age, k.Pod, model.Short(model.Memory, k.Limit)))
+		return field("OOM kill", fmt.Sprintf("%s ago, %s at %s (its memory limit)", age, k.Pod, model.Short(model.Memory, k.Limit)))
 	}
 	kill := model.Kill{Limit: k.Limit, Cause: model.KillCause(k.Cause), Used: k.Used}
 	return field("Out of memory", fmt.Sprintf("%s ago, %s %s", age, k.Pod, kill.Describe()))

@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -26,7 +27,12 @@ func FormatAge(since, now time.Time) string {
 	if since.IsZero() {
 		return "-"
 	}
-	return duration.HumanDuration(now.Sub(since))
+	return formatDuration(now.Sub(since))
+}
+
+// formatDuration writes minutes as "min", because "25m" beside a size reads as millicores.
+func formatDuration(d time.Duration) string {
+	return strings.Replace(duration.HumanDuration(d), "m", "min", 1)
 }
 
 // FormatTime returns a time in UTC.
@@ -35,39 +41,43 @@ func FormatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 // FormatCondition returns the reason and the message.
 func FormatCondition(c *metav1.Condition) string { return c.Reason + ": " + c.Message }
 
+// amount is one figure of a size.
+type amount struct {
+	name     string
+	resource model.Resource
+	value    int64
+}
+
+func amountsOf(size v1alpha1.Size) []amount {
+	s := plan.SizeOf(size)
+	return []amount{
+		{"CPU request", model.CPU, s.Requests.CPU},
+		{"CPU limit", model.CPU, s.Limits.CPU},
+		{"memory request", model.Memory, s.Requests.Memory},
+		{"memory limit", model.Memory, s.Limits.Memory},
+		{"replicas", model.Replicas, s.Replicas},
+	}
+}
+
+func (a amount) String() string { return a.name + " " + model.Short(a.resource, a.value) }
+
 // FormatSize describes a size in one line.
 func FormatSize(s v1alpha1.Size) string {
-	size := plan.SizeOf(s)
-	text := fmt.Sprintf("requests %s %s", model.Short(model.CPU, size.Requests.CPU), model.Short(model.Memory, size.Requests.Memory))
-	if size.Limits.CPU > 0 {
-		text += ", CPU limit " + model.Short(model.CPU, size.Limits.CPU)
+	var parts []string
+	for _, a := range amountsOf(s) {
+		if a.value > 0 {
+			parts = append(parts, a.String())
+		}
 	}
-	if size.Limits.Memory > 0 {
-		text += ", memory limit " + model.Short(model.Memory, size.Limits.Memory)
-	}
-	if size.Replicas > 0 {
-		text += ", " + render.Count(size.Replicas, "replica")
-	}
-	return text
+	return cmp.Or(strings.Join(parts, ", "), "no requests or limits")
 }
 
 // SizeChanges lists the amounts that differ between two sizes.
 func SizeChanges(before, after v1alpha1.Size) (changes []string) {
-	from, to := plan.SizeOf(before), plan.SizeOf(after)
-	for _, amount := range []struct {
-		name     string
-		resource model.Resource
-		from, to int64
-	}{
-		{"cpu", model.CPU, from.Requests.CPU, to.Requests.CPU},
-		{"memory", model.Memory, from.Requests.Memory, to.Requests.Memory},
-		{"CPU limit", model.CPU, from.Limits.CPU, to.Limits.CPU},
-		{"memory limit", model.Memory, from.Limits.Memory, to.Limits.Memory},
-		{"replicas", model.Replicas, from.Replicas, to.Replicas},
-	} {
-		if amount.from != amount.to {
-			changes = append(changes, fmt.Sprintf("%s %s -> %s",
-				amount.name, model.Short(amount.resource, amount.from), model.Short(amount.resource, amount.to)))
+	from := amountsOf(before)
+	for i, to := range amountsOf(after) {
+		if to != from[i] {
+			changes = append(changes, fmt.Sprintf("%s -> %s", from[i], model.Short(to.resource, to.value)))
 		}
 	}
 	return changes
@@ -127,7 +137,6 @@ func TrueCondition(conditions []metav1.Condition, conditionType string) *metav1.
 }
 
 // FindOverride returns a component's override, which may have expired, or nil.
-// FindOverride returns the override of a component, or nil.
 func FindOverride(cs *v1alpha1.ClusterScaler, component string) *v1alpha1.SizeOverride {
 	i := slices.IndexFunc(cs.Spec.Overrides, func(o v1alpha1.SizeOverride) bool { return o.Name == component })
 	if i < 0 {

@@ -1,18 +1,14 @@
 package explain
 
 import (
-	"cmp"
 	"fmt"
 	"strings"
 	"time"
 
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
-	"github.com/metapilot/metapilot/scaler/model"
-	"github.com/metapilot/metapilot/scaler/plan"
 )
 
 // Reasons of a ClusterScaler's Reconciling condition.
@@ -77,9 +73,8 @@ func (e *Explanation) checks() []check {
 		{Warning, e.tenantWarning(lastingWarnings)}, e.recentKill(InProgress),
 		{InProgress, e.inProgress}, {InProgress, e.eachComponent(resizePending)}, {Warning, e.tenantWarning(passingWarnings)},
 		{Warning, e.listStorm}, {Warning, e.degraded}, {Warning, e.eachComponent(needsManualFix)},
-		{Warning, e.eachComponent(e.scaleUpCapped)}, e.recentKill(Warning), e.recentKill(Info),
-		{Info, e.eachComponent(e.overrideActive)}, {Info, e.paused}, {Info, e.eachComponent(e.requestQueued)},
-		{Info, e.eachComponent(e.scaleDownBlocked)}, {Info, e.eachComponent(e.restartBlocked)},
+		{Warning, e.eachComponent(e.rescueLimited)}, e.recentKill(Warning), e.recentKill(Info),
+		{Info, e.eachComponent(e.overrideActive)}, {Info, e.paused},
 	}
 }
 
@@ -107,7 +102,7 @@ func (e *Explanation) controllerDown() *Headline {
 		return nil
 	}
 	return &Headline{
-		Summary: "Failing: the cluster-scaler has been down for " + duration.HumanDuration(e.Downtime),
+		Summary: "Failing: the cluster-scaler has been down for " + formatDuration(e.Downtime),
 		Reason:  "its Lease is not being renewed, so OOM kills are not handled and the details below are outdated",
 		Remedy:  "run metapilot doctor; to raise a tenant's size meanwhile, use metapilot override --direct",
 	}
@@ -234,7 +229,11 @@ func (e *Explanation) degraded() *Headline {
 func needsManualFix(c *v1alpha1.ScaledComponent) *Headline {
 	for _, cause := range c.Causes {
 		if !cause.Mends {
-			return &Headline{Summary: fmt.Sprintf("Degraded: %s (%s)", c.Name, cause.Type), Reason: cause.Says, Remedy: cause.Helps}
+			reason := cause.Says
+			if len(cause.Evidence) > 0 {
+				reason += "; " + cause.Evidence[0]
+			}
+			return &Headline{Summary: fmt.Sprintf("Degraded: %s (%s)", c.Name, cause.Type), Reason: reason, Remedy: cause.Helps}
 		}
 	}
 	return nil
@@ -272,114 +271,4 @@ func pauseExpired(value string, now time.Time) bool {
 	parts := strings.Split(value, ", until ")
 	until, err := time.Parse(time.RFC3339, parts[len(parts)-1])
 	return err == nil && !now.Before(until)
-}
-
-func (e *Explanation) scaleUpBlocked(c *v1alpha1.ScaledComponent) *Headline {
-	if c.Held != nil && exceedsSize(c.Held.Wants, c.Size) && !requestIsQueued(c) {
-		return e.blocked("Scale-up", c)
-	}
-	if c.Would != nil && c.Would.Decision == v1alpha1.DecisionUp && e.Mode(c.Name).Up == v1alpha1.ModeDryRun {
-		return dryRunHeadline("Scale-up", "mode.up", c)
-	}
-	return nil
-}
-
-func (e *Explanation) scaleDownBlocked(c *v1alpha1.ScaledComponent) *Headline {
-	if c.Held != nil && exceedsSize(c.Size, c.Held.Wants) {
-		return e.blocked("Scale-down", c)
-	}
-	if c.Would == nil || c.Would.Decision != v1alpha1.DecisionDown {
-		return nil
-	}
-	switch mode := e.Mode(c.Name); {
-	case mode.Down == v1alpha1.ModeDryRun:
-		return dryRunHeadline("Scale-down", "mode.down", c)
-	case mode.Down == v1alpha1.ModeAuto && mode.Up == v1alpha1.ModeDryRun: // it could not be rolled back
-		return dryRunHeadline("Scale-down", "mode.up", c)
-	}
-	return nil
-}
-
-// restartBlocked covers the remaining blocked changes, which keep the size.
-func (e *Explanation) restartBlocked(c *v1alpha1.ScaledComponent) *Headline {
-	if c.Held == nil {
-		return nil
-	}
-	return e.blocked("Restart", c)
-}
-
-// exceedsSize reports whether a is larger than b in any amount that both specify.
-func exceedsSize(a, b v1alpha1.Size) bool {
-	amounts := func(s model.Size) [5]int64 {
-		return [...]int64{s.Requests.CPU, s.Requests.Memory, s.Limits.CPU, s.Limits.Memory, s.Replicas}
-	}
-	larger := amounts(plan.SizeOf(a))
-	for i, amount := range amounts(plan.SizeOf(b)) {
-		if amount > 0 && larger[i] > amount {
-			return true
-		}
-	}
-	return false
-}
-
-func (e *Explanation) blocked(action string, c *v1alpha1.ScaledComponent) *Headline {
-	return &Headline{
-		Summary: fmt.Sprintf("%s blocked: %s, by guard %s%s", action, c.Name, c.Held.Guard, formatUntil(c.Held.Until)),
-		Reason:  c.Held.Reason,
-		Change:  formatChange(c, c.Held.Wants),
-		Remedy:  GuardRemedy(c.Held.Guard),
-	}
-}
-
-func dryRunHeadline(action, modeField string, c *v1alpha1.ScaledComponent) *Headline {
-	return &Headline{
-		Summary: fmt.Sprintf("%s blocked: %s, because %s is DryRun", action, c.Name, modeField),
-		Change:  formatChange(c, c.Would.To),
-		Remedy:  "to apply such changes, set " + modeField + " to Auto in the ClusterScaler or a ScalingPolicy",
-	}
-}
-
-func formatChange(c *v1alpha1.ScaledComponent, desired v1alpha1.Size) string {
-	changes := SizeChanges(c.Size, desired)
-	if len(changes) == 0 {
-		return ""
-	}
-	return c.Name + " " + strings.Join(changes, ", ")
-}
-
-func formatUntil(until *metav1.Time) string {
-	if until == nil {
-		return ""
-	}
-	return ", until " + FormatTime(until.Time)
-}
-
-// GuardRemedy returns what a user can do about a change that a guard blocks.
-func GuardRemedy(guard string) string {
-	return cmp.Or(guardRemedies[guard], "see docs/reference/guards.md")
-}
-
-// guardRemedies has, for each guard of scaler/plan, what a user can do about a change that it blocks.
-var guardRemedies = map[string]string{
-	"mode":          "set mode.up and mode.down to Auto; metapilot explain policy shows where they are set",
-	"pause":         "wait for the pause to end, or remove spec.pause from the ClusterScaler or ScalingPolicy",
-	"freeze":        "wait for the freeze to end, or edit spec.freezes of the ScalingPolicy",
-	"owner":         "stop the other field manager from setting the size and remove its field; then use metapilot override",
-	"hpa":           "scale the HorizontalPodAutoscaler on another metric, or on an absolute value",
-	"probe":         "restore the tenant's API server, or the cluster-scaler's access to it; see metapilot status",
-	"missing-data":  "wait for more usage history; if none arrives, run metapilot doctor and metapilot explain profile WORKLOAD",
-	"fleet-health":  "find the failing tenants with metapilot report; scale-down resumes after they recover",
-	"cause":         "fix the root cause that is listed for the component below",
-	"tolerance":     "none needed; to apply smaller changes, lower tolerancePercent",
-	"cooldown":      "wait for the cooldown to end; to raise the size now, use metapilot override",
-	"step":          "change the step size in the ClusterScaler or a ScalingPolicy",
-	"bounds":        "change bounds.min or bounds.max; metapilot explain policy shows where they are set",
-	"health":        "wait until all pods of the component are ready; see metapilot status",
-	"under-way":     "wait for the previous resize; if it is stuck, check the pod's events and its node's free capacity",
-	"watch":         "wait until the previous scale-down has been monitored for scaleDown.watch",
-	"maintenance":   "wait for the next maintenance window, or add one to spec.maintenance",
-	"fleet-budget":  "wait for the fleet's budget to free up, or raise it in spec.fleet of the fleet's ScalingPolicy",
-	"node-capacity": "add a larger node, or free up capacity on the pod's node",
-	"admission":     "raise the ResourceQuota or LimitRange, or change the webhook that rejects the size",
-	"fleet-downs":   "wait in the queue (metapilot scale-downs), or raise spec.fleet.downs in the fleet's ScalingPolicy",
 }

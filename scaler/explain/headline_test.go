@@ -18,6 +18,7 @@ import (
 var monday = time.Date(2026, 1, 5, 0, 0, 0, 0, time.UTC)
 
 // everyFinding is a ClusterScaler with all kinds of findings at once. The most urgent are listed last.
+// The first four components are healthy: their changes only wait.
 const everyFinding = `
 metadata: {namespace: fleet, name: demo}
 spec:
@@ -34,10 +35,11 @@ status:
   - {type: Stalled, status: "True", Reason: RescueBlocked, message: stalled}
   components:
   - {name: etcd, size: {requests: {cpu: 2}}, held: {guard: cooldown, wants: {requests: {cpu: 2}}}}
+  - {name: api-gateway, size: {requests: {cpu: 2}}, held: {guard: cooldown, wants: {requests: {cpu: 3}}}}
   - {name: kube-scheduler, size: {requests: {cpu: 2}}, would: {decision: Down, to: {requests: {cpu: 1}}}}
   - name: kube-controller-manager
-    size: {requests: {cpu: 2, memory: 1Gi}}
-    held: {guard: fleet-budget, wants: {requests: {cpu: 2, memory: 2Gi}}}
+    size: {requests: {cpu: 2, memory: 1Gi}, limits: {memory: 4Gi}}
+    held: {guard: fleet-budget, wants: {requests: {cpu: 2, memory: 2Gi}, limits: {memory: 4Gi}}}
   - {name: kube-apiserver, size: {requests: {cpu: 2}}, held: {guard: bounds, wants: {requests: {cpu: 3}}}}
 `
 
@@ -53,7 +55,7 @@ func TestHeadlinesAreOrderedByUrgency(t *testing.T) {
 		want    string
 		resolve func()
 	}{
-		{"Failing: the cluster-scaler has been down for 60m", func() { e.Downtime = 0 }},
+		{"Failing: the cluster-scaler has been down for 60min", func() { e.Downtime = 0 }},
 		{"Stalled: the ClusterScaler", func() { status.Conditions[3].Reason = "BadMaintenance" }},
 		{"Failing: the tenant has not passed its API probe", func() { status.Probe = nil }},
 		{"Stalled: the ClusterScaler", dropCondition},
@@ -63,16 +65,16 @@ func TestHeadlinesAreOrderedByUrgency(t *testing.T) {
 		{"Override active: etcd", func() { cs.Spec.Overrides = nil }},
 		{"Paused: by the ClusterScaler", func() { cs.Spec.Pause = nil }},
 		{"Paused: by ScalingPolicy fleet/all", func() { status.Policy[0].Value += ", until 2020-01-01T00:00:00Z" }},
-		{"Larger memory request blocked: kube-controller-manager, by guard fleet-budget", dropComponent},
-		{"Scale-down blocked: kube-scheduler, because mode.down is DryRun", func() { status.Mode.Up, status.Mode.Down = "DryRun", "Auto" }},
-		{"Scale-down blocked: kube-scheduler, because mode.up is DryRun", dropComponent},
-		{"Restart blocked: etcd, by guard cooldown", dropComponent},
 		{"Nothing needs attention.", func() {}},
 	} {
 		if got := e.Headline().Summary; !strings.HasPrefix(got, step.want) {
 			t.Fatalf("got %q, want %q", got, step.want)
 		}
 		step.resolve()
+	}
+	status.Components[3].Kills = []v1alpha1.OOMKill{{Cause: v1alpha1.KillCauseNodeOOM}}
+	if got := e.Headline().Summary; got != "Scale-up blocked: kube-controller-manager, by guard fleet-budget" {
+		t.Errorf("with a memory request that is held after a kill: got %q", got)
 	}
 }
 
@@ -116,7 +118,7 @@ func TestExplainNamesTheClientUntilTheRuleExpires(t *testing.T) {
 	}
 }
 
-func TestScaleUpThatAQuotaCutShortNeedsAttention(t *testing.T) {
+func TestRescueThatAQuotaCutShortNeedsAttention(t *testing.T) {
 	const quota = "memory capped from 288Mi to 200Mi: ResourceQuota shop/compute sets limits.memory to 200Mi"
 	cs := &v1alpha1.ClusterScaler{Status: v1alpha1.ClusterScalerStatus{
 		Conditions: []metav1.Condition{{Type: v1alpha1.ReadyCondition, Status: metav1.ConditionTrue}},
@@ -125,6 +127,7 @@ func TestScaleUpThatAQuotaCutShortNeedsAttention(t *testing.T) {
 	scaleUp := func(says string) v1alpha1.ScalingRecord {
 		r := v1alpha1.ScalingRecord{Status: v1alpha1.ScalingRecordStatus{Phase: v1alpha1.PhaseEffective}}
 		r.Spec.Component, r.Spec.Decision, r.Spec.DecidedAt = "web", v1alpha1.DecisionUp, metav1.NewMicroTime(monday)
+		r.Spec.Source = model.OOMSource
 		r.Spec.Guards = append(r.Spec.Guards, v1alpha1.GuardVerdict{Guard: "admission", Says: says})
 		return r
 	}
@@ -132,9 +135,9 @@ func TestScaleUpThatAQuotaCutShortNeedsAttention(t *testing.T) {
 	if h := e.Headline(); h.Severity != Warning || h.Reason != quota || !strings.Contains(h.Remedy, "raise the ResourceQuota") {
 		t.Errorf("got %+v, want a warning that names the quota", h)
 	}
-	e.Now = monday.Add(25 * time.Hour)
+	e.Now = monday.Add(2 * time.Hour)
 	if h := e.Headline(); h.Severity != Healthy {
-		t.Errorf("a day later: got %+v, want no finding", h)
+		t.Errorf("two hours later: got %+v, want no finding", h)
 	}
 	e.Now, e.Records = monday, []v1alpha1.ScalingRecord{scaleUp(""), scaleUp(quota)}
 	if h := e.Headline(); h.Severity != Healthy {

@@ -49,7 +49,7 @@ func TestDownsAreReadFromAPIServer(t *testing.T) {
 		_, err := connected(t, env.Config).RESTMapper().RESTMapping(v1alpha1.GroupVersion.WithKind("ScalingPolicy").GroupKind())
 		gone = err != nil
 	}
-	shows(t, connected(t, env.Config), "default/one", "cpu 200m -> 150m", "now")
+	shows(t, connected(t, env.Config), "default/one", "CPU request 200m -> 150m", "now")
 }
 
 // shows checks that the printed queue contains the words.

@@ -113,7 +113,7 @@ func containerFields(c *v1alpha1.ContainerProfile, now time.Time) (fields []rend
 	fields = append(fields, cli.Field("CPU reason", c.CPU.Reason), cli.Field("Memory reason", c.Memory.Reason),
 		cli.Field("CPU peaks", cpuChart), cli.Field("Memory peaks", memoryChart))
 	if cpuChart+memoryChart != "" {
-		fields = append(fields, cli.Field("Legend", "one bar per 30m; █ is the target, ! is above it, · has no data"))
+		fields = append(fields, cli.Field("Legend", "one bar per 30min; █ is the target, ! is above it, · has no data"))
 	}
 	if f := c.OOMFloor; f != nil {
 		fields = append(fields, cli.Field("OOM floor", fmt.Sprintf("%s after %s, the last %s ago at %s; %d of 168 low-usage hours until it expires",
