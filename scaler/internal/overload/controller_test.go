@@ -212,7 +212,7 @@ func TestOnlyAClientThatDoesHarmNowIsLimited(t *testing.T) {
 	step("the import has finished", 2, "")
 	step("a storm slows a writer down", 2, "app", largeLists("app"), writes("bystander", 15))
 	step("the writer is fast again", 20, "app", largeLists("app"), writes("bystander", 0.4))
-	step("a second storm", 4, "app flood", largeLists("app"), writes("flood", 20))
+	step("a second storm", 12, "app flood", largeLists("app"), writes("flood", 20))
 	step("a storm ends as its rule arrives", 2, "app flood brief", largeLists("brief"))
 	step("that rule is lifted", 25, "app flood")
 	if s := w.run(0)[0].Status; s.Phase != v1alpha1.PhaseSuperseded {

@@ -19,6 +19,8 @@ const (
 	maxRules = 8
 	// settleTime is how long the gateways' figures still include the time before a rule.
 	settleTime = 90 * time.Second
+	// recoveryTime is how long other clients may still be slow after a storm got its rule.
+	recoveryTime = 30 * time.Second
 	// applyTimeout is how long a recorded rule may take to be stored.
 	applyTimeout = time.Minute
 )
@@ -87,10 +89,11 @@ func (o *observed) propose(latest *interval) *v1alpha1.ScalingRecord {
 	return nil
 }
 
-// settling reports whether a rule against the same client is too new to judge.
+// settling reports whether an earlier rule is too new to judge. That takes longer if it is against the same client.
 func (o *observed) settling(rule *v1alpha1.APIGatewayRule) bool {
 	return slices.ContainsFunc(o.records, func(r *v1alpha1.ScalingRecord) bool {
-		return !r.Spec.DryRun && !o.settled(r) && !o.expired(r.Spec.Rule) && sameClient(r.Spec.Rule, rule)
+		tooNew := o.now.Sub(r.Spec.DecidedAt.Time) < recoveryTime || !o.settled(r) && sameClient(r.Spec.Rule, rule)
+		return tooNew && !r.Spec.DryRun && !o.expired(r.Spec.Rule)
 	})
 }
 
