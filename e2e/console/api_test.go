@@ -176,6 +176,11 @@ func seesOneNamespace(t *testing.T, w *world, viewer user) {
 		}
 		mustOmit(t, got+nobody.get(t, path, http.StatusForbidden), "search", "ranking", "crawler")
 	}
+	const unused = "savings/unused"
+	if got, want := viewer.get(t, unused, http.StatusOK, "savings.enabled"), reference.get(t, unused, http.StatusOK); got != want {
+		t.Errorf("%s: got %s, want %s", unused, got, want)
+	}
+	nobody.get(t, unused, http.StatusForbidden)
 	viewer.get(t, "fleet?namespace=search", http.StatusOK, `"total":0`, `"counts":[0,0,0,0,0]`)
 	viewer.get(t, "savings?group=search", http.StatusOK, `"total":0`)
 	viewer.get(t, "etcd/payments/payments-store", http.StatusOK, "lagRevisions", "lastDrill", "85% of its quota", "standby")
