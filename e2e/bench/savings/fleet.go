@@ -1,66 +1,76 @@
 package main
 
 import (
-	"math"
+	"fmt"
 	"math/rand/v2"
-	"time"
 
-	"github.com/metapilot/metapilot/e2e/bench/savings/packing"
+	"github.com/metapilot/metapilot/e2e/bench/savings/internal/placement"
 	"github.com/metapilot/metapilot/e2e/bench/savings/synthetic"
-	"github.com/metapilot/metapilot/e2e/bench/trace"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
+	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/sizetable"
 )
 
-const (
-	weekSteps = 7 * packing.StepsPerDay
-	// A tenant starts its kind's usage up to six whole days and four hours late.
-	maxOffsetDays, maxOffsetSteps = 6, 4 * 12
-	fleetSteps                    = 2*weekSteps + maxOffsetDays*packing.StepsPerDay + maxOffsetSteps
+// placementWarmUp is how long the pods are on nodes before the scored week.
+const placementWarmUp = 2 * placement.StepsPerDay
 
-	maxPodCPU  = 4000
-	stormSteps = 6
-	// The fleet-wide burst is at noon on the fourth scored day.
-	burstStart, burstSteps, burstFactor = weekSteps + 7*packing.StepsPerDay/2, 3, 1.5
-)
+// burst is at noon on the fourth scored day.
+var burst = placement.Burst{Start: placementWarmUp + weekSteps/2, Steps: 3, Factor: 1.5}
 
-// stormFactors multiply a component's CPU and memory during a list storm.
-var stormFactors = map[string][2]float64{tenantplan.APIServer: {4.5, 3}, tenantplan.Etcd: {3, 1.7}}
+var replicas = map[string]int{tenantplan.Etcd: 3, tenantplan.APIServer: 2, tenantplan.ControllerManager: 1, tenantplan.Scheduler: 1}
 
 // fleet has a few kinds of tenants, each of which is replayed once. Tenants of one kind run through it at different times.
 type fleet struct {
-	workloads []workload // the components of all kinds
-	pods      []fleetPod
+	series     int        // that give the kinds their shapes
+	workloads  []workload // the components of all kinds
+	components []fleetComponent
+	pods       int
 }
 
-type fleetPod struct{ workload, offset, id int }
+type fleetComponent struct {
+	tenant    string
+	workload  int
+	firstStep int // of its workload, when the placement begins
+}
 
-// newFleet gives each kind the sizes of a synthetic tenant, the shape of one series, and a list storm.
+// timeline has a workload's usage and requests at every step.
+type timeline []placement.Sample
+
+// Values of -split.
+const (
+	holdoutSplit = "holdout"
+	tuningSplit  = "tuning"
+	noSplit      = "all"
+)
+
+// splitSeries returns the first, third and further odd series for scoring, or the others for choosing constants.
+func splitSeries(all []workload, split string) (part []workload) {
+	for i := range all {
+		if split == noSplit || (i%2 == 0) == (split == holdoutSplit) {
+			part = append(part, all[i])
+		}
+	}
+	return part
+}
+
+// newFleet gives each kind the sizes of a synthetic tenant and the shape of one series.
 func newFleet(s *set, o *options) (*fleet, error) {
 	table, err := sizetable.Default()
 	if err != nil {
 		return nil, err
 	}
-	f, random := &fleet{}, rand.New(rand.NewPCG(o.seed, 0))
-	kinds := min(o.kinds, o.fleet)
-	for kind := range kinds {
-		shape, tenant := &s.workloads[kind%len(s.workloads)], synthetic.Generate(o.seed, kind, 7)
-		cpu, memory, storm := relative(shape.cpu), relative(shape.memory), random.IntN(fleetSteps)
+	shapes := splitSeries(s.workloads, o.split)
+	if len(shapes) == 0 {
+		return nil, fmt.Errorf("-split %s needs at least two series in set %s", o.split, s.name)
+	}
+	kinds := make([]*kind, min(o.kinds, o.fleet))
+	f, random := &fleet{series: min(len(shapes), len(kinds))}, rand.New(rand.NewPCG(o.seed, 0))
+	for i := range kinds {
+		kinds[i] = newKind(&shapes[i%len(shapes)], (i+1)%hibernatingKinds == 0, random)
+		tenant := synthetic.Generate(o.seed, i, 7)
 		for _, usage := range tenant.Components {
-			w := workload{name: usage.Name, component: sizedComponent(&table, usage.Name, tenant.Nodes)}
-			for step := range fleetSteps {
-				factors := [2]float64{1, 1}
-				if during, found := stormFactors[usage.Name]; found && step >= storm && step < storm+stormSteps {
-					factors = during
-				}
-				at := w.component.Scale.At.Add(time.Duration(step) * packing.Step)
-				w.cpu.Points = append(w.cpu.Points, trace.Point{At: at, Amount: cpu[step%len(cpu)] * factors[0]})
-				w.memory.Points = append(w.memory.Points, trace.Point{At: at, Amount: memory[step%len(memory)] * factors[1]})
-			}
-			w.cpu, w.memory = w.cpu.Times(usage.CPU.Mean()), w.memory.Times(usage.Memory.Mean())
-			for i := range w.cpu.Points {
-				w.cpu.Points[i].Amount = math.Ceil(min(max(w.cpu.Points[i].Amount, 1), maxPodCPU))
-			}
+			w := kinds[i].workload(&usage)
+			w.component = sizedComponent(&table, usage.Name, tenant.Nodes)
 			f.workloads = append(f.workloads, w)
 		}
 	}
@@ -68,51 +78,39 @@ func newFleet(s *set, o *options) (*fleet, error) {
 	return f, nil
 }
 
-func (f *fleet) addTenants(tenants, kinds int, random *rand.Rand) {
-	replicas, components := map[string]int{tenantplan.APIServer: 2, tenantplan.Etcd: 3}, len(f.workloads)/kinds
+func (f *fleet) addTenants(tenants int, kinds []*kind, random *rand.Rand) {
+	components := len(f.workloads) / len(kinds)
 	for tenant := range tenants {
-		offset := random.IntN(maxOffsetDays+1)*packing.StepsPerDay + random.IntN(maxOffsetSteps)
+		k := kinds[tenant%len(kinds)]
+		offset := random.IntN(k.offsetDays+1)*placement.StepsPerDay + random.IntN(maxOffsetSteps)
 		for component := range components {
-			i := tenant%kinds*components + component
-			for range max(1, replicas[f.workloads[i].name]) {
-				f.pods = append(f.pods, fleetPod{workload: i, offset: offset, id: tenant*components + component})
-			}
+			i := tenant%len(kinds)*components + component
+			f.components = append(f.components, fleetComponent{fmt.Sprintf("tenant-%05d", tenant), i, k.age + offset - placementWarmUp})
+			f.pods += replicas[f.workloads[i].name]
 		}
 	}
 }
 
-// relative returns the whole days of a series in steps, relative to its mean. A gap repeats the value before it.
-func relative(s trace.Series) []float64 {
-	first, mean := s.Points[0].At, s.Mean()
-	values := make([]float64, max(1, int((s.Span()+s.Interval())/packing.Step)/packing.StepsPerDay)*packing.StepsPerDay)
-	counts := make([]float64, len(values))
-	for _, p := range s.Points {
-		if step := int(p.At.Sub(first) / packing.Step); step < len(values) {
-			values[step], counts[step] = values[step]+p.Amount/mean, counts[step]+1
-		}
+// newTimeline lasts a weekend longer than the replay, which may end with a hibernation.
+func newTimeline(w *workload, samples []sample) timeline {
+	t := make(timeline, stepOf(w.cpu.Points[len(samples)-1].At)+3*placement.StepsPerDay)
+	for i, p := range w.cpu.Points {
+		used := model.Amounts{CPU: int64(p.Amount), Memory: int64(w.memory.Points[i].Amount)}
+		t[stepOf(p.At)] = placement.Sample{Used: used, Requests: samples[i].requests, MeanCPU: samples[i].meanCPU}
 	}
-	for step := range values {
-		if counts[step] > 0 {
-			values[step] /= counts[step]
-		} else {
-			values[step] = values[step-1]
-		}
-	}
-	return values
+	return t
 }
 
-// run packs the fleet with the given requests for each workload.
-func (f *fleet) run(series []packing.Series, config packing.Config) packing.Result {
-	pods := make([]packing.Pod, len(f.pods))
-	for i, p := range f.pods {
-		pods[i] = packing.Pod{Series: &series[p.workload], Offset: p.offset, Workload: p.id, Member: f.workloads[p.workload].component.Quorum}
-	}
-	config.WarmUp, config.Scored = weekSteps, weekSteps
-	config.Burst = func(step int) float64 {
-		if step >= burstStart && step < burstStart+burstSteps {
-			return burstFactor
+// place runs the fleet on nodes, with a timeline for each workload.
+func (f *fleet) place(timelines []timeline, config placement.Config) placement.Result {
+	components := make([]placement.Component, len(f.components))
+	for i, c := range f.components {
+		w := &f.workloads[c.workload]
+		components[i] = placement.Component{
+			Tenant: c.tenant, Name: w.name, Replicas: replicas[w.name], Etcd: w.component.Quorum,
+			Samples: timelines[c.workload][c.firstStep:],
 		}
-		return 1
 	}
-	return packing.Run(pods, config)
+	config.WarmUp, config.Scored, config.Burst = placementWarmUp, weekSteps, burst
+	return placement.Run(components, config)
 }

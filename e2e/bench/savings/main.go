@@ -7,9 +7,11 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"runtime/debug"
 )
 
 func main() {
+	debug.SetGCPercent(300) // Node decisions allocate much and keep little.
 	o, err := parseOptions(os.Args[1:])
 	if err == nil {
 		err = run(os.Stdout, o)

@@ -71,8 +71,8 @@ func TestNoAutoscalerAnticipatesASpike(t *testing.T) {
 		if with[spike].requests != without[spike].requests {
 			t.Errorf("%s: requests %+v during the spike, and %+v without it", name, with[spike].requests, without[spike].requests)
 		}
-		if with[spike+1].requests.Memory <= without[spike+1].requests.Memory {
-			t.Errorf("%s: the memory request did not rise after the spike", name)
+		if with[spike+1].requests.CPU <= without[spike+1].requests.CPU {
+			t.Errorf("%s: the CPU request did not rise after the spike", name)
 		}
 		for i := range with[1:] {
 			if with[i+1].requests != with[i].requests && with[i].changes == 0 {
@@ -95,7 +95,11 @@ func TestRecommendationIsThatOfTheRecommenderAlone(t *testing.T) {
 	w, container, previous := apiServer(4), history.NewContainer(), 0.0
 	samples := replayOurs(w, v1alpha1.ModeAuto, nil)
 	for i, p := range w.cpu.Points {
-		container.Add(p.At, history.CPU, history.Sample{Replica: replica, At: p.At, Amount: math.Ceil(p.Amount)})
+		if used := (history.Sample{Replica: replica, At: p.At, Amount: math.Ceil(p.Amount)}); i == 0 {
+			container.AddStartup(used)
+		} else {
+			container.Add(p.At, history.CPU, used)
+		}
 		estimator.Learn(container)
 		previous = estimator.Limit(container, history.CPU, p.At, estimator.Published{Target: previous}, estimator.Bounds{},
 			estimator.Auto(container, history.CPU)).Target
@@ -105,12 +109,12 @@ func TestRecommendationIsThatOfTheRecommenderAlone(t *testing.T) {
 	}
 }
 
-func TestAGapIsReplayedAsUnknownUsage(t *testing.T) {
+func TestAShortGapIsReplayedAsUnknownUsage(t *testing.T) {
 	const after = 100
 	w := apiServer(5)
-	w.cpu.Points = slices.Delete(w.cpu.Points, after, after+samplesPerDay)
+	w.cpu.Points = slices.Delete(w.cpu.Points, after, after+20)
 	w.memory = constant(w.cpu, idleMemory)
-	w.memory.Points[after].Amount = 1e6 * mi // Spread over the gap, this would be killed for a day.
+	w.memory.Points[after].Amount = 1e6 * mi // Spread over the gap, this would be killed for 100 minutes.
 	withGap := replayOurs(w, v1alpha1.ModeOff, nil)[after].kills
 	if withGap == 0 || withGap > 30 { // The shortest back-off is 10 seconds.
 		t.Errorf("got %d kills in the five minutes after the gap, want 1 to 30", withGap)

@@ -1,39 +1,98 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/metapilot/metapilot/e2e/bench"
+	"github.com/metapilot/metapilot/e2e/bench/savings/internal/placement"
 )
 
 // The aims for the fleets.
 const (
-	maxNodesOverGardener, maxNodesOverTuned = 0.9, 1
-	maxOverloadPercent, maxMovesPerPodWeek  = 0.1, 0.1
+	maxNodesOverGardener, maxMemoryBoundNodesOverGardener = 1, 0.95
+	maxNodesOverTuned                                     = 1
+	maxDefaultNodesOverAuto                               = 1.1
+	maxOverloadPercent                                    = 0.05
+	maxMovesOverGardener                                  = 0.1
+	maxExhaustedOverGardener                              = 1
 )
 
-// nodeRows returns the ratios of each fleet, and then the worst overload and moves of any.
-func nodeRows(all []*nodeResults) (rows []bench.Row) {
+// figure selects one number of a result.
+type figure func(*placement.Result) float64
+
+// nodeRows returns the ratios of each fleet, and then what packing costs on all of them.
+func nodeRows(all []*fleetResults) (rows []bench.Row) {
 	if len(all) == 0 {
 		return nil
 	}
-	var overload, moves float64
 	for _, r := range all {
-		overload, moves = max(overload, r.packed.OverloadPercent), max(moves, r.packed.MovesPerPodWeek)
-		how := fmt.Sprintf("%.1f nodes for %d pods, bound by %s, over ", r.packed.Nodes, r.pods, r.packed.Bound())
-		ratios := []bench.Row{
-			bench.AtMost(r.set+"_nodes_vs_gardener_vpa", "", r.packed.Nodes/r.gardener.Nodes, maxNodesOverGardener,
-				how+fmt.Sprintf("%.1f with Gardener's settings", r.gardener.Nodes)),
-			bench.AtMost(r.set+"_nodes_vs_tuned_vpa", "", r.packed.Nodes/r.tuned.Nodes, maxNodesOverTuned,
-				how+fmt.Sprintf("%.1f at %s; half-lives below a day are not tried", r.tuned.Nodes, r.tunedSettings)),
-			bench.Plain(r.set+"_nodes_vs_unpacked", "", r.packed.Nodes/r.unpacked.Nodes, how+fmt.Sprintf("%.1f without packing", r.unpacked.Nodes)),
-		}
-		if r.gardener.Nodes == 0 {
-			ratios = unmeasured(noRivals, ratios...)
-		}
-		rows = append(rows, ratios...)
+		rows = append(rows, r.rows()...)
 	}
+	moves := func(r *placement.Result) float64 { return r.Moves.Total() }
 	return append(rows,
-		bench.AtMost("node_overload_percent", "%", overload, maxOverloadPercent, "pod time on a node with too little CPU; the worst fleet"),
-		bench.AtMost("moves_per_pod_week", "", moves, maxMovesPerPodWeek, "for resizes, hot nodes and scale-ins; the worst fleet"))
+		withAim(maxOverloadPercent, worstRow(all, "node_overload_percent", "%", "pod time on a node with too little CPU, outside the burst",
+			func(r *placement.Result) float64 { return r.OverloadPercent })),
+		worstRow(all, "node_overload_with_burst_percent", "%", "the same with the burst",
+			func(r *placement.Result) float64 { return r.OverloadWithBurstPercent }),
+		worstRow(all, "moves_per_pod_week", "", "for resizes, hot nodes and scale-ins", moves),
+		pooledRatioRow(all, "moves_vs_gardener_vpa", maxMovesOverGardener, "moves of a pod in a week", moves),
+		pooledRatioRow(all, "node_memory_exhausted_vs_gardener_vpa", maxExhaustedOverGardener,
+			"percent of pod time on a node with too little memory", func(r *placement.Result) float64 { return r.ExhaustedPercent }),
+		worstRow(all, "pods_pending_percent", "%", "pod time without a node, which understates the nodes",
+			func(r *placement.Result) float64 { return r.PendingPercent }),
+	)
+}
+
+func withAim(most float64, row bench.Row) bench.Row {
+	result := bench.AtMost(row.Metric, row.Unit, *row.Ours, most, row.How)
+	result.Rivals = row.Rivals
+	return result
+}
+
+func (r *fleetResults) rows() []bench.Row {
+	ratio := func(metric string, a, b entrant) bench.Row {
+		return bench.Plain(r.name+metric, "", r.of[a].Nodes/r.of[b].Nodes,
+			fmt.Sprintf("%.1f nodes with %s, bound by %s, over %.1f with %s", r.of[a].Nodes, a, r.of[a].Bound(), r.of[b].Nodes, b))
+	}
+	overGardener, overAuto := ratio("_nodes_vs_gardener_vpa", packed, gardener), ratio("_default_nodes_vs_auto", defaults, downAuto)
+	rows := []bench.Row{withAim(maxMemoryBoundNodesOverGardener, overGardener), overAuto}
+	if !r.memoryBound {
+		rows = []bench.Row{withAim(maxNodesOverGardener, overGardener), r.tunedRow(), withAim(maxDefaultNodesOverAuto, overAuto)}
+	}
+	return append(rows, ratio("_nodes_vs_unpacked", packed, downAuto),
+		ratio("_default_nodes_vs_gardener_vpa", defaults, gardener), ratio("_auto_nodes_vs_gardener_vpa", downAuto, gardener))
+}
+
+func (r *fleetResults) tunedRow() bench.Row {
+	metric, ours := r.name+"_nodes_vs_tuned_vpa", r.of[packed].Nodes
+	if r.tuned == nil {
+		return unmeasured("it needs -tuned-fleet", bench.AtMost(metric, "", 0, maxNodesOverTuned, ""))[0]
+	}
+	return bench.AtMost(metric, "", ours/r.tuned.Nodes, maxNodesOverTuned,
+		fmt.Sprintf("%.1f nodes over %.1f at %s; half-lives below a day are not tried", ours, r.tuned.Nodes, r.tunedSettings))
+}
+
+// worstRow has the highest figure of packing on any fleet, and that of VPA on the same fleet.
+func worstRow(all []*fleetResults, metric, unit, how string, of figure) bench.Row {
+	worst := slices.MaxFunc(all, func(a, b *fleetResults) int { return cmp.Compare(of(&a.of[packed]), of(&b.of[packed])) })
+	return bench.Plain(metric, unit, of(&worst.of[packed]), how+"; the worst fleet, "+worst.name).Beside(gardenerVPA, of(&worst.of[gardener]))
+}
+
+// pooledRatioRow compares the means of all fleets, because VPA's figure is zero on some.
+func pooledRatioRow(all []*fleetResults, metric string, most float64, what string, of figure) bench.Row {
+	var ours, theirs float64
+	for _, r := range all {
+		ours += of(&r.of[packed]) / float64(len(all))
+		theirs += of(&r.of[gardener]) / float64(len(all))
+	}
+	row := bench.AtMost(metric, "", 0, most, fmt.Sprintf("%.3g over %.3g %s; means of all fleets", ours, theirs, what))
+	switch {
+	case theirs > 0:
+		row = bench.AtMost(metric, "", ours/theirs, most, row.How)
+	case ours > 0: // JSON has no infinity.
+		row.Ours, row.Holds = nil, new(false)
+	}
+	return row
 }

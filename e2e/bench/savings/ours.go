@@ -35,14 +35,20 @@ func policyLayers(down v1alpha1.ModeType) *policy.Layers {
 // replayOurs runs a workload through the recommender and plan.Decide. A sample is the demand during the interval that
 // ends at its timestamp. observe may be nil.
 func replayOurs(w *workload, down v1alpha1.ModeType, observe observer) []sample {
+	recommender := newProfile()
+	return replayWith(recommender, recommender, w, down, observe)
+}
+
+// replayWith reads the recommender through source, which may be a cache.
+func replayWith(source replay.Recommender, recommender *profile, w *workload, down v1alpha1.ModeType, observe observer) []sample {
 	var current sample
 	var need replay.Need
-	interval, layers, windows, recommender := w.cpu.Interval(), policyLayers(down), calendar.New(), newProfile()
+	interval, layers, windows := w.cpu.Interval(), policyLayers(down), calendar.New()
 	now := w.cpu.Points[0].At.Add(-interval)
 	run := replay.New(w.component, replay.Config{
 		From:    now,
 		Policy:  replay.Always(layers.Of(w.component.Name).Policy),
-		Profile: recommender,
+		Profile: source,
 		Windows: func(at time.Time) model.Maintenance {
 			maintenance, _ := windows.Maintenance(layers, at)
 			return maintenance
@@ -63,9 +69,17 @@ func replayOurs(w *workload, down v1alpha1.ModeType, observe observer) []sample 
 	samples := make([]sample, len(w.cpu.Points))
 	for i, p := range w.cpu.Points {
 		current = sample{}
-		if p.At.Sub(now) >= 2*interval { // At least one sample is missing.
+		switch begin := p.At.Add(-interval); {
+		case w.wakes(i, interval):
+			need = replay.Need{Asleep: true}
+			recommender.sleep(now, begin)
+			advance(begin)
+		case begin.Sub(now) >= interval: // At least one sample is missing.
 			need = replay.Need{Unknown: true}
-			advance(p.At.Add(-interval))
+			advance(begin)
+		}
+		if w.starts(i, interval) {
+			recommender.start(now)
 		}
 		current.requests, current.meanCPU = run.Size().Requests, recommender.status.CPU.Mean
 		need = replay.Need{CPU: roundUp(p.Amount, 1), Memory: roundUp(w.memory.Points[i].Amount, 1)}

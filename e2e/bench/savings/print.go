@@ -5,6 +5,7 @@ import (
 	"io"
 	"text/tabwriter"
 
+	"github.com/metapilot/metapilot/e2e/bench/savings/internal/placement"
 	"github.com/metapilot/metapilot/e2e/bench/trace"
 )
 
@@ -43,6 +44,27 @@ func printSummary(out io.Writer, m *measurement) {
 		line(defaultVPA, r.standard.cpu.Total(), r.standard.memory)
 		line(gardenerVPA, r.gardener.cpu.Total(), r.gardener.memory)
 		line(fmt.Sprintf("%s (%s)", tunedVPA, r.tunedSettings), r.tuned, nil)
+	}
+	fmt.Fprintln(table)
+	table.Flush()
+}
+
+// printFleet prints every entrant's result on a fleet.
+func printFleet(out io.Writer, f *fleetResults) {
+	table := newTable(out)
+	fmt.Fprintf(table, "%s, %d series, %d pods\tNODES\tOVERLOAD %% (WITH BURST)\tOUT OF MEMORY %%\tPENDING %%\t"+
+		"MOVES/WEEK (RESIZE, RELIEF, SCALE-IN)\tBOUND BY (CPU, MEMORY, PODS, VOLUMES %%)\n", f.name, f.series, f.pods)
+	line := func(name string, r *placement.Result) {
+		fmt.Fprintf(table, "%s\t%.2f\t%.3f (%.3f)\t%.4f\t%.3f\t%.2f (%.2f, %.2f, %.2f)\t%s (%.0f, %.0f, %.0f, %.0f)\n",
+			name, r.Nodes, r.OverloadPercent, r.OverloadWithBurstPercent, r.ExhaustedPercent, r.PendingPercent,
+			r.Moves.Total(), r.Moves.Resize, r.Moves.Relief, r.Moves.ScaleIn, r.Bound(), 100*r.Requested[placement.CPU],
+			100*r.Requested[placement.Memory], 100*r.Requested[placement.Pods], 100*r.Requested[placement.Volumes])
+	}
+	for e := range entrantCount {
+		line(e.String(), &f.of[e])
+	}
+	if f.tuned != nil {
+		line("VPA at "+f.tunedSettings.String(), f.tuned)
 	}
 	fmt.Fprintln(table)
 	table.Flush()

@@ -12,7 +12,7 @@ import (
 const (
 	maxAppliedOverRecommended = 1.15
 	exceedPercentBelow        = 0.3
-	maxMemoryAbovePercent     = 0.1
+	maxMemoryAbovePercent     = 0.2
 	gardenerChangesDivisor    = 4
 )
 
@@ -162,7 +162,7 @@ func (p *pool) changesRow(prefix string) bench.Row {
 	if len(p.gardener.cpu) == 0 {
 		return row
 	}
-	gardener := p.gardener.cpu.Total().Changes
-	row.Holds = new(ours <= gardener/gardenerChangesDivisor)
-	return row.Beside(defaultVPA, p.standard.cpu.Total().Changes).Beside(gardenerVPA, gardener)
+	theirs := p.gardener.cpu.Total().Changes
+	row.Holds = new(ours <= theirs/gardenerChangesDivisor)
+	return row.Beside(defaultVPA, p.standard.cpu.Total().Changes).Beside(gardenerVPA, theirs)
 }

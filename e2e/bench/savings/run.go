@@ -20,12 +20,12 @@ func run(out io.Writer, o *options) error {
 	if o.decisions != "" {
 		return printDecisions(out, sets, o.decisions)
 	}
-	fmt.Fprintf(out, "warm-up %s, traces scaled to a peak of %dm, seed %d\n\n", o.warmUp, o.peakCPU, o.seed)
+	fmt.Fprintf(out, "warm-up %s, traces scaled to a peak of %dm, seed %d, fleets with -split %s\n\n", o.warmUp, o.peakCPU, o.seed, o.split)
 	var rows []bench.Row
 	if !o.nodesOnly {
 		rows = allRows(measureRequests(out, sets, o))
 	}
-	var fleets []*nodeResults
+	var fleets []*fleetResults
 	for _, s := range sets {
 		if o.fleet == 0 || s.missing != "" || s.name == syntheticSet {
 			continue
@@ -34,8 +34,10 @@ func run(out io.Writer, o *options) error {
 		if err != nil {
 			return err
 		}
-		fleets = append(fleets, results)
-		fmt.Fprintln(out, results)
+		fleets = append(fleets, results...)
+		for _, r := range results {
+			printFleet(out, r)
+		}
 	}
 	return bench.Write(out, o.out, "savings", append(rows, nodeRows(fleets)...))
 }

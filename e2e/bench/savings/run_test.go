@@ -49,11 +49,15 @@ func runWith(t *testing.T, args ...string) (string, map[string]bench.Row, error)
 func TestFleetIsPackedByEveryEntrant(t *testing.T) {
 	traces := t.TempDir()
 	writeTrace(t, traces, "nab/a.csv", 0)
-	printed, rows, err := runWith(t, "-traces", traces, "-sets", "nab", "-nodes-only", "-fleet", "3", "-kinds", "1")
+	printed, rows, err := runWith(t, "-traces", traces, "-sets", "nab", "-nodes-only", "-fleet", "3", "-kinds", "1",
+		"-tuned-fleet", "-scan-interval", "24h")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, metric := range []string{"nab_nodes_vs_gardener_vpa", "nab_nodes_vs_tuned_vpa", "node_overload_percent", "moves_per_pod_week"} {
+	for _, metric := range []string{
+		"nab_nodes_vs_gardener_vpa", "nab_memory_bound_nodes_vs_gardener_vpa", "nab_default_nodes_vs_auto", "nab_nodes_vs_tuned_vpa",
+		"node_overload_percent", "moves_vs_gardener_vpa", "node_memory_exhausted_vs_gardener_vpa",
+	} {
 		if row := rows[metric]; row.Ours == nil || row.Holds == nil || !strings.Contains(printed, "21 pods") {
 			t.Errorf("%s has no value or no verdict: %+v\n%s", metric, row, printed)
 		}
@@ -122,6 +126,8 @@ func TestBadInputIsRejected(t *testing.T) {
 		"-traces: ":                   {"-traces", filepath.Join(shifted, "absent")},
 		`unknown set "borg"`:          {"-sets", "nab,borg"},
 		"not longer than the warm-up": {"-warmup", "48h"},
+		`unknown value "half"`:        {"-split", "half"},
+		"must be at least 1":          {"-max-volumes", "0"},
 		`no series "absent"`:          {"-decisions", "absent"},
 		`unexpected argument "false"`: {"-rivals", "false"},
 	} {

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/metapilot/metapilot/e2e/bench/savings/synthetic"
 	"github.com/metapilot/metapilot/e2e/bench/trace"
@@ -41,6 +42,20 @@ type workload struct {
 	name        string
 	component   replay.Component
 	cpu, memory trace.Series
+	rollout     time.Time // the sample that begins with new pods, if any
+}
+
+// minHibernation is the shortest gap in a series that is a hibernation. Shorter ones are lost samples.
+const minHibernation = 2 * time.Hour
+
+// wakes reports whether the i-th sample is the first after a hibernation.
+func (w *workload) wakes(i int, interval time.Duration) bool {
+	return i > 0 && w.cpu.Points[i].At.Sub(w.cpu.Points[i-1].At) >= interval+minHibernation
+}
+
+// starts reports whether the i-th sample begins with the start of the containers.
+func (w *workload) starts(i int, interval time.Duration) bool {
+	return i == 0 || w.wakes(i, interval) || w.cpu.Points[i].At.Equal(w.rollout)
 }
 
 // set is a group of workloads that are scored together.

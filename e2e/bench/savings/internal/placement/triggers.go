@@ -1,0 +1,96 @@
+package placement
+
+import "github.com/metapilot/metapilot/api/v1alpha1"
+
+// The controller decides every ten seconds, which is too costly to replay for weeks. This file chooses the moments at
+// which a decision can have an effect.
+
+// placePending schedules the pending pods, and lets the group add nodes for those that fit nowhere.
+func (g *nodeGroup) placePending() {
+	if len(g.pending) > 0 && g.taintsAreStale() {
+		g.react()
+	}
+	g.schedule()
+	for len(g.pending) > 0 {
+		before := len(g.pending)
+		g.react()
+		g.schedule()
+		if len(g.pending) == before {
+			return
+		}
+	}
+}
+
+func (g *nodeGroup) tick() {
+	g.readNodeUsage()
+	if len(g.finished) > 0 {
+		g.react()
+	}
+	switch {
+	case g.scaleInIsDue() || g.scanIsDue():
+		g.scannedAt = g.now
+		g.decide()
+	case g.reliefIsDue():
+		g.react()
+	}
+}
+
+// react decides without the search for removable nodes, which takes most of the time. The last result of that search
+// stands unless a node is added, and is checked again before a drain.
+func (g *nodeGroup) react() {
+	removable, nodes := g.object.Status.RemovableNodes, len(g.nodes)
+	g.object.Spec.ScaleIn.Mode = v1alpha1.ModeOff
+	g.decide()
+	g.object.Spec.ScaleIn.Mode = v1alpha1.ModeAuto
+	if len(g.nodes) == nodes {
+		g.object.Status.RemovableNodes = removable
+	}
+}
+
+// reliefIsDue retries a hot node that could not be relieved only when its usage may have changed.
+func (g *nodeGroup) reliefIsDue() bool {
+	hot := g.countHotNodes()
+	return hot > g.hotNodes || hot > 0 && (g.now.Sub(g.actedAt) <= tick || g.now.Sub(g.decidedAt) >= Step)
+}
+
+func (g *nodeGroup) taintsAreStale() bool {
+	return g.countHotNodes() != g.hotNodes || g.countFullNodes() != g.fullNodes
+}
+
+func (g *nodeGroup) countFullNodes() (full int) {
+	for _, n := range g.nodes {
+		if spec := g.object.Spec.Packing; spec != nil && 100*g.share(n, Memory) > float64(spec.TargetPercent) {
+			full++
+		}
+	}
+	return full
+}
+
+func (g *nodeGroup) countHotNodes() (hot int) {
+	spec := g.object.Spec.Packing
+	for _, samples := range g.usage.Nodes {
+		average, latest, _ := samples.Average(g.now, spec.Window.Duration)
+		if min(average, latest)*100 > g.capacity[CPU]*int64(spec.HotPercent) {
+			hot++
+		}
+	}
+	return hot
+}
+
+func (g *nodeGroup) scaleInIsDue() bool {
+	removable := g.object.Status.RemovableNodes
+	return len(removable) > 0 && g.now.Sub(removable[0].Since.Time) >= g.object.Spec.ScaleIn.After.Duration
+}
+
+// scanIsDue skips the scan if the summed requests need every node.
+func (g *nodeGroup) scanIsDue() bool {
+	if g.now.Sub(g.scannedAt) < g.scanInterval {
+		return false
+	}
+	var requested, remaining Resources
+	for _, n := range g.nodes {
+		requested.add(&n.requested, 1)
+	}
+	remaining.add(&g.capacity, int64(len(g.nodes)-1))
+	return requested.within(&remaining)
+}
