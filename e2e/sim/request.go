@@ -46,7 +46,7 @@ func (f *fleet) judgeRequest(c *component, o *model.Observed, p *model.Plan) str
 // allows, unless something that may delay it has happened recently.
 func (f *fleet) watchRequest(c *component) {
 	known, request := &c.told.Profile, c.size.Requests.Memory
-	need := min(usual(&known.Memory), c.size.Limits.Memory-1<<20)
+	need := min(usual(&known.Memory), c.size.Limits.Memory*95/100)
 	missing := min(need*120/100, c.size.Limits.Memory) - request // with margin and tolerance
 	blocks := func(p *pod) bool {
 		return !p.ready(f.now) || p.actual != c.size || p.node.allocatable.Memory-p.node.requested.Memory < missing*int64(len(c.pods))

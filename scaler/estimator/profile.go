@@ -47,6 +47,8 @@ func raised(o *model.Observed, p *model.Policy, r model.Resource) int64 {
 	switch {
 	case have == 0 || target <= have:
 		return 0
+	case r == model.MemoryRequest && target*100 <= have*(100+requestMargin)/2: // half of the margin absorbs noise
+		return 0
 	case r == model.MemoryRequest: // it has to cover usage, and must not change at every new peak
 		return o.Size.With(r, max(target, worthwhile), 0).Requests.Memory
 	case requestOnly(o, r) && !packed(o, p, r) && peak(o.Pods, r) > have:
