@@ -89,7 +89,7 @@ func (f *fleet) judge(c *component, o *model.Observed, p *model.Plan) {
 		f.report.Ups++
 		fault = join(fault, f.judgeGrowth(c, o, p))
 		fault = join(fault, f.judgeTeeth(c, p))
-		f.noteGrowth(c, o, p)
+		f.noteGrowth(c, p)
 	case model.Down:
 		f.report.Downs++
 		fault = join(fault, join(f.judgeShrinking(c, p), f.judgeTurn(c)))
@@ -128,16 +128,21 @@ func (f *fleet) judgeRestart(c *component, o *model.Observed) string {
 	return ""
 }
 
-func (f *fleet) noteGrowth(c *component, o *model.Observed, p *model.Plan) {
+func (f *fleet) noteGrowth(c *component, p *model.Plan) {
 	c.truth.grown = f.now
 	if p.To.Limits.Memory > p.From.Limits.Memory {
 		c.truth.limitRaised = f.now
-		if c.killedAt(o.Size, f.now) || starved(o, &c.policy) || f.regrettable(c, o) && !o.Lowered.At.IsZero() {
-			c.truth.rescued = f.now
-		}
 	}
 	if p.Source == "peer" {
 		f.report.Peers++
+	}
+}
+
+// noteRescue counts a rescue from its record on: the peer sees that even if the scaler crashes before applying it.
+func (f *fleet) noteRescue(c *component, o *model.Observed, p *model.Plan) {
+	needed := c.killedAt(o.Size, f.now) || starved(o, &c.policy) || f.regrettable(c, o) && !o.Lowered.At.IsZero()
+	if needed && p.Decision == model.Up && p.To.Limits.Memory > p.From.Limits.Memory {
+		c.truth.rescued = f.now
 	}
 }
 

@@ -49,6 +49,7 @@ func (f *fleet) carryOut(c *component, o *model.Observed, p *model.Plan) (dead b
 	if p.Decision == model.Hold || p.DryRun {
 		return false
 	}
+	f.noteRescue(c, o, p)
 	if f.dies() {
 		return true
 	}

@@ -46,4 +46,3 @@ func TestPackedComponentRequestsMeanAndDeviationUntilPackingEnds(t *testing.T) {
 		t.Errorf("without packing, it requests %dm", request)
 	}
 }
-
