@@ -63,7 +63,7 @@ func parseOptions(args []string) (*options, error) {
 }
 
 func (o *options) addFleetFlags(f *flag.FlagSet) {
-	f.IntVar(&o.fleet, "fleet", 200, "tenants that are packed onto nodes for each trace set; 0 for none")
+	f.IntVar(&o.fleet, "fleet", 130, "tenants that are packed onto nodes for each trace set; 0 for none")
 	f.IntVar(&o.kinds, "kinds", 65, "kinds of tenants in a fleet, each with its own size and series")
 	f.BoolVar(&o.nodesOnly, "nodes-only", false, "only pack the fleets")
 	f.IntVar(&o.maxPods, "max-pods", 250, "pods that a node can run")
