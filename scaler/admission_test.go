@@ -361,7 +361,10 @@ spec: {scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: wide}, maxR
 		return ""
 	})
 	w.meter.starves(pod, "49m", "50Mi")
-	w.awaitHeld(t, "wide", "wide", "hpa")
+	w.looks(t, pod, 3)
+	if boosts := w.status(t, "wide", "wide").Boosts; boosts != nil {
+		t.Errorf("the request that the HPA measures is boosted: %+v", boosts)
+	}
 	w.apply(t, fmt.Sprintf(hpa, "{type: Resource, resource: {name: cpu, target: {type: AverageValue, averageValue: 40m}}}"))
 	eventually(t, func() string {
 		w.get(t, pod)
@@ -382,7 +385,7 @@ func overrides(t *testing.T, w *world) {
 {name: kube-apiserver, memory: 4Gi, reason: over, until: "2020-01-01T00:00:00Z"}]`)))
 	w.awaitLimit(t, tc, "etcd", "2Gi")
 	r := w.awaitRecord(t, "manual", v1alpha1.DecisionUp, 1)
-	mustBe(t, "the record", "override: memory 512Mi -> 2048Mi: manual override: import", r.Spec.Source+": "+r.Spec.Reason)
+	mustBe(t, "the record", "override: memory limit 512Mi -> 2048Mi: manual override: import", r.Spec.Source+": "+r.Spec.Reason)
 	w.apply(t, fmt.Sprintf(manifest, ""))
 	w.carriesOut(t, tc, tc.etcd)
 	w.killLater(t, tc.etcd)

@@ -151,7 +151,7 @@ func saysWhyItGrew(t *testing.T, r *v1alpha1.ScalingRecord) {
 	mustBe(t, "the proposals", "oom abstains: false; memory-pressure abstains: true; eviction abstains: true; "+
 		"cpu-utilization abstains: true; memory-utilization abstains: true; cpu-throttling abstains: true; "+
 		"cpu-profile abstains: true; memory-profile abstains: true; cpu-size abstains: true; memory-size abstains: true; list-room abstains: true; memory-request abstains: true; "+
-		"memory-initial abstains: false; memory-peer abstains: true; cpu-startup abstains: true; cpu-saturation abstains: true; cpu-boost abstains: true", strings.Join(proposals, "; "))
+		"memory-initial abstains: false; memory-peer abstains: true", strings.Join(proposals, "; "))
 	if s.SignalAt == nil || !s.SignalAt.Equal(&metav1.MicroTime{Time: s.Evidence[0].At.Time}) || s.DecidedAt.Before(s.SignalAt) {
 		t.Errorf("the kill is told at %s and the decision at %s", s.SignalAt, s.DecidedAt)
 	}

@@ -118,7 +118,7 @@ func shrinksInADryRun(t *testing.T, s *slowWorld) {
 	saysWhatItSaves(t, s.awaitRecord(t, "idle", "Down", 1))
 	eventually(t, func() string { // the status is written after the record
 		c := s.status(t, "idle", "kube-apiserver")
-		if !strings.HasPrefix(c.WhyNotSmaller, "dry run: memory: 320Mi -> 240Mi saves") || c.Idle == nil || c.Idle.MemoryRequest.Highest.String() != "175Mi" {
+		if !strings.HasPrefix(c.WhyNotSmaller, "dry run: memory request: 320Mi -> 240Mi saves") || c.Idle == nil || c.Idle.MemoryRequest.Highest.String() != "175Mi" {
 			return fmt.Sprintf("the status says %q of %+v", c.WhyNotSmaller, c.Idle)
 		}
 		return ""

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	clocktesting "k8s.io/utils/clock/testing"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -17,11 +18,14 @@ func TestRequestsAndBoostsOnAPIServer(t *testing.T) {
 	c := clocktesting.NewFakePassiveClock(fakeStart())
 	s := &slowWorld{newWorld(t, env.Config, c), c}
 	for name, run := range map[string]func(*testing.T, *slowWorld){
-		"a boost ends, also after a restart of the scaler": endsABoost,
-		"a plain workload is boosted without a rollout":    boostsPlainWorkloadInPlace,
-		"the memory request rises under mode.up":           raisesMemoryRequest,
-		"the API server grows with a rescued etcd":         growsWithEtcd,
-		"the target exceedance reaches the profile":        publishesTargetExceedance,
+		"a boost ends, also after a restart of the scaler":     endsABoost,
+		"a plain workload is boosted without a rollout":        boostsPlainWorkloadInPlace,
+		"boosts leave room for the pods of neighbours":         boostsLeaveRoom,
+		"added CPU returns in a dry run, across a hibernation": returnsAddedCPU,
+		"a storm raises the limit and not the request":         stormLeavesTheRequest,
+		"the memory request rises under mode.up":               raisesMemoryRequest,
+		"the API server grows with a rescued etcd":             growsWithEtcd,
+		"the target exceedance reaches the profile":            publishesTargetExceedance,
 	} {
 		t.Run(name, func(t *testing.T) { run(t, s) })
 	}
@@ -37,79 +41,6 @@ func (w *world) withInitialSizes(t *testing.T, tc *tenant) {
 	})
 }
 
-func (w *world) awaitBoostedFrom(t *testing.T, name, want string) {
-	t.Helper()
-	eventually(t, func() string {
-		if got := w.status(t, name, "kube-apiserver").BoostedFrom.String(); got != want {
-			return fmt.Sprintf("status.boostedFrom is %s, want %s", got, want)
-		}
-		return ""
-	})
-}
-
-func endsABoost(t *testing.T, s *slowWorld) {
-	tc := s.tenantOf(t, "boosted")
-	s.meter.uses(tc.apiServer, "120m", "200Mi")
-	s.scalerOf(t, "boosted", "{}")
-	s.awaitSize(t, tc, "kube-apiserver", "200m 320Mi/1Gi")
-	s.awaitBoostedFrom(t, "boosted", "100m")
-	s.carriesOut(t, tc, tc.apiServer)
-	s.meter.uses(tc.apiServer, "30m", "200Mi")
-
-	s.stop()
-	s.start()
-	s.pass(t, 14*time.Minute, tc.apiServer)
-	s.awaitSize(t, tc, "kube-apiserver", "200m 320Mi/1Gi")
-	s.pass(t, 2*time.Minute, tc.apiServer)
-	s.awaitSize(t, tc, "kube-apiserver", "100m 320Mi/1Gi")
-	s.awaitBoostedFrom(t, "boosted", "<nil>")
-	if r := s.awaitRecord(t, "boosted", v1alpha1.DecisionFollow, 1); r.Spec.Source != "boost" || r.Spec.DryRun {
-		t.Errorf("the record is %+v", r.Spec)
-	}
-}
-
-func boostsPlainWorkloadInPlace(t *testing.T, s *slowWorld) {
-	small := size("100m", "320Mi", "1Gi")
-	d, pod := s.deploymentOf(t, "busy", small), s.podOfWorkload(t, "busy", small)
-	awaitCPU := func(want string) {
-		t.Helper()
-		eventually(t, func() string {
-			s.get(t, pod)
-			if got := pod.Spec.Containers[0].Resources.Requests.Cpu().String(); got != want {
-				return fmt.Sprintf("the pod requests %s, want %s:%s", got, want, words(s.records(t, "busy")))
-			}
-			return ""
-		})
-		s.runs(t, pod)
-	}
-	s.meter.uses(pod, "120m", "200Mi")
-	s.scalerOf(t, "busy", named("", "busy"))
-	awaitCPU("200m")
-	if s.get(t, d); d.Generation != 1 || s.awaitRecord(t, "busy", v1alpha1.DecisionUp, 1).Spec.Disruptive {
-		t.Errorf("the boost replaces the pods: %+v", d.Spec.Template.Spec.Containers[1].Resources)
-	}
-
-	// A rescue writes the template, still without the boost.
-	s.pass(t, time.Minute, pod)
-	s.kills(t, pod)
-	s.awaitTemplate(t, d, &d.Spec.Template, "1536Mi")
-	if got := d.Spec.Template.Spec.Containers[1].Resources.Requests.Cpu().String(); got != "100m" {
-		t.Errorf("after a rescue the template requests %s", got)
-	}
-	s.remove(t, pod)
-	pod = s.podOfWorkload(t, "busy", d.Spec.Template.Spec.Containers[1].Resources)
-	awaitCPU("200m")
-
-	s.meter.uses(pod, "30m", "200Mi")
-	s.stop()
-	s.start()
-	s.pass(t, 16*time.Minute, pod)
-	awaitCPU("100m")
-	if s.get(t, d); d.Generation != 2 {
-		t.Errorf("the Deployment has generation %d, want only the rescue's change", d.Generation)
-	}
-}
-
 func raisesMemoryRequest(t *testing.T, s *slowWorld) {
 	tc := s.tenantOf(t, "grown")
 	s.meter.uses(tc.apiServer, "60m", "800Mi")
@@ -123,6 +54,56 @@ func raisesMemoryRequest(t *testing.T, s *slowWorld) {
 	s.fleetPolicy(t, "{requests: {count: 1, within: 10m}}")
 	s.looks(t, tc.apiServer, 2)
 	s.awaitSize(t, tc, "kube-apiserver", "100m 840Mi/1Gi")
+}
+
+func stormLeavesTheRequest(t *testing.T, s *slowWorld) {
+	tc := s.tenantOf(t, "stormy")
+	p := s.profile(t, "tc-stormy", "Deployment", "kube-apiserver", "kube-apiserver", "100m", "300Mi")
+	s.tell(t, p, func() { p.Status.Containers = nil }) // as in a tenant's first minute
+	s.awaitCached(t, []*v1alpha1.WorkloadProfile{p})
+	s.scalerOf(t, "stormy", "{}")
+	s.kills(t, tc.apiServer)
+	s.awaitSize(t, tc, "kube-apiserver", "100m 320Mi/1536Mi")
+}
+
+func returnsAddedCPU(t *testing.T, s *slowWorld) {
+	tc := s.tenantOf(t, "returned")
+	s.withInitialSizes(t, tc)
+	s.meter.uses(tc.apiServer, "10m", "150Mi")
+	p := s.profile(t, "tc-returned", "Deployment", "kube-apiserver", "kube-apiserver", "120m", "200Mi")
+	s.scalerOf(t, "returned", "{"+swift+"}")
+	s.awaitSize(t, tc, "kube-apiserver", "120m 320Mi/1Gi")
+	s.carriesOut(t, tc, tc.apiServer)
+	s.tell(t, p, func() {
+		cpu, low := &p.Status.Containers[0].CPU, quantities("20m", "").CPU
+		cpu.Target, cpu.Lower, cpu.Upper, cpu.Uncapped = low, low, low, low
+	})
+	// Neither time awake is as long as the window of 20 minutes.
+	s.pass(t, 16*time.Minute, tc.apiServer, p)
+	s.hibernate(t, tc, 12*time.Hour)
+	s.pass(t, 2*time.Minute, tc.apiServer, p)
+	s.awaitSize(t, tc, "kube-apiserver", "120m 320Mi/1Gi")
+	s.pass(t, 14*time.Minute, tc.apiServer, p)
+	s.awaitSize(t, tc, "kube-apiserver", "100m 320Mi/1Gi")
+	s.carriesOut(t, tc, tc.apiServer)
+	s.pass(t, 30*time.Minute, tc.apiServer, p)
+	s.awaitSize(t, tc, "kube-apiserver", "100m 320Mi/1Gi")
+}
+
+func (s *slowWorld) hibernate(t *testing.T, tc *tenant, d time.Duration) {
+	t.Helper()
+	for _, status := range []*v1alpha1.HibernationStatus{{Phase: v1alpha1.PhaseHibernated, Since: metav1.Now()}, nil} {
+		s.tell(t, tc.TenantCluster, func() { tc.Status.Hibernation = status })
+		eventually(t, func() string {
+			if c := s.status(t, tc.Name, "kube-apiserver"); c.Hibernated != (status != nil) || c.Hibernated && c.Boosts != nil {
+				return fmt.Sprintf("the status is %+v", c)
+			}
+			return ""
+		})
+		if status != nil {
+			s.clock.SetTime(s.clock.Now().Add(d))
+		}
+	}
 }
 
 func growsWithEtcd(t *testing.T, s *slowWorld) {

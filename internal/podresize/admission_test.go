@@ -37,6 +37,9 @@ func TestAdmission(t *testing.T) {
 		"sidecar":           sidecarIsResized,
 		"stuck":             stuckPodIsReplaced,
 		"terminating":       terminatingPodIsExpedited,
+		"boost":             boostExpires,
+		"boost-deferred":    deferredBoostIsWithdrawn,
+		"boost-refused":     refusedBoostIsTriedOnce,
 		"rbac":              func(f *fixture) { missingRBACIsUnknown(f, env.Config) },
 	} {
 		t.Run(name, func(t *testing.T) { test(newFixture(t, c, name)) })

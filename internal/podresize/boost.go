@@ -71,11 +71,13 @@ func Boost(
 	}
 	last, boosted := boostOf(pod, container)
 	deferred, _ := pending(pod)
-	switch wanted := want.To > want.From; {
-	case boosted && (!wanted || deferred == Held) && cpuRequest(pod, container) > want.From:
-		err = setCPURequest(ctx, c, pod, container, want.From)
+	switch wanted, has := want.To > want.From, cpuRequest(pod, container); {
 	case boosted && !wanted:
-		err = noteBoost(ctx, c, pod, container, nil)
+		err = endBoost(ctx, c, pod, container, want.From)
+	case boosted && deferred == Held && has > want.From:
+		err = setCPURequest(ctx, c, pod, container, want.From)
+	case boosted && has > want.To:
+		err = startBoost(ctx, c, pod, container, want)
 	case wanted && last != want && got(Status(pod, container), Complete(size, pod, container)):
 		err = startBoost(ctx, c, pod, container, want)
 	}
@@ -96,6 +98,15 @@ func startBoost(ctx context.Context, c client.Client, pod *corev1.Pod, container
 		return nil
 	}
 	return err
+}
+
+// endBoost always sets the request, because the cached pod may not show the boost yet.
+func endBoost(ctx context.Context, c client.Client, pod *corev1.Pod, container string, request int64) error {
+	err := setCPURequest(ctx, c, pod, container, request)
+	if neverRaised := refusalMessage(err) != "" && cpuRequest(pod, container) <= request; err != nil && !neverRaised {
+		return err
+	}
+	return noteBoost(ctx, c, pod, container, nil)
 }
 
 func noteBoost(ctx context.Context, c client.Client, pod *corev1.Pod, container string, value any) error {

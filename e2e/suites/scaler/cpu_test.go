@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -13,6 +14,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/e2e/load"
 	"github.com/metapilot/metapilot/e2e/scenario/hosted"
+	"github.com/metapilot/metapilot/internal/podresize"
 )
 
 const server = "kube-apiserver"
@@ -66,12 +68,7 @@ const roomy = `
 apiVersion: metapilot.io/v1alpha1
 kind: ClusterScaler
 metadata: {name: %s}
-spec:
-  components:
-  - name: kube-apiserver
-    sources: {cpu: {abovePercent: 10, for: 30s}}
-    estimators: {utilization: {cpuTargetPercent: 10}}
-    bounds: {min: {cpu: 200m}, max: {cpu: 200m}}
+spec: {overrides: [{name: kube-apiserver, cpu: 200m, reason: room for the flood}]}
 `
 
 // measured gives CPU by what is used alone, on any node, and not by how many requests there are.
@@ -89,7 +86,6 @@ func TestFloodIsToldAndNotFed(t *testing.T) {
 	tc := newSettled(t, "flooded", "")
 	tc.Apply(fmt.Sprintf(roomy, tc.Name)) // a new one uses nearly all that it has, and nobody could say that it has some to spare
 	tc.Eventually("the API server has room", hosted.Usable, func(ctx context.Context) (bool, string) { return tc.hasCPU(ctx), words(tc.givenCPU(ctx)) })
-	before := len(tc.givenCPU(t.Context()))
 	tc.ApplyInside(crawler)
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
@@ -107,15 +103,13 @@ func TestFloodIsToldAndNotFed(t *testing.T) {
 	tc.awaitEvent("SeatsFull", corev1.EventTypeWarning)
 
 	tc.Apply(fmt.Sprintf(eager, tc.Name))
-	if says := tc.awaitHold(server, "cause"); !strings.Contains(says, "more CPU would not help (SeatsFull)") {
-		t.Errorf("the hold says %q", says)
-	}
-	if given := tc.givenCPU(t.Context()); len(given) > before {
-		t.Errorf("the API server was given CPU in the flood: %s", words(given[before:]))
+	tc.awaitRenewals(90 * time.Second) // longer than sources.cpu.for
+	if tc.isBoosted(t.Context()) {
+		t.Error("the API server was boosted in the flood")
 	}
 	stop()
 	tc.Eventually("without the flood, the API server gets the CPU", hosted.Usable, func(ctx context.Context) (bool, string) {
-		return len(tc.givenCPU(ctx)) > before, tc.causes(ctx, server)
+		return tc.isBoosted(ctx), tc.causes(ctx, server)
 	})
 }
 
@@ -134,23 +128,30 @@ func TestBusyAPIServerGetsCPUInPlace(t *testing.T) {
 		all = append(all, hosted.Probe(tc.Tenant))
 	}
 	tc.Eventually("the API server has more CPU", 2*hosted.Usable, func(ctx context.Context) (bool, string) {
-		return tc.hasCPU(ctx), words(tc.givenCPU(ctx)) + tc.causes(ctx, server)
+		return tc.isBoosted(ctx), tc.causes(ctx, server)
 	})
 	for _, p := range all {
 		p.MustHaveSeenNoFailure(100)
 	}
 	after := tc.onlyPod(t.Context(), server)
-	if had, has := cpu(before), cpu(after); has.Cmp(*had) <= 0 {
-		t.Errorf("the kubelet says that the container has %s of CPU, and had %s", has, had)
-	}
 	if was, is := identity(before), identity(after); was != is {
 		t.Errorf("it is another one: %s, and was %s", is, was)
 	}
-	first := tc.givenCPU(t.Context())[0]
-	if !slices.ContainsFunc(first.Spec.Causes, func(c v1alpha1.Cause) bool { return c.Type == "CPUBound" }) {
-		t.Errorf("it grew, and the record does not say that it was CPUBound: %+v", first.Spec.Causes)
+	if given := tc.givenCPU(t.Context()); len(given) > 0 {
+		t.Errorf("the boost was stored as a size: %s", words(given))
 	}
 	tc.awaitEvent("CPUBound", corev1.EventTypeNormal)
+	tc.awaitEvent("Boosted", corev1.EventTypeNormal)
+	tc.Kubectl("delete", "clusterscaler", tc.Name)
+	tc.awaitServerCPU(func(millicores int64) bool { return millicores == 100 })
+}
+
+// isBoosted reports whether the kubelet has applied a boost to the API server.
+func (tc scaled) isBoosted(ctx context.Context) bool {
+	tc.Helper()
+	pod := tc.onlyPod(ctx, server)
+	from := podresize.BoostedFrom(pod, server)
+	return from > 0 && cpu(pod).MilliValue() > from
 }
 
 // onlyPod is that of a component that has one.

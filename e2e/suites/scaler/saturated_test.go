@@ -3,7 +3,6 @@ package scaler
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -11,7 +10,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/e2e/load"
 	"github.com/metapilot/metapilot/e2e/scenario"
 	"github.com/metapilot/metapilot/e2e/scenario/hosted"
@@ -34,18 +32,11 @@ spec:
       - {name: spin, image: {{image "workload"}}, imagePullPolicy: Never, args: [spin], resources: {requests: {cpu: 250m}}}
 `
 
-const quickRelease = `
-apiVersion: metapilot.io/v1alpha1
-kind: ClusterScaler
-metadata: {name: %s}
-spec: {defaults: {cooldown: {boost: 10s, down: 10s}}}
-`
-
 // A tenant with the smallest requests keeps its Leases on a saturated node, also while its API server is replaced. The
 // new API server gets a boost for its start, which is given back although mode.down is a dry run.
 func TestShrunkTenantKeepsItsLeasesOnASaturatedNode(t *testing.T) {
 	tc := newSettled(t, "shrunk", "  placement: {nodeSelector: {kubernetes.io/hostname: node-2}}\n")
-	// After a week, the size table no longer applies.
+	// After a day, the size table no longer applies.
 	tc.Kubectl("patch", "clusterscaler", tc.Name, "--type=merge", "-p", `{"spec":{"defaults":{"estimators":{"size":{"enabled":false}}}}}`)
 	meta, err := tc.Cluster.REST()
 	if err != nil {
@@ -71,15 +62,14 @@ func TestShrunkTenantKeepsItsLeasesOnASaturatedNode(t *testing.T) {
 	if after := tc.leaders(); after != leaders {
 		t.Errorf("the leaders changed from\n%s to\n%s", leaders, after)
 	}
-	all := tc.records(t.Context(), server)
-	t.Log(words(all))
-	if !slices.ContainsFunc(all, func(r v1alpha1.ScalingRecord) bool { return r.Spec.Source == "startup" && r.Status.AppliedAt != nil }) {
-		t.Error("the new API server got no boost for its start")
+	boosts := tc.Kubectl("get", "events", "--field-selector", "reason=Boosted,involvedObject.kind=ClusterScaler")
+	t.Log(boosts)
+	if !strings.Contains(boosts, tc.onlyPod(t.Context(), server).Name) {
+		t.Error("the new API server got no boost")
 	}
 
 	tc.Kubectl("delete", "deployment", "neighbours")
-	tc.Apply(fmt.Sprintf(quickRelease, tc.Name))
-	tc.awaitServerCPU(func(millicores int64) bool { return millicores < 250 })
+	tc.awaitServerCPU(func(millicores int64) bool { return millicores < 100 })
 }
 
 func (tc scaled) awaitServerCPU(wanted func(millicores int64) bool) {

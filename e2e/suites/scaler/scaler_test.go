@@ -114,11 +114,11 @@ func (tc scaled) records(ctx context.Context, component string) []v1alpha1.Scali
 	return list.Items
 }
 
-// carriedOut are the records of scale-ups, without boosts for a start: those depend on how busy the test's host is.
+// carriedOut are the records of scale-ups.
 func (tc scaled) carriedOut(ctx context.Context, component string) []v1alpha1.ScalingRecord {
 	tc.Helper()
 	return slices.DeleteFunc(tc.records(ctx, component), func(r v1alpha1.ScalingRecord) bool {
-		return r.Spec.Decision != v1alpha1.DecisionUp || r.Spec.DryRun || r.Spec.Source == "startup" || r.Status.Phase == v1alpha1.PhaseFailed
+		return r.Spec.Decision != v1alpha1.DecisionUp || r.Spec.DryRun || r.Status.Phase == v1alpha1.PhaseFailed
 	})
 }
 

@@ -34,6 +34,7 @@ const (
   encryption: {}
   apiGateway: {}
   networkPolicy: {}
+  placement: {priorityClassName: metapilot-control-plane}
 `
 	// The RoleBinding lets the cluster-scaler resize the target of a migration.
 	features = `
@@ -72,9 +73,11 @@ subjects: [{kind: ServiceAccount, name: storm, namespace: default}]`
 
 // fleet is the tenants of one attempt, each in a namespace of its own, and their S3 server.
 type fleet struct {
-	t       *testing.T
-	s3      *s3server.Server
-	tenants []*tenant
+	t         *testing.T
+	s3        *s3server.Server
+	tenants   []*tenant
+	neighbour *hosted.Tenant
+	created   time.Time
 
 	roundStart time.Time
 	// nodeDown is true while a node is off. The operator may have been on it, and then nobody updates the status.
@@ -88,7 +91,7 @@ func newFleet(t *testing.T, tenants int) *fleet {
 			t.Fatalf("operation %s is not implemented", kind)
 		}
 	}
-	f := &fleet{t: t}
+	f := &fleet{t: t, created: time.Now()}
 	t.Cleanup(f.awaitDeletion) // After the scenarios have deleted their namespaces.
 	for index := range tenants {
 		s := scenario.NewOwn(t)
@@ -97,6 +100,7 @@ func newFleet(t *testing.T, tenants int) *fleet {
 		}
 		f.addTenant(s)
 	}
+	f.addNeighbour()
 	return f
 }
 

@@ -28,12 +28,15 @@ const (
 	operationsEnd        check.Assertion = "OperationsEnd"
 	tenantsSettle        check.Assertion = "TenantsSettle"
 	apiServersDoNotPanic check.Assertion = "APIServersDoNotPanic"
+	nothingIsPreempted   check.Assertion = "NothingIsPreempted"
+	requestsReturn       check.Assertion = "RequestsReturn"
 )
 
 // The limits are no measurements. Operations of one round may have to wait for each other.
 const (
 	operationLimit = 25 * time.Minute
 	settleLimit    = 10 * time.Minute
+	returnLimit    = 3 * time.Minute
 )
 
 func TestSoak(t *testing.T) {
@@ -131,6 +134,11 @@ func (f *fleet) startCheckers() (_ context.Context, stop func()) {
 			})
 		}
 	}
+	running.Go(func() {
+		if err := f.watchForPreemption(ctx); err != nil {
+			cancel(err)
+		}
+	})
 	return ctx, func() { cancel(nil); running.Wait() }
 }
 
@@ -152,6 +160,9 @@ func (f *fleet) play(ctx context.Context, round soak.Round) error {
 		if err := tc.settle(ctx); err != nil {
 			cancel(err)
 		}
+	}
+	if err := f.awaitRequests(ctx); err != nil {
+		cancel(err)
 	}
 	return context.Cause(ctx)
 }
