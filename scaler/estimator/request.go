@@ -8,10 +8,10 @@ import (
 
 const (
 	// requestMargin is the memory request in percent of the usage that recurs or lasts.
-	requestMargin = 105
+	requestMargin = 110
 	// On a packed node, the CPU request is these percentages of the week's mean and of its standard deviation. Pods rarely
 	// peak together, so the sum of such requests covers the node's peak.
-	packedMeanPercent, packedStdDevPercent = 110, 100
+	packedMeanPercent, packedStdDevPercent = 105, 75
 )
 
 // MemoryRequest keeps the memory request at the usage that recurs or lasts, plus a margin. The scheduler packs nodes by
