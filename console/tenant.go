@@ -107,8 +107,8 @@ func tenant(r *request) (any, error) {
 func componentOf(e *explain.Explanation, c *v1alpha1.ScaledComponent) componentView {
 	withoutKills := *c // They have a list of their own, with links.
 	withoutKills.Kills = nil
-	view := componentView{Name: c.Name, Blocked: c.Held != nil, Fields: fieldsOf(e.ComponentFields(&withoutKills))}
-	if c.Held != nil {
+	view := componentView{Name: c.Name, Blocked: explain.Blocked(c), Fields: fieldsOf(e.ComponentFields(&withoutKills))}
+	if view.Blocked {
 		view.Fields = append(view.Fields, field{"To unblock", explain.GuardRemedy(c.Held.Guard)})
 	}
 	for _, kill := range slices.Backward(c.Kills) {

@@ -29,7 +29,7 @@ func (f *fleet) judgeRequest(c *component, o *model.Observed, p *model.Plan) str
 	if o.Lowered.Took(model.MemoryRequest, o.Size) && p.To.Requests.Memory <= o.Lowered.From.Requests.Memory && f.regrettable(c, o) {
 		return ""
 	}
-	need := usual(&o.Profile.Memory)*105/100 + 1<<20
+	need := usual(&o.Profile.Memory)*110/100 + 1<<20
 	switch {
 	case f.evident(c, o, model.Memory): // a bound or a node has held the limit
 	case need <= p.From.Requests.Memory:

@@ -50,7 +50,7 @@ func nextBoost(o *model.Observed, p *model.Policy, d *draft, b model.Boost, most
 		return b
 	}
 	// Usage differs with every sample, so only a clear change of the need resizes the pod.
-	if cpu := min(d.value, most); cpu*100 >= max(b.CPU, o.Size.Requests.CPU)*(100+p.Tolerance) || 2*cpu <= b.CPU {
+	if cpu := min(d.value, most); cpu*100 >= max(b.CPU, o.Size.Requests.CPU)*(100+p.Tolerance) || 2*cpu <= b.CPU || b.Source != d.source && b.CPU > 0 {
 		b.CPU, b.Source, b.Reason = cpu, d.source, d.reason
 	}
 	if b.Until.Before(end.Add(boostLease / 2)) {

@@ -21,7 +21,7 @@ func (c *conclusion) lessens(d *draft, last *model.Verdict) {
 	step := fmt.Sprintf("%s -> %s saves %s", model.Short(d.resource, d.o.Size.Steered(d.resource)), model.Short(d.resource, next.Steered(d.resource)),
 		SavingOf(c.o, c.o.Size, next))
 	if last.Held {
-		c.less[d.resource] = fmt.Sprintf("%s, but is blocked by the %s guard: %s", step, last.Guard, last.Says)
+		c.less[d.resource] = fmt.Sprintf("%s, and waits for the %s guard: %s", step, last.Guard, last.Says)
 		return
 	}
 	c.less[d.resource] = step + ": " + d.reason

@@ -20,7 +20,7 @@ metadata:
   {{- include "metapilot.labels" (dict "root" . "name" "master-operator") | nindent 2 }}
 spec:
   catchAll: true
-  packing: {mode: Auto}
+  packing: {mode: Auto, window: 1m}
   provider:
     placeholders:
       image: {{ printf "%s/pause:3.10" (.Values.masterOperator.tenantImages.repository | default "registry.k8s.io") | quote }}

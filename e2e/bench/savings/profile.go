@@ -83,7 +83,6 @@ func (p *profile) Profile(now time.Time, used *model.Sample, kills []model.Kill)
 		p.refreshed = now
 		for r, known := range [...]*model.Recommendation{history.CPU: &p.status.CPU, history.Memory: &p.status.Memory} {
 			*known = recommendation.Of(p.container, history.Resource(r), &advice[r], now)
-			known.Recent = recommendation.Recent(p.container, history.Resource(r))
 		}
 	}
 	return &p.status

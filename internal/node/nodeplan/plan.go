@@ -76,7 +76,7 @@ func (p *Planner) try(spec v1alpha1.NodeOperationSpec, nodes []*corev1.Node) Res
 		p.fit.Exclude(node.Name)
 	}
 	leavesNone := len(nodes) == len(p.nodes) || (before > 0 && p.fit.Schedulable() == 0)
-	if leavesNone && spec.Mode != v1alpha1.NodeOperationFollow {
+	if leavesNone && spec.Mode != v1alpha1.NodeOperationFollow && len(spec.Pods) == 0 { // Single pods wait for capacity.
 		return Result{Problem: Problem{v1alpha1.AllNodesSelectedReason, fmt.Sprintf(
 			"the selection matches %d of %d nodes and leaves no schedulable one; narrow it, or set a count", len(nodes), len(p.nodes))}}
 	}

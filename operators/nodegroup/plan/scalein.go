@@ -99,6 +99,9 @@ func (c *consolidation) remove(g *group, node *corev1.Node) bool {
 	for _, pod := range c.movablePods(node.Name) {
 		destination, _ := c.cluster.Place(c.withUsage(g, pod), c.volumesAfterMove(pod)...)
 		destinations = append(destinations, destination)
+		if destination == "" {
+			break
+		}
 	}
 	if slices.Contains(destinations, "") || !c.demandFits() || c.planDrain(node.Name).Problem.Reason != "" {
 		c.cluster.Rollback(mark)

@@ -54,8 +54,10 @@ func filter[T any](items []T, keep func(T) bool) (kept []T) {
 // trimNode keeps a node's capacity, its readiness, its packing and the address of its kubelet. Most of a node is its image list.
 func trimNode(node *corev1.Node) *corev1.Node {
 	meta := metav1.ObjectMeta{Name: node.Name, UID: node.UID, ResourceVersion: node.ResourceVersion}
-	if until, found := node.Annotations[v1alpha1.PackedUntilAnnotation]; found {
-		meta.Annotations = map[string]string{v1alpha1.PackedUntilAnnotation: until}
+	for _, key := range [...]string{v1alpha1.PackedAnnotation, v1alpha1.PackedUntilAnnotation} {
+		if value, found := node.Annotations[key]; found {
+			metav1.SetMetaDataAnnotation(&meta, key, value)
+		}
 	}
 	return &corev1.Node{
 		TypeMeta:   node.TypeMeta,

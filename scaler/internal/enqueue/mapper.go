@@ -134,7 +134,7 @@ func recommendations(p *v1alpha1.WorkloadProfile) (all []model.Profile) {
 	for i := range p.Status.Containers {
 		profile := convert.ProfileFromAPI(p, p.Status.Containers[i].Name)
 		profile.LastSample, profile.CPU.Recent, profile.Memory.Recent, profile.CPU.Mean = time.Time{}, nil, nil, 0
-		profile.CPU.StdDev = 0
+		profile.CPU.StdDev, profile.CPU.Asleep, profile.Memory.Asleep = 0, 0, 0
 		all = append(all, profile)
 	}
 	return all
