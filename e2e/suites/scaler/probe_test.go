@@ -19,7 +19,7 @@ func TestProbeFailureWithoutMetricsLowersNothing(t *testing.T) {
 	tc.Apply(fmt.Sprintf(strings.Replace(shrinking, "spec:\n", "spec:\n  pause: {reason: until it is idle}\n", 1), tc.Name))
 	tc.Eventually("a step down of the API server is only held by the pause", 6*time.Minute, func(ctx context.Context) (bool, string) {
 		says := tc.notSmaller(ctx)
-		return strings.Contains(says, "blocked by the pause guard"), says
+		return strings.Contains(says, "waits for the pause guard"), says
 	})
 	hosted.Without(tc.Scenario, []string{hosted.MasterOperator}, func() { // who would mend the Service at once
 		tc.Kubectl("--namespace", tc.Home, "patch", "service", "kube-apiserver", "--type=merge", "--patch", `{"spec":{"selector":{"metapilot.io/component":"nobody"}}}`)

@@ -244,6 +244,15 @@ func TestHotNodeIsRelieved(t *testing.T) {
 	}
 }
 
+func TestOnlyNodeGetsAnotherWhenItIsHot(t *testing.T) {
+	w := newWorld(t)
+	w.machines("a", 1, packing)
+	w.busyPod("steady", "a-1", "2", "2")
+	w.busyPod("burst", "a-1", "200m", "200m")
+	w.use(map[string]int64{"steady": 2100, "burst": 1800})
+	w.step(0, "update a-1", "scale a to 2")
+}
+
 func TestHotNodeWithoutADestinationIsReported(t *testing.T) {
 	w := newWorld(t)
 	g := w.group("a", 2, packing)

@@ -46,7 +46,7 @@ func newNodeGroup(c *cluster, config *Config) *nodeGroup {
 		},
 	}
 	if config.Packing {
-		object.Spec.Packing = &v1alpha1.NodeGroupPacking{Mode: v1alpha1.ModeAuto, TargetPercent: 90, HotPercent: 95, Window: minutes(5)}
+		object.Spec.Packing = &v1alpha1.NodeGroupPacking{Mode: v1alpha1.ModeAuto, TargetPercent: 90, HotPercent: 95, Window: minutes(1)}
 	}
 	return &nodeGroup{cluster: c, object: object, scanInterval: config.ScanInterval}
 }
