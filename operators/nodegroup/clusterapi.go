@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/operators/nodegroup/plan"
@@ -91,9 +92,7 @@ func readDeployment(ctx context.Context, reader client.Reader, name client.Objec
 	deployment := &plan.Deployment{
 		ResourceVersion: md.ResourceVersion, Current: md.Status.ObservedGeneration == md.Generation,
 		OnDelete: md.Spec.Rollout.Strategy.Type == "OnDelete", Conflict: md.conflict(),
-	}
-	if md.Spec.Replicas != nil {
-		deployment.Replicas = *md.Spec.Replicas
+		Replicas: ptr.Deref(md.Spec.Replicas, 0),
 	}
 	var err error
 	deployment.Machines, err = readMachines(ctx, reader, name)

@@ -15,6 +15,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/clock"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -91,9 +92,7 @@ func (a Workload) Resize(
 	for _, pod := range pods {
 		progress, err := podresize.Advance(ctx, a.Client, pod, container, Requirements(size), now)
 		problem = errors.Join(problem, client.IgnoreNotFound(err), podresize.Expedite(ctx, a.Client, pod, next, now))
-		if wait := progress.RequeueAfter; wait > 0 && (again == 0 || wait < again) {
-			again = wait
-		}
+		again = podresize.Sooner(again, progress.RequeueAfter)
 		outdated := progress.Step == podresize.Recreate && benefits(pod, next, now)
 		members = append(members, member(workload, pod, container, outdated))
 	}
@@ -144,10 +143,7 @@ func Replicas(workload client.Object) int {
 	case *appsv1.Deployment:
 		n = w.Spec.Replicas
 	}
-	if n == nil {
-		return 1
-	}
-	return int(*n)
+	return int(ptr.Deref(n, 1))
 }
 
 // member describes a pod for a rollout. An unready member of a StatefulSet that still runs may be voting in a quorum, so

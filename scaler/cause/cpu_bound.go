@@ -34,7 +34,6 @@ func cpuBound(s *sight) model.Cause {
 	if c.Confidence == 0 {
 		return none
 	}
-	c.Evidence = lines(c.Evidence)
 	return c
 }
 

@@ -1,6 +1,7 @@
 package cause
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -29,10 +30,7 @@ func listStorm(s *sight) model.Cause {
 		return none
 	}
 	top := slices.MaxFunc(flows, func(a, b model.Flow) int {
-		if a.Work != b.Work {
-			return compare(a.Work, b.Work)
-		}
-		return strings.Compare(b.Schema, a.Schema)
+		return cmp.Or(cmp.Compare(a.Work, b.Work), strings.Compare(b.Schema, a.Schema))
 	})
 	asked := top.Requests + top.Rejected
 	if asked <= 0 || !s.over(top.Work, stormWork) || !s.over(top.Work*100, total*stormShare) || !s.over(top.Work, asked*stormWidth) {
@@ -84,11 +82,4 @@ func (s *sight) flows() (all []model.Flow, total float64, strained bool) {
 		}
 	})
 	return all, total, strained
-}
-
-func compare(a, b float64) int {
-	if a < b {
-		return -1
-	}
-	return 1
 }

@@ -36,7 +36,6 @@ func quotaNear(s *sight) model.Cause {
 	if c.Confidence == 0 {
 		return none
 	}
-	c.Evidence = lines(c.Evidence)
 	return c
 }
 

@@ -52,6 +52,7 @@ func Find(o *model.Observed, p *model.Policy) (found []model.Cause) {
 			continue
 		}
 		one.Type = c.Type
+		one.Evidence = one.Evidence[:min(len(one.Evidence), mostLines)]
 		found = append(found, one)
 	}
 	slices.SortStableFunc(found, func(a, b model.Cause) int { return cmp.Compare(b.Confidence, a.Confidence) })

@@ -27,9 +27,7 @@ func seatsFull(s *sight) model.Cause {
 		if full = append(full, levels...); len(levels) == 0 {
 			return
 		}
-		if sureness := s.sureOfSeats(pod, rejects); sureness > c.Confidence {
-			c.Confidence = sureness
-		}
+		c.Confidence = max(c.Confidence, s.sureOfSeats(pod, rejects))
 		if !s.cpu(pod).known {
 			c.CPU = ""
 		}
@@ -43,7 +41,6 @@ func seatsFull(s *sight) model.Cause {
 	if c.CPU == model.CannotHelp {
 		c.Says, c.Helps = c.Says+"; CPU is not the bottleneck", c.Helps+"; more CPU will not help"
 	}
-	c.Evidence = lines(c.Evidence)
 	return c
 }
 

@@ -124,6 +124,3 @@ func short(name string) string {
 	}
 	return strings.ToValidUTF8(name[:longestName], "") + "..."
 }
-
-// lines are as many of evidence as a record takes.
-func lines(all []string) []string { return all[:min(len(all), mostLines)] }

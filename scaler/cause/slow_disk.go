@@ -46,7 +46,7 @@ func slowDisk(s *sight) model.Cause {
 	default:
 		c.Memory = model.CannotHelp
 	}
-	c.Evidence = lines(append(c.Evidence, s.storageBeside()...))
+	c.Evidence = append(c.Evidence, s.storageBeside()...)
 	return c
 }
 
@@ -103,6 +103,5 @@ func (s *sight) behindSlowDisk(etcd []model.Pod, c model.Cause) model.Cause {
 	}
 	c.Confidence -= 10 // there are other reasons for slow answers
 	c.Says, c.CPU, c.Memory = "the API server is slowed down by high etcd disk latency", model.CannotHelp, model.CannotHelp
-	c.Evidence = lines(c.Evidence)
 	return c
 }

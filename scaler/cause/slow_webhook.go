@@ -63,7 +63,6 @@ func slowWebhook(s *sight) model.Cause {
 	} else {
 		c.Helps += "it must not match Leases in kube-system, which leader election needs"
 	}
-	c.Evidence = lines(c.Evidence)
 	return c
 }
 

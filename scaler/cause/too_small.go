@@ -44,7 +44,6 @@ func tooSmallFromBirth(s *sight) model.Cause {
 	if c.Confidence == 0 || s.stormSeen() {
 		return none
 	}
-	c.Evidence = lines(c.Evidence)
 	return c
 }
 

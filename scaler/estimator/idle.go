@@ -5,6 +5,7 @@ import (
 	"hash/crc32"
 	"time"
 
+	"github.com/metapilot/metapilot/internal/timeutil"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -50,9 +51,7 @@ func goesOn(was model.Idle, now time.Time, need int64, window time.Duration, tar
 	} else if !was.Unknown.IsZero() && now.Sub(was.Unknown) > late {
 		was.Since = was.Since.Add(now.Sub(was.Unknown))
 	}
-	if at := tick(now, every, target); at.After(was.Seen) {
-		was.Seen = at
-	}
+	was.Seen = timeutil.Later(was.Seen, tick(now, every, target))
 	was.Unknown, was.Highest = time.Time{}, max(was.Highest, need)
 	return was
 }

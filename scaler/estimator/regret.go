@@ -122,9 +122,7 @@ func strained(o *model.Observed, p *model.Policy, r model.Resource, source model
 	if need.used == 0 {
 		return sign{}
 	}
-	if need.since.Before(o.Lowered.At) { // readings are told late, so it may have begun before the step
-		need.since = o.Lowered.At
-	}
+	need.since = timeutil.Later(need.since, o.Lowered.At) // readings are told late, so it may have begun before the step
 	if pod.Usage[len(pod.Usage)-1].At.Sub(need.since) < source.For && need.projected == 0 {
 		return sign{}
 	}
@@ -156,10 +154,7 @@ func unwell(o *model.Observed) sign {
 	}
 	for i := range o.Pods {
 		pod := &o.Pods[i]
-		since := pod.Turned
-		if since.Before(o.Lowered.At) {
-			since = o.Lowered.At
-		}
+		since := timeutil.Later(pod.Turned, o.Lowered.At)
 		if !pod.Ready && !pod.Terminating && o.Now.Sub(since) >= wait {
 			return sign{pod.Name + " has not been ready since " + since.UTC().Format(time.TimeOnly), "ready", pod.Name, since}
 		}

@@ -20,16 +20,16 @@ type Past struct {
 	Regrets []Event // when a step down was taken back
 }
 
-// timesOf are when it happened to a group, or to all, oldest first.
-func timesOf(events []Event, group string, all bool) []time.Time {
-	var times []time.Time
+// timesByGroup are when it happened to each group, oldest first.
+func timesByGroup(events []Event) map[string][]time.Time {
+	groups := map[string][]time.Time{}
 	for _, e := range events {
-		if all || e.Group == group {
-			times = append(times, e.At)
-		}
+		groups[e.Group] = append(groups[e.Group], e.At)
 	}
-	slices.SortFunc(times, time.Time.Compare)
-	return times
+	for _, times := range groups {
+		slices.SortFunc(times, time.Time.Compare)
+	}
+	return groups
 }
 
 // recent are the times that a budget still counts, of those that are ordered. What comes from a clock that is ahead counts, too.
@@ -72,9 +72,7 @@ type line struct {
 func newLine(b Budget, times []time.Time, now time.Time) *line {
 	times = slices.Clone(times)
 	for i := range times {
-		if times[i].After(now) {
-			times[i] = now
-		}
+		times[i] = timeutil.Earlier(times[i], now)
 	}
 	return &line{budgets: []Budget{b, b.wave()}, times: times}
 }

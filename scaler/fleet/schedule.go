@@ -2,9 +2,11 @@ package fleet
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
+	"github.com/metapilot/metapilot/internal/render"
 	"github.com/metapilot/metapilot/internal/timeutil"
 	"github.com/metapilot/metapilot/scaler/model"
 )
@@ -93,8 +95,9 @@ func next(now time.Time, places []Place, stops []Stop) (at time.Time) {
 func stops(now time.Time, p *Policy, regrets []Event) []Stop {
 	var found []Stop
 	var fleet []time.Time
-	for _, group := range groupsOf(regrets) {
-		times := timesOf(regrets, group, false)
+	groups := timesByGroup(regrets)
+	for _, group := range slices.Sorted(maps.Keys(groups)) {
+		times := groups[group]
 		budget, grouped := p.Of(group)
 		if grouped {
 			found = append(found, budget.Regrets.stop(times, now, Stop{Group: group})...)
@@ -114,8 +117,8 @@ func (b Budget) stop(times []time.Time, now time.Time, s Stop) []Stop {
 		return nil
 	}
 	s.Since, s.Until = recent[b.Count], recent[over-1].Add(b.Within)
-	s.Says = fmt.Sprintf("scale-down is suspended for %s: %s in the last %s, over the budget of %d (%s)",
-		s.About(), counted(len(recent), "rollback", "rollbacks"), model.ShortDuration(b.Within), b.Count,
+	s.Says = fmt.Sprintf("scale-down is suspended for %s: %d %s in the last %s, over the budget of %d (%s)",
+		s.About(), len(recent), render.Plural(len(recent), "rollback", "rollbacks"), model.ShortDuration(b.Within), b.Count,
 		budgetField("regrets", s.Fleet))
 	return []Stop{s}
 }
@@ -126,14 +129,6 @@ func budgetField(budget string, fleet bool) string {
 		return "spec.fleet." + budget
 	}
 	return budget + " in spec.fleet.perGroup or spec.fleet.groups"
-}
-
-func groupsOf(events []Event) (names []string) {
-	for _, e := range events {
-		names = append(names, e.Group)
-	}
-	slices.Sort(names)
-	return slices.Compact(names)
 }
 
 // queue is those who wait before the budgets of the fleet and of their groups.
@@ -147,11 +142,9 @@ type queue struct {
 }
 
 func newQueue(now time.Time, p *Policy, downs []Event, stops []Stop) *queue {
-	q := &queue{now: now, policy: p, stops: stops, past: map[string][]time.Time{}, groups: map[string]*line{}}
-	all := timesOf(downs, "", true)
-	for _, e := range downs {
-		q.past[e.Group] = append(q.past[e.Group], e.At)
-	}
+	q := &queue{now: now, policy: p, stops: stops, past: timesByGroup(downs), groups: map[string]*line{}}
+	all := slices.Concat(slices.Collect(maps.Values(q.past))...)
+	slices.SortFunc(all, time.Time.Compare)
 	q.fleet = newLine(p.Fleet.Downs, all, now)
 	return q
 }
@@ -163,8 +156,7 @@ func (q *queue) lines(group string) []*line {
 		return []*line{q.fleet}
 	}
 	if q.groups[group] == nil {
-		times := slices.SortedFunc(slices.Values(q.past[group]), time.Time.Compare)
-		q.groups[group] = newLine(budget.Downs, times, q.now)
+		q.groups[group] = newLine(budget.Downs, q.past[group], q.now)
 	}
 	return []*line{q.fleet, q.groups[group]}
 }
@@ -204,10 +196,8 @@ func (q *queue) letGo(c *Candidate) (turn model.Turn, stopped bool) {
 			Until: again}, false
 	}
 	lines := q.lines(c.Group)
-	for _, l := range lines {
-		if l.spent(q.now) != nil {
-			return model.Turn{}, false
-		}
+	if slices.ContainsFunc(lines, func(l *line) bool { return l.spent(q.now) != nil }) {
+		return model.Turn{}, false
 	}
 	for _, l := range lines {
 		l.goes(q.now)
@@ -220,8 +210,8 @@ func (q *queue) wait(p *Place) (turn model.Turn) {
 	never := false
 	for i, l := range q.lines(p.Group) {
 		if b := l.spent(q.now); b != nil && turn.Says == "" {
-			turn.Says = fmt.Sprintf("%s may have %s per %s%s",
-				about(p.Group, i == 0), counted(b.Count, "scale-down", "scale-downs"), model.ShortDuration(b.Within),
+			turn.Says = fmt.Sprintf("%s may have %d %s per %s%s",
+				about(p.Group, i == 0), b.Count, render.Plural(b.Count, "scale-down", "scale-downs"), model.ShortDuration(b.Within),
 				l.origin(b, budgetField("downs", i == 0)))
 		}
 		at := l.waits(q.now)
@@ -251,13 +241,6 @@ func coarse(now, at time.Time) time.Time {
 		grain = 10 * time.Minute
 	}
 	return at.Add(grain - 1).Truncate(grain)
-}
-
-func counted(n int, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprint(n, " ", many)
 }
 
 // rounded is 1, 2 or 5 times a power of ten from the tenth place on: places move with each that goes, and who is told of that writes it down. So someone who

@@ -13,6 +13,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 	"github.com/metapilot/metapilot/internal/promclient"
+	"github.com/metapilot/metapilot/internal/timeutil"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/report"
 )
@@ -106,10 +107,7 @@ func (p Prometheus) Used(ctx context.Context, home string, from, to time.Time, s
 		for i := range all {
 			part[i] = report.History{Component: all[i].Component, Container: all[i].Container}
 		}
-		end := from.Add(mostPoints * step)
-		if end.After(to) {
-			end = to
-		}
+		end := timeutil.Earlier(from.Add(mostPoints*step), to)
 		err := p.measure(ctx, questions(home, step)[:2], queryRange{Start: from.Add(step), End: end, Step: step}, part)
 		switch {
 		case errors.Is(err, ErrPartial):

@@ -6,6 +6,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/utils/clock"
+
+	"github.com/metapilot/metapilot/internal/timeutil"
 )
 
 // patience with a receiver that is in trouble, and with one event that it cannot take while others arrive: half a second, then twice as long each time, up
@@ -51,9 +53,7 @@ func (g *gate) fail(pause time.Duration) (first bool) {
 		return false
 	}
 	g.shut, g.asked = true, g.asked || pause > 0
-	if until := g.clock.Now().Add(max(pause, g.backoff.Step())); until.After(g.until) {
-		g.until = until
-	}
+	g.until = timeutil.Later(g.until, g.clock.Now().Add(max(pause, g.backoff.Step())))
 	return first
 }
 

@@ -215,11 +215,8 @@ func takeReplicas(p *model.Policy, s *said) bool {
 }
 
 func takeListStormsMode(p *model.Policy, s *said) bool {
-	if s.ListStorms.Mode == "" {
-		return false
-	}
-	p.ListStorms = model.Mode(s.ListStorms.Mode)
-	return true
+	p.ListStorms = cmp.Or(model.Mode(s.ListStorms.Mode), p.ListStorms)
+	return s.ListStorms.Mode != ""
 }
 
 func ruleDuration(s *said) *metav1.Duration { return s.ListStorms.RuleDuration }

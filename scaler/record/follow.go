@@ -121,9 +121,9 @@ func (f *follower) effect() {
 	if f.outgrown() {
 		f.status.Message = "all pods are running, with the size from a later decision"
 	}
-	f.status.DecisionToEffectMilliseconds = milliseconds(f.spec.DecidedAt, &now)
+	f.status.DecisionToEffectMilliseconds = new(now.Sub(f.spec.DecidedAt.Time).Milliseconds())
 	if f.spec.SignalAt != nil {
-		f.status.SignalToEffectMilliseconds = milliseconds(*f.spec.SignalAt, &now)
+		f.status.SignalToEffectMilliseconds = new(now.Sub(f.spec.SignalAt.Time).Milliseconds())
 	}
 	f.outcome()
 }
@@ -137,11 +137,6 @@ func (f *follower) superseded() bool {
 func (f *follower) outgrown() bool {
 	from, to := f.sizeOf(f.spec.From), f.sizeOf(f.spec.To)
 	return f.spec.Decision == v1alpha1.DecisionUp && from.Replicas < to.Replicas && to.Replicas == f.o.Size.Replicas && !f.stands()
-}
-
-func milliseconds(from metav1.MicroTime, to *metav1.MicroTime) *int64 {
-	ms := to.Sub(from.Time).Milliseconds()
-	return &ms
 }
 
 // takenBack: while the step down was in doubt, another decision has undone it.

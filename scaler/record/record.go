@@ -28,7 +28,7 @@ func New(cs *v1alpha1.ClusterScaler, o *model.Observed, p *model.Plan) *v1alpha1
 		TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.GroupVersion.String(), Kind: "ScalingRecord"},
 		ObjectMeta: metav1.ObjectMeta{
 			Name: name(cs.Name, o, p), Namespace: cs.Namespace,
-			Labels: map[string]string{ScalerLabel: cs.Name, v1alpha1.ComponentLabel: label(o.Component)},
+			Labels: map[string]string{ScalerLabel: cs.Name, v1alpha1.ComponentLabel: cut(o.Component, 63)},
 			OwnerReferences: []metav1.OwnerReference{{
 				APIVersion: v1alpha1.GroupVersion.String(), Kind: "ClusterScaler", Name: cs.Name, UID: cs.UID,
 			}},
@@ -38,11 +38,13 @@ func New(cs *v1alpha1.ClusterScaler, o *model.Observed, p *model.Plan) *v1alpha1
 			Disruptive: Disruptive(o, p),
 			SeenAt:     metav1.NewMicroTime(o.Now), DecidedAt: metav1.NewMicroTime(o.Now),
 			From: convert.SizeToAPI(p.From), To: convert.SizeToAPI(outcomeSize(p)),
-			Pods:   int32(o.Live()),
-			Saving: saving(o, p),
-			Kills:  Kills(o), Evidence: evidence(o, p), Causes: Causes(p.Causes),
+			Pods:  int32(o.Live()),
+			Kills: Kills(o), Evidence: evidence(o, p), Causes: Causes(p.Causes),
 			Proposals: convert.ProposalsToAPI(p.Proposals), Guards: convert.VerdictsToAPI(p.Verdicts),
 		},
+	}
+	if p.Decision == model.Down {
+		r.Spec.Saving = Saving(o, p.From, p.To)
 	}
 	if estimator.AddedForSeats(p) {
 		if n, known := o.Unserved(); known {
@@ -50,8 +52,7 @@ func New(cs *v1alpha1.ClusterScaler, o *model.Observed, p *model.Plan) *v1alpha1
 		}
 	}
 	if !p.Signal.IsZero() {
-		micro := metav1.NewMicroTime(p.Signal)
-		r.Spec.SignalAt = &micro
+		r.Spec.SignalAt = new(metav1.NewMicroTime(p.Signal))
 	}
 	return r
 }
@@ -62,14 +63,6 @@ func outcomeSize(p *model.Plan) model.Size {
 		return p.Wants
 	}
 	return p.To
-}
-
-// saving of a step down.
-func saving(o *model.Observed, p *model.Plan) *v1alpha1.Saving {
-	if p.Decision != model.Down {
-		return nil
-	}
-	return Saving(o, p.From, p.To)
 }
 
 // Saving of a smaller size in the API's words.
@@ -83,9 +76,6 @@ func Saving(o *model.Observed, from, to model.Size) *v1alpha1.Saving {
 func Disruptive(o *model.Observed, p *model.Plan) bool {
 	return !p.DryRun && (p.Decision == model.Restart || p.Decision != model.Hold && o.Replaced)
 }
-
-// label is the component's name as far as a label takes it.
-func label(component string) string { return cut(component, 63) }
 
 // cut leaves a name that ends as names have to.
 func cut(name string, most int) string { return strings.TrimRight(name[:min(len(name), most)], "-.") }

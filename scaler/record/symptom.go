@@ -80,7 +80,7 @@ func (f *follower) unmeasured() bool {
 // raisedAgain ends a scale-up whose resource had to be raised again before its early check: if the symptom has ended
 // by then, that is not this decision's doing.
 func (f *follower) raisedAgain() bool {
-	if f.spec.Decision != v1alpha1.DecisionUp || f.addsPod() || f.looked(early) || f.o.Grown.After(f.earlyCheck()) {
+	if f.spec.Decision != v1alpha1.DecisionUp || f.addsPod() || f.looked(early) || f.o.Grown.After(f.status.EffectiveAt.Add(f.p.EarlyCheck)) {
 		return false
 	}
 	from, to := f.sizeOf(f.spec.From), f.sizeOf(f.spec.To)
@@ -93,8 +93,6 @@ func (f *follower) raisedAgain() bool {
 	}
 	return false
 }
-
-func (f *follower) earlyCheck() time.Time { return f.status.EffectiveAt.Add(f.p.EarlyCheck) }
 
 func (f *follower) unready() (all []string) {
 	for i := range f.o.Pods {

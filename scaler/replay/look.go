@@ -36,10 +36,7 @@ func (r *Run) use(until time.Time) {
 	if limit := r.o.Size.Limits.Memory; limit > 0 && s.Memory > limit {
 		s.Memory = limit
 	}
-	at := r.o.Now
-	if early := until.Add(-window); at.Before(early) {
-		at = early
-	}
+	at := timeutil.Later(r.o.Now, until.Add(-window))
 	for at.Before(until) {
 		at = timeutil.Earlier(at.Add(minute), until)
 		r.read(at, s)
@@ -152,7 +149,6 @@ func (r *Run) observe() *model.Policy {
 	r.policy = *given
 	r.policy.Causes = false
 	o.Metrics = "no pod metrics yet"
-	seen := false
 	for i := range o.Pods {
 		pod := &o.Pods[i]
 		if pod.Usage, pod.Throttling = r.others, nil; i == 0 {
@@ -162,12 +158,11 @@ func (r *Run) observe() *model.Policy {
 			pod.Usage, pod.Throttling = nil, nil
 			continue
 		}
-		seen = true
+		o.Metrics = ""
 	}
-	if !seen {
+	if o.Metrics != "" {
 		return given
 	}
-	o.Metrics = ""
 	if r.config.Profile != nil && !o.Profile.LastSample.IsZero() {
 		o.Profile.LastSample = o.Now
 	}

@@ -36,7 +36,7 @@ type Builder struct {
 	lines     []map[string]*line // for each grouping
 	holds     map[string]*hold
 	reactions map[string]*reaction
-	causes    map[string]*cause
+	causes    map[string]*v1alpha1.ReportCause
 	onSaving  func(Item)
 	podless   int // changes of which it is not known how many pods they were about
 	sizeless  int // components of which it is not known how many pods they have
@@ -74,7 +74,7 @@ type part struct {
 func New(o Options) (*Builder, error) {
 	b := &Builder{
 		options: o, labels: map[name]map[string]string{}, tenants: map[name]*tenant{}, total: newLine(""),
-		holds: map[string]*hold{}, reactions: map[string]*reaction{}, causes: map[string]*cause{}, awake: map[name]bool{},
+		holds: map[string]*hold{}, reactions: map[string]*reaction{}, causes: map[string]*v1alpha1.ReportCause{}, awake: map[name]bool{},
 	}
 	if o.To.Before(o.From) {
 		return nil, errors.New("the end of the report period is before its start")
@@ -294,7 +294,7 @@ func guardOf(r *v1alpha1.ScalingRecord) string {
 
 // changeOf is one change over all pods. That nothing is known of a limit, or that there is none, is no change of it.
 func (b *Builder) changeOf(d v1alpha1.Decision, from, to model.Size, pods int32) change {
-	c := change{up: boolean(grows(from, to)), down: boolean(shrinks(from, to) && !grows(from, to))}
+	c := change{up: boolean(grows(from, to)), down: boolean(grows(to, from) && !grows(from, to))}
 	if d == v1alpha1.DecisionRestart {
 		return change{restarts: 1}
 	}

@@ -163,13 +163,8 @@ func (h *History) sized(class string, r model.Resource, measured map[model.Resou
 	return drawn{class: class, name: strings.Fields(class)[0], points: points, steps: true}
 }
 
-func within(all []Point, from, to time.Time) (some []Point) {
-	for _, p := range all {
-		if !p.At.Before(from) && !p.At.After(to) {
-			some = append(some, p)
-		}
-	}
-	return some
+func within(all []Point, from, to time.Time) []Point {
+	return slices.DeleteFunc(slices.Clone(all), func(p Point) bool { return p.At.Before(from) || p.At.After(to) })
 }
 
 // thinned keeps the highest of each stretch: it is peaks that sizes are for.

@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"reflect"
 	"time"
 
@@ -162,7 +163,5 @@ func Riskier(a, b *ComponentDifference) int {
 
 // moves is how much is requested more or less, in core-hours.
 func (d *ComponentDifference) moves() float64 {
-	return abs(d.New.CoreHours-d.Old.CoreHours) + abs(d.New.GiBHours-d.Old.GiBHours)/gibPerCore
+	return math.Abs(d.New.CoreHours-d.Old.CoreHours) + math.Abs(d.New.GiBHours-d.Old.GiBHours)/gibPerCore
 }
-
-func abs(x float64) float64 { return max(x, -x) }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/timeutil"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
 )
@@ -99,9 +100,7 @@ func (h *History) course(of func(model.Size) int64, from, to time.Time) (steps [
 			now = steps[len(steps)-1].Value
 			break
 		}
-		if at.Before(from) {
-			at = from
-		}
+		at = timeutil.Later(at, from)
 		steps = append(steps, Point{at, of(plan.SizeOf(r.Spec.To))})
 	}
 	return append(steps, Point{to, now}), true

@@ -11,6 +11,7 @@ import (
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/contract/auxiliary"
 	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
 )
@@ -47,10 +48,6 @@ func quantities(a model.Amounts) v1alpha1.Quantities {
 	return v1alpha1.Quantities{CPU: resource.NewMilliQuantity(a.CPU, resource.DecimalSI), Memory: resource.NewQuantity(a.Memory, resource.BinarySI)}
 }
 
-func amountsOf(q v1alpha1.Quantities) model.Amounts {
-	return plan.SizeOf(v1alpha1.Size{Requests: q}).Requests
-}
-
 // hibernation returns nil if there is no candidate.
 func (b *Builder) hibernation() *v1alpha1.ReportHibernation {
 	if len(b.candidates) == 0 {
@@ -59,7 +56,7 @@ func (b *Builder) hibernation() *v1alpha1.ReportHibernation {
 	h := &v1alpha1.ReportHibernation{Tenants: int32(len(b.candidates))}
 	var sum model.Amounts
 	for i := range b.candidates {
-		a := amountsOf(b.candidates[i].Requests)
+		a := convert.AmountsFromAPI(b.candidates[i].Requests)
 		h.Pods, sum.CPU, sum.Memory = h.Pods+b.candidates[i].Pods, sum.CPU+a.CPU, sum.Memory+a.Memory
 	}
 	slices.SortFunc(b.candidates, func(x, y v1alpha1.ReportHibernationCandidate) int {
@@ -70,12 +67,12 @@ func (b *Builder) hibernation() *v1alpha1.ReportHibernation {
 }
 
 func hibernationField(h *v1alpha1.ReportHibernation, groups []v1alpha1.ReportNodeGroup) render.Field {
-	requests := amountsOf(h.Requests)
+	requests := convert.AmountsFromAPI(h.Requests)
 	value := fmt.Sprintf("%s without nodes could free %s, %s cores and %s GiB",
 		render.Count(h.Tenants, "tenant"), render.Count(h.Pods, "pod"), cores(requests.CPU), gib(requests.Memory))
 	if len(groups) > 0 {
 		largest := slices.MaxFunc(groups, func(a, b v1alpha1.ReportNodeGroup) int { return cmp.Compare(a.Nodes, b.Nodes) })
-		if size := amountsOf(largest.NodeSize); size.CPU > 0 && size.Memory > 0 && largest.Nodes > 0 {
+		if size := convert.AmountsFromAPI(largest.NodeSize); size.CPU > 0 && size.Memory > 0 && largest.Nodes > 0 {
 			nodes := max(float64(requests.CPU)/float64(size.CPU), float64(requests.Memory)/float64(size.Memory))
 			if value += fmt.Sprintf(", or %.1f nodes of %s", nodes, largest.Name); largest.MonthlyCost > 0 {
 				value += fmt.Sprintf(" and %s a month", render.Thousands(int64(nodes*float64(largest.MonthlyCost)/float64(largest.Nodes))))
@@ -92,7 +89,7 @@ func hibernationTable(h *v1alpha1.ReportHibernation) render.Table {
 	}
 	for i := range h.Candidates {
 		c := &h.Candidates[i]
-		requests := amountsOf(c.Requests)
+		requests := convert.AmountsFromAPI(c.Requests)
 		t.Add(c.Namespace+"/"+c.Name, render.Thousands(c.Pods), cores(requests.CPU), gib(requests.Memory))
 	}
 	return t

@@ -101,15 +101,8 @@ func (c *change) api() v1alpha1.ReportChange {
 }
 
 func grows(from, to model.Size) bool {
-	return larger(to, from)
-}
-
-func shrinks(from, to model.Size) bool {
-	return larger(from, to)
-}
-
-func larger(a, b model.Size) bool {
-	return a.Steered(model.CPU) > b.Steered(model.CPU) || a.Steered(model.Memory) > b.Steered(model.Memory) || a.Requests.Memory > b.Requests.Memory || a.As(b).Replicas > b.Replicas
+	return to.Steered(model.CPU) > from.Steered(model.CPU) || to.Steered(model.Memory) > from.Steered(model.Memory) ||
+		to.Requests.Memory > from.Requests.Memory || to.As(from).Replicas > from.Replicas
 }
 
 func amounts(s *model.Size) [4]*int64 {

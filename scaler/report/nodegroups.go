@@ -4,10 +4,10 @@ import (
 	"fmt"
 
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/render"
+	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/plan"
 )
 
@@ -27,10 +27,7 @@ func NodeGroupLine(g *v1alpha1.NodeGroup) v1alpha1.ReportNodeGroup {
 		line.State = ready.Reason + ": " + ready.Message
 	}
 	if n := int64(s.Removable); n > 0 {
-		line.Freed = v1alpha1.Quantities{
-			CPU:    resource.NewMilliQuantity(n*template.CPU.MilliValue(), resource.DecimalSI),
-			Memory: resource.NewQuantity(n*template.Memory.Value(), resource.BinarySI),
-		}
+		line.Freed = quantities(model.Amounts{CPU: n * template.CPU.MilliValue(), Memory: n * template.Memory.Value()})
 	}
 	return line
 }
@@ -101,16 +98,10 @@ func nodeUsageTables(groups []v1alpha1.ReportNodeGroup) []render.Table {
 		numeric("Cost a month"), numeric("Removable cost"), below("Remedy"),
 	}}
 	percent := func(n int32) string { return fmt.Sprintf("%d%%", n) }
-	money := func(n int64) string {
-		if n == 0 {
-			return "-"
-		}
-		return render.Thousands(n)
-	}
 	for i := range groups {
 		if g, u := &groups[i], groups[i].NodeUsage; u != nil {
 			t.Add(g.Name, string(u.LimitedBy), percent(u.CPUPercent), percent(u.MemoryPercent), percent(u.PodsPercent),
-				percent(u.VolumesPercent), money(g.MonthlyCost), money(g.MonthlySaving), u.Remedy)
+				percent(u.VolumesPercent), countOrDash(g.MonthlyCost), countOrDash(g.MonthlySaving), u.Remedy)
 		}
 	}
 	if len(t.Rows) == 0 {

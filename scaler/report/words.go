@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -66,10 +67,7 @@ func changeWords(c *v1alpha1.ReportChange) string {
 	if c.Restarts > 0 {
 		parts = append(parts, render.Count(c.Restarts, "restart"))
 	}
-	if len(parts) == 0 {
-		return "-"
-	}
-	return strings.Join(parts, ", ")
+	return render.OrDash(strings.Join(parts, ", "))
 }
 
 // amountWords are cores and GiB, of requests and of limits.
@@ -88,8 +86,5 @@ func amountWords(s v1alpha1.Size) string {
 	if size.Limits.Memory > 0 {
 		parts = append(parts, gib(size.Limits.Memory)+" GiB in limits")
 	}
-	if len(parts) == 0 {
-		return "nothing"
-	}
-	return strings.Join(parts, ", ")
+	return cmp.Or(strings.Join(parts, ", "), "nothing")
 }

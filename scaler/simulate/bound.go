@@ -1,6 +1,7 @@
 package simulate
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -25,10 +26,7 @@ func (s *Simulation) Bounds(ctx context.Context, r *snapshot.Reader, said *Revis
 	policies := append(withoutNamed(policiesIn(r.Policies), said.Policies), said.Policies...)
 	scalers := byName(said.Scalers)
 	_, err := each(ctx, s, r, func(of *snapshot.Scaler) (all []Bound) {
-		cs := scalers[of.Namespace+"/"+of.Name]
-		if cs == nil {
-			cs = scalerIn(of)
-		}
+		cs := cmp.Or(scalers[of.Namespace+"/"+of.Name], scalerIn(of))
 		layers := layersOf(cs, policies)
 		for i := range of.Components {
 			part := &of.Components[i]

@@ -147,8 +147,5 @@ func (s *Simulation) run(h *snapshot.Header, c *snapshot.Component, needs []repl
 }
 
 func lower(a, b int64) int64 {
-	if a == 0 {
-		return b
-	}
-	return min(a, cmp.Or(b, a))
+	return min(cmp.Or(a, b), cmp.Or(b, a))
 }

@@ -1,6 +1,7 @@
 package simulate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -74,12 +75,8 @@ func (s *Simulation) revise(h *snapshot.Header, of *snapshot.Scaler, mine, their
 	if one.Abandoned = old != nil && next == nil; one.Abandoned {
 		next = abandoned(old)
 	}
-	if old == nil {
-		old = scalerIn(of)
-	}
-	if next == nil {
-		next = old
-	}
+	old = cmp.Or(old, scalerIn(of))
+	next = cmp.Or(next, old)
 	said, says := layersOf(old, before), layersOf(next, after)
 	one.was.add(wrongTogether(old, said, h.From)...)
 	one.wrong.add(wrongTogether(next, says, h.From)...)

@@ -9,8 +9,9 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"time"
+
+	"k8s.io/client-go/util/workqueue"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/render"
@@ -96,18 +97,7 @@ func each[T any](ctx context.Context, s *Simulation, r *snapshot.Reader, one fun
 // replayed is what came of a batch, which is worked on in whatever order, in its own.
 func replayed[T any](ctx context.Context, workers int, batch []*snapshot.Scaler, one func(*snapshot.Scaler) T) []T {
 	all := make([]T, len(batch))
-	var done sync.WaitGroup
-	turn := make(chan struct{}, max(workers, 1))
-	for i := range batch {
-		turn <- struct{}{}
-		done.Go(func() {
-			defer func() { <-turn }()
-			if ctx.Err() == nil {
-				all[i] = one(batch[i])
-			}
-		})
-	}
-	done.Wait()
+	workqueue.ParallelizeUntil(ctx, max(workers, 1), len(batch), func(i int) { all[i] = one(batch[i]) })
 	return all
 }
 

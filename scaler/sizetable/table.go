@@ -5,6 +5,7 @@ import (
 	_ "embed"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -66,7 +67,7 @@ func Parse(text []byte) (Table, error) {
 	if len(t.Components) == 0 {
 		return Table{}, errors.New("the size table has no components: add rows for at least one, such as kube-apiserver")
 	}
-	for _, name := range names(t.Components) {
+	for _, name := range slices.Sorted(maps.Keys(t.Components)) {
 		if err := checkComponent(name); err != nil {
 			return Table{}, err
 		}
@@ -75,15 +76,6 @@ func Parse(text []byte) (Table, error) {
 		}
 	}
 	return t, nil
-}
-
-func names(of map[string][]Row) []string {
-	all := make([]string, 0, len(of))
-	for name := range of {
-		all = append(all, name)
-	}
-	slices.Sort(all)
-	return all
 }
 
 // check that the rows cover every scale once: each is for larger clusters than the one before it, and needs no less.

@@ -10,6 +10,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	apimeta "k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
@@ -139,7 +140,7 @@ func (g *Gatherer) list(ctx context.Context, what, namespace string, list client
 // page of ClusterScalers: what is known of them is looked for by several at a time, and written in their order.
 func (g *Gatherer) page(ctx context.Context, w *Writer, h *Header, known map[string]*place, all []v1alpha1.ClusterScaler, s *Summary) error {
 	found, problems, homes := make([]*Scaler, len(all)), make([]error, len(all)), g.homes(ctx, known, all)
-	each(g.Workers, len(all), func(i int) {
+	workqueue.ParallelizeUntil(context.WithoutCancel(ctx), max(g.Workers, 1), len(all), func(i int) {
 		found[i], problems[i] = g.scaler(ctx, h, known[all[i].Namespace], homes[i], &all[i])
 		homes[i] = nil // and with the last one of it go its histories
 	})

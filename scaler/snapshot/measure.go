@@ -3,7 +3,6 @@ package snapshot
 import (
 	"cmp"
 	"slices"
-	"sync"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -15,20 +14,6 @@ import (
 )
 
 func asMicro(t time.Time) *metav1.MicroTime { return &metav1.MicroTime{Time: t} }
-
-// each calls do for 0 to n-1, so many at a time.
-func each(workers, n int, do func(int)) {
-	var all sync.WaitGroup
-	turn := make(chan struct{}, max(workers, 1))
-	for i := range n {
-		turn <- struct{}{}
-		all.Go(func() {
-			defer func() { <-turn }()
-			do(i)
-		})
-	}
-	all.Wait()
-}
 
 // componentOf a ClusterScaler, as it is and was.
 func componentOf(h *Header, cs *v1alpha1.ClusterScaler, c *v1alpha1.ScaledComponent, before *past) Component {
@@ -102,10 +87,7 @@ func (p *profile) stateOf(container string) ([]byte, string) {
 
 // stepped puts points into the steps that they end. What is not told is not known.
 func stepped(h *Header, points []report.Point, unit int64) []int32 {
-	all := make([]int32, h.Steps())
-	for i := range all {
-		all[i] = -1
-	}
+	all := slices.Repeat([]int32{-1}, h.Steps())
 	for _, p := range points {
 		if i := int(p.At.Sub(h.From)/h.Step()) - 1; i >= 0 && i < len(all) {
 			all[i] = max(all[i], int32(min((p.Value+unit-1)/unit, 1<<31-1)))

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/workqueue"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/scaler/internal/target"
@@ -56,7 +57,7 @@ func (g *Gatherer) places(ctx context.Context, h *Header, before map[string]*pla
 		}
 	}
 	problems := make([]error, len(missing))
-	each(g.Workers, len(missing), func(i int) { problems[i] = g.fill(ctx, h, known[missing[i]], missing[i]) })
+	workqueue.ParallelizeUntil(context.WithoutCancel(ctx), max(g.Workers, 1), len(missing), func(i int) { problems[i] = g.fill(ctx, h, known[missing[i]], missing[i]) })
 	return known, cmp.Or(problems...)
 }
 

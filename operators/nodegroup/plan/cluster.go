@@ -93,7 +93,7 @@ func (d *decision) drainPlanner() *nodeplan.Planner {
 	return d.planner
 }
 
-// planDrain returns what a NodeOperation would do with a node.
-func (d *decision) planDrain(node string) nodeplan.Result {
-	return d.drainPlanner().Plan(v1alpha1.NodeOperationSpec{Nodes: v1alpha1.NodeSelection{Names: []string{node}}})
+// planDrain returns what a NodeOperation would do with a node, or with only the given pods on it.
+func (d *decision) planDrain(node string, pods ...v1alpha1.PodReference) nodeplan.Result {
+	return d.drainPlanner().Plan(v1alpha1.NodeOperationSpec{Nodes: v1alpha1.NodeSelection{Names: []string{node}}, Pods: pods})
 }

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/render"
 	"github.com/metapilot/metapilot/internal/units"
 )
 
@@ -151,10 +152,7 @@ func (g *group) ownerReference() metav1.OwnerReference {
 }
 
 func count[N int | int32](n N, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
+	return fmt.Sprintf("%d %s", n, render.Plural(n, noun, noun+"s"))
 }
 
 func names(nodes []*corev1.Node) string {

@@ -123,12 +123,7 @@ func (p *placement) placeOnFuture(w *demand, denied bool) bool {
 			return true
 		}
 	}
-	for _, g := range p.groups {
-		if (denied || g.mayGrow()) && p.placeOnNewNode(w, g) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(p.groups, func(g *group) bool { return (denied || g.mayGrow()) && p.placeOnNewNode(w, g) })
 }
 
 func (p *placement) placeOnNewNode(w *demand, g *group) bool {

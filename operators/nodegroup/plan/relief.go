@@ -70,9 +70,7 @@ func (d *decision) podToRelieve(g *group, node string) *corev1.Pod {
 		return cmp.Or(cmp.Compare(member[a], member[b]), cmp.Compare(aboveMean[b], aboveMean[a]))
 	})
 	for _, pod := range pods {
-		result := d.drainPlanner().Plan(v1alpha1.NodeOperationSpec{
-			Nodes: v1alpha1.NodeSelection{Names: []string{node}}, Pods: []v1alpha1.PodReference{{Namespace: pod.Namespace, Name: pod.Name}},
-		})
+		result := d.planDrain(node, v1alpha1.PodReference{Namespace: pod.Namespace, Name: pod.Name})
 		if len(result.Moves) == 1 && (result.Moves[0].BlockedBy == "" || result.Moves[0].BlockedBy == v1alpha1.NoCapacityReason) {
 			return pod
 		}

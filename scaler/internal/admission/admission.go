@@ -8,6 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -81,10 +82,6 @@ func amountIn(list corev1.ResourceList, r model.Resource) (int64, bool) {
 	return q.Value(), found
 }
 
-func amounts(list corev1.ResourceList) model.Amounts {
-	return model.Amounts{CPU: list.Cpu().MilliValue(), Memory: list.Memory().Value()}
-}
-
 func sum(a, b model.Amounts) model.Amounts {
 	return model.Amounts{CPU: a.CPU + b.CPU, Memory: a.Memory + b.Memory}
 }
@@ -96,13 +93,13 @@ func larger(a, b model.Amounts) model.Amounts {
 // beside returns the sum of a pod's other long-running containers, and its largest init container.
 func beside(spec *corev1.PodSpec, container string) (others, init model.Size) {
 	for i, c := range slices.Concat(spec.Containers, spec.InitContainers) {
-		requests, limits := amounts(c.Resources.Requests), amounts(c.Resources.Limits)
+		size := convert.SizeFromRequirements(&c.Resources)
 		switch {
 		case c.Name == container:
 		case i < len(spec.Containers) || IsSidecar(&c):
-			others.Requests, others.Limits = sum(others.Requests, requests), sum(others.Limits, limits)
+			others.Requests, others.Limits = sum(others.Requests, size.Requests), sum(others.Limits, size.Limits)
 		default:
-			init.Requests, init.Limits = larger(init.Requests, requests), larger(init.Limits, limits)
+			init.Requests, init.Limits = larger(init.Requests, size.Requests), larger(init.Limits, size.Limits)
 		}
 	}
 	return others, init

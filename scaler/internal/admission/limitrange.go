@@ -6,6 +6,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -15,8 +16,8 @@ func (n *Namespace) defaults() (size model.Size) {
 	for i := range n.LimitRanges {
 		for _, item := range n.LimitRanges[i].Spec.Limits {
 			if item.Type == corev1.LimitTypeContainer {
-				size.Requests = larger(size.Requests, amounts(item.DefaultRequest))
-				size.Limits = larger(size.Limits, amounts(item.Default))
+				size.Requests = larger(size.Requests, convert.AmountsFromResourceList(item.DefaultRequest))
+				size.Limits = larger(size.Limits, convert.AmountsFromResourceList(item.Default))
 			}
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	resourcehelper "k8s.io/component-helpers/resource"
 
 	"github.com/metapilot/metapilot/internal/podresize"
+	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/model"
 )
 
@@ -46,8 +47,8 @@ func (n *Namespace) quota(quota *corev1.ResourceQuota, components []Component, i
 			Kind: d.kind, Resource: d.resource, Amount: hard, Quota: true, Used: n.usedOutside(c, quota, d),
 		}
 		rule.Others, rule.Init = beside(spec, c.Container)
-		rule.Others.Requests = sum(rule.Others.Requests, amounts(spec.Overhead))
-		rule.Others.Limits = sum(rule.Others.Limits, amounts(spec.Overhead))
+		rule.Others.Requests = sum(rule.Others.Requests, convert.AmountsFromResourceList(spec.Overhead))
+		rule.Others.Limits = sum(rule.Others.Limits, convert.AmountsFromResourceList(spec.Overhead))
 		counted := map[string]bool{c.Workload: true} // workloads whose pods are accounted for
 		for j := range components {
 			switch other := &components[j]; {
@@ -110,9 +111,9 @@ func (d dimension) growth(c *Component) int64 {
 	have := podresize.Container(&corev1.Pod{Spec: *c.spec()}, c.Container).Resources
 	var each int64
 	if r := d.resource; d.kind == model.MaxLimit {
-		each = c.Size.Limits.Of(r) - amounts(have.Limits).Of(r)
+		each = c.Size.Limits.Of(r) - convert.AmountsFromResourceList(have.Limits).Of(r)
 	} else if d.kind == model.MaxRequest {
-		each = c.Size.Requests.Of(r) - amounts(have.Requests).Of(r)
+		each = c.Size.Requests.Of(r) - convert.AmountsFromResourceList(have.Requests).Of(r)
 	}
 	return max(each, 0) * cmp.Or(c.Size.Replicas, int64(c.Replicas))
 }

@@ -15,14 +15,9 @@ func inScope(quota *corev1.ResourceQuota, spec *corev1.PodSpec) bool {
 			return false
 		}
 	}
-	if selector := quota.Spec.ScopeSelector; selector != nil {
-		for _, requirement := range selector.MatchExpressions {
-			if !matches(requirement, spec) {
-				return false
-			}
-		}
-	}
-	return true
+	selector := quota.Spec.ScopeSelector
+	excludes := func(r corev1.ScopedResourceSelectorRequirement) bool { return !matches(r, spec) }
+	return selector == nil || !slices.ContainsFunc(selector.MatchExpressions, excludes)
 }
 
 func matches(r corev1.ScopedResourceSelectorRequirement, spec *corev1.PodSpec) bool {

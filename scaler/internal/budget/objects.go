@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/timeutil"
 	"github.com/metapilot/metapilot/scaler/fleet"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/internal/target"
@@ -184,10 +185,9 @@ func (t *Tracker) addDryRun(e entry, from model.Size) {
 	switch {
 	case !found, run.from != from && e.at.After(run.last):
 		run = dryRun{from: from, first: e.at, last: e.at}
-	case run.from == from && e.at.After(run.last):
-		run.last = e.at
-	case run.from == from && e.at.Before(run.first):
-		run.first = e.at
+	case run.from == from:
+		run.first = timeutil.Earlier(run.first, e.at)
+		run.last = timeutil.Later(run.last, e.at)
 	}
 	t.dryRuns[e.key] = run
 }

@@ -109,7 +109,9 @@ func (t *Tracker) replicaBlocked(group string, now time.Time) string {
 	if scope == "" {
 		return ""
 	}
-	return replicaBudgetMessage(scope, b)
+	return fmt.Sprintf("replicas.min requires another API server, but %s has used its budget of %d added API servers "+
+		"per %s (servers in spec.fleet)",
+		scope, b.Count, model.ShortDuration(b.Within))
 }
 
 // exhausted returns the fleet's or the group's budget of one type if it is used up, and whose it is.
@@ -133,10 +135,4 @@ func (t *Tracker) exhausted(
 		return "group " + group, budget(budgets)
 	}
 	return "", fleet.Budget{}
-}
-
-func replicaBudgetMessage(scope string, b fleet.Budget) string {
-	return fmt.Sprintf("replicas.min requires another API server, but %s has used its budget of %d added API servers "+
-		"per %s (servers in spec.fleet)",
-		scope, b.Count, model.ShortDuration(b.Within))
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/conditions"
+	"github.com/metapilot/metapilot/internal/render"
 	"github.com/metapilot/metapilot/scaler/internal/observe"
 	"github.com/metapilot/metapilot/scaler/model"
 	"github.com/metapilot/metapilot/scaler/record"
@@ -50,14 +51,7 @@ func buildConditions(in *Input) []metav1.Condition {
 	if c, found := abnormalCondition(in); found {
 		return append(all, c, conditions.IsNot(v1alpha1.ReadyCondition, c.Reason, c.Message))
 	}
-	return append(all, conditions.Is(v1alpha1.ReadyCondition, reasonWatching, readyMessage(len(in.Components))))
-}
-
-func readyMessage(components int) string {
-	if components == 1 {
-		return "managing 1 component"
-	}
-	return fmt.Sprintf("managing %d components", components)
+	return append(all, conditions.Is(v1alpha1.ReadyCondition, reasonWatching, "managing "+render.Count(len(in.Components), "component")))
 }
 
 // abnormalCondition returns the most important reason why the ClusterScaler is Stalled or Reconciling. A change that a

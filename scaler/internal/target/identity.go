@@ -1,6 +1,7 @@
 package target
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -58,10 +59,7 @@ func TenantOf(cs *v1alpha1.ClusterScaler) string {
 // Older reports whether a was created before b, with the name as tie-breaker. Of two ClusterScalers with the same
 // target, the older one is active.
 func Older(a, b *v1alpha1.ClusterScaler) bool {
-	if x, y := a.CreationTimestamp.Time, b.CreationTimestamp.Time; !x.Equal(y) {
-		return x.Before(y)
-	}
-	return a.Name < b.Name
+	return cmp.Or(a.CreationTimestamp.Compare(b.CreationTimestamp.Time), cmp.Compare(a.Name, b.Name)) < 0
 }
 
 // Part holds the static properties of a component, for tools that evaluate decisions outside the controller.

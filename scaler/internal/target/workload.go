@@ -15,8 +15,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/podresize"
 	"github.com/metapilot/metapilot/scaler/actuator"
-	"github.com/metapilot/metapilot/scaler/internal/admission"
 	"github.com/metapilot/metapilot/scaler/internal/convert"
 	"github.com/metapilot/metapilot/scaler/model"
 )
@@ -122,17 +122,10 @@ func (r *Resolver) getWorkload(
 
 // findContainer returns the container or native sidecar with a name, or the first container if the name is empty.
 func findContainer(spec *corev1.PodSpec, name string) *corev1.Container {
-	for i := range spec.Containers {
-		if c := &spec.Containers[i]; name == "" || c.Name == name {
-			return c
-		}
+	if name == "" && len(spec.Containers) > 0 {
+		return &spec.Containers[0]
 	}
-	for i := range spec.InitContainers {
-		if c := &spec.InitContainers[i]; c.Name == name && admission.IsSidecar(c) {
-			return c
-		}
-	}
-	return nil
+	return podresize.Container(&corev1.Pod{Spec: *spec}, name)
 }
 
 // withDefaultRequests sets missing requests to the limits, as the API server does for pods

@@ -42,8 +42,6 @@ func Faultf(r Result, format string, args ...any) *Fault {
 	return &Fault{r, fmt.Sprintf(format, args...)}
 }
 
-func faultf(r Result, format string, args ...any) error { return Faultf(r, format, args...) }
-
 // ResultOf is how the error is counted.
 func ResultOf(err error) Result {
 	var f *Fault
@@ -109,13 +107,13 @@ func (q *Question) send(ctx context.Context) (*http.Response, error) {
 func unfit(r *http.Response) error {
 	switch {
 	case r.StatusCode == http.StatusTooManyRequests:
-		return faultf(Refused, "metrics scrape was rejected with HTTP 429")
+		return Faultf(Refused, "metrics scrape was rejected with HTTP 429")
 	case r.StatusCode != http.StatusOK:
-		return faultf(Refused, "metrics scrape returned HTTP %d", r.StatusCode)
+		return Faultf(Refused, "metrics scrape returned HTTP %d", r.StatusCode)
 	case r.Header.Get("Content-Encoding") != "":
-		return faultf(Unreadable, "metrics response is compressed, although compression was not requested")
+		return Faultf(Unreadable, "metrics response is compressed, although compression was not requested")
 	case r.ContentLength > mostBytes:
-		return faultf(TooLarge, "metrics response is larger than %d MiB", mostBytes>>20)
+		return Faultf(TooLarge, "metrics response is larger than %d MiB", mostBytes>>20)
 	}
 	return nil
 }
@@ -129,9 +127,9 @@ func (q *Question) explain(ctx context.Context, err error) error {
 	case errors.As(err, &fault):
 		return fault
 	case errors.As(err, &certificate):
-		return faultf(Untrusted, "metrics scrape failed TLS verification: %s", short(certificate.Err.Error()))
+		return Faultf(Untrusted, "metrics scrape failed TLS verification: %s", short(certificate.Err.Error()))
 	case errors.Is(ctx.Err(), context.DeadlineExceeded), errors.As(err, &network) && network.Timeout():
-		return faultf(Late, "metrics scrape timed out after %s", q.Within)
+		return Faultf(Late, "metrics scrape timed out after %s", q.Within)
 	}
-	return faultf(Unreachable, "metrics scrape failed: %s", short(err.Error()))
+	return Faultf(Unreachable, "metrics scrape failed: %s", short(err.Error()))
 }

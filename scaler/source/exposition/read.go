@@ -58,7 +58,7 @@ type counted struct {
 
 func (c *counted) Read(p []byte) (int, error) {
 	if c.n > mostBytes {
-		return 0, faultf(TooLarge, "metrics response is larger than %d MiB", mostBytes>>20)
+		return 0, Faultf(TooLarge, "metrics response is larger than %d MiB", mostBytes>>20)
 	}
 	n, err := c.from.Read(p)
 	c.n += int64(n)
@@ -80,7 +80,7 @@ func (w Wanted) sum(from io.Reader) (*reading, error) {
 		case errors.Is(err, io.EOF) && len(line) == 0:
 			return r, nil
 		case errors.Is(err, io.EOF):
-			err = faultf(Unreadable, "metrics response ends in the middle of a line")
+			err = Faultf(Unreadable, "metrics response ends in the middle of a line")
 		}
 		if err != nil {
 			return nil, err
@@ -91,7 +91,7 @@ func (w Wanted) sum(from io.Reader) (*reading, error) {
 // long passes over a line that is too long, unless it is wanted.
 func (r *reading) long(start []byte) error {
 	if family := r.wanted[string(nameOf(start))]; family != nil {
-		return faultf(Unreadable, "a line of %s is longer than %d KiB", family.Name, longestLine>>10)
+		return Faultf(Unreadable, "a line of %s is longer than %d KiB", family.Name, longestLine>>10)
 	}
 	for {
 		if _, err := r.lines.ReadSlice('\n'); !errors.Is(err, bufio.ErrBufferFull) {
@@ -108,10 +108,10 @@ func (r *reading) line(line []byte) error {
 	}
 	sum := maphash.Bytes(seed, seriesOf(line))
 	if _, twice := r.samples[sum]; twice {
-		return faultf(Unreadable, "metrics response has a duplicate sample of %s", family.Name)
+		return Faultf(Unreadable, "metrics response has a duplicate sample of %s", family.Name)
 	}
 	if r.samples[sum] = struct{}{}; len(r.samples) > mostSamples {
-		return faultf(TooLarge, "metrics response has more than %d relevant samples", mostSamples)
+		return Faultf(TooLarge, "metrics response has more than %d relevant samples", mostSamples)
 	}
 	r.seen |= family.bit
 	s, value, err := r.sample(family, sum, line)
@@ -148,14 +148,14 @@ func (r *reading) add(f *Family, s *series, value float64) error {
 	have, known := r.sums[k]
 	switch total := have + value; {
 	case math.IsNaN(total), math.IsInf(total, 0), f.Kind != Gauge && value < 0:
-		return faultf(Unreadable, "metrics response has the invalid value %g for %s", value, f.Name)
+		return Faultf(Unreadable, "metrics response has the invalid value %g for %s", value, f.Name)
 	case known:
 		r.sums[k] = total
 		return nil
 	}
 	r.sums[k], r.kept = value, r.kept+k.size()
 	if len(r.sums) > mostSums || r.kept > mostKept {
-		return faultf(TooLarge, "metrics response has more than %d relevant series or %d KiB of labels",
+		return Faultf(TooLarge, "metrics response has more than %d relevant series or %d KiB of labels",
 			mostSums, mostKept>>10)
 	}
 	return nil

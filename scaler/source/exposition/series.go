@@ -78,12 +78,12 @@ func plainValue(rest []byte) (value float64, ok bool) {
 func parse(f *Family, line []byte) (*series, float64, error) {
 	parser := textparse.NewPromParser(slices.Clip(line), nil, false) // it appends
 	if _, err := parser.Next(); err != nil {
-		return nil, 0, faultf(Unreadable, "cannot parse metrics: %s", short(err.Error()))
+		return nil, 0, Faultf(Unreadable, "cannot parse metrics: %s", short(err.Error()))
 	}
 	var of labels.Labels
 	parser.Labels(&of)
 	if name := of.Get(model.MetricNameLabel); name != f.Name { // it says __name__ itself
-		return nil, 0, faultf(Unreadable, "cannot parse metrics: %s", short(name))
+		return nil, 0, Faultf(Unreadable, "cannot parse metrics: %s", short(name))
 	}
 	k := key{family: f.Name}
 	for i, name := range f.By {

@@ -5,6 +5,7 @@
 package kubelets
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -173,10 +174,7 @@ func (s *Source) question(ctx context.Context, name string) (q exposition.Questi
 const defaultPort = 10250
 
 func addressOf(node *corev1.Node) string {
-	port := node.Status.DaemonEndpoints.KubeletEndpoint.Port
-	if port == 0 {
-		port = defaultPort
-	}
+	port := cmp.Or(node.Status.DaemonEndpoints.KubeletEndpoint.Port, defaultPort)
 	for _, a := range node.Status.Addresses {
 		if a.Type == corev1.NodeInternalIP {
 			return net.JoinHostPort(a.Address, strconv.Itoa(int(port)))

@@ -1,6 +1,7 @@
 package kubelets
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -72,9 +73,7 @@ func Account(text string) (types.NamespacedName, error) {
 // anybody: what a kubelet says makes containers larger.
 func Trust(file string, cluster *rest.Config) (*tls.Config, error) {
 	authorities := cluster.CAData
-	if file == "" {
-		file = cluster.CAFile
-	}
+	file = cmp.Or(file, cluster.CAFile)
 	if file != "" {
 		read, err := os.ReadFile(file)
 		if err != nil {

@@ -101,7 +101,7 @@ const (
 
 // flowsOf are those through which something came, most work first. What is reckoned for those that watch a change is no work that the request asks for.
 func flowsOf(r *exposition.Rates) []model.Flow {
-	all, changed := map[exposition.Labels]*model.Flow{}, map[exposition.Labels]float64{}
+	all := map[exposition.Labels]*model.Flow{}
 	flow := func(labels exposition.Labels) *model.Flow {
 		labels[2] = "" // the reason of a rejection
 		if all[labels] == nil {
@@ -115,9 +115,7 @@ func flowsOf(r *exposition.Rates) []model.Flow {
 	for labels, rate := range r.Of(work) {
 		flow(labels).Work = rate
 	}
-	for labels, rate := range r.Of(changes) {
-		changed[labels] = rate
-	}
+	changed := maps.Collect(r.Of(changes))
 	for labels, rate := range r.Of(watchers) {
 		f := flow(labels)
 		f.Work = max(f.Work-min(rate/watchersPerSeat, changed[labels]*(mostSeats-1)), min(f.Work, f.Requests))

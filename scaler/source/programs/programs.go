@@ -1,8 +1,8 @@
 package programs
 
 import (
+	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"net"
 	"slices"
@@ -260,7 +260,7 @@ func crowded(a *model.APIServer) bool {
 // now is what is known at a time.
 func (r *reading) now(now time.Time) model.Reading {
 	if r.at.IsZero() {
-		return model.Reading{Unknown: orElse(r.fault, "not scraped yet")}
+		return model.Reading{Unknown: cmp.Or(r.fault, "not scraped yet")}
 	}
 	if r.isCurrent(now) {
 		return r.said
@@ -270,21 +270,11 @@ func (r *reading) now(now time.Time) model.Reading {
 	if age <= slow {
 		said = r.rest
 	}
-	said.Unknown = orElse(r.fault, r.said.Unknown)
-	if said.Unknown == "" {
-		said.Unknown = fmt.Sprintf("last scraped %s ago", model.ShortDuration(age.Round(time.Second)))
-	}
+	said.Unknown = cmp.Or(r.fault, r.said.Unknown, "last scraped "+model.ShortDuration(age.Round(time.Second))+" ago")
 	return said
 }
 
 // isCurrent reports whether the reading has rates that may be acted on.
 func (r *reading) isCurrent(now time.Time) bool {
 	return now.Sub(r.at) <= fresh && r.said.Unknown == ""
-}
-
-func orElse(said, otherwise string) string {
-	if said != "" {
-		return said
-	}
-	return otherwise
 }

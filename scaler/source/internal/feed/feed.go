@@ -1,6 +1,8 @@
 package feed
 
 import (
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -108,9 +110,7 @@ func (f *Feed) pathOf(s *state, now time.Time) path {
 func (f *Feed) Pressing() (pods []types.NamespacedName) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	for pod := range f.pressing {
-		pods = append(pods, pod)
-	}
+	pods = slices.Collect(maps.Keys(f.pressing))
 	clear(f.pressing)
 	return pods
 }
