@@ -119,7 +119,7 @@ func ignoresDefaults(t *testing.T, w *world) {
 	mustBe(t, "the pod's CPU limit", "150m", tc.apiServer.Spec.Containers[0].Resources.Limits.Cpu().String())
 	w.scalerOf(t, "defaults", "{}")
 	w.meter.starves(tc.apiServer, "99m", "100Mi")
-	w.awaitSize(t, tc, "kube-apiserver", "150m 320Mi/1Gi")
+	w.awaitLent(t, 50, tc) // up to the default limit
 }
 
 const manifestOfDeployment = `

@@ -25,7 +25,7 @@ func flood(rejected float64) model.Reading {
 }
 
 func diagnosesAFlood(t *testing.T, w *world) {
-	tc := w.tenantOf(t, "flooded")
+	tc := w.limitedTenantOf(t, "flooded")
 	w.meter.starves(tc.apiServer, "85m", "400Mi")
 	w.meter.tells(tc.apiServer, flood(12))
 	w.scalerOf(t, "flooded", "{}")

@@ -210,7 +210,7 @@ func growsFurther(t *testing.T, w *world) {
 }
 
 func growsByUsage(t *testing.T, w *world) {
-	tc := w.tenantOf(t, "busy")
+	tc := w.limitedTenantOf(t, "busy")
 	w.meter.starves(tc.apiServer, "90m", "400Mi")
 	w.scalerOf(t, "busy", "{}")
 	r := w.awaitRecord(t, "busy", "Up", 1)

@@ -140,7 +140,7 @@ func endedPod(t *testing.T, w *world) {
 	if all := w.records(t, "evicted"); len(all) != 1 || all[0].Status.Phase != "Effective" {
 		t.Errorf("although all pods that are left have their size, the record says%s", words(all))
 	}
-	w.meter.starves(tc.etcd, "45m", "300Mi")
+	w.meter.uses(tc.etcd, "20m", "700Mi")
 	w.looks(t, tc.etcd, 3)
 	if held := w.status(t, "evicted", "etcd").Held; held != nil && strings.Contains(held.Reason, "etcd-evicted") {
 		t.Errorf("growth waits for a pod that has ended: %s", held.Reason)

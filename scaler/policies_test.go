@@ -160,7 +160,7 @@ func thresholdOfTheFleet(t *testing.T, w *world) {
 
 func holdsInAFreeze(t *testing.T, w *world) {
 	begin := time.Now().UTC().Add(-time.Hour).Truncate(time.Minute)
-	tc := w.tenantOf(t, "frozen")
+	tc := w.limitedTenantOf(t, "frozen")
 	w.scalerOf(t, "frozen", "{}")
 	w.looks(t, tc.etcd, 1)
 	w.policyOf(t, "default", "shop", fmt.Sprintf("{freezes: [{schedule: \"%d %d %d %d *\", duration: 26h, reason: Black Friday}]}", begin.Minute(), begin.Hour(), begin.Day(), begin.Month()))

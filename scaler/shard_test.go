@@ -116,7 +116,7 @@ func (w *shardedWorld) moveToLabeled(t *testing.T, tc *tenant) {
 }
 
 func (w *shardedWorld) keepsTheBudget(t *testing.T) {
-	left, right := w.tenantOf(t, "left"), w.tenantOf(t, "right")
+	left, right := w.limitedTenantOf(t, "left"), w.limitedTenantOf(t, "right")
 	w.moveToLabeled(t, right)
 	w.scalerOf(t, "left", "{}")
 	w.scalerOf(t, "right", "{}")

@@ -118,7 +118,7 @@ func shrinksInADryRun(t *testing.T, s *slowWorld) {
 	saysWhatItSaves(t, s.awaitRecord(t, "idle", "Down", 1))
 	eventually(t, func() string { // the status is written after the record
 		c := s.status(t, "idle", "kube-apiserver")
-		if !strings.HasPrefix(c.WhyNotSmaller, "dry run: memory request: 320Mi -> 240Mi saves") || c.Idle == nil || c.Idle.MemoryRequest.Highest.String() != "175Mi" {
+		if !strings.HasPrefix(c.WhyNotSmaller, "dry run: memory request: 320Mi -> 240Mi saves") || c.Idle == nil || c.Idle.MemoryRequest.Highest.String() != "184Mi" {
 			return fmt.Sprintf("the status says %q of %+v", c.WhyNotSmaller, c.Idle)
 		}
 		return ""
@@ -153,7 +153,7 @@ func shrinksStepByStep(t *testing.T, s *slowWorld) {
 	s.scalerOf(t, "stepped", "{mode: {down: Auto}, "+swift+"}")
 	s.looks(t, tc.apiServer, 1)
 	s.pass(t, 24*time.Minute, tc.apiServer, p)
-	for i, size := range []string{"80m 240Mi/1Gi", "60m 180Mi/1Gi"} {
+	for i, size := range []string{"80m 240Mi/1Gi", "60m 184Mi/1Gi"} {
 		s.awaitSize(t, tc, "kube-apiserver", size)
 		s.pass(t, 12*time.Minute, tc.apiServer, p) // and none of its pods has it
 		if n := len(s.records(t, "stepped")); n != i+1 {
@@ -166,7 +166,7 @@ func shrinksStepByStep(t *testing.T, s *slowWorld) {
 		}
 		s.pass(t, 4*time.Minute, tc.apiServer, p)
 	}
-	s.awaitSize(t, tc, "kube-apiserver", "50m 180Mi/1Gi") // 175Mi is within the tolerance
+	s.awaitSize(t, tc, "kube-apiserver", "50m 184Mi/1Gi")
 }
 
 // kills at the time of this world.

@@ -53,7 +53,7 @@ func raisesMemoryRequest(t *testing.T, s *slowWorld) {
 	s.awaitHeld(t, "grown", "kube-apiserver", "fleet-budget")
 	s.fleetPolicy(t, "{requests: {count: 1, within: 10m}}")
 	s.looks(t, tc.apiServer, 2)
-	s.awaitSize(t, tc, "kube-apiserver", "100m 840Mi/1Gi")
+	s.awaitSize(t, tc, "kube-apiserver", "100m 880Mi/1Gi")
 }
 
 func stormLeavesTheRequest(t *testing.T, s *slowWorld) {

@@ -151,7 +151,7 @@ func tellsOfAKill(t *testing.T, w *tellingWorld) {
 }
 
 func tellsOfTheStatus(t *testing.T, w *tellingWorld) {
-	tc := w.tenantOf(t, "flooded")
+	tc := w.limitedTenantOf(t, "flooded")
 	w.meter.starves(tc.apiServer, "85m", "400Mi")
 	w.meter.tells(tc.apiServer, flood(12))
 	w.scalerOf(t, "flooded", "{}")

@@ -456,6 +456,17 @@ func (w *world) tenantOf(t *testing.T, name string) *tenant {
 	}
 }
 
+// limitedTenantOf has an API server with a CPU limit, so that high usage raises its size instead of boosting it.
+func (w *world) limitedTenantOf(t *testing.T, name string) *tenant {
+	t.Helper()
+	tc, limited := w.tenantOf(t, name), size("100m", "320Mi", "1Gi")
+	limited.Limits[corev1.ResourceCPU] = resource.MustParse("200m")
+	w.tell(t, tc.TenantCluster, func() { tc.Status.Sizes[1].Size.Limits = quantities("200m", "1Gi") })
+	w.remove(t, tc.apiServer)
+	tc.apiServer = w.podOf(t, name, "kube-apiserver", "kube-apiserver-0", limited)
+	return tc
+}
+
 func size(cpu, memory, limit string) corev1.ResourceRequirements {
 	r := corev1.ResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceMemory: resource.MustParse(memory)}, Limits: corev1.ResourceList{corev1.ResourceMemory: resource.MustParse(limit)}}
 	r.Requests[corev1.ResourceCPU] = resource.MustParse(cpu)
