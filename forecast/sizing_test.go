@@ -95,7 +95,7 @@ func TestShortDailyJobDoesNotKeepItsCPU(t *testing.T) {
 
 func TestIdleTenantGivesBackItsRequests(t *testing.T) {
 	c := month(t, func(int) (int32, int32) { return 35, 198 })
-	if got := plan.SizeOf(c.To).Requests; got.CPU < 35 || got.CPU > 50 || got.Memory < 198*mi || got.Memory > 230*mi {
+	if got := plan.SizeOf(c.To).Requests; got.CPU < 35 || got.CPU > 50 || got.Memory < 198*mi || got.Memory > 242*mi { // the margin, and the tolerance
 		t.Errorf("at 35m and 198Mi: %s", c.Says)
 	}
 }

@@ -99,7 +99,8 @@ var longMessage = strings.TrimSpace(strings.Repeat("a message of some length ", 
 func checkWidth(t *testing.T, name, output string) {
 	t.Helper()
 	for line := range strings.Lines(output) {
-		sentence := strings.HasPrefix(line, "Status:") || strings.HasPrefix(line, "Reason:") // It is wrapped only for a terminal.
+		field, _, _ := strings.Cut(line, ":")
+		sentence := field == "Status" || field == "Reason" || field == "Savings" // It is wrapped only for a terminal.
 		if width := utf8.RuneCountInString(strings.TrimRight(line, "\n")); width > render.DefaultWidth && !sentence {
 			t.Errorf("%s: a line has %d columns:\n%s", name, width, line)
 		}

@@ -21,7 +21,7 @@ const (
 	up = `
 metadata: {namespace: fleet, name: demo-1f0c2a9b3d-etcd}
 spec:
-  {scaler: demo, component: etcd, decision: Up, source: oom, pods: 3, reason: "memory 512Mi -> 768Mi: etcd-0 was OOM-killed at 512Mi",
+  {scaler: demo, component: etcd, decision: Up, source: oom, pods: 3, reason: "memory limit 512Mi -> 768Mi: etcd-0 was OOM-killed at 512Mi",
    signalAt: "2026-12-01T03:00:00.000000Z", seenAt: "2026-12-01T03:00:01.000000Z", decidedAt: "2026-12-01T03:00:01.000000Z", causes: [{type: TooSmallFromBirth}],
    from: {requests: {cpu: 50m, memory: 96Mi}, limits: {memory: 512Mi}}, to: {requests: {cpu: 50m, memory: 512Mi}, limits: {memory: 768Mi}}}
 `
