@@ -35,7 +35,7 @@ func endsABoost(t *testing.T, s *slowWorld) {
 	s.meter.uses(tc.apiServer, "600m", "200Mi")
 	s.scalerOf(t, "boosted", "{}")
 	s.awaitLent(t, 900, tc)
-	s.awaitEvents(t, "boosted", "Boosted", "ClusterScaler", "TenantCluster")
+	s.awaitCause(t, "boosted", "Boosted", corev1.EventTypeNormal)
 	s.hibernate(t, tc, time.Hour)
 	s.awaitLent(t, 900, tc)
 

@@ -137,7 +137,7 @@ func (w *world) awaitPolicy(t *testing.T, scaler string, want ...string) {
 }
 
 func thresholdOfTheFleet(t *testing.T, w *world) {
-	tc := w.tenantOf(t, "governed")
+	tc := w.limitedTenantOf(t, "governed")
 	w.meter.uses(tc.apiServer, "50m", "400Mi") // half of what it requests
 	w.scalerOf(t, "governed", "{components: [{name: etcd, mode: {down: Auto}}]}")
 	w.looks(t, tc.apiServer, 2)

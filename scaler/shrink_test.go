@@ -258,7 +258,7 @@ func (s *slowWorld) awaitProbe(t *testing.T, want v1alpha1.ProbeStatus) {
 func waitsForItsWindow(t *testing.T, s *slowWorld) {
 	tc := s.tenantOf(t, "windowed")
 	s.tell(t, tc.TenantCluster, func() { tc.Status.Sizes[0].Initial.Limits = quantities("", "256Mi") }) // so 512Mi is an emergency size
-	s.meter.uses(tc.etcd, "30m", "85Mi")
+	s.meter.uses(tc.etcd, "30m", "88Mi")
 	p := s.profile(t, "tc-windowed", "StatefulSet", "etcd", "etcd", "45m", "90Mi")
 	opens := s.clock.Now().UTC().Add(time.Hour).Truncate(time.Minute)
 	s.scalerOf(t, "windowed", fmt.Sprintf("{mode: {down: Auto}, maintenance: [{schedule: %d %d * * *, duration: 30m}], %s}", opens.Minute(), opens.Hour(), swift))

@@ -69,19 +69,23 @@ func Boost(
 	if i := slices.IndexFunc(boosts, func(b v1alpha1.Boost) bool { return b.AppliesTo(pod.UID, now) }); i >= 0 {
 		want.To, expiresIn = boosts[i].CPU.MilliValue(), boosts[i].Until.Sub(now)
 	}
+	hasSize := got(Status(pod, container), Complete(size, pod, container))
+	return expiresIn, client.IgnoreNotFound(advanceBoost(ctx, c, pod, container, want, hasSize))
+}
+
+// advanceBoost takes the next step towards the wanted boost. A request rises only while no other resize is under way.
+func advanceBoost(ctx context.Context, c client.Client, pod *corev1.Pod, container string, want boostNote, hasSize bool) error {
 	last, boosted := boostOf(pod, container)
 	deferred, _ := pending(pod)
 	switch wanted, has := want.To > want.From, cpuRequest(pod, container); {
 	case boosted && !wanted:
-		err = endBoost(ctx, c, pod, container, want.From)
+		return endBoost(ctx, c, pod, container, want.From)
 	case boosted && deferred == Held && has > want.From:
-		err = setCPURequest(ctx, c, pod, container, want.From)
-	case boosted && has > want.To:
-		err = startBoost(ctx, c, pod, container, want)
-	case wanted && last != want && got(Status(pod, container), Complete(size, pod, container)):
-		err = startBoost(ctx, c, pod, container, want)
+		return setCPURequest(ctx, c, pod, container, want.From)
+	case boosted && has > want.To, wanted && last != want && hasSize:
+		return startBoost(ctx, c, pod, container, want)
 	}
-	return expiresIn, client.IgnoreNotFound(err)
+	return nil
 }
 
 func startBoost(ctx context.Context, c client.Client, pod *corev1.Pod, container string, n boostNote) error {
