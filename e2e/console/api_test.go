@@ -266,13 +266,13 @@ func names(t *testing.T, u user, path string) string {
 
 func queriesFleet(t *testing.T, owner user) {
 	for query, want := range map[string]string{
-		"":                                       "checkout crawler refunds invoices ranking suggest wallet images",
+		"":                                       "checkout crawler refunds invoices wallet images ranking suggest",
 		"q=QUORUM":                               "crawler",
 		"q=search+tier=gold":                     "ranking",
 		"selector=tier!=silver&sort=-name":       "ranking invoices checkout",
-		"status=info&sort=memory":                "ranking invoices suggest",
+		"status=healthy&q=tier=gold&sort=memory": "ranking invoices",
 		"status=critical&sort=version":           "crawler checkout",
-		"namespace=search&status=healthy&page=7": "images",
+		"namespace=search&status=healthy&page=7": "images ranking suggest",
 	} {
 		if got := names(t, owner, "fleet?"+query); got != want {
 			t.Errorf("%s: got %s, want %s", query, got, want)

@@ -49,7 +49,6 @@ func boostOf(boosts []model.Boost, pod string) model.Boost {
 
 func (f *fleet) judgeBoost(c *component, o *model.Observed, b *model.Boost) string {
 	pod := &o.Pods[slices.IndexFunc(o.Pods, func(pod model.Pod) bool { return pod.Name == b.Pod })]
-	old := boostOf(o.Boosts, b.Pod)
 	switch {
 	case !b.DryRun && !c.active(f.now), c.size.Limits.CPU > 0, c.policy.Max.CPU > 0 && b.CPU > c.policy.Max.CPU:
 		return "is not allowed"
@@ -59,6 +58,12 @@ func (f *fleet) judgeBoost(c *component, o *model.Observed, b *model.Boost) stri
 		return "exceeds what the node lends"
 	case needsCPU(pod, c.size, &c.policy) || startsContended(pod, f.now) || runsSaturated(pod, c.size):
 		return ""
+	}
+	return f.judgeUnneededBoost(c, pod, b, boostOf(o.Boosts, b.Pod))
+}
+
+func (f *fleet) judgeUnneededBoost(c *component, pod *model.Pod, b *model.Boost, old model.Boost) string {
+	switch {
 	case b.CPU > old.CPU || b.Until.After(old.Until):
 		return "grows or is extended without a need"
 	case b.Until.After(f.now.Add(time.Minute)):

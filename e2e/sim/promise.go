@@ -182,7 +182,7 @@ func (f *fleet) judgeGrowth(c *component, o *model.Observed, p *model.Plan) stri
 		switch {
 		case f.now.Sub(c.truth.reverted) < leftFor && c.truth.again(p, r):
 			return "not long after it was taken back"
-		case p.To.Requests.Of(r) < p.From.Requests.Of(r) || p.To.Limits.Of(r) < p.From.Limits.Of(r):
+		case p.To.Requests.Of(r) < p.From.Requests.Of(r), p.To.Limits.Of(r) < p.From.Limits.Of(r):
 			return "which lowers " + string(r)
 		case to <= from:
 		case most > 0 && to > most:

@@ -80,7 +80,7 @@ test("the fleet is searched, filtered and sorted by keyboard, and the URL keeps 
   await see(page, "checkout");
   await page.keyboard.press("/");
   await page.keyboard.type("search");
-  await listed(page, "crawler ranking suggest images");
+  await listed(page, "crawler images ranking suggest");
   await page.keyboard.press("Tab");
   await page.keyboard.type("tier=silver");
   await link(page, "Memory").press("Enter");

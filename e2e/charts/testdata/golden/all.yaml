@@ -1704,7 +1704,7 @@ metadata:
     helm.sh/chart: metapilot-0.2.0
 spec:
   catchAll: true
-  packing: {mode: Auto}
+  packing: {mode: Auto, window: 1m}
   provider:
     placeholders:
       image: "registry.k8s.io/pause:3.10"
