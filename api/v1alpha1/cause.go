@@ -28,9 +28,9 @@ type Cause struct {
 	// +optional
 	// +listType=atomic
 	Evidence []string `json:"evidence,omitempty"`
-	// MeasuredAt is when the evidence was measured. Set only in the status of a ClusterScaler, where the evidence is
+	// MeasuredTime is when the evidence was measured. Set only in the status of a ClusterScaler, where the evidence is
 	// renewed when the diagnosis changes, and otherwise every 30 minutes.
 	//
 	// +optional
-	MeasuredAt *metav1.Time `json:"measuredAt,omitempty"`
+	MeasuredTime *metav1.Time `json:"measuredTime,omitempty"`
 }

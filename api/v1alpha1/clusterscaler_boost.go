@@ -20,8 +20,8 @@ type Boost struct {
 	Source string `json:"source"`
 	// Reason is the evidence for the boost.
 	Reason string `json:"reason"`
-	// Until is when the boost ends. It is extended while the boost is needed.
-	Until metav1.Time `json:"until"`
+	// EndTime is when the boost ends. It is extended while the boost is needed.
+	EndTime metav1.Time `json:"endTime"`
 	// DryRun is true if the pod is left alone, because mode.up is DryRun.
 	//
 	// +optional
@@ -30,5 +30,5 @@ type Boost struct {
 
 // AppliesTo reports whether a pod should have the boost at the given time.
 func (b *Boost) AppliesTo(pod types.UID, now time.Time) bool {
-	return b.UID == pod && !b.DryRun && now.Before(b.Until.Time)
+	return b.UID == pod && !b.DryRun && now.Before(b.EndTime.Time)
 }

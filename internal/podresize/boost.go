@@ -67,7 +67,7 @@ func Boost(
 		return 0, nil
 	}
 	if i := slices.IndexFunc(boosts, func(b v1alpha1.Boost) bool { return b.AppliesTo(pod.UID, now) }); i >= 0 {
-		want.To, expiresIn = boosts[i].CPU.MilliValue(), boosts[i].Until.Sub(now)
+		want.To, expiresIn = boosts[i].CPU.MilliValue(), boosts[i].EndTime.Sub(now)
 	}
 	hasSize := got(Status(pod, container), Complete(size, pod, container))
 	return expiresIn, client.IgnoreNotFound(advanceBoost(ctx, c, pod, container, want, hasSize))

@@ -11,7 +11,7 @@ import (
 )
 
 func (f *fixture) boostTo(cpu string) v1alpha1.Boost {
-	return v1alpha1.Boost{Pod: f.pod.Name, UID: f.pod.UID, CPU: resource.MustParse(cpu), Until: metav1.NewTime(noon.Add(time.Minute))}
+	return v1alpha1.Boost{Pod: f.pod.Name, UID: f.pod.UID, CPU: resource.MustParse(cpu), EndTime: metav1.NewTime(noon.Add(time.Minute))}
 }
 
 func (f *fixture) mustBoost(b v1alpha1.Boost, now time.Time, want int64) {

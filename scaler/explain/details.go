@@ -106,11 +106,11 @@ func (e *Explanation) formatBoosts(c *v1alpha1.ScaledComponent) string {
 	var parts []string
 	for _, b := range c.Boosts {
 		text := fmt.Sprintf("temporary CPU request %s for pod %s%s: %s",
-			model.Short(model.CPU, b.CPU.MilliValue()), b.Pod, formatUntil(&b.Until), b.Reason)
+			model.Short(model.CPU, b.CPU.MilliValue()), b.Pod, formatUntil(&b.EndTime), b.Reason)
 		if b.DryRun {
 			text = "dry run: " + text
 		}
-		if e.Now.Before(b.Until.Time) {
+		if e.Now.Before(b.EndTime.Time) {
 			parts = append(parts, text)
 		}
 	}
@@ -221,8 +221,8 @@ func heldField(c *v1alpha1.ScaledComponent) render.Field {
 
 func (e *Explanation) causeFields(c *v1alpha1.Cause) []render.Field {
 	evidence := strings.Join(c.Evidence, "; ")
-	if c.MeasuredAt != nil {
-		evidence += "; measured " + FormatAge(c.MeasuredAt.Time, e.Now) + " ago"
+	if c.MeasuredTime != nil {
+		evidence += "; measured " + FormatAge(c.MeasuredTime.Time, e.Now) + " ago"
 	}
 	return []render.Field{
 		field("Root cause", fmt.Sprintf("%s (%d%% confidence): %s", c.Type, c.ConfidencePercent, c.Says)),

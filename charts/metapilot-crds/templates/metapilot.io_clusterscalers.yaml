@@ -1553,6 +1553,11 @@ spec:
                             description: DryRun is true if the pod is left alone,
                               because mode.up is DryRun.
                             type: boolean
+                          endTime:
+                            description: EndTime is when the boost ends. It is extended
+                              while the boost is needed.
+                            format: date-time
+                            type: string
                           pod:
                             description: Pod is the name of the pod.
                             type: string
@@ -1565,18 +1570,13 @@ spec:
                           uid:
                             description: UID is the UID of the pod.
                             type: string
-                          until:
-                            description: Until is when the boost ends. It is extended
-                              while the boost is needed.
-                            format: date-time
-                            type: string
                         required:
                         - cpu
+                        - endTime
                         - pod
                         - reason
                         - source
                         - uid
-                        - until
                         type: object
                       type: array
                       x-kubernetes-list-type: atomic
@@ -1601,9 +1601,9 @@ spec:
                           helps:
                             description: Helps describes the recommended remedy.
                             type: string
-                          measuredAt:
+                          measuredTime:
                             description: |-
-                              MeasuredAt is when the evidence was measured. Set only in the status of a ClusterScaler, where the evidence is
+                              MeasuredTime is when the evidence was measured. Set only in the status of a ClusterScaler, where the evidence is
                               renewed when the diagnosis changes, and otherwise every 30 minutes.
                             format: date-time
                             type: string

@@ -102,7 +102,7 @@ test("a tenant's page explains its size, and shows user agents as text", async (
   const clients = [{ user: "exporter", userAgent: markup, resource: "pods", requests: 412, bytes: 9e8, seconds: 31 }];
   await page.route("**/clients?*", (route) => route.fulfill({ json: { data: { clients } } }));
   await link(page, "checkout").click();
-  for (const text of ["by guard bounds", "Leak (80% confidence)", "from the WorkloadProfile", "pod-exporter", markup]) {
+  for (const text of ["(guard bounds", "Leak (80% confidence)", "from the WorkloadProfile", "pod-exporter", markup]) {
     await see(page, text);
   }
   await see(page.locator(".plot").first(), "3 GiB");

@@ -100,9 +100,9 @@ spec:
                     helps:
                       description: Helps describes the recommended remedy.
                       type: string
-                    measuredAt:
+                    measuredTime:
                       description: |-
-                        MeasuredAt is when the evidence was measured. Set only in the status of a ClusterScaler, where the evidence is
+                        MeasuredTime is when the evidence was measured. Set only in the status of a ClusterScaler, where the evidence is
                         renewed when the diagnosis changes, and otherwise every 30 minutes.
                       format: date-time
                       type: string

@@ -151,7 +151,7 @@ func BoostsToAPI(boosts []model.Boost) (all []v1alpha1.Boost) {
 	for _, b := range boosts {
 		all = append(all, v1alpha1.Boost{
 			Pod: b.Pod, UID: types.UID(b.UID), CPU: *resource.NewMilliQuantity(b.CPU, resource.DecimalSI),
-			Source: b.Source, Reason: b.Reason, Until: *TimeToAPI(b.Until), DryRun: b.DryRun,
+			Source: b.Source, Reason: b.Reason, EndTime: *TimeToAPI(b.Until), DryRun: b.DryRun,
 		})
 	}
 	return all
@@ -161,7 +161,7 @@ func BoostsToAPI(boosts []model.Boost) (all []v1alpha1.Boost) {
 func BoostsFromAPI(boosts []v1alpha1.Boost) (all []model.Boost) {
 	for _, b := range boosts {
 		all = append(all, model.Boost{
-			Pod: b.Pod, UID: string(b.UID), CPU: b.CPU.MilliValue(), Source: b.Source, Reason: b.Reason, Until: b.Until.Time, DryRun: b.DryRun,
+			Pod: b.Pod, UID: string(b.UID), CPU: b.CPU.MilliValue(), Source: b.Source, Reason: b.Reason, Until: b.EndTime.Time, DryRun: b.DryRun,
 		})
 	}
 	return all

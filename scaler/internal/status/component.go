@@ -155,7 +155,7 @@ func buildCauses(old []v1alpha1.Cause, found []model.Cause, now time.Time) []v1a
 	changed := len(causes) != len(old)
 	for i := range causes {
 		c := &causes[i]
-		c.MeasuredAt = convert.TimeToAPI(now)
+		c.MeasuredTime = convert.TimeToAPI(now)
 		c.Since = convert.TimeToAPI(now)
 		j := slices.IndexFunc(old, func(o v1alpha1.Cause) bool { return o.Type == c.Type })
 		if j >= 0 && old[j].Since != nil {
@@ -170,7 +170,7 @@ func buildCauses(old []v1alpha1.Cause, found []model.Cause, now time.Time) []v1a
 }
 
 func similarCauses(a, b *v1alpha1.Cause) bool {
-	if a.MeasuredAt == nil || b.MeasuredAt.Sub(a.MeasuredAt.Time) >= evidenceRefresh {
+	if a.MeasuredTime == nil || b.MeasuredTime.Sub(a.MeasuredTime.Time) >= evidenceRefresh {
 		return false
 	}
 	gap := max(a.ConfidencePercent-b.ConfidencePercent, b.ConfidencePercent-a.ConfidencePercent)

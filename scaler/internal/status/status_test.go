@@ -145,7 +145,7 @@ func TestEvidenceIsRenewedRarely(t *testing.T) {
 		t.Errorf("new figures alone changed the status: %+v", got)
 	}
 	got := buildCauses(old, slowDisk("90ms"), noon.Add(evidenceRefresh))[0]
-	if got.Evidence[0] != "90ms" || got.MeasuredAt.Sub(got.Since.Time) != evidenceRefresh {
+	if got.Evidence[0] != "90ms" || got.MeasuredTime.Sub(got.Since.Time) != evidenceRefresh {
 		t.Errorf("old evidence was not renewed: %+v", got)
 	}
 }
@@ -157,7 +157,7 @@ func TestCausesIgnoreNoise(t *testing.T) {
 	reported := func(causeType string, confidence int32, message string) v1alpha1.Cause {
 		return v1alpha1.Cause{
 			Type: causeType, ConfidencePercent: confidence, Says: message, Evidence: []string{"1"},
-			Since: convert.TimeToAPI(noon), MeasuredAt: convert.TimeToAPI(noon),
+			Since: convert.TimeToAPI(noon), MeasuredTime: convert.TimeToAPI(noon),
 		}
 	}
 	a, old := found("A", 90, "a"), []v1alpha1.Cause{reported("A", 90, "a"), reported("B", 70, "b")}
