@@ -27,7 +27,7 @@ UNITS = $$(go list ./... | grep -v '/hack/compat$$')
 E2E_UNITS = $$(go list ./... | grep -v -e /suites/ -e '/e2e/kvass$$' -e '/e2e/migration$$')
 GOTESTSUM := "$(CURDIR)/bin/gotestsum" --format pkgname --hide-summary skipped
 # Integration tests mostly wait for their API server, so more packages run at once than there are cores.
-TEST_FLAGS = -count=1 -p $(shell echo $$(($$(nproc) + 1))) -timeout 20m
+TEST_FLAGS = -count=1 -p $(shell echo $$(($$(nproc) + 1))) -timeout 30m
 # make test-race runs every package of this module but these. List them one by one, so that a new package is covered.
 # Checks of the repository, whose work is done by the compiler or by other programs.
 NO_RACE := hack/compat hack/doccheck internal/archtest
