@@ -20,12 +20,14 @@ func (w *workload) corrupt(ordinal int) {
 	file, err := os.OpenFile(filepath.Join(m.DataDir, "member/snap/db"), os.O_WRONLY, 0)
 	w.must(err)
 	defer file.Close()
+	c := w.etcd.Client(m.ClientURL)
 	etcdtest.Eventually(w.t, func(context.Context) error {
 		data, err := os.ReadFile(file.Name())
 		if at := bytes.Index(data, []byte(goodValue)); err == nil && at >= 0 {
 			_, err = file.WriteAt([]byte(badValue), int64(at))
 			return errors.Join(err, errors.New("there may be more copies"))
 		}
+		put(w.t, c, "other", "") // etcd serves recent values from a cached buffer until the next write.
 		if w.setting(ordinal) != badValue {
 			return errors.New("the member still serves the good value")
 		}
