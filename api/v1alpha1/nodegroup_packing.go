@@ -26,7 +26,7 @@ type NodeGroupPacking struct {
 	// +optional
 	Mode ModeType `json:"mode,omitempty"`
 	// TargetPercent is the share of a node's allocatable memory from which its requests make it full, so that new pods
-	// prefer other nodes. Relief and scale-in also keep a node's CPU usage below this share. CPU requests may fill a
+	// prefer other nodes. Relief and scale-in also keep a node's usage below this share. CPU requests may fill a
 	// node. Defaults to 90.
 	//
 	// +kubebuilder:default=90
@@ -34,15 +34,15 @@ type NodeGroupPacking struct {
 	// +kubebuilder:validation:Maximum=100
 	// +optional
 	TargetPercent int32 `json:"targetPercent,omitempty"`
-	// HotPercent is the summed CPU usage of a node's pods, as a share of its allocatable CPU, from which pods are moved off
-	// it. Defaults to 95.
+	// HotPercent is the summed usage of a node's pods, as a share of its allocatable CPU or memory, from which pods are
+	// moved off it. Defaults to 95.
 	//
 	// +kubebuilder:default=95
 	// +kubebuilder:validation:Minimum=20
 	// +kubebuilder:validation:Maximum=100
 	// +optional
 	HotPercent int32 `json:"hotPercent,omitempty"`
-	// Window is the period over which a node's usage is averaged. Shorter spikes are ignored. Defaults to 5m.
+	// Window is the period over which a node's CPU usage is averaged. Shorter spikes are ignored. Defaults to 5m.
 	//
 	// +kubebuilder:default="5m"
 	// +kubebuilder:validation:XValidation:rule="duration(self) >= duration('20s') && duration(self) <= duration('15m')",message="must be a duration from 20s to 15m"

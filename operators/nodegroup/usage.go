@@ -73,6 +73,7 @@ func podSamples(metrics []metricsv1beta1.PodMetrics) map[string]nodepack.Sample 
 		sample := nodepack.Sample{At: pod.Timestamp.Time}
 		for _, c := range pod.Containers {
 			sample.CPU += c.Usage.Cpu().MilliValue()
+			sample.Memory += c.Usage.Memory().Value()
 		}
 		pods[pod.Namespace+"/"+pod.Name] = sample
 	}

@@ -138,8 +138,8 @@ spec:
                   hotPercent:
                     default: 95
                     description: |-
-                      HotPercent is the summed CPU usage of a node's pods, as a share of its allocatable CPU, from which pods are moved off
-                      it. Defaults to 95.
+                      HotPercent is the summed usage of a node's pods, as a share of its allocatable CPU or memory, from which pods are
+                      moved off it. Defaults to 95.
                     format: int32
                     maximum: 100
                     minimum: 20
@@ -158,7 +158,7 @@ spec:
                     default: 90
                     description: |-
                       TargetPercent is the share of a node's allocatable memory from which its requests make it full, so that new pods
-                      prefer other nodes. Relief and scale-in also keep a node's CPU usage below this share. CPU requests may fill a
+                      prefer other nodes. Relief and scale-in also keep a node's usage below this share. CPU requests may fill a
                       node. Defaults to 90.
                     format: int32
                     maximum: 100
@@ -166,8 +166,8 @@ spec:
                     type: integer
                   window:
                     default: 5m
-                    description: Window is the period over which a node's usage is
-                      averaged. Shorter spikes are ignored. Defaults to 5m.
+                    description: Window is the period over which a node's CPU usage
+                      is averaged. Shorter spikes are ignored. Defaults to 5m.
                     type: string
                     x-kubernetes-validations:
                     - message: must be a duration from 20s to 15m

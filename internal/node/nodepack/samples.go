@@ -1,4 +1,4 @@
-// Package nodepack tracks the CPU usage of packed nodes, in millicores, and marks them. It does no I/O.
+// Package nodepack tracks the usage of packed nodes, in millicores and bytes, and marks them. It does no I/O.
 package nodepack
 
 import (
@@ -19,8 +19,21 @@ const (
 
 // Sample is one reading of the metrics API.
 type Sample struct {
-	At  time.Time
-	CPU int64
+	At          time.Time
+	CPU, Memory int64
+}
+
+// Of returns the usage of CPU or of memory.
+func (s Sample) Of(name corev1.ResourceName) int64 {
+	if name == corev1.ResourceMemory {
+		return s.Memory
+	}
+	return s.CPU
+}
+
+// Amounts converts a node's capacity or a pod's requests to the units of a sample.
+func Amounts(list corev1.ResourceList) Sample {
+	return Sample{CPU: list.Cpu().MilliValue(), Memory: list.Memory().Value()}
 }
 
 // Samples are the recent readings for one node, the oldest first.
@@ -42,7 +55,7 @@ func (all Samples) With(s Sample) Samples {
 	return append(slices.Clip(all), s)
 }
 
-// Average returns the average over the last window, and the last reading. It is known once the samples cover the window.
+// Average returns the average CPU over the last window, and the last reading. It is known once the samples cover the window.
 func (all Samples) Average(now time.Time, window time.Duration) (average, latest int64, known bool) {
 	if len(all) == 0 {
 		return 0, 0, false
@@ -58,6 +71,21 @@ func (all Samples) Average(now time.Time, window time.Duration) (average, latest
 		}
 	}
 	return sum / max(n, 1), last.CPU, true
+}
+
+// Hot returns the resource of which more than a percentage is in use, or "". CPU has to stay there for the window, because
+// a spike only slows pods down. Memory counts at once, because the kubelet evicts pods when it runs out.
+func (all Samples) Hot(now time.Time, window time.Duration, allocatable Sample, percent int64) corev1.ResourceName {
+	average, latest, known := all.Average(now, window)
+	switch {
+	case !known:
+		return ""
+	case all[len(all)-1].Memory*100 > allocatable.Memory*percent:
+		return corev1.ResourceMemory
+	case min(average, latest)*100 > allocatable.CPU*percent:
+		return corev1.ResourceCPU
+	}
+	return ""
 }
 
 // Usage is what the metrics API has reported.
@@ -82,7 +110,7 @@ func (u Usage) Watches(node string, now time.Time, previous bool) bool {
 
 // With returns the usage after a further reading. A node gets no sample if most of its running pods lack a fresh one.
 func (u Usage) With(now time.Time, reported map[string]Sample, nodes []*corev1.Node, pods []*corev1.Pod) Usage {
-	type sum struct{ cpu, running, fresh int64 }
+	type sum struct{ cpu, memory, running, fresh int64 }
 	sums := map[string]sum{}
 	for _, pod := range pods {
 		if pod.Status.Phase != corev1.PodRunning {
@@ -90,7 +118,7 @@ func (u Usage) With(now time.Time, reported map[string]Sample, nodes []*corev1.N
 		}
 		s := sums[pod.Spec.NodeName]
 		if sample := reported[pod.Namespace+"/"+pod.Name]; now.Sub(sample.At).Abs() <= maxGap {
-			s.cpu, s.fresh = s.cpu+sample.CPU, s.fresh+1
+			s.cpu, s.memory, s.fresh = s.cpu+sample.CPU, s.memory+sample.Memory, s.fresh+1
 		}
 		s.running++
 		sums[pod.Spec.NodeName] = s
@@ -99,7 +127,7 @@ func (u Usage) With(now time.Time, reported map[string]Sample, nodes []*corev1.N
 	for _, node := range nodes {
 		next.Nodes[node.Name] = u.Nodes[node.Name]
 		if s := sums[node.Name]; 2*s.fresh >= s.running {
-			next.Nodes[node.Name] = u.Nodes[node.Name].With(Sample{At: now, CPU: s.cpu})
+			next.Nodes[node.Name] = u.Nodes[node.Name].With(Sample{At: now, CPU: s.cpu, Memory: s.memory})
 		}
 	}
 	return next

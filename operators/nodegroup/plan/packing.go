@@ -12,7 +12,8 @@ import (
 
 // load is what a group with packing knows of a node.
 type load struct {
-	hot bool
+	// hot is the resource whose usage is above hotPercent, if any.
+	hot corev1.ResourceName
 	// freeCPU and freeMemory are the millicores and bytes that moved pods may take. Either can be negative.
 	freeCPU, freeMemory int64
 }
@@ -21,7 +22,7 @@ func (g *group) packs() bool {
 	return !g.inactive && g.packing != nil && g.packing.Mode == v1alpha1.ModeAuto
 }
 
-// measure compares each node's CPU usage and memory requests with the limits of packing.
+// measure compares each node's usage and memory requests with the limits of packing.
 func (d *decision) measure(g *group) {
 	if g.packing == nil || g.packing.Mode == v1alpha1.ModeOff {
 		return
@@ -29,20 +30,21 @@ func (d *decision) measure(g *group) {
 	status, target := &v1alpha1.NodeGroupPackingStatus{Mode: g.packing.Mode}, int64(g.packing.TargetPercent)
 	g.loads, g.out.Status.Packing = map[string]load{}, status
 	for _, node := range g.nodes {
-		cpu := node.Status.Allocatable.Cpu().MilliValue()
-		l := load{freeCPU: cpu, freeMemory: node.Status.Allocatable.Memory().Value() * target / 100}
+		allocatable, samples := nodepack.Amounts(node.Status.Allocatable), d.Usage.Nodes[node.Name]
+		l := load{freeCPU: allocatable.CPU, freeMemory: allocatable.Memory * target / 100}
 		for _, pod := range d.podsOn[node.Name] {
 			if requests := nodefit.Requests(pod); !nodefit.IsExpendable(pod) {
 				l.freeCPU -= requests.Cpu().MilliValue()
 				l.freeMemory -= requests.Memory().Value()
 			}
 		}
-		if average, latest, known := d.Usage.Nodes[node.Name].Average(d.Now, g.packing.Window.Duration); known && nodefit.IsReady(node) {
+		if average, latest, known := samples.Average(d.Now, g.packing.Window.Duration); known && nodefit.IsReady(node) {
 			status.MeasuredNodes++
-			l.freeCPU = min(l.freeCPU, cpu*target/100-max(average, latest))
-			l.hot = min(average, latest)*100 > cpu*int64(g.packing.HotPercent)
+			l.freeCPU = min(l.freeCPU, allocatable.CPU*target/100-max(average, latest))
+			l.freeMemory = min(l.freeMemory, allocatable.Memory*target/100-samples[len(samples)-1].Memory)
+			l.hot = samples.Hot(d.Now, g.packing.Window.Duration, allocatable, int64(g.packing.HotPercent))
 		}
-		if l.hot {
+		if l.hot != "" {
 			status.HotNodes++
 		}
 		g.loads[node.Name] = l
@@ -65,7 +67,7 @@ func (d *decision) markNodes(g *group) {
 	cpu, memory := g.arriving()
 	for i, node := range g.nodes {
 		l, measured := g.loads[node.Name]
-		full := measured && (l.hot || l.freeMemory < memory || cpu > 0 && l.freeCPU < cpu)
+		full := measured && (l.hot != "" || l.freeMemory < memory || cpu > 0 && l.freeCPU < cpu)
 		if full {
 			g.out.Status.Packing.FullNodes++
 		}

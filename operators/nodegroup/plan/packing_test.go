@@ -273,3 +273,30 @@ func TestHotNodeWithoutAMovablePodIsReported(t *testing.T) {
 	w.step(0, "update a-1", "update a-2")
 	w.expect(g, stalled, reasonNodeHot, "node a-1 uses more than 95%")
 }
+
+func TestStormIsMovedBeforeItsNodeRunsOutOfMemory(t *testing.T) {
+	w := newWorld(t)
+	w.group("a", 3, packing)
+	w.pod("steady", "a-1", "5Gi").Status.Phase = corev1.PodRunning
+	w.pod("storm", "a-1", "1Gi").Status.Phase = corev1.PodRunning
+	w.pod("other", "a-2", "1Gi").Status.Phase = corev1.PodRunning // Its node has the memory by requests, but not by usage.
+	report := func(stormMiB int64) {
+		w.Now = w.Now.Add(time.Minute)
+		w.Usage = w.Usage.With(w.Now, map[string]nodepack.Sample{
+			"steady/kcm": {At: w.Now, Memory: 5000 << 20}, "storm/kcm": {At: w.Now, Memory: stormMiB << 20},
+			"other/kcm": {At: w.Now, Memory: 5000 << 20},
+		}, w.Cluster.Nodes, w.Cluster.Pods)
+	}
+	for range 6 {
+		report(2000)
+	}
+	w.step(0, "update a-1", "update a-2", "update a-3")
+	w.expectFull()
+
+	report(2900)
+	w.step(0, "update a-1", "update a-2", "a.relief a-1")
+	w.expectFull("a-1", "a-2")
+	if pods := w.Operations[0].Spec.Pods; len(pods) != 1 || pods[0].Namespace != "storm" {
+		t.Errorf("the operation moves %v", pods)
+	}
+}

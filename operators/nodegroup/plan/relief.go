@@ -13,6 +13,7 @@ import (
 
 	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/node/nodefit"
+	"github.com/metapilot/metapilot/internal/node/nodepack"
 )
 
 const (
@@ -29,14 +30,15 @@ func (g *group) mayRelieve() bool { return g.packs() && !g.breakerOpen }
 // collectRelief chooses one pod of each hot node.
 func (d *decision) collectRelief(g *group) {
 	for _, node := range g.nodes {
-		if !g.packs() || !g.loads[node.Name].hot || nodeOf(g.operations[relief]) == node.Name || d.inOperation(node.Name) ||
+		if !g.packs() || g.loads[node.Name].hot == "" || nodeOf(g.operations[relief]) == node.Name || d.inOperation(node.Name) ||
 			d.justRelieved(g, node.Name) {
 			continue
 		}
 		pod := d.podToRelieve(g, node.Name)
 		if pod == nil {
-			g.stall(reasonNodeHot, fmt.Sprintf("node %s uses more than %d%% of its CPU, and no pod can be moved to relieve it: %s",
-				node.Name, g.packing.HotPercent, cmp.Or(d.Usage.Error, "find the cause with kubectl top pods, or use larger nodes")))
+			g.stall(reasonNodeHot, fmt.Sprintf("node %s uses more than %d%% of its %s, and no pod can be moved to relieve it: %s",
+				node.Name, g.packing.HotPercent, g.loads[node.Name].hot,
+				cmp.Or(d.Usage.Error, "find the cause with kubectl top pods, or use larger nodes")))
 			continue
 		}
 		d.demand = append(d.demand, &demand{
@@ -52,13 +54,15 @@ func (d *decision) justRelieved(g *group, node string) bool {
 	})
 }
 
-// podToRelieve prefers the pod that is furthest above its mean. etcd members come last, because a move may copy their data.
+// podToRelieve prefers the pod that is furthest above its mean CPU or its memory request. etcd members come last,
+// because a move may copy their data.
 func (d *decision) podToRelieve(g *group, node string) *corev1.Pod {
-	onePercent := d.nodes[node].Status.Allocatable.Cpu().MilliValue() / 100
-	aboveMean, member := map[*corev1.Pod]int64{}, map[*corev1.Pod]int{}
+	hot := g.loads[node].hot
+	onePercent := nodepack.Amounts(d.nodes[node].Status.Allocatable).Of(hot) / 100
+	excess, member := map[*corev1.Pod]int64{}, map[*corev1.Pod]int{}
 	pods := slices.DeleteFunc(d.movablePods(node), func(pod *corev1.Pod) bool {
-		used := d.Usage.Pods[podName(pod)].CPU
-		aboveMean[pod] = used - d.meanCPU(pod)
+		used := d.Usage.Pods[podName(pod)].Of(hot)
+		excess[pod] = used - d.usualUsage(pod).Of(hot)
 		if owner := metav1.GetControllerOfNoCopy(pod); owner != nil && owner.Kind == "StatefulSet" {
 			member[pod] = 1
 		}
@@ -67,7 +71,7 @@ func (d *decision) podToRelieve(g *group, node string) *corev1.Pod {
 		return !d.isManaged(pod) || !helps || slices.ContainsFunc(g.out.Status.Backoffs, moved)
 	})
 	slices.SortStableFunc(pods, func(a, b *corev1.Pod) int {
-		return cmp.Or(cmp.Compare(member[a], member[b]), cmp.Compare(aboveMean[b], aboveMean[a]))
+		return cmp.Or(cmp.Compare(member[a], member[b]), cmp.Compare(excess[b], excess[a]))
 	})
 	for _, pod := range pods {
 		result := d.planDrain(node, v1alpha1.PodReference{Namespace: pod.Namespace, Name: pod.Name})
@@ -78,24 +82,28 @@ func (d *decision) podToRelieve(g *group, node string) *corev1.Pod {
 	return nil
 }
 
-// meanCPU is the mean usage of those of a pod's containers that a ClusterScaler has measured.
-func (d *decision) meanCPU(pod *corev1.Pod) (sum int64) {
+// usualUsage is a pod's memory request, and the mean CPU of those containers that a ClusterScaler has measured.
+func (d *decision) usualUsage(pod *corev1.Pod) nodepack.Sample {
+	usual := nodepack.Sample{Memory: nodepack.Amounts(nodefit.Requests(pod)).Memory}
 	for _, t := range d.targetsOf(pod) {
 		if mean := t.component.MeanCPU; mean != nil {
-			sum += mean.MilliValue()
+			usual.CPU += mean.MilliValue()
 		}
 	}
-	return sum
+	return usual
 }
 
-// withUsage returns a pod of a packed node as it has to fit elsewhere: with the CPU that it uses, if it requests less.
+// withUsage returns a pod of a packed node as it has to fit elsewhere: with what it uses, where it requests less.
 func (d *decision) withUsage(g *group, pod *corev1.Pod) *corev1.Pod {
-	requests := nodefit.Requests(pod)
-	missing := d.Usage.Pods[podName(pod)].CPU - requests.Cpu().MilliValue()
-	if missing <= 0 || !g.packs() {
+	used, requests := d.Usage.Pods[podName(pod)], nodepack.Amounts(nodefit.Requests(pod))
+	cpu, memory := max(used.CPU-requests.CPU, 0), max(used.Memory-requests.Memory, 0)
+	if cpu+memory == 0 || !g.packs() {
 		return pod
 	}
-	return withExtra(pod, corev1.ResourceList{corev1.ResourceCPU: *resource.NewMilliQuantity(missing, resource.DecimalSI)})
+	return withExtra(pod, corev1.ResourceList{
+		corev1.ResourceCPU:    *resource.NewMilliQuantity(cpu, resource.DecimalSI),
+		corev1.ResourceMemory: *resource.NewQuantity(memory, resource.BinarySI),
+	})
 }
 
 // workloadOf names what a pod and its replacement have in common.

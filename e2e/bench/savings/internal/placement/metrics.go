@@ -16,7 +16,7 @@ func (g *nodeGroup) readNodeUsage() {
 	nodes := make(map[string]nodepack.Samples, len(g.nodes))
 	for _, n := range g.nodes {
 		name := n.object.Name
-		nodes[name] = g.usage.Nodes[name].With(nodepack.Sample{At: g.now, CPU: min(n.used[CPU], g.capacity[CPU])})
+		nodes[name] = g.usage.Nodes[name].With(nodepack.Sample{At: g.now, CPU: min(n.used[CPU], g.capacity[CPU]), Memory: n.used[Memory]})
 	}
 	g.usage.Nodes = nodes
 }
@@ -30,7 +30,7 @@ func (g *nodeGroup) readPodUsage() {
 	for _, n := range g.nodes {
 		for _, p := range n.pods {
 			used := p.used[CPU] * g.capacity[CPU] / max(n.used[CPU], g.capacity[CPU])
-			g.usage.Pods[p.object.Namespace+"/"+p.object.Name] = nodepack.Sample{At: g.now, CPU: used}
+			g.usage.Pods[p.object.Namespace+"/"+p.object.Name] = nodepack.Sample{At: g.now, CPU: used, Memory: p.used[Memory]}
 		}
 	}
 }

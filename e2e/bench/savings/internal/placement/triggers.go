@@ -1,6 +1,9 @@
 package placement
 
-import "github.com/metapilot/metapilot/api/v1alpha1"
+import (
+	"github.com/metapilot/metapilot/api/v1alpha1"
+	"github.com/metapilot/metapilot/internal/node/nodepack"
+)
 
 // The controller decides every ten seconds, which is too costly to replay for weeks. This file chooses the moments at
 // which a decision can have an effect.
@@ -67,10 +70,9 @@ func (g *nodeGroup) countFullNodes() (full int) {
 }
 
 func (g *nodeGroup) countHotNodes() (hot int) {
-	spec := g.object.Spec.Packing
+	spec, allocatable := g.object.Spec.Packing, nodepack.Sample{CPU: g.capacity[CPU], Memory: g.capacity[Memory]}
 	for _, samples := range g.usage.Nodes {
-		average, latest, _ := samples.Average(g.now, spec.Window.Duration)
-		if min(average, latest)*100 > g.capacity[CPU]*int64(spec.HotPercent) {
+		if samples.Hot(g.now, spec.Window.Duration, allocatable, int64(spec.HotPercent)) != "" {
 			hot++
 		}
 	}
