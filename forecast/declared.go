@@ -113,7 +113,7 @@ var (
 var declared = map[string]kindEffects{
 	"TenantCluster": {planned, planned, each(planned, `apiGateway apiServer audit authentication controllerManager hibernate
 		imagePullSecrets imageRepository placement podMetadata preset replicas scheduler version
-		etcd.extraArgs etcd.files etcd.image etcd.members etcd.version`, tenantFields)},
+		etcd.env etcd.extraArgs etcd.files etcd.image etcd.members etcd.probes etcd.version`, tenantFields)},
 	"EtcdCluster": {
 		harmless("it is created or imported"), deletesEtcd,
 		each(disrupts("its members restart one at a time"),

@@ -48,6 +48,17 @@ type Etcd struct {
 	// +listType=map
 	// +listMapKey=path
 	Files []File `json:"files,omitempty"`
+	// Env are additional environment variables. They replace the preset's GOGC and GOMAXPROCS.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=32
+	// +listType=map
+	// +listMapKey=name
+	Env []EnvVar `json:"env,omitempty"`
+	// Probes overrides the timing of the kubelet's probes.
+	//
+	// +optional
+	Probes *ContainerProbes `json:"probes,omitempty"`
 	// Dedicated lists the resources that get an etcd cluster of their own, such as events, leases or pods. All other
 	// fields of spec.etcd apply to each of them. If unset, the preset decides when the tenant is created; an empty list
 	// means none. Adding a resource splits it from the running main etcd. Removing it before the soak has ended rolls

@@ -301,6 +301,17 @@ type Component struct {
 	// +listType=map
 	// +listMapKey=path
 	Files []File `json:"files,omitempty"`
+	// Env are additional environment variables. They replace the preset's GOGC and GOMAXPROCS.
+	//
+	// +optional
+	// +kubebuilder:validation:MaxItems=32
+	// +listType=map
+	// +listMapKey=name
+	Env []EnvVar `json:"env,omitempty"`
+	// Probes overrides the timing of the kubelet's probes.
+	//
+	// +optional
+	Probes *ContainerProbes `json:"probes,omitempty"`
 }
 
 // Arg is a command-line flag.

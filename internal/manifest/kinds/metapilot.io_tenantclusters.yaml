@@ -420,6 +420,40 @@ spec:
               apiServer:
                 description: APIServer customizes kube-apiserver.
                 properties:
+                  env:
+                    description: Env are additional environment variables. They replace
+                      the preset's GOGC and GOMAXPROCS.
+                    items:
+                      description: EnvVar is an environment variable of a component's
+                        container.
+                      properties:
+                        name:
+                          description: |-
+                            Name is the name of the variable. GOMEMLIMIT, PATH, POD_NAME, INITIAL_CLUSTER and names that start with ETCD_ or
+                            LD_ are reserved.
+                          maxLength: 100
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be a variable name of letters, digits and
+                              underscores, such as HTTPS_PROXY
+                            rule: self.matches('^[A-Za-z_][A-Za-z0-9_]*$')
+                          - message: the variable is reserved; GOMEMLIMIT follows
+                              the memory limit, and etcd's settings belong in extraArgs
+                            rule: '!self.matches(''^(GOMEMLIMIT|PATH|POD_NAME|INITIAL_CLUSTER|ETCD_.*|LD_.*)$'')'
+                        value:
+                          description: Value is the literal value. References such
+                            as $(NAME) are not expanded.
+                          maxLength: 4096
+                          type: string
+                      required:
+                      - name
+                      - value
+                      type: object
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
                   extraArgs:
                     description: |-
                       ExtraArgs are additional command-line flags. They are validated against the flags of the component's version.
@@ -521,6 +555,79 @@ spec:
                     - message: must be an image reference without scheme or spaces,
                         such as registry.example.org/name:tag
                       rule: self.matches('^[a-zA-Z0-9._:/@-]*$') && !self.contains('//')
+                  probes:
+                    description: Probes overrides the timing of the kubelet's probes.
+                    properties:
+                      liveness:
+                        description: Liveness restarts a container that hangs.
+                        properties:
+                          failureThreshold:
+                            description: FailureThreshold is how many probes in a
+                              row must fail.
+                            format: int32
+                            maximum: 86400
+                            minimum: 1
+                            type: integer
+                          periodSeconds:
+                            description: PeriodSeconds is the time between two probes.
+                            format: int32
+                            maximum: 120
+                            minimum: 1
+                            type: integer
+                          timeoutSeconds:
+                            description: TimeoutSeconds is how long a probe may take.
+                            format: int32
+                            maximum: 120
+                            minimum: 1
+                            type: integer
+                        type: object
+                      readiness:
+                        description: Readiness takes a failing pod out of its Service.
+                        properties:
+                          failureThreshold:
+                            description: FailureThreshold is how many probes in a
+                              row must fail.
+                            format: int32
+                            maximum: 86400
+                            minimum: 1
+                            type: integer
+                          periodSeconds:
+                            description: PeriodSeconds is the time between two probes.
+                            format: int32
+                            maximum: 120
+                            minimum: 1
+                            type: integer
+                          timeoutSeconds:
+                            description: TimeoutSeconds is how long a probe may take.
+                            format: int32
+                            maximum: 120
+                            minimum: 1
+                            type: integer
+                        type: object
+                      startup:
+                        description: Startup runs until the container has started.
+                        properties:
+                          failureThreshold:
+                            description: FailureThreshold is how many probes in a
+                              row must fail.
+                            format: int32
+                            maximum: 86400
+                            minimum: 1
+                            type: integer
+                          periodSeconds:
+                            description: PeriodSeconds is the time between two probes.
+                            format: int32
+                            maximum: 120
+                            minimum: 1
+                            type: integer
+                          timeoutSeconds:
+                            description: TimeoutSeconds is how long a probe may take.
+                            format: int32
+                            maximum: 120
+                            minimum: 1
+                            type: integer
+                        type: object
+                    type: object
                 type: object
               audit:
                 description: Audit turns on the audit log.
@@ -827,6 +934,40 @@ spec:
               controllerManager:
                 description: ControllerManager customizes kube-controller-manager.
                 properties:
+                  env:
+                    description: Env are additional environment variables. They replace
+                      the preset's GOGC and GOMAXPROCS.
+                    items:
+                      description: EnvVar is an environment variable of a component's
+                        container.
+                      properties:
+                        name:
+                          description: |-
+                            Name is the name of the variable. GOMEMLIMIT, PATH, POD_NAME, INITIAL_CLUSTER and names that start with ETCD_ or
+                            LD_ are reserved.
+                          maxLength: 100
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be a variable name of letters, digits and
+                              underscores, such as HTTPS_PROXY
+                            rule: self.matches('^[A-Za-z_][A-Za-z0-9_]*$')
+                          - message: the variable is reserved; GOMEMLIMIT follows
+                              the memory limit, and etcd's settings belong in extraArgs
+                            rule: '!self.matches(''^(GOMEMLIMIT|PATH|POD_NAME|INITIAL_CLUSTER|ETCD_.*|LD_.*)$'')'
+                        value:
+                          description: Value is the literal value. References such
+                            as $(NAME) are not expanded.
+                          maxLength: 4096
+                          type: string
+                      required:
+                      - name
+                      - value
+                      type: object
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
                   extraArgs:
                     description: |-
                       ExtraArgs are additional command-line flags. They are validated against the flags of the component's version.
@@ -928,6 +1069,79 @@ spec:
                     - message: must be an image reference without scheme or spaces,
                         such as registry.example.org/name:tag
                       rule: self.matches('^[a-zA-Z0-9._:/@-]*$') && !self.contains('//')
+                  probes:
+                    description: Probes overrides the timing of the kubelet's probes.
+                    properties:
+                      liveness:
+                        description: Liveness restarts a container that hangs.
+                        properties:
+                          failureThreshold:
+                            description: FailureThreshold is how many probes in a
+                              row must fail.
+                            format: int32
+                            maximum: 86400
+                            minimum: 1
+                            type: integer
+                          periodSeconds:
+                            description: PeriodSeconds is the time between two probes.
+                            format: int32
+                            maximum: 120
+                            minimum: 1
+                            type: integer
+                          timeoutSeconds:
+                            description: TimeoutSeconds is how long a probe may take.
+                            format: int32
+                            maximum: 120
+                            minimum: 1
+                            type: integer
+                        type: object
+                      readiness:
+                        description: Readiness takes a failing pod out of its Service.
+                        properties:
+                          failureThreshold:
+                            description: FailureThreshold is how many probes in a
+                              row must fail.
+                            format: int32
+                            maximum: 86400
+                            minimum: 1
+                            type: integer
+                          periodSeconds:
+                            description: PeriodSeconds is the time between two probes.
+                            format: int32
+                            maximum: 120
+                            minimum: 1
+                            type: integer
+                          timeoutSeconds:
+                            description: TimeoutSeconds is how long a probe may take.
+                            format: int32
+                            maximum: 120
+                            minimum: 1
+                            type: integer
+                        type: object
+                      startup:
+                        description: Startup runs until the container has started.
+                        properties:
+                          failureThreshold:
+                            description: FailureThreshold is how many probes in a
+                              row must fail.
+                            format: int32
+                            maximum: 86400
+                            minimum: 1
+                            type: integer
+                          periodSeconds:
+                            description: PeriodSeconds is the time between two probes.
+                            format: int32
+                            maximum: 120
+                            minimum: 1
+                            type: integer
+                          timeoutSeconds:
+                            description: TimeoutSeconds is how long a probe may take.
+                            format: int32
+                            maximum: 120
+                            minimum: 1
+                            type: integer
+                        type: object
+                    type: object
                 type: object
               deletionPolicy:
                 description: |-
@@ -1002,6 +1216,40 @@ spec:
                     maxItems: 8
                     type: array
                     x-kubernetes-list-type: set
+                  env:
+                    description: Env are additional environment variables. They replace
+                      the preset's GOGC and GOMAXPROCS.
+                    items:
+                      description: EnvVar is an environment variable of a component's
+                        container.
+                      properties:
+                        name:
+                          description: |-
+                            Name is the name of the variable. GOMEMLIMIT, PATH, POD_NAME, INITIAL_CLUSTER and names that start with ETCD_ or
+                            LD_ are reserved.
+                          maxLength: 100
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be a variable name of letters, digits and
+                              underscores, such as HTTPS_PROXY
+                            rule: self.matches('^[A-Za-z_][A-Za-z0-9_]*$')
+                          - message: the variable is reserved; GOMEMLIMIT follows
+                              the memory limit, and etcd's settings belong in extraArgs
+                            rule: '!self.matches(''^(GOMEMLIMIT|PATH|POD_NAME|INITIAL_CLUSTER|ETCD_.*|LD_.*)$'')'
+                        value:
+                          description: Value is the literal value. References such
+                            as $(NAME) are not expanded.
+                          maxLength: 4096
+                          type: string
+                      required:
+                      - name
+                      - value
+                      type: object
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
                   extraArgs:
                     description: ExtraArgs are additional command-line flags for etcd.
                     items:
@@ -1113,6 +1361,79 @@ spec:
                     - message: must be 1, or 3 to tolerate the loss of one member,
                         or 5 to tolerate the loss of two
                       rule: self in [1, 3, 5]
+                  probes:
+                    description: Probes overrides the timing of the kubelet's probes.
+                    properties:
+                      liveness:
+                        description: Liveness restarts a container that hangs.
+                        properties:
+                          failureThreshold:
+                            description: FailureThreshold is how many probes in a
+                              row must fail.
+                            format: int32
+                            maximum: 86400
+                            minimum: 1
+                            type: integer
+                          periodSeconds:
+                            description: PeriodSeconds is the time between two probes.
+                            format: int32
+                            maximum: 120
+                            minimum: 1
+                            type: integer
+                          timeoutSeconds:
+                            description: TimeoutSeconds is how long a probe may take.
+                            format: int32
+                            maximum: 120
+                            minimum: 1
+                            type: integer
+                        type: object
+                      readiness:
+                        description: Readiness takes a failing pod out of its Service.
+                        properties:
+                          failureThreshold:
+                            description: FailureThreshold is how many probes in a
+                              row must fail.
+                            format: int32
+                            maximum: 86400
+                            minimum: 1
+                            type: integer
+                          periodSeconds:
+                            description: PeriodSeconds is the time between two probes.
+                            format: int32
+                            maximum: 120
+                            minimum: 1
+                            type: integer
+                          timeoutSeconds:
+                            description: TimeoutSeconds is how long a probe may take.
+                            format: int32
+                            maximum: 120
+                            minimum: 1
+                            type: integer
+                        type: object
+                      startup:
+                        description: Startup runs until the container has started.
+                        properties:
+                          failureThreshold:
+                            description: FailureThreshold is how many probes in a
+                              row must fail.
+                            format: int32
+                            maximum: 86400
+                            minimum: 1
+                            type: integer
+                          periodSeconds:
+                            description: PeriodSeconds is the time between two probes.
+                            format: int32
+                            maximum: 120
+                            minimum: 1
+                            type: integer
+                          timeoutSeconds:
+                            description: TimeoutSeconds is how long a probe may take.
+                            format: int32
+                            maximum: 120
+                            minimum: 1
+                            type: integer
+                        type: object
+                    type: object
                   splitSoak:
                     description: SplitSoak is how long the main etcd keeps a resource
                       that was split from it, for a rollback. Defaults to 1h.
@@ -2010,6 +2331,40 @@ spec:
               scheduler:
                 description: Scheduler customizes kube-scheduler.
                 properties:
+                  env:
+                    description: Env are additional environment variables. They replace
+                      the preset's GOGC and GOMAXPROCS.
+                    items:
+                      description: EnvVar is an environment variable of a component's
+                        container.
+                      properties:
+                        name:
+                          description: |-
+                            Name is the name of the variable. GOMEMLIMIT, PATH, POD_NAME, INITIAL_CLUSTER and names that start with ETCD_ or
+                            LD_ are reserved.
+                          maxLength: 100
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be a variable name of letters, digits and
+                              underscores, such as HTTPS_PROXY
+                            rule: self.matches('^[A-Za-z_][A-Za-z0-9_]*$')
+                          - message: the variable is reserved; GOMEMLIMIT follows
+                              the memory limit, and etcd's settings belong in extraArgs
+                            rule: '!self.matches(''^(GOMEMLIMIT|PATH|POD_NAME|INITIAL_CLUSTER|ETCD_.*|LD_.*)$'')'
+                        value:
+                          description: Value is the literal value. References such
+                            as $(NAME) are not expanded.
+                          maxLength: 4096
+                          type: string
+                      required:
+                      - name
+                      - value
+                      type: object
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
                   extraArgs:
                     description: |-
                       ExtraArgs are additional command-line flags. They are validated against the flags of the component's version.
@@ -2111,6 +2466,79 @@ spec:
                     - message: must be an image reference without scheme or spaces,
                         such as registry.example.org/name:tag
                       rule: self.matches('^[a-zA-Z0-9._:/@-]*$') && !self.contains('//')
+                  probes:
+                    description: Probes overrides the timing of the kubelet's probes.
+                    properties:
+                      liveness:
+                        description: Liveness restarts a container that hangs.
+                        properties:
+                          failureThreshold:
+                            description: FailureThreshold is how many probes in a
+                              row must fail.
+                            format: int32
+                            maximum: 86400
+                            minimum: 1
+                            type: integer
+                          periodSeconds:
+                            description: PeriodSeconds is the time between two probes.
+                            format: int32
+                            maximum: 120
+                            minimum: 1
+                            type: integer
+                          timeoutSeconds:
+                            description: TimeoutSeconds is how long a probe may take.
+                            format: int32
+                            maximum: 120
+                            minimum: 1
+                            type: integer
+                        type: object
+                      readiness:
+                        description: Readiness takes a failing pod out of its Service.
+                        properties:
+                          failureThreshold:
+                            description: FailureThreshold is how many probes in a
+                              row must fail.
+                            format: int32
+                            maximum: 86400
+                            minimum: 1
+                            type: integer
+                          periodSeconds:
+                            description: PeriodSeconds is the time between two probes.
+                            format: int32
+                            maximum: 120
+                            minimum: 1
+                            type: integer
+                          timeoutSeconds:
+                            description: TimeoutSeconds is how long a probe may take.
+                            format: int32
+                            maximum: 120
+                            minimum: 1
+                            type: integer
+                        type: object
+                      startup:
+                        description: Startup runs until the container has started.
+                        properties:
+                          failureThreshold:
+                            description: FailureThreshold is how many probes in a
+                              row must fail.
+                            format: int32
+                            maximum: 86400
+                            minimum: 1
+                            type: integer
+                          periodSeconds:
+                            description: PeriodSeconds is the time between two probes.
+                            format: int32
+                            maximum: 120
+                            minimum: 1
+                            type: integer
+                          timeoutSeconds:
+                            description: TimeoutSeconds is how long a probe may take.
+                            format: int32
+                            maximum: 120
+                            minimum: 1
+                            type: integer
+                        type: object
+                    type: object
                 type: object
               sizing:
                 description: |-
