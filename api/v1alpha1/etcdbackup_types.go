@@ -88,6 +88,27 @@ type EtcdBackupSpec struct {
 	//
 	// +optional
 	MemoryLimit *resource.Quantity `json:"memoryLimit,omitempty"`
+	// Scratch is the working space of the agent, of drills, and of restores that name this EtcdBackup.
+	//
+	// +optional
+	Scratch *AgentScratch `json:"scratch,omitempty"`
+}
+
+// AgentScratch is the space in which an agent keeps copies of the database.
+type AgentScratch struct {
+	// Size is the space that each pod requests. If unset, it is three times the size of the database, rounded up to
+	// 1Gi, 2Gi, 4Gi and so on.
+	//
+	// +kubebuilder:validation:XValidation:rule="type(self) == string && isQuantity(self) && quantity(self).compareTo(quantity('64Mi')) >= 0",message="must be a quantity string of at least 64Mi, such as 8Gi"
+	// +optional
+	Size *resource.Quantity `json:"size,omitempty"`
+	// Class is a StorageClass from which each pod gets a volume that is deleted with it. If unset, the pods use the
+	// ephemeral storage of their nodes.
+	//
+	// +kubebuilder:validation:MaxLength=253
+	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$`
+	// +optional
+	Class string `json:"class,omitempty"`
 }
 
 // Condition types of an EtcdBackup, besides Ready, Reconciling and Stalled.
@@ -97,6 +118,9 @@ const (
 	CredentialsIncludedCondition = "CredentialsIncluded"
 	// DrillSucceededCondition is the outcome of the latest restore drill. It does not affect Ready.
 	DrillSucceededCondition = "DrillSucceeded"
+	// HistoryIntactCondition is false after something other than retention has made stored backups unusable. It does
+	// not affect Ready.
+	HistoryIntactCondition = "HistoryIntact"
 )
 
 // BackupStorage is the location of backups. Exactly one of s3 and volume is set.
@@ -118,8 +142,9 @@ type BackupStorage struct {
 	// +optional
 	Prefix string `json:"prefix,omitempty"`
 	// EncryptionSecretRef refers to a Secret with age identities in the key "key", one per line. The first encrypts;
-	// all decrypt. If it has an age public key in "recipient", that encrypts and the agent gets nothing else; only
-	// restores and drills then need "key". The cluster's CAs and keys are backed up only with encryption.
+	// all decrypt. If it has age public keys in "recipient", the first encrypts and the agent gets no private key; only
+	// restores then need "key". Keep a previous key on a later line while status.previousKeyNeeded is true. The
+	// cluster's CAs and keys are backed up only with encryption.
 	//
 	// +optional
 	EncryptionSecretRef *SecretRef `json:"encryptionSecretRef,omitempty"`
@@ -224,10 +249,23 @@ type EtcdBackupStatus struct {
 	//
 	// +optional
 	BackedUpUntil *metav1.Time `json:"backedUpUntil,omitempty"`
-	// OldestRevision is the revision at which the oldest chain starts. Daily and weekly snapshots may be older.
+	// OldestRevision is the start of the range that can be restored: all its objects are stored, and the encryption
+	// Secret lists their keys. Daily and weekly snapshots may be older.
 	//
 	// +optional
 	OldestRevision int64 `json:"oldestRevision,omitempty"`
+	// OldestTime is the time of oldestRevision.
+	//
+	// +optional
+	OldestTime *metav1.Time `json:"oldestTime,omitempty"`
+	// HistoryLoss is set while the condition HistoryIntact is false.
+	//
+	// +optional
+	HistoryLoss *BackupHistoryLoss `json:"historyLoss,omitempty"`
+	// PreviousKeyNeeded is true while a stored snapshot is encrypted with another key than the current one.
+	//
+	// +optional
+	PreviousKeyNeeded bool `json:"previousKeyNeeded,omitempty"`
 	// LastSnapshot is the latest full snapshot. Changing the reconcile.fluxcd.io/requestedAt annotation takes one now;
 	// lastHandledReconcileAt follows once it is stored.
 	//
@@ -253,6 +291,17 @@ type EtcdBackupStatus struct {
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 }
 
+// BackupHistoryLoss records that stored backups became unusable before retention would have removed them.
+type BackupHistoryLoss struct {
+	// DetectedTime is when the latest loss was found.
+	DetectedTime metav1.Time `json:"detectedTime"`
+	// PreviousOldestTime is where the range started before the loss. It is unset if only daily or weekly snapshots
+	// were lost.
+	//
+	// +optional
+	PreviousOldestTime *metav1.Time `json:"previousOldestTime,omitempty"`
+}
+
 // BackupSnapshot describes a full snapshot.
 type BackupSnapshot struct {
 	// Time is when it was taken.
@@ -271,6 +320,11 @@ type RestoreDrill struct {
 	Time metav1.Time `json:"time"`
 	// Succeeded is true if the backup was restored and verified, and fits the cluster.
 	Succeeded bool `json:"succeeded"`
+	// ChecksumsOnly is true if the drill had no private key. It then read the latest chain and verified its checksums,
+	// but restored nothing.
+	//
+	// +optional
+	ChecksumsOnly bool `json:"checksumsOnly,omitempty"`
 	// Revision is the restored revision.
 	//
 	// +optional

@@ -92,6 +92,10 @@ type EtcdRestoreSpec struct {
 	//
 	// +optional
 	MemoryLimit *resource.Quantity `json:"memoryLimit,omitempty"`
+	// Scratch is the working space of the pod that reads the backup. Defaults to that of the EtcdBackup.
+	//
+	// +optional
+	Scratch *AgentScratch `json:"scratch,omitempty"`
 }
 
 // Phases of an EtcdRestore.

@@ -31,7 +31,7 @@ type Etcd struct {
 	// class is immutable.
 	//
 	// +kubebuilder:default={}
-	// +kubebuilder:validation:XValidation:rule="has(self.class) == has(oldSelf.class) && (!has(self.class) || self.class == oldSelf.class)",message="etcd.storage.class is immutable; create a new TenantCluster"
+	// +kubebuilder:validation:XValidation:rule="has(self.class) == has(oldSelf.class) && (!has(self.class) || self.class == oldSelf.class)",message="etcd.storage.class is immutable; restore the previous value, and move the data to another class with an EtcdMigration"
 	// +kubebuilder:validation:XValidation:rule="!has(self.size) || !has(oldSelf.size) || type(self.size) != string || !isQuantity(self.size) || quantity(self.size).compareTo(quantity(oldSelf.size)) >= 0",message="etcd.storage.size cannot be lowered, because volumes cannot shrink"
 	Storage EtcdStorage `json:"storage,omitempty"`
 	// ExtraArgs are additional command-line flags for etcd.

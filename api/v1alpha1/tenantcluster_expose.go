@@ -50,8 +50,8 @@ const ExposedCondition = "Exposed"
 // +kubebuilder:validation:XValidation:rule="!has(self.loadBalancer) || self.type == 'LoadBalancer'",message="expose.loadBalancer needs type LoadBalancer"
 // +kubebuilder:validation:XValidation:rule="!has(self.externalTrafficPolicy) || self.type in ['NodePort', 'LoadBalancer']",message="expose.externalTrafficPolicy needs type NodePort or LoadBalancer"
 // +kubebuilder:validation:XValidation:rule="!has(self.advertiseAddress) || self.type != 'ClusterIP'",message="expose.advertiseAddress is not allowed for type ClusterIP"
-// +kubebuilder:validation:XValidation:rule="self.type == oldSelf.type && has(self.hostname) == has(oldSelf.hostname) && (!has(self.hostname) || self.hostname == oldSelf.hostname) && (has(self.route) && has(self.route.port) ? self.route.port : 443) == (has(oldSelf.route) && has(oldSelf.route.port) ? oldSelf.route.port : 443)",message="expose is immutable, because kubeconfigs refer to the endpoint; create a new TenantCluster to change its type, hostname or port"
-// +kubebuilder:validation:XValidation:rule="has(self.loadBalancer) && has(self.loadBalancer.class) ? has(oldSelf.loadBalancer) && has(oldSelf.loadBalancer.class) && self.loadBalancer.class == oldSelf.loadBalancer.class : !(has(oldSelf.loadBalancer) && has(oldSelf.loadBalancer.class))",message="expose.loadBalancer.class is immutable, as it is in a Service; create a new TenantCluster"
+// +kubebuilder:validation:XValidation:rule="self.type == oldSelf.type && has(self.hostname) == has(oldSelf.hostname) && (!has(self.hostname) || self.hostname == oldSelf.hostname) && (has(self.route) && has(self.route.port) ? self.route.port : 443) == (has(oldSelf.route) && has(oldSelf.route.port) ? oldSelf.route.port : 443)",message="expose is immutable, because kubeconfigs refer to the endpoint; restore its type, hostname and port, and add further names to expose.extraSANs"
+// +kubebuilder:validation:XValidation:rule="has(self.loadBalancer) && has(self.loadBalancer.class) ? has(oldSelf.loadBalancer) && has(oldSelf.loadBalancer.class) && self.loadBalancer.class == oldSelf.loadBalancer.class : !(has(oldSelf.loadBalancer) && has(oldSelf.loadBalancer.class))",message="expose.loadBalancer.class is immutable, as it is in a Service; restore the previous value"
 type Expose struct {
 	// Type is ClusterIP for clients inside the meta cluster. For clients outside it is NodePort, LoadBalancer, TLSRoute
 	// (Gateway API) or OpenShiftRoute. Defaults to ClusterIP. Immutable.
@@ -97,6 +97,11 @@ type Expose struct {
 	//
 	// +optional
 	Rollout *ExposeRollout `json:"rollout,omitempty"`
+	// SkipProbe stops the master-operator's probe of the endpoint. Set it if the meta cluster's pods cannot reach the
+	// endpoint by design. An outage of the endpoint is then not reported.
+	//
+	// +optional
+	SkipProbe bool `json:"skipProbe,omitempty"`
 }
 
 // ExposeRollout keeps an old API server until the load balancer sends requests to its successor.

@@ -47,7 +47,7 @@ type TenantClusterList struct {
 
 // TenantClusterSpec is the desired state of a TenantCluster.
 //
-// +kubebuilder:validation:XValidation:rule="!has(oldSelf.controlPlaneEndpoint) || oldSelf.controlPlaneEndpoint == self.?controlPlaneEndpoint.orValue(oldSelf.controlPlaneEndpoint)",message="controlPlaneEndpoint is immutable once set, because kubeconfigs refer to it; create a new TenantCluster"
+// +kubebuilder:validation:XValidation:rule="!has(oldSelf.controlPlaneEndpoint) || oldSelf.controlPlaneEndpoint == self.?controlPlaneEndpoint.orValue(oldSelf.controlPlaneEndpoint)",message="controlPlaneEndpoint is immutable once set, because kubeconfigs refer to it; restore the previous value, or omit the field"
 // +kubebuilder:validation:XValidation:rule="oldSelf.hasValue() || has(self.identity) || has(self.initialData) || !has(self.preset) || self.preset == 'S' || self.network.podCIDRs.all(c, !isCIDR(c) || (c.contains(':') ? 64 : self.network.?nodeCIDRMaskSize.orValue(24)) - cidr(c).prefixLength() >= (self.preset == 'M' ? 9 : self.preset == 'L' ? 11 : 13))",optionalOldSelf=true,message="network.podCIDRs is too small for the preset's nodes and cannot be changed later; with a /24 per node use 10.128.0.0/15 for M, 10.128.0.0/13 for L or 10.128.0.0/11 for XL (IPv6: /55, /53, /51)"
 // +kubebuilder:validation:XValidation:rule="!self.version.matches('^v1[.](39|[4-9][0-9])[.]') || self.?allowUnsupportedVersion.orValue(false)",fieldPath=".version",message="this release supports Kubernetes up to 1.38; to run a later one untested, set allowUnsupportedVersion"
 type TenantClusterSpec struct {
@@ -78,6 +78,12 @@ type TenantClusterSpec struct {
 	// +optional
 	Replicas *int32 `json:"replicas,omitempty"`
 
+	// StandbyControllers runs a second controller manager and a second scheduler. They take over when the leader's
+	// Lease expires, which is sooner than a pod on a lost node is replaced.
+	//
+	// +optional
+	StandbyControllers bool `json:"standbyControllers,omitempty"`
+
 	// ControlPlaneEndpoint is the address of the tenant's API. The master-operator sets it. Immutable once set.
 	//
 	// +optional
@@ -98,7 +104,7 @@ type TenantClusterSpec struct {
 	// Network is the network configuration of the tenant cluster. Immutable.
 	//
 	// +kubebuilder:default={}
-	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="network is immutable; create a new TenantCluster"
+	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="network is immutable; restore the previous value (in the region chart, the previous preset) and grow the tenant with spec.preset; other ranges need a new TenantCluster"
 	// +optional
 	Network Network `json:"network,omitempty"`
 

@@ -149,14 +149,41 @@ spec:
                   Defaults to every six hours.
                 maxLength: 100
                 type: string
+              scratch:
+                description: Scratch is the working space of the agent, of drills,
+                  and of restores that name this EtcdBackup.
+                properties:
+                  class:
+                    description: |-
+                      Class is a StorageClass from which each pod gets a volume that is deleted with it. If unset, the pods use the
+                      ephemeral storage of their nodes.
+                    maxLength: 253
+                    pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                    type: string
+                  size:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: |-
+                      Size is the space that each pod requests. If unset, it is three times the size of the database, rounded up to
+                      1Gi, 2Gi, 4Gi and so on.
+                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
+                    x-kubernetes-validations:
+                    - message: must be a quantity string of at least 64Mi, such as
+                        8Gi
+                      rule: type(self) == string && isQuantity(self) && quantity(self).compareTo(quantity('64Mi'))
+                        >= 0
+                type: object
               storage:
                 description: Storage is where backups are stored.
                 properties:
                   encryptionSecretRef:
                     description: |-
                       EncryptionSecretRef refers to a Secret with age identities in the key "key", one per line. The first encrypts;
-                      all decrypt. If it has an age public key in "recipient", that encrypts and the agent gets nothing else; only
-                      restores and drills then need "key". The cluster's CAs and keys are backed up only with encryption.
+                      all decrypt. If it has age public keys in "recipient", the first encrypts and the agent gets no private key; only
+                      restores then need "key". Keep a previous key on a later line while status.previousKeyNeeded is true. The
+                      cluster's CAs and keys are backed up only with encryption.
                     properties:
                       name:
                         description: Name is the name of the Secret.
@@ -321,6 +348,23 @@ spec:
                 description: CredentialsDigest identifies the CAs and keys that are
                   stored. A rotation waits until it covers the new ones.
                 type: string
+              historyLoss:
+                description: HistoryLoss is set while the condition HistoryIntact
+                  is false.
+                properties:
+                  detectedTime:
+                    description: DetectedTime is when the latest loss was found.
+                    format: date-time
+                    type: string
+                  previousOldestTime:
+                    description: |-
+                      PreviousOldestTime is where the range started before the loss. It is unset if only daily or weekly snapshots
+                      were lost.
+                    format: date-time
+                    type: string
+                required:
+                - detectedTime
+                type: object
               includesCredentials:
                 description: IncludesCredentials is true if the cluster's CAs and
                   keys are stored.
@@ -328,6 +372,11 @@ spec:
               lastDrill:
                 description: LastDrill is the result of the latest restore drill.
                 properties:
+                  checksumsOnly:
+                    description: |-
+                      ChecksumsOnly is true if the drill had no private key. It then read the latest chain and verified its checksums,
+                      but restored nothing.
+                    type: boolean
                   duration:
                     description: Duration is how long the restore took.
                     type: string
@@ -394,10 +443,19 @@ spec:
                 format: int64
                 type: integer
               oldestRevision:
-                description: OldestRevision is the revision at which the oldest chain
-                  starts. Daily and weekly snapshots may be older.
+                description: |-
+                  OldestRevision is the start of the range that can be restored: all its objects are stored, and the encryption
+                  Secret lists their keys. Daily and weekly snapshots may be older.
                 format: int64
                 type: integer
+              oldestTime:
+                description: OldestTime is the time of oldestRevision.
+                format: date-time
+                type: string
+              previousKeyNeeded:
+                description: PreviousKeyNeeded is true while a stored snapshot is
+                  encrypted with another key than the current one.
+                type: boolean
               revision:
                 description: Revision is the latest revision that can be restored.
                 format: int64

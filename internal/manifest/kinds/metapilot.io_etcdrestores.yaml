@@ -116,8 +116,9 @@ spec:
                       encryptionSecretRef:
                         description: |-
                           EncryptionSecretRef refers to a Secret with age identities in the key "key", one per line. The first encrypts;
-                          all decrypt. If it has an age public key in "recipient", that encrypts and the agent gets nothing else; only
-                          restores and drills then need "key". The cluster's CAs and keys are backed up only with encryption.
+                          all decrypt. If it has age public keys in "recipient", the first encrypts and the agent gets no private key; only
+                          restores then need "key". Keep a previous key on a later line while status.previousKeyNeeded is true. The
+                          cluster's CAs and keys are backed up only with encryption.
                         properties:
                           name:
                             description: Name is the name of the Secret.
@@ -273,6 +274,32 @@ spec:
                   changes the cluster ID, so a manifest that is applied again later is refused.
                 maxLength: 16
                 type: string
+              scratch:
+                description: Scratch is the working space of the pod that reads the
+                  backup. Defaults to that of the EtcdBackup.
+                properties:
+                  class:
+                    description: |-
+                      Class is a StorageClass from which each pod gets a volume that is deleted with it. If unset, the pods use the
+                      ephemeral storage of their nodes.
+                    maxLength: 253
+                    pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                    type: string
+                  size:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: |-
+                      Size is the space that each pod requests. If unset, it is three times the size of the database, rounded up to
+                      1Gi, 2Gi, 4Gi and so on.
+                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
+                    x-kubernetes-validations:
+                    - message: must be a quantity string of at least 64Mi, such as
+                        8Gi
+                      rule: type(self) == string && isQuantity(self) && quantity(self).compareTo(quantity('64Mi'))
+                        >= 0
+                type: object
               survivor:
                 description: Survivor recovers from lost quorum with the data of one
                   member.

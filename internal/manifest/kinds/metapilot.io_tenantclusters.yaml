@@ -1469,7 +1469,8 @@ spec:
                             >= 0
                     type: object
                     x-kubernetes-validations:
-                    - message: etcd.storage.class is immutable; create a new TenantCluster
+                    - message: etcd.storage.class is immutable; restore the previous
+                        value, and move the data to another class with an EtcdMigration
                       rule: has(self.class) == has(oldSelf.class) && (!has(self.class)
                         || self.class == oldSelf.class)
                     - message: etcd.storage.size cannot be lowered, because volumes
@@ -1646,6 +1647,11 @@ spec:
                           rule: self.matches('^[a-z0-9]([a-z0-9.-]*[a-z0-9])?$') &&
                             !isIP(self)
                     type: object
+                  skipProbe:
+                    description: |-
+                      SkipProbe stops the master-operator's probe of the endpoint. Set it if the meta cluster's pods cannot reach the
+                      endpoint by design. An outage of the endpoint is then not reported.
+                    type: boolean
                   type:
                     default: ClusterIP
                     description: |-
@@ -1682,14 +1688,15 @@ spec:
                 - message: expose.advertiseAddress is not allowed for type ClusterIP
                   rule: '!has(self.advertiseAddress) || self.type != ''ClusterIP'''
                 - message: expose is immutable, because kubeconfigs refer to the endpoint;
-                    create a new TenantCluster to change its type, hostname or port
+                    restore its type, hostname and port, and add further names to
+                    expose.extraSANs
                   rule: 'self.type == oldSelf.type && has(self.hostname) == has(oldSelf.hostname)
                     && (!has(self.hostname) || self.hostname == oldSelf.hostname)
                     && (has(self.route) && has(self.route.port) ? self.route.port
                     : 443) == (has(oldSelf.route) && has(oldSelf.route.port) ? oldSelf.route.port
                     : 443)'
                 - message: expose.loadBalancer.class is immutable, as it is in a Service;
-                    create a new TenantCluster
+                    restore the previous value
                   rule: 'has(self.loadBalancer) && has(self.loadBalancer.class) ?
                     has(oldSelf.loadBalancer) && has(oldSelf.loadBalancer.class) &&
                     self.loadBalancer.class == oldSelf.loadBalancer.class : !(has(oldSelf.loadBalancer)
@@ -1962,7 +1969,9 @@ spec:
                     x-kubernetes-list-type: atomic
                 type: object
                 x-kubernetes-validations:
-                - message: network is immutable; create a new TenantCluster
+                - message: network is immutable; restore the previous value (in the
+                    region chart, the previous preset) and grow the tenant with spec.preset;
+                    other ranges need a new TenantCluster
                   rule: self == oldSelf
               networkPolicy:
                 description: NetworkPolicy denies all traffic of the control plane
@@ -3167,6 +3176,11 @@ spec:
                           rule: self > timestamp('1970-01-01T00:00:00Z')
                     type: object
                 type: object
+              standbyControllers:
+                description: |-
+                  StandbyControllers runs a second controller manager and a second scheduler. They take over when the leader's
+                  Lease expires, which is sooner than a pod on a lost node is replaced.
+                type: boolean
               upgrade:
                 description: Upgrade controls how a change of version is rolled out.
                 properties:
@@ -3347,7 +3361,7 @@ spec:
             type: object
             x-kubernetes-validations:
             - message: controlPlaneEndpoint is immutable once set, because kubeconfigs
-                refer to it; create a new TenantCluster
+                refer to it; restore the previous value, or omit the field
               rule: '!has(oldSelf.controlPlaneEndpoint) || oldSelf.controlPlaneEndpoint
                 == self.?controlPlaneEndpoint.orValue(oldSelf.controlPlaneEndpoint)'
             - message: 'network.podCIDRs is too small for the preset''s nodes and
