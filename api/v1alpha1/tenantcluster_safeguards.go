@@ -8,6 +8,8 @@ const (
 	NetworkPolicyEnforcedCondition = "NetworkPolicyEnforced"
 	// BackupConfiguredCondition is false while the spec relies on an EtcdBackup that is missing or suspended.
 	BackupConfiguredCondition = "BackupConfigured"
+	// HostNodesReadyCondition is false while a pod of the control plane is on a node of the meta cluster that is not Ready.
+	HostNodesReadyCondition = "HostNodesReady"
 	// EvictionsPausedCondition is true while the tenant does not evict pods from nodes that it cannot hear from.
 	EvictionsPausedCondition = "EvictionsPaused"
 )
