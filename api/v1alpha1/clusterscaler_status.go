@@ -127,12 +127,22 @@ type ScaledComponent struct {
 	// +optional
 	// +listType=atomic
 	Boosts []Boost `json:"boosts,omitempty"`
+	// Declared is the size in the pod template. Set only for a workload whose template the cluster-scaler never writes.
+	//
+	// +optional
+	Declared *Size `json:"declared,omitempty"`
+
+	// ReportOnly explains why decisions are dry runs even in mode Auto, such as an active VerticalPodAutoscaler.
+	//
+	// +optional
+	ReportOnly string `json:"reportOnly,omitempty"`
+
 	// DeclaredCPU is the CPU request that a plain workload had before the cluster-scaler changed it.
 	//
 	// +optional
 	DeclaredCPU *resource.Quantity `json:"declaredCPU,omitempty"`
 	// LeastRequests is what each container would request with mode.down Auto on packed nodes, to within 10%. Unset
-	// until the WorkloadProfile has enough history.
+	// until the WorkloadProfile has enough history. If declared is set, packing is not assumed.
 	//
 	// +optional
 	LeastRequests Quantities `json:"leastRequests,omitzero"`
@@ -340,6 +350,17 @@ type OOMKill struct {
 	Time metav1.Time `json:"time"`
 	// Limit is the memory limit at that time, in bytes.
 	Limit int64 `json:"limit"`
+	// Request is the memory request at that time, in bytes. Set only if there was no limit.
+	//
+	// +optional
+	Request int64 `json:"request,omitempty"`
+
+	// Unlabeled is true if the container runtime reported only exit code 137, and no probe, eviction or deletion
+	// explains it. With the systemd cgroup driver, containerd can report an OOM kill that way.
+	//
+	// +optional
+	Unlabeled bool `json:"unlabeled,omitempty"`
+
 	// Cause is empty for an OOM kill at the container's own limit, ExitAtLimit for any other exit near the limit (such
 	// as after a failed liveness probe), Evicted for an eviction under node memory pressure, or NodeOOM for an OOM kill
 	// far below the limit on a node that ran out of memory.
@@ -359,7 +380,7 @@ const (
 	KillCauseNodeOOM     = "NodeOOM"
 )
 
-// OOMKilled reports whether the container runtime reported the termination as an OOM kill.
+// OOMKilled reports whether the termination counts as an OOM kill.
 func (k *OOMKill) OOMKilled() bool { return k.Cause == "" || k.Cause == KillCauseNodeOOM }
 
 // ClusterScale is the size of a tenant's cluster. It is updated on a change of more than 20%, and twice a day.

@@ -57,7 +57,7 @@ type ClusterScalerSpec struct {
 	//
 	// +optional
 	// +kubebuilder:validation:MinItems=1
-	// +kubebuilder:validation:MaxItems=6
+	// +kubebuilder:validation:MaxItems=16
 	// +listType=map
 	// +listMapKey=name
 	Workloads []WorkloadRef `json:"workloads,omitempty"`
@@ -81,7 +81,7 @@ type ClusterScalerSpec struct {
 	Overrides []SizeOverride `json:"overrides,omitempty"`
 	// Maintenance lists the windows in which etcd's memory may be scaled down. If unset, it is inherited from
 	// ScalingPolicies; without any window etcd's memory is never scaled down. A StatefulSet in workloads counts as etcd
-	// if its name or its container's name contains "etcd".
+	// if it has that role, or if its name or its container's name contains "etcd".
 	//
 	// +optional
 	// +kubebuilder:validation:MaxItems=8
@@ -113,25 +113,6 @@ type TenantClusterRef struct {
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=50
 	Name string `json:"name"`
-}
-
-// WorkloadRef refers to a workload in the same namespace.
-type WorkloadRef struct {
-	// Kind is Deployment or StatefulSet.
-	//
-	// +kubebuilder:validation:MaxLength=32
-	// +kubebuilder:validation:XValidation:rule="self in ['Deployment', 'StatefulSet']",message="must be Deployment or StatefulSet"
-	Kind string `json:"kind"`
-	// Name is the name of the workload, and also its component name.
-	//
-	// +kubebuilder:validation:MinLength=1
-	// +kubebuilder:validation:MaxLength=253
-	Name string `json:"name"`
-	// Container is the container or native sidecar to scale. Defaults to the first container of the pod.
-	//
-	// +kubebuilder:validation:MaxLength=63
-	// +optional
-	Container string `json:"container,omitempty"`
 }
 
 // ModeType is how a decision is handled: Auto applies it, DryRun only records it, and Off shows it as blocked.
@@ -199,7 +180,8 @@ type MaintenanceWindow struct {
 // +kubebuilder:validation:XValidation:rule="!has(self.replicas) || self.name == 'kube-apiserver'",message="replicas is only supported for the kube-apiserver component"
 type NamedComponentPolicy struct {
 	// Name is etcd, kube-apiserver, kube-controller-manager or kube-scheduler for a TenantCluster, or the name of a
-	// workload. A tenant's etcd-events, etcd-leases and etcd-pods use the entry for etcd unless they have their own.
+	// component in workloads. A tenant's etcd-events, etcd-leases and etcd-pods use the entry for etcd
+	// unless they have their own.
 	//
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=253

@@ -205,6 +205,10 @@ type ReportLine struct {
 	Failed int32 `json:"failed"`
 	// OOMKills is the number of known OOM kills during the period.
 	OOMKills int32 `json:"oomKills"`
+	// DryRunRescues is the number of emergency scale-ups during the period that were only recorded.
+	//
+	// +optional
+	DryRunRescues int32 `json:"dryRunRescues,omitempty"`
 }
 
 // ReportChange sums changes over all pods of the components.

@@ -44,12 +44,20 @@ type ScalingPolicyList struct {
 // lowest to highest precedence: fleet-wide, namespace, label selector.
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.selector) || has(self.selector.matchLabels) && self.selector.matchLabels.size() > 0 || has(self.selector.matchExpressions) && self.selector.matchExpressions.size() > 0",message="spec.selector must not be empty; add labels, or omit it to select all ClusterScalers"
+// +kubebuilder:validation:XValidation:rule="!has(self.discovery) || has(self.selector) && has(self.selector.matchLabels) && !has(self.selector.matchExpressions)",message="spec.discovery requires a spec.selector with only matchLabels, which become the labels of the ClusterScalers that it creates"
 type ScalingPolicySpec struct {
 	// Selector selects ClusterScalers by label. If unset, all in scope are selected. The scope is the policy's
 	// namespace, or all namespaces for a policy in metapilot-system.
 	//
 	// +optional
 	Selector *metav1.LabelSelector `json:"selector,omitempty"`
+	// Discovery creates a ClusterScaler for each control plane of another operator in the policy's scope, and a
+	// WorkloadProfile for each of its workloads. The ClusterScalers get the labels of selector, never write pod
+	// templates, and are deleted with the policy.
+	//
+	// +optional
+	Discovery *Discovery `json:"discovery,omitempty"`
+
 	// Priority orders policies of the same layer, from -1000 to 1000. If two set the same field, the higher priority
 	// wins. Defaults to 0.
 	//

@@ -391,7 +391,8 @@ spec:
                     name:
                       description: |-
                         Name is etcd, kube-apiserver, kube-controller-manager or kube-scheduler for a TenantCluster, or the name of a
-                        workload. A tenant's etcd-events, etcd-leases and etcd-pods use the entry for etcd unless they have their own.
+                        component in workloads. A tenant's etcd-events, etcd-leases and etcd-pods use the entry for etcd
+                        unless they have their own.
                       maxLength: 253
                       minLength: 1
                       type: string
@@ -1279,7 +1280,7 @@ spec:
                 description: |-
                   Maintenance lists the windows in which etcd's memory may be scaled down. If unset, it is inherited from
                   ScalingPolicies; without any window etcd's memory is never scaled down. A StatefulSet in workloads counts as etcd
-                  if its name or its container's name contains "etcd".
+                  if it has that role, or if its name or its container's name contains "etcd".
                 items:
                   description: MaintenanceWindow is a recurring period, in which etcd's
                     memory may be scaled down or a tenant hibernates.
@@ -1477,6 +1478,41 @@ spec:
                         scale. Defaults to the first container of the pod.
                       maxLength: 63
                       type: string
+                    containers:
+                      description: Containers lists the containers or native sidecars
+                        to scale, each as a component of its own.
+                      items:
+                        description: WorkloadContainer is one scaled container of
+                          a workload.
+                        properties:
+                          name:
+                            description: Name is the name of the container. Without
+                              a role, the component's name is the workload's, a hyphen
+                              and this.
+                            maxLength: 63
+                            minLength: 1
+                            type: string
+                          role:
+                            description: |-
+                              Role is APIServer, Etcd, EtcdEvents, ControllerManager or Scheduler. The component then has the name, the
+                              policies and the sizing rules of a tenant's kube-apiserver, etcd, etcd-events, kube-controller-manager or
+                              kube-scheduler.
+                            maxLength: 32
+                            type: string
+                            x-kubernetes-validations:
+                            - message: must be APIServer, Etcd, EtcdEvents, ControllerManager
+                                or Scheduler
+                              rule: self in ['APIServer', 'Etcd', 'EtcdEvents', 'ControllerManager',
+                                'Scheduler']
+                        required:
+                        - name
+                        type: object
+                      maxItems: 16
+                      minItems: 1
+                      type: array
+                      x-kubernetes-list-map-keys:
+                      - name
+                      x-kubernetes-list-type: map
                     kind:
                       description: Kind is Deployment or StatefulSet.
                       maxLength: 32
@@ -1486,15 +1522,23 @@ spec:
                         rule: self in ['Deployment', 'StatefulSet']
                     name:
                       description: Name is the name of the workload, and also its
-                        component name.
+                        component name unless containers is set.
                       maxLength: 253
                       minLength: 1
                       type: string
+                    podsOnly:
+                      description: |-
+                        PodsOnly leaves the pod template unchanged: running pods are resized in place, and new ones at admission. It is
+                        implied if the workload has a controller reference to another operator's object.
+                      type: boolean
                   required:
                   - kind
                   - name
                   type: object
-                maxItems: 6
+                  x-kubernetes-validations:
+                  - message: container and containers are mutually exclusive
+                    rule: '!has(self.container) || !has(self.containers)'
+                maxItems: 16
                 minItems: 1
                 type: array
                 x-kubernetes-list-map-keys:
@@ -1640,6 +1684,52 @@ spec:
                         were in use. Set only if replicas are autoscaled.
                       format: date-time
                       type: string
+                    declared:
+                      description: Declared is the size in the pod template. Set only
+                        for a workload whose template the cluster-scaler never writes.
+                      properties:
+                        limits:
+                          description: Limits are the resource limits.
+                          properties:
+                            cpu:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              description: CPU is in cores, such as 500m.
+                              pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            memory:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              description: Memory is in bytes, such as 512Mi.
+                              pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                          type: object
+                        replicas:
+                          description: Replicas is the number of pods. Unset if the
+                            replica count is not autoscaled.
+                          format: int32
+                          type: integer
+                        requests:
+                          description: Requests are the resource requests.
+                          properties:
+                            cpu:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              description: CPU is in cores, such as 500m.
+                              pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            memory:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              description: Memory is in bytes, such as 512Mi.
+                              pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                          type: object
+                      type: object
                     declaredCPU:
                       anyOf:
                       - type: integer
@@ -1875,11 +1965,21 @@ spec:
                           pod:
                             description: Pod is the name of the pod.
                             type: string
+                          request:
+                            description: Request is the memory request at that time,
+                              in bytes. Set only if there was no limit.
+                            format: int64
+                            type: integer
                           time:
                             description: Time is when the container terminated, in
                               whole seconds, as reported by the kubelet.
                             format: date-time
                             type: string
+                          unlabeled:
+                            description: |-
+                              Unlabeled is true if the container runtime reported only exit code 137, and no probe, eviction or deletion
+                              explains it. With the systemd cgroup driver, containerd can report an OOM kill that way.
+                            type: boolean
                           used:
                             description: Used is the container's last observed working
                               set in bytes. Set only if the cause was derived from
@@ -1902,7 +2002,7 @@ spec:
                     leastRequests:
                       description: |-
                         LeastRequests is what each container would request with mode.down Auto on packed nodes, to within 10%. Unset
-                        until the WorkloadProfile has enough history.
+                        until the WorkloadProfile has enough history. If declared is set, packing is not assumed.
                       properties:
                         cpu:
                           anyOf:
@@ -1946,6 +2046,10 @@ spec:
                         unknown.
                       format: int32
                       type: integer
+                    reportOnly:
+                      description: ReportOnly explains why decisions are dry runs
+                        even in mode Auto, such as an active VerticalPodAutoscaler.
+                      type: string
                     restartDebt:
                       description: RestartDebt explains why the pods need a restart
                         to make full use of their size. Unset if they do not.

@@ -293,11 +293,21 @@ spec:
                     pod:
                       description: Pod is the name of the pod.
                       type: string
+                    request:
+                      description: Request is the memory request at that time, in
+                        bytes. Set only if there was no limit.
+                      format: int64
+                      type: integer
                     time:
                       description: Time is when the container terminated, in whole
                         seconds, as reported by the kubelet.
                       format: date-time
                       type: string
+                    unlabeled:
+                      description: |-
+                        Unlabeled is true if the container runtime reported only exit code 137, and no probe, eviction or deletion
+                        explains it. With the systemd cgroup driver, containerd can report an OOM kill that way.
+                      type: boolean
                     used:
                       description: Used is the container's last observed working set
                         in bytes. Set only if the cause was derived from it.

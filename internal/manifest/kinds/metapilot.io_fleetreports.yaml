@@ -858,6 +858,11 @@ spec:
                             - down
                             - up
                             type: object
+                          dryRunRescues:
+                            description: DryRunRescues is the number of emergency
+                              scale-ups during the period that were only recorded.
+                            format: int32
+                            type: integer
                           escalated:
                             description: Escalated is the number of scale-ups that
                               proved insufficient.
@@ -1316,6 +1321,11 @@ spec:
                     - down
                     - up
                     type: object
+                  dryRunRescues:
+                    description: DryRunRescues is the number of emergency scale-ups
+                      during the period that were only recorded.
+                    format: int32
+                    type: integer
                   escalated:
                     description: Escalated is the number of scale-ups that proved
                       insufficient.

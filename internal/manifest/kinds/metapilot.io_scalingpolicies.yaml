@@ -396,7 +396,8 @@ spec:
                     name:
                       description: |-
                         Name is etcd, kube-apiserver, kube-controller-manager or kube-scheduler for a TenantCluster, or the name of a
-                        workload. A tenant's etcd-events, etcd-leases and etcd-pods use the entry for etcd unless they have their own.
+                        component in workloads. A tenant's etcd-events, etcd-leases and etcd-pods use the entry for etcd
+                        unless they have their own.
                       maxLength: 253
                       minLength: 1
                       type: string
@@ -1279,6 +1280,104 @@ spec:
                 - message: replicas is not allowed in defaults; set it in the components
                     entry for kube-apiserver
                   rule: '!has(self.replicas)'
+              discovery:
+                description: |-
+                  Discovery creates a ClusterScaler for each control plane of another operator in the policy's scope, and a
+                  WorkloadProfile for each of its workloads. The ClusterScalers get the labels of selector, never write pod
+                  templates, and are deleted with the policy.
+                properties:
+                  groupByLabel:
+                    description: |-
+                      GroupByLabel is the label whose value names the control plane of a workload. Workloads without it are ignored.
+                      If unset, each namespace is one control plane.
+                    maxLength: 317
+                    type: string
+                  workloads:
+                    description: Workloads selects the components of each control
+                      plane.
+                    items:
+                      description: WorkloadSelector selects one container in Deployments
+                        and StatefulSets.
+                      properties:
+                        container:
+                          description: Container is the container or native sidecar
+                            to scale. Workloads without it are ignored.
+                          maxLength: 63
+                          minLength: 1
+                          type: string
+                        role:
+                          description: Role is APIServer, Etcd, EtcdEvents, ControllerManager
+                            or Scheduler, as in a ClusterScaler's workloads.
+                          maxLength: 32
+                          type: string
+                          x-kubernetes-validations:
+                          - message: must be APIServer, Etcd, EtcdEvents, ControllerManager
+                              or Scheduler
+                            rule: self in ['APIServer', 'Etcd', 'EtcdEvents', 'ControllerManager',
+                              'Scheduler']
+                        selector:
+                          description: Selector is matched against the labels of a
+                            workload together with those of its pod template.
+                          properties:
+                            matchExpressions:
+                              description: matchExpressions is a list of label selector
+                                requirements. The requirements are ANDed.
+                              items:
+                                description: |-
+                                  A label selector requirement is a selector that contains values, a key, and an operator that
+                                  relates the key and values.
+                                properties:
+                                  key:
+                                    description: key is the label key that the selector
+                                      applies to.
+                                    type: string
+                                  operator:
+                                    description: |-
+                                      operator represents a key's relationship to a set of values.
+                                      Valid operators are In, NotIn, Exists and DoesNotExist.
+                                    type: string
+                                  values:
+                                    description: |-
+                                      values is an array of string values. If the operator is In or NotIn,
+                                      the values array must be non-empty. If the operator is Exists or DoesNotExist,
+                                      the values array must be empty. This array is replaced during a strategic
+                                      merge patch.
+                                    items:
+                                      type: string
+                                    type: array
+                                    x-kubernetes-list-type: atomic
+                                required:
+                                - key
+                                - operator
+                                type: object
+                              type: array
+                              x-kubernetes-list-type: atomic
+                            matchLabels:
+                              additionalProperties:
+                                type: string
+                              description: |-
+                                matchLabels is a map of {key,value} pairs. A single {key,value} in the matchLabels
+                                map is equivalent to an element of matchExpressions, whose key field is "key", the
+                                operator is "In", and the values array contains only "value". The requirements are ANDed.
+                              type: object
+                          type: object
+                          x-kubernetes-map-type: atomic
+                      required:
+                      - container
+                      - selector
+                      type: object
+                      x-kubernetes-validations:
+                      - message: selector must not be empty
+                        rule: has(self.selector.matchLabels) && self.selector.matchLabels.size()
+                          > 0 || has(self.selector.matchExpressions) && self.selector.matchExpressions.size()
+                          > 0
+                    maxItems: 16
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-type: atomic
+                required:
+                - workloads
+                type: object
               fleet:
                 description: Fleet sets fleet-wide disruption budgets. Valid only
                   in a policy in metapilot-system that has no selector.
@@ -1905,6 +2004,10 @@ spec:
               rule: '!has(self.selector) || has(self.selector.matchLabels) && self.selector.matchLabels.size()
                 > 0 || has(self.selector.matchExpressions) && self.selector.matchExpressions.size()
                 > 0'
+            - message: spec.discovery requires a spec.selector with only matchLabels,
+                which become the labels of the ClusterScalers that it creates
+              rule: '!has(self.discovery) || has(self.selector) && has(self.selector.matchLabels)
+                && !has(self.selector.matchExpressions)'
           status:
             description: Status is the observed state.
             properties:
