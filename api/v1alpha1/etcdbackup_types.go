@@ -96,8 +96,8 @@ type EtcdBackupSpec struct {
 
 // AgentScratch is the space in which an agent keeps copies of the database.
 type AgentScratch struct {
-	// Size is the space that each pod requests. If unset, it is three times the size of the database, rounded up to
-	// 1Gi, 2Gi, 4Gi and so on.
+	// Size is the space that each pod requests. If unset, it is four times the size of the database, rounded up to
+	// a power of two, and at least 256Mi, or 8Gi on a volume.
 	//
 	// +kubebuilder:validation:XValidation:rule="type(self) == string && isQuantity(self) && quantity(self).compareTo(quantity('64Mi')) >= 0",message="must be a quantity string of at least 64Mi, such as 8Gi"
 	// +optional

@@ -290,8 +290,8 @@ spec:
                     - type: integer
                     - type: string
                     description: |-
-                      Size is the space that each pod requests. If unset, it is three times the size of the database, rounded up to
-                      1Gi, 2Gi, 4Gi and so on.
+                      Size is the space that each pod requests. If unset, it is four times the size of the database, rounded up to
+                      a power of two, and at least 256Mi, or 8Gi on a volume.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
