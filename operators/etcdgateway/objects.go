@@ -19,6 +19,7 @@ import (
 	"github.com/metapilot/metapilot/internal/etcd/etcdnames"
 	"github.com/metapilot/metapilot/operators/etcdgateway/plan"
 	"github.com/metapilot/metapilot/operators/internal/agentrun"
+	"github.com/metapilot/metapilot/operators/internal/podspec"
 	tenantplan "github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
@@ -131,15 +132,17 @@ func (g *gateway) podSpec(c Config, size corev1.ResourceRequirements) corev1.Pod
 		{Name: "metrics", ContainerPort: etcdnames.MetricsPort, Protocol: corev1.ProtocolTCP},
 		{Name: "admin", ContainerPort: etcdgatewayapi.AdminPort, Protocol: corev1.ProtocolTCP},
 	}
-	container.LivenessProbe, container.ReadinessProbe = probe("/livez", 10, 6), probe("/readyz", 1, 3)
+	container.StartupProbe, container.LivenessProbe, container.ReadinessProbe = probe("/readyz"), probe("/livez"), probe("/readyz")
+	container.StartupProbe.PeriodSeconds, container.StartupProbe.FailureThreshold = 1, 3600 // It waits for etcd.
+	podspec.RelaxProbes(container, podspec.GatewayReadiness)
 	g.place(&pod.PodSpec)
 	return pod.PodSpec
 }
 
-func probe(path string, period, failures int32) *corev1.Probe {
+func probe(path string) *corev1.Probe {
 	return &corev1.Probe{
-		ProbeHandler:  corev1.ProbeHandler{HTTPGet: &corev1.HTTPGetAction{Path: path, Port: intstr.FromInt32(etcdnames.MetricsPort)}},
-		PeriodSeconds: period, TimeoutSeconds: 10, FailureThreshold: failures,
+		ProbeHandler:   corev1.ProbeHandler{HTTPGet: &corev1.HTTPGetAction{Path: path, Port: intstr.FromInt32(etcdnames.MetricsPort)}},
+		TimeoutSeconds: 10,
 	}
 }
 

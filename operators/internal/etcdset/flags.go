@@ -18,6 +18,11 @@ const (
 	FeatureGates = "CompactHashCheck=true,InitialCorruptCheck=true"
 	// LivenessPath leaves out the read, which a defragmentation blocks for longer than the probe waits.
 	LivenessPath = "/livez?exclude=serializable_read"
+	// ProgressFlag sets how often an idle watch gets the current revision.
+	ProgressFlag = "watch-progress-notify-interval"
+	// IdleProgress only has to keep such watches ahead of compaction: kube-apiserver requests progress whenever a read
+	// waits for its cache. A watch can go two intervals without a notification, and preset XL compacts every 150 seconds.
+	IdleProgress = "1m"
 )
 
 // Flags returns the etcd 3.6 flags of a member by name, TunableFlags included. serverDir and peerDir are where the
@@ -54,13 +59,13 @@ func (c Cluster) Flags(token, serverDir, peerDir string) map[string]string {
 // TunableFlags returns the defaults that users may override.
 func TunableFlags() map[string]string {
 	return map[string]string{
-		"quota-backend-bytes":            fmt.Sprint(int64(2) << 30),
-		"snapshot-count":                 "10000",
-		"watch-progress-notify-interval": "5s",
-		"heartbeat-interval":             "100",
-		"election-timeout":               "1000",
-		"feature-gates":                  "InitialCorruptCheck=true",
-		"tls-min-version":                "TLS1.2",
+		"quota-backend-bytes": fmt.Sprint(int64(2) << 30),
+		"snapshot-count":      "10000",
+		ProgressFlag:          "5s",
+		"heartbeat-interval":  "100",
+		"election-timeout":    "1000",
+		"feature-gates":       "InitialCorruptCheck=true",
+		"tls-min-version":     "TLS1.2",
 	}
 }
 

@@ -35,6 +35,21 @@ func Place(p *v1alpha1.Placement, pod *corev1.PodSpec) {
 	}
 }
 
+// LeaveLostNode shortens the five minutes for which a pod stays on a node that is down. Call it after Place: a user's
+// own toleration of such a taint stays.
+func LeaveLostNode(pod *corev1.PodSpec, seconds int64) {
+	for _, taint := range []string{corev1.TaintNodeNotReady, corev1.TaintNodeUnreachable} {
+		tolerated := slices.ContainsFunc(pod.Tolerations, func(t corev1.Toleration) bool {
+			return (t.Key == "" || t.Key == taint) && (t.Effect == "" || t.Effect == corev1.TaintEffectNoExecute)
+		})
+		if !tolerated {
+			pod.Tolerations = append(pod.Tolerations, corev1.Toleration{
+				Key: taint, Operator: corev1.TolerationOpExists, Effect: corev1.TaintEffectNoExecute, TolerationSeconds: new(seconds),
+			})
+		}
+	}
+}
+
 // Spread replaces a pod's spread constraints by those of a placement, unless that is nil. peers are the labels of the
 // pods to spread. quorum is true for etcd members, and false for the pods of a Deployment.
 func Spread(p *v1alpha1.Placement, pod *corev1.PodSpec, peers map[string]string, quorum bool) {

@@ -139,6 +139,12 @@ func argsAt(o Observed, component string, r revision) []string {
 	if component == Etcd && r >= revisionIntegrity {
 		own[config.FeatureGatesFlag] = etcdset.FeatureGates
 	}
+	if component == Etcd && r >= revisionIdle {
+		own[etcdset.ProgressFlag] = etcdset.IdleProgress
+	}
+	if (component == ControllerManager || component == Scheduler) && r >= revisionIdle {
+		own.Add(controllerTuningFlags(o.Tenant, component))
+	}
 	if r < revisionWorkers {
 		return config.ReplacedArgs(configOf(o, component), own)
 	}

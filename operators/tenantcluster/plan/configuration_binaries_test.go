@@ -155,8 +155,6 @@ func (h *loopbackHost) start(t *testing.T, component string, c corev1.Container)
 	args := []string{"--bind-address=127.0.0.1", "--secure-port=" + port}
 	if component == APIServer {
 		args = append(args, "--etcd-servers="+h.etcd)
-	} else {
-		args = append(args, "--tls-cert-file="+h.root+"/tls.crt", "--tls-private-key-file="+h.root+"/tls.key")
 	}
 	local := []string{"secure-port", "etcd-servers", "etcd-cafile", "etcd-certfile", "etcd-keyfile"}
 	for _, arg := range c.Args {

@@ -153,7 +153,12 @@ func unhashedTemplate(o Observed, c Config, component string, r revision) (corev
 	}
 	podspec.Place(placement, &t.Spec)
 	podspec.Spread(placement, &t.Spec, tenant.Selector(p.name), component == Etcd)
-	return t, completePod(o, c, component, r, &t)
+	err = completePod(o, c, component, r, &t)
+	if r >= revisionIdle {
+		tuneForIdle(o.Tenant, p, &t.Spec)
+	}
+	applyUserTuning(o.Tenant, component, &t.Spec.Containers[0])
+	return t, err
 }
 
 // VersionAnnotation on a pod template is the version of its program.

@@ -32,8 +32,11 @@ const (
 	revisionIntegrity
 	// revisionEviction lets cluster-autoscaler evict stateless pods, and derives an API server's grace period from its flags.
 	revisionEviction
+	// revisionIdle has slower probes, Leases and progress notifications, serving certificates for the controllers, Go
+	// runtime settings by size, and stateless pods that leave a lost node soon.
+	revisionIdle
 
-	latestRevision = revisionEviction
+	latestRevision = revisionIdle
 )
 
 // outageBeforeUpgrade is how long a component that used to work must fail to start before it gets the latest revision.

@@ -166,6 +166,14 @@ func agentHeadStart(apiReady *corev1.Probe) *corev1.Probe {
 	return probe
 }
 
+// relaxTunnelProbes keeps the head start with half as many probes. The kubelet also probes whenever the pod's status
+// changes, so up to three of the successes come at once, and a longer period could not bound the wait.
+func relaxTunnelProbes(c *corev1.Container) {
+	const period, day = 4, 24 * 60 * 60
+	podspec.RelaxProbes(c, period)
+	c.ReadinessProbe.SuccessThreshold, c.ReadinessProbe.FailureThreshold = 5, day/period
+}
+
 // tunnelServerFlags announce each server by a Lease, which agents count. A fixed --server-count would be wrong during a
 // rollout, and would restart all API servers on every scale change.
 func tunnelServerFlags() config.Flags {

@@ -38,7 +38,7 @@ func forVersion(flags map[string]string, version string) map[string]string {
 	if minorOf(version) >= 6 {
 		return flags
 	}
-	for _, name := range []string{"peer-skip-client-san-verification", "watch-progress-notify-interval"} {
+	for _, name := range []string{"peer-skip-client-san-verification", etcdset.ProgressFlag} {
 		if value, set := flags[name]; set {
 			flags["experimental-"+name] = value
 			delete(flags, name)
@@ -52,7 +52,11 @@ func forVersion(flags map[string]string, version string) map[string]string {
 // args returns the command line of a member, with the user's flags in place of the defaults.
 func args(ec *v1alpha1.EtcdCluster, r revision) ([]string, problem) {
 	spec := ec.Spec.Managed
-	flags := forVersion(etcdset.Cluster(Names(ec)).Flags(Names(ec).ClusterToken(), serverDir, peerDir), spec.Version)
+	flags := etcdset.Cluster(Names(ec)).Flags(Names(ec).ClusterToken(), serverDir, peerDir)
+	if r >= revisionIdle {
+		flags[etcdset.ProgressFlag] = etcdset.IdleProgress
+	}
+	flags = forVersion(flags, spec.Version)
 	managed := maps.Clone(flags)
 	if r >= revisionIntegrity {
 		if flags["auto-compaction-retention"] = "1h"; minorOf(spec.Version) >= 6 {

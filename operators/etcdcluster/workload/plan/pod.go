@@ -27,15 +27,21 @@ const (
 	revisionInitial revision = iota
 	// revisionIntegrity compacts the history, compares the members then, and is alive while it defragments.
 	revisionIntegrity
+	// revisionIdle probes a running member, and notifies idle watches, less often.
+	revisionIdle
+
+	latestRevision = revisionIdle
 )
 
 // podTemplate returns the template that the spec asks for. An older revision is kept until the pods change anyway.
 func podTemplate(o Observed, c Config) (corev1.PodTemplateSpec, problem) {
-	t, invalid := templateAt(o, c, revisionInitial)
-	if invalid != (problem{}) || t.Annotations[etcdset.HashAnnotation] == deployedHash(o) || templateHistory(o).Rejects(t) {
-		return t, invalid
+	for r := range latestRevision {
+		t, invalid := templateAt(o, c, r)
+		if invalid != (problem{}) || t.Annotations[etcdset.HashAnnotation] == deployedHash(o) || templateHistory(o).Rejects(t) {
+			return t, invalid
+		}
 	}
-	return templateAt(o, c, revisionIntegrity)
+	return templateAt(o, c, latestRevision)
 }
 
 func templateAt(o Observed, c Config, r revision) (corev1.PodTemplateSpec, problem) {
@@ -63,6 +69,9 @@ func templateAt(o Observed, c Config, r revision) (corev1.PodTemplateSpec, probl
 	}
 	if r >= revisionIntegrity {
 		t.Spec.Containers[0].LivenessProbe.HTTPGet.Path = etcdset.LivenessPath
+	}
+	if r >= revisionIdle {
+		podspec.RelaxProbes(&t.Spec.Containers[0], podspec.ServerReadiness)
 	}
 	podspec.Place(ec.Spec.Managed.Placement, &t.Spec)
 	podspec.Spread(ec.Spec.Managed.Placement, &t.Spec, selector(ec), true)

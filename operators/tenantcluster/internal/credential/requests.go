@@ -121,8 +121,8 @@ func Requests(in Input) []Request {
 		Client(t, APIServerEtcd, EtcdClientCA, "kube-apiserver"),
 		Client(t, APIServerKubelet, CA, KubeletUser),
 		Client(t, FrontProxyClient, FrontProxyCA, "front-proxy-client"),
-		Client(t, ControllerIdentity, CA, "system:kube-controller-manager"),
-		Client(t, SchedulerIdentity, CA, "system:kube-scheduler"),
+		controller(t, ControllerIdentity),
+		controller(t, SchedulerIdentity),
 		beside(Client(t, ScalerIdentity, CA, "cluster-scaler", monitoringGroup)),
 		beside(Client(t, v1alpha1.ProbesSecret, CA, v1alpha1.ProbesUser)),
 	}
@@ -148,6 +148,14 @@ func authority(t *v1alpha1.TenantCluster, name string) Request {
 func server(t *v1alpha1.TenantCluster, name, signer string, hosts []string) Request {
 	r := Client(t, name, signer, name)
 	r.Hosts = hosts
+	return r
+}
+
+// controller is the client certificate of the controller manager or the scheduler, which also serves its probes and
+// metrics. It must not name localhost, under which sidecars verify their API server.
+func controller(t *v1alpha1.TenantCluster, name string) Request {
+	r := Client(t, name, CA, "system:"+name)
+	r.Hosts = []string{tenant.ServiceHost(t, name)}
 	return r
 }
 

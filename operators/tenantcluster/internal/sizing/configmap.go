@@ -19,9 +19,15 @@ const SizingConfigMap = "sizing"
 // GoMemLimit tells a Go program at its start at which use of memory to collect garbage harder.
 const GoMemLimit = "GOMEMLIMIT"
 
-// ConfigMap mirrors the stored sizes.
+// ConfigMap mirrors the stored sizes, and has the GOMAXPROCS for each.
 func (s StoredSizes) ConfigMap(t *v1alpha1.TenantCluster) *corev1.ConfigMap {
-	return &corev1.ConfigMap{TypeMeta: tenant.TypeMeta("v1", "ConfigMap"), ObjectMeta: tenant.Meta(t, SizingConfigMap, ""), Data: s.data()}
+	data := s.data()
+	for component, stored := range s {
+		if tenant.IsComponent(component) {
+			data[component+maxProcsSuffix] = strconv.FormatInt(maxProcs(t, component, stored.Size), 10)
+		}
+	}
+	return &corev1.ConfigMap{TypeMeta: tenant.TypeMeta("v1", "ConfigMap"), ObjectMeta: tenant.Meta(t, SizingConfigMap, ""), Data: data}
 }
 
 // data has the keys that the admission policy reads, such as etcd.limits.memory.
