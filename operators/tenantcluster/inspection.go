@@ -10,6 +10,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/metadata"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
@@ -23,6 +24,8 @@ import (
 const (
 	// A healthy tenant is inspected with every second probe, any other more often.
 	healthyInspectionPeriod, failingInspectionPeriod = 45 * time.Second, 10 * time.Second
+	// fullReviewPeriod is how often permissions are reviewed although no default role or binding has changed.
+	fullReviewPeriod = 10 * time.Minute
 	// inspectionWait is how long a reconcile waits for an inspection that it has started. A later one gets the result.
 	inspectionWait = time.Second
 	maxIssuers     = 8
@@ -42,6 +45,22 @@ type inspection struct {
 	done    chan struct{}
 	// result is set when done is closed. Until then, previous counts.
 	result, previous finding.Inspection
+	// reviews belongs to the running inspection until done is closed.
+	reviews       inspect.ReviewHistory
+	reviewsExpire time.Time
+}
+
+// next returns the successor of a finished inspection.
+func (i *inspection) next(inputs string, now time.Time) *inspection {
+	next := &inspection{
+		inputs: inputs, started: now, done: make(chan struct{}), previous: i.result,
+		reviews: i.reviews, reviewsExpire: i.reviewsExpire,
+	}
+	if inputs != i.inputs || !now.Before(i.reviewsExpire) {
+		next.reviews.Expire()
+		next.reviewsExpire = now.Add(fullReviewPeriod)
+	}
+	return next
 }
 
 func (i *inspection) latest() (_ finding.Inspection, pending bool) {
@@ -69,7 +88,7 @@ func (r *Reconciler) inspectWithin(ctx context.Context, obs *plan.Observed, v *v
 		f.Findings.Inspection, f.Findings.Pending = current.latest()
 	}
 	if inputs := inspectionInputs(obs); !f.Findings.Pending && (inputs != current.inputs || inspectionDue(obs, current.started)) {
-		current = &inspection{inputs: inputs, started: obs.Now, done: make(chan struct{}), previous: f.Findings.Inspection}
+		current = current.next(inputs, obs.Now)
 		if r.startInspection(ctx, obs, v, current) {
 			r.inspections.Store(key, current)
 			select {
@@ -117,6 +136,9 @@ func (r *Reconciler) startInspection(ctx context.Context, obs *plan.Observed, v 
 	target := inspect.Tenant{
 		API: root, Own: ownPermissions, RepairOwn: func(ctx context.Context) error { return bootstrap(ctx, root) },
 		Issuers: oidcIssuers(obs), ClientCAs: v.trustedCAs(plan.CA), FrontProxyCAs: v.trustedCAs(plan.FrontProxyCA),
+	}
+	if target.Metadata, err = metadata.NewForConfigAndClient(root.Config, root.HTTPClient); err == nil {
+		target.Reviews = &i.reviews
 	}
 	for name, why := range map[string]string{plan.ControllerManager: obs.Function.Controller, plan.Scheduler: obs.Function.Scheduler} {
 		if why != "" {

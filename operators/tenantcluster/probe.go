@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -24,8 +25,8 @@ import (
 
 const (
 	probeLimit = 5 * time.Second
-	// leaseFresh: leaders renew every 2 s and give up after 10 s (client-go's leader election, Kubernetes' defaults).
-	leaseFresh = 15 * time.Second
+	// controllerStartWindow bounds how long the first probe waits for the controllers' Deployments.
+	controllerStartWindow = 3 * time.Second
 
 	system     = metav1.NamespaceSystem
 	canaryName = "metapilot-canary"
@@ -44,14 +45,36 @@ func (r *Reconciler) try(ctx context.Context, obs plan.Observed, v *vault) plan.
 	var members []plan.Member
 	var work sync.WaitGroup
 	access, err := r.etcdAccess(v)
-	work.Go(func() { members = probeMembers(ctx, obs, access, err) })
+	if !etcdIsForming(obs) {
+		work.Go(func() { members = probeMembers(ctx, obs, access, err) })
+	}
 	var f plan.Function
-	if obs.Deployments[plan.APIServer].Ready > 0 && obs.Tenant.Spec.ControlPlaneEndpoint != nil {
+	if obs.Deployments[plan.APIServer].Ready > 0 && obs.Tenant.Spec.ControlPlaneEndpoint != nil && !controllersAreNext(obs) {
 		f = r.use(ctx, obs.Tenant, v)
 	}
 	work.Wait()
 	f.Members = members
 	return f
+}
+
+// etcdIsForming is true until a new tenant has a ready member. A probe would hold up the next reconcile until it times
+// out, and could make DNS cache that a member's name does not exist.
+func etcdIsForming(obs plan.Observed) bool {
+	return !plan.HasHadData(obs.Tenant) &&
+		!slices.ContainsFunc(obs.Pods, func(p plan.Pod) bool { return p.Component == plan.Etcd && p.Ready })
+}
+
+// controllersAreNext is true when the API server of a new or waking tenant has just become ready. The first probe creates
+// roles and policies, and inspects the tenant. It runs while the controllers' pods start, and not before.
+func controllersAreNext(obs plan.Observed) bool {
+	tc := obs.Tenant
+	waking := !tc.HibernationRequested() && tc.Status.Hibernation != nil
+	if tc.Status.Initialization.ControlPlaneInitialized && !waking || obs.Deployments[plan.ControllerManager].Replicas > 0 {
+		return false
+	}
+	return slices.ContainsFunc(obs.Pods, func(p plan.Pod) bool {
+		return p.Component == plan.APIServer && p.Ready && obs.Now.Sub(p.Since).Abs() < controllerStartWindow
+	})
 }
 
 func (r *Reconciler) use(whole context.Context, tc *v1alpha1.TenantCluster, v *vault) plan.Function {
@@ -74,11 +97,10 @@ func (r *Reconciler) use(whole context.Context, tc *v1alpha1.TenantCluster, v *v
 		ctx, cancel = context.WithTimeout(whole, probeLimit)
 		defer cancel()
 	}
-	var controller, scheduler time.Time
-	controller, f.Controller = lease(ctx, api, plan.ControllerManager, r.Clock.Now())
-	scheduler, f.Scheduler = lease(ctx, api, plan.Scheduler, r.Clock.Now())
+	renewed := r.checkLeases(ctx, tc, api, &f)
 	// A refusal shows that the API works. So does a Lease that was written while the canary waited.
-	othersWrite := errors.Is(err, errCanaryWrite) && (controller.After(start) || scheduler.After(start))
+	othersWrite := errors.Is(err, errCanaryWrite) &&
+		(renewed.After(start) || errors.Is(err, context.DeadlineExceeded) && r.awaitRenewal(ctx, tc, api, start))
 	switch {
 	case inspect.IsRefusal(err), errors.Is(err, errCanaryChanged), othersWrite:
 		f.Findings.CanaryRefused = agentpod.Truncate(err.Error())
@@ -202,23 +224,4 @@ func administratorMay(ctx context.Context, api *tenant) error {
 			fmt.Errorf("the admin user lacks cluster-admin permissions: %s", review.Status.Reason))
 	}
 	return nil
-}
-
-// lease returns when a leader last renewed its Lease, and why the component does not work; empty if it does.
-func lease(ctx context.Context, api *tenant, component string, now time.Time) (renewed time.Time, why string) {
-	l, err := api.CoordinationV1().Leases(system).Get(ctx, component, metav1.GetOptions{})
-	switch {
-	case apierrors.IsNotFound(err):
-		return renewed, "no leader has been elected yet"
-	case err != nil:
-		return renewed, err.Error()
-	case l.Spec.RenewTime == nil:
-		return renewed, "its Lease has no leader"
-	}
-	if age := now.Sub(l.Spec.RenewTime.Time); age > leaseFresh {
-		why = fmt.Sprintf("its leader Lease was last renewed %s ago", age.Round(time.Second))
-	} else if -age > leaseFresh {
-		return renewed, "its leader Lease has a renewal time in the future; check the nodes' clocks, or delete the Lease"
-	}
-	return l.Spec.RenewTime.Time, why
 }

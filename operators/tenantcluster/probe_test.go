@@ -10,7 +10,9 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
+	"github.com/metapilot/metapilot/api/v1alpha1"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
+	"github.com/metapilot/metapilot/operators/tenantcluster/plan"
 )
 
 // beforeUpdate calls do before it passes on an update.
@@ -47,5 +49,28 @@ func TestCanaryPassesDespiteAConcurrentWrite(t *testing.T) {
 	await(t, "the admin's rights", func(ctx context.Context) bool { return administratorMay(ctx, &tenant{Clientset: root}) == nil })
 	if err := canary(t.Context(), &tenant{Clientset: clientOf(t, config)}, time.Now()); err != nil || writes != 1 {
 		t.Errorf("after %d concurrent writes: %v", writes, err)
+	}
+}
+
+func TestFirstProbeOverlapsTheControllersStart(t *testing.T) {
+	for name, test := range map[string]struct {
+		change   func(*plan.Observed)
+		deferred bool
+	}{
+		"new":     {func(*plan.Observed) {}, true},
+		"started": {func(o *plan.Observed) { o.Deployments[plan.ControllerManager] = plan.Deployment{Replicas: 1} }, false},
+		"held":    {func(o *plan.Observed) { o.Now = o.Now.Add(time.Minute) }, false},
+		"serving": {func(o *plan.Observed) { o.Tenant.Status.Initialization.ControlPlaneInitialized = true }, false},
+		"waking": {func(o *plan.Observed) {
+			o.Tenant.Status.Initialization.ControlPlaneInitialized = true
+			o.Tenant.Status.Hibernation = &v1alpha1.HibernationStatus{Phase: v1alpha1.PhaseWaking}
+		}, true},
+	} {
+		obs := plan.Observed{Now: time.Now(), Tenant: &v1alpha1.TenantCluster{}, Deployments: map[string]plan.Deployment{}}
+		obs.Pods = []plan.Pod{{Component: plan.APIServer, Ready: true, Since: obs.Now}}
+		test.change(&obs)
+		if got := controllersAreNext(obs); got != test.deferred {
+			t.Errorf("%s: the probe is deferred: %t", name, got)
+		}
 	}
 }

@@ -42,6 +42,9 @@ func (s *simulator) apiServerHandler() http.Handler {
 			TypeMeta: metav1.TypeMeta{APIVersion: "authorization.k8s.io/v1", Kind: "SubjectAccessReview"},
 			Status:   authorizationv1.SubjectAccessReviewStatus{Allowed: true},
 		}),
+		"GET /apis/rbac.authorization.k8s.io/v1/{resource}": objectHandler(&metav1.PartialObjectMetadataList{
+			TypeMeta: metav1.TypeMeta{APIVersion: "meta.k8s.io/v1", Kind: "PartialObjectMetadataList"},
+		}),
 		"GET " + systemPath + "/configmaps/{name}":                              s.serveConfigMap,
 		"GET " + systemPath + "/configmaps":                                     s.watchCanary,
 		"PUT " + systemPath + "/configmaps/" + canaryName:                       s.updateCanary,

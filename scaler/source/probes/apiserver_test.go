@@ -130,7 +130,7 @@ func eventually(t *testing.T, why func() string) {
 func (w *world) asks(t *testing.T, address string) answer {
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
-	return interview(ctx, address, w.trust)
+	return interview(ctx, address, w.trust, questions)
 }
 
 func notLetIn(t *testing.T, w *world) {
@@ -199,7 +199,7 @@ func silentWatches(t *testing.T, w *world) {
 			return true
 		})
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
-		a := interview(ctx, at, w.trust)
+		a := interview(ctx, at, w.trust, questions)
 		cancel()
 		if a.failed != "watch" || a.says != "watch: timed out after 10s" {
 			t.Errorf("of a watch that tells %q and no more: %+v", tells, a)
@@ -234,7 +234,7 @@ func oddServers(t *testing.T, w *world) {
 		endlessly(500): {failed: "list", says: "list: HTTP 500"},
 	} {
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
-		if got := interview(ctx, at, w.trust); got != want {
+		if got := interview(ctx, at, w.trust, questions); got != want {
 			t.Errorf("%+v, want %+v", got, want)
 		}
 		cancel()
@@ -289,7 +289,7 @@ func leavesNothing(t *testing.T, w *world) {
 			took = time.Duration(i) * 20 * time.Microsecond
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), took)
-		interview(ctx, at, w.trust)
+		interview(ctx, at, w.trust, questions)
 		cancel()
 	}
 	eventually(t, func() string {

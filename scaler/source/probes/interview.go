@@ -41,6 +41,10 @@ var questions = []question{
 	{"watch", http.MethodGet, configMaps + "?watch=true&allowWatchBookmarks=true&sendInitialEvents=true&resourceVersionMatch=NotOlderThan", "", delivered, false},
 }
 
+// endpointQuestions are enough for a tenant at rest, whose writes and watches the master-operator checks. That check
+// does not pass the public endpoint, and does not judge latency.
+var endpointQuestions = questions[:2]
+
 // answer of a tenant; the zero value is that all is well.
 type answer struct {
 	unknown string // why it could not be asked
@@ -55,8 +59,8 @@ const prompt = time.Second
 // most is how many bytes an answer may have.
 const most = 1 << 20
 
-// interview asks everything on one connection, which is closed at the end whatever happens.
-func interview(ctx context.Context, address string, trust *tls.Config) answer {
+// interview asks the questions on one connection, which is closed at the end whatever happens.
+func interview(ctx context.Context, address string, trust *tls.Config, questions []question) answer {
 	line := &line{}
 	defer line.hangUp()
 	dialer := &tls.Dialer{Config: trust}

@@ -172,10 +172,13 @@ func (s *Source) first(n int, now time.Time) (line []*tenant) {
 	return line
 }
 
-// ask a tenant everything, and note what comes of it.
+// ask a tenant, and note what comes of it.
 func (s *Source) ask(ctx context.Context, t *tenant) {
 	start := s.clock.Now()
-	a := s.answer(ctx, t)
+	s.mu.Lock()
+	due := t.nextQuestions(start)
+	s.mu.Unlock()
+	a := s.answer(ctx, t, due)
 	if ctx.Err() != nil {
 		return // it is not the tenant that has ended it
 	}
@@ -195,14 +198,14 @@ func (s *Source) done(t *tenant, start time.Time, a answer) {
 	t.asking, t.due = false, start.Add(period*4/5+rand.N(period*2/5+1)) // tenants that came together do not stay together
 }
 
-func (s *Source) answer(ctx context.Context, t *tenant) answer {
+func (s *Source) answer(ctx context.Context, t *tenant, due []question) answer {
 	bounded, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	trust, why := t.trusted(bounded, s.secrets, s.clock.Now())
 	if why != "" {
 		return answer{unknown: why}
 	}
-	a := interview(bounded, t.address, trust)
+	a := interview(bounded, t.address, trust, due)
 	if a.failed+a.unknown != "" {
 		t.papers = papers{} // they may be others by now
 	}

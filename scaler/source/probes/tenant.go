@@ -25,12 +25,13 @@ type tenant struct {
 	namespace string // of its Secret
 	papers    papers // read and written by whoever asks it
 
-	asking  bool // somebody does now
-	due     time.Time
-	watched time.Time // until when it is asked more often
-	probe   model.Probe
-	news    bool   // it fails or answers now, and did not when it was looked at
-	failed  string // the question
+	asking   bool // somebody does now
+	due      time.Time
+	watched  time.Time // until when it is asked more often
+	lastFull time.Time // when it was last asked all questions
+	probe    model.Probe
+	news     bool   // it fails or answers now, and did not when it was looked at
+	failed   string // the question
 }
 
 // papers are what it takes to ask a tenant, as its Secret holds them.
@@ -84,6 +85,20 @@ func (t *tenant) before(other *tenant, now time.Time) bool {
 		return watched
 	}
 	return t.due.Before(other.due)
+}
+
+// A tenant is at rest once it has answered for restAfter. It then gets all questions only once in fullProbePeriod.
+const restAfter, fullProbePeriod = 2 * time.Minute, 5 * time.Minute
+
+// nextQuestions returns those of a probe that starts now, and records a full one.
+func (t *tenant) nextQuestions(now time.Time) []question {
+	p := &t.probe
+	atRest := p.Doubt() == "" && !p.Slow && now.Sub(p.Since) >= restAfter && !t.watched.After(now)
+	if atRest && now.Sub(t.lastFull) < fullProbePeriod {
+		return endpointQuestions
+	}
+	t.lastFull = now
+	return questions
 }
 
 // note what was answered. Words stay as long as it is the same question that fails, so that nobody is told the same anew.

@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	// slowLeaseWrite is a little below the 5 seconds after which a leader gives up a request for its Lease.
+	// slowLeaseWrite is a little below the 5 to 7 seconds after which a leader gives up a request for its Lease.
 	slowLeaseWrite = 4 * time.Second
 	maxNames       = 5
 	dryRunName     = "metapilot-dry-run"

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/metadata"
 
 	"github.com/metapilot/metapilot/operators/tenantcluster/internal/finding"
 )
@@ -19,6 +20,10 @@ const timeout = 40 * time.Second
 type Tenant struct {
 	// API has every permission, whatever the tenant's RBAC.
 	API kubernetes.Interface
+	// Metadata is a client of the same API, with the same permissions.
+	Metadata metadata.Interface
+	// Reviews is that of the previous inspection, and is updated. If it is nil, all permissions are reviewed.
+	Reviews *ReviewHistory
 	// Own are the users and groups that Metapilot binds to roles, and RepairOwn restores those bindings.
 	Own       []Permission
 	RepairOwn func(context.Context) error

@@ -4,8 +4,10 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"net/http"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -13,7 +15,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/metadata"
+	"k8s.io/client-go/rest"
 
 	"github.com/metapilot/metapilot/internal/pki"
 	"github.com/metapilot/metapilot/internal/testing/testenv"
@@ -53,6 +58,7 @@ func TestInspection(t *testing.T) {
 	t.Run("webhooks", func(t *testing.T) { testWebhooks(t, tenant, address) })
 	t.Run("retired CAs", func(t *testing.T) { testRetiredCAs(t, tenant) })
 	t.Run("own bindings", func(t *testing.T) { testOwnBindings(t, tenant) })
+	t.Run("review history", func(t *testing.T) { testReviewHistory(t, env.Config) })
 	t.Run("default bindings", func(t *testing.T) { testDefaultBindings(t, tenant) })
 }
 
@@ -144,4 +150,48 @@ func testDefaultBindings(t *testing.T, tenant Tenant) {
 	}
 	slices.Sort(want)
 	await(t, tenant, fmt.Sprint(want), func(f finding.Inspection) bool { return slices.Equal(f.Denied, want) })
+}
+
+type reviewCounter struct {
+	next  http.RoundTripper
+	count *atomic.Int64
+}
+
+func (c reviewCounter) RoundTrip(r *http.Request) (*http.Response, error) {
+	if strings.HasSuffix(r.URL.Path, "/subjectaccessreviews") {
+		c.count.Add(1)
+	}
+	return c.next.RoundTrip(r)
+}
+
+func testReviewHistory(t *testing.T, config *rest.Config) {
+	var reviews atomic.Int64
+	config = rest.CopyConfig(config)
+	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return reviewCounter{next, &reviews} })
+	tenant := Tenant{API: kubernetes.NewForConfigOrDie(config), Metadata: metadata.NewForConfigOrDie(config), Reviews: &ReviewHistory{}}
+	atRest := func(f finding.Inspection) bool { return reviews.Swap(0) == 0 && len(f.Denied) == 0 }
+	await(t, tenant, "nothing is reviewed", atRest)
+	tenant.Reviews.Expire()
+	if atRest(Run(t.Context(), tenant)) {
+		t.Error("an expired history caused no review")
+	}
+	for _, edit := range []struct{ object, field, value string }{
+		{"clusterroles/system:controller:ttl-controller", "/rules/0/resources/0", "nodes"},
+		{"clusterrolebindings/system:controller:job-controller", "/subjects/0/name", "job-controller"},
+		{"namespaces/kube-system/roles/system:controller:token-cleaner", "/rules/0/resources/0", "secrets"},
+		{"namespaces/kube-public/rolebindings/system:controller:bootstrap-signer", "/subjects/0/name", "bootstrap-signer"},
+	} {
+		set := func(value string) {
+			patch := fmt.Appendf(nil, `[{"op": "replace", "path": %q, "value": %q}]`, edit.field, value)
+			must(t, tenant.API.RbacV1().RESTClient().Patch(types.JSONPatchType).Suffix(edit.object).Body(patch).Do(t.Context()).Error())
+		}
+		set("other")
+		for range cleanReviewsNeeded + 1 { // A finding lasts, although nothing changes any more.
+			await(t, tenant, edit.object, func(f finding.Inspection) bool {
+				return len(f.Denied) == 1 && strings.HasSuffix(edit.object, f.Denied[0])
+			})
+		}
+		set(edit.value)
+		await(t, tenant, "nothing is reviewed after the repair", atRest)
+	}
 }

@@ -103,28 +103,42 @@ var defaultPermissions = sync.OnceValue(func() (all []Permission) {
 
 // deniedComponents repairs Metapilot's own bindings, and returns the components that still lack a permission.
 func (t Tenant) deniedComponents(ctx context.Context) (components []string) {
-	own := t.denied(ctx, t.Own)
+	own, _ := t.denied(ctx, t.Own)
 	if len(own) > 0 && t.RepairOwn(ctx) == nil {
 		// Running out of time leaves in own what is still denied.
 		_ = wait.PollUntilContextTimeout(ctx, authorizerLag/8, authorizerLag, false, func(context.Context) (bool, error) {
-			own = t.denied(ctx, own)
+			own, _ = t.denied(ctx, own)
 			return len(own) == 0, nil
 		})
 	}
-	for _, p := range append(own, t.denied(ctx, defaultPermissions())...) {
-		if gatedControllerActions[p.Component] != "" {
-			if _, err := t.API.CoreV1().ServiceAccounts(metav1.NamespaceSystem).Get(ctx, p.Component, metav1.GetOptions{}); err != nil {
-				continue
-			}
-		}
+	for _, p := range append(own, t.deniedDefaults(ctx)...) {
 		components = append(components, p.Component)
 	}
 	slices.Sort(components)
 	return slices.Compact(components)
 }
 
-// denied stops at the first review that fails: a webhook can intercept them all.
-func (t Tenant) denied(ctx context.Context, all []Permission) (denied []Permission) {
+// deniedDefaults reviews the default permissions if they may have changed.
+func (t Tenant) deniedDefaults(ctx context.Context) []Permission {
+	if t.Reviews != nil && !t.Reviews.reviewDue(ctx, t.Metadata) {
+		return nil
+	}
+	denied, complete := t.denied(ctx, defaultPermissions())
+	denied = slices.DeleteFunc(denied, func(p Permission) bool {
+		if gatedControllerActions[p.Component] == "" {
+			return false
+		}
+		_, err := t.API.CoreV1().ServiceAccounts(metav1.NamespaceSystem).Get(ctx, p.Component, metav1.GetOptions{})
+		return err != nil
+	})
+	if t.Reviews != nil && complete && len(denied) == 0 {
+		t.Reviews.cleanReviews++
+	}
+	return denied
+}
+
+// denied stops at the first review that fails: a webhook can intercept them all. What could not be reviewed is no finding.
+func (t Tenant) denied(ctx context.Context, all []Permission) (denied []Permission, complete bool) {
 	reviews, ctx := errgroup.WithContext(ctx)
 	reviews.SetLimit(parallelReviews)
 	var mu sync.Mutex
@@ -139,8 +153,8 @@ func (t Tenant) denied(ctx context.Context, all []Permission) (denied []Permissi
 			return err
 		})
 	}
-	_ = reviews.Wait() // What could not be reviewed is no finding.
-	return denied
+	err := reviews.Wait()
+	return denied, err == nil
 }
 
 func (p Permission) review() *authorizationv1.SubjectAccessReview {
