@@ -194,9 +194,9 @@ bench-metacluster: assets ## Start time and memory of the local meta cluster
 	cd e2e && go run ./bench/metacluster
 
 .PHONY: bench-tenant
-bench-tenant: assets ## Tenant creation time, idle footprint and operator overhead
+bench-tenant: assets ## Creation time, idle cost and latency, beside an earlier release; PEER=<checkout> adds Kamaji
 	bin/metacluster up --tenant-version v1.36.3 && bin/metacluster install
-	cd e2e && go run ./bench/tenant
+	cd e2e && go run ./bench/tenant -peer "$(abspath $(PEER))" $(ARGS)
 
 .PHONY: bench-scaler
 bench-scaler: bin/metacluster ## Recovery time after an OOM kill, compared with VPA, and the cost of a decision

@@ -1,4 +1,5 @@
-// Command tenant (bench) measures how long a tenant takes until it can be used, what an idle one costs, and what the operator costs.
+// Command tenant compares a tenant of the checkout with one of an earlier release, and optionally with one of Kamaji:
+// the time to create it, its idle cost, and its latency under load.
 package main
 
 import (
@@ -8,14 +9,27 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
+	"time"
 )
 
+type options struct {
+	runs           int
+	settle, window time.Duration
+	peer           string
+	fleet          bool
+}
+
 func main() {
-	runs := flag.Int("runs", 5, "how often a tenant alone is made")
+	var o options
+	flag.IntVar(&o.runs, "runs", 3, "how many creations of each version are timed")
+	flag.DurationVar(&o.settle, "settle", time.Minute, "time between Ready and the measurement of idle cost")
+	flag.DurationVar(&o.window, "window", 2*time.Minute, "how long idle cost is measured; Go collects garbage every two minutes")
+	flag.StringVar(&o.peer, "peer", "", "absolute path of a Kamaji checkout to compare with")
+	flag.BoolVar(&o.fleet, "fleet", false, "also create ten tenants, one by one and at once")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
-	if err := measure(ctx, *runs); err != nil {
+	if err := measure(ctx, o); err != nil {
 		fmt.Fprintln(os.Stderr, "bench-tenant:", err)
 		os.Exit(1)
 	}

@@ -2,164 +2,148 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
-	"time"
+
+	"k8s.io/client-go/kubernetes"
 
 	"github.com/metapilot/metapilot/e2e/bench"
 	"github.com/metapilot/metapilot/e2e/metacluster/cluster"
 	"github.com/metapilot/metapilot/e2e/metacluster/component"
+	"github.com/metapilot/metapilot/e2e/metacluster/install"
+	"github.com/metapilot/metapilot/e2e/metacluster/progress"
 )
 
-const (
-	aimCreateSeconds = 15
-	aimIdleMiB       = 450
-	atOnce           = 10
-	idle             = time.Minute // until the work of starting is over, and the time that is looked at then
-	limit            = 10 * time.Minute
-)
-
-// bencher makes tenants in a namespace of its own.
 type bencher struct {
-	c *cluster.Cluster
+	options
+	c        *cluster.Cluster
+	meta     *kubernetes.Clientset
+	checkout string
+
+	current, release contender
+	// empty is what the kubelets and the controllers use without a tenant.
+	empty usage
+	rows  []bench.Row
 }
 
-func measure(ctx context.Context, runs int) error {
-	checkout, err := component.Checkout()
-	if err != nil {
+func (o options) check() error {
+	if o.runs < 1 || o.window < 2*samplePeriod {
+		return fmt.Errorf("-runs must be at least 1, and -window at least %s", 2*samplePeriod)
+	}
+	if _, err := os.Stat(filepath.Join(o.peer, "charts", "kamaji")); o.peer != "" && (err != nil || !filepath.IsAbs(o.peer)) {
+		return fmt.Errorf("-peer %s is not the absolute path of a Kamaji checkout", o.peer)
+	}
+	return nil
+}
+
+// measure also writes the rows that it has measured before an error.
+func measure(ctx context.Context, o options) (err error) {
+	if err := o.check(); err != nil {
 		return err
 	}
-	c, err := cluster.OpenOwn()
-	if err != nil {
+	b := &bencher{options: o}
+	if b.checkout, err = component.Checkout(); err != nil {
 		return err
 	}
-	b := bencher{c}
-	if err := b.apply(ctx, space); err != nil {
+	if b.c, err = cluster.OpenOwn(); err != nil {
 		return err
 	}
-	var rows []bench.Row
-	parts := []func(context.Context) ([]bench.Row, error){
-		func(ctx context.Context) ([]bench.Row, error) { return b.alone(ctx, runs) }, b.together,
+	if b.meta, err = b.c.Client(); err != nil {
+		return err
 	}
-	for _, part := range parts {
-		some, err := part(ctx)
-		if err != nil {
+	if len(b.c.Nodes) < 2 {
+		return errors.New("the meta cluster needs two nodes, one for each tenant")
+	}
+	b.current, b.release = shard("current", b.c.Nodes[0]), shard(releaseCommit[:8], b.c.Nodes[1])
+	if err = b.compare(ctx); err == nil && o.fleet {
+		err = b.measureFleet(ctx)
+	}
+	if len(b.rows) == 0 {
+		return err
+	}
+	return errors.Join(err, bench.Write(os.Stdout, filepath.Join(b.checkout, "bench"), "tenant", b.rows))
+}
+
+// compare restores the usual installation when it ends.
+func (b *bencher) compare(ctx context.Context) (err error) {
+	defer func() {
+		ctx := context.WithoutCancel(ctx)
+		err = errors.Join(err, b.deleteTenants(ctx), install.Run(ctx, b.c, progress.New(os.Stderr)))
+	}()
+	for _, step := range []func(context.Context) error{
+		b.installShards, b.compareCreation, b.measureEmpty, b.compareDefault, b.compareProduction, b.compareKamaji,
+	} {
+		if err := step(ctx); err != nil {
 			return err
 		}
-		rows = append(rows, some...)
 	}
-	return bench.Write(os.Stdout, filepath.Join(checkout, "bench"), "tenant", rows)
+	return nil
 }
 
-const (
-	namespace = "bench"
-	space     = "apiVersion: v1\nkind: Namespace\nmetadata: {name: " + namespace + "}\n"
-)
+func (b *bencher) add(rows ...bench.Row) { b.rows = append(b.rows, rows...) }
 
-func tenantYAML(name string) string {
-	return fmt.Sprintf(`
-apiVersion: metapilot.io/v1alpha1
-kind: TenantCluster
-metadata: {name: %s}
-spec: {version: %s}
-`, name, component.DefaultVersion)
-}
-
-// alone makes one tenant after another, each when the one before is gone.
-func (b bencher) alone(ctx context.Context, runs int) ([]bench.Row, error) {
-	var seconds []float64
-	for i := range runs {
-		took, err := b.create(ctx, "alone")
-		if err != nil {
-			return nil, err
-		}
-		seconds = append(seconds, took.Seconds())
-		fmt.Printf("run %d of %d: usable after %.1f s\n", i+1, runs, took.Seconds())
-		if _, err := b.kubectl(ctx, "delete", "tenantcluster", "--all", "--timeout=3m"); err != nil {
-			return nil, err
+func (b *bencher) compareCreation(ctx context.Context) error {
+	var seconds [2][]float64
+	for range b.runs {
+		for i, c := range []contender{b.current, b.release} {
+			took, err := b.create(ctx, c.manifest(""))
+			if err != nil {
+				return err
+			}
+			fmt.Printf("%s: Ready after %.1f s\n", c.name, took.Seconds())
+			seconds[i] = append(seconds[i], took.Seconds())
+			if err := b.deleteTenants(ctx); err != nil {
+				return err
+			}
 		}
 	}
-	slices.Sort(seconds)
-	return []bench.Row{
-		bench.AtMost("create_p50_seconds", "s", bench.Median(seconds), aimCreateSeconds, fmt.Sprintf("median of %d, from kubectl apply to Ready: usable through its own endpoint", runs)),
-		bench.Plain("create_max_seconds", "s", seconds[len(seconds)-1], "the slowest of them"),
-	}, nil
+	ours, theirs := bench.Median(seconds[0]), bench.Median(seconds[1])
+	b.add(
+		bench.AtMost("create_ratio", "x", ours/theirs, 0.7, "of the medians"),
+		bench.AtMost("create_p50_seconds", "s", ours, 15, fmt.Sprintf("kubectl apply to Ready, median of %d", b.runs)).
+			Beside(b.release.name, theirs),
+		bench.Plain("create_max_seconds", "s", slices.Max(seconds[0]), "the slowest").Beside(b.release.name, slices.Max(seconds[1])),
+	)
+	return nil
 }
 
-// create makes tenants at once and returns when all are Ready.
-func (b bencher) create(ctx context.Context, names ...string) (time.Duration, error) {
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	var all []string
-	for _, name := range names {
-		all = append(all, tenantYAML(name))
-	}
-	begun := time.Now()
-	if err := b.apply(ctx, strings.Join(all, "---")); err != nil {
-		return 0, err
-	}
-	err := cluster.Poll(ctx, func(ctx context.Context) (bool, string) {
-		out, err := b.kubectl(ctx, "get", "tenantclusters", "-o", `jsonpath={range .items[*]}{.status.conditions[?(@.type=="Ready")].status} {end}`)
-		return err == nil && strings.Count(out, "True") == len(names), out
-	})
-	return time.Since(begun), err
+func (b *bencher) measureEmpty(ctx context.Context) (err error) {
+	fmt.Println("measuring the kubelets and the controllers without tenants")
+	b.empty, err = b.measureUsage(ctx, b.settle/2, b.window/2)
+	return err
 }
 
-// oneByOne creates each tenant when those before it are Ready, and then deletes all.
-func (b bencher) oneByOne(ctx context.Context, names []string) (total time.Duration, _ error) {
-	for i := range names {
-		took, err := b.create(ctx, names[:i+1]...)
-		if err != nil {
-			return 0, err
-		}
-		total += took
-	}
-	fmt.Printf("%d one by one: all usable after %.1f s\n", len(names), total.Seconds())
-	_, err := b.kubectl(ctx, "delete", "tenantcluster", "--all", "--timeout=5m")
-	return total, err
-}
-
-// together makes ten at once, and weighs them and the operator when they idle.
-func (b bencher) together(ctx context.Context) ([]bench.Row, error) {
-	var names []string
-	for i := range atOnce {
-		names = append(names, fmt.Sprintf("tenant-%d", i))
-	}
-	serial, err := b.oneByOne(ctx, names)
+func (b *bencher) compareDefault(ctx context.Context) error {
+	ours, theirs, err := b.compareIdle(ctx, "")
 	if err != nil {
-		return nil, err
+		return err
 	}
-	took, err := b.create(ctx, names...)
-	if err != nil {
-		return nil, err
-	}
-	fmt.Printf("%d at once: all usable after %.1f s; waiting for %s until the work of starting is over\n", atOnce, took.Seconds(), idle)
-	weights, err := b.weigh(ctx)
-	if err != nil {
-		return nil, err
-	}
-	begun := time.Now()
-	if _, err := b.kubectl(ctx, "delete", "tenantcluster", "--all", "--timeout=5m"); err != nil {
-		return nil, err
-	}
-	return append([]bench.Row{
-		bench.Less("create_ten_seconds", "s", took.Seconds(), "one by one", serial.Seconds(),
-			"ten at once on two cores, until the last is Ready"),
-		bench.Plain("delete_ten_seconds", "s", time.Since(begun).Seconds(), "until nothing of them is left"),
-	}, weights...), nil
+	b.add(
+		bench.AtMost("idle_cpu_ratio", "x", ours.pods.millicores/theirs.pods.millicores, 0.55, "the tenant's pods, with all checks running"),
+		bench.AtMost("idle_memory_ratio", "x", ours.pods.mib/theirs.pods.mib, 0.85, "their mean working set"),
+	)
+	b.add(costRows("idle_", ours, b.release.name, theirs)...)
+	return errors.Join(b.compareLatency(ctx), b.deleteTenants(ctx))
 }
 
-func (b bencher) apply(ctx context.Context, manifests string) error {
-	return b.c.Apply(ctx, namespace, manifests)
+func (b *bencher) compareProduction(ctx context.Context) error {
+	ours, theirs, err := b.compareIdle(ctx, productionSpec)
+	if err != nil {
+		return err
+	}
+	b.add(bench.AtMost("production_idle_cpu_ratio", "x", ours.pods.millicores/theirs.pods.millicores, 0.6,
+		"the production set's pods, without the backup"))
+	b.add(costRows("production_idle_", ours, b.release.name, theirs)...)
+	return b.deleteTenants(ctx)
 }
 
-func (b bencher) kubectl(ctx context.Context, args ...string) (string, error) {
-	out, err := b.c.Kubectl(ctx, append([]string{"--namespace", namespace}, args...)...).CombinedOutput()
-	if err != nil {
-		return "", fmt.Errorf("kubectl %s: %w: %s", strings.Join(args, " "), err, out)
+// compareIdle leaves both tenants running.
+func (b *bencher) compareIdle(ctx context.Context, spec string) (ours, theirs cost, _ error) {
+	if err := b.createScaled(ctx, spec, b.current, b.release); err != nil {
+		return ours, theirs, err
 	}
-	return string(out), nil
+	return b.measureCosts(ctx, b.release)
 }

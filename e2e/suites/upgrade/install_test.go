@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -18,12 +17,6 @@ import (
 	"github.com/metapilot/metapilot/e2e/scenario"
 	"github.com/metapilot/metapilot/e2e/scenario/hosted"
 )
-
-// sourceFolders names the folder that each released program is built from, beside the shared ones.
-var sourceFolders = map[string]string{
-	hosted.MasterOperator: "operators", hosted.ClusterScaler: "scaler", hosted.WorkloadRecommender: "recommender",
-	component.EtcdAgent: "etcdagent", component.APIGateway: "gateway", component.EtcdGateway: "gateway",
-}
 
 // operandValues names the Helm value for the image of each program that the master-operator runs.
 var operandValues = map[string]string{
@@ -53,7 +46,7 @@ func installRelease(s *scenario.Scenario, commit string, operands ...string) (he
 	helm, err := install.NewHelm(s.Context(), s.Cluster, progress.New(os.Stderr))
 	must(s, err)
 	current = currentVersion(s)
-	released = releasedVersion(s, current.tree, commit, slices.Concat(hosted.Programs, operands))
+	released = releasedVersion(s, commit, slices.Concat(hosted.Programs, operands))
 	uninstall(s, helm)
 	released.install(s, helm)
 	return helm, released, current
@@ -80,26 +73,12 @@ func currentVersion(s *scenario.Scenario) version {
 	return version{checkout, s.Cluster.Images}
 }
 
-// releasedVersion builds programs of a commit, and loads their images. It uses the checkout's module files, so that
-// libraries come from the build cache.
-func releasedVersion(s *scenario.Scenario, checkout, commit string, programs []string) version {
+// releasedVersion builds programs of a commit, and loads their images.
+func releasedVersion(s *scenario.Scenario, commit string, programs []string) version {
 	v := version{s.TempDir(), map[string]string{}}
-	extract := exec.CommandContext(s.Context(), "bash", "-o", "pipefail", "-c",
-		`git archive "$0" | tar -x -C "$1" && cp go.mod go.sum "$1"`, commit, v.tree)
-	extract.Dir = checkout
-	if out, err := extract.CombinedOutput(); err != nil {
-		s.Fatalf("extracting commit %s (a shallow clone needs git fetch --unshallow): %v: %s", commit, err, out)
-	}
-	store, err := component.NewStore()
+	all, err := install.LoadRelease(s.Context(), s.Cluster, progress.New(os.Stderr), commit, v.tree, programs...)
 	must(s, err)
-	store.Source = v.tree
-	for _, program := range programs {
-		built, err := store.Build(s.Context(), component.Component{
-			Name: program, Version: commit[:7], Folder: ".", Package: "./cmd/" + program,
-			Sources: []string{"go.mod", "go.sum", "api", "internal", "cmd/" + program, sourceFolders[program]},
-		}, filepath.Join(store.Root, "logs", program+"-released.log"))
-		must(s, err)
-		must(s, s.Cluster.Load(s.Context(), progress.New(os.Stderr), built))
+	for program, built := range all {
 		v.images[program] = built.ImageRef()
 	}
 	return v

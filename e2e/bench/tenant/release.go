@@ -1,0 +1,90 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/util/retry"
+
+	"github.com/metapilot/metapilot/e2e/charts"
+	"github.com/metapilot/metapilot/e2e/metacluster/component"
+	"github.com/metapilot/metapilot/e2e/metacluster/install"
+	"github.com/metapilot/metapilot/e2e/metacluster/progress"
+)
+
+// releaseCommit is the baseline of the ratios.
+const releaseCommit = "2732e4818058ebb8f5408b7c6817f7f5f9341679"
+
+var controllers = []string{component.MasterOperator, component.ClusterScaler, component.WorkloadRecommender}
+
+// installShards gives each version a shard of the controllers.
+func (b *bencher) installShards(ctx context.Context) error {
+	tree, err := os.MkdirTemp("", "metapilot-release-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(tree)
+	fmt.Println("building", b.release.name)
+	reporter := progress.New(os.Stderr)
+	built, err := install.LoadRelease(ctx, b.c, reporter, releaseCommit, tree, append([]string{component.APIGateway}, controllers...)...)
+	if err != nil {
+		return err
+	}
+	helm, err := install.NewHelm(ctx, b.c, reporter)
+	if err != nil {
+		return err
+	}
+	values, err := helm.Values(ctx, install.Namespace, charts.Metapilot)
+	if err != nil {
+		return err
+	}
+	values["shards"] = []string{b.current.id(), b.release.id()}
+	if recommender, ok := values["workloadRecommender"].(map[string]any); ok {
+		delete(recommender, "args") // Tests sample more often than the default.
+	}
+	if err := helm.Upgrade(ctx, install.Namespace, charts.Metapilot, charts.Metapilot, values); err != nil {
+		return err
+	}
+	for _, name := range controllers {
+		if err := b.runRelease(ctx, name, built); err != nil {
+			return fmt.Errorf("starting %s of %s: %w", name, b.release.name, err)
+		}
+	}
+	// The new pods have to lead before a creation is timed.
+	return errors.Join(sleep(ctx, 20*time.Second),
+		b.c.Apply(ctx, namespace, "apiVersion: v1\nkind: Namespace\nmetadata: {name: "+namespace+"}\n"))
+}
+
+// runRelease replaces one controller of the release's shard, and drops the flags that were added since.
+func (b *bencher) runRelease(ctx context.Context, name string, built map[string]component.Built) error {
+	help, err := exec.CommandContext(ctx, built[name].Path(name), "--help").CombinedOutput()
+	if err != nil {
+		return fmt.Errorf("reading its flags: %w: %s", err, help)
+	}
+	deployments, deployment := b.meta.AppsV1().Deployments(install.Namespace), name+"-shard-"+b.release.id()
+	err = retry.RetryOnConflict(retry.DefaultBackoff, func() error {
+		d, err := deployments.Get(ctx, deployment, metav1.GetOptions{})
+		if err != nil {
+			return err
+		}
+		c := &d.Spec.Template.Spec.Containers[0]
+		c.Image = built[name].ImageRef()
+		c.Args = slices.DeleteFunc(append(c.Args, "--api-gateway-image="+built[component.APIGateway].ImageRef()), func(arg string) bool {
+			flag, _, _ := strings.Cut(arg, "=")
+			return !strings.Contains(string(help), flag+" ")
+		})
+		_, err = deployments.Update(ctx, d, metav1.UpdateOptions{})
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return b.kubectl(ctx, "--namespace", install.Namespace, "rollout", "status", "deployment/"+deployment, "--timeout=3m")
+}
