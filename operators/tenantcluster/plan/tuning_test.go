@@ -144,3 +144,18 @@ func TestStatelessPodsLeaveALostNode(t *testing.T) {
 		}
 	}
 }
+
+// The hashes are those of a default tenant, as the third release rendered it.
+func TestUpgradeKeepsTemplatesOfTheThirdRelease(t *testing.T) {
+	for component, released := range map[string]string{
+		Etcd: "33ae41627ec59e17", APIServer: "f4732a5bb9890e02", ControllerManager: "3e0d2de9b693575c", Scheduler: "919d89edf62a03e7",
+	} {
+		w, _ := tunedWorld(t, "{}")
+		d := w.o.Deployments[component]
+		d.Hash = released
+		w.o.Deployments[component], w.o.EtcdHash = d, released
+		if pods, err := template(w.o, w.c, component); err != nil || pods.Annotations[HashAnnotation] != released {
+			t.Errorf("%s would be restarted: %v", component, err)
+		}
+	}
+}
