@@ -154,6 +154,15 @@ build: bin/metacluster ## Compile all packages
 images: ## Build and push amd64 and arm64 images; REGISTRY=<host/path> [VERSION=<version>] [PLATFORMS=linux/amd64]
 	cd e2e && go run ./release images --registry "$(REGISTRY)" --version "$(VERSION)" --platforms "$(PLATFORMS)" $(ARGS)
 
+.PHONY: image-archive
+image-archive: ## Write the images to dist/images.tar, for kind or k3d; [REGISTRY=<host/path>] [VERSION=<version>] [PLATFORMS=linux/arm64]
+	cd e2e && go run ./release image-archive --out ../dist/images.tar --registry "$(REGISTRY)" --version "$(VERSION)" --platforms "$(PLATFORMS)"
+
+.PHONY: build-macos
+build-macos: ## Check that the CLI, and the program behind make images and make release, compile for macOS
+	GOOS=darwin GOARCH=arm64 go build -o /dev/null ./cmd/metapilot
+	cd e2e && GOOS=darwin GOARCH=arm64 go build -o /dev/null ./release
+
 .PHONY: release
 release: ## Package the CLI and the charts with checksums into dist/; [REGISTRY=<host/path>] [VERSION=<version>] [PLATFORMS=linux/amd64]
 	cd e2e && go run ./release package --out ../dist --registry "$(REGISTRY)" --version "$(VERSION)" --platforms "$(PLATFORMS)" $(ARGS)

@@ -43,3 +43,15 @@ jobs:
         path: e2e/artifacts
         if-no-files-found: ignore
         retention-days: 7
+
+  macos:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+    - uses: actions/checkout@v5
+      with:
+        persist-credentials: false
+    - uses: actions/setup-go@v6
+      with:
+        go-version-file: go.mod
+    - run: make build-macos

@@ -8,7 +8,6 @@ permissions: {}
 
 env:
   TAG: ${{ github.ref_name }}
-  REGISTRY: ${{ vars.REGISTRY }}
 
 jobs:
   build:
@@ -16,8 +15,11 @@ jobs:
     timeout-minutes: 120
     permissions:
       contents: read
+      packages: write
     steps:
-    - name: Derive the version
+    - name: Derive the version and the registry
+      env:
+        OWN_REGISTRY: ${{ vars.REGISTRY }}
       # make expands the version in its recipes, so reject all characters that a version does not need.
       run: |
         if [[ ! $TAG =~ ^v[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?$ ]]; then
@@ -25,7 +27,7 @@ jobs:
           exit 1
         fi
         echo "VERSION=${TAG#v}" >>"$GITHUB_ENV"
-        : "${REGISTRY:?set the repository variable REGISTRY}"
+        echo "REGISTRY=${OWN_REGISTRY:-ghcr.io/${GITHUB_REPOSITORY,,}}" >>"$GITHUB_ENV"
     - uses: actions/checkout@v5
       with:
         persist-credentials: false
@@ -37,11 +39,16 @@ jobs:
       run: make release REGISTRY="$REGISTRY" VERSION="$VERSION"
     - name: Log in to the registry
       env:
-        LOGIN: ${{ secrets.REGISTRY_USERNAME }}
-        TOKEN: ${{ secrets.REGISTRY_PASSWORD }}
+        LOGIN: ${{ !vars.REGISTRY && github.actor || secrets.REGISTRY_USERNAME }}
+        TOKEN: ${{ !vars.REGISTRY && github.token || secrets.REGISTRY_PASSWORD }}
       run: docker login "${REGISTRY%%/*}" --username "$LOGIN" --password-stdin <<<"$TOKEN"
     - name: Push the images
       run: make images REGISTRY="$REGISTRY" VERSION="$VERSION"
+    - name: Push the charts
+      # Helm falls back on Docker's credentials.
+      run: |
+        make bin/helm
+        for chart in dist/*.tgz; do bin/helm push "$chart" "oci://$REGISTRY/charts"; done
     - uses: actions/upload-artifact@v4
       with:
         name: dist

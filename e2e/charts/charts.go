@@ -15,7 +15,7 @@ import (
 	"helm.sh/helm/v4/pkg/engine"
 	releaseutil "helm.sh/helm/v4/pkg/release/v1/util"
 
-	"github.com/metapilot/metapilot/e2e/metacluster/component"
+	"github.com/metapilot/metapilot/e2e/internal/checkout"
 )
 
 // Names of the charts, and of their releases.
@@ -27,11 +27,11 @@ const (
 
 // Load reads a chart of this checkout.
 func Load(name string) (*chart.Chart, error) {
-	checkout, err := component.Checkout()
+	root, err := checkout.Dir()
 	if err != nil {
 		return nil, err
 	}
-	c, err := loader.LoadDir(filepath.Join(checkout, "charts", name))
+	c, err := loader.LoadDir(filepath.Join(root, "charts", name))
 	if err != nil {
 		return nil, fmt.Errorf("reading chart %s: %w", name, err)
 	}

@@ -13,7 +13,6 @@ import (
 	chartutil "helm.sh/helm/v4/pkg/chart/v2/util"
 
 	"github.com/metapilot/metapilot/e2e/charts"
-	"github.com/metapilot/metapilot/e2e/metacluster/component"
 )
 
 // chartPackages returns, by file name, the packaged charts and the example repository that contains them.
@@ -73,7 +72,7 @@ func (r *release) setImageDefaults(c *chart.Chart) error {
 	case charts.Metapilot:
 		return setDefault(c, "images.repository", r.registry)
 	case charts.Region:
-		return setDefault(c, "kvass.image", r.imageName(component.Kvass))
+		return setDefault(c, "kvass.image", r.imageName("kvass"))
 	default:
 		return nil
 	}

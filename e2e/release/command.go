@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -14,7 +15,7 @@ var (
 
 func rootCommand() *cobra.Command {
 	root := &cobra.Command{Use: "release", Short: "Build what users install", SilenceUsage: true, SilenceErrors: true}
-	root.AddCommand(imagesCommand(), packageCommand())
+	root.AddCommand(imagesCommand(), imageArchiveCommand(), packageCommand())
 	return root
 }
 
@@ -23,6 +24,19 @@ func imagesCommand() *cobra.Command {
 	cmd := subcommand("images", "Build and push one multi-platform image for each server program", imagePlatforms,
 		func(cmd *cobra.Command, r *release) error { return r.pushImages(cmd.Context(), insecure) })
 	cmd.Flags().BoolVar(&insecure, "insecure", false, "allow a registry that serves plain HTTP")
+	return cmd
+}
+
+func imageArchiveCommand() *cobra.Command {
+	var file string
+	cmd := subcommand("image-archive", "Write the images of one platform to an archive for kind or k3d", imagePlatforms,
+		func(cmd *cobra.Command, r *release) error { return r.writeImageArchive(cmd.Context(), file) })
+	cmd.Flags().StringVar(&file, "out", "dist/images.tar", "file to write")
+	platforms := cmd.Flag("platforms")
+	platforms.Usage = "one platform (default: " + localPlatform + ")"
+	cmd.PreRunE = func(*cobra.Command, []string) error {
+		return platforms.Value.Set(cmp.Or(platforms.Value.String(), localPlatform))
+	}
 	return cmd
 }
 

@@ -27,6 +27,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/empty"
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
+	"github.com/google/go-containerregistry/pkg/v1/tarball"
 	"github.com/google/go-containerregistry/pkg/v1/validate"
 )
 
@@ -193,6 +194,8 @@ func TestBadInputFailsBeforeCompiling(t *testing.T) {
 		{"images --registry=" + host + "/Team", "invalid REGISTRY"},
 		{"images --registry=" + host + "/team:1.0", "invalid REGISTRY"},
 		{"images --registry=" + host + " --platforms=darwin/arm64", "choose from linux/amd64,linux/arm64"},
+		{"image-archive --platforms=linux/amd64,linux/arm64", "holds one platform"},
+		{"image-archive --out=", "is a directory"},
 		{"package --registry=team", "must start with a host name"},
 		{"package --version=latest", "semantic version"},
 		{"package --version=1.2", "semantic version"},
@@ -204,5 +207,27 @@ func TestBadInputFailsBeforeCompiling(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), c.want) || out != "" {
 			t.Errorf("%s: output %q, error %v; want only an error with %q", c.args, out, err, c.want)
 		}
+	}
+}
+
+func TestImageArchiveHasTheChartsNames(t *testing.T) {
+	r := must(newRelease(t.Context(), flags{localRegistry, "1.2.3", "linux/arm64"}, imagePlatforms, io.Discard))
+	archive := must(r.imageArchive(map[string][]byte{"kvass": []byte("kvass"), "console": []byte("console")}))
+	open := func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(archive)), nil }
+	for _, program := range []string{"kvass", "console"} {
+		want := "localhost/metapilot/" + program + ":1.2.3"
+		if !slices.ContainsFunc(must(tarball.LoadManifest(open)), func(d tarball.Descriptor) bool { return d.RepoTags[0] == want }) {
+			t.Errorf("no image is named %s", want)
+		}
+		image := must(tarball.Image(open, new(must(name.NewTag(want)))))
+		if arch, binary := must(image.ConfigFile()).Architecture, imageFiles(image)["/"+program]; arch != "arm64" || string(binary) != program {
+			t.Errorf("%s is for %s and has the binary %q", want, arch, binary)
+		}
+	}
+}
+
+func TestReleaseDoesNotImportTheMetaCluster(t *testing.T) {
+	if deps := must(exec.CommandContext(t.Context(), "go", "list", "-deps", ".").Output()); bytes.Contains(deps, []byte("/e2e/metacluster")) {
+		t.Error("the release program imports the local meta cluster, which compiles only on Linux")
 	}
 }

@@ -11,14 +11,11 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/empty"
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
-
-	"github.com/metapilot/metapilot/e2e/metacluster/component"
 )
 
 // servers are the programs that run in a cluster.
 var servers = []string{
-	component.MasterOperator, component.WorkloadRecommender, component.ClusterScaler, component.Kvass, component.EtcdAgent,
-	component.APIGateway, component.EtcdGateway, component.Console,
+	"master-operator", "workload-recommender", "cluster-scaler", "kvass", "etcd-agent", "api-gateway", "etcd-gateway", "console",
 }
 
 // pushImages builds everything before the first push, so that a compile error does not publish half a release.

@@ -15,7 +15,7 @@ import (
 	utilversion "k8s.io/apimachinery/pkg/util/version"
 
 	"github.com/metapilot/metapilot/e2e/charts"
-	"github.com/metapilot/metapilot/e2e/metacluster/component"
+	"github.com/metapilot/metapilot/e2e/internal/checkout"
 )
 
 // exampleRegistry is the placeholder in the docs and in the example repository.
@@ -42,7 +42,7 @@ type release struct {
 func newRelease(ctx context.Context, f flags, supported []string, log io.Writer) (*release, error) {
 	r := &release{log: log, created: fileTime}
 	var err error
-	if r.checkout, err = component.Checkout(); err != nil {
+	if r.checkout, err = checkout.Dir(); err != nil {
 		return nil, err
 	}
 	if r.registry, err = parseRegistry(f.registry); err != nil {
@@ -78,7 +78,7 @@ func parseRegistry(value string) (string, error) {
 	if host, _, _ := strings.Cut(registry, "/"); host != "localhost" && !strings.ContainsAny(host, ".:") {
 		return "", fmt.Errorf("invalid REGISTRY %q: it must start with a host name, as in %s", value, exampleRegistry)
 	}
-	if _, err := name.NewRepository(registry + "/" + component.Kvass); err != nil {
+	if _, err := name.NewRepository(registry + "/kvass"); err != nil {
 		return "", fmt.Errorf("invalid REGISTRY %q: %w", value, err)
 	}
 	return registry, nil

@@ -25,14 +25,15 @@ func (s Store) fetch(ctx context.Context, c Component, folder, log string) error
 		return err
 	}
 	root := filepath.Join(folder, rootFolder)
-	problem := errors.Join(os.Rename(filepath.Join(tree, "usr", "bin", c.Name), filepath.Join(folder, c.Name)), os.Mkdir(root, 0o755))
-	for _, libraries := range []string{"lib", "lib64"} {
+	problem := errors.Join(os.Rename(filepath.Join(tree, "usr", "bin", c.Name), filepath.Join(folder, c.Name)), os.MkdirAll(filepath.Join(root, "usr"), 0o755))
+	for _, libraries := range []string{"lib", "lib64", "usr/lib", "usr/lib64"} {
 		problem = errors.Join(problem, os.Rename(filepath.Join(tree, libraries), filepath.Join(root, libraries)))
 	}
 	return problem
 }
 
-// unpack downloads Debian packages and extracts them into a folder.
+// unpack downloads Debian packages and extracts them into a folder. /bin and /lib are links into /usr there, so it does not
+// matter which of the two paths a distribution's packages use.
 func unpack(ctx context.Context, component string, packages []string, tree, log string) error {
 	downloads, err := os.MkdirTemp(filepath.Dir(tree), "packages-")
 	if err != nil {
@@ -41,7 +42,9 @@ func unpack(ctx context.Context, component string, packages []string, tree, log 
 	defer os.RemoveAll(downloads)
 	script := `tree=$1; shift
 apt-get -o APT::Sandbox::User=root download "$@" || { apt-get -o DPkg::Lock::Timeout=300 update && apt-get -o APT::Sandbox::User=root download "$@"; }
-for package in *.deb; do dpkg-deb --extract "$package" "$tree" || exit 1; done`
+set -o pipefail
+for folder in bin sbin lib lib64; do mkdir -p "$tree/usr/$folder" && ln -sfn "usr/$folder" "$tree/$folder" || exit 1; done
+for package in *.deb; do dpkg-deb --fsys-tarfile "$package" | tar -x --keep-directory-symlink -C "$tree" || exit 1; done`
 	cmd := exec.CommandContext(ctx, "bash", append([]string{"-c", script, "fetch", tree}, packages...)...)
 	cmd.Dir = downloads
 	out, err := cmd.CombinedOutput()

@@ -19,6 +19,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/metapilot/metapilot/e2e/internal/checkout"
 	"github.com/metapilot/metapilot/e2e/metacluster/logtail"
 )
 
@@ -67,23 +68,7 @@ func NewStore() (Store, error) {
 }
 
 // Checkout returns the top folder of the checkout: that of the program, or else that of the working directory.
-func Checkout() (string, error) {
-	var starts []string
-	if program, err := os.Executable(); err == nil {
-		starts = append(starts, filepath.Dir(program))
-	}
-	if dir, err := os.Getwd(); err == nil {
-		starts = append(starts, dir)
-	}
-	for _, dir := range starts {
-		for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
-			if _, err := os.Stat(filepath.Join(dir, "e2e", "components", Kubernetes, "go.mod")); err == nil {
-				return dir, nil
-			}
-		}
-	}
-	return "", fmt.Errorf("no metapilot checkout at or above %s; run this from a checkout", strings.Join(starts, " or "))
-}
+func Checkout() (string, error) { return checkout.Dir() }
 
 // Locate says where the component is or would be in the store, and whether it is there.
 func (s Store) Locate(c Component) (Built, bool, error) {
