@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"text/tabwriter"
 	"time"
 
@@ -45,7 +46,8 @@ func (d *demonstration) storm(ctx context.Context) (string, error) {
 	stormy, over := context.WithTimeout(ctx, timeout.Scale(longest))
 	defer over()
 	probed := make(chan []outage, 1)
-	go func() { probed <- probe(stormy, config) }()
+	var unready atomic.Bool
+	go func() { probed <- probe(stormy, config, &unready) }()
 	if err := load.Fill(ctx, config, load.Etcd, objects, size); err != nil {
 		return "", err
 	}
@@ -53,7 +55,7 @@ func (d *demonstration) storm(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	decisions, err := d.endure(stormy, told)
+	decisions, err := d.endure(stormy, told, &unready)
 	over()
 	d.outages = <-probed
 	return fmt.Sprintf("%d decisions", decisions), err
@@ -64,7 +66,7 @@ func isRescue(r v1alpha1.ScalingRecord) bool { return model.IsRescue(r.Spec.Sour
 
 // endure prints each decision, and returns when a rescue was made and the storm's lists have been answered for a while
 // without a failure or another rescue.
-func (d *demonstration) endure(ctx context.Context, told *load.Told) (said int, err error) {
+func (d *demonstration) endure(ctx context.Context, told *load.Told, unready *atomic.Bool) (said int, err error) {
 	quiet, rescued := time.Now(), false
 	var answered, failed int64 // when it became quiet
 	for ctx.Err() == nil {
@@ -72,7 +74,7 @@ func (d *demonstration) endure(ctx context.Context, told *load.Told) (said int, 
 		if err != nil && ctx.Err() == nil {
 			return said, err
 		}
-		disturbed := told.Failed.Load() > failed
+		disturbed := told.Failed.Load() > failed || unready.Load()
 		for ; said < len(all); said++ {
 			disturbed, rescued = disturbed || isRescue(all[said]), rescued || isRescue(all[said])
 			d.r.Say("  %s: %s", all[said].Spec.Component, all[said].Spec.Reason)
@@ -97,7 +99,7 @@ func pause(ctx context.Context, d time.Duration) {
 }
 
 // probe asks all the time, and returns when nobody answered.
-func probe(ctx context.Context, config *rest.Config) (all []outage) {
+func probe(ctx context.Context, config *rest.Config, unready *atomic.Bool) (all []outage) {
 	client, err := kubernetes.NewForConfig(config)
 	if err != nil {
 		return nil
@@ -115,6 +117,7 @@ func probe(ctx context.Context, config *rest.Config) (all []outage) {
 		case err == nil && !good:
 			all[len(all)-1].to, good = time.Now(), true
 		}
+		unready.Store(!good)
 		pause(ctx, 100*time.Millisecond)
 	}
 	return all
