@@ -20,6 +20,9 @@ func (tc *tenant) drain(ctx context.Context, _ soak.Operation) error {
 	if err != nil {
 		return err
 	}
+	if err := tc.fleet.removeBallast(ctx); err != nil {
+		return err
+	}
 	for {
 		if cancelled, err := tc.tryDrain(ctx, node); err != nil || !cancelled {
 			return err

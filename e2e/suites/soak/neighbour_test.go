@@ -23,7 +23,7 @@ import (
 // a rollout add at their own sizes, and less than one API server's boost.
 const freeCPU = 650
 
-// ballast reserves CPU without using it. It outranks the neighbour, and a drain leaves it alone.
+// ballast reserves CPU without using it. It outranks the neighbour.
 const ballast = `
 apiVersion: apps/v1
 kind: DaemonSet
@@ -39,11 +39,23 @@ spec:
       containers:
       - {name: main, image: {{image "workload"}}, imagePullPolicy: Never, args: [wait], resources: {requests: {cpu: %[2]dm}}}`
 
-// addNeighbour creates a default tenant, which the others outrank, and then fills the nodes.
+// addNeighbour creates a default tenant, which the others outrank.
 func (f *fleet) addNeighbour() {
 	s := scenario.NewOwn(f.t)
 	f.neighbour = hosted.New(s, "neighbour", "")
 	s.Apply(`{apiVersion: metapilot.io/v1alpha1, kind: ClusterScaler, metadata: {name: neighbour}, spec: {}}`)
+}
+
+// removeBallast frees the capacity that a drain needs.
+func (f *fleet) removeBallast(ctx context.Context) error {
+	_, err := f.neighbour.TryKubectl(ctx, "delete", "daemonsets", "--all", "--cascade=foreground")
+	return err
+}
+
+// fillNodes leaves freeCPU beside the pods as the last round has placed them.
+func (f *fleet) fillNodes() {
+	s := f.neighbour.Scenario
+	f.must(f.removeBallast(s.Context()))
 	nodes, err := s.Client.CoreV1().Nodes().List(s.Context(), metav1.ListOptions{})
 	f.must(err)
 	for _, node := range nodes.Items {

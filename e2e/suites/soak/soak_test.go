@@ -107,6 +107,7 @@ func attempt(t *testing.T, name string, tenants int, rounds iter.Seq[soak.Round]
 		ctx, stop := f.startCheckers()
 		defer stop()
 		for round := range rounds {
+			f.fillNodes()
 			result.sequence = append(result.sequence, round)
 			f.logf("round %d: %s", len(result.sequence), round)
 			result.assertion = tenantsSettle // The helpers that check the worker end the subtest by themselves.
