@@ -50,6 +50,7 @@ func controllerTuningFlags(t *v1alpha1.TenantCluster, component string) config.F
 func tuneForIdle(t *v1alpha1.TenantCluster, p program, pod *corev1.PodSpec) {
 	own := &pod.Containers[0]
 	own.Env = append(own.Env, sizing.RuntimeEnv(t.Spec.Preset, p.name)...)
+	sizing.KeepCached(pod)
 	if p.component == Etcd || p.component == APIServer {
 		podspec.RelaxProbes(own, podspec.ServerReadiness)
 	} else {

@@ -31,6 +31,18 @@ func MaxProcsEnv(component string) corev1.EnvVar {
 	}}}
 }
 
+// KeepCached mounts the sizing ConfigMap into a pod that uses MaxProcsEnv. A kubelet drops a ConfigMap that only variables
+// refer to from its cache, and could then not restart a container while the meta cluster's API is down.
+func KeepCached(pod *corev1.PodSpec) {
+	pod.Volumes = append(pod.Volumes, corev1.Volume{Name: SizingConfigMap, VolumeSource: corev1.VolumeSource{
+		ConfigMap: &corev1.ConfigMapVolumeSource{
+			LocalObjectReference: corev1.LocalObjectReference{Name: SizingConfigMap}, Optional: new(true), DefaultMode: new(int32(0o440)),
+		},
+	}})
+	pod.Containers[0].VolumeMounts = append(pod.Containers[0].VolumeMounts,
+		corev1.VolumeMount{Name: SizingConfigMap, MountPath: "/etc/metapilot/sizing", ReadOnly: true})
+}
+
 // maxProcs is GOMAXPROCS for a component of this size. It does not fall below that of the preset. Servers get at least
 // two, so that one expensive request does not delay all others.
 func maxProcs(t *v1alpha1.TenantCluster, component string, size Size) int64 {
